@@ -58,8 +58,8 @@ pub struct MailServer {
     pub per_second: Option<u32>,
 }
 
-/// Maximum length of the bounce mailbox's local part. A local part may have 64 characters, and each e-mail
-/// appends 41.
+/// Maximum length of the bounce mailbox's local part. The part before the `@` may have 64 characters, and 41
+/// of them are needed for the `+` and the e-mail's id.
 const RETURNS_NAME_MAX: usize = 23;
 
 impl Default for Mail {

@@ -203,8 +203,8 @@ fn dotted(path: &Path) -> String {
                 }
                 text.push_str(key);
             }
-            // Enum variants (`{ file = … }`) are keys in the file; the error's position already points to
-            // them.
+            // Omit enum variants (`file` in `{ file = … }`) from the key, because the error's line and column
+            // already point to them.
             Segment::Enum { .. } | Segment::Unknown => {}
         }
     }

@@ -20,12 +20,12 @@ pub struct Node {
     pub zone: ZoneName,
     /// The node's coordinates. Default: those of its region.
     pub location: Option<Location>,
-    /// Failover mode of the node's own group. Use `solo` for a box office that must keep selling while
-    /// offline. Read only when the node joins a cluster. Default: `shared`.
+    /// Failover mode of the Raft group that this node creates. Use `solo` for a box office that must keep
+    /// selling while offline. Read only when the node joins a cluster. Default: `shared`.
     pub group: NodeGroup,
 }
 
-/// Failover mode of a node's own group.
+/// Failover mode of the Raft group that a node creates when it joins a cluster.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum NodeGroup {

@@ -72,7 +72,8 @@ impl Settings {
     pub fn load(path: &Path) -> Result<Self, LoadError> {
         let file = path.display().to_string();
         match std::fs::read_to_string(path) {
-            // With all defaults, the node would use the sandbox gateway and an empty data directory.
+            // Reject an empty file: with all defaults, the node would silently use the sandbox gateway and an
+            // empty data directory.
             Ok(text) if text.trim().is_empty() => Err(LoadError::Empty { file }),
             Ok(text) => Ok(Self::parse(&text, &file)?),
             Err(source) => Err(LoadError::Unreadable { file, source }),

@@ -7,8 +7,8 @@ use serde::Deserialize;
 
 use crate::mistake::{Rule, rule};
 
-/// The devices of one till. A till without an entry prints through the browser, and its clerk confirms card
-/// payments manually.
+/// The devices of one till. A till that is not listed in the configuration prints through the browser, and
+/// its clerk confirms card payments manually.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct TillDevices {

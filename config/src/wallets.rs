@@ -17,10 +17,11 @@ pub struct Wallets {
     pub apple: Option<AppleWallet>,
     /// Google Wallet.
     pub google: Option<GoogleWallet>,
-    /// The wallets that other nodes offer. Set this on a confined box office, which has no wallet keys, so
-    /// that its pages still show the buttons.
+    /// The wallets that other nodes offer. Set this on a box office node that has no wallet signing keys, so
+    /// that its pages still show the buttons for adding a ticket to a wallet.
     pub elsewhere: Vec<WalletKind>,
-    /// How often each pass is compared with its ticket. Each check reads the order. Default: 10 min.
+    /// How often each wallet pass is checked for changes to its ticket. Each check reads the order. Default:
+    /// 10 min.
     #[serde(with = "crate::duration")]
     pub recheck: Duration,
 }

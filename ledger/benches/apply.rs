@@ -81,7 +81,7 @@ impl Stadium {
     }
 
     /// Sends the rows changed after log index `after`, or all rows if it is 0. Returns the new total number
-    /// of pieces sent.
+    /// of batches sent.
     fn send(&self, to: &mut Self, mut pieces: u64, after: u64) -> u64 {
         let rows = self.read(|reader| {
             let mut rows = Vec::new();
@@ -117,7 +117,7 @@ impl Stadium {
         }
     }
 
-    /// Fills every turnover with sales on `days` different days.
+    /// Fills every performance's sales totals with sales on `days` different days.
     fn age_turnovers(&self, days: u32) {
         let table: TableDefinition<'_, &[u8; 16], &[u8]> = TableDefinition::new("g1/ledger_turnovers");
         let state = self.state.begin_write().expect("a write transaction starts");
@@ -239,7 +239,7 @@ fn hold_best_two(bencher: Bencher<'_, '_>) {
 }
 
 /// Holds, orders and pays for two seats, counted as one purchase of three commands. Runs with and without
-/// turnover counting.
+/// sales totals.
 #[divan::bench(sample_count = 5, sample_size = 1, args = [true, false])]
 fn purchase_best_two(bencher: Bencher<'_, '_>, has_turnover: bool) {
     let open = || {
@@ -255,7 +255,7 @@ fn purchase_best_two(bencher: Bencher<'_, '_>, has_turnover: bool) {
     });
 }
 
-/// Reads the turnovers of 5,000 performances, each with sales on 100 days.
+/// Reads the sales totals of 5,000 performances, each with sales on 100 days.
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn read_5_000_turnovers(bencher: Bencher<'_, '_>) {
     let mut stadium = Stadium::new();

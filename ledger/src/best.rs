@@ -42,7 +42,7 @@ pub(crate) struct Wish<'a> {
     pub(crate) accessible: bool,
 }
 
-/// Returns the first seat of the best window, or `None` if no window matches.
+/// Returns the first of the best adjacent seats that match the criteria, or `None` if there are none.
 pub(crate) fn best(inventory: &Inventory, wish: &Wish<'_>) -> Option<SeatIndex> {
     let with_view = |clear_only| best_of(&Search { inventory, wish, clear_only });
     inventory.plan.has_restricted.then(|| with_view(true)).flatten().or_else(|| with_view(false))
@@ -100,12 +100,14 @@ enum Orphans {
     Accept,
 }
 
-/// Returns the mask of run lengths that can seat a party of `quantity`.
+/// Returns a bit mask in which bit `n` is set if a run of `n` adjacent vacant seats can seat a party of
+/// `quantity`.
 const fn lengths_that_seat(quantity: u32) -> u64 {
     u64::MAX << if quantity < 63 { quantity } else { 63 }
 }
 
-/// Returns the bit for exactly this run length, or 0 for lengths of 63 and more, which share one bit.
+/// Returns the mask bit for a run of exactly `length` adjacent vacant seats. Returns 0 for lengths of 63 and
+/// more, which share one bit.
 const fn bit_of(length: u32) -> u64 {
     if length < 63 { 1 << length } else { 0 }
 }
@@ -122,7 +124,8 @@ impl Search<'_> {
         let mut best: Option<(u64, SeatIndex)> = None;
         let mut compared = 0;
         for row in rows.map(|position| &self.inventory.plan.rows[position]) {
-            // Rows are sorted by their nearest seat, so no later row can have a nearer window.
+            // Rows are sorted by their nearest seat, so no later row can have seats closer to the focal
+            // point.
             if best.is_some_and(|(least, _first)| least <= 2 * u64::from(row.nearest)) {
                 break;
             }
@@ -143,14 +146,17 @@ impl Search<'_> {
         best.map(|(_cost, first)| first)
     }
 
-    /// Returns the sum of the squared distances from the focal point to both ends of a window. The sum grows
-    /// with the distance to the window's middle. Returns `None` if the hall has no focal point.
+    /// Returns the sum of the squared distances from the focal point to the seats `first` and `last`. The sum
+    /// grows with the distance to the point midway between them. Returns `None` if the hall has no focal
+    /// point.
     fn remoteness(&self, first: SeatIndex, last: SeatIndex) -> Option<u64> {
         let of = |seat: SeatIndex| self.inventory.plan.remoteness.get(seat as usize).copied().map(u64::from);
         Some(of(first)? + of(last)?)
     }
 
-    /// Returns whether this row is exempt from the orphan rule.
+    /// Returns whether the party may leave a single empty seat in this row. That is allowed if the hall has a
+    /// focal point and the row has exactly one seat more than the party, like three guests at a table for
+    /// four.
     fn is_exempt(&self, row: &PlanRow) -> bool {
         row.len == self.wish.quantity + 1 && !self.inventory.plan.remoteness.is_empty()
     }
@@ -167,11 +173,11 @@ impl Search<'_> {
         open && self.wish.categories[usize::from(seat.category)] && !(self.clear_only && seat.is_restricted)
     }
 
-    /// Returns the first seat of the best window in a row.
+    /// Returns the first of the best adjacent seats in a row.
     fn in_row(&self, row: &PlanRow, orphans: Orphans) -> Option<SeatIndex> {
         let quantity = self.wish.quantity;
         let orphans = if self.is_exempt(row) { Orphans::Accept } else { orphans };
-        // Compare doubled centers, so that both are integers.
+        // Double the positions of the row's center and the party's center, so that both are integers.
         let row_centre = 2 * row.first + row.len - 1;
         let mut best = None;
         let mut run = 0;
@@ -198,8 +204,9 @@ impl Search<'_> {
         best.map(|(_cost, first)| first)
     }
 
-    /// For an accessible request, returns the number of wheelchair spaces and of standard seats in a window,
-    /// or `None` if it has no wheelchair space.
+    /// For an accessible request, returns the number of wheelchair spaces and of standard seats in
+    /// `first..=last`, or `None` if there is no wheelchair space. Lower counts are better. Returns zeros for
+    /// any other request.
     fn waste(&self, first: SeatIndex, last: SeatIndex) -> Option<(usize, usize)> {
         if !self.wish.accessible {
             return Some((0, 0));
@@ -210,9 +217,9 @@ impl Search<'_> {
         (accessible > 0).then(|| (accessible, of_kind(SeatKind::Standard)))
     }
 
-    /// Returns whether taking the window would leave an adjacent vacant seat with no vacant neighbor. A
-    /// window that ends in a wheelchair space or companion seat creates no orphan on that side, because those
-    /// seats never count as vacant.
+    /// Returns whether taking the seats `first..=last` would leave a single vacant seat isolated next to
+    /// them. An end that is a wheelchair space or companion seat isolates nothing, because those seats never
+    /// count as vacant.
     fn leaves_orphan(&self, first: SeatIndex, last: SeatIndex) -> bool {
         let before = self.vacant_before(first).filter(|_seat| self.inventory.is_vacant(first));
         let after = self.vacant_after(last).filter(|_seat| self.inventory.is_vacant(last));

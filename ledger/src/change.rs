@@ -243,8 +243,8 @@ pub enum Task {
         /// The order to add.
         order: OrderId,
     },
-    /// Notifies an order's buyer or a ticket holder, if they have a language set, and the seller's webhook
-    /// endpoints. Completed by [`FinishTasks`](crate::Command::FinishTasks).
+    /// Notifies the seller's webhook endpoints and an order's buyer or ticket holder. A person without a
+    /// notification language is skipped. Completed by [`FinishTasks`](crate::Command::FinishTasks).
     #[stored(since = 4, fields = 3)]
     Notify {
         /// The order that the notification concerns.

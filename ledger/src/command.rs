@@ -48,7 +48,7 @@ impl std::fmt::Debug for Secret {
     }
 }
 
-/// The customer who owns a hold. Limits are counted per holder.
+/// The customer who owns a hold. The limits on open holds and on tickets apply per holder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 pub enum Holder {
     /// A signed-in customer.
@@ -77,7 +77,8 @@ pub enum Selection {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct BestAvailable {
-    /// One concession per requested seat.
+    /// The ticket type (such as adult or child) of each requested seat, as an index into the terms'
+    /// concessions.
     pub concessions: Vec<u8>,
     /// Restricts the search to this section of the layout.
     pub section: Option<u16>,
@@ -128,8 +129,8 @@ pub enum Command {
         performance: PerformanceId,
         /// The complete new terms. Existing orders keep the terms they were bought under.
         terms: Terms,
-        /// Whether to reject renumbering of categories and concessions once holds or orders refer to them.
-        /// Requires feature level 5.
+        /// Whether to reject terms that reorder, rename or remove price categories or concessions while holds
+        /// or orders refer to them by index. Requires feature level 5.
         #[stored(since = 5)]
         #[serde(default)]
         keeps_kinds: bool,
@@ -163,9 +164,9 @@ pub enum Command {
     Kill {
         /// The performance that the seats belong to.
         performance: PerformanceId,
-        /// The seats to kill, all or none.
+        /// The seats to take off sale. If any is not free, the command is rejected.
         seats: Vec<SeatIndex>,
-        /// Reason stored with the kill.
+        /// Reason for taking the seats off sale.
         reason: String,
     },
     /// Puts killed seats back on sale.
@@ -173,7 +174,7 @@ pub enum Command {
     Revive {
         /// The performance that the seats belong to.
         performance: PerformanceId,
-        /// The seats to put back on sale, all or none.
+        /// The seats to put back on sale. If any is held or booked, the command is rejected.
         seats: Vec<SeatIndex>,
     },
     /// Holds seats for a customer.
@@ -204,12 +205,12 @@ pub enum Command {
     /// Places an order for the seats of a hold.
     #[stored(since = 0)]
     PlaceOrder(OrderRequest),
-    /// Holds and orders seats atomically: if either step is rejected, nothing changes.
+    /// Places a hold and an order for its seats atomically: if either step is rejected, nothing changes.
     #[stored(since = 0, fields = 3)]
     Buy {
         /// The seats to hold.
         hold: HoldRequest,
-        /// The buyer. The order inherits the hold's secret.
+        /// The buyer. The secret of the hold also gives access to the resulting order.
         buyer: Buyer,
         /// The buyer's payment method.
         payment: PaymentChoice,
@@ -234,7 +235,7 @@ pub enum Command {
         ground: CancelGround,
         /// Free-text reason given by the caller.
         reason: String,
-        /// The account that cancelled, if not the buyer. Requires feature level 2.
+        /// The account that cancelled the tickets, or `None` if the buyer did. Requires feature level 2.
         #[stored(since = 2)]
         #[serde(default)]
         by: Option<AccountId>,
@@ -282,7 +283,7 @@ pub enum Command {
         #[serde(default)]
         account: Option<AccountId>,
     },
-    /// Removes completed outbox tasks whose results need not be recorded.
+    /// Removes completed outbox tasks that have no result to record, such as notifications.
     #[stored(since = 0, fields = 1)]
     FinishTasks {
         /// Task numbers. Tasks that were already removed are skipped.
@@ -296,8 +297,8 @@ pub enum Command {
     AcceptTicket {
         /// The offered ticket.
         ticket: TicketId,
-        /// The ticket's serial when the offer was made. This ensures that an offer is accepted only once, and
-        /// not after a newer offer replaced it.
+        /// The version of the ticket's code when the offer was made. This ensures that an offer is accepted
+        /// only once, and not after a newer offer replaced it.
         serial: u32,
         /// The new ticket holder. If this is the order's buyer, the ticket no longer counts as transferred.
         holder: Buyer,
@@ -340,12 +341,12 @@ pub enum Command {
     /// gets its seats or is refunded. Requires feature level 1.
     #[stored(since = 1)]
     Restore(Box<Adoption>),
-    /// Starts or continues a performance's [`Turnover`](crate::turnover::Turnover) by counting the next batch
-    /// of existing orders. Repeated until none remain. Counting restarts if `clock` differs from the stored
-    /// one. Requires feature level 5.
+    /// Adds the next batch of a performance's existing orders to its sales totals
+    /// ([`Turnover`](crate::turnover::Turnover)), creating the totals if necessary. Repeated until none
+    /// remain. Counting restarts if `clock` differs from the stored one. Requires feature level 5.
     #[stored(since = 5, fields = 3)]
     CountTurnover {
-        /// The performance to count.
+        /// The performance whose sales are totaled.
         performance: PerformanceId,
         /// The venue's UTC offsets, which define day boundaries.
         clock: Clock,
@@ -393,7 +394,7 @@ pub enum Command {
         /// The order whose payment is queued.
         order: OrderId,
     },
-    /// Adds to a performance's seat map view count, if the performance has a turnover record. Requires
+    /// Adds to a performance's seat map view count, if the performance has a record of sales totals. Requires
     /// feature level 6.
     #[stored(since = 6, fields = 2)]
     CountViews {
@@ -471,7 +472,7 @@ pub struct HoldRequest {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct OrderRequest {
-    /// The hold to order.
+    /// The hold whose seats are being purchased.
     pub hold: HoldId,
     /// The hold's secret, which the order inherits.
     pub secret: Secret,
@@ -493,7 +494,7 @@ pub struct Cancellation {
     pub ground: CancelGround,
     /// Free-text reason given by the caller.
     pub reason: String,
-    /// The account that cancelled, if not the buyer.
+    /// The account that cancelled the tickets, or `None` if the buyer did.
     pub by: Option<AccountId>,
 }
 
@@ -635,7 +636,7 @@ pub enum Outcome {
     /// A ticket transfer was offered, accepted or cancelled.
     #[stored(since = 0, fields = 1)]
     Transferred {
-        /// Serial of the ticket's new code.
+        /// Version number of the ticket's new code.
         serial: u32,
     },
     /// A migration step was applied. Carries the venue's resulting migration state.

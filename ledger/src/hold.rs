@@ -25,7 +25,7 @@ pub struct Hold {
     pub extended: bool,
     /// The order placed for this hold, while its payment is pending.
     pub order: Option<OrderId>,
-    /// Customers whose ticket limit these seats count toward.
+    /// The customer identities whose per-customer ticket limit these seats count toward.
     pub customers: Vec<CustomerKey>,
 }
 

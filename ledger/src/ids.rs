@@ -10,8 +10,8 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// Maximum number of tickets in an order. Tickets must fit the 8-bit ordinal, in which 0 denotes the order
-/// itself.
+/// Maximum number of tickets in an order. A ticket's number must fit in the last 8 bits of its id, where 0
+/// denotes the order itself.
 pub const TICKETS_PER_ORDER_MAX: usize = 200;
 
 /// Largest value of an id's 40-bit counter.
@@ -177,7 +177,7 @@ impl TillId {
 }
 
 impl PerformanceId {
-    /// Returns the own box office of the performance's venue.
+    /// Returns the id of the box office at the performance's venue, as opposed to a branch.
     #[must_use]
     pub const fn office(self) -> OfficeId {
         OfficeId::own(self.partition())
@@ -185,8 +185,8 @@ impl PerformanceId {
 }
 
 impl AllotmentId {
-    /// Returns the id of the allotment's order with this zero-based number. These ids share the allotment's
-    /// timestamp, so that they sort in the same order as their counters.
+    /// Returns the id reserved for a branch's sale from this allotment, given the sale's zero-based number.
+    /// All of these ids have the allotment's timestamp, so they sort by `number`.
     #[must_use]
     pub const fn order(self, number: u32) -> OrderId {
         OrderId::from_parts(self.millis(), self.partition(), OrderId(self.0).counter() + 1 + number as u64)

@@ -32,21 +32,22 @@ pub(crate) struct Inventory {
     header: Header,
     statuses: Vec<SeatStatus>,
     owners: Vec<Owner>,
-    /// For each plan row, a bit set of the lengths of its vacant runs. Bit 63 stands for 63 or more.
+    /// One bit mask per row of `plan`. Bit `n` is set if the row has a run of exactly `n` adjacent vacant
+    /// seats. Bit 63 stands for 63 or more.
     runs: Vec<u64>,
     /// Like `runs`, but only for seats with a clear view. Maintained only if the hall has restricted-view
     /// seats.
     clear_runs: Vec<u64>,
-    /// Number of vacant seats in each plan row.
+    /// Number of vacant seats in each row of `plan`.
     vacant: Vec<u16>,
-    /// All plan rows before this one have no vacant seat.
+    /// Search start: the rows of `plan` before this index have no vacant seat.
     first_vacant_row: usize,
     touched: Touched,
     /// Log index of the last use, for LRU eviction.
     pub(crate) used_at: u64,
 }
 
-/// Changes made by the current entry.
+/// The seats and areas changed by the log entry being applied.
 #[derive(Debug, Default)]
 struct Touched {
     any: bool,
@@ -127,8 +128,8 @@ impl Inventory {
         self.owners.get(seat as usize).copied()
     }
 
-    /// Returns whether the seat is free and standard, so that it can be offered without an accessibility
-    /// request.
+    /// Returns whether the seat is free and neither a wheelchair space nor a companion seat, so that it can
+    /// be offered to any customer.
     pub(crate) fn is_vacant(&self, seat: SeatIndex) -> bool {
         let seat = seat as usize;
         self.statuses[seat] == SeatStatus::Free && self.plan.seats[seat].kind == SeatKind::Standard
@@ -147,7 +148,8 @@ impl Inventory {
         &self.header.areas
     }
 
-    /// Returns the bit set of vacant run lengths for each row.
+    /// Returns one bit mask per row. Bit `n` is set if the row has a run of exactly `n` adjacent vacant
+    /// seats.
     pub(crate) fn runs(&self) -> &[u64] {
         &self.runs
     }
@@ -320,7 +322,8 @@ impl Inventory {
         }
     }
 
-    /// Returns the bit set of run lengths and the seat count for the seats in a row that satisfy `is_open`.
+    /// Scans a row for seats that satisfy `is_open`. Returns a bit mask of the lengths of their adjacent
+    /// runs, and the number of those seats.
     fn runs_of(&self, position: usize, is_open: impl Fn(SeatIndex) -> bool) -> (u64, u16) {
         let row = self.plan.rows[position];
         let (mut lengths, mut run, mut open) = (0u64, 0u32, 0u16);

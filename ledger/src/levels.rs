@@ -1,12 +1,15 @@
-//! The feature levels that switch rules of the ledger. `marquee_state::levels` lists all levels and explains how to add one.
+//! The feature levels at which rules of the ledger take effect. `marquee_state::levels` lists all levels and
+//! explains how to add one.
 
 use marquee_schema::Level;
 
-/// Sales and changes to performances are reported to webhook endpoints.
+/// From this feature level on, sales and changes to performances are reported to webhook endpoints.
 pub const WEBHOOKS: Level = Level(6);
-/// Notifications reach ticket holders who are not the buyer, and buyers whose payment fails after they have left.
+/// From this feature level on, notifications also go to recipients of ticket transfers, and to buyers whose
+/// payment fails after they have left the checkout page.
 pub const HOLDERS: Level = Level(6);
-/// Box offices have tills, doors and allotments.
+/// From this feature level on, box offices support tills, door scanning and allotments.
 pub const OFFICES: Level = Level(7);
-/// Counter sales and reservations survive the end of an allotment, a change of seat map and a clock correction.
+/// From this feature level on, a seat map cannot change while a branch may have unreported sales, and a clock
+/// correction does not shift the expiry of reservations.
 pub const COUNTER_SALES: Level = Level(8);

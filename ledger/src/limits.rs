@@ -1,8 +1,8 @@
 //! Per-group limits on holds and on remembered idempotency keys.
 //!
-//! Limits affect responses, so they are replicated state and are set by a command. Until then, as at the
-//! first feature level, a group uses the [`Options`] that its ledger was opened with. Those options must be
-//! identical on all replicas and across restarts.
+//! Limits affect responses, so they are replicated state and are set by a command. Until that command is
+//! applied, a group uses the [`Options`] that its ledger was opened with. Those options must be identical on
+//! all replicas and across restarts.
 
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, TableDefinition, TableError, TableHandle, WriteTransaction};

@@ -33,11 +33,13 @@ pub(crate) struct Memory {
     pub(crate) expiries: BTreeSet<(u64, HoldId)>,
     /// Number of open holds per holder. Holders without holds have no entry.
     holders: BTreeMap<Holder, u32>,
-    /// Migration state by venue. A venue without an entry never migrated and counts as sold here.
+    /// Migration state by venue. A venue without an entry has never migrated, so this group is assumed to own
+    /// it.
     standings: BTreeMap<u32, Standing>,
     /// Hall schedules, loaded on first use.
     halls: Option<HallTimes<HallId, PerformanceId>>,
-    /// Turnovers used by the current entry. `None` means that the performance has no turnover.
+    /// Sales totals used by the current log entry. `None` means that the performance has no record of totals
+    /// yet.
     turnovers: BTreeMap<PerformanceId, Option<Turnover>>,
 }
 
@@ -175,12 +177,14 @@ impl Memory {
         self.halls = None;
     }
 
-    /// Marks a performance for write-back at the end of the entry.
+    /// Marks a performance as changed, so that its seats are written to the tables when the log entry
+    /// finishes.
     pub(crate) fn touch(&mut self, performance: PerformanceId) {
         self.touched.insert(performance);
     }
 
-    /// Returns a performance's turnover for updating. The slot is `None` if counting has not started.
+    /// Returns a performance's sales totals for updating. The slot is `None` if the totals have not been
+    /// created yet.
     pub(crate) fn turnover(
         &mut self,
         tables: &Tables<'_>,
@@ -194,7 +198,7 @@ impl Memory {
         }
     }
 
-    /// Drains the turnovers to write back, in id order.
+    /// Drains the sales totals that must be written to their table, in order of performance id.
     pub(crate) fn take_turnovers(&mut self) -> impl Iterator<Item = (PerformanceId, Turnover)> + use<> {
         let turnovers = std::mem::take(&mut self.turnovers).into_iter();
         turnovers.filter_map(|(performance, turnover)| Some((performance, turnover?)))

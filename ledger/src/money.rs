@@ -87,7 +87,8 @@ pub enum Account {
     /// Funds that the payment gateway holds for the seller.
     #[stored(since = 0)]
     Gateway,
-    /// Ticket revenue. The balance is the negated price of a paid order's valid tickets.
+    /// Ticket revenue. Credits are negative, so the balance is minus the total price of the order's valid
+    /// tickets.
     #[stored(since = 0)]
     Sales,
     /// The part of cancelled tickets' prices retained under the refund policy.

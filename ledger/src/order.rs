@@ -73,22 +73,23 @@ pub struct Order {
     pub refunds: Vec<Refund>,
     /// Double-entry postings for all money movements. Each posting sums to zero.
     pub postings: Vec<Posting>,
-    /// Customers whose ticket limit the live tickets count toward. Empty if there was no limit, and after
-    /// anonymization.
+    /// The customer identities whose per-customer ticket limit this order counts toward. Empty if there was
+    /// no limit, and after anonymization.
     pub customers: Vec<CustomerKey>,
     /// Number of the pending outbox task that charges the order.
     pub charge_task: Option<u64>,
-    /// Log index of the entry that last changed the order. The journal's chain link at that index serves as
-    /// proof.
+    /// Log index of the entry that last changed the order. The journal's hash at that index proves that the
+    /// change was recorded.
     pub changed_at_index: u64,
-    /// Deadline for a full refund after the performance was rescheduled, or 0 if it was not. The reader
-    /// derives it from the performance's terms; it is never stored.
+    /// Deadline for a full refund after the performance was rescheduled, or 0 if it was not. Queries compute
+    /// it from the performance's terms; the stored value is always 0.
     #[stored(since = 2)]
     #[serde(default)]
     pub whole_until_ms: u64,
 }
 
-/// An order that was paid at a till follows the rules of box offices, although it has no field of their level.
+/// Returns the feature level that a payment method requires. An order paid at a till requires the level that
+/// introduced box offices, although it uses no field added at that level.
 fn level_of_counter_payment(choice: &PaymentChoice) -> Level {
     if choice.gateway == COUNTER { levels::OFFICES } else { Level::FIRST }
 }
@@ -105,7 +106,7 @@ pub enum OrderStatus {
     /// Paid; the tickets are valid.
     #[stored(since = 0)]
     Booked,
-    /// The payment was declined. The hold can be ordered again until it expires.
+    /// The payment was declined. The buyer can place a new order for the same hold until it expires.
     #[stored(since = 0)]
     Declined,
     /// The payment arrived but the seats could not be booked, so it is refunded.
@@ -163,8 +164,8 @@ pub struct Ticket {
     /// The completed transfer, if the current holder is not the buyer.
     #[serde(default)]
     pub gift: Option<Gift>,
-    /// The rescheduling for which the buyer confirmed attendance, identified by its `bought_before_ms`, or 0
-    /// if the buyer has not confirmed. Requires feature level 6.
+    /// Records that the buyer will attend although the performance was rescheduled. Holds the time of that
+    /// rescheduling (its `bought_before_ms`), or 0 if the buyer has not confirmed. Requires feature level 6.
     #[stored(since = 6)]
     #[serde(default)]
     pub comes_ms: u64,

@@ -18,7 +18,8 @@ pub(crate) struct Plan {
     pub(crate) row_of: Vec<u32>,
     /// Positions of the rows that have wheelchair spaces.
     pub(crate) accessible_rows: Vec<u32>,
-    /// Copy of [`Sight::remoteness`](crate::layout::Sight::remoteness).
+    /// Squared distance of each seat from the hall's focal point, copied from
+    /// [`Sight::remoteness`](crate::layout::Sight::remoteness).
     pub(crate) remoteness: Vec<u32>,
     pub(crate) has_restricted: bool,
     pub(crate) areas: Vec<PlanArea>,
@@ -32,8 +33,8 @@ pub(crate) struct Plan {
 pub(crate) struct PlanSeat {
     pub(crate) category: u8,
     pub(crate) kind: SeatKind,
-    /// Whether the seat is not adjacent to the previous one. Always true for a row's first seat, so runs
-    /// never span rows.
+    /// Whether an aisle or gap separates the seat from the previous one. Always true for a row's first seat,
+    /// so that seats in different rows never count as adjacent.
     pub(crate) apart: bool,
     pub(crate) is_restricted: bool,
 }
@@ -45,7 +46,8 @@ pub(crate) struct PlanRow {
     pub(crate) section: u16,
     /// The category shared by all seats in the row, or `None` if they differ.
     pub(crate) category: Option<u8>,
-    /// Smallest `remoteness` of the row's seats, or 0 without a focal point.
+    /// Squared distance from the hall's focal point to the row's nearest seat, or 0 if the hall has no focal
+    /// point.
     pub(crate) nearest: u32,
 }
 

@@ -1,8 +1,8 @@
 //! Read-only queries against a snapshot of the ledger.
 //!
-//! A [`Reader`] is cheap to create, because each query opens only the tables it needs. The turnover table
-//! stays open after first use, since callers read thousands of turnovers at a time. Results reflect the state
-//! after the last entry in the snapshot.
+//! A [`Reader`] is cheap to create, because each query opens only the tables it needs. The table of sales
+//! totals stays open after first use, since callers read thousands of its records at a time. Results reflect
+//! the state after the last entry in the snapshot.
 
 use std::cmp::Ordering;
 use std::sync::OnceLock;
@@ -107,14 +107,14 @@ pub struct Availability {
     pub areas: Vec<u32>,
 }
 
-/// Seats that were taken off sale by one kill.
+/// Seats that one command took off sale.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KilledSeats {
     /// The seats that are still off sale, sorted by index.
     pub seats: Vec<SeatIndex>,
-    /// Reason given for the kill.
+    /// Reason for taking the seats off sale.
     pub reason: String,
-    /// Time of the kill, in Unix milliseconds.
+    /// Time at which the seats were taken off sale, in Unix milliseconds.
     pub at_ms: u64,
 }
 
@@ -248,8 +248,8 @@ impl<'t> Reader<'t> {
                 Ok::<_, Broken>(row.map(|row| OrderId(split_pair(row.0.value()).1)))
             };
             let mut ends = (end_of(0, u128::MAX, true)?, end_of(0, u128::MAX, false)?);
-            // Most performances sold in a different counter range, so they cost only the two boundary
-            // lookups.
+            // For most performances, the wanted counter is outside the range from their first order to their
+            // last, so they cost only those two lookups.
             while let (Some(first), Some(last)) = ends
                 && (first.counter()..=last.counter()).contains(&number.counter())
             {
@@ -401,8 +401,8 @@ impl<'t> Reader<'t> {
     }
 
     /// Returns the creation time of the oldest pending outbox task, in Unix milliseconds, or `None` if there
-    /// is none or its time is unknown. The time comes from the task's order, which does not record it for
-    /// notifications, so those are skipped.
+    /// is none or its time is unknown. Tasks have no timestamp, so the time is read from the task's order.
+    /// Notification tasks are skipped, because the order has no timestamp for them.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
@@ -425,7 +425,7 @@ impl<'t> Reader<'t> {
         }))
     }
 
-    /// Returns a performance's sales totals, or `None` if counting has not started.
+    /// Returns a performance's sales totals, or `None` if they have not been created yet.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
@@ -495,7 +495,7 @@ impl<'t> Reader<'t> {
         }
     }
 
-    /// Opens the turnover table. Returns `None` if the database predates that table.
+    /// Opens the table of sales totals. Returns `None` if the database predates that table.
     pub(crate) fn turnovers(&self) -> Result<Option<Turnovers>, Broken> {
         match self.state.open_table(self.names.turnovers()) {
             Err(TableError::TableDoesNotExist(_)) => Ok(None),
@@ -537,8 +537,8 @@ impl<'t> Reader<'t> {
         journal::head(self.state, &self.names.journal)
     }
 
-    /// Returns the chain link at exactly this log index. A client can save it as a receipt to prove later
-    /// what the ledger recorded.
+    /// Returns the link of the journal's hash chain at exactly this log index. A client can save it as a
+    /// receipt to prove later what the ledger recorded.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.

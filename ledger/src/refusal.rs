@@ -171,8 +171,8 @@ pub enum Refusal {
     #[stored(since = 0)]
     UnknownRefund,
     /// The gateway's report does not match the order: the amount is not positive, the order is free, or no
-    /// such payment was captured. Retrying does not help. A capture that merely differs from the order's
-    /// total is accepted and then refunded.
+    /// such payment was captured. Retrying does not help. A captured amount that differs from the order's
+    /// total is not rejected: it is recorded and then refunded.
     #[error("the amount is not what the order costs")]
     #[stored(since = 0)]
     AmountMismatch,
@@ -187,24 +187,25 @@ pub enum Refusal {
     #[stored(since = 0)]
     Moved,
     /// The migration step is stale: a later attempt or migration superseded it, or this migration has ended.
-    /// Reread the venue's state.
+    /// The caller should reread the venue's migration state.
     #[error("this step of the move is overtaken")]
     #[stored(since = 0)]
     StaleStep,
-    /// The received data is incomplete or differs from the source. Nothing was finalized; send the missing
-    /// data.
+    /// The data received in a venue migration or from a branch is incomplete or differs from the sender's.
+    /// Nothing was finalized; send the missing data.
     #[error("the venue is not here whole")]
     #[stored(since = 0)]
     Incomplete,
-    /// This group still owns the venue or has leftover rows of it. They must be removed first.
+    /// The destination of a migration still owns the venue or has leftover rows of it. Those rows must be
+    /// deleted first.
     #[error("rows of the venue are here already")]
     #[stored(since = 0)]
     LeftOver,
-    /// The order has no open conflict in this group. Retrying does not help.
+    /// The order has no unresolved conflict from a forced takeover in this group. Retrying does not help.
     #[error("the order is not in conflict")]
     #[stored(since = 0)]
     NoConflict,
-    /// The conflict already has a different verdict. Retrying does not help.
+    /// A different resolution was already chosen for this takeover conflict. Retrying does not help.
     #[error("something else was decided about the order before")]
     #[stored(since = 0)]
     Judged,

@@ -269,7 +269,8 @@ impl<'t> Tables<'t> {
         })
     }
 
-    /// Stores the keys of the rows that this entry wrote for migrating venues.
+    /// Stores the keys of the rows that this log entry changed in migrating venues, so that the migration can
+    /// resend those rows.
     pub(crate) fn write_notes(&mut self, notebook: &Notebook, index: u64) -> Result<(), Broken> {
         for (venue, names) in notebook.take() {
             self.notes.insert((venue, index), record::encode(&names).as_slice())?;
@@ -340,7 +341,7 @@ impl AreaCount {
     }
 }
 
-/// Seats that were taken off sale together.
+/// Seats that one command took off sale.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub(crate) struct Kill {

@@ -84,13 +84,14 @@ impl Occupancy {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 2, fields = 2)]
 pub struct Moved {
-    /// Time of the rescheduling. Orders placed earlier were made for the previous start time.
+    /// Time of the rescheduling, in Unix milliseconds. Orders placed earlier were made for the previous start
+    /// time.
     pub bought_before_ms: u64,
-    /// Deadline until which those orders get a full refund.
+    /// Deadline until which orders placed before the rescheduling get a full refund, in Unix milliseconds.
     pub whole_until_ms: u64,
 }
 
-/// Default time that a performance occupies its hall if no duration is given.
+/// Time for which a performance occupies its hall if no duration is given, in milliseconds.
 pub const LENGTH_USUAL_MS: u64 = 2 * 60 * 60 * 1_000;
 
 /// The price of a ticket.

@@ -5,7 +5,7 @@
 //! can therefore start at any time and proceed in batches while sales continue, and the [audit](crate::audit)
 //! can recompute the totals.
 //!
-//! A turnover has one entry per day with a sale or refund, and one per price type. A year of sales takes a
+//! The totals have one entry per day with a sale or refund, and one per price type. A year of sales takes a
 //! few kilobytes.
 //!
 //! Amounts are in minor units. All values are signed, because an order is subtracted before it is added
@@ -35,8 +35,8 @@ pub type Day = u32;
 /// A venue's time zone, as pairs of a start time (in Unix milliseconds) and the UTC offset in seconds that
 /// applies from then on.
 ///
-/// Nodes may have different time zone databases. The command that starts a turnover therefore carries the
-/// offsets, and all replicas use those.
+/// Nodes may have different time zone databases. The command that creates a performance's sales totals
+/// therefore carries the offsets, and all replicas use those.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5)]
 pub struct Clock(pub Vec<(u64, i32)>);
@@ -49,11 +49,12 @@ pub struct Turnover {
     pub through: OrderId,
     /// The UTC offsets that assign timestamps to days.
     pub clock: Clock,
-    /// Value of the group's id counter when counting of holds started.
+    /// Value of the group's id counter when these totals were created. Only holds with a higher counter are
+    /// counted.
     pub holds_after: u64,
-    /// Number of holds placed since then.
+    /// Number of holds placed since these totals were created.
     pub holds: i64,
-    /// Number of those holds that led to a purchase.
+    /// Number of counted holds that led to a purchase.
     pub holds_bought: i64,
     /// Orders that are paid and have valid tickets.
     pub booked: i64,
@@ -106,9 +107,9 @@ pub struct Sums {
 pub struct DaySales {
     /// Number of tickets sold that day.
     pub tickets: i64,
-    /// Number of those tickets that were cancelled, on any day.
+    /// Number of tickets sold that day that were later cancelled.
     pub cancelled: i64,
-    /// Amount paid for those tickets.
+    /// Amount paid for the tickets sold that day.
     pub sold: i64,
     /// Amount refunded that day, regardless of when the tickets were sold.
     pub refunded: i64,
@@ -120,7 +121,7 @@ pub struct DaySales {
 pub struct TypeSales {
     /// Number of tickets.
     pub tickets: i64,
-    /// Sum of their prices.
+    /// Sum of the tickets' prices, in minor units.
     pub amount: i64,
 }
 
@@ -143,7 +144,7 @@ impl Clock {
 }
 
 impl Turnover {
-    /// Creates an empty turnover.
+    /// Creates totals in which no order has been counted.
     #[must_use]
     pub fn new(clock: Clock, holds_after: u64) -> Self {
         Self {

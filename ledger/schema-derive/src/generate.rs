@@ -89,7 +89,8 @@ fn serialize(parsed: &Type, index: u32, record: &Record) -> TokenStream {
         (Style::Named, false) => (quote!(serialize_struct), quote!(SerializeStruct)),
         (Style::Named, true) => (quote!(serialize_struct_variant), quote!(SerializeStructVariant)),
     };
-    // The record ends at the last added field that is set. Unset fields before it are written to keep its position.
+    // The record ends at the last added field that is set. Earlier fields are written even if they are unset,
+    // because the encoding is positional.
     let original = record.fields.iter().filter(|field| field.since.is_none()).count();
     let mut length = quote!(#original);
     let mut writes = Vec::new();

@@ -74,7 +74,7 @@ pub fn sources(folder: &Path) -> Vec<(PathBuf, String)> {
     found
 }
 
-/// One sample in all formats.
+/// One sample's feature level and its concatenated encodings in all formats.
 struct Encoded {
     level: u16,
     bytes: Vec<u8>,

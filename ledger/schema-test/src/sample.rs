@@ -16,7 +16,8 @@ use serde::de::{self, DeserializeOwned, DeserializeSeed, Visitor};
 #[must_use]
 pub fn random<T: DeserializeOwned>(seed: u64, words: &'static [&'static str]) -> T {
     let mut rng = fastrand::Rng::with_seed(seed);
-    // Sparse values matter: in a full one, the newest field hides the feature levels of all the others.
+    // Leave many fields unset. If all were set, the newest field would determine the required feature level
+    // and hide mistakes in the levels of the others.
     let unset_percent = rng.u8(..90);
     let mut sampler = Sampler { random: Some(Random { rng, unset_percent, words }), ..Sampler::default() };
     let value = (0..10_000).find_map(|_attempt| T::deserialize(&mut sampler).ok());
@@ -29,7 +30,7 @@ pub(crate) struct Choice {
     pub(crate) variant: usize,
     /// The number of optional fields that are present.
     pub(crate) optional: usize,
-    /// A bit for each of those fields that is empty, zero or `None`.
+    /// Bit mask of the present optional fields that are empty, zero or `None`.
     pub(crate) unset: u32,
 }
 
@@ -53,7 +54,7 @@ pub(crate) struct Sampler {
     required: BTreeMap<(&'static str, Names), usize>,
     is_nested: bool,
     is_unset: bool,
-    /// Gives each scalar another value, so that misplaced fields are detected.
+    /// Gives each scalar a different value, so that misplaced fields are detected.
     counter: u8,
     random: Option<Random>,
 }
@@ -68,7 +69,7 @@ struct Random {
 pub(crate) enum Error {
     /// A record ended before its last required field.
     TooShort,
-    /// The sampler has learned from the attempt and must start again.
+    /// The sampler has discovered another required field and must build the sample again.
     Retry,
     Other(String),
 }
@@ -99,13 +100,15 @@ impl Sampler {
         if self.is_set() { self.counter } else { 0 }
     }
 
-    /// Limited to 5, the highest rating of a review, unless the sample is random.
+    /// Returns the next `u8`. Unless the sample is random, it is at most 5, so that it is also a valid review
+    /// rating.
     fn byte(&mut self) -> u8 {
         let number = self.number();
         if number == 0 || self.random.is_some() { number } else { number % 5 + 1 }
     }
 
-    /// Three capital letters, which are also a valid currency code, unless the sample is random.
+    /// Returns the next string. Unless the sample is random, it is empty or three capital letters, which are
+    /// also a valid currency code.
     fn text(&mut self) -> String {
         match (self.number(), &self.random) {
             (0, _) => String::new(),
@@ -118,7 +121,8 @@ impl Sampler {
         if let Some(random) = &mut self.random {
             random.rng.usize(..variants.len())
         } else if self.is_nested {
-            // Each enum has golden bytes of its own. Adding a variant must not change those of the types around it.
+            // Always use the first variant of a nested enum. The enum has its own golden test, and adding a
+            // variant must not change the golden bytes of the types that contain it.
             0
         } else {
             self.shape.variants = variants;
@@ -198,7 +202,7 @@ impl<'de> de::Deserializer<'de> for &mut Sampler {
         self.deserialize_str(visitor)
     }
 
-    /// Sixteen bytes, the length of an id.
+    /// Produces 16 bytes, so that the value is also a valid id.
     fn deserialize_bytes<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         visitor.visit_bytes(&u128::from(self.number()).to_be_bytes())
     }

@@ -9,7 +9,8 @@ struct OldOrder {
     total: u64,
 }
 
-/// Both added fields have the same type, so one could be read in the position of the other without an error.
+/// The record after two fields were added. Both have the same type, so decoding one in the other's position
+/// would raise no error and only a test can detect it.
 #[derive(Debug, Clone, Copy, PartialEq, Stored, Deserialize)]
 #[stored(since = 1, fields = 1)]
 struct Order {

@@ -43,8 +43,8 @@ use serde::{Deserialize, Serialize};
 
 /// A feature level: the version of the rules by which a Raft group writes and applies its log.
 ///
-/// Each release that changes what a state machine answers, writes or reads adds a level. A log entry raises the group's
-/// level, and the level never decreases.
+/// Each release that changes a state machine's responses or stored formats adds a level. A log entry raises
+/// the group's level, and the level never decreases.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Level(pub u16);
 

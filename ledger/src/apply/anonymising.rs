@@ -39,8 +39,8 @@ impl LedgerEntry<'_> {
         self.forget_charge_email(order)
     }
 
-    /// Clears the hold's customer keys while the payment is pending, so that its seats are not subtracted
-    /// from the limit twice.
+    /// Clears the hold's customer keys while the payment is pending, so that the hold's seats are not
+    /// subtracted from the customers' ticket counts a second time when the hold ends.
     fn forget_hold_customers(&mut self, order: &Order) -> Result<(), Broken> {
         if order.status != OrderStatus::AwaitingPayment {
             return Ok(());

@@ -28,8 +28,8 @@ const ENTRIES_MAX: usize = 100;
 /// A refund or dispute as reported by the gateway.
 #[derive(Clone, Copy)]
 pub(super) struct Told<'t> {
-    /// The gateway's id for the payment. It must match the order's, because an order id may have belonged to
-    /// a different purchase before a replica was restored.
+    /// The gateway's id for the payment. It must match the payment id stored in the order, because a diverged
+    /// replica may have used the same order id for a different purchase.
     pub(super) intent: &'t str,
     /// The gateway's id for the refund or dispute.
     pub(super) name: &'t str,

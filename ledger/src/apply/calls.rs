@@ -43,7 +43,8 @@ impl LedgerEntry<'_> {
         for row in self.tables.calls.range::<&IdKey>(..&end)?.take(LOOKED) {
             old.push(*row?.0.value());
         }
-        // Rows of a venue that is not sold here must not change, because it may be frozen for migration.
+        // Skip venues that this group does not sell: they may be frozen for migration, and their rows must
+        // not change.
         old.retain(|key| self.memory.sells(venue_in(key)));
         old.iter().try_for_each(|key| self.tables.calls.remove(key))
     }

@@ -39,7 +39,8 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Treated { count })
     }
 
-    /// Subtracts tickets that are being cancelled from the confirmation count.
+    /// Subtracts tickets that are being cancelled from the number of tickets whose buyers confirmed
+    /// attendance after a rescheduling.
     pub(super) fn uncount_coming(&mut self, order: &Order, tickets: &[usize]) -> Result<(), Broken> {
         if tickets.iter().all(|index| order.tickets[*index].comes_ms == 0) {
             return Ok(());

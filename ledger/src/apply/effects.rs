@@ -38,8 +38,8 @@ impl LedgerEntry<'_> {
         inventory.ok_or_else(|| Refusal::UnknownPerformance.into())
     }
 
-    /// Returns a performance's inventory and marks it for write-back. A missing performance is a fatal
-    /// inconsistency.
+    /// Returns a performance's inventory and marks it as changed, so that it is stored when the log entry
+    /// finishes. A missing performance is a fatal inconsistency.
     pub(super) fn inventory_mut(&mut self, performance: PerformanceId) -> Result<&mut Inventory, Broken> {
         self.memory.touch(performance);
         let inventory = self.memory.inventory(&self.tables, performance, self.at.index)?;
@@ -65,7 +65,7 @@ impl LedgerEntry<'_> {
     }
 
     pub(super) fn save_order(&mut self, order: &mut Order) -> Result<(), Broken> {
-        // The reader derives this field; it is never stored.
+        // Queries compute this field from the performance's terms, so always store 0.
         order.whole_until_ms = 0;
         order.changed_at_index = self.at.index;
         self.count_order(order)?;
@@ -113,8 +113,8 @@ impl LedgerEntry<'_> {
         Ok(number)
     }
 
-    /// Enqueues a notification for the buyer, if they have a language set, and for the seller's webhook
-    /// endpoints.
+    /// Enqueues a notification for the buyer and the seller's webhook endpoints. Does nothing if webhook
+    /// events are off and the buyer has no notification language.
     pub(super) fn notify(&mut self, order: &Order, notice: Notice) -> Result<(), Broken> {
         if self.tells_programs || !order.buyer.language.is_empty() {
             self.add_task(Task::Notify { order: order.id, notice, index: self.at.index })?;
@@ -152,7 +152,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Returns the number of live tickets counted toward a customer's limit for a performance.
+    /// Returns the number of held or booked tickets counted toward a customer's limit for a performance.
     pub(super) fn live_tickets(
         &self,
         performance: PerformanceId,

@@ -126,7 +126,8 @@ impl LedgerEntry<'_> {
     }
 
     pub(super) fn await_turn(&mut self, id: OrderId) -> Decided {
-        /// Length of each extension. `WAITED_MS_MAX` caps the expiry relative to the order's creation.
+        /// Each call extends the hold to this long from now, but never beyond `WAITED_MS_MAX` after the order
+        /// was placed.
         const TURN_MS: u64 = 2 * 60_000;
         const WAITED_MS_MAX: u64 = 30 * 60_000;
 

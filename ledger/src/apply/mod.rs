@@ -88,7 +88,8 @@ impl Default for Options {
     /// 1.8 million keys (about 70 MB), 4 million cached seats (about 80 MB), 100 seats per hold and unlimited
     /// holds.
     fn default() -> Self {
-        // Each of the two key generations exactly fills a hash map with 2^20 buckets.
+        // The key index has two hash maps. This value fills each one's 2^20 buckets to the maximum load
+        // factor of 7/8.
         Self {
             keys_max: 2 * 7 * (1 << 20) / 8,
             seats_cached_max: 4_000_000,
@@ -130,7 +131,7 @@ pub struct LedgerEntry<'a> {
     guards_counter_sales: bool,
 }
 
-/// The ledger's counters, persisted in the journal's memo.
+/// The ledger's id and task counters. They are stored with each journal entry, in its `memo` bytes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 struct Numbers {
     /// Counter of the last id issued.
@@ -248,23 +249,26 @@ impl Ledger {
 }
 
 impl LedgerEntry<'_> {
-    /// The feature level of the group at this entry. A rule that changes an answer or a record must depend on it.
+    /// Returns the group's feature level at this log entry. Any new rule that changes a response or a stored
+    /// record must be gated on a feature level.
     #[must_use]
     pub const fn level(&self) -> Level {
         self.level
     }
 
-    /// Turns the rules of [`levels::WEBHOOKS`] on or off for this entry, regardless of its feature level.
+    /// Turns webhook events ([`levels::WEBHOOKS`]) on or off for this entry, regardless of its feature level.
     pub const fn tell_programs(&mut self, tells: bool) {
         self.tells_programs = tells;
     }
 
-    /// Turns the rules of [`levels::HOLDERS`] on or off for this entry, regardless of its feature level.
+    /// Turns notifications about ticket transfers and late payment declines ([`levels::HOLDERS`]) on or off
+    /// for this entry, regardless of its feature level.
     pub const fn write_to_all(&mut self, writes: bool) {
         self.writes_to_all = writes;
     }
 
-    /// Turns the rules of [`levels::COUNTER_SALES`] on or off for this entry, regardless of its feature level.
+    /// Turns the safeguards for branch sales and reservations ([`levels::COUNTER_SALES`]) on or off for this
+    /// entry, regardless of its feature level.
     pub const fn guard_counter_sales(&mut self, guards: bool) {
         self.guards_counter_sales = guards;
     }
@@ -443,7 +447,7 @@ impl Numbers {
     }
 }
 
-/// Extracts the id counter from a journal memo.
+/// Extracts the id counter from the `memo` bytes of a journal entry.
 pub(crate) fn id_counter(memo: &[u8]) -> Result<u64, Broken> {
     Ok(Numbers::from_memo(memo)?.id)
 }

@@ -51,8 +51,8 @@ impl LedgerEntry<'_> {
         Ok(self.make_order(id, hold, &more, buyer, payment)?)
     }
 
-    /// Returns the customer keys that the order adds to those of its hold. Rejects the order if one of them
-    /// would exceed the ticket limit.
+    /// Returns the buyer's identities (account and e-mail address) that the hold does not yet count toward.
+    /// Rejects the order if one of them would exceed the ticket limit.
     fn more_customers(&self, hold: &Hold, limit: Limit, buyer: &Buyer) -> Result<Vec<CustomerKey>, Stop> {
         let more = buyer_keys(buyer, limit, &hold.customers);
         for customer in limit.checked(buyer, &more) {
@@ -99,8 +99,8 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Ordered { order: id, status: order.status, total })
     }
 
-    /// Removes completed tasks. Skips tasks of venues that are not sold here, because they belong to the
-    /// venue's owner.
+    /// Removes completed tasks. Skips tasks of venues that this group does not sell, because the group that
+    /// owns the venue completes them.
     pub(super) fn finish_tasks(&mut self, tasks: &[u64]) -> Decided {
         let mut finished = Vec::with_capacity(tasks.len());
         for number in tasks {

@@ -109,7 +109,7 @@ impl LedgerEntry<'_> {
         self.save_order(order)
     }
 
-    /// Marks the order as declined. Its hold can be ordered again until it expires.
+    /// Marks the order as declined. The buyer can place a new order for the same hold until it expires.
     fn decline(&mut self, order: &mut Order, payment: PaymentStatus) -> Result<(), Broken> {
         let mut hold = tables::hold_of(&*self.tables.holds, order.hold.0)?
             .ok_or_else(|| Broken::contradiction(format!("{} awaits payment without a hold", order.id)))?;
@@ -150,8 +150,9 @@ impl LedgerEntry<'_> {
         let refund_reason = if amount == order.total {
             match whereabouts {
                 Whereabouts::Held(hold) => {
-                    // If the hold has no order, its ticket limit counts move to this order. The order's keys
-                    // can differ: it may add the buyer's keys, or have none after anonymization.
+                    // If an earlier decline detached the hold from this order, the tickets are counted under
+                    // the hold's customer keys and must move to the order's. The two sets can differ: the
+                    // order may add the buyer's keys, or have none after anonymization.
                     let counted = if hold.order.is_some() { &order.customers } else { &hold.customers };
                     let (less, more) = (beside(counted, &order.customers), beside(&order.customers, counted));
                     self.take_live_tickets(order.performance, &less, places.len())?;

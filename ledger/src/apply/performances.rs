@@ -128,8 +128,8 @@ impl LedgerEntry<'_> {
         self.tables.offices.discard_scope(performance.0)?;
         self.tables.offers.remove(&id_key(performance.0))?;
         self.tables.headers.remove(&id_key(performance.0))?;
-        // Remove the row only if it exists. Removals are sent to a migration's destination, which may not
-        // support turnovers yet.
+        // Remove the sales totals only if they exist. During a migration, every removal is sent to the
+        // destination group, whose feature level may not include that table.
         if self.tables.turnovers.get(&id_key(performance.0))?.is_some() {
             self.tables.turnovers.remove(&id_key(performance.0))?;
         }

@@ -68,8 +68,8 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Ordered { order: id, status, total })
     }
 
-    /// Returns a copy of the order in the expired, unpaid state. Ticket serials are preserved, so existing
-    /// codes work once it is booked.
+    /// Returns a copy of the order in the expired, unpaid state. The tickets' code versions are preserved, so
+    /// the codes that the buyer already has work once the order is booked.
     fn lapsed(&mut self, id: OrderId, lost: &Order) -> Order {
         let mut order = Order {
             id,

@@ -1,6 +1,6 @@
 //! Incremental maintenance of sales totals.
 //!
-//! Counting starts when a command [creates](LedgerEntry::count_turnover) the performance's turnover. Existing
+//! Counting starts when a command [creates](LedgerEntry::count_turnover) the performance's totals. Existing
 //! orders are then added in batches. Changes to an order are ignored until the backfill has reached it.
 
 use std::num::NonZeroU64;
@@ -77,7 +77,8 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Replaces an order's stored contribution with its new one. Must be called before the order is written.
+    /// Updates the sales totals for a changed order: subtracts its stored version and adds the new one. Must
+    /// be called before the order is written.
     pub(super) fn count_order(&mut self, order: &Order) -> Result<(), Broken> {
         if let Some(turnover) = self.memory.turnover(&self.tables, order.performance)?
             && order.id <= turnover.through
@@ -90,7 +91,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Writes the turnovers that the entry may have changed.
+    /// Writes the sales totals that the entry may have changed.
     pub(super) fn write_turnovers(&mut self) -> Result<(), Broken> {
         for (performance, turnover) in self.memory.take_turnovers() {
             self.tables.turnovers.insert(&id_key(performance.0), record::encode(&turnover).as_slice())?;

@@ -60,8 +60,8 @@ pub(super) fn check(
     Ok(())
 }
 
-/// Verifies an entry's seal. Returns the stored link instead of the recomputed one, so that a break is
-/// reported only once.
+/// Verifies the hash, time and row count in a journal entry's trailer. Returns the stored hash link instead
+/// of the recomputed one, so that a break in the chain is not reported again for every later entry.
 fn check_seal(
     entry: &Partial,
     seal: &Seal,
@@ -81,7 +81,7 @@ fn check_seal(
     ChainLink { index, now_ms: seal.now_ms, hash: seal.hash }
 }
 
-/// Adds a chunk's rows to the report's count and returns the number of keyed rows.
+/// Adds a chunk's rows to the report's count and returns the number of rows that have an idempotency key.
 fn count_rows(mut rows: &[u8], findings: &mut Findings<'_>, name: impl Fn() -> String) -> u64 {
     let mut keyed = 0;
     while !rows.is_empty() {

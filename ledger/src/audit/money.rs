@@ -44,7 +44,7 @@ pub(super) fn faults(order: &Order) -> Vec<String> {
     check(order.balance(Account::Sales) == -valid, "the sales are not the price of its live tickets");
     check(order.balance(Account::Fees) <= 0, "its fees are negative");
     // A refund or dispute at the gateway can race with a refund requested here, which the gateway then
-    // rejects. Exclude pending refunds in that case.
+    // rejects. In that case, leave pending refunds out of the check that refunds do not exceed the payment.
     let is_there = |refund: &Refund| matches!(refund.status, RefundStatus::AtGateway { .. });
     let crossed = if order.refunds.iter().any(is_there) { requested } else { 0 };
     check(settled + requested - crossed <= captured, "more goes back than came");

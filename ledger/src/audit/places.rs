@@ -44,7 +44,8 @@ struct Books {
     last_block: Option<(SeatsKey, SeatBlock)>,
 }
 
-/// A performance's seat counts from three sources: its header, its seat blocks and the claims.
+/// A performance's seat counts from three sources: its stored counts, its seat blocks, and its holds, orders
+/// and kills.
 struct Tally {
     status: PerformanceStatus,
     seat_count: usize,
@@ -361,7 +362,8 @@ impl Books {
         Ok(())
     }
 
-    /// Checks that staged tasks exist only for venues that are being received or deleted.
+    /// Checks that outbox tasks received by a migration, but not yet enqueued, exist only for venues that are
+    /// being received or deleted.
     fn check_arriving(
         &self,
         table: &ReadOnlyTable<(u32, u64), &'static [u8]>,
@@ -417,7 +419,8 @@ impl Books {
         }
     }
 
-    /// Records a claim on a seat or area. For a seat, also checks that its stored owner matches.
+    /// Counts a seat or area admission that a hold, order or kill says it owns. For a seat, also checks that
+    /// its stored owner matches.
     fn claim(
         &mut self,
         performance: PerformanceId,

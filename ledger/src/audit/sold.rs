@@ -12,11 +12,11 @@ use crate::order::Order;
 use crate::tables::Names;
 use crate::turnover::Turnover;
 
-/// Each stored turnover, paired with its recomputed counterpart.
+/// Each performance's stored sales totals, paired with the totals recomputed from its orders.
 pub(super) struct Turnovers(BTreeMap<PerformanceId, (Turnover, Turnover)>);
 
 impl Turnovers {
-    /// Reads the turnovers of all venues whose data is complete here.
+    /// Reads the sales totals of all venues whose data is complete here.
     pub(super) fn read(
         state: &ReadTransaction,
         names: &Names,
@@ -24,7 +24,7 @@ impl Turnovers {
         findings: &mut Findings<'_>,
     ) -> Result<Self, Broken> {
         let table = match state.open_table(names.turnovers()) {
-            // The database predates the turnover table.
+            // The database predates the table of sales totals.
             Err(TableError::TableDoesNotExist(_)) => return Ok(Self(BTreeMap::new())),
             table => table?,
         };

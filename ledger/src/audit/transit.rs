@@ -74,8 +74,8 @@ pub(super) fn check_conflicts(
 /// Returns whether the venue's data is complete here and must be consistent.
 pub(super) fn is_whole(standings: &BTreeMap<u32, Standing>, venue: u32) -> bool {
     standings.get(&venue).is_none_or(|standing| {
-        // A group that yielded a venue no longer owns it, but keeps all its rows until the conflicts are
-        // resolved.
+        // After a forced takeover, the previous group no longer owns the venue but keeps all of its rows
+        // until the conflicts are resolved.
         standing.owned_at().is_some() || matches!(standing.stage, Stage::Yielded(_))
     })
 }

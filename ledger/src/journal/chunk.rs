@@ -38,7 +38,7 @@ pub(crate) struct Row<'a> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Seal {
     pub(crate) now_ms: u64,
-    /// Number of keyed rows in the journal up to and including this entry.
+    /// Number of rows with an idempotency key in the journal, up to and including this entry.
     pub(crate) rows_keyed: u64,
     pub(crate) memo: Vec<u8>,
     pub(crate) hash: [u8; 32],
@@ -84,13 +84,14 @@ impl Seal {
     }
 }
 
-/// Appends the chunk trailer and checksum. Pass the seal for an entry's last chunk.
+/// Appends the chunk trailer and checksum. `seal` must be set for the last chunk of a journal entry, and only
+/// for that chunk.
 pub(super) fn close(rows: &mut Vec<u8>, seal: Option<&Seal>) {
     match seal {
         None => rows.push(CONTINUED),
         Some(seal) => {
             rows.extend_from_slice(&seal.memo);
-            // The cast is safe: a memo holds only a few counters.
+            // The cast is safe: `memo` holds only a few counters.
             rows.extend_from_slice(&(seal.memo.len() as u16).to_le_bytes());
             rows.extend_from_slice(&seal.now_ms.to_le_bytes());
             rows.extend_from_slice(&seal.rows_keyed.to_le_bytes());

@@ -19,7 +19,7 @@ pub(super) struct Keys {
     generation_len: u64,
     young: HashMap<Id, Location>,
     old: HashMap<Id, Location>,
-    /// Total number of keyed rows in the journal.
+    /// Total number of journal rows that have an idempotency key.
     rows: u64,
 }
 
@@ -46,7 +46,7 @@ impl Keys {
         self.young.get(&id).or_else(|| self.old.get(&id)).copied()
     }
 
-    /// Adds the next keyed row.
+    /// Indexes the idempotency key of a row that was just appended to the journal.
     pub(super) fn push(&mut self, id: u128, at: Location) {
         self.young.insert(halves(id), at);
         self.rows += 1;
@@ -57,8 +57,8 @@ impl Keys {
         }
     }
 
-    /// Resets the index for a journal with `rows` keyed rows. Returns the number of the first row that the
-    /// caller must restore.
+    /// Empties the index for a journal in which `rows` rows have an idempotency key. Returns the zero-based
+    /// number of the first such row that the caller must reinsert.
     pub(super) fn restart(&mut self, rows: u64) -> u64 {
         self.young.clear();
         self.old.clear();
@@ -66,7 +66,8 @@ impl Keys {
         (rows / self.generation_len).saturating_sub(1) * self.generation_len
     }
 
-    /// Reinserts the keyed row with this zero-based number.
+    /// Reinserts a key while the index is rebuilt. `number` is the row's zero-based position among all rows
+    /// that have a key.
     pub(super) fn restore(&mut self, number: u64, id: u128, at: Location) {
         let young = number / self.generation_len == self.rows / self.generation_len;
         let generation = if young { &mut self.young } else { &mut self.old };

@@ -140,7 +140,8 @@ impl Journal {
         visitor.table(definition(&self.table))
     }
 
-    /// Returns the memo of the last entry, or an empty slice if there is no entry yet.
+    /// Returns the caller-defined bytes stored with the last entry, or an empty slice if there is no entry
+    /// yet.
     #[must_use]
     pub fn memo(&self) -> &[u8] {
         &self.memo
@@ -267,14 +268,14 @@ pub fn head(state: &ReadTransaction, table: &str) -> Result<Option<ChainLink>, B
     link_upto(state, table, u64::MAX)
 }
 
-/// Returns the memo of the last entry, or an empty vector if there is no entry yet.
+/// Returns the caller-defined bytes stored with the last entry, or an empty vector if there is no entry yet.
 pub(crate) fn last_memo(state: &ReadTransaction, table: &str) -> Result<Vec<u8>, Broken> {
     let table = state.open_table(definition(table))?;
     Ok(last_seal(&table, u64::MAX)?.map_or_else(Vec::new, |(_link, seal)| seal.memo))
 }
 
-/// Returns the keyed responses of venue `owner` recorded after log index `after` and no earlier than
-/// `since_ms`. The result holds the most recent `max` responses, oldest first.
+/// Returns the responses stored under idempotency keys for venue `owner` after log index `after` and no
+/// earlier than `since_ms`. The result holds the most recent `max` responses, oldest first.
 ///
 /// # Errors
 /// Fails on a storage error or a corrupt record.

@@ -16,8 +16,8 @@ pub struct Conflict {
     pub origin: Origin,
     /// The chosen resolution, if one has been chosen.
     pub verdict: Option<Verdict>,
-    /// Number of verdicts given so far. Requests to the new owner include it, so that each response belongs
-    /// to one verdict.
+    /// Number of times a resolution has been chosen. Requests to the venue's new owner include it, so that a
+    /// response to an earlier choice is not mistaken for a response to the current one.
     pub verdicts: u32,
     /// The new owner's reason for rejecting a `Keep` verdict.
     pub objection: Option<String>,
@@ -63,7 +63,7 @@ pub enum End {
     /// The new owner's version was accepted.
     #[stored(since = 0)]
     Left,
-    /// The new owner has the same version.
+    /// The new owner already has an identical version of the order.
     #[stored(since = 0)]
     Same,
     /// No action was needed: the order was never paid or was already cancelled.

@@ -101,10 +101,10 @@ pub struct Step {
 /// The action of a migration step. See the module documentation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Act {
-    /// Starts an attempt. The returned [`Standing`] contains the attempt number.
+    /// Starts a migration attempt at the source. The returned [`Standing`] contains the attempt number.
     #[stored(since = 0)]
     Prepare,
-    /// Freezes the venue.
+    /// Freezes the venue at the source, which then rejects writes to it.
     #[stored(since = 0, fields = 1)]
     Depart {
         /// The attempt that copied the venue.
@@ -120,13 +120,13 @@ pub enum Act {
         /// Maximum number of rows to delete.
         limit: u32,
     },
-    /// Makes the destination accept pieces of an attempt.
+    /// Makes the destination accept row batches from one migration attempt.
     #[stored(since = 0, fields = 1)]
     Await {
         /// The attempt number.
         attempt: u64,
     },
-    /// Stores a piece at the destination.
+    /// Stores a batch of rows at the destination.
     #[stored(since = 0)]
     Arrive(Piece),
     /// Performs the cutover: the destination starts selling the venue.
@@ -176,7 +176,7 @@ pub enum Act {
         /// The final outcome.
         end: End,
     },
-    /// Imports an order from a group that has yielded the venue.
+    /// Imports an order from the group that owned the venue before a forced takeover.
     #[stored(since = 0)]
     Adopt(Box<Adoption>),
 }
@@ -217,8 +217,8 @@ pub struct Adoption {
     pub order: Order,
     /// The layout version that the order's seat indices refer to.
     pub layout_version: u32,
-    /// Whether the payment counts toward the day it was captured instead of the day of the import. Requires
-    /// feature level 6.
+    /// Whether the sales totals count the payment on the day it was captured instead of the day of the
+    /// import. Requires feature level 6.
     #[stored(since = 6)]
     #[serde(default)]
     pub keeps_day: bool,
@@ -228,7 +228,7 @@ pub struct Adoption {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Settlement {
-    /// The attempt's last piece, which completes the venue's data.
+    /// The last batch of rows, which completes the venue's data.
     pub last: Piece,
     /// Digest of all of the venue's rows at the frozen source.
     pub digest: Digest,
@@ -242,7 +242,7 @@ pub struct Settlement {
 pub struct Departure {
     /// The source's id counter. The new owner continues from at least this value, so no id is issued twice.
     pub counter: u64,
-    /// The source's chain link at or after the handover.
+    /// The link of the source journal's hash chain at or after the handover.
     pub link: ChainLink,
 }
 
@@ -300,7 +300,7 @@ pub struct Copying {
 pub struct Arrival {
     /// Number of the attempt being accepted.
     pub attempt: u64,
-    /// Number of pieces received in this attempt.
+    /// Number of row batches received in this attempt.
     pub pieces: u64,
     /// The source's log index up to which all changes have arrived, or 0 until the first full copy is
     /// complete.
@@ -343,7 +343,8 @@ impl Standing {
         }
     }
 
-    /// Returns whether this group is responsible for expiring a hold with this order.
+    /// Returns whether this group is responsible for expiring a hold. `order` is the order placed for that
+    /// hold, if any.
     #[must_use]
     pub(crate) fn has_lapse(self, order: Option<OrderId>) -> bool {
         match self.stage {

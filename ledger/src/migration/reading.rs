@@ -103,7 +103,8 @@ impl Reader<'_> {
         Ok(self.chain_head()?.map_or(0, |link| link.index))
     }
 
-    /// Returns the id counter and chain link that a venue's new owner needs, as of this snapshot.
+    /// Returns the id counter and the last link of the journal's hash chain, which a venue's new owner needs,
+    /// as of this snapshot.
     ///
     /// # Errors
     /// Fails on a storage error, a corrupt record or an empty journal.
@@ -113,8 +114,8 @@ impl Reader<'_> {
         Ok(Departure { counter: crate::apply::id_counter(&memo)?, link })
     }
 
-    /// Calls `visit` for every row of a venue, in transfer encoding. Includes outbox tasks but not staged
-    /// ones.
+    /// Calls `visit` for every row of a venue, in transfer encoding. Includes outbox tasks, except those
+    /// received by an unfinished incoming migration.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record, or with the error that `visit` returns.
@@ -244,8 +245,8 @@ impl Reader<'_> {
         Ok(digest)
     }
 
-    /// Returns the venue's keyed responses recorded after log index `after` and no earlier than `since_ms`.
-    /// The result holds the most recent `max` responses, oldest first.
+    /// Returns the venue's responses stored under idempotency keys after log index `after` and no earlier
+    /// than `since_ms`. The result holds the most recent `max` responses, oldest first.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.

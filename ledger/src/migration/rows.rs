@@ -106,7 +106,7 @@ pub struct KeptAnswer {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct Piece {
-    /// The attempt that the piece belongs to.
+    /// The migration attempt that this batch belongs to.
     pub attempt: u64,
     /// Zero-based sequence number within the attempt.
     pub number: u64,
@@ -114,14 +114,15 @@ pub struct Piece {
     pub rows: Vec<Row>,
     /// Stored responses for idempotency keys.
     pub answers: Vec<KeptAnswer>,
-    /// If set, this piece completes all of the source's changes up to this log index.
+    /// If set, the destination has all of the source's changes up to this log index once it has stored this
+    /// batch.
     pub through: Option<u64>,
     /// BLAKE3 hash of the other fields.
     pub checksum: [u8; 32],
 }
 
 impl Piece {
-    /// Creates a piece and computes its checksum.
+    /// Creates a batch and computes its checksum.
     #[must_use]
     pub fn new(
         attempt: u64,

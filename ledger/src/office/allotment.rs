@@ -89,7 +89,7 @@ pub enum Block {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 10)]
 pub struct Allotment {
-    /// Id of the allotment, and of the kill that keeps its seats off sale at the venue.
+    /// Id of the allotment. The record that keeps its seats off sale at the venue has the same id.
     pub id: AllotmentId,
     /// The performance that the seats belong to.
     pub performance: PerformanceId,
@@ -99,12 +99,12 @@ pub struct Allotment {
     pub seats: u32,
     /// Number of seats reported as sold.
     pub sold: u32,
-    /// Number of entries reported.
+    /// Number of sales and voids that the branch has reported.
     pub reported: u32,
     /// Time at which the branch must relinquish the allotment, in milliseconds before the start. `None` means
     /// one day after the start.
     pub back_ms_before: Option<u64>,
-    /// Whether the branch's standing rule created the allotment.
+    /// Whether the allotment was created automatically by the branch's [`StandingRule`].
     pub is_by_rule: bool,
     /// Current status of the allotment.
     pub status: AllotmentStatus,
@@ -150,7 +150,7 @@ pub struct Lot {
     pub category: u8,
     /// Accessibility role of the seat.
     pub kind: SeatKind,
-    /// Whether the seat is not adjacent to the previous one.
+    /// Whether an aisle or gap separates the seat from the previous one.
     pub apart: bool,
 }
 
@@ -162,8 +162,8 @@ pub struct Grant {
     pub allotment: Allotment,
     /// The performance's terms.
     pub terms: Terms,
-    /// Version of the terms; the higher one wins. It pairs the venue's epoch with the performance's sequence
-    /// number, because a takeover can reset the latter.
+    /// Version of the terms; a branch keeps the highest version that it receives. The venue's migration epoch
+    /// comes first, because a forced takeover can move the performance's sequence number backward.
     pub seq: (u64, u64),
     /// The allotted seats, best rows first.
     pub lots: Vec<Lot>,
@@ -185,14 +185,14 @@ pub struct Consignment {
     pub back_ms_before: Option<u64>,
     /// Number of orders sold.
     pub orders: u32,
-    /// Number of entries logged.
+    /// Number of sales and voids in the branch's sales log for this allotment.
     pub entries: u32,
     /// Whether the branch has given up the right of sale.
     pub is_relinquished: bool,
 }
 
 impl Consignment {
-    /// Returns whether `till` has an unconfirmed card payment for a sale from this consignment.
+    /// Returns whether `till` has an unconfirmed card payment for a sale from this allotment.
     #[must_use]
     pub fn is_unpaid_at(&self, till: &Till) -> bool {
         till.unpaid.iter().any(|due| due.amount > 0 && self.id.has_order(due.order, self.orders))
@@ -321,14 +321,14 @@ pub enum VenueAct {
 /// A request from a branch to its venue. All variants are idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Claim {
-    /// Requests the allotment defined by the branch's standing rule.
+    /// Requests the automatic allotment defined by the branch's [`StandingRule`].
     #[stored(since = 7)]
     ByRule,
-    /// Reports an allotment's entries, starting at the given zero-based entry number. Duplicates, and reports
-    /// that would leave a gap, are ignored.
+    /// Reports sales and voids from an allotment's sales log, starting at the given zero-based entry number.
+    /// Duplicates, and reports that would leave a gap, are ignored.
     #[stored(since = 7, fields = 3)]
     Report(AllotmentId, u32, Vec<Entry>),
-    /// Reports that the branch relinquished an allotment, with its final number of entries.
+    /// Reports that the branch relinquished an allotment, with the final length of its sales log.
     #[stored(since = 7, fields = 2)]
     Reclaim(AllotmentId, u32),
 }

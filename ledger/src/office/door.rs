@@ -13,7 +13,7 @@ use serde::Deserialize;
 use crate::ids::{PerformanceId, TicketId};
 use crate::order::{Order, TicketStatus};
 
-/// Maximum number of passages stored per ticket. The first and the most recent ones are kept.
+/// Maximum number of entries and exits stored per ticket. The first and the most recent ones are kept.
 pub const PASSAGES_MAX: usize = 64;
 /// Upper bound of an open-ended range: JavaScript's largest safe integer.
 pub const ENDLESS: u64 = (1 << 53) - 1;
@@ -145,8 +145,8 @@ pub enum Denial {
 }
 
 impl Order {
-    /// Returns the reason, independent of the door rules, why the code with this ticket index and serial is
-    /// invalid, if it is.
+    /// Returns the reason why a scanned code is invalid for this order, or `None` if it is valid. `index` and
+    /// `serial` come from the code. Door rules are not considered.
     #[must_use]
     pub fn denial(&self, index: u8, serial: u32) -> Option<Denial> {
         let Some(ticket) = self.tickets.get(usize::from(index)) else { return Some(Denial::Unknown) };
@@ -183,7 +183,7 @@ pub struct Scan {
     pub ticket: TicketId,
     /// The performance id in the code.
     pub performance: PerformanceId,
-    /// The serial in the code.
+    /// The version number in the code, which changes when the ticket is transferred or reissued.
     pub serial: u32,
     /// The gate's name; may be empty.
     pub gate: String,
@@ -200,7 +200,7 @@ pub struct Scan {
 pub struct Verdict {
     /// The reason for denial, or `None` if the person may pass.
     pub denial: Option<Denial>,
-    /// The earliest other entry with this ticket.
+    /// The first time that this ticket was used to enter, not counting this scan.
     pub first: Option<Passage>,
     /// The performance's attendance counts after the scan.
     pub count: Visitors,
@@ -214,9 +214,9 @@ pub struct Attendance {
     pub entries: u32,
     /// Number of exits. Never exceeds `entries`.
     pub exits: u32,
-    /// Up to [`PASSAGES_MAX`] passages, in the order in which the ledger received them.
+    /// Up to [`PASSAGES_MAX`] entries and exits, in the order in which the ledger received them.
     pub passages: Vec<Passage>,
-    /// Time at which the ledger received the last passage, in Unix milliseconds.
+    /// Time at which the ledger received the last entry or exit, in Unix milliseconds.
     pub changed_at_ms: u64,
 }
 

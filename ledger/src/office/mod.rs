@@ -74,7 +74,7 @@ pub enum OfficeOutcome {
     /// Id of the allotment.
     #[stored(since = 7)]
     Allotted(AllotmentId),
-    /// Number of the allotment's entries that the venue has received.
+    /// Number of the branch's sales and voids for the allotment that the venue has received.
     #[stored(since = 7)]
     Reported(u32),
     /// The order that a reseller sold.

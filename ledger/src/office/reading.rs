@@ -140,7 +140,8 @@ impl Reader<'_> {
         self.one(branch.0, id.0)
     }
 
-    /// Returns up to `limit` entries of a consignment, starting at entry number `first`.
+    /// Returns up to `limit` entries of a branch's sales log for an allotment, starting at entry number
+    /// `first`.
     pub fn entries(
         &self,
         branch: OfficeId,

@@ -97,7 +97,7 @@ pub(crate) struct Reported(pub(crate) AllotmentId);
 #[stored(since = 7)]
 pub(crate) struct Undone(pub(crate) Unpaid);
 
-/// An entry in a consignment's sales log.
+/// An entry in a branch's sales log for an allotment.
 #[derive(Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
 pub(crate) struct Logged {
@@ -105,7 +105,7 @@ pub(crate) struct Logged {
     pub(crate) is_void: bool,
 }
 
-/// Returns the scope shared by all branches in this partition.
+/// Returns the key prefix under which a group stores the names of the branches that it hosts.
 pub(crate) const fn group_scope(partition: u32) -> u128 {
     pack(0, partition, 0, 0)
 }
@@ -185,8 +185,8 @@ impl NotedRows<'_, 32> {
         self.insert(&key::<T>(scope, item), &record::encode(row))
     }
 
-    /// Removes a row. A row that does not exist is not tracked as changed, because the venue may be migrating
-    /// to a group that does not support offices.
+    /// Removes a row. If the row does not exist, no change is recorded for a migration, because the
+    /// destination group's feature level may not include the office table.
     pub(crate) fn discard<T: Kept>(&mut self, scope: u128, item: u128) -> Result<(), Broken> {
         let key = key::<T>(scope, item);
         self.remove_range(&key, &key)

@@ -401,8 +401,8 @@ pub struct Reservation {
     pub name: String,
     /// The customer's phone number. May be empty.
     pub phone: String,
-    /// Time at which the seats go back on sale, in milliseconds before the start. It follows a rescheduled
-    /// start.
+    /// Time at which the seats go back on sale, in milliseconds before the start. If the performance is
+    /// rescheduled, the deadline moves with it.
     pub until_ms_before: u64,
 }
 

@@ -1,5 +1,5 @@
-//! A fast decoder for turnover records. An analytics query reads thousands of them, each with about a hundred
-//! days.
+//! A fast decoder for records of sales totals. An analytics query reads thousands of them, each with about a
+//! hundred days.
 //!
 //! It returns the same value as [`record::decode`] but is faster, because it hard-codes the field layout.
 //! Records with an unexpected encoding fall back to the generic decoder.
@@ -16,10 +16,10 @@ use crate::record;
 /// Maximum number of days to preallocate, so that a corrupt length cannot cause a large allocation.
 const DAYS_EXPECTED: usize = 1_024;
 
-/// Verifies the checksum and decodes a turnover.
+/// Verifies the checksum and decodes a performance's sales totals.
 ///
 /// # Errors
-/// Returns [`Broken::Damaged`] if the bytes are not a turnover record.
+/// Returns [`Broken::Damaged`] if the bytes are not a record of sales totals.
 pub(crate) fn read(bytes: &[u8]) -> Result<Turnover, Broken> {
     let content = record::unseal(bytes)?;
     Record(content).turnover().map_or_else(|| record::decode_bare(content), Ok)
@@ -160,7 +160,7 @@ mod tests {
     use super::*;
     use crate::turnover::EVERY_ORDER;
 
-    /// Builds a turnover with positive and negative integers of every encoded width.
+    /// Builds sales totals with positive and negative integers of every encoded width.
     fn turnover(days: u32) -> Turnover {
         let mut turnover = Turnover::new(Clock(vec![(0, -21_600), (1 << 41, 3_600)]), 1 << 39);
         (turnover.through, turnover.holds, turnover.booked) = (EVERY_ORDER, -1, i64::MIN);

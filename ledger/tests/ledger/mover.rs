@@ -11,12 +11,12 @@ pub(crate) struct Mover {
     pub(crate) epoch: u64,
     pub(crate) attempt: u64,
     pub(crate) pieces: u64,
-    /// Maximum number of rows per piece.
+    /// Maximum number of rows per batch.
     pub(crate) rows_max: usize,
 }
 
 impl Mover {
-    /// Starts an attempt.
+    /// Starts a migration attempt at the source ledger.
     pub(crate) fn prepare(from: &mut Stage, epoch: u64, rows_max: usize) -> Self {
         let stands = from.command(step(epoch, Act::Prepare)).unwrap();
         let Outcome::Stands(Standing { stage: At::Copied(copying) | At::Departed(copying), .. }) = stands
@@ -60,7 +60,7 @@ impl Mover {
         for piece in pieces {
             let piece = Piece::new(self.attempt, self.pieces, piece.rows, piece.answers, piece.through);
             let arrived = to.command(step(self.epoch, Act::Arrive(piece.clone())))?;
-            // A duplicate piece is ignored.
+            // A duplicate batch is ignored.
             assert_eq!(to.command(step(self.epoch, Act::Arrive(piece)))?, arrived);
             self.pieces += 1;
         }

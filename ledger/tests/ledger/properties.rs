@@ -106,8 +106,8 @@ impl Pair {
         }
     }
 
-    /// Periodically advances the turnover backfill, which the audit then checks against the orders. The
-    /// reference model is not affected.
+    /// Periodically adds a batch of orders to the sales totals, which the audit then checks against the
+    /// orders. The reference model is not affected.
     fn count_turnover(&mut self) -> Result<(), TestCaseError> {
         if self.story.len() % 5 == 4 {
             let clock = Clock(vec![(0, 3_600), (START_MS + 200_000, 7_200)]);
@@ -413,7 +413,7 @@ fn retell(story: &[(u64, Request)], per_entry: usize, restarts: bool) -> Stage {
     stage
 }
 
-/// Returns a ledger's seats, orders and turnover, with log indices cleared.
+/// Returns a ledger's seats, orders and sales totals, with log indices cleared.
 fn sold(stage: &Stage) -> (Vec<SeatStatus>, Vec<u32>, BTreeMap<OrderId, Order>, Option<Turnover>) {
     stage.read(|reader| {
         let now = reader.availability(PERFORMANCE).unwrap().unwrap();

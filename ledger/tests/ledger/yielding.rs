@@ -42,7 +42,8 @@ fn read(stage: &Stage, order: OrderId) -> Order {
     stage.read(|reader| reader.order(order)).unwrap().unwrap()
 }
 
-/// Makes `to` own the venue as `from` currently has it, without informing `from`. Returns the takeover base.
+/// Makes `to` own the venue as `from` currently has it, without informing `from`. Returns the point in the
+/// history of `from` at which the data was copied.
 fn take_over(from: &Stage, to: &mut Stage) -> Departure {
     to.now_ms = from.now_ms;
     let (rows, digest, base) = from.read(|reader| {

@@ -14,8 +14,8 @@ use crate::tables::{self, order_key};
 use crate::terms::PerformanceStatus;
 
 impl LedgerEntry<'_> {
-    /// Imports an order and books its seats. An existing order was already adopted and is left unchanged,
-    /// unless it came from a branch's report.
+    /// Imports an order and books its seats. An order that already exists here is left unchanged, unless a
+    /// branch's sales report created it.
     pub(super) fn adopt(&mut self, venue: u32, adoption: &Adoption) -> Decided {
         let mut order = adoption.order.clone();
         if order.id.partition() != venue || order.performance.partition() != venue {
@@ -44,7 +44,8 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    /// Rejects the adoption if the order is unsettled or its seats cannot be booked here.
+    /// Rejects the adoption if the order has a pending payment or refund, or if its seats cannot be booked
+    /// here.
     fn check_places(&mut self, adoption: &Adoption, places: &[PricedPlace]) -> Result<(), Stop> {
         let Adoption { order, layout_version, .. } = adoption;
         let inventory = self.inventory(order.performance)?;

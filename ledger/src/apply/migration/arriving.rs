@@ -31,7 +31,7 @@ impl LedgerEntry<'_> {
         Ok(digest)
     }
 
-    /// Stores the rows and responses of a piece.
+    /// Stores one batch of a migration: its rows and its responses for idempotency keys.
     pub(super) fn put_piece(&mut self, venue: u32, piece: &Piece) -> Result<(), Broken> {
         for row in &piece.rows {
             self.put_row(venue, row)?;
@@ -69,8 +69,8 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// Stores an incoming order. Its `changed_at_index` becomes the current entry, whose chain link is its
-    /// proof in this group.
+    /// Stores an incoming order. Its `changed_at_index` is set to the current log index, because the source's
+    /// indices mean nothing in this group's journal.
     fn put_order(&mut self, name: &RowName, value: Option<&[u8]>) -> Result<(), Broken> {
         let key = name.key::<16>()?;
         let Some(value) = value else { return Err(Broken::damaged("an order is never removed")) };
@@ -117,8 +117,8 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Moves the staged tasks into the outbox under local task numbers, and updates the records that refer to
-    /// them.
+    /// Moves the tasks received during the migration into the outbox under new local task numbers, and
+    /// updates the records that refer to them.
     pub(super) fn number_tasks(&mut self, venue: u32) -> Result<(), Broken> {
         let mut tasks: Vec<Task> = Vec::new();
         for row in self.tables.arriving.range((venue, 0)..=(venue, u64::MAX))? {
@@ -184,8 +184,8 @@ fn value_in<const N: usize>(
     Ok(table.get(name.key::<N>()?)?.map(|bytes| bytes.value().to_vec()))
 }
 
-/// Validates a piece before any of it is written. Rejects it if it is out of sequence or corrupt, or if a row
-/// is malformed or belongs to another venue.
+/// Validates a batch of migrated rows before any of it is written. Rejects a batch that is out of sequence or
+/// corrupt, or that has a malformed row or a row of another venue.
 pub(super) fn check_next(venue: u32, arrival: Arrival, piece: &Piece) -> Result<(), Stop> {
     if piece.number != arrival.pieces || !piece.is_sound() {
         return Err(Refusal::Incomplete.into());

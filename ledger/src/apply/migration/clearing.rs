@@ -27,7 +27,8 @@ impl LedgerEntry<'_> {
         left -= clear_rows(&mut self.tables.turnovers, venue, left)?;
         left -= self.clear_office(venue, left)?;
         left -= self.clear_tasks(venue, left)?;
-        // Delete performances only after their dependent rows, which are found through them.
+        // Delete the performances last, because their ids are needed to find their orders, seats and customer
+        // counts.
         if left > 0 {
             performances.iter().for_each(|performance| self.memory.forget(*performance));
             left -= clear_rows(&mut self.tables.headers, venue, left)?;
@@ -94,7 +95,8 @@ impl LedgerEntry<'_> {
         Ok(keys.len())
     }
 
-    /// Deletes up to `limit` of the venue's outbox tasks and staged tasks. Returns the number deleted.
+    /// Deletes up to `limit` of the venue's outbox tasks, including those received by an unfinished
+    /// migration. Returns the number deleted.
     fn clear_tasks(&mut self, venue: u32, limit: usize) -> Result<usize, Broken> {
         let mut numbers = Vec::new();
         for row in self.tables.outbox.range::<u64>(..)? {

@@ -265,8 +265,8 @@ impl LedgerEntry<'_> {
         Ok(holds)
     }
 
-    /// Returns whether the venue has layouts or performances here. If it has no migration state, that means
-    /// it was created in this group.
+    /// Returns whether the venue has layouts or performances here. A venue that has such rows but no
+    /// migration state was created in this group.
     fn has_rows(&self, venue: u32) -> Result<bool, Broken> {
         let is_its = |key: &[u8]| venue_in(key) == venue;
         for row in self.tables.layouts.range::<&SeatsKey>(..)? {

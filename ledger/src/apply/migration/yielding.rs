@@ -15,7 +15,7 @@ use crate::record;
 use crate::refusal::Refusal;
 use crate::tables::{self, PairKey, order_key, split_pair};
 
-/// Cancellation reason shown to the buyer of an order that was not kept.
+/// Cancellation reason shown to the buyer when a takeover conflict is resolved with a refund.
 const REASON: &str = "The box office that sold it was cut off, and the venue had been taken over.";
 
 impl LedgerEntry<'_> {
@@ -89,8 +89,8 @@ impl LedgerEntry<'_> {
                 self.note_at_gateway(id, Told { intent, name, amount: *amount, act: *act })?
             }
         };
-        // All checks passed; no rejection past this point. A payment that arrives after a refund verdict is
-        // refunded immediately.
+        // All checks passed; no rejection past this point. If the conflict is being resolved with a refund, a
+        // late payment is refunded immediately.
         if conflict.verdict == Some(Verdict::Refund) {
             let mut order = self.order(id)?;
             self.give_back(&mut order)?;
@@ -134,7 +134,8 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    /// Prepares a yielded venue for deletion. Rejects the command if any conflict is still open.
+    /// Prepares the deletion of a venue that another group has taken over. Rejects the command if any
+    /// conflict is still open.
     pub(super) fn lay_down(&mut self, venue: u32) -> Result<(), Stop> {
         for row in self.tables.conflicts.range((venue, 0)..=(venue, u128::MAX))? {
             if record::decode::<Conflict>(row?.1.value())?.is_open() {

@@ -1,5 +1,5 @@
-//! The venue's side of allotments: granting seats to branches and reclaiming them. Allotted seats are stored
-//! as a kill that cannot be revived.
+//! The venue's side of allotments: granting seats to branches and reclaiming them. The venue stores allotted
+//! seats as killed (off sale), and rejects commands to put them back on sale.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -22,7 +22,8 @@ use crate::refusal::Refusal;
 use crate::tables::{self, Kill, id_key};
 use crate::terms::Terms;
 
-/// Minimum number of seats that a share takes from a row, so that a family can sit together.
+/// Minimum number of seats that a percentage allotment takes from each row that it uses, so that a family can
+/// sit together.
 const RUN_SEATS_MIN: usize = 4;
 
 impl LedgerEntry<'_> {
@@ -85,7 +86,7 @@ impl LedgerEntry<'_> {
         if is_in_the_way { Err(OfficeRefusal::Allotted.into()) } else { Ok(()) }
     }
 
-    /// Rejects reviving a kill that backs an allotment.
+    /// Rejects putting killed seats back on sale if they are off sale because they are allotted to a branch.
     pub(in crate::apply) fn check_revivable(
         &self,
         performance: PerformanceId,
@@ -226,7 +227,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    /// Returns the allotment that a branch's claim refers to. If a takeover of the venue may have lost the
+    /// Returns the allotment that a branch's request refers to. If a takeover of the venue may have lost the
     /// record, returns a placeholder with the status `Seized`.
     fn claimed(
         &mut self,
@@ -280,8 +281,8 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// Selects up to `max` vacant seats for a share and returns them sorted. Seats are taken from the start of
-/// each row, spread across the rows as evenly as vacancies allow.
+/// Selects up to `max` vacant seats for a percentage allotment and returns them sorted. Seats are taken from
+/// the start of each row, spread across the rows as evenly as vacancies allow.
 fn seats_of(inventory: &Inventory, layout: &Layout, share: &Share, max: usize) -> Vec<SeatIndex> {
     let mut by_section: BTreeMap<u16, Vec<(&str, Range<SeatIndex>)>> = BTreeMap::new();
     let mut first = 0;

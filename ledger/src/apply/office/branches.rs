@@ -13,12 +13,12 @@ use crate::office::{OfficeOutcome, OfficeRefusal};
 use crate::order::Buyer;
 use crate::refusal::Refusal;
 
-/// The consignment that a sale is made from.
+/// The allotment from which a branch makes a sale, as the branch has recorded it.
 pub(super) struct Pick {
     pub(super) consignment: Consignment,
     /// The branch's name.
     pub(super) channel: String,
-    /// The consignment's unsold seats before the sale.
+    /// The allotment's unsold seats before the sale.
     lots: Vec<Lot>,
 }
 
@@ -53,12 +53,12 @@ impl LedgerEntry<'_> {
         if allotment.branch != branch || allotment.performance.partition() != branch.venue() {
             return Err(unknown("allotment"));
         }
-        // Consignments are never deleted, so the same seats cannot be accepted twice.
+        // A branch never deletes its record of an allotment, so the same seats cannot be accepted twice.
         let consignment = match self.tables.offices.one::<Consignment>(branch.0, id.0)? {
             Some(known) if known.seq >= *seq => return Ok(()),
             Some(known) => Consignment { terms: terms.clone(), seq: *seq, ..known },
-            // The venue has reports that this ledger has no record of, so accepting could sell those seats
-            // again.
+            // The venue has received sales reports for this allotment, but this branch has no record of it.
+            // Accepting it could sell the reported seats again.
             None if allotment.reported > 0 => return Err(unknown("allotment")),
             None => {
                 self.tables.offices.keep(branch.0, id.0, &Lots(lots.clone()))?;
@@ -88,7 +88,7 @@ impl LedgerEntry<'_> {
         Ok(OfficeOutcome::Resold(order).into())
     }
 
-    /// Selects the seats for a sale. They must all come from one consignment.
+    /// Selects the seats for a sale. They must all come from one allotment.
     pub(super) fn pick(&self, branch: OfficeId, sale: &Sale) -> Result<(Pick, Vec<PricedPlace>), Stop> {
         let Wanted::Free(wanted) = &sale.places else { return Err(OfficeRefusal::OtherOffice.into()) };
         selection::check_quantity(wanted, self.limits.places_max())?;
@@ -132,8 +132,8 @@ impl LedgerEntry<'_> {
         self.log_entry(branch, consignment, &sold)
     }
 
-    /// Checks that an order can be voided: only by the till session that sold it, and only until the
-    /// consignment is relinquished.
+    /// Checks that an order can be voided: only by the till session that sold it, and only until the branch
+    /// has relinquished the allotment.
     pub(super) fn check_void(
         &self,
         branch: OfficeId,
@@ -167,7 +167,8 @@ impl LedgerEntry<'_> {
         sold: &BranchOrder,
     ) -> Result<(), Broken> {
         let (rows, id, order) = (&mut self.tables.offices, consignment.id, sold.sale.order);
-        // Reread the entry count, because the other half of an exchange may have added an entry.
+        // Reread the length of the sales log, because in an exchange the return has already appended an entry
+        // before the sale does.
         let number = rows.one::<Consignment>(branch.0, id.0)?.map_or(0, |stored| stored.entries);
         consignment.entries = number + 1;
         rows.keep(branch.0, order.0, sold)?;

@@ -14,7 +14,8 @@ use crate::office::till::{DeskAct, Reservation};
 use crate::refusal::Refusal;
 use crate::tables;
 
-/// Sentinel holder of all reservations. It lets other holds end without a reservation lookup.
+/// Placeholder holder for the holds that back reservations. When a hold with any other holder ends, there is
+/// no reservation record to look up and delete.
 pub(in crate::apply) const RESERVED: Holder = Holder::Guest(0);
 
 impl LedgerEntry<'_> {

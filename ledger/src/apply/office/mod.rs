@@ -62,7 +62,8 @@ fn invalid(why: impl Into<String>) -> Stop {
     Refusal::Invalid(why.into()).into()
 }
 
-/// Rejects an object of another venue as unknown, even if the same ledger sells that venue.
+/// Returns the `unknown` error if `partition` is not the office's venue, so that an office cannot access
+/// another venue's data in the same ledger.
 fn check_venue(office: OfficeId, partition: u32, unknown: Refusal) -> Result<(), Refusal> {
     if partition == office.venue() { Ok(()) } else { Err(unknown) }
 }

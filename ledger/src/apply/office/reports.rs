@@ -134,8 +134,9 @@ impl LedgerEntry<'_> {
         Ok(gets_seats)
     }
 
-    /// Cancels an order that the branch voided and refunded. Returns whether its tickets were unused and
-    /// exactly its total was refundable.
+    /// Cancels an order that the branch voided and refunded. Returns `false` if the void needs manual
+    /// attention: the order is not from this allotment, a ticket was already used, or the refundable amount
+    /// differs from the order's total.
     fn void_reported(&mut self, allotment: &Allotment, id: OrderId) -> Result<bool, Broken> {
         let scope = allotment.performance.0;
         let is_own = self.tables.offices.one(scope, id.0)?.is_some_and(|Reported(by)| by == allotment.id);
@@ -150,8 +151,9 @@ impl LedgerEntry<'_> {
         Ok(is_unused && is_owed)
     }
 
-    /// Adopts an order from the venue's previous group when the branch has also reported it here. Applies
-    /// that group's verdict to the local order, or rejects it.
+    /// Handles an order imported after a takeover (`theirs`) that a branch has also reported here (`known`).
+    /// If the imported order is cancelled, cancels the local one too. Rejects the import if only the local
+    /// order is cancelled.
     pub(in crate::apply) fn adopt_reported(&mut self, mut known: Order, theirs: &Order) -> Decided {
         let valid: Vec<usize> = known.valid_tickets().map(|(index, _ticket)| index).collect();
         match (valid.is_empty(), theirs.is_live()) {

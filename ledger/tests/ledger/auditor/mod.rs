@@ -13,7 +13,7 @@ pub(crate) use hall::Hall;
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::order::OrderStatus;
 
-/// Lifetimes in milliseconds.
+/// Lifetime of a hold, in milliseconds.
 pub(crate) const HOLD_MS: u64 = 600_000;
 pub(crate) const EXTENSION_MS: u64 = 300_000;
 pub(crate) const PAYMENT_MS: u64 = 400_000;
@@ -91,7 +91,7 @@ pub(crate) enum Act {
         ticket: usize,
         to: u8,
     },
-    /// Accepts a transfer, using the serial from `late` steps ago.
+    /// Accepts a transfer, using a code version that is `late` versions out of date.
     Accept {
         order: usize,
         ticket: usize,
@@ -166,7 +166,8 @@ pub(crate) struct OrderClaim {
     pub(crate) hands: Vec<Hands>,
     /// Amount and status of each refund.
     pub(crate) refunds: Vec<(i64, RefundFate)>,
-    /// Whether the order counts toward the buyer's ticket limit. The next field does the same for the holder.
+    /// Whether the order counts toward the buyer's ticket limit. `counted_for_holder` does the same for the
+    /// guest session that placed the hold.
     counted: bool,
     counted_for_holder: bool,
 }
@@ -215,7 +216,7 @@ impl Auditor {
         Self { hall, now_ms, cancel_until_ms, holds, orders, killed, called_off: false, orders_treated: 0 }
     }
 
-    /// Derives the status of every seat from the claims.
+    /// Derives the status of every seat from the model's holds, orders and kills.
     pub(crate) fn seats(&self) -> Vec<SeatStatus> {
         let mut seats = vec![SeatStatus::Free; self.hall.seats.len()];
         let mut claim = |seat: u32, status: SeatStatus| {

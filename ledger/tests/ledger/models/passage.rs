@@ -171,7 +171,7 @@ impl Moves {
         Self::way(world, epoch).map(|(from, _to)| from).collect()
     }
 
-    /// Returns the groups that may receive a destination step for this epoch.
+    /// Returns the destination group of each migration with this epoch.
     fn destinations(world: &World, epoch: u8) -> Vec<u8> {
         Self::way(world, epoch).map(|(_from, to)| to).collect()
     }

@@ -64,7 +64,7 @@ enum Seat {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 enum There {
     Nothing,
-    /// A copy has arrived at this epoch.
+    /// A copy of the box office's ledger has arrived for the takeover at this epoch.
     Arriving {
         epoch: u8,
         copy: u8,
@@ -114,7 +114,7 @@ enum Action {
     CancelThere {
         seat: u8,
     },
-    /// The directory records a copy as the base for the epoch.
+    /// The directory records which copy of the ledger the takeover at the current epoch starts from.
     SetBase {
         copy: u8,
     },

@@ -25,8 +25,8 @@
 //! > programs                   enables webhook events
 //! > to-all                     enables notifications for transfer recipients and late declines
 //! > coming oN | expected       confirms attendance after a rescheduling; prints the confirmed count
-//! > count LIMIT [AHEAD]        backfills the turnover; AHEAD is the venue's UTC offset in seconds
-//! > sold                       prints the turnover
+//! > count LIMIT [AHEAD]        backfills the sales totals; AHEAD is the venue's UTC offset in seconds
+//! > sold                       prints the sales totals
 //! > copy EPOCH ATTEMPT         sends the missing rows to the other ledger
 //! > prepare EPOCH | depart EPOCH ATTEMPT | stay EPOCH | forget EPOCH LIMIT
 //! > await EPOCH ATTEMPT | settle EPOCH ATTEMPT | discard EPOCH LIMIT
@@ -336,7 +336,7 @@ impl Play {
         tickets.collect::<Vec<_>>().join(", ")
     }
 
-    /// Formats the performance's turnover. Day 0 is the day on which the test starts.
+    /// Formats the performance's sales totals. Day 0 is the day on which the test starts.
     fn sold(&self) -> String {
         let Some(turnover) = self.stage.read(|reader| reader.turnover(PERFORMANCE)).unwrap() else {
             return "nobody counts".to_owned();
