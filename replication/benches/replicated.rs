@@ -117,7 +117,7 @@ impl Cluster {
 }
 
 fn main() {
-    // `cargo bench` passes this flag. Without it, or with `--test`, the run is small.
+    // `cargo bench` passes `--bench`. Without that flag, or with `--test`, run only a short smoke test.
     let has = |flag: &str| std::env::args().any(|argument| argument == flag);
     let (divisor, rounds) = if has("--bench") && !has("--test") { (1, DEATHS) } else { (128, 1) };
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();

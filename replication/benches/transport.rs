@@ -91,7 +91,7 @@ fn small_calls(bencher: Bencher<'_, '_>, callers: u64) {
     bencher.counter(ItemsCount::new(calls)).bench_local(|| pair.rush(callers, calls, 100));
 }
 
-/// Calls the size of a log entry under peak load: a few thousand commands.
+/// Benchmarks calls that are as large as a log entry under peak load, which holds a few thousand commands.
 #[divan::bench(args = [1, 2, 8], sample_count = 10, sample_size = 1)]
 fn large_calls(bencher: Bencher<'_, '_>, callers: u64) {
     const LENGTH: usize = 256 << 10;

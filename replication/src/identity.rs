@@ -40,9 +40,10 @@ impl fmt::Display for NodeId {
 /// node can be distinguished.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Start {
-    /// The start counter. It is higher than that of the node's last run that connected to a peer.
+    /// A counter that increases with each restart. It is higher than in any earlier run that connected to a
+    /// peer.
     pub number: u64,
-    /// A random value.
+    /// A random value, generated when the process starts.
     pub nonce: u64,
 }
 

@@ -24,7 +24,7 @@
 //!
 //! Independently of the groups, three kinds of data spread to every node: which nodes are alive
 //! ([`membership`]), what nodes announce about themselves ([`gossip`]), and what groups publish ([`feed`]).
-//! None of it affects leadership, which only the log decides.
+//! None of this data affects leadership, which only the Raft log decides.
 //!
 //! # Invariants
 //!
@@ -39,13 +39,13 @@
 //! 7. A state machine applies an entry by the rules of the group's feature level ([`Level`]), which only log
 //!    entries can raise. A replica that does not support the level stops; it never guesses or skips an entry.
 //! 8. A replica serves only if its state matched a majority of the voters in the last comparison. A new
-//!    leader compares before its first response. A diverged state is retained until someone resolves the
-//!    operations that only that replica acknowledged.
+//!    leader compares states before its first response. A diverged state is retained until an operator
+//!    resolves the operations that only that replica acknowledged.
 //!
 //! # Multiple nodes
 //!
 //! A [`GroupNetwork`] routes messages between the node's groups and their peers, over any [`transport`]. A
-//! group's leader (`home` in identifiers) sends its entries to the other replicas, which acknowledge them
+//! group's leader (`home` in field names) sends its entries to the other replicas, which acknowledge them
 //! once they are durable. An entry is committed when a majority of the voters has it. A leader that is silent
 //! for longer than its lease is replaced ([`timeouts`]); [`Group::home`] watches the current leader. A
 //! replica that needs entries that were already purged receives a snapshot: the rows of the state machine's

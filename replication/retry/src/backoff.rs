@@ -17,7 +17,7 @@ pub enum Backoff {
 }
 
 impl Backoff {
-    /// Doubles from `first` up to `max`.
+    /// Creates a schedule whose delay starts at `first` and doubles with each retry, up to `max`.
     #[must_use]
     pub const fn exponential(first: Duration, max: Duration) -> Self {
         Self::Exponential { first, max }
@@ -38,7 +38,7 @@ impl Backoff {
         u64::try_from(self.delay(retry).as_millis()).unwrap_or(u64::MAX)
     }
 
-    /// Starts counting retries, for a loop that has no failure count of its own.
+    /// Returns a cursor over the schedule's delays, for a retry loop that does not count its failures itself.
     #[must_use]
     pub const fn delays(self) -> Delays {
         Delays { backoff: self, retry: 0 }

@@ -11,7 +11,7 @@ use crate::Backoff;
 pub struct BreakerPolicy {
     /// The number of consecutive failures that opens the breaker.
     pub failures_to_open: u32,
-    /// How long it stays open. Each failed probe advances the schedule.
+    /// How long the breaker stays open. Each failed probe call advances to the next delay of the schedule.
     pub open_for: Backoff,
     /// How long a probe blocks other calls. With `None`, it blocks them until its outcome is reported.
     pub probe_timeout: Option<Duration>,
@@ -35,7 +35,7 @@ pub enum CallOutcome {
     Answered,
     /// The service failed or did not respond.
     Failed,
-    /// The caller went away before the outcome was known.
+    /// The call was cancelled before the outcome was known.
     Abandoned,
 }
 
@@ -62,13 +62,14 @@ enum Phase {
 }
 
 impl Breaker {
-    /// A closed breaker.
+    /// Creates a closed breaker, which permits calls.
     #[must_use]
     pub const fn new(policy: BreakerPolicy) -> Self {
         Self { policy, phase: Phase::Closed { failures: 0 }, generation: 0 }
     }
 
-    /// The state stays `Open` after the delay, until the next call becomes the probe.
+    /// Returns the current state. A breaker reports `Open` even after its delay has passed, until the next
+    /// call starts as the probe.
     #[must_use]
     pub const fn state(&self) -> BreakerState {
         match self.phase {
@@ -90,10 +91,11 @@ impl Breaker {
         }
     }
 
-    /// Permits a call. Unless the breaker is closed, that call is the probe.
+    /// Requests permission for a call. If the breaker is not closed, the permitted call becomes the probe
+    /// that tests whether the service has recovered.
     ///
     /// # Errors
-    /// How long the caller should wait.
+    /// Returns how long to wait if the breaker is open or a probe is in progress.
     pub fn begin(&mut self, now: Instant) -> Result<Permit, Duration> {
         if let Some(wait) = self.retry_after(now) {
             return Err(wait);
@@ -126,7 +128,7 @@ impl Breaker {
             (Phase::Probing { failed_probes, .. }, CallOutcome::Failed) => {
                 self.enter(open(failed_probes.saturating_add(1)));
             }
-            // The next caller probes.
+            // The probe gave no result, so reopen without a delay and let the next call be the probe.
             (Phase::Probing { failed_probes, .. }, CallOutcome::Abandoned) => {
                 self.enter(Phase::Open { until: now, failed_probes });
             }

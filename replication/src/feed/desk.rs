@@ -14,7 +14,8 @@ use crate::identity::GroupId;
 /// A group's published changes that have not been stored yet.
 #[derive(Debug, Default)]
 pub(super) struct Publication {
-    /// A full state to store first. `objects` are newer than it.
+    /// The group's complete set of objects, which replaces the stored set before the newer `objects` are
+    /// stored.
     pub(super) replace: Option<FeedState>,
     pub(super) objects: BTreeMap<FeedKey, FeedObject>,
     /// The replica's log position as of these changes.
@@ -58,7 +59,7 @@ impl Desk {
             papers.homes.insert(group, is_home);
             let publication = papers.publications.entry(group).or_default();
             publication.head = publication.head.max(state.head);
-            // Older pending objects are already included in the state.
+            // Drop pending objects that are not newer than the full state, which already includes them.
             publication.objects.retain(|_key, object| object.version.index > state.head.index);
             publication.replace = Some(state);
         });

@@ -1,4 +1,4 @@
-//! Ephemeral ("fleeting") objects: held in memory only, last write wins, and broadcast at most once a second.
+//! Ephemeral objects: held in memory only, last write wins, and broadcast at most once a second.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -126,9 +126,9 @@ pub struct FeedMetrics {
     pub dropped: u64,
     /// Received broadcasts that were new to this node.
     pub broadcasts: u64,
-    /// Pulls that completed.
+    /// Pulls (requests for missing objects from a peer) that completed.
     pub pulls: u64,
-    /// Pulls that failed.
+    /// Pulls (requests for missing objects from a peer) that failed.
     pub pulls_failed: u64,
     /// Snapshots received.
     pub snapshots: u64,
@@ -219,8 +219,8 @@ impl Feed {
     /// Publishes the objects that a commit changed. Every replica calls this after every commit, in order,
     /// but only the leader broadcasts. Never blocks.
     ///
-    /// Until [`replace_all`](Self::replace_all) has been called for the group, its objects are stored but its
-    /// head does not advance.
+    /// Until [`replace_all`](Self::replace_all) has been called for the group, its objects are stored, but
+    /// its head (the log position up to which the local copy is complete) does not advance.
     pub fn publish(&self, group: GroupId, head: FeedVersion, objects: Vec<FeedObject>, is_home: bool) {
         let objects = self.within_limits(objects);
         self.desk.publish(group, head, objects, is_home);
@@ -235,8 +235,9 @@ impl Feed {
         self.desk.replace_all(group, state, is_home);
     }
 
-    /// Signals that the group's state was replaced by a snapshot, so the next publication may not follow on
-    /// from the last. Publications do not advance the head until the next [`replace_all`](Self::replace_all).
+    /// Signals that the group's state was replaced by a snapshot, so changes may be missing between the last
+    /// publication and the next. Publications do not advance the head until the next
+    /// [`replace_all`](Self::replace_all).
     pub fn reopen(&self, group: GroupId) {
         self.desk.reopen(group);
     }
@@ -247,7 +248,7 @@ impl Feed {
         self.desk.publish_fleeting(group, key, seq, body);
     }
 
-    /// Sets whether this node is a group's leader, for changes that occur without a commit.
+    /// Sets whether this node is a group's leader. Call this when leadership changes without a commit.
     pub fn set_home(&self, group: GroupId, is_home: bool) {
         self.desk.set_home(group, is_home);
     }
@@ -273,7 +274,7 @@ impl Feed {
         self.node
     }
 
-    /// Returns each group's head in the local copy.
+    /// Returns each group's head: the log position up to which the local copy has all of the group's changes.
     #[must_use]
     pub fn heads(&self) -> BTreeMap<GroupId, FeedVersion> {
         self.store.heads().into_iter().map(|(group, record)| (group, record.head)).collect()

@@ -29,8 +29,8 @@ impl fmt::Debug for FeedKey {
     }
 }
 
-/// The version of an object, or the position of a group's head. The higher version wins, regardless of its
-/// group.
+/// The version of an object, or the log position up to which a group's changes are complete (its head). Of
+/// two copies of an object, the one with the higher version wins, even if different groups published them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct FeedVersion {
     /// For an object: the epoch of its placement, which increases when it moves to another group. For a

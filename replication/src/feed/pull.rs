@@ -1,8 +1,8 @@
 //! Pulls: fetching missing objects from a peer.
 //!
-//! A response declares the head up to which it is complete. The local head advances only that far, and only
-//! after everything before it has been stored. A peer that is not ahead responds explicitly instead of
-//! sending an empty result.
+//! A response declares the log position up to which it is complete. The local head (the position up to which
+//! the local copy is complete) advances only that far, and only after all objects before that position have
+//! been stored. A peer that is not ahead responds explicitly instead of sending an empty result.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ pub(super) struct Pull {
     pub(super) store: FeedStore,
     pub(super) peer: NodeId,
     pub(super) group: GroupId,
-    /// This node's current head for the group.
+    /// The log position up to which this node already has the group's changes.
     pub(super) after: FeedVersion,
     /// Bounded, so that a peer cannot send faster than the feed can store.
     pub(super) to_feed: mpsc::Sender<Pulled>,
@@ -75,7 +75,7 @@ impl Pull {
         self.to_feed.send(pulled).await.map_err(|_gone| "the feed is closed")
     }
 
-    /// Pulls the changes after the local head. Returns `false` if a snapshot is needed instead.
+    /// Pulls the changes that the local copy is missing. Returns `false` if a snapshot is needed instead.
     async fn range(&self) -> Result<bool, Failure> {
         let group = self.group;
         let mut stream = self.ask(&Question::Range { group, after: self.after }).await?;
@@ -114,8 +114,8 @@ impl Pull {
         let index_max = if complete_to.epoch > self.after.epoch { u64::MAX } else { complete_to.index };
         let others = self.store.read(move |reader| reader.others(group, index_max, &seen)).await;
         let others = others.map_err(|_error| "cannot read the local copy")?;
-        // An object missing from the snapshot may have moved to another group. It must not disappear before
-        // that group is pulled.
+        // An object missing from the snapshot may have moved to another group. Look it up on the peer first,
+        // so that it is not deleted while the other group has not been pulled yet.
         let mut forget = Vec::new();
         for keys in others.chunks(LOOKUP_MAX) {
             let found = self.look_up(keys).await?;
@@ -201,8 +201,9 @@ async fn serve_question(stream: &mut Duplex, store: &FeedStore, question: Questi
     }
 }
 
-/// Sends a group's objects, starting at index `first`. The response is complete up to the head at the time of
-/// the first chunk. Later changes have higher indexes and are left to the next pull.
+/// Sends a group's objects, starting at index `first`. The response is complete up to the group's log
+/// position at the time the first chunk is read. Later changes have higher indexes and are left to the next
+/// pull.
 async fn serve_group(
     stream: &mut Duplex,
     store: &FeedStore,

@@ -20,7 +20,7 @@ const SUM: usize = 4;
 #[error("a record is damaged")]
 pub(super) struct Damaged;
 
-/// A group's head and watermark in the local copy.
+/// How far the local copy of a group is complete, and how far its tombstones have been pruned.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct HeadRecord {
     /// All changes up to this position are stored.

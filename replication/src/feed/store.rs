@@ -67,7 +67,7 @@ struct Order {
     done: oneshot::Sender<Result<Outcome, FeedStoreError>>,
 }
 
-/// An assertion that every change of a group between two heads is among the accompanying objects or was
+/// A range of a group's log for which no change is missing: each is among the accompanying objects or was
 /// delivered earlier.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Claim {
@@ -88,7 +88,7 @@ pub(super) enum Job {
     Settle { group: GroupId, forget: Vec<FeedKey>, complete_to: FeedVersion, watermark: u64 },
     /// Deletes the tombstones below these indexes.
     Prune { below: Vec<(GroupId, u64)> },
-    /// Resets all heads, so that everything is pulled again.
+    /// Marks every group's local copy as incomplete, so that all objects are pulled again.
     Distrust,
     /// Syncs to disk.
     Sync,
@@ -101,9 +101,10 @@ pub(super) enum Job {
 pub(super) struct Outcome {
     /// The objects that changed, in order.
     pub(super) changes: Vec<FeedObject>,
-    /// Whether the group's head advanced.
+    /// Whether the log position up to which the group's local copy is complete advanced.
     pub(super) is_advanced: bool,
-    /// Whether the claim starts beyond the local head, leaving a gap.
+    /// Whether changes are missing: the received range starts after the end of the local copy, or a full
+    /// state refers to objects that the copy has lost.
     pub(super) is_gap: bool,
 }
 
@@ -309,7 +310,7 @@ impl Keeper {
             | Job::Distrust => self.write(job),
         };
         if let Err(error) = &result {
-            // Do not revive a closed store.
+            // Return early if the store is closed, so that it is not reopened in memory.
             self.database()?;
             tracing::error!(%error, "feed.redb failed; the feed continues in memory until the next start");
             self.begin_anew()?;
@@ -414,7 +415,7 @@ fn apply(tables: &mut Tables<'_>, job: Job, has_lost: bool) -> Result<Outcome, F
                 return Ok(outcome);
             }
             let head = tables.head(group)?;
-            // Do not advance the head if nothing changed, since peers would pull for nothing.
+            // Do not advance the head if no object changed, because that would make peers pull needlessly.
             let is_news = has_lost || !outcome.changes.is_empty() || head.head == FeedVersion::default();
             if to > head.head && (is_news || to.epoch > head.head.epoch) {
                 tables.set_head(group, HeadRecord { head: to, ..head })?;

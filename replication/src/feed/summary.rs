@@ -5,7 +5,7 @@ use super::tables::Heads;
 use crate::buckets::{Buckets, Fnv, bucket};
 use crate::identity::GroupId;
 
-/// A node with at most this many groups sends its heads directly instead of a summary.
+/// A node with at most this many groups sends each group's log position directly instead of a hash summary.
 pub(super) const HEADS_PLAIN_MAX: usize = 16;
 
 pub(super) fn group_bucket(group: GroupId) -> usize {

@@ -37,7 +37,7 @@ pub(super) struct Tables<'t> {
     order: Table<'t, OrderKey, ()>,
     graves: Table<'t, OrderKey, ()>,
     heads: Table<'t, u64, &'static [u8]>,
-    /// The heads written in this transaction.
+    /// The groups' head records that were written in this transaction.
     pub(super) come: Heads,
     /// Whether a corrupt record was found.
     pub(super) is_rotten: bool,
@@ -110,8 +110,8 @@ impl<'t> Tables<'t> {
 
     /// Replaces the group's objects with a replica's state as of its head. Objects newer than the head are
     /// kept. An unchanged object keeps its version, unless the copy may have lost writes (`has_lost`). In
-    /// that case the object may have had other content in between, which another node may still hold under a
-    /// higher version.
+    /// that case it gets a new version, because a lost write may have changed the object, and another node
+    /// may still hold that content under a higher version.
     pub(super) fn replace(
         &mut self,
         group: GroupId,
@@ -165,7 +165,8 @@ impl<'t> Tables<'t> {
             }
             tracing::trace!(target: "probe", unchanged_record_republished = is_equal && stored.version < head);
             if object.version <= stored.version {
-                // The state has the right content but not the index at which it changed, so use the head.
+                // The full state has the current content but not the index at which it changed, so use the
+                // state's log position as the version.
                 object.version.index = head.index;
             }
         }
@@ -227,7 +228,7 @@ impl<'t> Tables<'t> {
         Ok(changes)
     }
 
-    /// Deletes the tombstones below an index, and raises the watermark to the highest one deleted.
+    /// Deletes the tombstones below an index, and records the highest deleted index as the group's watermark.
     pub(super) fn prune(&mut self, group: GroupId, below: u64) -> Result<(), FeedStoreError> {
         let mut rows = Vec::new();
         for row in self.graves.range((group.0, 0, [].as_slice())..(group.0, below, [].as_slice()))? {
@@ -255,7 +256,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Resets all heads, so that everything is pulled again.
+    /// Marks every group's local copy as incomplete, so that all objects are pulled again.
     pub(super) fn reset_heads(&mut self) -> Result<(), FeedStoreError> {
         let mut groups = Vec::new();
         for row in self.heads.iter()? {

@@ -40,14 +40,15 @@ const PULLS_MAX: usize = 4;
 const PULLED_MAX: usize = 4;
 /// How long to wait for a late broadcast to fill a gap before pulling.
 const PULL_AFTER: Duration = Duration::from_millis(200);
-/// Ephemeral objects are compared once in this many rounds.
+/// Ephemeral objects are compared with a peer's in one of this many anti-entropy rounds.
 const FLEETING_EVERY: u64 = 5;
 /// The interval at which the local copy is synced to disk.
 const SYNC_INTERVAL: Duration = Duration::from_secs(10);
-/// How many times per `tombstone_age` the heads are sampled.
+/// How many times per `tombstone_age` the groups' log positions are sampled, to estimate the age of
+/// tombstones.
 const AGE_NOTES: u32 = 8;
 
-/// The peers that are ahead of this node in one group.
+/// The peers that have newer changes of a group than this node, and from which it can pull them.
 struct Ahead {
     /// The earliest time to start the pull.
     due: Instant,
@@ -72,16 +73,16 @@ pub(super) struct Task {
     homes: BTreeMap<GroupId, bool>,
     /// The groups whose local replica has published its full state.
     whole: BTreeSet<GroupId>,
-    /// The highest head announced by a broadcast, per group.
+    /// The highest log position announced by a broadcast, per group.
     announced: BTreeMap<GroupId, FeedVersion>,
     ahead: BTreeMap<GroupId, Ahead>,
     pulls: BTreeMap<GroupId, NodeId>,
     to_feed: mpsc::Sender<Pulled>,
     pulled: Option<mpsc::Receiver<Pulled>>,
-    /// The heads that this node has published through gossip.
+    /// The log position that this node last published through gossip, per group.
     told: BTreeMap<GroupId, FeedVersion>,
     rounds: u64,
-    /// Past samples of the heads, used to determine the age of tombstones.
+    /// Past samples of the groups' log positions, used to determine the age of tombstones.
     past_heads: Vec<(Instant, BTreeMap<GroupId, u64>)>,
 }
 
@@ -268,7 +269,8 @@ impl Task {
         let bytes: usize = objects.iter().map(FeedObject::bytes).sum();
         let is_long = bytes > BROADCAST_BYTES_MAX;
         let objects = if is_long { Vec::new() } else { objects };
-        // A replica that has not published its full state cannot vouch for earlier changes.
+        // Mark the broadcast as partial if it omits the objects, or if this replica has not published its
+        // full state and may therefore lack earlier changes.
         let is_partial = is_long || !is_whole;
         let hops = self.hops();
         let head = self.store.head(group).head;
@@ -276,8 +278,9 @@ impl Task {
         self.spread(&Message::Broadcast(broadcast), &[]);
     }
 
-    /// Returns the hop limit, which is ample for reaching every node, the last ones along the ring. A
-    /// broadcast also stops at nodes that already have it.
+    /// Returns how many times a broadcast may be forwarded. The limit has a margin for nodes that are reached
+    /// only through their predecessor in node id order. A node that already has a broadcast does not forward
+    /// it.
     fn hops(&self) -> u8 {
         let members = self.gossip.members().len().max(2) as f64;
         let fanout = self.options.fanout.max(2) as f64;
@@ -525,8 +528,8 @@ impl Task {
 
     // Periodic work.
 
-    /// Compares the local copy with a random peer's, and gossips the heads of the groups that this node
-    /// leads.
+    /// Compares the local copy with a random peer's, and gossips the log positions of the groups that this
+    /// node leads.
     async fn round(&mut self, told: &Told) {
         if self.store.take_rot() {
             Counts::add(&self.counts.rebuilds);
@@ -575,7 +578,8 @@ impl Task {
         }
     }
 
-    /// Records the groups for which this node is up to date with the leader's gossiped head.
+    /// Records the current time for each group whose local copy has reached the log position that its leader
+    /// gossiped.
     fn listen(&self, told: &Told) {
         let now = Instant::now();
         let mut heard = self.heard.lock();

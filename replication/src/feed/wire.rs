@@ -30,11 +30,11 @@ pub(super) struct Broadcast {
     /// `objects` contains all of the group's changes between `from` and `to`, unless `is_partial` is set.
     pub(super) from: FeedVersion,
     pub(super) to: FeedVersion,
-    /// Empty if the objects are too large to deliver to every node several times.
+    /// The changed objects. Empty if they are too large to broadcast; receivers then pull them.
     pub(super) objects: Vec<FeedObject>,
-    /// Whether changes between the two heads may be missing and must be pulled.
+    /// Whether changes between `from` and `to` may be missing and must be pulled.
     pub(super) is_partial: bool,
-    /// The head of the node that forwarded this broadcast.
+    /// The log position up to which the forwarding node has all of the group's changes.
     pub(super) head: FeedVersion,
     /// The number of remaining hops.
     pub(super) hops: u8,
@@ -49,28 +49,28 @@ pub(super) struct Fleeting {
 /// A hash summary of a node's feed contents.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Summary {
-    /// The hashes of the group heads, per bucket.
+    /// The hashes of the groups' log positions, per bucket.
     pub(super) heads: Bytes,
     /// The hashes of the ephemeral objects, per bucket. Omitted from most summaries.
     #[serde(default)]
     pub(super) fleeting: Option<Bytes>,
 }
 
-/// The heads of all groups in the selected buckets.
+/// The sender's log position (head) for each group in the selected hash buckets.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct HeadList {
     /// A bitmask of the selected buckets.
     pub(super) buckets: u64,
-    /// Group, epoch, index.
+    /// The group id, log epoch and log index of each group.
     pub(super) heads: Vec<(u64, u64, u64)>,
-    /// Whether the sender wants the receiver's heads in return if it is behind.
+    /// Whether the receiver should reply with its own list if it has newer changes than the sender.
     pub(super) asks: bool,
 }
 
 /// The first frame of a stream of [`Kind::FeedPull`](crate::transport::Kind::FeedPull).
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Question {
-    /// Requests the changes after this head.
+    /// Requests the changes after this log position.
     Range { group: GroupId, after: FeedVersion },
     /// Requests all of the group's objects.
     Snapshot { group: GroupId },

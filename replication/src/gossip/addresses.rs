@@ -2,9 +2,9 @@
 //!
 //! chitchat identifies peers by socket address, while our transport routes by node id. A node's address here
 //! therefore *is* its id: an IPv4 address if the id fits in 32 bits, which keeps digests short, and otherwise
-//! the low half of `fd6d:7100::/64`. The port shows who picked the peer. chitchat's own loop sends to the
-//! advertised port, and its opening messages are dropped. Exchanges that this module starts use the other
-//! port.
+//! the low half of `fd6d:7100::/64`. The port identifies which code started an exchange. chitchat's own loop
+//! sends to port 1, and the messages with which it starts an exchange are dropped. Exchanges that the gossip
+//! task starts use port 2.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
@@ -12,7 +12,7 @@ use crate::identity::NodeId;
 
 /// The port that nodes advertise.
 const ADVERTISED: u16 = 1;
-/// The port for exchanges that this module starts.
+/// The port that marks an exchange as started by the gossip task rather than by chitchat's own loop.
 const CHOSEN: u16 = 2;
 
 const PREFIX: u64 = 0xfd6d_7100_0000_0000;
@@ -25,7 +25,8 @@ pub(super) fn chosen(node: NodeId) -> SocketAddr {
     address(node, CHOSEN)
 }
 
-/// Returns the node id in an address, and whether this module picked that peer.
+/// Returns the node id in an address, and whether the gossip task, rather than chitchat's own loop, selected
+/// that peer.
 pub(super) fn node(address: SocketAddr) -> (NodeId, bool) {
     let number = match address {
         SocketAddr::V4(v4) => u64::from(u32::from(*v4.ip())),

@@ -53,7 +53,8 @@ pub struct GossipOptions {
     pub cluster: String,
     /// This node's id.
     pub node: NodeId,
-    /// Must be higher than on any earlier start, so take it from a counter on disk. At most 2⁴⁰.
+    /// The node's restart counter. It must be higher than in any earlier run, so take it from a counter on
+    /// disk. At most 2⁴⁰.
     pub generation: u64,
     /// The interval between exchanges in a cluster of up to 30 nodes. 300 ms is recommended.
     pub interval: Duration,
@@ -61,8 +62,8 @@ pub struct GossipOptions {
     pub seed: u64,
 }
 
-/// Returns the delay between the exchanges that a node starts: `interval`, or 10 ms per node if that is
-/// longer.
+/// Returns the delay between the gossip exchanges that a node starts: `interval`, or 10 ms per node if that
+/// is longer.
 #[must_use]
 pub fn pause(interval: Duration, nodes: usize) -> Duration {
     interval.max(Duration::from_millis(10).saturating_mul(u32::try_from(nodes).unwrap_or(u32::MAX)))

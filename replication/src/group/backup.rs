@@ -239,7 +239,7 @@ pub struct GroupRestoration<'r, M> {
     of: &'r Restoration,
     head: BackupHead,
     machine: M,
-    /// All tables of the state machine. `tables` has those of the backup, in backup order.
+    /// All tables of the state machine, including those that the backup does not contain.
     own: Tables,
     tables: Vec<Arc<dyn SnapshotTable>>,
     unsynced: usize,
@@ -259,7 +259,7 @@ impl<M: Machine> GroupRestoration<'_, M> {
         let table = self.tables.get(rows.get_u32_le() as usize).ok_or_else(damaged)?;
         let count = check_rows(table.as_ref(), rows.clone()).map_err(|_garbage| damaged())?;
         self.unsynced += rows.len();
-        // Replaced pages can only be reused after a durable commit.
+        // Sync periodically, because the database reuses freed pages only after a durable commit.
         let durability =
             if self.unsynced < UNSYNCED_BYTES_MAX { Durability::None } else { Durability::Immediate };
         if matches!(durability, Durability::Immediate) {
@@ -290,7 +290,8 @@ impl<M: Machine> GroupRestoration<'_, M> {
             arrived: Some(applied),
             answered: 0,
         };
-        // Write the log first, so that it reveals the missing state if the restore is interrupted.
+        // Write the log first. If the restore is interrupted, the log then starts after the end of the state,
+        // so the incomplete restore is detected when the group is opened.
         let leader_id = Leader { term: applied.term, voted_for: node };
         let vote = encode_vote(&ConsensusVote { leader_id, committed: false });
         of.files

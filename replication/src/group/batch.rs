@@ -26,7 +26,7 @@ const LENGTH: usize = 4;
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Batch(Bytes);
 
-/// The metadata that the leader stamps on an entry.
+/// The timestamp, feature level and leader id that the leader records in a log entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Stamp {
     /// Milliseconds since the Unix epoch.
@@ -39,8 +39,8 @@ pub(crate) struct Stamp {
 }
 
 impl Batch {
-    /// Encodes the stamp and commands. [`propose`](crate::Group::propose) ensures that their lengths fit in
-    /// 32 bits.
+    /// Encodes an entry's metadata and commands. [`propose`](crate::Group::propose) ensures that their
+    /// lengths fit in 32 bits.
     pub(crate) fn new<'a>(stamp: Stamp, commands: impl ExactSizeIterator<Item = &'a Bytes> + Clone) -> Self {
         let bytes: usize = commands.clone().map(Bytes::len).sum();
         let count = commands.len();
@@ -72,7 +72,7 @@ impl Batch {
         &self.0
     }
 
-    /// Decodes the stamp and the commands, in order.
+    /// Decodes the entry's metadata and its commands, in order.
     pub(crate) fn read(&self) -> Result<(Stamp, Vec<Bytes>), Damage> {
         let (format, rest) = self.0.split_first().ok_or(Damage::Length)?;
         let (level, home, head) = match *format {

@@ -23,7 +23,7 @@ use super::{Engine, Inner, members};
 use crate::identity::NodeId;
 use crate::machine::{Digest, Machine};
 
-/// The interval between comparisons.
+/// The interval between comparisons of the replicas' state digests.
 const PAUSE: Duration = Duration::from_millis(100);
 /// The initial retry delay of a new leader whose peers have not responded. It doubles on each retry.
 const PAUSE_MIN: Duration = Duration::from_millis(20);
@@ -32,7 +32,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// The placeholder for a digest that cannot be read. No other replica reports this value.
 const UNREADABLE: Digest = Digest([0; 32]);
 
-/// The result of a comparison.
+/// The result of comparing this replica's state digest with the other voters' digests at one log index.
 struct Compared {
     index: u64,
     own: Digest,
@@ -40,7 +40,7 @@ struct Compared {
     verdict: Verdict,
 }
 
-/// The action to take after a comparison.
+/// The action to take after comparing this replica's state digest with the other voters' digests.
 enum Judgement {
     Right,
     /// This replica has diverged and needs the state of node `right`.
@@ -50,7 +50,7 @@ enum Judgement {
     Open,
 }
 
-/// Runs comparisons until the group is dropped.
+/// Periodically compares this replica's state with the other replicas, until the group is dropped.
 pub(super) async fn run<M: Machine>(group: Weak<Inner<M>>) {
     let watches = group.upgrade().map(|inner| {
         let marks = &inner.lasting.marks;
@@ -60,7 +60,7 @@ pub(super) async fn run<M: Machine>(group: Weak<Inner<M>>) {
     let regular = Backoff::exponential(PAUSE, PAUSE_MAX).delays();
     let mut pauses = regular;
     let mut next = Instant::now();
-    // The leadership term of this node during its last comparison.
+    // The Raft term in which this node was the leader at the last comparison, or 0 if it was not.
     let mut term = 0;
     // The error of the last failed state replacement.
     let mut trouble = String::new();
@@ -81,7 +81,8 @@ pub(super) async fn run<M: Machine>(group: Weak<Inner<M>>) {
         term = elected;
         let compared = tokio::select! {
             biased;
-            // Start over when newly elected: the comparison may be waiting for the failed previous leader.
+            // If this node was just elected, restart the comparison: the current one may be waiting for a
+            // reply from the previous leader, which has failed.
             _ = found.wait_for(|found| found.is_unconfirmed() && found.elected != elected) => continue,
             compared = inner.compare() => compared,
         };
@@ -133,8 +134,8 @@ async fn wait_for_reason(
 }
 
 impl<M: Machine> Inner<M> {
-    /// Queries the other voters until the verdict is clear or replies stop arriving. Returns `None` if the
-    /// store is closed.
+    /// Requests state digests from the other voters until one digest has a majority or replies stop arriving.
+    /// Returns `None` if the store is closed.
     async fn compare(&self) -> Option<Compared> {
         let options = self.engine.load().options.clone();
         let lasting = &self.lasting;
@@ -171,7 +172,8 @@ impl<M: Machine> Inner<M> {
         }
     }
 
-    /// Allows or stops serving, depending on the verdict.
+    /// Acts on a digest comparison: lets this replica serve if it matches the majority, and stops it from
+    /// serving if it has diverged.
     async fn judge(&self, compared: &Compared, elected: u64) -> Judgement {
         let Compared { index, own, answers, verdict } = compared;
         let accord = &self.lasting.marks.accord;
@@ -181,7 +183,8 @@ impl<M: Machine> Inner<M> {
         let (group, index) = (engine.options.id, *index);
         match verdict {
             Verdict::Agrees if accord.is_frozen() => {
-                // The other replicas now match this one. Raft has to restart from the end of this state.
+                // This replica stopped applying entries when it appeared to have diverged, but the majority
+                // matches it now. Restart Raft so that it resumes from the last applied entry.
                 accord.note_renewed();
                 if let Err(error) = self.resume().await {
                     tracing::error!(%group, %error, "failed to restart Raft");

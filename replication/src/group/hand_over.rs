@@ -14,8 +14,8 @@ use super::state::GroupState;
 use crate::identity::NodeId;
 use crate::machine::Machine;
 
-/// The maximum lag of the transfer target, in entries. Under load it always lags slightly, and it receives
-/// the missing entries before it starts its election.
+/// The maximum lag of the transfer target, in entries. Some lag is allowed because a follower always lags
+/// slightly under load. The target receives the missing entries before it starts its election.
 const NEAR: u64 = 64;
 
 /// See [`Group::hand_over`](crate::Group::hand_over).

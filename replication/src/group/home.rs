@@ -53,7 +53,8 @@ pub(super) async fn follow<M: Machine>(
             let server = server.borrow_and_update();
             (server.current_leader, server.vote.leader_id.term, server.state == ServerState::Leader)
         };
-        // A leader's first entry is blank. Once it is applied, so are all earlier entries.
+        // A new leader first appends a blank entry. Once an entry of its term is applied, all entries of
+        // earlier leaders are applied too.
         let applied = data.borrow_and_update().last_applied;
         let is_elected = leads && home == Some(node) && applied.is_some_and(|at| at.leader_id.term == term);
         marks.accord.note_elected(if is_elected { term } else { 0 });

@@ -1,8 +1,8 @@
-//! Diverged states that were set aside.
+//! Archived copies of a replica's state that diverged from the majority.
 //!
 //! Operations that only the diverged replica acknowledged are recorded nowhere else. When the replica
-//! replaces its state, it therefore keeps its old tables under new names until their contents have been
-//! resolved.
+//! replaces its state, it therefore keeps its old tables under new names until an operator has resolved those
+//! operations.
 //!
 //! ```text
 //! table   replication.leftovers     (group, number) → checksummed MessagePack
@@ -31,12 +31,12 @@ const LEFTOVERS: TableDefinition<'_, (u64, u64), &[u8]> = TableDefinition::new("
 /// [`Group::snapshot`](crate::Group::snapshot), under different names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leftover {
-    /// Identifies the state within its group. Approximately its last applied index.
+    /// The id of this diverged state, unique within its group. It is the state's last applied index, or
+    /// higher if that number was taken.
     pub number: u64,
-    /// The first log index at which it differs from the majority's state. Both are identical before that
-    /// index.
+    /// The first log index at which the diverged state differs from the majority's state.
     pub since: u64,
-    /// The last log index applied to it.
+    /// The last log index that was applied to the diverged state.
     pub applied: u64,
     /// The last log index for which this node may have responded to callers from this state. If it is less
     /// than `since`, no caller ever saw a diverged result.
@@ -74,7 +74,7 @@ fn aside(name: &str, number: u64) -> String {
     format!("{name}.parted-{number}")
 }
 
-/// Sets the group's tables aside by renaming them.
+/// Archives the group's current tables as a diverged state by renaming them.
 pub(super) fn put_aside(
     state: &WriteTransaction,
     group: GroupId,

@@ -98,8 +98,8 @@ impl GroupLog {
         waited.map(|_flushed| ()).map_err(|_closed| self.store.stopped())
     }
 
-    /// Records that entries up to `index` are applied and durable. They stay cached only if `has_replicas` is
-    /// set.
+    /// Records that entries up to `index` are applied and durable. They stay cached for lagging replicas if
+    /// `has_replicas` is set, and are evicted otherwise.
     pub(super) fn applied_upto(&self, index: u64, has_replicas: bool) {
         let mut ends = self.ends.lock();
         while let Some(entry) = ends.recent.get(ends.applied.0)
@@ -191,7 +191,8 @@ impl GroupLog {
             })?;
             entries.push(entry);
         }
-        // A size-limited read stops at the end of the file's entries; the next read continues from memory.
+        // A size-limited read returns only the entries from the file. The caller's next read gets the cached
+        // ones.
         if !is_cut && bytes_max == usize::MAX {
             entries.extend(in_memory);
         }

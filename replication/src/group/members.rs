@@ -99,10 +99,10 @@ pub enum HandOverError {
     Behind {
         /// The transfer target.
         to: NodeId,
-        /// Its lag, in entries.
+        /// The number of log entries that the target is behind the leader.
         entries: u64,
     },
-    /// The target did not become the leader in time. Some node is the leader, or soon will be.
+    /// The target did not become the leader in time. The old leader may still lead, or an election follows.
     #[error("{to} did not become the leader in time")]
     NotTaken {
         /// The transfer target.

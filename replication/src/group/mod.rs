@@ -69,7 +69,7 @@ use crate::store::{Store, StoreError};
 /// The maximum size of a command, in bytes: the largest request body plus a margin.
 const COMMAND_BYTES_MAX: usize = 16 << 20;
 
-/// How long a command waits for the clock check to finish.
+/// How long a command waits for this node's clock to be verified before the command is rejected.
 const TIMING_MAX: Duration = Duration::from_secs(5);
 
 /// A group's current status, and its counters since it was opened.
@@ -114,17 +114,17 @@ struct Inner<M: Machine> {
     lasting: Lasting<M>,
     /// The running Raft instance.
     engine: ArcSwap<Engine<M>>,
-    /// Held while the engine is being replaced.
+    /// Held while the Raft instance is being restarted or closed.
     changing: tokio::sync::Mutex<()>,
     /// The task that compares this replica's state with the other replicas.
     comparing: Mutex<Option<JoinHandle<()>>>,
 }
 
-/// The parts of a group that outlive engine restarts.
+/// The parts of a group that are retained when its Raft instance is restarted.
 struct Lasting<M: Machine> {
     store: Store,
     network: Arc<GroupNetwork>,
-    /// Owns the state machine.
+    /// The snapshot receiver, which also owns the state machine.
     receiver: Arc<Receiver<M>>,
     digests: Digests,
     marks: Arc<Marks>,
@@ -276,7 +276,7 @@ impl<M: Machine> Group<M> {
     /// [`ProposeError::Overloaded`] if too many readers are waiting.
     pub async fn read_barrier(&self) -> Result<(), ProposeError> {
         self.check_home()?;
-        // Without other replicas, no node can become leader until this one adds it.
+        // Skip the quorum check: the group has no other replicas, so no other node can be the leader.
         let Lasting { marks, home, store, .. } = &self.inner.lasting;
         if !marks.has_replicas() && home.borrow().is_home {
             return Ok(());
@@ -303,8 +303,8 @@ impl<M: Machine> Group<M> {
         Ok(())
     }
 
-    /// Returns whether this node is a leader that no quorum has acknowledged for a long time. New commands
-    /// would only queue behind entries that it cannot commit.
+    /// Returns whether this node is a leader that has lost contact with its quorum. Such a leader rejects new
+    /// commands, which would only queue behind entries that it cannot commit.
     fn is_deserted(&self) -> bool {
         let (marks, engine) = (&self.inner.lasting.marks, self.inner.engine.load());
         if !marks.has_replicas() || marks.is_lone_voter(engine.options.node) {
@@ -447,7 +447,8 @@ impl<M: Machine> Group<M> {
         leftovers::list(&self.snapshot()?, self.inner.engine.load().options.id)
     }
 
-    /// Deletes a diverged state once its contents have been resolved. Succeeds if it does not exist.
+    /// Deletes an archived diverged state. Call this after an operator has resolved the operations that only
+    /// that state recorded. Succeeds if the state does not exist.
     ///
     /// # Errors
     /// Fails if the store is closed or has failed.
@@ -494,7 +495,8 @@ impl<M: Machine> Group<M> {
             let _ = comparing.await;
         }
         let lasting = &self.inner.lasting;
-        // Leader watchers are notified once the last sender has been dropped.
+        // Drop this sender so that the channel closes, which tells tasks that watch the leader that the group
+        // has stopped.
         let followed = lasting.home_sender.lock().take();
         drop(followed);
         let engine = self.inner.engine.load_full();

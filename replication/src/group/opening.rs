@@ -243,7 +243,8 @@ pub(super) async fn restart<M: Machine>(
     }
     if let Some(Renewed { progress, since, own }) = renewed {
         let Lasting { store, marks, receiver, .. } = lasting;
-        // Otherwise Raft has meanwhile installed the leader's snapshot and set the diverged state aside.
+        // Install the replacement only if the applied index is unchanged. If it changed, Raft has already
+        // installed the leader's snapshot and archived the diverged state.
         if *marks.applied.borrow() == own {
             let (running, tables) = (&receiver.running, &receiver.tables);
             let place = Place { store, group, node: options.node, running, tables, marks };
@@ -263,8 +264,8 @@ fn stopped(group: GroupId, reason: String) -> GroupError {
     GroupError::Stopped { group, reason }
 }
 
-/// Elects a sole voter, or founds the group, then waits until an entry of its own has been applied. By then
-/// all earlier entries are applied too. Does nothing if there are other voters.
+/// Makes this node the leader if it is the sole voter or is creating the group. Then waits until an entry of
+/// the new term has been applied, and with it all earlier entries. Does nothing if there are other voters.
 async fn come_home<M: Machine>(
     raft: &Raft<Consensus, GroupState<M>>,
     node: NodeId,
@@ -308,8 +309,9 @@ async fn purge_behind<M: Machine>(
     }
 }
 
-/// Reads the log's vote and extent. If a crash occurred between installing a snapshot and purging the log,
-/// completes the purge first: the old entries are obsolete, and there may be a gap after them.
+/// Reads the stored vote and the first and last positions of the log. If a crash occurred between installing
+/// a snapshot and purging the log, completes the purge first: the old entries are obsolete, and there may be
+/// a gap after them.
 async fn find_log(
     store: &Store,
     options: &GroupOptions,
@@ -343,9 +345,9 @@ async fn change_log(store: &Store, group: GroupId, change: LogChange) -> Result<
     changed.map_err(|error| GroupError::Stopped { group, reason: error.to_string() })
 }
 
-/// Checks that the log and the state are from the same point in time. When founding, also checks that an
-/// existing group includes this node. That check is skipped when not founding, because the node may have been
-/// removed and may be added again.
+/// Checks that the log and the state are from the same point in time. With [`When::Found`], also checks that
+/// an existing group includes this node. With [`When::Empty`] that check is skipped, because the node may
+/// have been removed and may be added again.
 fn check_files(
     options: &GroupOptions,
     progress: &Progress,

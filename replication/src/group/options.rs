@@ -23,7 +23,7 @@ pub struct GroupOptions {
     /// Returns the wall-clock time in milliseconds since the Unix epoch. It may stall or jump backward; entry
     /// timestamps never decrease.
     pub clock: Arc<dyn Fn() -> u64 + Send + Sync>,
-    /// Whether the clock can be trusted.
+    /// Whether this node's wall clock has been verified. Commands are accepted only if it has.
     pub timing: watch::Receiver<Timing>,
     /// The maximum number of commands in one entry.
     pub entry_commands_max: usize,
@@ -32,7 +32,8 @@ pub struct GroupOptions {
     pub entry_bytes_max: usize,
     /// The maximum number of entries that are proposed but not yet completed.
     pub entries_in_flight_max: usize,
-    /// The number of entries that the log retains behind the durable state, for lagging replicas.
+    /// The number of entries that stay in the log after they have been applied and synced, so that a lagging
+    /// replica can catch up without a snapshot.
     pub log_entries_kept: u64,
     /// The heartbeat and election timeouts; see [`timeouts`].
     pub timeouts: Timeouts,
@@ -43,7 +44,7 @@ pub struct GroupOptions {
 pub enum Timing {
     /// The clock is trusted.
     Sure,
-    /// The clock is being checked. Commands wait for the result.
+    /// The clock is being compared with the peers' clocks. Commands wait for the result.
     Comparing,
     /// An operator must confirm the time first. Commands are rejected with
     /// [`ProposeError::Untimed`](crate::ProposeError::Untimed).

@@ -1,9 +1,9 @@
 //! Batches queued commands into entries, and delivers the responses.
 //!
-//! The *proposer* creates an entry as soon as one more may be in flight. It acquires the permit first and
-//! drains the queue afterward, so the batch includes everything that arrived in the meantime. No timer delays
-//! a single command. The *answerer* delivers the responses in entry order. When the queue is closed and
-//! empty, the proposer exits, followed by the answerer, which shuts Raft down.
+//! The *proposer* creates an entry whenever the limit on entries in flight allows one. It acquires the permit
+//! first and drains the queue afterward, so the batch includes everything that arrived in the meantime. No
+//! timer delays a single command. A second task, [`Answerer`], delivers the responses in entry order. When
+//! the queue is closed and empty, the proposer exits, followed by the second task, which shuts Raft down.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -138,7 +138,7 @@ impl<M: Machine> Proposer<M> {
         self.counts.entries.fetch_add(1, Ordering::Relaxed);
         match submit(&self.raft, &self.marks, &batch).await {
             Some(completion) => {
-                // The answerer outlives the proposer.
+                // This cannot fail: the receiving task exits only after the proposer.
                 let _ = self.in_flight.send(InFlight { batch, callers, completion, permit, since });
             }
             None => refuse(callers, ProposeError::Stopped),
@@ -146,8 +146,9 @@ impl<M: Machine> Proposer<M> {
     }
 }
 
-/// Submits a batch to Raft. Returns `None` if Raft has stopped and did not accept it. A leader that may not
-/// serve yet behaves as if there were no leader.
+/// Submits a batch to Raft. Returns `None` if Raft has stopped and did not accept it. If this node is the
+/// leader but its state is not yet confirmed to match the majority, the batch is rejected as if there were no
+/// leader.
 async fn submit<M: Machine>(
     raft: &Raft<Consensus, GroupState<M>>,
     marks: &Marks,
@@ -260,8 +261,9 @@ impl<M: Machine> Answerer<M> {
         }
     }
 
-    /// Returns whether the responses to an entry of this term come from a state that matches the majority. An
-    /// entry may have been submitted after this node was elected but before it noticed.
+    /// Returns whether the responses to an entry of this term come from a state that matches the majority.
+    /// The check is needed because an entry can be submitted just after this node is elected, before its
+    /// state has been compared.
     fn is_answered(&self, term: u64) -> bool {
         self.marks.accord.lets_serve(term) || self.marks.is_lone_voter(self.options.node)
     }

@@ -1,4 +1,4 @@
-//! State replacement ("renewal") for a replica that has diverged from the majority.
+//! State replacement for a replica that has diverged from the majority.
 //!
 //! The replica requests a snapshot from a replica in the majority, preferably the leader. The snapshot is
 //! staged next to its own state while Raft keeps voting. Raft then stops, the states are swapped in one

@@ -1,10 +1,11 @@
-//! Recovery ("rescue") of a replica that lost its state but still has its log: it fetches the leader's state.
+//! Recovery of a replica that lost its state but still has its log: it fetches the leader's state.
 //!
-//! If `state.redb` was corrupted or replaced by an older copy, the log may start after the state ends.
-//! Everything that the replica promised its peers is in the log, so it keeps [voting](super::stateless),
-//! since the others may need its vote to elect a leader. It serves no requests until it has a state. It
-//! learns who the leader is from the leader's messages. While there is no leader it asks a candidate, because
-//! this replica may have the longest log and so prevent any other from being elected.
+//! If `state.redb` was corrupted or replaced by an older copy, the log may start after the state ends. The
+//! replica's votes and acknowledged entries are all in the log, so it can safely keep
+//! [voting](super::stateless). The other replicas may need its vote to elect a leader. It serves no requests
+//! until it has a state. It learns who the leader is from the leader's messages. While there is no leader, it
+//! requests the state from a candidate instead: if this replica has the longest log, it rejects every
+//! candidate and no leader is ever elected.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +26,7 @@ use crate::machine::Machine;
 use crate::store::log::LogFound;
 use crate::store::progress::Progress;
 
-/// How long to wait for a leader to appear and send its state. It may have to be elected first.
+/// How long to wait for a leader to send its state, including the time for an election.
 const HOME_PATIENCE: Duration = Duration::from_secs(20);
 /// The delay before retrying a failed state request.
 const PAUSE: Duration = Duration::from_millis(200);
@@ -55,7 +56,8 @@ pub(super) async fn take_state<M: Machine>(
     network.enter(group, Arc::new(waiting), options.timeouts.heartbeat);
     let arrived = from_home(receiver, network, options, found, home).await;
     network.leave(group);
-    // Another Raft instance will start over the same log, so this one must be finished with it.
+    // Shut this temporary Raft instance down and flush the log, because the regular instance opens the same
+    // log next.
     raft.shutdown().await.map_err(|error| stopped(error.to_string()))?;
     log.flushed_upto(log.last_index()).await.map_err(|source| GroupError::Store { group, source })?;
     let Some(Arrived { progress, .. }) = &arrived else { return Ok(false) };

@@ -54,8 +54,8 @@ pub(super) struct Accord(watch::Sender<Found>);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Found {
     pub(super) standing: Standing,
-    /// The term in which this node leads, once it has applied everything that earlier leaders acknowledged.
-    /// Otherwise 0.
+    /// The Raft term in which this node is the leader. It is 0 if the node is not the leader, or has not yet
+    /// applied everything that earlier leaders acknowledged.
     pub(super) elected: u64,
     /// The last leadership term in which this node's state was confirmed, which allows it to serve.
     pub(super) confirmed: u64,
@@ -100,7 +100,8 @@ impl Accord {
         matches!(found.standing, Standing::Parted { .. }) && !found.is_renewed
     }
 
-    /// Records that the divergence was dealt with. The next comparison will verify the state.
+    /// Records that the diverged state was replaced, or turned out to match the majority. The next comparison
+    /// verifies the state.
     pub(super) fn note_renewed(&self) {
         self.change(|found| found.is_renewed = true);
     }
@@ -123,7 +124,8 @@ impl Accord {
         self.0.borrow().chosen
     }
 
-    /// Records an operator's choice of the authoritative node. Returns whether a choice was needed.
+    /// Records an operator's choice of the authoritative node. Returns `false` if there is no conflict that
+    /// the choice could resolve.
     pub(super) fn choose(&self, right: NodeId) -> bool {
         let is_open = |found: &Found| matches!(found.standing, Standing::NoMajority { .. });
         self.change(|found| {
@@ -151,13 +153,14 @@ impl Accord {
             .await;
     }
 
-    /// Confirms the state without a comparison. Used for a sole voter.
+    /// Lets this node serve as the leader of `term` without comparing states. Used for a sole voter.
     pub(super) fn confirm(&self, term: u64) {
         self.change(|found| found.confirmed = term);
     }
 
-    /// Records that a majority of the voters has this replica's state at index `upto`. `elected` is the
-    /// leadership term that was read before that index.
+    /// Records that a majority of the voters has this replica's state at index `upto`. `elected` is the term
+    /// in which this node was the leader when the comparison started, or 0; the node may now serve in that
+    /// term.
     pub(super) fn agree(&self, upto: u64, elected: u64) {
         self.change(|found| {
             found.standing = Standing::Agrees { upto };

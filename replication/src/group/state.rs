@@ -1,7 +1,7 @@
 //! The Raft state machine adapter for one group, backed by the store's state thread.
 //!
 //! No snapshot is ever built: the durable state is the snapshot, and is reported to Raft so that Raft purges
-//! the log up to there. A replica that lags too far receives the state as of the moment it is needed; see
+//! the log up to there. For a replica that lags too far, the current state is read and sent on demand; see
 //! [`snapshot`](super::snapshot).
 
 use std::io;
@@ -110,7 +110,8 @@ impl Marks {
         Level(self.level.load(Ordering::Acquire))
     }
 
-    /// Records the applied time and feature level, which bound those of future entries.
+    /// Records the timestamp and feature level of the last applied entry. Later entries never have lower
+    /// values.
     pub(super) fn note(&self, progress: &Progress) {
         self.now_ms.store(progress.now_ms, Ordering::Release);
         self.level.store(progress.level.0, Ordering::Release);
@@ -290,8 +291,8 @@ impl<M: Machine> Running<M> {
                     .read()
                     .map_err(|damage| EntryDamaged { index: at.index, reason: damage.to_string() })?;
                 check_level(&self.machine, group, stamp.level)?;
-                // A leader never stamps less than its own state has. Enforce that on every replica anyway,
-                // regardless of what the leader did.
+                // The timestamp and feature level must never decrease. The leader already ensures this, but
+                // every replica enforces it too.
                 self.progress.now_ms = self.progress.now_ms.max(stamp.now_ms);
                 self.progress.level = self.progress.level.max(stamp.level);
                 if stamp.home.is_none_or(|home| home == node) {

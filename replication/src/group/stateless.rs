@@ -1,7 +1,7 @@
 //! Raft without a state, for a replica that is waiting for one. It votes and accepts the leader's appends.
 //!
-//! Both only need the log. A group of three can therefore make progress with this replica and one other,
-//! which can then send its state.
+//! Voting and appending need only the log. A group of three can therefore make progress with this replica and
+//! one healthy replica, which then sends its state.
 
 use std::io;
 

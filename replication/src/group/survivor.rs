@@ -1,8 +1,8 @@
 //! Disaster recovery: one replica continues as a group's sole voter after the others are permanently lost.
 //!
-//! An operator must trigger this, after making sure that no other replica is still selling. It appends the
-//! membership entry that a leader would have written to make this node the only voter. When the node starts,
-//! it needs no other vote, and everything in its log is committed.
+//! An operator must start the recovery, after making sure that no other replica is still selling tickets. The
+//! recovery appends the membership entry that a leader would have written to make this node the only voter.
+//! When the node starts, it needs no other vote, and everything in its log is committed.
 //!
 //! **Possible data loss**: a command is acknowledged once a majority of the voters has it, so the lost
 //! replicas may have had commands that this one lacks.

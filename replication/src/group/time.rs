@@ -8,10 +8,12 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// If the clock is at most this far behind, group time stalls until the clock catches up.
+/// The largest lag of the wall clock behind the group's last timestamp, in milliseconds, for which timestamps
+/// simply stall until the clock catches up. With a larger lag, they advance without the clock.
 const BEHIND_MS: u64 = 5_000;
 
-/// The group time and the instant at which it began advancing on its own, if it currently does.
+/// The source of a group's timestamps. While the wall clock is far behind, it holds the timestamp and the
+/// monotonic instant from which elapsed time is counted.
 #[derive(Debug, Default)]
 pub(super) struct GroupTime(Mutex<Option<(u64, Instant)>>);
 

@@ -64,9 +64,9 @@ pub type Members = BTreeMap<NodeId, Member>;
 pub struct Member {
     /// The member's node id.
     pub id: NodeId,
-    /// The socket address that it listens on.
+    /// The socket address that the member listens on.
     pub address: SocketAddr,
-    /// Whether it is considered alive.
+    /// Whether the failure detector considers the member alive.
     pub state: Liveness,
     /// Increases whenever the node starts or rejoins.
     pub incarnation: u64,
@@ -101,7 +101,8 @@ impl Liveness {
 pub struct MembershipOptions {
     /// The socket address at which peers reach this node.
     pub address: SocketAddr,
-    /// Must be higher than on any earlier start, so take it from a counter on disk. At most 2⁴⁰.
+    /// The node's restart counter. It must be higher than in any earlier run, so take it from a counter on
+    /// disk. At most 2⁴⁰.
     pub incarnation: u64,
     /// The seed for all randomness.
     pub seed: u64,

@@ -24,9 +24,9 @@ const fn periodic(frequency: Duration, members: usize) -> Option<PeriodicParams>
     Some(PeriodicParams { frequency, num_members: count(members) })
 }
 
-/// Returns how long a member may be suspected before it is declared down. The preset timeout scales with
-/// log₁₀ of the member count, as does the number of rounds that a suspicion and its refutation need to reach
-/// every node.
+/// Returns how long a member may be suspected before it is declared down. The timeout grows with log₁₀ of the
+/// member count, because a suspicion and its refutation need proportionally more gossip rounds to reach every
+/// node.
 pub(super) fn patience(wan: bool, members: usize) -> Duration {
     let patience = if wan { Duration::from_secs(3) } else { Duration::from_secs(2) };
     patience.mul_f64((members.max(10) as f64).log10())

@@ -57,12 +57,12 @@ const GROUP: u64 = (PAGE / SUM) as u64;
 /// The offset of the first page group, in pages.
 const GROUPS_BEGIN: u64 = 1 + IN_PLACE * IN_PLACE_SPAN;
 
-/// The number of page groups whose checksums are cached, in addition to unwritten ones: 16 MiB for 8 GiB of
-/// pages.
+/// The maximum number of page groups whose checksums are cached, not counting checksums that still have to be
+/// written. A full cache takes 16 MiB and covers 8 GiB of pages.
 const GROUPS_KEPT: usize = 4096;
 
-/// The maximum number of damaged pages in a group for which the slow search for a single-bit error is run. A
-/// crash leaves more than this.
+/// The maximum number of damaged pages in a page group for which the slow search for a single-bit error is
+/// run. More damaged pages than this usually result from a crash, not from bit flips.
 const SEARCHED_MAX: usize = 8;
 /// The OS error for an unreadable sector (`EIO`).
 const UNREADABLE: i32 = 5;
@@ -322,8 +322,8 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         }
         let (known, mut sum) = (parity.read(group)?, parity::of(&pages));
         if is_covered {
-            // Keep the old parity of damaged lanes. If one of two damaged pages becomes readable again, the
-            // other can then be reconstructed.
+            // Keep the old parity pages that cover damaged data pages. If one of two damaged pages with the
+            // same parity page becomes readable again, the other can then be reconstructed.
             for lane in damaged.into_iter().map(parity::lane_of) {
                 sum[lane.clone()].copy_from_slice(&known[lane]);
             }
@@ -342,8 +342,8 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         )
     }
 
-    /// Reads data that `page` depends on and that has no parity. An unreadable sector counts as corruption of
-    /// that page.
+    /// Reads bytes that are needed to return `page` but are not protected by parity: its checksum page or its
+    /// in-place sectors. An unreadable sector counts as corruption of that page.
     fn read_for(&self, page: u64, begin: u64, out: &mut [u8]) -> io::Result<()> {
         match self.inner.read(begin, out) {
             Err(error) if error.raw_os_error() == Some(UNREADABLE) => Err(self.refuse(page)),

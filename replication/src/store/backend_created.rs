@@ -45,7 +45,8 @@ impl<B: StorageBackend> CreatedBackend<B> {
         if length == 0 {
             return Ok(());
         }
-        // Longer than both magic numbers. A shorter file cannot be a database.
+        // 16 bytes cover the magic number of both plain and encrypted files. A shorter file cannot be a
+        // database.
         let mut beginning = [0; 16];
         if length >= beginning.len() as u64 {
             self.inner.read(0, &mut beginning)?;

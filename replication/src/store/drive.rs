@@ -2,7 +2,7 @@
 //!
 //! The work on each file is one async loop. On a dedicated thread the loop never yields: its receiver blocks
 //! and there is no [`Pace`], so it runs to completion in its first poll. As a task, it shares one thread with
-//! everything else and its receiver yields. The pace can then delay the loop at each [`Step`], either to
+//! everything else and its receiver yields. The [`Pace`] can then delay the loop at each [`Step`], either to
 //! simulate disk latency or indefinitely to simulate a crash.
 
 use std::fmt;
@@ -83,7 +83,8 @@ pub struct Sabotage {
     pub uncompared: bool,
     /// Trusts the local clock without comparing it with the peers' clocks.
     pub clock_uncompared: bool,
-    /// Disables the exchange of start counters with peers.
+    /// Disables the exchange of restart counters with peers, so that outdated copies of a node are not
+    /// detected.
     pub starts_uncompared: bool,
     /// Disables page checksums for `state.redb`.
     pub pages_unchecked: bool,
@@ -104,7 +105,7 @@ impl fmt::Debug for Tasks {
     }
 }
 
-/// The executor of the log and state loops.
+/// Runs the loops that write `log.redb` and `state.redb`, either on dedicated threads or as tokio tasks.
 #[derive(Clone)]
 pub(super) enum Drive {
     Threads,
@@ -119,7 +120,7 @@ impl Drive {
         }
     }
 
-    /// Creates the job channel of a loop.
+    /// Creates the channel that carries jobs to a writer loop.
     pub(super) fn channel<T>(&self) -> (JobSender<T>, Jobs<T>) {
         match self {
             Self::Threads => {
@@ -133,7 +134,7 @@ impl Drive {
         }
     }
 
-    /// Starts a loop. A panic in it is raised as a store failure.
+    /// Starts a writer loop. A panic in the loop is reported as a store failure.
     pub(super) fn start(
         &self,
         name: &str,
@@ -166,14 +167,14 @@ impl Drive {
     }
 }
 
-/// The join handle of a running loop.
+/// The join handle of a running writer loop.
 pub(super) enum Worker {
     Thread(JoinHandle<()>),
     Task(tokio::task::JoinHandle<()>),
 }
 
 impl Worker {
-    /// Waits for the loops to finish.
+    /// Waits for the writer loops to finish.
     pub(super) async fn join_all(workers: Vec<Self>) {
         let mut threads = Vec::new();
         for worker in workers {

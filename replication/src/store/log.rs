@@ -41,7 +41,8 @@ const PURGED: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.purged
 const FILES: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.files");
 
 const HEADS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.heads");
-/// The key of the commit counter in [`HEADS`]. Every commit writes that page anyway.
+/// The key of the commit counter in [`HEADS`]. The counter is stored there because every commit writes to
+/// that table anyway, so it costs no extra page write.
 const COMMITS: u64 = u64::MAX;
 
 /// The maximum number of jobs per transaction, which bounds memory use and latency.
@@ -70,7 +71,7 @@ pub(crate) enum LogChange {
     },
 }
 
-/// A group's vote and log extent, as read from the file.
+/// A group's stored vote, last purged entry and last entry, as read from the log file.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LogFound {
     pub(crate) vote: Option<Vec<u8>>,
@@ -194,7 +195,7 @@ impl LogWork {
         heads.insert(COMMITS, witness::record(commits).as_slice())?;
         drop(heads);
         transaction.commit()?;
-        // A stale witness is harmless.
+        // Ignore write errors: a witness file with too low a count never causes a false corruption report.
         let _ = witness.note(commits);
         Ok(())
     }
@@ -265,8 +266,8 @@ pub(super) fn write_changes(
     Ok(())
 }
 
-/// Reads a group's head before a change. A corrupt head is ignored here, and detected when the group is
-/// opened.
+/// Reads a group's [`Head`] record before its log is changed. A corrupt record is ignored here; corruption is
+/// checked when the group is opened.
 fn head_of(heads: &impl ReadableTable<u64, &'static [u8]>, group: u64) -> Result<Head, redb::Error> {
     let head = heads.get(group)?;
     let head = head.and_then(|row| unseal(group, 0, row.value()).and_then(Head::decode).ok());
@@ -298,7 +299,7 @@ pub(super) fn create_tables(database: &Database) -> Result<(), redb::Error> {
     Ok(())
 }
 
-/// Adds head records to a file written by an older version.
+/// Adds a [`Head`] record for each group to a file written by an older version.
 fn add_heads(transaction: &WriteTransaction) -> Result<(), redb::Error> {
     let mut heads = BTreeMap::<u64, Head>::new();
     for row in transaction.open_table(VOTES)?.iter()? {
@@ -320,7 +321,7 @@ fn add_heads(transaction: &WriteTransaction) -> Result<(), redb::Error> {
     Ok(())
 }
 
-/// Returns the unique id of these files. If they have none yet, stores and returns `fresh`.
+/// Returns the unique id of this node's data files. If they have none yet, stores and returns `fresh`.
 pub(super) fn files_id(database: &Database, fresh: u64) -> Result<u64, LogReadError> {
     let transaction = database.begin_write().map_err(redb::Error::from)?;
     let known = {
@@ -338,7 +339,8 @@ pub(super) fn files_id(database: &Database, fresh: u64) -> Result<u64, LogReadEr
     Ok(known.unwrap_or(fresh))
 }
 
-/// Reads a group's vote and log extent, and checks them against its head.
+/// Reads a group's vote, last purged entry and last entry. Checks them against its [`Head`] record to detect
+/// lost rows.
 pub(super) fn find(database: &Database, group: u64) -> Result<LogFound, LogReadError> {
     let transaction = database.begin_read().map_err(redb::Error::from)?;
     let votes = transaction.open_table(VOTES).map_err(redb::Error::from)?;

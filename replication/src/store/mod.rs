@@ -59,7 +59,8 @@ pub use self::rotten::{PutAside, RotFound, put_rotten_state_aside};
 use self::state::{DurableWatches, StateCounts, StateJob, StateMessage, StateWork};
 use self::witness::Witness;
 
-/// The log gets one part in this many of the cache. It is only read after a restart and for lagging replicas.
+/// The total cache size is divided by this number to get the cache of `log.redb`. The log needs little,
+/// because it is only read after a restart and for lagging replicas.
 const LOG_CACHE_SHARE: usize = 8;
 
 /// The location and settings of a store.
@@ -71,8 +72,8 @@ pub struct StoreOptions {
     pub cache_bytes: usize,
     /// The key for encryption at rest. With `None`, the files are not encrypted.
     pub key: Option<StorageKey>,
-    /// How long state changes may stay unsynced. They are safe in the log, and a crash replays at most this
-    /// much.
+    /// How long changes to `state.redb` may stay unsynced. No data is at risk: after a crash, the entries of
+    /// at most this interval are replayed from the log.
     pub sync_interval: Duration,
     /// Whether to maintain a parity file for repairing damaged state pages. It reduces command throughput by
     /// up to 10%, and is meant for nodes that have no peers to fetch the state from.
@@ -130,7 +131,8 @@ impl Volume {
         }
     }
 
-    /// Returns the volume's part of the encryption tweak. These values must never change.
+    /// Returns the number that identifies this file in the XTS encryption tweak, so that equal data encrypts
+    /// differently in each file. These values must never change.
     fn number(self) -> u64 {
         match self {
             Self::Log => 1,
@@ -282,9 +284,9 @@ impl Store {
         state.begin_read().map_err(|error| self.database_error(Volume::State, error))
     }
 
-    /// Returns the unique id of these files. If they have none yet, durably stores and returns `fresh`. A
-    /// group member that lost its files has forgotten its votes and must not rejoin under its old node id.
-    /// Recording this id elsewhere makes it possible to detect that.
+    /// Returns the unique id of this node's data files. If they have none yet, durably stores and returns
+    /// `fresh`. A group member that lost its files has forgotten its votes and must not rejoin under its old
+    /// node id. Recording this id elsewhere makes it possible to detect that.
     ///
     /// # Errors
     /// Fails if the log is closed or cannot be read or written.
@@ -515,9 +517,9 @@ pub(crate) fn open_database(
     volume: Volume,
 ) -> Result<Database, StoreError> {
     match volume {
-        // The log needs no page checksums, because its record checksums cover their keys. Also, each commit
-        // is a single write that a power failure can tear. The database then verifies its own checksums, and
-        // must be able to read the torn pages.
+        // The log needs no page checksums, because its record checksums cover their keys. They would also
+        // break crash recovery: a power failure can tear a log commit, and the database must be able to read
+        // the torn pages to roll that commit back.
         Volume::Log => open_above(backend, options, volume),
         Volume::State => {
             open_above(ChecksummedBackend::new(backend).telling(options.rot.clone()), options, volume)

@@ -1,7 +1,8 @@
 //! XOR parity for reconstructing corrupt pages.
 //!
 //! A checksum can correct one flipped bit. A page with more damage, or one that the disk cannot read, is
-//! reconstructed by XOR from the other pages in its parity lane. The parity is stored in a separate file:
+//! reconstructed by XOR from its parity page and the other data pages that share that parity page (a *lane*).
+//! The parity is stored in a separate file:
 //!
 //! ```text
 //! file     8 pages for each group of 512
@@ -31,15 +32,15 @@ use super::open_path;
 const LANES: usize = 8;
 const GROUP_BYTES: u64 = (LANES * PAGE) as u64;
 
-/// The number of groups scrubbed on each sync until all are covered.
+/// The number of page groups scrubbed on each sync, until all have up-to-date parity.
 const COVERED_AT_SYNC: u64 = 4;
-/// The interval between scrubs of one group, once all groups are covered.
+/// Once all page groups have up-to-date parity, one group is scrubbed per interval.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The parity of a file's pages.
 pub(super) struct Parity {
-    /// `None` if peers have copies of the state. Groups are still scrubbed in turn, and single-bit errors are
-    /// repaired.
+    /// The parity file, or `None` if parity is disabled because peers have copies of the state. Even then,
+    /// page groups are scrubbed in turn and single-bit errors are repaired.
     file: Option<File>,
     /// Held while pages are written or repaired, to keep pages, checksums and parity consistent.
     pub(super) covered: Mutex<Covered>,
@@ -48,9 +49,9 @@ pub(super) struct Parity {
 /// Tracks the page groups whose parity is up to date.
 #[derive(Debug, Default)]
 pub(super) struct Covered {
-    /// All groups below this one are covered.
+    /// All page groups with a lower number have up-to-date parity.
     upto: u64,
-    /// The next group to scrub once all are covered.
+    /// The next page group to scrub in rotation, once all have up-to-date parity.
     next: u64,
     checked_at: Option<Instant>,
     /// Set if the parity cannot be written. It is retried after the next restart.
@@ -62,7 +63,7 @@ impl Covered {
         group < self.upto
     }
 
-    /// Marks this group and all later ones as no longer covered.
+    /// Marks the parity of this page group and all later ones as out of date.
     pub(super) fn end_before(&mut self, group: u64) {
         self.upto = self.upto.min(group);
     }
@@ -125,8 +126,8 @@ impl Parity {
         self.file()?.write_all_at(parity, group * GROUP_BYTES)
     }
 
-    /// Updates the parity after the pages of a covered group, starting at `first`, changed from `before` to
-    /// `after`.
+    /// Updates a page group's parity after its pages, starting at `first`, changed from `before` to `after`.
+    /// The parity must have been up to date.
     pub(super) fn change(&self, group: u64, first: u64, before: &[u8], after: &[u8]) -> io::Result<()> {
         let mut parity = [0; PAGE];
         for (number, (before, after)) in
@@ -169,12 +170,13 @@ pub(super) fn of(pages: &[u8]) -> Vec<u8> {
     parity
 }
 
-/// Returns the byte range of this page's lane within the group's parity.
+/// Returns the byte range, within a page group's parity, of the parity page that covers this data page.
 pub(super) const fn lane_of(number: usize) -> Range<usize> {
     number % LANES * PAGE..(number % LANES + 1) * PAGE
 }
 
-/// Reconstructs a page. The result is correct if the parity and the other pages in its lane are.
+/// Reconstructs a page. The result is correct if its parity page and the other data pages covered by that
+/// parity page are intact.
 pub(super) fn computed(pages: &[u8], number: usize, parity: &[u8]) -> Vec<u8> {
     let lane = number % LANES;
     let mut page = parity[lane_of(number)].to_vec();

@@ -10,7 +10,8 @@
 //! A group at the first feature level uses format 1. A version that only supports that level cannot read
 //! format 2, and does not open the group.
 //!
-//! Bit 0 of `points` indicates an applied point, and bit 1 an arrived point.
+//! A point is a log position (term and index). Bit 0 of `points` is set if the record has the position of the
+//! last applied entry, and bit 1 if it has that of the last installed snapshot.
 
 use bytes::Bytes;
 use redb::{ReadTransaction, ReadableTable, TableDefinition, TableError, WriteTransaction};
@@ -39,7 +40,8 @@ pub(crate) struct Progress {
     /// The position of the last installed snapshot. Log entries up to there are obsolete.
     pub(crate) arrived: Option<LogPoint>,
     /// The last applied index for which this node may have responded to callers from this state. Entries at
-    /// the first feature level do not record their leader, so all of them count.
+    /// the first feature level do not record their leader, so this node is assumed to have responded to all
+    /// of them.
     pub(crate) answered: u64,
 }
 

@@ -18,7 +18,7 @@ pub(crate) struct LogPoint {
 #[derive(Clone, Debug)]
 pub(crate) struct LogRecord<B> {
     pub(crate) at: LogPoint,
-    /// The type of the body. Opaque to the log.
+    /// The entry type: blank, commands or membership. The store does not interpret it.
     pub(crate) kind: u8,
     pub(crate) body: B,
 }

@@ -5,7 +5,8 @@ use std::io;
 /// A file does not match the storage key, its file name, or this version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FileRefusal {
-    /// The file was encrypted with another key, or was renamed from another volume's file.
+    /// The file was encrypted with another key, or is a different database file that was renamed, such as
+    /// `state.redb` renamed to `log.redb`.
     #[error("the storage key does not match this file; provide the key that it was created with")]
     WrongKey,
     /// A key was provided, but the file is not encrypted.

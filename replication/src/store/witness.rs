@@ -2,12 +2,12 @@
 //!
 //! After a crash, the database rolls back a last commit whose checksums do not match, assuming that the write
 //! was torn. It cannot distinguish that from a complete, acknowledged commit that was corrupted later. The
-//! witness can: it is written after each commit's fsync, so a log with a lower commit count has lost a
-//! complete commit.
+//! witness file detects this case: it stores the commit count after each commit's fsync, so a log with a
+//! lower count has lost a complete commit.
 //!
 //! The witness is not synced, since that would double the disk cost of a sale. After a power failure it may
-//! be a few seconds behind, and proves nothing about those seconds. A missing or corrupt witness proves
-//! nothing at all.
+//! be a few seconds behind, so the loss of commits from those seconds goes undetected. If the witness is
+//! missing or corrupt, the check is skipped.
 
 use std::fs::File;
 use std::io;
@@ -20,11 +20,11 @@ use super::{StoreOptions, Volume, open_path};
 pub(super) struct Witness(File);
 
 impl Witness {
-    /// Opens the witness and checks it against the log's commit count. A log with a count of 0 is new or
-    /// predates witnesses.
+    /// Opens `log.witness` and checks that the log has at least as many commits as that file records. The
+    /// check is skipped if `commits` is 0, which means that the log is new or from an older version.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`] if the witness has seen more commits.
+    /// [`StoreError::Damaged`] if the file records more commits than the log has.
     pub(super) fn open(options: &StoreOptions, commits: u64) -> Result<Self, StoreError> {
         let file = options.data_dir.join("log.witness");
         let failed = |source| StoreError::Io { file: file.clone(), source };

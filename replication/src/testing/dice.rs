@@ -22,7 +22,7 @@ impl Dice {
         Self::new(self.next() ^ label.rotate_left(32))
     }
 
-    /// Returns a number below `sides`, which must not be 0.
+    /// Returns a random number in `0..sides`. `sides` must not be 0.
     pub fn roll(&mut self, sides: u64) -> u64 {
         (self.next() >> 16) % sides
     }

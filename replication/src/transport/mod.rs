@@ -84,9 +84,9 @@ pub trait Transport: fmt::Debug + Send + Sync + 'static {
     /// Returns the measured round-trip time to a peer, or `None` if there is no connection.
     fn round_trip(&self, peer: NodeId) -> Option<Duration>;
 
-    /// Returns whether a peer presented the certificate of a [confined](crate::trust) node. This is known
-    /// before any of its data is delivered, and as soon as a stream to it is open. Always `false` for
-    /// transports without certificates.
+    /// Returns whether a peer's certificate marks it as [confined](crate::trust): a node with restricted
+    /// trust, because it could be stolen. The result is valid before any data from the peer is delivered, and
+    /// as soon as a stream to the peer is open. Always `false` for transports without certificates.
     fn is_confined(&self, _peer: NodeId) -> bool {
         false
     }

@@ -1,4 +1,4 @@
-//! Detects outdated and duplicate copies of a node by tracking each peer's latest start.
+//! Detects outdated and duplicate copies of a node by tracking each peer's restart counter.
 //!
 //! A node restored from an older copy of its data folder has forgotten its votes and acknowledgments, and a
 //! copy of a running node would vote twice. Both use the original node id. Each node therefore announces its
@@ -10,35 +10,36 @@ use tokio::sync::watch;
 
 use crate::identity::{NodeId, Start};
 
-/// The latest known start of each peer.
+/// The latest known restart counter and nonce ([`Start`]) of each peer.
 #[derive(Debug)]
 pub struct Starts(watch::Sender<BTreeMap<NodeId, Start>>);
 
-/// How a node's announced start compares with its latest known one.
+/// How the restart counter and nonce that a peer announces compare with the latest ones known for that peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// It is the same start, or the node announces none.
+    /// The peer is the same process as before, or announces no restart counter.
     Same,
-    /// It is a later start.
+    /// The peer has restarted since it was last seen, or is new.
     Later,
-    /// It is an earlier start, or comes from another copy of the node.
+    /// The peer runs from an older copy of its data folder, or is a second copy of the node.
     Outdated,
 }
 
 impl Starts {
-    /// Creates the record from previously stored starts.
+    /// Creates the record from previously stored restart counters.
     #[must_use]
     pub fn new(known: BTreeMap<NodeId, Start>) -> Self {
         Self(watch::Sender::new(known))
     }
 
-    /// Returns a watch on the known starts, so that the caller can persist them.
+    /// Returns a watch on the known restart counters, so that the caller can persist them.
     #[must_use]
     pub fn watch(&self) -> watch::Receiver<BTreeMap<NodeId, Start>> {
         self.0.subscribe()
     }
 
-    /// Compares an announced start with the latest known one. Nodes on older versions announce none.
+    /// Compares the restart counter that a peer announced with the latest known one. Nodes on older versions
+    /// announce none.
     #[must_use]
     pub fn compare(&self, node: NodeId, said: Option<Start>) -> Standing {
         match (self.0.borrow().get(&node), said) {
@@ -50,7 +51,7 @@ impl Starts {
         }
     }
 
-    /// Records a peer's start if it is later than the known one.
+    /// Records a peer's restart counter and nonce if the counter is higher than the known one.
     pub fn meet(&self, node: NodeId, said: Option<Start>) {
         let Some(said) = said else { return };
         self.0.send_if_modified(|known| {

@@ -26,8 +26,8 @@ const CLOCKS_APART: Duration = Duration::from_secs(365 * 24 * 3600);
 
 /// The certificate authority that signs the certificates of a cluster's nodes.
 ///
-/// Every member that is not confined holds it, so that any of them can admit a new node and each can renew
-/// its own certificate.
+/// Every member holds its private key, so that any member can admit a new node and renew its own certificate.
+/// The exception is confined nodes, which run where they could be stolen.
 pub struct ClusterAuthority {
     cluster: ClusterName,
     certificate: CertificateDer<'static>,
@@ -130,8 +130,9 @@ impl ClusterAuthority {
         self.sign(node, validity, None, key)
     }
 
-    /// Issues a certificate for one start of a node. It reuses the node's existing key, so that the node can
-    /// reset its peers' connections to its earlier start.
+    /// Issues a certificate for one run of a node's process, identified by `start`. It reuses the node's
+    /// existing key, so that the restarted node can reset the connections that peers still have to its
+    /// previous run.
     ///
     /// # Errors
     /// Same as [`issue`](Self::issue).
@@ -144,8 +145,8 @@ impl ClusterAuthority {
         self.sign(before.node(), validity, Some(start), signing_key(before.key(), "node's private key")?)
     }
 
-    /// Issues a certificate for a confined node's public Ed25519 key. Returns it and the authority's
-    /// certificate as PEM. Neither is secret.
+    /// Issues a certificate for the public Ed25519 key of a confined node (one with restricted trust).
+    /// Returns that certificate and the authority's certificate as PEM. Neither is secret.
     ///
     /// # Errors
     /// Fails if the certificate cannot be signed.

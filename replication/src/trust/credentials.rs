@@ -128,7 +128,8 @@ impl NodeIdentity {
         &self.key
     }
 
-    /// Returns the start that the certificate was issued for, if it names one.
+    /// Returns the restart counter and nonce of the process that the certificate was issued for, if it has
+    /// them.
     #[must_use]
     pub const fn start(&self) -> Option<Start> {
         self.start

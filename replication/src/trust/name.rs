@@ -8,7 +8,8 @@ use super::error::TrustError;
 use crate::identity::{NodeId, Start};
 
 const SUFFIX: &str = ".marquee";
-/// The organizational unit in the certificate of a confined node.
+/// The organizational unit (OU) that marks a certificate's node as confined, that is, as having restricted
+/// trust.
 pub(super) const CONFINED: &str = "confined";
 const CLUSTER_LENGTH_MAX: usize = 40;
 
@@ -47,7 +48,8 @@ impl ClusterName {
 pub(super) struct NodeCertificate {
     pub(super) node: NodeId,
     pub(super) cluster: ClusterName,
-    /// The start that it was issued for. `None` in certificates from older versions.
+    /// The restart counter and nonce of the process that the certificate was issued for. `None` in
+    /// certificates from older versions.
     pub(super) start: Option<Start>,
     pub(super) is_confined: bool,
     /// Seconds since the Unix epoch.

@@ -37,7 +37,8 @@ pub async fn renew_when_due(
 ) -> Infallible {
     loop {
         let now = clock();
-        // A certificate that expires later than a new one would was issued by a clock that ran ahead.
+        // If the certificate expires later than a newly issued one would, it was issued while the clock was
+        // set too far ahead. Replace it immediately.
         let is_of_future = store.expires_at() > now + options.lifetime + options.interval;
         let wait = match store.renewal_due_at().duration_since(now) {
             Ok(left) if !left.is_zero() && !is_of_future => left.min(options.interval),

@@ -72,7 +72,7 @@ pub(crate) fn joiner_config(authority: Fingerprint) -> Result<ClientConfig, Trus
     Ok(config)
 }
 
-/// Returns the node id in a verified certificate, and its start if it names one.
+/// Returns the node id in a verified certificate, and its restart counter and nonce if it has them.
 pub(crate) fn node_named_by(certificate: &CertificateDer<'_>) -> Result<(NodeId, Option<Start>), TrustError> {
     NodeCertificate::read(certificate).map(|said| (said.node, said.start))
 }
@@ -192,7 +192,8 @@ impl ServerCertVerifier for PinnedVerifier {
             self.provider.signature_verification_algorithms.all,
         )?;
         match NodeCertificate::read(end_entity) {
-            // Reject confined nodes, which could use the secret to join as a full member themselves.
+            // Reject confined nodes. They have restricted trust, and could use the join token's secret to
+            // join as a full member themselves.
             Ok(said) if !said.is_confined => Ok(ServerCertVerified::assertion()),
             Ok(_) | Err(_) => Err(CertificateError::NotValidForName.into()),
         }

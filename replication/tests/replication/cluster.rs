@@ -32,7 +32,7 @@ pub(crate) async fn guarded<T>(what: &str, wait: impl Future<Output = T>) -> T {
     }
 }
 
-/// A pace that never delays the pipeline.
+/// A [`Pace`] implementation that never delays the commit pipeline.
 struct AtOnce;
 
 impl Pace for AtOnce {
@@ -57,7 +57,8 @@ pub(crate) struct Cluster {
     folder: TempDir,
     log_entries_kept: u64,
     nodes: BTreeMap<NodeId, Node>,
-    /// Per-node flags that make the state machine misread its next command.
+    /// Per-node flags that make the state machine corrupt its next command, so that the node's state
+    /// diverges.
     misreads: BTreeMap<NodeId, Arc<AtomicBool>>,
 }
 

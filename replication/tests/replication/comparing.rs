@@ -56,7 +56,7 @@ async fn diverged_replica_replaces_its_state_and_keeps_the_old_one() {
     assert_eq!(old[..wrong], lines[..wrong]);
     assert_eq!(old[wrong].command, MISREAD);
 
-    // It can vote and lead again.
+    // The repaired replica can vote and become the leader again.
     cluster.hand_over(home, other.id.0).await;
     cluster.write("after").await;
     let number = leftover.number;
@@ -149,8 +149,8 @@ async fn new_leader_serves_one_round_trip_after_its_first_entry() {
         took.push(elapsed);
     }
     took.sort_unstable();
-    // Followers learn of the commit immediately, so the digest request does not wait there. Use the fastest
-    // run, because a busy machine is sometimes slower.
+    // Followers learn of the commit immediately, so they respond to the digest request without waiting. Use
+    // the fastest run, because a busy machine is sometimes slower.
     assert!(took[0] >= 2 * DELAY && took[0] < 4 * DELAY, "{took:?}");
     cluster.stop_all().await;
 }

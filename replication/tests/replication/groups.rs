@@ -321,7 +321,7 @@ async fn timeouts_can_be_changed_replica_by_replica_under_load() {
     cluster.write("after").await;
     assert_eq!(cluster.same_everywhere().await.len(), count + 1);
 
-    // It can still vote and become the leader.
+    // Node 1 can still vote and become the leader after changing its timeouts.
     cluster.kill(3).await;
     cluster.hand_over(2, 1).await;
     cluster.write("home again").await;

@@ -48,7 +48,7 @@ pub(crate) struct Gate {
     pub(crate) go: mpsc::Receiver<()>,
 }
 
-/// The command that replaces a misread one.
+/// The command that is recorded instead of the real one when a test injects divergence.
 pub(crate) const MISREAD: &[u8] = b"misread";
 /// The command that makes the machine return an error.
 pub(crate) const FAIL: &[u8] = b"fail";
@@ -77,7 +77,8 @@ impl Journal {
         }
     }
 
-    /// Creates a journal that misreads its next command when the flag is set.
+    /// Creates a journal that records a wrong command once whenever the flag is set, so that its state
+    /// diverges.
     pub(crate) fn misreading(group: GroupId, misreads: &Arc<AtomicBool>) -> Self {
         Self { misreads: Arc::clone(misreads), ..Self::new(group) }
     }

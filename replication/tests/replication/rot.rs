@@ -67,7 +67,8 @@ async fn flipped_bit_in_the_last_entry_is_reported() {
     let mut node = Node { log: Vec::new(), state: Vec::new() }.run(&["alpha", "omega"]).await;
     node.rot("omega");
     let refusal = node.refusal().await.to_string();
-    // Four entries precede it: the founding, the election, the group's own blank entry, and alpha.
+    // "omega" is entry 4. Before it come the initial membership, the new leader's blank entry, the blank
+    // entry written when the group opens, and "alpha".
     let expected = "entry 4 of the log of group g1 is damaged: its checksum does not match";
     assert!(refusal.contains(expected), "{refusal}");
 }

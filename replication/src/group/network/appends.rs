@@ -18,7 +18,7 @@ use super::{GroupNetwork, Unanswered};
 use crate::identity::{GroupId, NodeId};
 use crate::transport::{Duplex, FrameReceiver, FrameSender, Kind, TransportError};
 
-/// The requests that are awaiting a response.
+/// The append requests that were sent on a stream and are awaiting a response.
 #[derive(Default)]
 struct Open {
     asked: Mutex<VecDeque<Asked>>,
@@ -122,7 +122,7 @@ async fn read(
     Ok(Some(answer.read(&asked)??))
 }
 
-/// The reason to stop waiting for a response.
+/// The reason to stop waiting for the response to an append request.
 enum End {
     /// All requests have been sent and answered.
     Done,

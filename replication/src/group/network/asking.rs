@@ -21,7 +21,7 @@ impl GroupNetwork {
         self.digests_asked.fetch_add(1, Ordering::Relaxed);
         match self.ask(peer, group, Ask::Digest { index }, deadline).await {
             Ok(Answer::Digest(digest)) => Some(Reply::Digest(digest)),
-            // Older versions that do not know this request respond this way.
+            // Older versions do not know the digest request, and reject it as unreadable.
             Ok(Answer::Refused(Refusal::Unreadable)) => Some(Reply::Mute),
             Ok(
                 Answer::Behind { .. }

@@ -156,7 +156,8 @@ impl Peer {
         let mut acked = self.acked.lock();
         match &answer {
             Ok(upto) => *acked = (*acked).max(*upto),
-            // A heartbeat's previous entry is always one that the peer has acknowledged.
+            // A conflict at an acknowledged entry means that the peer lost it. This holds for any conflict on
+            // a heartbeat, because heartbeats refer only to acknowledged entries.
             Err(StreamAppendError::Conflict(at)) if self.way == Way::Beats || Some(*at) <= *acked => {
                 if !self.is_told.swap(true, Ordering::Relaxed) {
                     let (group, peer) = (self.group, self.peer);
@@ -213,7 +214,7 @@ impl RaftNetworkV2<Consensus> for Peer {
     {
         let peer = &*self;
         if peer.way == Way::Beats {
-            // Raft itself waits no longer than this.
+            // Use Raft's hard timeout, after which Raft discards the response anyway.
             let deadline = option.hard_ttl();
             let answers = stream::once(async move {
                 let request = input.next().await?;
@@ -271,9 +272,9 @@ impl RaftNetworkV2<Consensus> for Peer {
         let accord = &self.marks.accord;
         let at = snapshot.meta.last_log_id.map_or(0, |at| at.index);
         let send_right = async {
-            // Wait for the comparison first. The receiver lacks the log and cannot verify the state, so
-            // sending a diverged state could give that state a majority. If too few voters respond to
-            // compare, the leader's state is the only one available.
+            // Wait until this state has been compared with the other voters. The receiver lacks the log and
+            // cannot verify the state, so sending a diverged state could give that state a majority. If too
+            // few voters respond in time, send the state anyway, because no other is available.
             let _ = tokio::time::timeout(self.patience, accord.compared(at)).await;
             if !accord.may_give(self.node) {
                 tracing::trace!(target: "probe", snapshot_withheld = true);

@@ -60,7 +60,7 @@ pub struct GroupNetworkMetrics {
     pub refused: u64,
     /// Heartbeats sent, counted per group and peer.
     pub beats: u64,
-    /// Frames that carried those heartbeats.
+    /// Network frames sent for heartbeats. One frame carries the heartbeats of several groups.
     pub beat_frames: u64,
     /// Attempts to open an append stream. This stays low while peers respond.
     pub append_streams: u64,
@@ -184,8 +184,8 @@ impl GroupNetwork {
 
     fn replica(&self, group: GroupId, from: NodeId) -> Result<Arc<dyn Replica>, wire::Refusal> {
         let replica = self.open.read().get(&group).map(|open| Arc::clone(&open.replica));
-        // A confined node may only address the group that it founded, and cannot cause another node to open
-        // it.
+        // A confined node (a box office node with restricted trust) may only send messages to the group that
+        // it founded. Its messages never trigger the callback for unknown groups.
         if self.transport.as_ref().is_some_and(|transport| transport.is_confined(from)) {
             return replica.filter(|_open| group.0 == from.0).ok_or_else(|| {
                 self.refused.fetch_add(1, Ordering::Relaxed);

@@ -47,8 +47,8 @@ pub(in crate::group) trait Replica: Send + Sync {
         request: VoteRequest<Consensus>,
     ) -> BoxFuture<'static, Result<VoteResponse<Consensus>, Refusal>>;
 
-    /// Handles a leadership transfer. Returns whether this replica accepted it, either as the target or as
-    /// another follower.
+    /// Handles a leadership transfer. Every follower receives the request, not only the target. Returns
+    /// whether this replica accepted it.
     fn hand_over(
         &self,
         request: TransferLeaderRequest<Consensus>,
@@ -100,9 +100,9 @@ pub(in crate::group) struct OpenReplica<M: Machine> {
 }
 
 /// Returns whether a leader should send heartbeats after `silence` without a response from a quorum. A leader
-/// that can send but not receive would prevent the others from electing a working one. After two leases it
-/// therefore alternates between three leases of silence, which allow an election, and one lease of
-/// heartbeats, in case the others were only paused.
+/// that can send but not receive would prevent the others from electing a working one. After two lease
+/// periods without a response, the leader therefore alternates between three periods without heartbeats,
+/// which allow an election, and one period with heartbeats, in case the followers were only paused.
 fn is_heard(silence: Duration, lease: Duration) -> bool {
     let lease_ns = lease.as_nanos().max(1);
     let leases = silence.as_nanos() / lease_ns;
@@ -204,7 +204,7 @@ impl<M: Machine> Replica for OpenReplica<M> {
                             tracing::warn!(%group, peer = %to, %error, "failed to send the state to a peer that requested it");
                         }
                     }
-                    // Release the files when Raft stops.
+                    // Abort the transfer when Raft stops, so that it does not keep the database files open.
                     () = async { while server.changed().await.is_ok() {} } => {}
                 }
                 drop(permit);
@@ -225,8 +225,8 @@ impl<M: Machine> Replica for OpenReplica<M> {
             return self.receiver.receive_renewal(from, head, stream).boxed();
         }
         async move {
-            // This would overwrite a diverged state that must be retained. A replacement is already being
-            // fetched.
+            // Reject the snapshot, because it would overwrite a diverged state that must be retained. This
+            // replica is already fetching a replacement state.
             if self.marks.accord.is_frozen() {
                 return SnapshotAnswer::Refused(Refusal::Stopped);
             }
@@ -239,7 +239,8 @@ impl<M: Machine> Replica for OpenReplica<M> {
     fn beat(&self) -> BoxFuture<'static, ()> {
         let (raft, lease, marks) = (self.raft.clone(), self.lease, Arc::clone(&self.marks));
         async move {
-            // Stay silent so that the others elect a leader with the majority's state.
+            // A diverged leader sends no heartbeats, so that the other replicas elect a leader that has the
+            // majority's state.
             if marks.accord.is_parted() {
                 return;
             }

@@ -154,8 +154,8 @@ impl Ask {
     }
 }
 
-/// Responds to each heartbeat as soon as its group has. Responses that are ready at the same time share a
-/// frame.
+/// Sends the response to each heartbeat as soon as its group has processed it. Responses that are ready at
+/// the same time share a frame.
 async fn serve_beats(
     network: &GroupNetwork,
     from: NodeId,

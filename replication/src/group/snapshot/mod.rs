@@ -64,7 +64,8 @@ pub(super) struct Head {
     level: Level,
     membership: Bytes,
     tables: Vec<TableHead>,
-    /// Whether the receiver requested this snapshot to replace its state. Raft is not involved in that case.
+    /// Whether the receiver requested this snapshot to replace its state. Such a snapshot is installed
+    /// directly, without going through Raft.
     #[serde(default)]
     renewal: bool,
 }

@@ -15,7 +15,7 @@ use crate::identity::{NodeId, Start};
 pub(super) struct End {
     pub(super) node: NodeId,
     pub(super) joined: u64,
-    /// The node's start counter and nonce, if it announces them.
+    /// The node's restart counter and nonce, if it announces them to its peers.
     pub(super) start: Option<Start>,
 }
 
@@ -185,8 +185,8 @@ fn look(links: &mut Links, from: End, to: NodeId, now: Duration) -> Found {
         return Found::Silence;
     }
     if !links.nodes.contains_key(&to) {
-        // Without simulated link conditions, the host refuses the connection. With them, the host is off and
-        // stays silent.
+        // The peer is not on the network. Without simulated link conditions, model a refused connection. With
+        // them, model a host that is switched off and never responds.
         return if links.weather.is_some() { Found::Silence } else { Found::Nobody };
     }
     Found::Reachable(links.weather.as_mut().map_or(Duration::ZERO, |weather| {

@@ -1,4 +1,4 @@
-//! The start counter check that simulated nodes perform when they make contact.
+//! Detects outdated copies of a simulated node by comparing restart counters when two nodes make contact.
 
 use tokio::sync::watch;
 
@@ -7,7 +7,7 @@ use super::super::starts::{Standing, Starts};
 use super::Links;
 use super::connection::End;
 
-/// A node's record of its peers' starts, and whether a peer has rejected it.
+/// The latest restart counter that a node knows for each peer, and whether a peer has rejected the node.
 #[derive(Debug)]
 pub(super) struct Memories {
     pub(super) starts: Starts,
@@ -21,9 +21,9 @@ impl Memories {
 }
 
 impl Links {
-    /// Checks two nodes' starts against each other. One of them may have left since it sent something.
-    /// Returns `false` if either is outdated, in which case no traffic flows and the outdated node is
-    /// notified.
+    /// Lets each of two nodes check the other's restart counter. A node that has already left the network
+    /// checks nothing. Returns `false` if either is outdated, in which case no traffic flows and the outdated
+    /// node is notified.
     pub(super) fn meet(&self, one: End, other: End) -> bool {
         let (takes, is_taken) = (self.takes(one, other), self.takes(other, one));
         takes && is_taken

@@ -9,9 +9,9 @@
 //! * A node that [leaves](MemoryNetwork::leave) is silent too, until another with the same id joins. The new
 //!   node does not know the old connections, and resets them.
 //! * The frames of a stream stay in order. Datagrams do not.
-//! * Nodes that [announce](MemoryNetwork::join_knowing) their start are checked against their peers'
-//!   [`Starts`]. An outdated node is rejected and notified. Two nodes with the same id cannot be present at
-//!   once.
+//! * Nodes that [announce](MemoryNetwork::join_knowing) their restart counter are checked against their
+//!   peers' [`Starts`]. An outdated node is rejected and notified. Two nodes with the same id cannot be
+//!   present at once.
 //!
 //! Time comes from tokio. A node that runs on its own runtime, with its own clock, must
 //! [specify](MemoryNetwork::join_at) the network time at which it joins.
@@ -153,7 +153,8 @@ impl MemoryNetwork {
         self.join_by(node, switch, clock, (None, Starts::new(BTreeMap::new())))
     }
 
-    /// Like `join_at`, for a node that announces its start and remembers its peers' starts.
+    /// Like `join_at`, for a node that announces its restart counter (`start`) and checks those of its peers
+    /// against `starts`.
     #[must_use]
     pub fn join_knowing(
         &self,
@@ -226,7 +227,7 @@ impl MemoryNetwork {
         weather.as_mut().map(|weather| weather.frame(from, to, bytes, now))
     }
 
-    /// Delivers a parcel to a node, immediately or at `due`.
+    /// Delivers a datagram, message or new stream to a node, immediately or at `due`.
     fn deliver(&self, from: End, to: NodeId, parcel: Parcel, due: Option<Duration>) {
         let links = self.0.links.lock();
         let Some(joined) = links.nodes.get(&to) else { return };
@@ -262,7 +263,7 @@ pub struct MemoryTransport {
 }
 
 impl MemoryTransport {
-    /// Returns this node's record of its peers' starts.
+    /// Returns the latest restart counter that this node knows for each peer.
     #[must_use]
     pub fn starts(&self) -> &Starts {
         &self.memories.starts

@@ -1,4 +1,4 @@
-//! Seeded simulation of link conditions ("weather"): delay, jitter, loss, duplication and bandwidth.
+//! Seeded simulation of link conditions: delay, jitter, loss, duplication and bandwidth.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -79,13 +79,14 @@ async fn handshake(inner: Arc<Inner>, incoming: Incoming, permit: OwnedSemaphore
     }
 }
 
-/// Returns the node id and start in the peer's verified certificate, or `None` if it presented none.
+/// Returns the node id and restart counter from the peer's verified certificate, or `None` if the peer
+/// presented no certificate.
 pub(super) fn caller(connection: &Connection) -> Option<(NodeId, Option<Start>)> {
     let chain = connection.peer_identity()?.downcast::<Vec<CertificateDer<'static>>>().ok()?;
     node_named_by(chain.first()?).ok()
 }
 
-/// Returns whether the peer's certificate is that of a confined node.
+/// Returns whether the peer's certificate marks it as confined (a node with restricted trust).
 pub(super) fn is_confined(connection: &Connection) -> bool {
     let chain =
         connection.peer_identity().and_then(|chain| chain.downcast::<Vec<CertificateDer<'static>>>().ok());
@@ -125,8 +126,8 @@ async fn take_datagrams(inner: Arc<Inner>, link: Arc<Link>) {
     }
 }
 
-/// Polls a future once and spawns it only if it is pending. It usually completes, because a stream's kind
-/// arrives in its first packet.
+/// Polls a future once and spawns it only if it is pending. The future usually completes at once, because the
+/// stream header that it reads arrives in the stream's first packet.
 fn run(inner: &Arc<Inner>, mut task: Pin<Box<impl Future<Output = ()> + Send + 'static>>) {
     if task.as_mut().now_or_never().is_none() {
         inner.spawn(task);

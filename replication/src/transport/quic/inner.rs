@@ -41,7 +41,7 @@ pub(super) struct Inner {
     pub(super) is_closed: AtomicBool,
     pub(super) starts: Arc<Starts>,
     pub(super) barred: watch::Sender<Option<Barred>>,
-    /// The peers whose certificates mark them as confined.
+    /// The peers whose certificates mark them as confined (nodes with restricted trust).
     pub(super) confined: parking_lot::RwLock<BTreeSet<NodeId>>,
     /// Whether an expired or not yet valid certificate has been logged.
     pub(super) is_time_told: AtomicBool,
@@ -50,7 +50,7 @@ pub(super) struct Inner {
 /// A notice that the cluster no longer accepts this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Barred {
-    /// The peer that rejected it.
+    /// The peer that rejected this node.
     pub by: NodeId,
     /// The reason for the rejection.
     pub why: Refusal,
@@ -198,7 +198,8 @@ impl Inner {
     }
 
     fn take_into_use(self: &Arc<Self>, link: &Arc<Link>) {
-        // Record the start first, so that another connection with the same start is recognized.
+        // Record the peer's restart counter first, so that a second connection from the same process is not
+        // mistaken for a duplicate node.
         self.starts.meet(link.peer, link.start);
         let Some(waiting) = self.peers.install(link) else {
             self.refuse(Refusal::Forgotten, &link.peer);
@@ -222,7 +223,8 @@ impl Inner {
     /// Records that a peer closed the connection because it no longer accepts this node.
     fn note_barred(&self, by: NodeId, error: &ConnectionError) {
         let ConnectionError::ApplicationClosed(closed) = error else { return };
-        // Ignore confined peers: a stolen machine must not be able to stop other nodes.
+        // Ignore rejections from confined peers. Such a machine could be stolen, and must not be able to stop
+        // other nodes.
         if self.confined.read().contains(&by) {
             return;
         }
@@ -256,7 +258,8 @@ impl Inner {
     }
 }
 
-/// Runs a step that sends no payload. A timeout is therefore reported as `Unreachable`.
+/// Runs a connection setup step with a deadline. No payload has been sent yet, so a timeout is reported as
+/// `Unreachable`.
 async fn within<T>(
     peer: NodeId,
     ends_at: Instant,

@@ -10,17 +10,18 @@ use tokio::time::Instant;
 use super::refusal::code;
 use crate::identity::{NodeId, Start};
 
-/// If a peer connects while our connection to it is younger than this, both sides dialed simultaneously. If
-/// ours is older, the peer has lost it. This is longer than a handshake, and as long as detecting a dead
-/// connection may take.
+/// The window within which two connections in opposite directions count as dialed simultaneously. If the
+/// existing connection is older, the peer is assumed to have lost it. The window is longer than a handshake,
+/// and covers the time needed to detect a dead connection.
 const SAME_TIME: Duration = Duration::from_secs(3);
-/// The interval at which a retired connection is checked for open streams.
+/// The interval at which a replaced (retired) connection is checked for open streams. It is closed once it
+/// has none.
 const RETIRED_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A connection to an authenticated peer.
 pub(super) struct Link {
     pub(super) peer: NodeId,
-    /// The peer's start counter and nonce, if its certificate has them.
+    /// The peer's restart counter and nonce, if its certificate has them.
     pub(super) start: Option<Start>,
     pub(super) connection: quinn::Connection,
     /// Whether this node initiated the connection.
@@ -112,7 +113,8 @@ impl Link {
             let ended = link.connection.closed();
             tokio::pin!(ended);
             loop {
-                // This gives the peer enough time to see the other connection and open its streams there.
+                // Wait before closing, so that the peer has time to switch its new streams to the replacement
+                // connection.
                 if tokio::time::timeout(RETIRED_INTERVAL, &mut ended).await.is_ok() {
                     return;
                 }

@@ -112,7 +112,8 @@ impl QuicTransport {
         Self::bind_knowing(options, switch, identity, Starts::new(BTreeMap::new()))
     }
 
-    /// Like `bind`, for a node that remembers its peers' starts.
+    /// Like `bind`, with the peers' last known restart counters, which are used to reject outdated copies of
+    /// a peer.
     ///
     /// # Errors
     /// Same as [`bind`](Self::bind).
@@ -160,13 +161,13 @@ impl QuicTransport {
         Ok(Arc::new(Self { inner, address }))
     }
 
-    /// Returns the socket address that it listens on.
+    /// Returns the socket address that the transport listens on.
     #[must_use]
     pub const fn local_addr(&self) -> SocketAddr {
         self.address
     }
 
-    /// Returns this node's record of its peers' starts.
+    /// Returns the latest restart counter that this node knows for each peer.
     #[must_use]
     pub fn starts(&self) -> &Starts {
         &self.inner.starts
@@ -178,8 +179,8 @@ impl QuicTransport {
         self.inner.barred.subscribe()
     }
 
-    /// Records that a peer no longer accepts this node, when that was reported other than by closing a
-    /// connection.
+    /// Records that a peer no longer accepts this node. The transport detects this itself if the peer closes
+    /// the connection; call this if the rejection arrived in another way.
     pub fn bar(&self, barred: Barred) {
         self.inner.barred.send_replace(Some(barred));
     }

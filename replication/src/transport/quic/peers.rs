@@ -153,7 +153,7 @@ impl Peers {
         way
     }
 
-    /// Returns the open connections to an earlier start of this connection's peer.
+    /// Returns the open connections to the same peer that belong to another run of its process.
     pub(super) fn earlier(&self, link: &Link) -> Vec<Arc<Link>> {
         let table = self.table.lock();
         let links = table.get(&link.peer).into_iter().flat_map(|peer| &peer.links);
