@@ -24,7 +24,7 @@ const WORD_CHARS_MAX: usize = 40;
 /// Lengths of the indexed word prefixes, in characters.
 pub(crate) const BEGINNING_CHARS: std::ops::RangeInclusive<usize> = 1..=12;
 
-/// Folded stop words.
+/// Stop words in lowercase, sorted for binary search.
 const STOP_WORDS: &[&str] = &[
     "a", "an", "and", "are", "as", "at", "be", "but", "by", "for", "from", "i", "in", "into", "is", "it",
     "its", "me", "my", "no", "not", "of", "on", "or", "our", "so", "that", "the", "their", "then", "there",
@@ -149,9 +149,10 @@ struct Words {
 #[derive(Debug, Clone, Copy)]
 enum Form {
     All,
-    /// The remaining words keep their positions.
+    /// Drops stop words. The remaining words keep their positions, so phrase queries still match.
     WithoutStopWords,
-    /// `AC/DC` is also `acdc`, `Spider-Man` also `spiderman`.
+    /// Also emits words with inner punctuation as one token: `acdc` for `AC/DC`, `spiderman` for
+    /// `Spider-Man`.
     WithJoined,
     Beginnings,
 }

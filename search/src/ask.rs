@@ -21,7 +21,8 @@ use crate::text::{self, Chunk};
 use crate::understand::{self, Habits, Meaning, Reading, Span};
 use crate::whereabouts::{InText, cells};
 
-/// Longer date ranges are not prefiltered by day tags.
+/// Maximum length, in days, of a date range that is prefiltered with one index term per day. Longer ranges
+/// use only the exact per-document check.
 const DAYS_MAX: i64 = 62;
 
 /// Minimum length of a phrase, in words, that counts as a name if it occurs in a title.
@@ -83,7 +84,8 @@ pub(crate) fn ask(
     asking.finish(words, now, has_understood)
 }
 
-/// Returns the readings that are not part of a name.
+/// Returns the extracted constraints that are not part of an indexed name. For example, drops the location in
+/// "Midnight in Paris".
 fn outside_names(
     snapshot: &Snapshot,
     chunks: &[Chunk],
@@ -112,8 +114,8 @@ fn outside_names(
     Ok(said)
 }
 
-/// Returns whether a reading, extended by adjacent words between `first` and `end`, is a complete name or a
-/// phrase in a title.
+/// Returns whether the words of an extracted constraint, together with adjacent chunks in `first..end`, form
+/// a complete indexed name or a phrase in a title.
 fn is_in_name(
     snapshot: &Snapshot,
     chunks: &[Chunk],
@@ -157,13 +159,13 @@ fn is_in_title(snapshot: &Snapshot, words: &[&str]) -> Result<bool, TantivyError
     Ok(false)
 }
 
-/// How a reading was applied.
+/// The effect that an extracted constraint has on the query.
 enum Taken {
-    /// It became a constraint, and its words are removed from the query.
+    /// The constraint is applied, and its words are removed from the query text.
     Said,
-    /// It names an event kind, and its words stay in the query.
+    /// The words name an event kind, and stay in the query text.
     Kind(Kind),
-    /// It could not be applied, so it is treated as plain words.
+    /// The constraint cannot be applied, so its words are searched as plain text.
     Words,
 }
 
@@ -183,8 +185,8 @@ impl Asking<'_> {
         Reader { country: self.query.country, near: self.query.near }
     }
 
-    /// Extracts the readings. If the text names a location, dates use its time zone and amounts use its
-    /// currency.
+    /// Extracts locations, dates, prices and event kinds from the query text. If the text names a location,
+    /// dates use its time zone and amounts use its currency.
     fn read(&mut self, now: Timestamp, chunks: &[Chunk]) -> Result<Vec<Reading>, TantivyError> {
         let (snapshot, query, reader) = (self.snapshot, self.query, self.reader());
         let mut habits = Habits {
@@ -331,7 +333,7 @@ impl Asking<'_> {
         Ok(Asked { words, tags, exact, order, understood: self.understood, has_understood })
     }
 
-    /// Returns the tag queries for the filters that tags can express.
+    /// Returns queries on the `tags` field for the kind, genre, venue, language and accessibility filters.
     fn tags_of_filters(&self) -> Vec<Box<dyn TantivyQuery>> {
         let (fields, filters) = (&self.snapshot.fields, &self.query.filters);
         let mut tags = Vec::new();

@@ -40,7 +40,7 @@ pub(crate) struct Exact {
     /// Whether to exclude documents without any start time.
     pub(crate) needs_start: bool,
     pub(crate) area: Option<Area>,
-    /// Currency number and maximum price in minor units.
+    /// The numerically encoded currency, and the maximum price in minor units.
     pub(crate) price_max: Option<(u64, u64)>,
     pub(crate) language: Option<u64>,
     pub(crate) accessibility: Accessibility,
@@ -48,7 +48,7 @@ pub(crate) struct Exact {
     pub(crate) origin: Option<Point>,
 }
 
-/// Values of a document that passed the filters.
+/// The values that ranking needs from a document that passed the filters.
 struct Fit {
     kind: Kind,
     group: Group,
@@ -117,7 +117,7 @@ impl Exact {
     }
 }
 
-/// The best document of one result.
+/// The highest-ranked document of one search result. An event has one document per venue.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Best {
     pub(crate) rank: Rank,
@@ -135,7 +135,7 @@ impl Best {
     }
 }
 
-/// The best document of each group.
+/// The highest-ranked document of each search result, by result id.
 pub(crate) type Groups = HashMap<Group, Best, BuildHasherDefault<IdHasher>>;
 
 /// Accumulates results during collection.
@@ -148,7 +148,7 @@ pub(crate) struct Kept {
     least: Option<Rank>,
 }
 
-/// Results are pruned when their number exceeds `wanted` by this factor.
+/// The collector drops low-ranked results once it holds this many times the requested number.
 const SURPLUS: usize = 4;
 
 impl Kept {
@@ -256,16 +256,17 @@ pub(crate) struct Order {
 }
 
 impl Order {
-    /// Popularity weights for queries with and without words.
+    /// Weight of popularity in queries that have search words.
     pub(crate) const BESIDE_WORDS: f32 = 0.05;
+    /// Weight of popularity in queries without search words.
     pub(crate) const WITHOUT_WORDS: f32 = 0.5;
 
     fn rank(&self, columns: &Columns, doc: DocId, fit: &Fit, text: f32) -> Rank {
         let relevance = self.relevance(columns, doc, fit, text).max(0.0).to_bits();
         let sort = match self.sort {
             Sort::Relevance => u64::from(relevance),
-            // Flipping the sign bit maps signed order to unsigned order. Inverting ranks the earliest
-            // highest.
+            // Flipping the sign bit preserves the order as an unsigned number. Inverting all bits then gives
+            // the earliest start the highest rank.
             Sort::Date => fit.start.map_or(0, |start| !((start as u64) ^ (1 << 63))),
             Sort::Distance => fit.distance_km.map_or(0, |km| !((km * 1_000.0) as u64)),
             Sort::Price => columns.cheapest(doc).map_or(0, |(minor, _)| !minor),
@@ -282,7 +283,8 @@ impl Order {
             let days = (start - self.now).max(0) as f32 / DAY_S;
             0.8 + 0.2 * (-days / 45.0).exp()
         });
-        // Venues and people are searched by name, which already gives them a high text score.
+        // Venues and people get a low fixed factor, because a match on their name already has a high text
+        // score.
         let soon = if fit.group.class == Class::Event { soon } else { 0.75 };
         let near = match fit.distance_km {
             Some(km) => 0.55 + 0.45 * (-km as f32 / 60.0).exp(),

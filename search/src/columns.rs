@@ -78,12 +78,12 @@ impl Columns {
         self.starts.first(doc).is_some()
     }
 
-    /// Returns the earliest start in `from..to`, in Unix seconds.
+    /// Returns the earliest start time in `from..to`, in Unix seconds.
     pub(crate) fn next_start(&self, doc: DocId, from: i64, to: i64) -> Option<i64> {
         self.starts.values_for_doc(doc).filter(|start| (from..to).contains(start)).min()
     }
 
-    /// Returns all starts, in Unix seconds.
+    /// Returns all start times, in Unix seconds.
     pub(crate) fn starts(&self, doc: DocId) -> impl Iterator<Item = i64> + '_ {
         self.starts.values_for_doc(doc)
     }
@@ -94,7 +94,7 @@ impl Columns {
         Point::new(lat as f64 * COORDINATE_UNIT_DEG, lon as f64 * COORDINATE_UNIT_DEG)
     }
 
-    /// Returns the lowest price in minor units, and its currency number.
+    /// Returns the lowest price in minor units, and its numerically encoded currency.
     pub(crate) fn cheapest(&self, doc: DocId) -> Option<(u64, u64)> {
         Some((self.price_min.first(doc)?, self.currency.first(doc)?))
     }

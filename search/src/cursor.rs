@@ -13,7 +13,7 @@ use crate::document::Class;
 const VERSION: u8 = 1;
 const LENGTH: usize = 1 + 4 + 8 + 8 + 4 + 1 + 16 + 4;
 
-/// Sort key of a result. Greater ranks come first, and ties are ordered by ascending group.
+/// Sort key of a result. Greater ranks come first, and ties are ordered by ascending result id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Rank {
     /// Value of the selected sort criterion.

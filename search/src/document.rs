@@ -93,7 +93,7 @@ kinds! {
 }
 
 impl Kind {
-    /// Returns the kinds of a class.
+    /// Iterates over the kinds that belong to a class, such as all event kinds.
     pub fn of(class: Class) -> impl Iterator<Item = Self> + Clone {
         Self::ALL.iter().copied().filter(move |kind| kind.class() == class)
     }
@@ -136,7 +136,7 @@ pub struct Key {
     pub class: Class,
     /// Id of the event, venue, person or article. Documents with the same class and id form one result.
     pub id: u128,
-    /// Id of the venue for an engagement, otherwise 0.
+    /// Id of the venue if the document describes an event at a venue, otherwise 0.
     pub at: u128,
 }
 
@@ -175,12 +175,12 @@ impl Key {
     }
 }
 
-/// Location of an engagement or a venue.
+/// Location of a venue, or of an event at a venue.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Place {
     /// The venue's name.
     pub venue: String,
-    /// City name, not folded.
+    /// City name in its original spelling.
     pub city: String,
     /// State or region as in street addresses: a two-letter code in the United States.
     pub region: String,

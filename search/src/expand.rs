@@ -25,7 +25,7 @@ pub(crate) struct Expansion {
     pub(crate) typos: u8,
     /// Whether the typed word is a prefix of this word.
     pub(crate) is_longer: bool,
-    /// Number of documents that contain it.
+    /// Number of documents that contain the word.
     pub(crate) documents: u64,
 }
 

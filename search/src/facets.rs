@@ -31,7 +31,8 @@ impl Cities {
     }
 }
 
-/// Counts each result by the values of its best document, and in every city where it matched.
+/// Computes the facet counts. Each result counts once with the values of its highest-ranked document, except
+/// that it counts in every city where it matched.
 pub(crate) fn count(snapshot: &Snapshot, groups: &Groups, cities: Cities) -> Result<Facets, TantivyError> {
     let mut facets = Facets { cities: count_cities(snapshot, cities)?, ..Facets::default() };
     let mut languages: BTreeMap<u64, usize> = BTreeMap::new();

@@ -61,7 +61,7 @@ impl Interests {
 /// An event that could be recommended.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Candidate {
-    /// Key of the best matching engagement.
+    /// Key of the event's document at the best matching venue.
     pub key: Key,
     /// Kind of the event.
     pub kind: Kind,

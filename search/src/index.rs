@@ -43,12 +43,13 @@ impl Default for Options {
 pub enum Opened {
     /// The index is intact.
     Whole {
-        /// The caller's bytes from the last commit: the position from which to resume indexing.
+        /// The bytes that the caller passed to the last commit. They hold the position from which to resume
+        /// indexing.
         catalog: Vec<u8>,
     },
     /// No usable index was found. The index is empty and must be filled.
     Empty {
-        /// The reason.
+        /// The reason why the index is empty.
         why: Emptied,
     },
 }
@@ -109,7 +110,7 @@ pub(crate) struct House {
     youngest: Mutex<u64>,
 }
 
-/// One tantivy index.
+/// One complete tantivy index. A rebuild creates a new generation, which replaces the active one.
 pub(crate) struct Generation {
     pub(crate) number: u64,
     pub(crate) index: tantivy::Index,

@@ -43,8 +43,8 @@ const PHRASE_WEIGHT: f32 = 0.6;
 const SYNONYM_WEIGHT: f32 = 0.5;
 const LONGER_WEIGHT: f32 = 0.6;
 const TYPO_WEIGHT: f32 = 0.4;
-/// Constant score of an expansion in a title. With frequency-based scoring, the rarest expansion would always
-/// win.
+/// Base score of a match on a completed or corrected word. It is constant, because with frequency-based
+/// scoring the rarest such word would always win.
 const EXPANSION_SCORE: f32 = 5.0 * TITLE_WEIGHT;
 /// Weight of optional words.
 const OPTIONAL_WEIGHT: f32 = 0.3;
@@ -56,7 +56,7 @@ type Clause = (Occur, Box<dyn TantivyQuery>);
 /// The words of a query, classified by role.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Words {
-    /// Units that must match, directly or through an expansion.
+    /// Words and phrases that must match, either as typed or through a completion or spelling correction.
     pub(crate) required: Vec<Unit>,
     /// Words that only raise the score.
     optional: Vec<String>,
@@ -64,7 +64,7 @@ pub(crate) struct Words {
     pub(crate) kinds: Vec<Kind>,
     /// All typed words, in order.
     pub(crate) all: Vec<String>,
-    /// Whether the last required unit may be an incomplete word.
+    /// Whether the last required word ends the query, so that the user may still be typing it.
     is_last_open: bool,
 }
 
@@ -124,7 +124,7 @@ impl Words {
     }
 }
 
-/// The query for one effort level.
+/// The tantivy query for one level of relaxation ([`Effort`]).
 pub(crate) struct Plan {
     pub(crate) query: Box<dyn TantivyQuery>,
     /// The terms to highlight in results.
@@ -138,7 +138,7 @@ pub(crate) struct Planner<'a> {
     words: &'a Words,
     /// Whether each required word occurs in the index.
     known: BTreeMap<String, bool>,
-    /// Cache of the expansions of each word.
+    /// Cache of each word's completions and spelling corrections.
     expansions: BTreeMap<String, Vec<Expansion>>,
 }
 
@@ -158,7 +158,8 @@ impl<'a> Planner<'a> {
         self.known.values().any(|known| !known)
     }
 
-    /// Builds the query for an effort level. Returns `None` if it cannot match more than a lower level.
+    /// Builds the query for one level of relaxation. Returns `None` if that level cannot match more documents
+    /// than a stricter one.
     pub(crate) fn plan(&mut self, effort: Effort) -> Result<Option<Plan>, TantivyError> {
         let mut wanted = Wanted::default();
         let mut alone = self.words.all.clone();
@@ -231,8 +232,8 @@ impl<'a> Planner<'a> {
         Some(self.words.all.iter().map(corrected).collect::<Vec<_>>().join(" "))
     }
 
-    /// Builds the query for one unit. Returns `None` if a partial match can drop the unit because nothing
-    /// resembles it.
+    /// Builds the query for one required word or phrase. With [`Effort::Partial`], returns `None` for a word
+    /// that resembles nothing in the index.
     fn unit(
         &mut self,
         unit: &Unit,
@@ -372,8 +373,8 @@ impl<'a> Planner<'a> {
         clauses
     }
 
-    /// Builds the query for text with only kinds and optional words. It matches those kinds, or documents
-    /// with all the words.
+    /// Builds the query for text without required words, such as "movie tickets". It matches documents of the
+    /// named kinds, and documents that contain all the words.
     fn optional_alone(&self) -> Box<dyn TantivyQuery> {
         let mut queries: Vec<Box<dyn TantivyQuery>> =
             self.words.kinds.iter().map(|kind| self.of_kind(*kind)).collect();

@@ -194,7 +194,7 @@ pub struct Results {
     pub next: Option<String>,
 }
 
-/// One result. For an event, this is its best matching venue.
+/// One search result. An event appears once, with its best matching venue.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Hit {
     /// Key of the matching document.
@@ -215,7 +215,7 @@ pub struct Hit {
     pub distance_km: Option<f64>,
     /// Range of ticket prices.
     pub prices: Option<Prices>,
-    /// The Bayesian mean of its ratings.
+    /// The Bayesian mean of the user ratings, from 1 to 5.
     pub rating: f64,
     /// Relevance score. Comparable only within one response.
     pub score: f32,
@@ -288,7 +288,8 @@ pub struct Understood {
     pub zone: Option<TimeZone>,
     /// The extracted maximum price.
     pub price_max: Option<Money>,
-    /// Kinds that rank higher. If the text has no other words, they act as a filter.
+    /// Event kinds named in the text, whose results rank higher. If the text has no other words, they act as
+    /// a filter.
     pub kinds: BTreeSet<Kind>,
     /// A ZIP code that does not exist, with similar ones that do. It was searched as a plain word.
     pub unknown_zip: Option<UnknownZip>,

@@ -209,7 +209,8 @@ pub(crate) mod tag {
         ((point.lat_deg() / CELL_DEG).floor() as i64, (point.lon_deg() / CELL_DEG).floor() as i64)
     }
 
-    /// Returns the tag for a city. It starts with [`cities_named`] for the city's name.
+    /// Returns the tag for a city: the [`cities_named`] prefix of its name, followed by its region and
+    /// country.
     pub(crate) fn city(place: &Place) -> String {
         format!("{}{}|{}", cities_named(&fold(&place.city)), fold(&place.region), fold(&place.country))
     }

@@ -18,7 +18,8 @@ use crate::plan::{Planner, filtered};
 use crate::query::{Effort, Hit, LIMIT_MAX, Query, Refusal, Results, SearchError};
 use crate::snippet::Wanted;
 
-/// With fewer results than this, unknown words are treated as misspelled.
+/// If a strict search finds fewer results than this, it is repeated with spelling corrections for words that
+/// are not in the index.
 const FEW: usize = 3;
 
 impl Index {
@@ -110,7 +111,7 @@ struct Found {
     cities: Option<Cities>,
 }
 
-/// Runs the query at increasing effort levels until it finds enough results.
+/// Runs the query, relaxing it step by step (see [`Effort`]) until it finds enough results.
 fn find(
     snapshot: &Snapshot,
     query: &Query,

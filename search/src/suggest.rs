@@ -36,7 +36,7 @@ const TAGS_SEEN_MAX: usize = 2_000;
 /// Minimum prefix length for alternate city names. Shorter prefixes match too many cities.
 const OTHER_NAME_BYTES_MIN: usize = 4;
 
-/// With fewer names than this, typos are allowed.
+/// If fewer names than this match exactly, the lookup is repeated with typo tolerance.
 const FEW: usize = 3;
 
 /// Maximum number of corrections for one misspelled prefix.
@@ -58,7 +58,7 @@ pub enum Suggested {
     Named(Kind, Key),
     /// A city with venues.
     City,
-    /// A genre, folded.
+    /// A genre. The suggested text is in lowercase without accents.
     Genre,
 }
 
@@ -110,12 +110,12 @@ fn beginning(word: &str) -> String {
     word.chars().take(*BEGINNING_CHARS.end()).collect()
 }
 
-/// Returns a name's score before the distance factor.
+/// Returns a suggestion's base score, which grows logarithmically with popularity.
 fn score(popularity: u64) -> f32 {
     1.0 + (1.0 + popularity as f32).ln()
 }
 
-/// The top-scoring names, one per result group.
+/// The top-scoring candidates, with at most one document per event, venue, person or article.
 struct BestNames {
     /// Sorted by descending score.
     names: Vec<Candidate>,
@@ -189,7 +189,7 @@ impl Suggesting<'_> {
         Ok(names)
     }
 
-    /// Returns the top-scoring documents, one per result group.
+    /// Returns the top-scoring documents, at most one per event, venue, person or article.
     fn best(&self, query: &dyn TantivyQuery) -> Result<Vec<Candidate>, TantivyError> {
         let weight = query.weight(EnableScoring::disabled_from_searcher(&self.snapshot.searcher))?;
         let mut best = BestNames { names: Vec::with_capacity(NAMES_MAX), popularity_min: 0 };
@@ -237,7 +237,8 @@ impl Suggesting<'_> {
         columns.has_starts(doc) && columns.next_start(doc, self.now, i64::MAX).is_none()
     }
 
-    /// Returns the prefix of `word` itself and the indexed prefixes within one typo of it.
+    /// Returns `word`, truncated to the longest indexed prefix, followed by the indexed prefixes within one
+    /// typo of it.
     fn near_beginnings(&self, word: &str) -> Result<Vec<String>, TantivyError> {
         let word = beginning(word);
         let mut found: BTreeMap<String, u32> = BTreeMap::new();

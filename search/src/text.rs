@@ -41,8 +41,8 @@ pub(crate) struct Chunk {
 }
 
 impl Chunk {
-    /// Returns the words joined by spaces. Returns an empty string for a quoted chunk, so that it is never
-    /// interpreted.
+    /// Returns the words joined by spaces. Returns an empty string for a quoted chunk, so that quoted text is
+    /// never parsed as a location, date or price.
     pub(crate) fn plain(&self) -> String {
         if self.phrase.is_some() { String::new() } else { self.words.join(" ") }
     }
@@ -56,7 +56,8 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Chunk>, TextRefused> {
     parse_with_signs(text, |_signs| false)
 }
 
-/// Like [`parse`], but keeps symbol-only chunks that are a name, as in "!!! tomorrow".
+/// Like [`parse`], but keeps a chunk made only of symbols if `is_name` accepts it, such as the band name in
+/// "!!! tomorrow".
 pub(crate) fn parse_with_signs(
     text: &str,
     is_name: impl Fn(&str) -> bool,

@@ -16,14 +16,15 @@ use crate::understand::Gazetteer;
 /// Maximum number of grid cells in a tag filter. Larger areas use only the exact per-document check.
 const CELLS_MAX: i64 = 150;
 
-/// Maximum number of tags read for one prefix. It exceeds the number of countries, and of cities with one
-/// name.
+/// Maximum number of tags read for one prefix. It exceeds both the number of countries and the number of
+/// cities that share a name.
 const TAGS_MAX: usize = 300;
 
-/// Users are assumed to know the villages within this distance.
+/// Within this distance of the user, even a village's name is recognized as a location.
 const FAMILIAR_KM: f64 = 100.0;
 
-/// Folded seasons and languages. After "in", they are more common than the towns with the same names.
+/// Seasons and languages that are also town names. In queries such as "in spring" or "in English", they are
+/// not treated as locations unless the town has venues.
 const RATHER_WORDS: &str = "spring summer fall autumn winter fruhling sommer herbst primavera verano otono invierno \
     english german spanish french italian englisch deutsch spanisch ingles espanol aleman castellano frances";
 
@@ -120,8 +121,8 @@ pub(crate) struct InText<'a> {
 }
 
 impl InText<'_> {
-    /// Returns whether a name without a region refers to this town. Almost every word is the name of a
-    /// village somewhere.
+    /// Returns whether a query word without a region plausibly refers to this town. The check is needed
+    /// because almost every word is the name of a village somewhere.
     fn is_meant(&self, name: &str, town: &Locality) -> bool {
         if town.source == Source::Venues {
             return true;

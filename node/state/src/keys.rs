@@ -287,7 +287,7 @@ pub fn verifying(keys: &PublicKeys) -> impl Iterator<Item = (u32, VerifyingKey)>
 #[must_use]
 pub fn random<const BYTES: usize>() -> [u8; BYTES] {
     let mut bytes = [0; BYTES];
-    // On supported systems, getrandom(2) cannot fail after it has succeeded once, for the keys at startup.
+    // On supported systems, getrandom(2) cannot fail once the kernel's generator is initialized.
     getrandom::fill(&mut bytes).expect("the operating system's random number generator works");
     bytes
 }

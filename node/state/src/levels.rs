@@ -53,10 +53,11 @@ use marquee_schema::Stored;
 
 use crate::machine::Command;
 
-/// The highest level that this version supports, and raises groups to.
+/// The highest feature level that this version supports. Leaders raise their groups to it once all replicas
+/// support it.
 pub const LATEST: Level = Level(8);
 
-/// Limits are replicated state of the group.
+/// The ledger's limits are replicated through the log instead of being read from each node's settings.
 pub const LIMITS: Level = Level(1);
 /// Orders that existed only on a diverged replica can be restored.
 pub const RESTORING: Level = Level(1);
@@ -72,28 +73,28 @@ pub const ACTORS: Level = Level(2);
 /// Events list their subtitle languages.
 pub const SUBTITLES: Level = Level(2);
 
-/// A group's time can be set back.
+/// A group's time can be set back after a wrong clock has advanced it.
 pub const TIME: Level = Level(3);
 /// A node creates its group when it starts, not when it joins.
 pub const FOUNDING: Level = Level(3);
 
-/// E-mail is sent.
+/// E-mail notifications are queued and sent.
 pub const MESSAGES: Level = Level(4);
 
 /// Customers can open support conversations.
 pub const SUPPORT: Level = Level(5);
 /// Reminders are sent, and recipients choose their topics.
 pub const REMINDERS: Level = Level(5);
-/// Sales are counted as they happen.
+/// The ledger updates each performance's sales totals with every sale.
 pub const COUNTS: Level = Level(5);
-/// Refunds and disputes that start at the payment gateway are booked.
+/// Refunds and disputes that start at the payment gateway are recorded in the ledger.
 pub const GATEWAY_ENTRIES: Level = Level(5);
 /// An order records its seller.
 pub const SELLERS: Level = Level(5);
 
 /// The payment gateway's responses are stored for each order.
 pub const CALLS: Level = Level(6);
-/// A restored order counts on the day it was paid.
+/// In sales reports, a restored order is counted on the day it was paid, not on the day it was restored.
 pub const PAID_DAYS: Level = Level(6);
 /// Organizers are notified of disputes.
 pub const DISPUTES: Level = Level(6);
@@ -109,7 +110,7 @@ pub const WEBHOOKS: Level = marquee_ledger::levels::WEBHOOKS;
 pub const HOLDERS: Level = marquee_ledger::levels::HOLDERS;
 /// An order's name or e-mail address can change, and actions that move no money are recorded with their author and reason.
 pub const REMARKS: Level = Level(6);
-/// Support agents are notified of questions.
+/// Support agents are notified of new customer questions.
 pub const QUESTIONS: Level = Level(6);
 /// Accounts can receive SMS, push notifications and additional reminders.
 pub const PHONES: Level = Level(6);
@@ -118,7 +119,7 @@ pub const VIEWS: Level = Level(6);
 /// An order keeps its seats while its payment is queued for the gateway.
 pub const TURNS: Level = Level(6);
 
-/// Box offices have tills, doors and allotments.
+/// Box offices can sell at tills, scan tickets at doors and allot seats to branches.
 pub const OFFICES: Level = marquee_ledger::levels::OFFICES;
 
 /// The catalog has images, trailers, performance formats, drafts and promoted events.
@@ -130,7 +131,8 @@ pub const LISTS: Level = Level(8);
 /// Counter sales and reservations survive the end of an allotment, a change of seat map and a clock correction.
 pub const COUNTER_SALES: Level = marquee_ledger::levels::COUNTER_SALES;
 
-/// The gossip key under which a node announces the highest level that it supports. Without it, that is level 0.
+/// The gossip key under which a node announces the highest level that it supports. A node that does not set
+/// the key supports only level 0.
 pub const KEY: &str = "level";
 
 /// The level that a group needs before the command may be written to its log.
@@ -148,7 +150,8 @@ pub fn told_by(gossip: &Gossip, node: marquee_replication::NodeId) -> Option<Lev
     announced.map(|level| level.map_or(Level::FIRST, Level))
 }
 
-/// The command in the log entry that raises a group's level.
+/// Returns the command to include in the log entry that raises a group's feature level. It sets the group's
+/// limits.
 #[must_use]
 pub const fn raising(limits: Limits) -> Command {
     Command::Ledger(Request { key: None, command: marquee_ledger::Command::SetLimits(limits) })

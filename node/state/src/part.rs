@@ -69,7 +69,7 @@ pub trait Part: Sized {
         changes: &mut Vec<Self::Change>,
     ) -> Result<Decision<Self>, Broken>;
 
-    /// Returns the partition that handles a command.
+    /// Returns the partition of a command, which determines the group that handles it.
     fn partition(command: &Self::Command) -> Partition;
 
     /// Processes a change, and returns its public form if it is shared with every node.
@@ -93,8 +93,8 @@ pub trait Part: Sized {
         Level::FIRST
     }
 
-    /// Returns whether a retry may get a different answer shortly, from another group. Such a refusal is not
-    /// recorded in the journal.
+    /// Returns whether a refusal is temporary, such as during a venue migration, so that a retry may succeed.
+    /// Such a refusal is not recorded in the journal.
     fn is_transient(_refusal: &Self::Refusal) -> bool {
         false
     }

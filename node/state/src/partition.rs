@@ -9,7 +9,7 @@ use crate::machine::Command;
 /// The owner of a command or record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Partition {
-    /// The current group, whichever it is.
+    /// The group that receives the command; no routing is needed.
     Here,
     /// The group that a venue is placed in. Events and other records without a venue use the number 0.
     Venue(u32),

@@ -3,8 +3,8 @@
 use marquee_ledger::Broken;
 use redb::{Key, ReadOnlyTable, ReadTransaction, TableDefinition, TableError, Value};
 
-/// Opens a table as of one commit. Returns `None`, to be treated as empty, if the table does not exist
-/// because the group has never been opened.
+/// Opens a table as of one commit. Returns `None`, to be treated as empty, if the table has not been created
+/// yet.
 ///
 /// # Errors
 /// Fails on a storage error.

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// Files that produce hashed text, in addition to those that [`applies_commands`] recognizes.
+/// Files whose string literals become part of the state hash, in addition to those that [`applies_commands`]
+/// recognizes.
 const TEXT_FILES: [&str; 5] = ["plan.rs", "terms.rs", "limits.rs", "office/till.rs", "messages/returned.rs"];
 
-/// Code that precedes a string literal that is never hashed: a storage failure, an attribute or a log target.
+/// Source fragments that mark the following string literal as not hashed: a storage failure, an attribute or
+/// a log target.
 const NOT_HASHED: [&str; 6] =
     ["contradiction(", "damaged(", "Contradiction { what:", "#[error(", "reason =", "target:"];
 
@@ -28,7 +30,8 @@ fn serialized_types_derive_stored() {
     }
 }
 
-/// Answers and records are hashed, so one changed word makes replicas of different versions diverge.
+/// Strings in answers and records are part of the state hash, so rewording one makes replicas of different
+/// versions diverge.
 ///
 /// The test reads the literals from the source, which also covers branches that no other test reaches.
 #[test]

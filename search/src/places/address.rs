@@ -7,8 +7,8 @@ use parking_lot::Mutex;
 use super::{Country, Locality, Point, PostalCode, Source, cities, codes, regions};
 use crate::fold::fold;
 
-/// Lead in logarithmic size that makes a city unambiguous: more than ten times the population of other cities
-/// with its name.
+/// A city name is unambiguous if the largest city's [size](Locality::size) exceeds the others' by more than
+/// this, which means more than ten times the population.
 const SURE_LEAD: u8 = 10;
 /// Maximum distance between a venue and the center of its city.
 const REACH_KM: f64 = 100.0;
@@ -57,14 +57,15 @@ impl Address<'_> {
             let zone = country.only_zone().ok_or(Unsure::Unknown)?.to_owned();
             return Ok(Locality { zone: Some(zone), ..Locality::new("", "", country, None) });
         };
-        // Population must not override a postal code or region that may belong to a smaller city, such as
-        // Perth, Scotland.
+        // Drop much smaller cities with the same name, unless the address has a postal code or a region that
+        // may refer to one of them, as in "Perth, Scotland".
         if self.zip.is_empty() {
             let region = fold(self.region);
             let is_first = region.is_empty() || first.is_in(&region) || region == fold(self.city);
             let is_open = !regions::may_hold(&region, &first);
             let is_possible = |place: &Locality| {
-                // Paris is an alternate name of Parys, but addresses there do not use it.
+                // Ignore towns that match only by an alternate name: the tables list "Paris" for Parys, but
+                // no address there uses it.
                 let is_called_so = fold(&place.city) == fold(self.city) || place.is_in(&region);
                 !is_first && (is_open || is_called_so && regions::may_hold(&region, place))
             };

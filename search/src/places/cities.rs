@@ -8,7 +8,8 @@ use jiff::tz::TimeZone;
 use super::{Country, Locality, regions, state_code, table, us};
 use crate::fold::fold;
 
-/// Size penalty for a match on an alternate name: the city counts with a third of its population.
+/// Subtracted from a city's logarithmic [size](Locality::size) if only an alternate name matches. The city
+/// then ranks as if it had a third of its population.
 const OTHER_NAME_LOSS: u8 = 5;
 
 /// Timestamps in January and July at which the offsets of two time zones are compared.
@@ -105,7 +106,7 @@ pub(crate) fn beginning_with(folded: &str, most: usize) -> Vec<String> {
     found.into_iter().take(most).map(|(name, city)| format!("{name}, {}", city.country)).collect()
 }
 
-/// Returns whether the folded text `said` names this region or country.
+/// Returns whether `said`, which is folded user input, is a name or code of `region` or `country`.
 pub(super) fn is_in(said: &str, region: &str, country: Option<Country>) -> bool {
     fold(region) == said
         || state_code(said).is_some_and(|state| state_code(region) == Some(state))

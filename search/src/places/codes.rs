@@ -75,13 +75,15 @@ impl PostalCode {
         Some(place).filter(|place| !is_us || place.source == Source::Table)
     }
 
-    /// Returns the closest row of a table and the length of the common prefix.
+    /// Returns the row whose postal code has the longest common prefix with this one, and the length of that
+    /// prefix.
     fn closest(&self, table: &Table, country: Country) -> Option<(usize, Locality)> {
         let head = format!("#{country} ");
         let neighbours = table.around(&format!("{head}{}", self.0)).filter_map(|(key, place)| {
             let code = key.strip_prefix(&head)?;
             let shared = code.bytes().zip(self.0.bytes()).take_while(|(a, b)| a == b).count();
-            // Where codes are dense, as in Mexico, one row covers ten codes.
+            // For countries with many codes, such as Mexico, a row omits the last digit and counts as an
+            // exact match for ten codes.
             let is_among = shared == code.len() && shared >= 4 && shared + 1 == self.0.len();
             let source = if code == self.0 || is_among { Source::Table } else { Source::Prefix };
             (shared >= PREFIX_CHARS_MIN).then_some((shared, Locality { source, ..place }))

@@ -28,8 +28,9 @@ pub use us::{City, NotAZip, Place, UnknownZip, Zip, all, by_city, by_zip, neares
 /// Mean radius of the Earth, in kilometers (IUGG).
 const EARTH_RADIUS_KM: f64 = 6_371.008_8;
 
-/// Logarithmic sizes of a town with unknown population (2,000) and of an internationally known city (50,000).
+/// The [size](Locality::size) assumed for a town whose population is unknown: 2,000 inhabitants.
 const TOWN_SIZE: u8 = 33;
+/// The [size](Locality::size) from which a city counts as internationally known: 50,000 inhabitants.
 const WELL_KNOWN_SIZE: u8 = 47;
 
 /// Maximum distance at which two entries, such as a city and one of its postal codes, count as the same
@@ -101,11 +102,11 @@ pub struct Locality {
 /// Origin of a locality, from most to least reliable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Source {
-    /// A venue in the catalog is there.
+    /// The locality comes from the street address of a venue in the catalog.
     Venues,
-    /// A table has an exact entry.
+    /// A geographic table has an exact entry.
     Table,
-    /// A table has a postal code with the same prefix.
+    /// A geographic table only has a postal code with the same prefix.
     Prefix,
 }
 
@@ -118,7 +119,7 @@ impl Locality {
     /// Returns a label that a [`Reader`] resolves back to this place: `Chicago, IL`, `01067 Dresden, DE`.
     #[must_use]
     pub fn label(&self) -> String {
-        // `London, CA` would be read as California.
+        // Use the province for Canada, because `London, CA` would be parsed as a city in California.
         let needs_region =
             matches!(self.country.code(), "US" | "CA") || self.code.is_empty() && !self.is_well_known();
         let wider = if needs_region && !self.region.is_empty() { &self.region } else { self.country.code() };

@@ -66,8 +66,8 @@ pub struct Located {
 /// Error for text that matches no place.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum UnknownPlace {
-    /// Five digits that are not a postal code in the United States, the user's country or any country with
-    /// venues.
+    /// The text is five digits, but not a postal code in the United States, the user's country or any country
+    /// with venues.
     #[error("{0}; for another country, add its code, as in 10115 DE")]
     Zip(UnknownZip),
     /// Any other unknown text that contains a digit.
@@ -178,7 +178,8 @@ impl Reader {
             || code.as_str().len() > 6;
         let mut places: Vec<Locality> =
             countries.into_iter().filter_map(|country| code.place_in(country)).collect();
-        // A short numeric code shares a prefix with some code in every country.
+        // A short numeric code shares a prefix with some code in every country, so keep a prefix match only
+        // if other evidence points to that country.
         places.retain(|place| {
             let has_venues =
                 || !listed.in_city(&CityName::new(&format!("{},{}", place.city, place.country))).is_empty();
@@ -190,15 +191,16 @@ impl Reader {
         for own in listed.with_code(code) {
             match places.iter_mut().find(|place| place.country == own.country) {
                 Some(place) if place.source == Source::Venues => {}
-                // Keep the table's point: only the US table has the center of every code.
+                // For the US, keep the table's coordinates, which are the center of the ZIP code. Elsewhere,
+                // use the venue's.
                 Some(place) if place.country == Country::US => place.source = Source::Venues,
                 Some(place) => *place = Locality { zone: place.zone.take(), ..own },
                 None => places.push(own),
             }
         }
         places.retain(|place| beside.as_ref().is_none_or(|beside| beside.fits(place)));
-        // A ZIP code from an API client or a subscription must keep its meaning when a venue abroad has the
-        // same digits.
+        // Without a user's country, as for API clients and subscriptions, prefer the US ZIP code. Otherwise a
+        // new venue abroad with the same digits would change the results.
         let keeps_zip = self.country.is_none() && beside.is_none() && with_venues.contains(&Country::US);
         places.sort_by_key(|place| {
             let is_kept = keeps_zip && place.country == Country::US && place.point.is_some();

@@ -63,7 +63,7 @@ pub struct UnknownZip {
 /// A US city.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct City {
-    /// Name of the city, not folded.
+    /// Name of the city in its original spelling.
     pub name: &'static str,
     /// Two-letter code of its state or territory.
     pub state: &'static str,
@@ -78,7 +78,7 @@ pub struct City {
 pub struct Place {
     /// The ZIP code.
     pub zip: Zip,
-    /// The city that it belongs to.
+    /// The city that the ZIP code belongs to.
     pub city: City,
     /// Coordinates. `None` for military post offices.
     pub point: Option<Point>,

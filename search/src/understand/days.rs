@@ -212,7 +212,7 @@ impl<'a> Calendar<'a> {
         if self.spelled(typed, at + lead + 1).is_some() && ordinal(typed.word(at + lead)).is_some() {
             return None;
         }
-        // The same applies to "up to $25 december".
+        // A currency symbol also marks a price, as in "up to $25 december".
         if typed.raw(at + lead).contains(['$', '€', '£', '¥']) {
             return None;
         }
@@ -268,7 +268,7 @@ impl<'a> Calendar<'a> {
             return None;
         }
         let year = year.unwrap_or_else(|| match month.cmp(&self.today.month()) {
-            // Last month is more likely meant than the same month eleven months from now.
+            // An earlier month refers to next year, except for the previous month, which refers to this year.
             std::cmp::Ordering::Less if self.today.month() - month > 1 => self.today.year() + 1,
             std::cmp::Ordering::Less | std::cmp::Ordering::Equal | std::cmp::Ordering::Greater => {
                 self.today.year()

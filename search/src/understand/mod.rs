@@ -34,7 +34,7 @@ pub(crate) struct Span {
     pub(crate) to: Timestamp,
 }
 
-/// The interpretation of a run of chunks.
+/// A constraint extracted from the query text: a location, a date range, a maximum price or an event kind.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Meaning {
     /// A known postal code as typed, including any city or country that follows it.
@@ -54,7 +54,7 @@ pub(crate) enum Meaning {
     Kind(Kind),
 }
 
-/// A run of chunks with its interpretation.
+/// An extracted constraint, with the range of query chunks that it was parsed from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Reading {
     pub(crate) chunks: Range<usize>,
@@ -70,7 +70,8 @@ pub(crate) trait Gazetteer {
     /// Returns whether this is an alternate name of a city with venues that a plain word search would miss:
     /// "Londres".
     fn is_other_name(&self, name: &str) -> bool;
-    /// Returns the source of a postal code, or `None` if it is unknown.
+    /// Returns where a postal code was found (a venue, a table or only a prefix match), or `None` if it is
+    /// unknown.
     fn code(&self, text: &str) -> Option<Source>;
 }
 
@@ -79,7 +80,7 @@ pub(crate) struct Habits {
     pub(crate) now: ZonedDateTime,
     /// Currency of an amount that has no symbol.
     pub(crate) currency: Currency,
-    /// Whether `4/6` is in June.
+    /// Whether numeric dates put the day first, so that `4/6` means June 4.
     pub(crate) is_day_first: bool,
 }
 

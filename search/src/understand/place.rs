@@ -48,7 +48,8 @@ fn code(typed: &Typed<'_>, at: usize, is_led: bool, places: &dyn Gazetteer) -> O
     if !first.contains(|c: char| c.is_ascii_digit()) {
         return None;
     }
-    // Lowercase "in" is not India, and "am" is not part of a Dutch postal code.
+    // Stop at prepositions, so that "in" is not parsed as India, nor "am" as the letters of a Dutch postal
+    // code.
     let ends = |raw: &str| raw.is_empty() || is_stop_word(raw) || matches!(raw, "am" | "im" | "en" | "el");
     let raws: Vec<&str> =
         (at..at + CODE_WORDS_MAX).map(|nth| typed.raw(nth)).take_while(|raw| !ends(raw)).collect();
@@ -74,7 +75,8 @@ fn code(typed: &Typed<'_>, at: usize, is_led: bool, places: &dyn Gazetteer) -> O
 }
 
 /// Parses the longest known city name. Without a preposition such as "in", the name must be followed by a
-/// comma and its state or country, or be one that a plain word search would miss.
+/// comma and its state or country, or be an alternate name, such as "Londres", that no indexed document
+/// contains.
 fn city(typed: &Typed<'_>, at: usize, is_led: bool, places: &dyn Gazetteer) -> Option<(usize, Meaning)> {
     for length in (1..=CITY_WORDS_MAX).rev() {
         let words: Vec<&str> = (at..at + length).map(|nth| typed.word(nth)).collect();

@@ -34,7 +34,7 @@ pub struct AddressState {
 pub struct Left {
     /// The previous address.
     pub email: EmailAddress,
-    /// The deadline for reverting to it, in Unix milliseconds.
+    /// The deadline for reverting to the previous address, in Unix milliseconds.
     pub until_ms: u64,
 }
 
@@ -47,8 +47,8 @@ impl AddressState {
 }
 
 impl Account {
-    /// Returns whether the case-folded e-mail address used to be this account's and is no longer reserved for
-    /// it.
+    /// Returns whether `folded` is this account's previous e-mail address and the period for reverting to it
+    /// has ended, so that another account may use it.
     pub(super) fn has_left(&self, folded: &str, now_ms: u64) -> bool {
         let left = self.address.left.as_ref().filter(|left| left.email.folded() == folded);
         left.is_some_and(|left| left.until_ms <= now_ms) && self.email.folded() != folded

@@ -25,8 +25,8 @@ pub const REFRESH_GRACE_MS: u64 = 30_000;
 /// An account command.
 ///
 /// If `version` is given and differs from the account's, the command is refused with [`Refusal::Stale`].
-/// `credential` is the number of the password that the caller verified. If it is given and the password has
-/// changed since, the command is refused with [`Refusal::CredentialChanged`].
+/// `credential` is the version number of the password that the caller verified. If it is given and the
+/// password has changed since, the command is refused with [`Refusal::CredentialChanged`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
     /// Creates an account.
@@ -43,7 +43,7 @@ pub enum Command {
         account: AccountId,
         /// The expected account version.
         version: Option<u64>,
-        /// The number of the password that the caller verified.
+        /// The version number of the password that the caller verified.
         credential: Option<u64>,
     },
     /// Replaces an account's roles. Ends its sessions if it loses a role.
@@ -138,8 +138,9 @@ pub enum Command {
         /// The verified e-mail address.
         email: EmailAddress,
     },
-    /// Cancels a pending change of e-mail address, or reverts a recent one, for the owner of the original
-    /// address. Also replaces the password and ends all sessions. Requires feature level 6.
+    /// Lets the owner of the original e-mail address recover the account: cancels a pending change of
+    /// address, or reverts a recent one. Also replaces the password and ends all sessions. Requires feature
+    /// level 6.
     #[stored(since = 6, fields = 3)]
     KeepAddress {
         /// The account to recover.
@@ -212,7 +213,7 @@ pub struct Update {
     pub account: AccountId,
     /// The expected account version.
     pub version: Option<u64>,
-    /// The number of the password that the caller verified.
+    /// The version number of the password that the caller verified.
     pub credential: Option<u64>,
     /// A new e-mail address that takes effect immediately. It is unverified, and any pending address is
     /// discarded.
@@ -249,13 +250,13 @@ pub enum ZipChange {
 pub struct OpenSession {
     /// The account that signs in.
     pub account: AccountId,
-    /// The number of the password that the caller verified.
+    /// The version number of the password that the caller verified.
     pub credential: u64,
     /// The session's randomly generated id.
     pub session: SessionId,
-    /// The hash of its first refresh token.
+    /// The hash of the session's first refresh token.
     pub refresh: RefreshHash,
-    /// The lifetimes of its tokens.
+    /// The lifetimes of the session's tokens.
     pub lifetimes: Lifetimes,
     /// A replacement hash of the same password, made with the current cost parameters.
     pub rehash: Option<PasswordHash>,
@@ -334,9 +335,9 @@ pub struct Continued {
     pub session: SessionId,
     /// The account's roles.
     pub roles: Roles,
-    /// When its access token expires.
+    /// When the session's access token expires, in Unix milliseconds.
     pub access_until_ms: u64,
-    /// When its refresh token expires.
+    /// When the session's refresh token expires, in Unix milliseconds.
     pub expires_ms: u64,
 }
 

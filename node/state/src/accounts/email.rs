@@ -17,9 +17,9 @@ use crate::visible::{plain, visible};
 /// The maximum length of an e-mail address. RFC 5321, 4.5.3.1.3 limits a path to 256 octets, including its
 /// two angle brackets.
 pub const BYTES_MAX: usize = 254;
-/// RFC 5321, 4.5.3.1.1.
+/// The maximum length of the part before the `@` (RFC 5321, 4.5.3.1.1).
 const LOCAL_BYTES_MAX: usize = 64;
-/// RFC 1035, 2.3.4.
+/// The maximum length of one dot-separated label of the domain (RFC 1035, 2.3.4).
 const LABEL_BYTES_MAX: usize = 63;
 
 /// A syntactically valid e-mail address, such as `somebody@some.domain`. It may still be undeliverable.
@@ -90,7 +90,8 @@ impl EmailAddress {
         let text = text.trim();
         let (local, domain) = text.rsplit_once('@').ok_or(NotAnEmailAddress)?;
         let fit = text.len() <= BYTES_MAX && is_local(local) && is_domain(domain);
-        // Compatibility characters must not hide an `@` or a space that appears only after folding.
+        // Validate the folded form too: Unicode normalization can turn other characters into an `@` or a
+        // space.
         let address = Self(text.nfc().collect());
         let folded = address.folded();
         let stays =

@@ -68,7 +68,7 @@ pub struct Session {
     pub refreshed_ms: u64,
     /// When the session expires unless it is refreshed.
     pub expires_ms: u64,
-    /// When its most recent access token expires.
+    /// When the session's most recent access token expires, in Unix milliseconds.
     pub access_until_ms: u64,
     /// The client's user agent at sign-in.
     #[serde(default)]

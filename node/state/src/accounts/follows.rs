@@ -171,7 +171,8 @@ impl<'t> Likes<'t> {
         Ok(Self { follows: state.open_table(names.follows())?, reviews: state.open_table(names.reviews())? })
     }
 
-    /// Returns whether the account already follows `what` or is below its limit.
+    /// Returns whether the account may follow `what`: it already does, or it has fewer than [`FOLLOWS_MAX`]
+    /// follows.
     pub(super) fn has_room(&self, account: AccountId, what: &Followed) -> Result<bool, Broken> {
         if self.follows.get((account.0, what.key().as_slice()))?.is_some() {
             return Ok(true);

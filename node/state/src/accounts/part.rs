@@ -24,8 +24,8 @@ use crate::machine::Public;
 use crate::part::{Entry, Part};
 use crate::partition::Partition;
 
-/// The maximum number of expired sessions that one command cleans up. It exceeds the number a command can
-/// create, so they cannot accumulate.
+/// The maximum number of expired sessions that one command cleans up. A command creates at most one session,
+/// so expired sessions cannot accumulate.
 const SWEPT_MAX: usize = 8;
 
 /// The accounts of one group.
@@ -362,8 +362,8 @@ impl Step<'_, '_> {
                 return Ok(Outcome::Reused);
             }
         }
-        // A repeated exchange yields the same token, unless the nodes have different keys. In that case the
-        // later one wins.
+        // A retried refresh derives the same new token, unless it reached a node with a different key. In
+        // that case the token from the retry replaces the first one.
         session.refresh = refresh.next;
         session.access_until_ms =
             session.access_until_ms.max(self.now_ms.saturating_add(refresh.lifetimes.access_ms));
@@ -402,8 +402,8 @@ impl Step<'_, '_> {
     /// ignored everywhere.
     fn sweep(&mut self) -> Result<(), Broken> {
         for session in self.tables.expired(self.now_ms, SWEPT_MAX)? {
-            // The settings keep access tokens from outliving their session. If one does anyway, it is revoked
-            // here.
+            // With valid settings, an access token expires before its session. `end` revokes any token that
+            // is still valid.
             self.end(&session)?;
         }
         self.tables.sweep_ended(self.now_ms, SWEPT_MAX + SESSIONS_MAX)

@@ -88,8 +88,8 @@ impl Roles {
         Self(self.0 | role as u8)
     }
 
-    /// Returns whether the account has exactly this role. For permission checks, use
-    /// [`may_act_as`](Self::may_act_as).
+    /// Returns whether the set contains this role, with no special treatment of operators. For permission
+    /// checks, use [`may_act_as`](Self::may_act_as).
     #[must_use]
     pub const fn contains(self, role: Role) -> bool {
         self.0 & role as u8 != 0

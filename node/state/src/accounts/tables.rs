@@ -238,7 +238,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Forgets ended sessions whose tokens have expired.
+    /// Deletes up to `max` revocations of sessions whose access tokens have expired.
     pub(super) fn sweep_ended(&mut self, now_ms: u64, max: usize) -> Result<(), Broken> {
         let mut over = Vec::new();
         for row in self.ended.range(..=(now_ms, u128::MAX))?.take(max) {
@@ -342,7 +342,7 @@ impl<'t> Snapshot<'t> {
         Ok(self.account(id)?.filter(|account| !account.has_left(folded, now_ms)))
     }
 
-    /// Returns an account's password hash and its number.
+    /// Returns an account's password hash and the password's version number.
     ///
     /// # Errors
     /// Fails on a storage error.

@@ -134,8 +134,8 @@ impl Tokens {
         Ok(Self { keys, signer, signer_number, lifetime, verified: Cache::new(VERIFIED_MAX), revocations })
     }
 
-    /// Creates a verifier for a node that has only the cluster's public keys. No node, including this one,
-    /// accepts the tokens it signs.
+    /// Creates a verifier for a node that has only the cluster's public keys. It signs with a random
+    /// throwaway key, so no node accepts the tokens that it issues.
     #[must_use]
     pub fn checking(keys: &PublicKeys, lifetime: Duration, revocations: Arc<Revocations>) -> Self {
         let (keys, signer) = (verifying(keys).collect(), SigningKey::from_bytes(&crate::keys::random()));

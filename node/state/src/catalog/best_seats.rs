@@ -1,7 +1,8 @@
 //! The location of a hall's best seats, and the ranking data derived from it for the ledger.
 //!
-//! The location is chosen when a seat map is drawn ([`BestSeats::usual`]) and stored in the map. Replicas
-//! only convert it to an integer per seat, so a map stored without it keeps its original ranking.
+//! The focal point is chosen when a seat map is drawn ([`BestSeats::usual`]) and stored in the map. Replicas
+//! only compute each seat's distance from that point. A map stored without a focal point is ranked by its
+//! rows alone.
 
 use marquee_ledger::layout::Sight;
 use marquee_schema::Stored;
@@ -11,8 +12,8 @@ use super::seat_map::SeatMap;
 
 /// The position of a cinema's best seats, as a fraction of the distance from the front row to the last.
 const CINEMA_DEPTH: f64 = 2.0 / 3.0;
-/// If a cinema's best-ranked rows are farther back than this fraction, its owner has ranked them
-/// deliberately, and that ranking is kept.
+/// The front of a cinema, as a fraction of its depth. If all best-ranked rows lie behind it, the owner has
+/// ranked the rows deliberately, and no focal point is computed.
 const FRONT_DEPTH: f64 = 0.25;
 
 /// The rule for which seats are offered first. Seats with a restricted view always come last. Points are in

@@ -28,8 +28,8 @@ pub const PRICES_MAX: usize = 500;
 pub const CONCESSIONS_MAX: usize = 20;
 /// The highest price, in minor units.
 pub const PRICE_MAX: i64 = 100_000_000_000;
-/// The allowed lead time of a reminder, in hours. Any later and people are already on their way; the maximum
-/// is two weeks.
+/// How many hours before a performance a reminder may be sent: from three hours, so that it arrives before
+/// people leave home, to two weeks.
 pub const REMINDER_HOURS: RangeInclusive<u16> = 3..=336;
 /// The allowed duration of an event, in minutes.
 pub const DURATION_MIN: RangeInclusive<u32> = 1..=100_000;
@@ -90,7 +90,7 @@ impl Faults {
         }
     }
 
-    /// Validates an external key.
+    /// Validates an external key: the owner's own identifier for an entity, used by imports.
     pub fn key(&mut self, key: Option<&str>) {
         if let Some(key) = key {
             self.line("/key", key);

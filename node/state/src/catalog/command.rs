@@ -47,7 +47,7 @@ pub enum Action {
         /// The venue number assigned by the directory. If `None`, the catalog assigns one itself, which is
         /// only safe with a single group.
         number: Option<u32>,
-        /// The owner's external key.
+        /// The owner's own identifier for the entity, used by imports.
         key: Option<String>,
         /// The descriptive fields.
         facts: VenueFacts,
@@ -75,11 +75,11 @@ pub enum Action {
     CreateHall {
         /// The venue that contains the hall.
         venue: VenueId,
-        /// The owner's external key.
+        /// The owner's own identifier for the entity, used by imports.
         key: Option<String>,
         /// The display name.
         name: String,
-        /// Version 1 of its seat map.
+        /// The first version of the hall's seat map.
         seat_map: Box<SeatMap>,
     },
     /// Renames a hall.
@@ -140,7 +140,7 @@ pub enum Action {
     /// Creates a performance and puts it on sale. The caller must own both the event and the venue.
     #[stored(since = 0, fields = 5)]
     CreatePerformance {
-        /// The owner's external key.
+        /// The owner's own identifier for the entity, used by imports.
         key: Option<String>,
         /// The event being performed.
         event: EventId,
@@ -401,8 +401,8 @@ impl Refusal {
 }
 
 impl Action {
-    /// Returns the number of the affected venue, 0 if the action concerns no venue, or `None` if the current
-    /// group handles it.
+    /// Returns the venue number that determines which group handles the action. It is 0 if the action
+    /// concerns no venue, and `None` if the action stays in the group that receives it.
     #[must_use]
     pub fn partition(&self) -> Option<u32> {
         Some(match self {
@@ -437,8 +437,8 @@ impl Action {
 }
 
 impl Refusal {
-    /// Returns whether a retry may get a different answer shortly, in which case the refusal must not be
-    /// recorded.
+    /// Returns whether the refusal is temporary. A temporary refusal is not stored under the idempotency key,
+    /// so a retry can succeed.
     #[must_use]
     pub const fn is_transient(&self) -> bool {
         matches!(self, Self::Sale(refusal) if refusal.is_transient())

@@ -128,7 +128,7 @@ pub struct CatalogIndex {
     pub(super) by_start: BTreeSet<(u64, PerformanceId)>,
     pub(super) by_event: BTreeSet<(EventId, u64, PerformanceId)>,
     pub(super) by_venue: BTreeSet<(VenueId, u64, PerformanceId)>,
-    /// Keyed by [`name_hash`], because the names for a million events would take several times as much
+    /// Events by performer. The key is the [`name_hash`], because full names would take several times as much
     /// memory.
     by_performer: BTreeSet<(u64, EventId)>,
     drafts: drafts::Drafts,
@@ -156,9 +156,9 @@ pub struct Dirty {
 pub(super) struct KnownVenue {
     pub(super) venue: Arc<Venue>,
     pub(super) zone: TimeZone,
-    // Folded for comparison.
+    // The city name, normalized for comparison.
     pub(super) city: String,
-    // Looked up lazily in the geographic tables.
+    // The city's primary name and the venue's coordinates, looked up in the geographic tables on first use.
     pub(super) first_name: OnceLock<String>,
     pub(super) point: OnceLock<Option<Point>>,
     pub(super) code: Option<PostalCode>,

@@ -30,7 +30,8 @@ pub struct Stamp {
     pub updated_ms: u64,
     /// The account that may modify the entity.
     pub owner: AccountId,
-    /// The owner's external key, used by imports. Unique per owner and entity kind.
+    /// The owner's own identifier for the entity (its *external key*), used by imports. Unique per owner and
+    /// entity kind.
     pub key: Option<String>,
 }
 
@@ -38,7 +39,7 @@ pub struct Stamp {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Venue {
-    /// The venue's id, whose owner field is the venue number.
+    /// The venue's id. It contains the venue number, by which requests are routed.
     pub id: VenueId,
     /// Version and owner.
     pub stamp: Stamp,
@@ -221,7 +222,7 @@ pub struct Performance {
     pub schedule: Schedule,
     /// The terms of sale, usually shared among an event's performances.
     pub sale: Arc<Sale>,
-    /// Whether it is scheduled or canceled.
+    /// Whether the performance is scheduled or canceled.
     pub status: PerformanceStatus,
     /// The cancellation reason given to buyers. Empty unless the performance is canceled.
     pub cancelled_because: String,
@@ -297,7 +298,7 @@ pub struct Sale {
     pub concessions: Vec<String>,
     /// The prices, by index of seat map category and concession.
     pub prices: Vec<Price>,
-    /// The refund deadline and share.
+    /// The refund deadline and the share of the price that is refunded.
     pub refund: RefundPolicy,
     /// The maximum number of valid tickets per customer; 0 for no limit.
     pub ticket_limit: u16,

@@ -6,8 +6,8 @@
 //! once it has exactly those entities.
 //!
 //! No change events are published when a venue leaves a group or is purged from it, so every node keeps its
-//! current view. After settling, the new group publishes all of the venue's entities with higher stamps than
-//! the previous group used.
+//! current view. After settling, the new group publishes all of the venue's entities again, with higher
+//! sequence numbers (*stamps*) than the previous group used, so that its versions win.
 
 use marquee_ledger::migration::{Blob, KeptAnswer};
 use marquee_schema::Stored;
@@ -21,7 +21,7 @@ pub struct Step {
     pub ledger: marquee_ledger::migration::Step,
     /// The entities that accompany an arriving chunk of ledger data.
     pub items: Vec<Item>,
-    /// The complete list of entities, sent when the venue settles.
+    /// The complete list of entities, sent with the step in which the destination takes ownership.
     pub manifest: Option<Manifest>,
     /// The idempotency records of the venue's catalog commands.
     pub answers: Vec<KeptAnswer>,
@@ -88,8 +88,8 @@ pub struct Manifest {
     pub items: Vec<(ItemName, u128)>,
     /// The source group's id counter, from which the destination continues.
     pub counter: u64,
-    /// An upper bound on the stamps of all change events that the source has published or will publish for
-    /// the venue.
+    /// An upper bound on the sequence numbers of all change events that the source has published or will
+    /// publish for the venue.
     pub stamp: u64,
 }
 
@@ -121,9 +121,9 @@ pub(super) enum MigrationStage {
 }
 
 impl MigrationStage {
-    /// Returns whether this group publishes change events for the venue. It must not while the venue is
-    /// frozen, because another group may already own it, with stamps that are by then lower than this
-    /// group's. All nodes keep what was published earlier.
+    /// Returns whether this group publishes change events for the venue. A frozen venue is not published:
+    /// another group may already own it, and this group's outdated events could have higher sequence numbers
+    /// and override the new owner's. All nodes keep the data that was published earlier.
     pub(super) const fn is_told(self) -> bool {
         match self {
             Self::Owned => true,

@@ -71,7 +71,8 @@ impl Catalog {
         away.map(|(venue, _migration)| *venue).collect()
     }
 
-    /// Returns the offset between this group's log index and the stamps of its change events.
+    /// Returns the offset between this group's log index and the sequence numbers (*stamps*) of its change
+    /// events.
     ///
     /// Successive groups may publish changes to the same entity, and the higher stamp wins. A stamp is the
     /// index of the log entry that caused the change, plus this offset. The offset grows when a venue arrives
@@ -89,8 +90,8 @@ impl Part for Catalog {
     type Refusal = Refusal;
     type Change = Change;
 
-    /// Omits seat maps, which are large and are published when created, and venues that are frozen or not
-    /// fully present.
+    /// Loads the migration state and reports the stored entities in `all`. Omits seat maps, which are large
+    /// and are published when created, and venues that are migrating or have left this group.
     fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Change>) -> Result<(), Broken> {
         let tables = Tables::open(state, &self.names)?;
         self.migrations = tables.migrations()?;
@@ -212,7 +213,8 @@ struct Step<'t, 's> {
     announces: bool,
     /// Whether the feature level supports drafts.
     has_drafts: bool,
-    /// Whether the feature level keeps the indices of ticket types that have been sold.
+    /// Whether, at this feature level, an update must not renumber the price categories and concessions of
+    /// sold tickets.
     keeps_kinds: bool,
 }
 
@@ -669,7 +671,8 @@ fn map_of(hall: &Hall, version: u32) -> Result<&MapSummary, Refusal> {
 /// Replaces a performance's schedule, and records the previous start time if it changed.
 fn put_schedule(performance: &mut Performance, schedule: Schedule, has_drafts: bool) {
     let starts_at_ms = performance.schedule.starts_at_ms;
-    // The submitter records no move for a draft, because its previous start time was never public.
+    // For a draft, the command leaves `occupancy.moved` unset, because the previous start time was never
+    // public.
     let is_unnoticed = has_drafts && schedule.occupancy.is_some_and(|occupancy| occupancy.moved.is_none());
     if schedule.starts_at_ms != starts_at_ms && !is_unnoticed {
         performance.moved_from_ms = Some(starts_at_ms);

@@ -31,11 +31,12 @@ pub enum Pictured {
     Venue(VenueId),
 }
 
-/// An edit to a list of images. Every role except the gallery belongs to one image; assigning it moves the
-/// previous holder to the gallery.
+/// An edit to a list of images. Only one image can have a given role, such as poster. Assigning the role to
+/// another image moves the previous one to the gallery.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum PictureEdit {
-    /// Appends an image unless it is already listed. A majority of the group must already store its file.
+    /// Appends an image unless it is already listed. A majority of the group's replicas must already store
+    /// the image file.
     #[stored(since = 8)]
     Add(Picture),
     /// Updates the fields that the caption sets.

@@ -59,7 +59,7 @@ impl CatalogIndex {
         })
     }
 
-    /// Returns the locality of the first matching venue in each region.
+    /// Returns one locality per country and region: that of the oldest venue for which `fits` is true.
     fn localities(&self, fits: impl Fn(&KnownVenue) -> bool) -> Vec<Locality> {
         let fitting = self.venues.values().rev().filter(|known| fits(known));
         let firsts: BTreeMap<_, _> =

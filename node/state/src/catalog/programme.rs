@@ -27,7 +27,7 @@ pub const PROMOTED_MAX: usize = 3;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 2)]
 pub struct Draft {
-    /// The secret of its preview link.
+    /// The secret in the draft's preview link.
     pub preview: PreviewKey,
     /// The scheduled publication time; `None` for manual publication.
     pub publish_at_ms: Option<u64>,

@@ -73,8 +73,8 @@ pub enum Moment {
 /// The pagination cursor of an event list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct EventCursor {
-    /// The time at which the first page was requested. Later pages use it to determine each event's next
-    /// performance.
+    /// The time at which the first page was requested, in Unix milliseconds. Later pages use it to determine
+    /// each event's next performance.
     pub from_ms: u64,
     /// The last item of the previous page.
     pub after: After,

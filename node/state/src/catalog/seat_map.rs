@@ -31,8 +31,8 @@ pub struct SeatMap {
     pub seats: SeatColumns,
     /// The general-admission areas.
     pub areas: Vec<MapArea>,
-    /// The editor's source drawing as JSON, if it is small enough. It describes blocks and tables rather than
-    /// single seats.
+    /// The drawing from which the seat map editor generated this map, as JSON. Omitted if it is too large. It
+    /// describes blocks and tables rather than single seats.
     #[stored(since = 0)]
     #[serde(default)]
     pub drawing: Option<String>,
@@ -63,7 +63,7 @@ pub struct Section {
     pub key: String,
     /// The display name.
     pub name: String,
-    /// Lower is better.
+    /// The position in the order of seat quality; lower ranks are offered first.
     pub rank: u32,
     /// The background color behind its seats, as `#rrggbb`. Omitted from the record if `None`.
     #[stored(since = 0)]
@@ -79,7 +79,7 @@ pub struct MapRow {
     pub section: u16,
     /// The row label.
     pub label: String,
-    /// Lower is better.
+    /// The position in the order of seat quality; lower ranks are offered first.
     pub rank: u32,
     /// The number of seats in the row.
     pub seats: u32,

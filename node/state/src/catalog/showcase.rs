@@ -1,7 +1,7 @@
 //! The presentation of events and venues: images and promotion.
 //!
-//! This data has its own commands, so an API client that replaces the descriptive fields without knowing
-//! about it does not erase it.
+//! Images and promotion have their own commands. An API client that replaces an entity's descriptive fields
+//! therefore cannot erase them by accident.
 
 use std::fmt;
 
@@ -25,7 +25,7 @@ pub struct Showcase {
     pub is_promoted: bool,
     /// The draft state; `None` once the event is published.
     pub draft: Option<Draft>,
-    /// When it was published, if it was a draft before.
+    /// When the event was published, in Unix milliseconds; `None` unless it started as a draft.
     pub published_ms: Option<u64>,
 }
 

@@ -38,7 +38,8 @@ type Keys = (u128, u8, &'static str);
 const LAST_COUNTER: &str = "last_counter";
 const LAST_VENUE: &str = "last_venue";
 const NEWS_LEAD: &str = "news_lead";
-/// Takes the position of the [`EntityKind`] in the keys of an owner's promoted events.
+/// Marks the rows of the `catalog_keys` table that list promoted events. It is stored in place of the
+/// [`EntityKind`] byte.
 const PROMOTED: u8 = 100;
 
 /// A kind of entity that can have an external key.
@@ -451,7 +452,7 @@ impl<'t> Snapshot<'t> {
         Ok(table.get(name.id)?.map(|record| record.value().to_vec()))
     }
 
-    /// Returns the offset between the log index and change event stamps.
+    /// Returns the offset between the log index and the sequence numbers of change events.
     ///
     /// # Errors
     /// Fails on a storage error.
@@ -469,8 +470,8 @@ impl<'t> Snapshot<'t> {
         Ok(meta.get(LAST_COUNTER)?.map_or(0, |last| last.value()))
     }
 
-    /// Returns all entities as change events, except seat maps and venues that are frozen or not fully
-    /// present.
+    /// Returns all entities as change events, except seat maps and venues that are migrating or have left
+    /// this group.
     ///
     /// # Errors
     /// Fails on a storage error.
@@ -497,7 +498,8 @@ impl<'t> Snapshot<'t> {
         Ok(all)
     }
 
-    /// Returns the venues that may have records here but belong, or may belong, to another group.
+    /// Returns the numbers of the venues that are migrating or have left this group. Some of their records
+    /// may be stored here.
     ///
     /// # Errors
     /// Fails on a storage error.

@@ -27,7 +27,8 @@ pub enum Command {
         expires_ms: u64,
     },
     /// Admits a node to the cluster. It gets its own group and, if that is a shared group, some unused
-    /// account shards. From feature level 3, that happens when the node first starts.
+    /// account shards. From feature level 3, the group and the shards are assigned only when the node first
+    /// starts.
     #[stored(since = 0, fields = 2)]
     Join {
         /// The hash of the join token's secret.
@@ -66,7 +67,7 @@ pub enum Command {
     /// Allocates a venue number and places the venue in a group.
     #[stored(since = 0, fields = 1)]
     PlaceVenue {
-        /// The group that will own it.
+        /// The group that will own the venue.
         group: GroupId,
     },
     /// Starts moving a venue to another group.
@@ -96,28 +97,30 @@ pub enum Command {
         /// The epoch that the move would have started.
         epoch: u64,
     },
-    /// Starts a forced takeover of a venue, without the cooperation of its solo group.
+    /// Starts a forced takeover of a venue from a single-voter (solo) group whose leader is lost or
+    /// unreachable.
     #[stored(since = 0, fields = 3)]
     Seize {
         /// The venue number.
         venue: u32,
-        /// The shared group that will own it.
+        /// The shared group that will own the venue.
         to: GroupId,
         /// The node whose replica supplies the venue's data.
         by: NodeId,
     },
-    /// Records the replica state that a takeover continues from. Must precede settling the venue in its new
-    /// group.
+    /// Records the position of the replica from which a takeover copies the venue. Must be applied before the
+    /// new group takes ownership.
     #[stored(since = 0, fields = 3)]
     SetBase {
         /// The venue number.
         venue: u32,
         /// The epoch that the takeover leads to.
         epoch: u64,
-        /// The position of that replica state.
+        /// The log position of the replica that supplies the venue's data.
         base: Departure,
     },
-    /// Restarts a takeover with the next epoch, because the venue will not settle in any group at this one.
+    /// Restarts a takeover with the next epoch, because no group can take ownership of the venue at the given
+    /// epoch.
     #[stored(since = 0, fields = 2)]
     SeizeAgain {
         /// The venue number.
@@ -125,8 +128,8 @@ pub enum Command {
         /// The epoch being abandoned.
         epoch: u64,
     },
-    /// Records that no conflicts remain from sales that the venue's previous group made after the takeover's
-    /// base state.
+    /// Marks a takeover as reconciled: all conflicts with sales that the previous group made after the venue
+    /// was copied are resolved.
     #[stored(since = 0, fields = 2)]
     Reconcile {
         /// The venue number.
@@ -283,7 +286,8 @@ pub enum Refusal {
     #[error("orders of the venue are in conflict still since it was taken over the last time")]
     #[stored(since = 0)]
     InConflict,
-    /// The takeover already uses a different base state. Restart it with the next epoch.
+    /// The takeover already copies the venue from a different replica position. Restart the takeover with the
+    /// next epoch.
     #[error("the venue is taken over from another copy at epoch {epoch}")]
     #[stored(since = 0, fields = 1)]
     OtherBase {

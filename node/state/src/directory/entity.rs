@@ -27,7 +27,7 @@ pub struct Point {
 pub struct NodeFacts {
     /// The node's name, unique in the cluster.
     pub name: String,
-    /// The region that it serves.
+    /// The region that the node serves.
     pub region: String,
     /// The failure domain within the region.
     pub zone: String,
@@ -49,7 +49,7 @@ pub struct NodeRecord {
     pub facts: NodeFacts,
     /// Whether the node is active, draining or removed.
     pub status: NodeStatus,
-    /// The time it joined, in Unix milliseconds.
+    /// The time the node joined, in Unix milliseconds.
     pub joined_ms: u64,
     /// The kind of group that the node will found on its first start; `None` once that group exists.
     #[stored(since = 3)]
@@ -63,7 +63,7 @@ pub enum NodeStatus {
     /// The node is eligible to lead groups and hold replicas.
     #[stored(since = 0)]
     Active,
-    /// The node hands its leaderships to others, but keeps its replicas.
+    /// The node transfers leadership of its groups to other nodes, but keeps its replicas.
     #[stored(since = 0)]
     Draining,
     /// The node has permanently left or been lost, and is ignored.
@@ -91,10 +91,10 @@ pub struct Office {
     pub node: NodeId,
     /// The box office's public keys.
     pub keys: OfficeKeys,
-    /// The venues ever placed in its group or entrusted to it. None is ever removed, because tickets it
-    /// signed may still be in use.
+    /// All venues that the box office has ever owned or been authorized to sell for. A venue is never
+    /// removed, because tickets that the box office signed may still be in use.
     pub venues: BTreeSet<u32>,
-    /// When an operator reported it stolen, in Unix milliseconds.
+    /// When an operator reported the box office as stolen, in Unix milliseconds.
     pub stolen_ms: Option<u64>,
 }
 
@@ -102,21 +102,21 @@ pub struct Office {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct OfficeKeys {
-    /// The key that it joined with, and that its certificates are for.
+    /// The key with which the box office joined the cluster. Its certificates are issued for this key.
     pub identity: NewcomerKey,
-    /// Verifies the tickets that it signs.
+    /// The key that verifies tickets signed by the box office.
     pub ticket: [u8; 32],
-    /// Combined with a cluster ticket key, derives the private ticket key; see
+    /// The salt with which the box office's private ticket key is derived from a cluster ticket key; see
     /// [`office_ticket_key`](crate::keys::office_ticket_key).
     pub salt: [u8; 32],
 }
 
 impl Office {
-    /// The flag set in numbers that identify a box office itself: its ticket key number, and its group's
-    /// partition.
+    /// The bit that is combined with a box office's node id to form its ticket key number and its own
+    /// partition number. It distinguishes them from ordinary key and venue numbers.
     pub const MARK: u32 = marquee_ledger::ids::GROUP_PARTITIONS;
 
-    /// Returns the number that identifies a box office's node.
+    /// Returns a box office's own partition number, which is also the number of its ticket key.
     #[must_use]
     pub const fn number_of(node: NodeId) -> u32 {
         Self::MARK | node.0 as u32
@@ -128,7 +128,8 @@ impl Office {
         GroupId(self.node.0)
     }
 
-    /// Returns whether a partition is one of the box office's venues, or its own.
+    /// Returns whether a partition number is that of one of the box office's venues, or of the box office
+    /// itself.
     #[must_use]
     pub fn has(&self, partition: u32) -> bool {
         self.venues.contains(&partition) || partition == Self::number_of(self.node)
@@ -207,7 +208,7 @@ pub struct Seizure {
     pub by: NodeId,
     /// The epoch at which the new group owns the venue.
     pub epoch: u64,
-    /// The position of that replica's state; `None` until it has been inspected.
+    /// The log position of the replica that supplies the data; `None` until that replica has been read.
     pub base: Option<Departure>,
     /// Whether an earlier move or takeover to the same group was in progress, and may have left data there.
     pub is_overtaking: bool,
@@ -270,7 +271,7 @@ pub(super) struct Token {
     pub(super) expires_ms: u64,
     /// The node that used the token.
     pub(super) used_by: Option<NodeId>,
-    /// Authenticates that node if it retries after a lost response. Cleared when the node starts.
+    /// Authenticates the joining node if it retries after a lost response. Cleared when the node starts.
     #[stored(since = 1)]
     #[serde(default)]
     pub(super) newcomer: Option<Newcomer>,

@@ -5,8 +5,8 @@
 //! single node, on which everything belongs to group 1.
 //!
 //! A *solo* group is always led by the node that founded it, with no automatic failover. An operator can
-//! force a takeover of its venues ([`Command::Seize`]). The placement then records which replica's state the
-//! venue continues from, and keeps the [`Seizure`] until any sales made after that state are reconciled.
+//! force a takeover of its venues ([`Command::Seize`]). The placement then records the replica from which the
+//! venue is copied. It keeps this [`Seizure`] until any sales missing from the copy are reconciled.
 //!
 //! A node that joined with a box office token is confined to the venues listed in its [`Office`].
 //!

@@ -232,8 +232,8 @@ impl Step<'_, '_> {
         key: Option<NewcomerKey>,
     ) -> Result<Outcome, Stop> {
         if self.level < levels::NEWCOMER_KEYS {
-            // At this feature level, the name alone identifies the node. Members submit joins with an
-            // idempotency key, so only the first request is granted.
+            // At this feature level, the name alone identifies the node. The node that forwards a join adds
+            // an idempotency key, so a second request with the same token and name is rejected earlier.
             let is_same = node.facts.name == name;
             return if is_same { Ok(Outcome::Joined(node.id)) } else { Err(Refusal::TokenUsed.into()) };
         }
@@ -417,7 +417,7 @@ impl Step<'_, '_> {
 
     fn abort_move(&mut self, venue: u32, epoch: u64) -> Result<Outcome, Stop> {
         let placement = self.placement(venue)?;
-        // A takeover cannot be aborted: it overrides the unreachable leader.
+        // A takeover cannot be aborted, not even by the previous leader if it comes back.
         let is_seized = placement.under_seizure().is_some();
         if placement.moving_to.is_none() || placement.epoch + 1 != epoch || is_seized {
             return Err(Refusal::NotMoving { epoch }.into());
@@ -435,7 +435,8 @@ impl Step<'_, '_> {
             return Err(Refusal::NotSolo.into());
         }
         let has_copy = group.replicas.contains(&by) && by != group.preferred;
-        // The destination of a move in progress is allowed too, because it may already have the venue.
+        // The destination must be a shared group, or the target of a move in progress, which may already own
+        // the venue.
         let is_heir = heir.kind == GroupKind::Shared || placement.moving_to == Some(to);
         if !is_heir || !has_copy || self.node(by)?.status == NodeStatus::Removed {
             return Err(Refusal::UnfitSuccessor.into());
@@ -450,11 +451,12 @@ impl Step<'_, '_> {
             }
             Some(_) | None => {}
         }
-        // No refusals past this point. Data left by a regular move or by another node's takeover must be
-        // dealt with first.
+        // No refusals past this point. An earlier move or takeover may have left data in the destination
+        // group, so record whether one is in progress.
         let is_overtaking = placement.moving_to.is_some();
         let epoch = placement.epoch + 1;
-        // Keep the earlier base state, which applies if the other node's takeover has already settled.
+        // Keep the replica position of an earlier takeover. It stays valid if that takeover has already
+        // completed in the destination group.
         let base = placement.under_seizure().and_then(|earlier| earlier.base);
         placement.seizure = Some(Seizure { from: placement.group, by, epoch, base, is_overtaking });
         placement.moving_to = Some(to);

@@ -336,7 +336,7 @@ fn box_office_has_a_fixed_leader_and_no_account_shards() {
         |replicas: [u64; 2]| Command::SetReplicas { group: COUNTER, replicas: replicas.map(NodeId).to_vec() };
     assert_eq!(office.ask(set([1, 3])), Err(Refusal::HomeStays));
     assert_eq!(office.ask(set([3, 2])), Ok(Outcome::Done));
-    // It stays the leader even after it is removed, since only its replicas remain.
+    // A removed box office stays the group's preferred leader, while the other replicas can still be changed.
     office.ask(Command::SetStatus { node: NodeId(3), status: NodeStatus::Removed }).unwrap();
     assert_eq!(office.ask(set([3, 1])), Ok(Outcome::Done));
     assert_eq!(office.ask(set([1, 2])), Err(Refusal::HomeStays));
@@ -412,7 +412,8 @@ fn takeover_respects_an_earlier_move_or_takeover() {
         "the placement records no takeover"
     );
 
-    // During a move to another box office, the takeover may target that one, since it may have the venue.
+    // During a move to another box office, a takeover may target the destination, which may already own the
+    // venue.
     let mut office = box_office();
     office.join_with("kiosk", GroupKind::Solo).unwrap();
     let to_kiosk = Command::Seize { venue: 1, to: GroupId(4), by: NodeId(2) };
@@ -420,7 +421,7 @@ fn takeover_respects_an_earlier_move_or_takeover() {
     office.ask(Command::BeginMove { venue: 1, to: GroupId(4) }).unwrap();
     assert!(office.ask(&to_kiosk).is_ok());
 
-    // Another node started a takeover. If that one has settled, its base state applies.
+    // Another node started a takeover first. If it completes, its replica position is kept.
     let mut office = box_office();
     office.ask(seize(2)).unwrap();
     office.ask(Command::SetBase { venue: 1, epoch: 1, base: copy(7) }).unwrap();

@@ -48,8 +48,8 @@ impl View {
         self.seized.iter().filter_map(|venue| self.placements.get(venue))
     }
 
-    /// Returns the group that owns a partition number: that of a venue or branch, 0 for events, or the one in
-    /// any related id.
+    /// Returns the group that owns a partition. `owner` is the partition number contained in an id: a venue
+    /// or branch number, or 0 for events.
     #[must_use]
     pub fn group_of_venue(&self, owner: u32) -> GroupId {
         if let Some(group) =
@@ -108,8 +108,9 @@ impl View {
         self.offices.get(&node).is_none_or(|office| office.group() == group)
     }
 
-    /// Chooses the group for a new venue created through the leader of `here`. A box office keeps the venue
-    /// in its own group, so that it can sell offline. Otherwise the nearest shared group is chosen.
+    /// Chooses the group for a new venue. `here` is the group whose leader received the request. A box office
+    /// keeps the venue in its own group, so that it can sell offline. Otherwise the nearest shared group is
+    /// chosen.
     #[must_use]
     pub fn group_for_venue(&self, here: GroupId, point: Option<crate::catalog::entity::Point>) -> GroupId {
         if self.groups.get(&here).is_some_and(|group| group.kind == GroupKind::Solo) {

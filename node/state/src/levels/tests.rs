@@ -1,4 +1,5 @@
-//! Compares the derived feature levels with the hand-written functions by which nodes of data format 9 admit commands.
+//! Compares the feature levels derived by `Stored` with reference functions. The reference functions are the
+//! ones that nodes of data format 9 use to decide which level a command needs.
 //!
 //! A lower level would let a command stop an older replica. A higher one would reject a command that works during a rolling
 //! upgrade. The reference functions are frozen: do not extend them for later levels.
@@ -27,7 +28,8 @@ use crate::{accounts, directory, messages};
 /// The highest level that the reference functions know.
 const REFERENCE_MAX: Level = Level(8);
 
-/// Checks random values of `T`, and that they require every level in `reached`.
+/// Compares the derived and reference levels of random values of `T`. `reached` lists the levels that the
+/// samples must cover.
 ///
 /// The derived level must be the higher of `reference` and `overlooked`, the level of content that `reference` ignores.
 fn compare<T: Stored + DeserializeOwned + Debug>(
@@ -114,7 +116,7 @@ fn overlooked_in_step(step: &Step) -> Level {
     }))
 }
 
-/// Only a group that has reached these levels creates such an order.
+/// Returns the level of the order fields that `of_order` ignores. Only a group at that level sets them.
 fn overlooked_in_order(order: &Order) -> Level {
     let mut gifts = order.tickets.iter().filter_map(|ticket| ticket.gift.as_ref());
     highest([

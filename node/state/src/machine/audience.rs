@@ -30,7 +30,7 @@ pub trait Publisher: Send + Sync {
     /// another replica's snapshot.
     fn opened(&self, group: GroupId, opened: Opened);
 
-    /// Called with committed changes in order, each with the stamp of the log entry that caused it.
+    /// Called with committed changes in order, each with the sequence number of the log entry that caused it.
     fn committed(&self, group: GroupId, changes: Vec<(u64, Public)>);
 }
 
@@ -39,12 +39,12 @@ pub trait Publisher: Send + Sync {
 pub struct Opened {
     /// The index of the last applied log entry.
     pub index: u64,
-    /// That entry's [stamp](catalog::Catalog::news_lead).
+    /// The [sequence number](catalog::Catalog::news_lead) of the last applied entry's change events.
     pub stamp: u64,
     /// The public records.
     pub all: Vec<Public>,
-    /// Venues that have moved out or have not fully moved in. Their missing records are not deleted: another
-    /// group publishes them.
+    /// Venues that have moved out or have not fully moved in. Subscribers must keep these venues' records
+    /// although `all` omits them, because another group publishes them.
     pub away: BTreeSet<u32>,
 }
 

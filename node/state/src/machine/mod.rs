@@ -55,11 +55,11 @@ pub struct Machine {
     parts: Parts,
     /// A second handle to the accounts, so that the directory can check which shards are in use.
     residents: Accounts,
-    /// A second handle to the messages, for the same purpose.
+    /// A second handle to the messages, so that the directory can check which shards are in use.
     letters: Messages,
-    /// A second handle to the support conversations, for the same purpose.
+    /// A second handle to the support conversations, so that the directory can check which shards are in use.
     conversations: Support,
-    /// A second handle to the webhooks, for the same purpose.
+    /// A second handle to the webhooks, so that the directory can check which shards are in use.
     endpoints: Webhooks,
     placed: Placed,
     journal: Journal,
@@ -114,8 +114,8 @@ impl Machine {
         }
     }
 
-    /// Returns how far the log's time is ahead of the correct time, in milliseconds, for code that reads the
-    /// time outside the log.
+    /// Returns a shared handle to the group's clock correction: how many milliseconds the log's timestamps
+    /// are ahead of the real time. Code outside the state machine subtracts it from log timestamps.
     #[must_use]
     pub fn ahead_ms(&self) -> Arc<AtomicU64> {
         Arc::clone(&self.ahead_ms)
@@ -138,7 +138,7 @@ impl Machine {
         self.placed.follow(&self.parts.directory.changes);
         let mut all = Vec::new();
         self.parts.tell(0, |news| all.push(news));
-        // The journal records every change to these parts.
+        // The journal has an entry for every change to the parts, so its last index dates the public data.
         let (index, catalog) = (self.journal.head().index, &self.parts.catalog.part);
         let (stamp, away) = (index + catalog.news_lead(), catalog.away());
         self.publisher.opened(self.group, Opened { index, stamp, all, away });
@@ -219,8 +219,9 @@ impl marquee_replication::Machine for Machine {
         self.parts.visit_tables(&mut shown)
     }
 
-    /// Hashes the chain links of both journals. Each has a permanent link for every entry that changed or
-    /// answered anything.
+    /// Returns a function that computes the state's digest at a log index, from the hash chains of the
+    /// ledger's journal and the parts' journal. Each chain has a permanent link for every entry that changed
+    /// its state or recorded an answer.
     fn digests(&self) -> DigestAt {
         let namespace = self.group.namespace();
         Arc::new(move |state, index| {
@@ -287,7 +288,7 @@ impl<V: TableVisitor> marquee_ledger::TableVisitor for Shown<'_, V> {
     }
 }
 
-/// The directory's view of the parts that store data by account shard.
+/// Lets the directory check which account shards contain data in the other parts.
 struct Shelter<'a> {
     accounts: &'a Accounts,
     messages: &'a Messages,
@@ -306,7 +307,7 @@ impl Residents for Shelter<'_> {
     }
 }
 
-/// The catalog's view of the ledger.
+/// Lets the catalog apply ledger commands within the current log entry.
 struct Shop<'e, 'l>(&'e mut LedgerEntry<'l>);
 
 impl Sales for Shop<'_, '_> {

@@ -129,7 +129,7 @@ macro_rules! parts {
         )*
 
         impl Command {
-            /// Returns the partition that handles this command.
+            /// Returns the partition of this command, which determines the group that handles it.
             #[must_use]
             pub fn partition(&self) -> Partition {
                 match self {
@@ -148,7 +148,8 @@ macro_rules! parts {
         }
 
         impl Answer {
-            /// Returns whether a retry may get a different answer shortly, from another group.
+            /// Returns whether the answer is a temporary refusal, such as during a venue migration, so that a
+            /// retry may succeed.
             #[must_use]
             pub fn is_transient(&self) -> bool {
                 match self {
@@ -177,7 +178,7 @@ macro_rules! parts {
         }
 
         impl Parts {
-            /// Opens every part. Afterward, each part's changes describe its current contents.
+            /// Opens every part. Each part reports its existing records in its list of changes.
             pub(super) fn open(&mut self, state: &WriteTransaction) -> Result<(), Broken> {
                 $(
                     self.$subject.changes.clear();

@@ -60,7 +60,7 @@ pub struct Announcement {
     pub recipients: Option<u32>,
 }
 
-/// Account id, time, announcement id.
+/// The table key: account id, creation time, announcement id.
 type Key = (u128, u64, u128);
 
 /// The table names for one group.

@@ -6,7 +6,8 @@
 //!
 //! Opt-outs belong either to an account or to an e-mail address. The address's opt-outs apply to guests, and
 //! to accounts that have none of their own. An unsubscribe link in an e-mail affects all recipients at that
-//! address, because following it proves access to the mailbox, while an account only claims the address.
+//! address, because following the link proves access to the mailbox. An account may not have verified its
+//! address.
 
 use std::collections::BTreeSet;
 
@@ -119,15 +120,15 @@ impl Mailbox {
 /// The scope of an opt-out choice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Chooser {
-    /// One account, for its messages to this e-mail address.
+    /// The choice applies only to one account's messages to this e-mail address.
     #[stored(since = 5)]
     Account(AccountId),
-    /// The owner of the mailbox, for all recipients at the e-mail address.
+    /// The choice was made by the owner of the mailbox, and applies to all recipients at the e-mail address.
     #[stored(since = 5)]
     Reader,
 }
 
-/// Shard, e-mail address hash, account id or 0.
+/// The table key: shard, e-mail address hash, and account id or 0 for the address itself.
 type Key = (u32, u64, u128);
 /// The placeholder account id for the e-mail address's own opt-outs.
 const NOBODY: u128 = 0;
@@ -179,7 +180,8 @@ impl<'t> Choices<'t> {
         unwanted(&self.0, at, account)
     }
 
-    /// Stores a choice. An account whose choice equals its e-mail address's gets no row of its own.
+    /// Replaces the opt-outs of an account or of a whole mailbox. An account gets no row of its own if its
+    /// opt-outs equal the mailbox's.
     pub(super) fn choose(&mut self, at: Mailbox, by: Chooser, unwanted: Unwanted) -> Result<(), Broken> {
         let whose = match by {
             Chooser::Account(account) if unwanted == self.unwanted(at, None)? => {

@@ -44,8 +44,8 @@ pub enum Command {
         /// The results, at most [`AT_ONCE_MAX`].
         results: Vec<(MessageId, Sending)>,
     },
-    /// Deletes an account's messages to an e-mail address. Bookings that others made with the same address
-    /// are kept.
+    /// Deletes an account's messages to an e-mail address. Messages for guests and other accounts at the same
+    /// address are kept.
     #[stored(since = 4, fields = 2)]
     Forget {
         /// The recipient's e-mail address.
@@ -180,7 +180,7 @@ pub enum Command {
         /// The waitlist's performance.
         performance: PerformanceId,
     },
-    /// Records how far a waitlist has been notified.
+    /// Records the position up to which the people on a waitlist have been notified.
     #[stored(since = 6, fields = 2)]
     NoteCalls {
         /// The waitlist's performance.
@@ -345,8 +345,7 @@ pub enum Refusal {
     )]
     #[stored(since = 5)]
     EnoughToday,
-    /// The scheduled message is too long, lists too many price categories, or is too far from the
-    /// performance.
+    /// The scheduled message is too long, lists too many price categories, or has a send time out of range.
     #[error(
         "at most {TEXT_CHARS_MAX} characters and {CATEGORIES_MAX} price categories, from {} days before to {} days after a date",
         -DAYS.start(), DAYS.end()

@@ -14,13 +14,14 @@ use super::choices::Topic;
 use crate::accounts::{EmailAddress, UserAgent};
 
 /// A message id. The upper half is a hash of the recipient's e-mail address, and the lower half a hash of the
-/// message's cause.
+/// event that triggered the message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 4)]
 pub struct MessageId(pub u128);
 
 impl MessageId {
-    /// Derives the id from the recipient and the cause.
+    /// Derives the id from the recipient and from `cause`, which identifies the triggering event. The same
+    /// event always yields the same id, so duplicates are detected.
     #[must_use]
     pub fn of(to: &EmailAddress, cause: &[&[u8]]) -> Self {
         let mut hasher = blake3::Hasher::new();
@@ -81,7 +82,7 @@ pub enum About {
     Password {
         /// The account to reset.
         account: AccountId,
-        /// The number of the account's current password.
+        /// The version number of the account's current password.
         credential: u64,
     },
     /// The bookings made with the recipient's e-mail address, sent on request.
@@ -108,7 +109,8 @@ pub enum About {
         text: String,
         /// The e-mail address for replies.
         reply_to: EmailAddress,
-        /// Whether it is for the buyer, even if the tickets were transferred. Requires feature level 6.
+        /// Whether the announcement is addressed to the buyer, even if the tickets were transferred. Requires
+        /// feature level 6.
         #[stored(since = 6)]
         #[serde(default)]
         to_buyer: bool,
@@ -190,7 +192,7 @@ pub const NEWS_MAX: usize = 10;
 pub struct Held {
     /// The order that contains the tickets.
     pub order: OrderId,
-    /// The index in the order of a ticket transferred to the recipient; `None` for the buyer.
+    /// If the recipient got a ticket by transfer, that ticket's index within the order; `None` for the buyer.
     pub given: Option<u8>,
 }
 
@@ -281,7 +283,8 @@ impl About {
         }
     }
 
-    /// Returns `false` for order notices that groups at feature level 5 cannot store.
+    /// Returns `false` for the order notices that require feature level 6: declined payments and notices to
+    /// the recipients of ticket transfers.
     #[must_use]
     pub const fn is_for_buyers(&self) -> bool {
         !matches!(self, Self::Order { notice: Notice::Declined | Notice::Ticket { .. }, .. })

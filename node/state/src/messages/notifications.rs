@@ -70,7 +70,7 @@ impl Note {
     }
 }
 
-/// Account id, time, message id.
+/// The table key: account id, creation time, message id.
 type Key = (u128, u64, u128);
 
 /// The table names for one group.

@@ -28,7 +28,8 @@ use crate::partition::Partition;
 /// The retention period of a message, in milliseconds: half a year.
 const KEPT_MS: u64 = 183 * DAY_MS;
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
-/// How many more expired messages a command may delete than it adds, so that they cannot accumulate.
+/// A write command deletes up to this many expired messages, plus one for each message that it carries, so
+/// expired messages cannot accumulate.
 const SWEPT_MIN: usize = 8;
 
 /// The messages of one group.
@@ -232,8 +233,8 @@ fn write(
     now_ms: u64,
 ) -> Result<u32, Broken> {
     let mut count = 0;
-    // Cache the suppression check: it reads every message to an address, and a box office can have thousands
-    // of orders under one.
+    // Cache the bounce check per e-mail address. It reads every message to the address, and a box office can
+    // use one address for thousands of orders.
     let mut left_alone = BTreeMap::new();
     for draft in drafts {
         if tables.message(shard, draft.id)?.is_some() || is_too_much(tables, draft, now_ms)? {

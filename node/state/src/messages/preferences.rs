@@ -98,8 +98,8 @@ impl Kind {
         }
     }
 
-    /// Returns a message's kind. Returns `None` for messages that strangers can trigger, that depend on a
-    /// link in the e-mail, or that are for staff.
+    /// Returns a message's kind. Returns `None` for messages that never go to a phone: those that anyone can
+    /// trigger, that depend on a link in the e-mail, or that are for staff.
     #[must_use]
     pub const fn of(about: &About) -> Option<Self> {
         match about {

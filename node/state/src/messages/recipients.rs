@@ -28,8 +28,8 @@ pub fn is_at(who: &Buyer, address: &EmailAddress) -> bool {
     who.email.parse::<EmailAddress>().is_ok_and(|email| email.folded() == address.folded())
 }
 
-/// Returns the buyer if the order has a valid ticket that matches `meant`, even a transferred one. Returns
-/// `None` if the buyer cannot be e-mailed.
+/// Returns the buyer as a recipient if the predicate `meant` accepts any of the order's valid tickets,
+/// including transferred ones. Returns `None` if the buyer cannot be e-mailed.
 pub fn buyer_among(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Option<Recipient> {
     let Buyer { account, email, language, .. } = &order.buyer;
     let is_written = !language.is_empty() && order.valid_tickets().any(|(_index, ticket)| meant(ticket));
@@ -38,8 +38,8 @@ pub fn buyer_among(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Option<Rec
     Some(Recipient { to, account: *account, language: language.clone(), held })
 }
 
-/// Returns the person to whom a ticket was transferred or, if `is_offered`, is offered. Uses their language,
-/// or else the buyer's. Returns `None` if they cannot be e-mailed.
+/// Returns the person who accepted the transfer of ticket `index` or, if `is_offered`, the person to whom it
+/// is offered. The language is theirs, or else the buyer's. Returns `None` if they cannot be e-mailed.
 #[must_use]
 pub fn holder_of(order: &Order, index: u8, is_offered: bool) -> Option<Recipient> {
     let ticket = order.tickets.get(usize::from(index))?;
@@ -60,7 +60,7 @@ pub fn recipients_of(order: &Order) -> Vec<Recipient> {
     recipients_among(order, |_ticket| true)
 }
 
-/// Like `recipients_of`, but only for tickets that match `meant`.
+/// Like `recipients_of`, but only for the tickets that the predicate `meant` accepts.
 pub fn recipients_among(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Vec<Recipient> {
     let mut recipients: Vec<Recipient> = Vec::new();
     for (index, ticket) in order.valid_tickets().filter(|(_index, ticket)| meant(ticket)) {

@@ -6,9 +6,9 @@
 //! | `messages_short` | account id, sequence number | [`ShortMessage`] |
 //! | `messages_short_waiting` | priority, due time, account id, sequence number | none; the delivery queue |
 //!
-//! They are stored in the account's shard. The commit that adds a notification also adds a short message for
-//! each channel that the account has enabled for its kind. Notifications are deduplicated, so short messages
-//! are too. The tables exist from feature level 6.
+//! Short messages are stored in the account's shard. The commit that adds a notification also adds a short
+//! message for each channel that the account has enabled for its kind. Notifications are deduplicated, so
+//! short messages are too. The tables exist from feature level 6.
 
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, TableVisitor};
@@ -28,10 +28,10 @@ use crate::tables::read_table;
 pub const CODES_PER_DAY_MAX: usize = 5;
 /// The maximum number of messages per account, channel and priority per day. The operator pays for each one.
 const PER_DAY_MAX: usize = 10;
-/// The number of messages kept per account. It exceeds the daily maximum, because the limits are enforced by
-/// counting stored messages.
+/// The number of messages kept per account. The daily limits are enforced by counting stored messages, so
+/// this must exceed their sum.
 const KEPT_MAX: u64 = 80;
-/// The period within which repeated requests for the same number send only one code.
+/// The minimum time between two verification codes to the same phone number, in milliseconds.
 const ONCE_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 3_600_000;
 
@@ -109,9 +109,9 @@ impl Content {
 }
 
 type Records = &'static [u8];
-/// Account id, sequence number.
+/// The key of the message table: account id, sequence number.
 type Key = (u128, u64);
-/// Priority, due time, account id, sequence number.
+/// The key of the delivery queue: priority, due time, account id, sequence number.
 type Due = (u8, u64, u128, u64);
 
 /// The table names for one group.

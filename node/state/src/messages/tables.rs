@@ -37,15 +37,16 @@ use crate::levels;
 use crate::tables::read_table;
 
 type Records = &'static [u8];
-/// Shard, message id.
+/// The key of the message table: shard, message id.
 type Name = (u32, u128);
-/// Time, shard, message id.
+/// The key of the delivery queue and of the age index: time, shard, message id.
 type Due = (u64, u32, u128);
-/// Shard, first message id of an e-mail address, order id, message id.
+/// The key of the order index: shard, lowest possible message id for the e-mail address, order id, message
+/// id.
 type Booked = (u32, u128, u128, u128);
 
-/// The offset that queues bulk e-mail behind everything else, such as password reset links that expire in an
-/// hour. No real timestamp is this large.
+/// Added to the due time of bulk e-mail in the delivery queue, so that it cannot delay urgent messages such
+/// as password reset links. No real timestamp is this large.
 const MANY_MS: u64 = 1 << 62;
 /// The maximum number of messages scanned to find a recipient's language.
 const LANGUAGES_LOOKED: usize = 50;
@@ -295,8 +296,8 @@ impl<'t> Snapshot<'t> {
         messages.get((shard, id.0))?.map(|record| decode(record.value())).transpose()
     }
 
-    /// Returns the language of the newest message in a bounded sample of those to an e-mail address, or
-    /// `None` if there are none.
+    /// Guesses a recipient's language: returns that of the newest among up to 50 messages to the e-mail
+    /// address, or `None` if there are no messages.
     ///
     /// # Errors
     /// Fails on a storage error.
@@ -472,7 +473,7 @@ impl<'t> Snapshot<'t> {
         wishes::behind(self.state, &self.names.wishes, performance, behind, limit)
     }
 
-    /// Returns how far a performance's waitlist has been notified.
+    /// Returns the position up to which the people on a performance's waitlist have been notified.
     ///
     /// # Errors
     /// Fails on a storage error.

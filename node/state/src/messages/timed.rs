@@ -92,15 +92,15 @@ pub struct TimedMessage {
     pub since_ms: u64,
     /// The content, audience and schedule.
     pub timed: Timed,
-    /// The number of performances it has been sent for.
+    /// The number of performances for which the message has been sent.
     pub dates: u32,
     /// The total number of recipients, counted once per performance.
     pub recipients: u32,
 }
 
-/// Account id, message id.
+/// The key of the message table: account id, message id.
 type Key = (u128, u128);
-/// Account id, message id, performance id.
+/// The key of the table of completed sends: account id, message id, performance id.
 type Sent = (u128, u128, u128);
 
 /// The table names for one group.

@@ -7,7 +7,8 @@
 //! | `messages_calls` | shard, performance id | [`Calls`] |
 //!
 //! A performance's whole waitlist is stored in one shard, so that it has a single order. The shard is derived
-//! from the performance id. It need not move with the venue, because every node knows the seat availability.
+//! from the performance id. The waitlist stays in that shard when the venue moves, because every node knows
+//! the seat availability.
 
 use std::collections::BTreeSet;
 
@@ -83,9 +84,10 @@ pub fn shard_of_line(performance: PerformanceId) -> u32 {
     u32::from(u16::from_be_bytes([first, second])) % SHARDS
 }
 
-/// Shard, performance id, position or hash.
+/// The key of a waitlist row: shard, performance id, and either a position or the hash that identifies a
+/// person.
 type Key = (u32, u128, u64);
-/// Shard, performance id.
+/// The key of a whole waitlist: shard, performance id.
 type Line = (u32, u128);
 
 fn line_of(performance: PerformanceId) -> Line {
@@ -171,8 +173,8 @@ impl<'t> Wishes<'t> {
         }
         let first = self.wishes.range(all_of(line))?.next().transpose()?.map(|row| row.0.value().2);
         let last = self.wishes.range(all_of(line))?.next_back().transpose()?.map(|row| row.0.value().2);
-        // Positions can have gaps, so their span is an upper bound on the length. Count only if it reaches
-        // the limit.
+        // Positions can have gaps, so the distance from first to last is an upper bound on the waitlist's
+        // length. Count the entries only if that bound reaches the limit.
         let is_long = first.zip(last).is_some_and(|(first, last)| last - first >= LINE_MAX - 1);
         if is_long && self.wishes.range(all_of(line))?.count() as u64 >= LINE_MAX {
             return Ok(false);
@@ -255,7 +257,7 @@ pub(super) fn behind(
     rows.take(limit).map(wish).collect()
 }
 
-/// Returns how far a performance's waitlist has been notified.
+/// Returns the position up to which the people on a performance's waitlist have been notified.
 pub(super) fn calls(
     state: &ReadTransaction,
     names: &Names,

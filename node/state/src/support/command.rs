@@ -28,8 +28,8 @@ pub enum Command {
         by: Author,
         /// The message text.
         text: String,
-        /// The number of the last message that the author has read. A reply does not count as answering later
-        /// questions.
+        /// The number of the last message that the author has read. If the requester has written since, an
+        /// agent's reply leaves the conversation open.
         seen: u16,
         /// Whether to e-mail the other side: the requester or, from feature level 6, the agent.
         is_mailed: bool,
@@ -55,7 +55,7 @@ pub enum Command {
     /// Dequeues e-mails that were handed to the messages part.
     #[stored(since = 5, fields = 2)]
     Post {
-        /// The shard of their conversations.
+        /// The shard that stores the e-mails' conversations.
         shard: u32,
         /// At most [`LETTERS_MAX`] e-mails, each identified by conversation and message number.
         letters: Vec<(ConversationId, u16)>,
@@ -86,7 +86,7 @@ pub struct Opening {
     pub subject: String,
     /// The related order, if any.
     pub order: Option<OrderId>,
-    /// That order's event.
+    /// The event of the related order.
     pub event: Option<EventId>,
     /// The first message.
     pub text: String,

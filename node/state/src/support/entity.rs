@@ -85,7 +85,7 @@ impl State {
         }
     }
 
-    /// Returns the status's value in table keys.
+    /// Returns the byte that represents the status in table keys.
     pub(super) const fn rank(self) -> u8 {
         match self {
             Self::Open => 0,
@@ -109,17 +109,17 @@ pub struct Conversation {
     pub subject: String,
     /// The related order, if any.
     pub order: Option<OrderId>,
-    /// That order's event. Its organizer can also act as an agent.
+    /// The event of the related order. Its organizer can also act as an agent.
     pub event: Option<EventId>,
     /// The current status.
     pub state: State,
-    /// The time it entered this status, in Unix milliseconds.
+    /// The time the conversation entered its current status, in Unix milliseconds.
     pub since_ms: u64,
     /// The assigned agent.
     pub assignee: Option<AccountId>,
     /// The number of messages.
     pub lines: u16,
-    /// The number of the requester's last message.
+    /// The position of the requester's last message in the conversation, starting at 1.
     pub asked: u16,
     /// The day on which the requester last wrote, in days since 1970, and their message count on that day
     /// across all conversations. Only meaningful in the requester's latest conversation.

@@ -216,8 +216,8 @@ impl Step<'_> {
         latest.first().map_or(Ok(None), |id| self.tables.conversation(*id))
     }
 
-    /// Returns today's day number and the requester's message count including one more, or refuses if the
-    /// limit is reached.
+    /// Returns the requester's daily counter (day number and message count) after one more message. Refuses
+    /// if the daily limit is reached.
     fn written_after(&self, latest: Option<&Conversation>) -> Result<(u64, u16), Refusal> {
         let today = self.now_ms / DAY_MS;
         match latest.map_or((today, 0), |latest| latest.written) {

@@ -22,13 +22,13 @@ use super::entity::{Author, Conversation, Line, State};
 use crate::tables::read_table;
 
 type Records = &'static [u8];
-/// Conversation id, message number.
+/// The key of the message table: conversation id, message number.
 type LineKey = (u128, u16);
-/// Status, time, conversation id.
+/// The key of the status index: status, time of entering it, conversation id.
 type Standing = (u8, u64, u128);
-/// Shard, requester key, conversation id.
+/// The key of the requester index: shard, account id or e-mail address hash, conversation id.
 type Whose = (u32, u128, u128);
-/// Shard, conversation id, message number.
+/// The key of the e-mail queue: shard, conversation id, message number.
 type Letter = (u32, u128, u16);
 
 /// A cursor in a status queue: the time the conversation entered the status, and its id.

@@ -22,11 +22,12 @@ pub enum Command {
     /// Deletes registrations, which stops their updates.
     #[stored(since = 7)]
     Unregister(Vec<RegistrationKey>),
-    /// Records the passes' current fingerprints. A pass whose fingerprint changed needs an update.
+    /// Records a fingerprint (hash) of each pass's current content. A pass whose fingerprint changed needs an
+    /// update.
     #[stored(since = 7)]
     Revise(Vec<(RegistrationKey, u64)>),
-    /// Records that the provider accepted updates for these fingerprints. A pass that was re-registered or
-    /// revised in the meantime still needs one.
+    /// Records that Apple or Google accepted the updates for the passes with these content fingerprints. A
+    /// pass that was re-registered or revised in the meantime still needs one.
     #[stored(since = 7)]
     Settle(Vec<(RegistrationKey, u64)>),
 }

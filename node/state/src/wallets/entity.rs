@@ -76,6 +76,6 @@ pub struct Registration {
     /// The log index of the last registration or revision. Phones request the passes newer than the last
     /// revision they saw.
     pub revision: u64,
-    /// Whether the provider has accepted the update for that revision.
+    /// Whether Apple or Google has accepted the update for the current revision.
     pub is_settled: bool,
 }

@@ -4,8 +4,8 @@
 //! *revised*. It then needs an update until the provider accepts one, which *settles* it. Both steps go
 //! through the log, so a new leader resumes where the previous one stopped.
 //!
-//! All registrations are stored in the group that owns the events. A phone requests all its passes at once,
-//! across venues, and this way nothing has to move with a venue.
+//! All registrations are stored in the group that owns the events. A phone can therefore request its passes
+//! for all venues at once, and no registration has to move with a venue.
 //!
 //! **Architecture invariant**: no ticket codes or personal names are stored here.
 

@@ -48,13 +48,14 @@ id! {
     EndpointId "whe_"
 }
 id! {
-    /// A delivery's id: a hash of its cause. Deliveries of the same change to different endpoints share the
-    /// id.
+    /// A delivery's id: a hash of the change that triggered it. Deliveries of the same change to different
+    /// endpoints share the id.
     DeliveryId "whd_"
 }
 
 impl DeliveryId {
-    /// Derives the id from a cause.
+    /// Derives the id from `cause`, which identifies the triggering change. The same change always yields the
+    /// same id, so duplicates are detected.
     #[must_use]
     pub fn of(cause: &[&[u8]]) -> Self {
         let mut hasher = blake3::Hasher::new();
@@ -236,7 +237,8 @@ pub enum Standing {
     /// Disabled by the organizer.
     #[stored(since = 6)]
     Off,
-    /// Disabled because it responded with 410 Gone at this time, in Unix milliseconds.
+    /// Disabled because the endpoint responded with 410 Gone. Holds the time of that response, in Unix
+    /// milliseconds.
     #[stored(since = 6)]
     Gone(u64),
 }
@@ -247,7 +249,7 @@ pub enum Standing {
 pub struct Happening {
     /// The event type.
     pub kind: Kind,
-    /// The time it occurred, in Unix milliseconds.
+    /// The time the event occurred, in Unix milliseconds.
     pub at_ms: u64,
     /// The related catalog event.
     pub event: Option<EventId>,
@@ -301,7 +303,7 @@ pub struct Delivery {
     pub account: AccountId,
     /// The payload.
     pub happening: Happening,
-    /// The time it was first queued, in Unix milliseconds.
+    /// The time the delivery was first queued, in Unix milliseconds.
     pub told_ms: u64,
     /// The start of the current series of attempts, in Unix milliseconds. A replay resets it.
     pub tried_ms: u64,

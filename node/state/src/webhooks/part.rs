@@ -21,8 +21,8 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const KEPT_MS: u64 = 30 * DAY_MS;
 /// How long a replaced secret is still used for signing, in milliseconds.
 const FORMER_MS: u64 = DAY_MS;
-/// How many more expired deliveries a command may delete than it has payloads, so that they do not
-/// accumulate.
+/// A command that queues deliveries deletes up to this many expired ones, plus one for each payload that it
+/// carries.
 const SWEPT_MIN: usize = 8;
 
 /// The webhooks of one group.

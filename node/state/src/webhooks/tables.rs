@@ -22,13 +22,13 @@ use super::entity::{Delivery, DeliveryId, Endpoint, EndpointId, Standing, State}
 use crate::tables::read_table;
 
 type Records = &'static [u8];
-/// Shard, account id, endpoint id.
+/// The key of the endpoint table: shard, account id, endpoint id.
 type Owned = (u32, u128, u128);
-/// Endpoint id, delivery id.
+/// The key of the delivery table: endpoint id, delivery id.
 type Name = (u128, u128);
-/// Endpoint id, time, delivery id.
+/// The key of the delivery queue and of the delivery log: endpoint id, time, delivery id.
 type Due = (u128, u64, u128);
-/// Time, endpoint id, delivery id.
+/// The key of the age index: creation time, endpoint id, delivery id.
 type Age = (u64, u128, u128);
 
 /// A cursor in an endpoint's delivery log: a delivery's creation time and id.

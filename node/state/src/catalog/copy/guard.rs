@@ -9,8 +9,8 @@ use parking_lot::{RwLock, RwLockReadGuard};
 use super::CatalogIndex;
 
 thread_local! {
-    /// The memory address of the lock behind each guard that this thread holds. Guards cannot move between
-    /// threads.
+    /// The memory addresses of the locks that this thread holds, with one entry per guard. Guards cannot move
+    /// between threads.
     static HELD: RefCell<Vec<usize>> = const { RefCell::new(Vec::new()) };
 }
 

@@ -87,8 +87,8 @@ impl Step<'_, '_> {
         let is_arriving =
             self.migrations.get(&venue).is_some_and(|migration| migration.stage == MigrationStage::Arriving);
         let Some(manifest) = step.manifest.as_ref().filter(|_manifest| is_arriving) else {
-            // The venue has already settled or never will, and the ledger reports which. An arriving venue
-            // must not settle without a manifest.
+            // An arriving venue needs a manifest. In any other stage, this group has already taken ownership
+            // or never will, and the ledger's answer distinguishes the two cases.
             if is_arriving {
                 return Err(incomplete());
             }
@@ -106,7 +106,7 @@ impl Step<'_, '_> {
             }
         }
         self.tables.raise_counter(manifest.counter)?;
-        // Ensure that future stamps exceed all those of the venue's previous group.
+        // Give future change events higher sequence numbers than any from the venue's previous group.
         let lead = (manifest.stamp + 1).saturating_sub(self.at_index);
         if lead > *self.news_lead {
             *self.news_lead = lead;
@@ -136,8 +136,8 @@ impl Step<'_, '_> {
         Ok(())
     }
 
-    /// Deletes up to `limit` of a venue's rows, starting with the ledger's. A lower count in the result means
-    /// that none remain.
+    /// Deletes up to `limit` of a venue's rows, starting with the ledger's. If the result counts fewer than
+    /// `limit` rows, none remain.
     fn clear(&mut self, step: &migration::Step, limit: u32) -> Result<Outcome, Stop> {
         let ledger = self.sales.ask(marquee_ledger::Command::Transfer(Box::new(step.ledger.clone())))?;
         let marquee_ledger::Outcome::Treated { count } = ledger.map_err(Refusal::Sale)? else {
