@@ -13,7 +13,8 @@ use super::App;
 use super::extract::Client;
 use super::sessions::agent;
 
-/// Returns the language tag for account e-mails, or an empty string if these e-mails are disabled.
+/// Returns the language tag for account e-mails, or an empty string if e-mail is disabled or the cluster's
+/// feature level does not support them yet.
 #[must_use]
 pub fn language(app: &App, language: Language) -> String {
     let writes = app.settings.cluster.mail.is_sent() && app.replica.group().level() >= levels::ADDRESSES;

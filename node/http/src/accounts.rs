@@ -300,8 +300,9 @@ async fn set_roles(
     Ok(([tag(&account)], axum::Json(wire(&account))).into_response())
 }
 
-/// Counts a password attempt by a signed-in account, so that a stolen token or an unattended browser cannot
-/// be used to guess the password. Call it wherever the current password is checked.
+/// Counts a password check by a signed-in account against the sign-in rate limit, so that a stolen token or
+/// an unattended browser cannot be used to guess the password. Call it wherever the current password is
+/// checked.
 ///
 /// # Errors
 /// `rate-limited` after several failed attempts.
@@ -309,7 +310,8 @@ pub fn guess(app: &App, by: AccountId, address: std::net::IpAddr) -> Result<Atte
     app.limits.attempt(&by.to_string(), address, false)
 }
 
-/// Records the result with the password attempt, if the request made one.
+/// Reports `result` to the rate limiter if the request included a password, so that only wrong passwords
+/// count against the limit.
 fn judged<T>(guess: Option<Attempt<'_>>, result: Result<T, service::Error>) -> Result<T, Problem> {
     match guess {
         Some(guess) => guess.judge(result),
@@ -394,7 +396,8 @@ fn typed_if_given<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Passwor
     Ok(text.map(|text| Password::new(&text)))
 }
 
-/// Distinguishes an explicit null from an omitted field.
+/// Deserializes a patch field, so that an explicit null (`Some(None)`) differs from an omitted field
+/// (`None`).
 fn given<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Option<String>>, D::Error> {
     Option::deserialize(source).map(Some)
 }

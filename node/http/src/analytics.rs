@@ -70,7 +70,7 @@ struct CurrencyBody {
 struct SalesBody {
     /// Number of tickets sold.
     tickets: i64,
-    /// Number of those tickets that were cancelled, at any time.
+    /// Number of the sold tickets that were later cancelled, even after the period.
     tickets_cancelled: i64,
     /// Amount paid.
     sold: i64,
@@ -114,7 +114,7 @@ struct TypeBody {
     concession: String,
     /// Number of tickets.
     tickets: i64,
-    /// Sum of their prices.
+    /// Sum of the tickets' prices, in minor units.
     amount: i64,
 }
 
@@ -122,9 +122,9 @@ struct TypeBody {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Conversion)]
 struct ConversionBody {
-    /// Number of seat map page views since counting began.
+    /// Number of seat map page views recorded.
     views: u64,
-    /// Number of holds since counting began.
+    /// Number of holds recorded.
     holds: u64,
     /// Number of holds that became purchases.
     bought: u64,

@@ -1,5 +1,5 @@
-//! Announcements from organizers to ticket holders. They are stored with the organizer's account, whose
-//! leader handles these requests.
+//! Announcements from organizers to ticket holders. They are stored with the organizer's account, so the
+//! leader of the account's Raft group handles these requests.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -55,7 +55,7 @@ pub(crate) struct AnnouncementBody {
     reply_to: String,
     /// Number of performances whose ticket holders receive it.
     dates: usize,
-    /// Number of recipients; null while it is being sent.
+    /// Number of recipients; null while the announcement is being sent.
     recipients: Option<u32>,
 }
 

@@ -16,14 +16,14 @@ pub(crate) const REFRESH: &str = "marquee_refresh";
 /// The cookie with the visitor's chosen language.
 pub const LANGUAGE: &str = "marquee_lang";
 
-/// Cookie that marks the accounts most recently signed in with this browser.
+/// Cookie that lists hashes of the accounts that most recently signed in with this browser.
 const KNOWN: &str = "marquee_known";
 /// Maximum number of accounts that one browser is remembered for.
 const KNOWN_MAX: usize = 4;
-/// Length of a mark, in characters.
+/// Length of one account hash in the known-browser cookie, in characters.
 const MARK_LETTERS: usize = 22;
 
-/// Lifetime of the guest cookie: one year.
+/// Lifetime of the guest, language and known-browser cookies: one year.
 const VISITOR_SECONDS: u64 = 365 * 24 * 60 * 60;
 
 /// The identity of a guest's browser: a hash of its cookie.
@@ -106,7 +106,8 @@ pub(crate) fn name_of(header: &HeaderValue) -> Option<&str> {
 /// Builds a `Set-Cookie` header. The cookie is hidden from scripts and is not sent with cross-site form
 /// posts.
 fn set(app: &App, name: &str, value: &str, max_age_s: u64) -> Option<HeaderValue> {
-    // A shared domain sends the cookie to every node, so that the session survives the failure of this one.
+    // With a shared cookie domain, the browser sends the cookie to every node, so the session survives a node
+    // failure.
     let domain = app.settings.cluster.accounts.cookie_domain.as_ref();
     let domain = domain.map(|domain| format!("; Domain={domain}")).unwrap_or_default();
     let secure = if app.settings.http.is_https() { "; Secure" } else { "" };

@@ -50,7 +50,8 @@ pub fn check_header(app: &App, caller: &PageCaller, headers: &HeaderMap) -> Resu
 
 /// Returns the unmasked token, a secret shared by the caller and this node.
 pub fn proof(app: &App, caller: &PageCaller) -> [u8; HALF] {
-    // Older versions do not know the form secret, but they never share a cluster with a confined box office.
+    // Prefer `request_secret`, the only key that older nodes accept. A confined box office has a different
+    // `request_secret`, so a cluster with one uses `form_secret`; such a cluster has no older nodes.
     let has_offices = app.is_confined() || !app.replica.context().views.now().offices().is_empty();
     let secret = if has_offices { &app.form_secret } else { &app.request_secret };
     proof_by(secret, caller)

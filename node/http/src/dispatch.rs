@@ -4,9 +4,9 @@
 //! therefore be resent to a new leader after a failure and is still applied only once. If no leader is
 //! reachable, a read is served from the local replica, if there is one, and marked as stale.
 //!
-//! A response carries the outcome of the handler's command ([`Fate`]). A response from a node that is not, or
-//! no longer, the leader is discarded, and the request is resent to the next leader. A request for a venue
-//! that is being moved is retried until the venue is on sale again.
+//! A handler's response reports whether its command was applied ([`Fate`]). A response from a node that is
+//! not, or no longer, the leader is discarded, and the request is resent to the next leader. A request for a
+//! venue that is being moved is retried until the venue is on sale again.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -42,11 +42,11 @@ pub(super) const WARNING: HeaderName = HeaderName::from_static("warning");
 pub(super) const STALE: HeaderValue = HeaderValue::from_static("110 - \"Response is Stale\"");
 /// Time reserved before the deadline for sending an error response.
 const LAST_WORDS: Duration = Duration::from_millis(500);
-/// How long a request is sent to one group before the partition's group is looked up again, in case it has
-/// moved.
+/// How long a request keeps trying one Raft group before it looks up the owning group again, in case the
+/// venue or account shard has moved.
 const LOOK_AGAIN: Duration = Duration::from_secs(2);
-/// How long a request waits for a leader with a quorum. Failover is much faster than this; if it is
-/// impossible, clients should not wait for the full request timeout.
+/// How long a request waits for a leader with a quorum. Failover takes much less time. A group that still has
+/// no leader probably cannot elect one, so the client should not wait for the full request timeout.
 const HOMELESS_MAX: Duration = Duration::from_secs(6);
 /// How long a read waits for a leader before it is served from the local replica.
 const STALE_AFTER: Duration = Duration::from_secs(2);
@@ -107,9 +107,9 @@ pub(super) async fn dispatch(front: &GroupServer, servers: &Arc<GroupServers>, r
     }
 }
 
-/// Finds the shard of the account that has one of these e-mail addresses. It can differ from the shard that
-/// the e-mail address hashes to, because accounts change e-mail addresses and each spelling of one hashes
-/// differently.
+/// Finds the shard of the account registered under one of these spellings of an e-mail address. Hashing the
+/// e-mail address is not enough: an account stays in its shard when its e-mail address changes, and each
+/// spelling hashes differently.
 async fn whoever_has(front: &GroupServer, forms: &[EmailAddress]) -> Option<Partition> {
     let here = &front.app.replica;
     let account = here.context().account_known_as(here.id(), forms).await.ok()??;
@@ -150,9 +150,8 @@ async fn at_home(
     travel(front, servers, owner, parts, body).await
 }
 
-/// Returns the local server of the group that owns the partition, if this node has a replica. If the replica
-/// knows that the venue has moved but the directory view does not show its new group yet, this waits for the
-/// view.
+/// Returns the local server of the group that owns the partition, if this node has a replica of it. If the
+/// venue has just moved, waits until this node's copy of the cluster directory shows its new group.
 async fn server_that_sells(
     front: &GroupServer,
     servers: &Arc<GroupServers>,
@@ -263,7 +262,8 @@ impl Trip<'_> {
                 if Instant::now() < self.deadline && !is_homeless {
                     return Asked::Again;
                 }
-                // An unacknowledged entry may still commit, even if the last attempt found no leader.
+                // A command sent by an earlier attempt may still commit, even if the last attempt found no
+                // leader.
                 Asked::Answered(match self.in_doubt.load(Ordering::Relaxed) {
                     true => unknown(),
                     false => Problem::from(Failure::from(lost)).into_response(),

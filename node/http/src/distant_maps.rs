@@ -23,7 +23,7 @@ use super::extract::OwnDraft;
 
 /// Maximum total size of the cached maps.
 const BYTES_MAX: u64 = 64 << 20;
-/// Approximate maximum number of performances being fetched at a time.
+/// Approximate maximum number of per-performance fetch locks that are cached.
 const TURNS_MAX: u64 = 10_000;
 /// Maximum size of one map. A larger response fails with 502.
 const MAP_BYTES_MAX: usize = 32 << 20;
@@ -54,8 +54,8 @@ impl Default for DistantMaps {
 }
 
 impl DistantMaps {
-    /// Returns a map that `ask` fetched after this call began, or the last cached map if the leader is
-    /// unavailable.
+    /// Returns a seat map that was fetched from the leader, by calling `ask`, after this call began. If the
+    /// leader is unavailable, returns the last cached map.
     pub(super) async fn get<F>(
         &self,
         performance: PerformanceId,

@@ -22,7 +22,7 @@ use super::{App, kinds};
 
 /// Maximum number of halls serialized concurrently.
 const AT_ONCE: usize = 2;
-/// Cache size. The largest possible hall takes a third of it.
+/// Cache capacity in bytes. The largest possible hall takes a third of it.
 const KEPT_BYTES_MAX: u64 = 64 << 20;
 
 /// The output format of a hall.
@@ -90,7 +90,7 @@ impl DrawnHalls {
             return Ok(([(header::CACHE_CONTROL, FOR_A_MOMENT)], has.answer(&tag, || ())).into_response());
         }
         let (replica, key) = (app.replica.clone(), (id, hall.version, version, form));
-        // Keep this off the async worker threads.
+        // Serialization is slow, so run it on the blocking pool.
         let write = blocking(move || {
             let map = replica.seat_map(id, version)?.ok_or_else(|| Problem::new(kinds::UNKNOWN_SEAT_MAP))?;
             write(&map, &hall.name).map_err(|error| Problem::internal(&error))

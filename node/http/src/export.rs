@@ -149,7 +149,7 @@ fn text(value: &impl Serialize) -> Result<String, Problem> {
 
 /// An item in the streamed part of the export.
 enum Row {
-    /// An order after the first batch; it needs a leading comma.
+    /// An order that the account bought, after the first batch. It is written with a leading comma.
     Bought(Proved),
     BeginsTickets,
     /// An order with tickets transferred to the account, and whether it is the first such order.

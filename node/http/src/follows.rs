@@ -1,4 +1,4 @@
-//! Following events, venues and performers. The account's leader handles these requests.
+//! Following events, venues and performers. The leader of the account's Raft group handles these requests.
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -115,7 +115,8 @@ async fn begin(app: &App, by: &Signed, what: Followed, language: Language) -> Re
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Returns the language tag for follower e-mails, or an empty string if these e-mails are disabled.
+/// Returns the language tag for follower e-mails, or an empty string if e-mail is disabled or the cluster's
+/// feature level does not support them yet.
 #[must_use]
 pub fn news_language(app: &App, language: Language) -> String {
     let writes = app.settings.cluster.mail.is_sent() && app.replica.group().level() >= levels::REMINDERS;

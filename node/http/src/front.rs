@@ -33,8 +33,8 @@ use super::{App, kinds, pictures, siblings};
 
 /// Smaller bodies are not compressed, because they fit in one packet anyway.
 const COMPRESS_BYTES_MIN: u64 = 1_024;
-/// Pages inline their CSS. At this level most pages fit in the initial TCP congestion window, and compression
-/// takes a few tenths of a millisecond.
+/// Compression level. Pages inline their CSS; at this level most of them still fit in the initial TCP
+/// congestion window, and compression takes a few tenths of a millisecond.
 const COMPRESSION: CompressionLevel = CompressionLevel::Precise(6);
 /// Maximum length of a client-supplied request id.
 const REQUEST_ID_BYTES_MAX: usize = 64;
@@ -47,7 +47,7 @@ const RATE_LIMIT_POLICY: HeaderName = HeaderName::from_static("ratelimit-policy"
 /// Content security policy for non-HTML responses, in case a browser renders one as a page.
 const DATA_POLICY: HeaderValue = HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'");
 
-/// Request extension with the IP address that limits are counted against.
+/// Request extension with the client's IP address, which rate limits are counted against.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Peer(pub(crate) IpAddr);
 

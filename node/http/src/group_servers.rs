@@ -1,8 +1,8 @@
 //! The groups replicated on this node, each with its own router.
 //!
-//! A group's *server* is the local replica together with the services built on it. The server of the node's
-//! own group is the *front*, which handles the requests that any node can handle. The others handle requests
-//! forwarded to this node.
+//! A group's *server* is the local replica together with the services and router built on it. The server of
+//! the group that this node founded (the *front*) handles all requests that need no particular leader. Each
+//! other server handles the requests for its own group.
 
 use std::collections::BTreeMap;
 
@@ -125,7 +125,7 @@ impl Local for GroupServers {
     }
 }
 
-/// Streams a performance's seat changes to another node for as long as this node is the leader.
+/// Streams a performance's seat changes to another node for as long as this node leads the venue's group.
 async fn subscribe(server: &GroupServer, performance: PerformanceId, after: Option<u64>) -> RpcResponse {
     let (app, replica) = (&server.app, &server.app.replica);
     let mut view = replica.watch();
@@ -211,15 +211,17 @@ pub(super) async fn answer_at_home(
 ) -> Result<Response, Fate> {
     let replica = &server.app.replica;
     let HomeView { term, is_home, .. } = *replica.watch().borrow();
-    // A newly elected leader is not ready until it has taken over. Never serve another node's confined group:
-    // a compromised box office could hand leadership to this copy and serve forged accounts through it.
+    // `is_home` stays false until a newly elected leader is ready to serve. Also refuse to lead the group of
+    // another node's confined box office: if that box office is compromised, it could hand leadership to this
+    // replica, and this trusted node would then serve its forged accounts.
     if !is_home || server.app.is_office_elsewhere(replica.id()) {
         return Err(Fate::NotHome(replica.id()));
     }
     if request.method().is_safe() && replica.read_barrier().await.is_err() {
         return Err(Fate::NotHome(replica.id()));
     }
-    // A frozen venue may already be on sale in another group, so the local state may be outdated.
+    // A venue that is frozen for a move may already be on sale in another group, so the local state may be
+    // outdated.
     let is_moved =
         || venue != 0 && (replica.sells(venue).is_ok_and(|sells| !sells) || is_elsewhere(replica, venue));
     if is_moved() {
@@ -249,8 +251,9 @@ pub(super) async fn answer_at_home(
     }
 }
 
-/// Returns whether this is the directory group and the venue is placed in another group. Nodes that have not
-/// loaded the placements yet send venue requests to the directory's leader.
+/// Returns whether `replica` belongs to the directory group although another group owns the venue. This
+/// happens because a node that has not loaded the venue placements yet sends all venue requests to the
+/// directory's leader.
 fn is_elsewhere(replica: &Replica, venue: u32) -> bool {
     let view = replica.context().views.now();
     replica.id() == DIRECTORY && view.group_of_venue(venue) != DIRECTORY
@@ -264,7 +267,7 @@ fn venue_asked_for(server: &GroupServer, request: &HttpRequest) -> u32 {
         return 0;
     };
     let (body, tokens) = (request.body.as_ref(), &server.app.tokens);
-    // The headers are not needed, because a session never identifies a venue.
+    // Headers are used only to route by session, which never yields a venue, so omit them.
     let headers = HeaderMap::new();
     let found = routing::find(&method, target.path());
     found

@@ -208,8 +208,8 @@ fn find(app: &App, id: HoldId, caller: &Caller, token: Option<Secret>) -> Result
     Ok(app.selling.hold_for(id, token, account, app.now_ms())?)
 }
 
-/// Returns the secret to send with a hold command: the caller's token, which the ledger verifies, or the
-/// stored secret of the account's hold.
+/// Returns the secret that authorizes a command on the hold: the token that the caller sent, which the ledger
+/// verifies, or else the stored secret if the caller's account placed the hold.
 pub(crate) fn prove(
     app: &App,
     id: HoldId,
@@ -220,8 +220,8 @@ pub(crate) fn prove(
         return Ok(secret);
     }
     let Some(account) = caller.account_id() else { return Err(Problem::new(kinds::HOLD_TOKEN_NEEDED)) };
-    // The hold may be gone because this is a retry. Send a random secret: the ledger recognizes a retry by
-    // its idempotency key and rejects anything else.
+    // If this request is a retry, the hold may no longer exist. Send a random secret in that case: the ledger
+    // recognizes a retry by its idempotency key, and rejects any other request.
     Ok(app.selling.secret_of(id, account)?.unwrap_or_else(|| Secret(app.random())))
 }
 

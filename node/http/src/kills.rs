@@ -144,7 +144,7 @@ fn own(app: &App, caller: &Caller, id: PerformanceId) -> Result<Tag, Problem> {
 pub(crate) fn seats(tag: Tag, ids: &[String]) -> Result<Vec<SeatIndex>, Problem> {
     let seat = |(nth, id): (usize, &String)| {
         let index = id.rsplit_once('-').and_then(|(_tag, index)| index.parse().ok());
-        // Accept only the exact id that this tag produces for the index.
+        // Re-encode the index and compare, which rejects ids of another hall or seat map version.
         index.filter(|index| tag.seat(*index).to_string() == *id).ok_or_else(|| {
             Problem::new(kinds::UNKNOWN_SEAT)
                 .error(format!("/seats/{nth}"), format!("seat {id} does not exist"))

@@ -1,5 +1,5 @@
-//! The HTTP layer: listener, routing, JSON API and status codes. The services below it are independent of
-//! these.
+//! The HTTP layer: listener, routing, JSON API and status codes. The services that it calls know nothing
+//! about HTTP.
 //!
 //! The [`server`] accepts connections and speaks HTTP/1.1 and HTTP/2, with TLS if a certificate is
 //! configured. Every request first passes `front`, which assigns a request id, applies the rate [`limits`] of
@@ -120,7 +120,8 @@ use siblings::Siblings;
 use staleness::Staleness;
 use tokio_util::sync::CancellationToken;
 
-/// State available to every handler: the node's shared state and one of its groups. Cheap to clone.
+/// State available to every handler: the node-wide state, plus the replica and services of one Raft group.
+/// Cheap to clone.
 #[derive(Clone)]
 pub struct App(Arc<Parts>);
 
@@ -152,7 +153,8 @@ pub struct Shared {
     pub passwords: Passwords,
     /// The cluster secret that keys request hashes, CSRF tokens and refresh token rotation.
     pub request_secret: SecretKey,
-    /// The CSRF secret shared with confined box offices, which each have their own `request_secret`.
+    /// The cluster-wide key for CSRF tokens. Confined box offices (venue nodes without the cluster's secrets)
+    /// need it because each has a different `request_secret`.
     pub form_secret: SecretKey,
     /// Password of the e-mail bounce webhook; `None` disables the webhook.
     pub mail_secret: Option<Secret>,
@@ -172,9 +174,9 @@ pub struct Shared {
     pub answered: Answered,
     /// Tracks whether the system clock is trusted.
     pub keeper: Arc<Timekeeper>,
-    /// Number of contradictions found by the consistency check.
+    /// Number of ledger inconsistencies found by the background consistency check.
     pub violations: Arc<AtomicU64>,
-    /// Age of this node's copy of the change feed.
+    /// Tracks how far this node's copy of the catalog may be behind.
     pub staleness: Staleness,
     /// Live seat status for venues of which this node has no replica.
     pub mirror: Arc<Mirror>,
@@ -212,7 +214,8 @@ impl App {
         Service::new(&self.replica, &self.tokens, &self.passwords, &self.request_secret, settings)
     }
 
-    /// Returns Unix time in milliseconds, from the clock that this node uses as a leader.
+    /// Returns the current Unix time in milliseconds, from the same clock that timestamps this node's
+    /// commands.
     #[must_use]
     pub fn now_ms(&self) -> u64 {
         self.replica.clock_ms()
@@ -223,7 +226,8 @@ impl App {
         self.net.as_ref().is_some_and(|net| net.belonging.is_confined())
     }
 
-    /// Returns whether `group` belongs to a confined box office on another node.
+    /// Returns whether `group` belongs to another node that is a confined box office, meaning a venue's node
+    /// that is not trusted with the cluster's secrets.
     #[must_use]
     pub fn is_office_elsewhere(&self, group: GroupId) -> bool {
         let founder = NodeId(group.0);
@@ -232,7 +236,8 @@ impl App {
                 || self.net.as_ref().is_some_and(|net| net.belonging.knows_office(founder)))
     }
 
-    /// Returns whether `node` is a live peer. A suspected peer counts as live; this node itself does not.
+    /// Returns whether `node` is a live peer. A peer that is only suspected of having failed counts as live.
+    /// Returns false for this node's own id.
     pub(crate) fn hears(&self, node: NodeId) -> bool {
         node != self.geo.own()
             && self.net.as_ref().is_some_and(|net| net.liveness(node).is_some_and(Liveness::is_active))

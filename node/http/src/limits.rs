@@ -25,8 +25,8 @@ use super::shares::{Share, Shares};
 
 const X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
-/// Multiplier of the sign-in limit for one network across all accounts, and for one account across all
-/// networks. A whole office mistypes passwords more often than one person does.
+/// Factor by which the per-network and per-account sign-in limits exceed the limit for one account on one
+/// network. A whole office mistypes passwords more often than one person does.
 const MANY: u32 = 5;
 
 /// `Retry-After` for a client whose network has too many open connections or streams.
@@ -34,7 +34,8 @@ const SHARE_WAIT: Duration = Duration::from_secs(5);
 
 /// Multiplier of the per-IP limit for image requests, because one page loads dozens of images.
 const PICTURES_PER_REQUEST: u32 = 30;
-/// Rate limit of a box office member. It is high because a row of turnstiles may share one key.
+/// Rate limit for one box office clerk, scanner or reseller. It is high because a row of turnstiles may share
+/// one key.
 const MEMBER: RateLimit = RateLimit { per_minute: 12_000, burst: 1_000 };
 
 /// The state of all rate and concurrency limits.
@@ -110,8 +111,8 @@ impl Limits {
             .map_err(|wait| self.members.refused(wait))
     }
 
-    /// Returns a request's token to the per-IP bucket. All scanners of a venue share one IP address, and each
-    /// is limited by its key instead.
+    /// Removes one request from the per-IP count. Used for box office staff: all scanners of a venue share
+    /// one IP address, so each is limited by its member key instead.
     pub(crate) fn excuse(&self, address: IpAddr) {
         self.addresses.give_back(self.addresses.hasher.hash_one(Network::of(address)));
     }
@@ -222,7 +223,8 @@ impl Limits {
     }
 }
 
-/// An authentication attempt. It counts as failed unless [`judge`](Self::judge) sees otherwise.
+/// An authentication attempt. It counts against the limits as a failure until [`judge`](Self::judge) records
+/// a result other than wrong credentials.
 #[derive(Debug)]
 #[must_use]
 pub struct Attempt<'l> {
@@ -294,8 +296,8 @@ impl Standing {
 const SETS: usize = 1 << 13;
 const WAYS: usize = 8;
 const TICKS_PER_SECOND: u64 = 100_000;
-/// A word holds a 20-bit tag, which identifies the client within its set, and 44 bits of ticks, enough for
-/// five years of uptime.
+/// Width of the timestamp in a bucket's 64-bit word; 44 bits of ticks are enough for five years of uptime.
+/// The other 20 bits are a tag that identifies the client within its set.
 const TICK_BITS: u32 = 44;
 const TICK_MASK: u64 = (1 << TICK_BITS) - 1;
 
@@ -366,7 +368,7 @@ impl Buckets {
         (60 * TICKS_PER_SECOND / u64::from(self.rate.per_minute.max(1))).max(1)
     }
 
-    /// Returns a bucket's set and its tag within that set.
+    /// Returns the set of table slots for a client's hash, and the tag that identifies the client within it.
     fn set_of(&self, hash: u64) -> (&[AtomicU64], u64) {
         let set = usize::try_from(hash % SETS as u64).unwrap_or(0) * WAYS;
         (&self.words[set..set + WAYS], hash & !TICK_MASK)
@@ -383,7 +385,8 @@ impl Buckets {
     }
 }
 
-/// Returns the word with this tag, or else the word of the fullest bucket, together with its value.
+/// Returns the bucket in `set` that has this client tag, with its current value. If there is none, returns
+/// the fullest bucket, which the caller evicts.
 fn find(set: &[AtomicU64], tag: u64) -> Option<(&AtomicU64, u64)> {
     let seen = set.iter().map(|word| (word, word.load(Ordering::Relaxed)));
     seen.min_by_key(|(_word, seen)| if seen & !TICK_MASK == tag { 0 } else { 1 + (seen & TICK_MASK) })

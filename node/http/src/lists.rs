@@ -1,4 +1,5 @@
-//! An account's watchlist and other event lists. The account's leader handles these requests.
+//! An account's watchlist and other event lists. The leader of the account's Raft group handles these
+//! requests.
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
@@ -55,8 +56,8 @@ pub fn shared_path(account: AccountId, list: &EventList) -> Option<String> {
     list.link.map(|link| format!("/lists/{account}?key={}", tokens::text(link)))
 }
 
-/// Returns whether this node can query an account's lists. A confined box office is not allowed to, and a
-/// leader on an older version would not respond.
+/// Returns whether this node can query an account's event lists. It cannot if it is a confined box office, or
+/// if the account's leader runs an older version without lists.
 #[must_use]
 pub fn are_reachable(app: &App, account: AccountId) -> bool {
     let context = app.replica.context();

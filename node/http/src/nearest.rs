@@ -18,7 +18,7 @@ use super::{App, routes};
 
 /// Maximum number of alternative nodes in a response.
 const ALTERNATIVES_MAX: usize = 8;
-/// A response that does not depend on the caller's IP address may be cached briefly.
+/// `Cache-Control` for a response that does not depend on the caller's IP address.
 const FOR_A_MOMENT: HeaderValue = HeaderValue::from_static("public, max-age=5");
 
 pub(crate) fn router(app: &App) -> Routes {

@@ -1,4 +1,5 @@
-//! An account's notifications and e-mail preferences. The account's leader handles these requests.
+//! An account's notifications and e-mail preferences. The leader of the account's Raft group handles these
+//! requests.
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -211,7 +212,7 @@ async fn read(
 #[schema(as = LetterChoices)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ChoicesBody {
-    /// A reminder one day before a performance for which you have tickets.
+    /// The organizer's reminder before a performance for which you have tickets.
     reminders: bool,
     /// New performances of the events, venues and performers that you follow.
     news: bool,

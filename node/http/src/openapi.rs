@@ -134,9 +134,11 @@ pub(crate) fn complete(document: &utoipa::openapi::OpenApi) -> Result<Value, ser
         }
     }
     describe_conditional_reads(&mut document);
-    // `utoipa` makes a body optional only by also allowing `null`, which the handler rejects.
+    // Mark this body as optional here, because `utoipa` can do so only by also allowing `null`, which the
+    // handler rejects.
     document["paths"][routes::ACCOUNT_DELETE.path]["delete"]["requestBody"]["required"] = json!(false);
-    // Before the bounds are added: they limit what a request may contain, not what is already stored.
+    // Copy the schemas into responses before the constraints are added. Constraints apply to requests, and
+    // stored data may exceed them.
     let schemas = document["components"]["schemas"].clone();
     fix_flattened_schemas(&mut document, &schemas);
     bounds::write(&mut document).map_err(serde_json::Error::custom)?;
@@ -144,7 +146,7 @@ pub(crate) fn complete(document: &utoipa::openapi::OpenApi) -> Result<Value, ser
     Ok(document)
 }
 
-/// Gives each body without a schema the one that client generators recognize as a file.
+/// Adds a string or binary schema to each body that has none, so that client generators treat it as a file.
 fn describe_files(operation: &mut Value) {
     for pointer in ["/requestBody/content", "/responses/200/content"] {
         let content = operation.pointer_mut(pointer).and_then(Value::as_object_mut);
@@ -172,7 +174,8 @@ fn describe_conditional_reads(document: &mut Value) {
     }
 }
 
-/// Corrects the `allOf` that `utoipa` writes for `#[serde(flatten)]`, of which a value must satisfy each part separately.
+/// Corrects the `allOf` schemas that `utoipa` generates for `#[serde(flatten)]`. A value must satisfy each
+/// part of an `allOf` separately, so valid responses would otherwise fail validation.
 fn fix_flattened_schemas(value: &mut Value, schemas: &Value) {
     let target = |reference: &Value| {
         let name = reference["$ref"].as_str()?.rsplit('/').next()?;
@@ -201,7 +204,8 @@ fn fix_flattened_schemas(value: &mut Value, schemas: &Value) {
     }
 }
 
-/// Adds `NewEventForm`, an `EventForm` with a required `kind`. Only movies and updates have a default for it.
+/// Adds the schema `NewEventForm`, an `EventForm` with a required `kind`. The field is optional only when
+/// creating a movie or updating an event.
 fn require_kind_of_new_events(document: &mut Value) {
     let reference = json!({"$ref": "#/components/schemas/NewEventForm"});
     let schemas = &mut document["components"]["schemas"];

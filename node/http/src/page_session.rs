@@ -42,8 +42,8 @@ pub async fn keep(State(app): State<App>, mut request: Request, next: Next) -> R
     response
 }
 
-/// Refreshes an expired access token before a page request is forwarded to a confined box office, which
-/// cannot do so. Returns the `Set-Cookie` headers for the response.
+/// Refreshes an expired access token before a page request is forwarded to a confined box office, which has
+/// no key to issue tokens. Returns the `Set-Cookie` headers for the response.
 pub(crate) async fn exchange_ahead(app: &App, headers: &mut HeaderMap) -> Result<Vec<HeaderValue>, Problem> {
     let mut changed = Vec::new();
     if let Some(claims) = signed(app, headers, &mut changed).await?
@@ -88,7 +88,8 @@ async fn signed(
     if let Some(Ok(claims)) = access.map(|token| app.tokens.check(token, app.now_ms())) {
         return Ok(Some(claims));
     }
-    // A confined box office cannot issue tokens. Leave the cookies for a node that can.
+    // A confined box office cannot issue tokens. Treat the visitor as a guest, but keep the cookies so that
+    // another node can refresh them.
     if app.is_confined() {
         return Ok(None);
     }

@@ -106,9 +106,9 @@ pub struct OpenPaymentBody {
     pub gateway: String,
     /// The gateway's payment id, once known.
     pub intent: Option<String>,
-    /// Time since which it has been pending.
+    /// Time since which the payment or refund has been pending.
     pub since: String,
-    /// The gateway's latest response. Present after eight attempts.
+    /// The gateway's latest response. Omitted until the call has been attempted eight times.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last: Option<CallBody>,
 }
@@ -273,7 +273,7 @@ async fn reconcile(
     if query.after.as_ref().is_some_and(|after| after.is_empty() || !is_name(after)) {
         return Err(Problem::new(kinds::INVALID_CURSOR));
     }
-    // At most 30 days.
+    // The cast is safe, because `days` is at most 30.
     let since = Timestamp::now() - SignedDuration::from_hours(24 * days as i64);
     let after = query.after.map(EventId::new);
     let compared = app.outbox.reconcile(app.selling.gateway(), since, after, !query.plan).await?;
@@ -330,7 +330,7 @@ pub struct WalletBody {
     pub name: String,
     /// Whether the wallet is available.
     pub offered: bool,
-    /// The unmet requirement, if the wallet is unavailable.
+    /// Reason why the wallet is unavailable, if it is.
     pub missing: Option<String>,
 }
 

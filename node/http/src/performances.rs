@@ -86,9 +86,9 @@ pub(crate) struct PerformanceBody {
     refund_policy: RefundPolicyForm,
     /// Maximum number of tickets per customer; 0 for no limit.
     ticket_limit: u16,
-    /// Duration of a hold.
+    /// Minutes until a hold expires.
     hold_minutes: u64,
-    /// Duration of a hold's single extension.
+    /// Minutes added when a hold is extended, which is possible once.
     extension_minutes: u64,
     /// Minimum time allowed for payment after an order is placed.
     payment_minutes: u64,
@@ -166,10 +166,10 @@ pub(crate) struct PerformanceForm {
     /// Maximum number of tickets per customer; 0 for no limit.
     #[serde(default)]
     ticket_limit: Option<u16>,
-    /// Duration of a hold.
+    /// Minutes until a hold expires.
     #[serde(default)]
     hold_minutes: Option<u32>,
-    /// Duration of a hold's single extension.
+    /// Minutes added when a hold is extended, which is possible once.
     #[serde(default)]
     extension_minutes: Option<u32>,
     /// Minimum time allowed for payment after an order is placed.
@@ -217,8 +217,8 @@ impl PerformanceBody {
         bodies.pop().ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))
     }
 
-    /// Returns `None` if the event, venue or hall is gone, which means that the performance is being deleted
-    /// too.
+    /// Builds the response body. Returns `None` if the event, venue or hall is missing from the catalog,
+    /// which means that the performance is being deleted too.
     fn new(index: &CatalogIndex, performance: &Performance, availability: Availability) -> Option<Self> {
         let event = index.event_or_draft(performance.event)?;
         let (venue, hall) = (index.venue(performance.venue)?, index.hall(performance.hall)?);
@@ -283,7 +283,8 @@ impl PerformanceBody {
 }
 
 impl Availability {
-    /// Returns the availability of several performances. It is zero where no count has been received yet.
+    /// Returns the availability of several performances. It is zero for a performance whose seat count has
+    /// not reached this node yet.
     fn of(app: &App, ids: &[PerformanceId]) -> Result<Vec<Self>, Problem> {
         let told = |free: Option<Free>| {
             free.map_or_else(Self::default, |free| Self {

@@ -6,8 +6,8 @@ use marquee_texts::Texts;
 use crate::kinds;
 use crate::problem::Problem;
 
-/// Returns a location parser for the country of the visitor's locale. The API uses no country, because its
-/// responses are shared between callers.
+/// Returns a parser for place names and postal codes that prefers the country of the visitor's locale. API
+/// routes do not use it, because their responses are cached and shared between callers.
 #[must_use]
 pub fn reader(texts: Texts) -> Reader {
     Reader { country: texts.country().and_then(Country::new), near: None }

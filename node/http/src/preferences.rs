@@ -1,5 +1,5 @@
-//! SMS and push preferences, the account's mobile number, and extra reminders. The account's leader handles
-//! these requests.
+//! SMS and push preferences, the account's mobile number, and extra reminders. The leader of the account's
+//! Raft group handles these requests.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};

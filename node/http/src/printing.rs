@@ -44,8 +44,8 @@ impl PaperQuery {
     }
 }
 
-/// Returns a PDF response with the order's valid tickets that the caller holds, or with only the ticket
-/// `only`.
+/// Returns a PDF response with the order's valid tickets that the caller holds. If `only` is set, includes
+/// just the ticket with that index.
 ///
 /// # Errors
 /// `unknown-ticket` if there is no such ticket; `invalid-query` for an unknown paper format.

@@ -26,8 +26,8 @@ pub const PROBLEM_JSON: &str = "application/problem+json";
 #[derive(Debug)]
 pub struct Problem(Box<Inner>);
 
-/// The outcome of the command that a handler submitted. Any outcome but `Sealed` is attached to the response
-/// as an extension, so that the dispatcher can retry.
+/// Whether the command that a handler submitted was applied. Every value except the default, `Sealed`, is
+/// attached to the response as an extension, so that the dispatcher can retry the request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Fate {
     /// The response is final.
@@ -139,7 +139,7 @@ impl Problem {
         self
     }
 
-    /// Sets the outcome of the submitted command.
+    /// Records whether the handler's command was applied, so that the dispatcher can decide whether to retry.
     #[must_use]
     pub(crate) fn fate(mut self, fate: Fate) -> Self {
         self.0.fate = fate;
@@ -189,7 +189,8 @@ impl Problem {
         Self::new(kinds::FORBIDDEN).detail(why)
     }
 
-    /// Logs an internal error with its causes, and returns a problem that reveals neither.
+    /// Logs an internal error with its causes, and returns a generic 500 problem that hides them from the
+    /// client.
     #[must_use]
     pub fn internal(error: &(dyn std::error::Error + 'static)) -> Self {
         let causes: Vec<_> =
@@ -298,7 +299,7 @@ fn challenge(kind: &Kind) -> HeaderValue {
 
 /// An id type that appears in paths.
 pub(crate) trait Named {
-    /// The resource type in the code `unknown-…`.
+    /// Name of the resource type, as used in the problem code `unknown-…`.
     const WHAT: &'static str;
 }
 

@@ -1,7 +1,7 @@
 //! Draft events, their publication, and event promotion.
 //!
-//! Drafts are created through a separate route. A node of an older version rejects that route, whereas it
-//! would ignore an unknown parameter and publish the event.
+//! Drafts are created through their own route, not through a parameter of `POST /v1/events`. An older node
+//! rejects the unknown route, whereas it would ignore an unknown parameter and publish the event.
 
 use std::collections::BTreeSet;
 

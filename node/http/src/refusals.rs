@@ -1,5 +1,6 @@
-//! Maps errors of the ledger, the state parts and the services to problem documents. Review errors are mapped
-//! in `reviews`. The matches have no `_` arm, so that every new error must be mapped explicitly.
+//! Maps errors of the ledger, the other state machine components and the services to problem documents.
+//! Review errors are mapped in `reviews`. The matches have no `_` arm, so that every new error must be mapped
+//! explicitly.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! Event reviews. They are stored with the events, so the leader of that group handles these requests.
+//! Event reviews. They are stored in the Raft group that owns all events, whose leader handles these
+//! requests.
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;

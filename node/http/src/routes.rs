@@ -1,4 +1,4 @@
-//! The route table. Each line lists everything that is decided before the route's handler runs.
+//! The route table, with one line per method and path.
 //!
 //! The columns are the method, the path, the node that handles the request ([`Decider`]), the required
 //! authorization ([`Who`]), the rate limit ([`Rate`]), the body size limit ([`Body`]), and the name under
@@ -486,6 +486,6 @@ pub const PAGES_PERSONAL: [&str; 11] = [
     "/support",
     "/tickets",
 ];
-/// Path prefixes that are public but not indexed. An event's page represents all its performances in search
-/// engines.
+/// Path prefixes that are public but that search engines should not index. Performance pages are excluded
+/// because the event's page covers them.
 pub const PAGES_UNLISTED: [&str; 3] = ["/performances", "/styleguide", "/v1"];

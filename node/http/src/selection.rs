@@ -18,7 +18,8 @@ use super::App;
 use super::kinds;
 use super::problem::Problem;
 
-/// Selections up to this size skip the early check of the seats-per-hold limit.
+/// Selections of up to this many seats are not checked against the seats-per-hold limit here. The ledger
+/// still enforces it.
 const FEW_PLACES: u64 = 10;
 
 /// The seats to hold. Specify exactly one of the three fields.
@@ -136,8 +137,8 @@ impl Shop {
         Self::of(app, app.selling.performance(performance))
     }
 
-    /// Like `open`, but also finds drafts. Sold tickets must scan and print even if the local catalog has not
-    /// received the publication yet.
+    /// Like `open`, but also finds performances of draft events. Sold tickets must scan and print even if
+    /// this node's catalog does not show the event as published yet.
     pub(crate) fn of_sold(app: &App, performance: PerformanceId) -> Result<Self, Problem> {
         let performance = app.replica.catalog_copy().read().performance_or_draft(performance).cloned();
         Self::of(app, performance)
@@ -230,7 +231,7 @@ impl Shop {
             Ok(AreaWish {
                 area,
                 concession: self.concession(concession, || format!("/areas/{at}/concession"))?,
-                // Fits, because it was checked against the seats-per-hold limit.
+                // The cast is safe, because the quantity was checked against the seats-per-hold limit.
                 quantity: wish.quantity as u16,
             })
         });

@@ -9,9 +9,9 @@ use parking_lot::Mutex;
 
 use super::limits::Network;
 
-/// Floor for the cap of a quarter of the total: this many is never excessive.
+/// A network's limit is capped at a quarter of all slots, but that cap is never lower than this.
 const FEW: u32 = 8;
-/// An IPv6 /48, which one customer may own entirely, gets this many times the limit of a /64.
+/// Factor by which the limit for an IPv6 /48 exceeds the limit for a /64. One customer may own a whole /48.
 const SITE: u32 = 4;
 
 /// Slots in use, per network. Networks without any are not stored.
@@ -30,8 +30,7 @@ pub(crate) struct Share {
 }
 
 impl Shares {
-    /// Creates the limiter. A network gets `each` slots, capped at a quarter of `all` (but the cap is at
-    /// least `FEW`).
+    /// Creates the limiter. A network gets `each` slots, but no more than the larger of `all / 4` and `FEW`.
     pub(crate) fn new(each: u32, all: u32) -> Arc<Self> {
         Arc::new(Self { max: each.min((all / 4).max(FEW)), taken: Mutex::default() })
     }

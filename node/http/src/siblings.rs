@@ -1,8 +1,8 @@
 //! Cross-origin access between the nodes of a cluster (*siblings*).
 //!
-//! A page keeps working when its node fails: its scripts then call the next node, from the failed node's
-//! origin. A node's content security policy therefore allows connections to its siblings, and every node
-//! accepts CORS requests with credentials from its siblings' origins. No other origin is allowed.
+//! A web page keeps working when the node that served it fails: its scripts then make cross-origin requests
+//! to another node. A node's content security policy therefore allows connections to its siblings, and every
+//! node accepts CORS requests with credentials from its siblings' origins. No other origin is allowed.
 //!
 //! The origins change rarely, so they are cached and recomputed when the cluster's node list changes.
 
@@ -15,11 +15,11 @@ use marquee_cluster::geo::{Candidate, Geo, Nodes};
 use marquee_payments::{FormSources, PaymentForm};
 use parking_lot::RwLock;
 
-/// Maximum number of siblings, nearest first, in the content security policy. The policy is sent with every
-/// page.
+/// Maximum number of other nodes listed in the content security policy, nearest first. It is limited because
+/// the policy is sent with every page.
 const CONNECT_MAX: usize = 16;
 
-/// Request headers that a sibling's page may send.
+/// Request headers that a page served by another cluster node may send.
 const SENT_HEADERS: HeaderValue = HeaderValue::from_static(
     "content-type, idempotency-key, if-match, prefer, x-csrf-token, x-hold-token, x-order-token, x-ticket-token",
 );
@@ -66,13 +66,13 @@ impl Siblings {
         HeaderValue::try_from(format!("{policy}; script-src 'self' {scripts}; frame-src {frames}")).ok()
     }
 
-    /// Returns the request's `Origin` if it belongs to a sibling.
+    /// Returns the request's `Origin` header if it is the origin of another cluster node.
     pub(crate) fn origin(&self, geo: &Geo, headers: &HeaderMap) -> Option<HeaderValue> {
         let origin = headers.get(header::ORIGIN)?;
         self.known(geo).origins.contains(origin.to_str().ok()?).then(|| origin.clone())
     }
 
-    /// Returns whether this node has any siblings.
+    /// Returns whether the cluster has other nodes with a different origin.
     pub fn exist(&self, geo: &Geo) -> bool {
         !self.known(geo).origins.is_empty()
     }
@@ -130,7 +130,7 @@ pub(crate) fn preflight(method: &Method, headers: &HeaderMap) -> Option<Response
     })
 }
 
-/// Adds the CORS headers that let a sibling's page read the response.
+/// Adds the CORS headers that let a page served by another cluster node read the response.
 pub(crate) fn allow(headers: &mut HeaderMap, origin: HeaderValue) {
     headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
     headers.insert(header::ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));

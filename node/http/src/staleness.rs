@@ -21,12 +21,12 @@ use super::{App, dispatch};
 
 /// Data up to this age counts as current.
 const CURRENT: Duration = Duration::from_secs(5);
-/// How long a read waits for a leader before it falls back to a replica.
+/// Minimum age reported for a read that fell back to a replica: the time that it waited for a leader.
 const WAITED: Duration = Duration::from_secs(2);
 /// How long a computed age is cached.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// The cached age of the stalest change feed.
+/// Caches the longest time since any group's change feed last reached this node.
 pub struct Staleness {
     since: Instant,
     seen: Mutex<Option<(Instant, Duration)>>,
@@ -69,7 +69,8 @@ pub fn behind(app: &App) -> Option<Duration> {
     (oldest > CURRENT).then_some(oldest)
 }
 
-/// Returns the age of the stalest feed among the remote groups that own venues or the directory.
+/// Returns the longest time since this node received the change feed of a group led by another node. Only the
+/// directory group and groups that own venues count.
 fn oldest_news(app: &App) -> Duration {
     let context = app.replica.context();
     let Some(feed) = context.spread.feed() else { return Duration::ZERO };

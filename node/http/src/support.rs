@@ -169,7 +169,7 @@ struct MessageForm {
     /// For agents: whether this is an internal note that the requester cannot see.
     #[serde(default)]
     note: bool,
-    /// For agents: number of the last message read. A newer question keeps the conversation open.
+    /// For agents: number of the last message read. A newer customer message keeps the conversation open.
     seen: Option<u16>,
 }
 
@@ -257,8 +257,8 @@ pub async fn begin(
     Ok(service::open(&app.replica, key, opening).await?)
 }
 
-/// Resolves a booking or ticket number to an order. Returns only the booking number if the venue's leader is
-/// unavailable.
+/// Resolves a booking or ticket number to an order id. If the venue's leader is unavailable, returns the
+/// parsed booking number instead.
 async fn order_of(app: &App, named: &str) -> Result<(Option<OrderId>, Option<BookingNumber>), Problem> {
     if named.is_empty() {
         return Ok((None, None));
@@ -371,7 +371,7 @@ async fn list(
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = WaitingConversations)]
 struct WaitingBody {
-    /// A recent count, capped at 100.
+    /// Number of open conversations, capped at 100. It may be slightly out of date.
     open: usize,
 }
 

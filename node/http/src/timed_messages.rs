@@ -1,5 +1,5 @@
 //! Scheduled messages, sent to ticket holders at a set time before or after each performance. They are stored
-//! with the organizer's account, whose leader handles these requests.
+//! with the organizer's account, so the leader of the account's Raft group handles these requests.
 
 use std::collections::BTreeSet;
 
@@ -48,7 +48,7 @@ pub struct TimedMessageForm {
     pub text: String,
     /// Reply-to e-mail address. Defaults to your account's.
     pub reply_to: Option<String>,
-    /// Days after the performance on which to send it; negative for days before.
+    /// Days after the performance on which to send the message; negative for days before.
     #[schema(example = -3)]
     pub days: i16,
     /// Time of day in the venue's time zone.
@@ -59,7 +59,7 @@ pub struct TimedMessageForm {
     /// Keys of the price categories whose tickets are included. Defaults to all.
     #[serde(default)]
     pub categories: Vec<String>,
-    /// Limits it to one performance. Defaults to all performances, including those added later.
+    /// Send the message only for this performance. Defaults to all performances, including those added later.
     pub performance_id: Option<String>,
 }
 
@@ -74,7 +74,7 @@ pub(crate) struct TimedMessageBody {
     text: String,
     /// Reply-to e-mail address.
     reply_to: String,
-    /// Days after the performance on which it is sent; negative for days before.
+    /// Days after the performance on which the message is sent; negative for days before.
     days: i16,
     /// Time of day in the venue's time zone.
     time: String,
@@ -82,13 +82,13 @@ pub(crate) struct TimedMessageBody {
     readers: &'static str,
     /// Keys of the price categories whose tickets are included; empty for all.
     categories: Vec<String>,
-    /// The only performance that it applies to; null for all.
+    /// The only performance for which the message is sent; null for all.
     performance_id: Option<String>,
-    /// Time at which it is next sent; null if no performance remains.
+    /// Time at which the message is next sent; null if no performance remains.
     next_at: Option<String>,
-    /// The performance for which it is next sent.
+    /// The performance for which the message is next sent.
     next_performance_id: Option<String>,
-    /// Number of performances for which it has been sent.
+    /// Number of performances for which the message has been sent.
     dates: u32,
     /// Number of recipients, counting each person once per performance.
     recipients: u32,

@@ -32,7 +32,7 @@ use super::{App, kinds, routes};
 const RADIUS_KM_USUAL: f64 = 50.0;
 /// Maximum number of movies listed with a venue.
 const MOVIES_MAX: usize = 10;
-/// Half the circumference of the earth.
+/// Maximum search radius: half the circumference of the earth.
 pub(crate) const RADIUS_KM_MAX: f64 = 20_040.0;
 
 pub(crate) fn router(app: &App) -> Routes {

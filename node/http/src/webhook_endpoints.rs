@@ -1,5 +1,5 @@
-//! Organizers' webhook endpoints. They are stored with the organizer's account, whose leader handles these
-//! requests.
+//! Organizers' webhook endpoints. They are stored with the organizer's account, so the leader of the
+//! account's Raft group handles these requests.
 
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};

@@ -62,7 +62,7 @@ pub(crate) struct OrderBody {
     tickets: Vec<TicketBody>,
     /// The order's refunds.
     refunds: Vec<RefundBody>,
-    /// Changes that moved no money. Visible to the event's organizer and support.
+    /// History of changes that involved no payment or refund. Visible to the event's organizer and support.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     remarks: Vec<RemarkBody>,
     /// The refund policy agreed at purchase.
@@ -71,7 +71,7 @@ pub(crate) struct OrderBody {
     cancel_until: String,
     /// Amount refunded if the buyer cancels all tickets now.
     refund_if_cancelled_now: MoneyBody,
-    /// Journal position and hash that prove the order's current state.
+    /// Position and hash of the entry in the hash-chained journal that records the order's current state.
     receipt: Option<ReceiptBody>,
 }
 
@@ -174,7 +174,7 @@ struct RefundBody {
     by: Option<AccountId>,
 }
 
-/// A change to an order that moved no money.
+/// A change to an order that involved no payment or refund.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = OrderRemark)]
 struct RemarkBody {
@@ -202,13 +202,13 @@ struct RefundPolicyBody {
     share_percent: Number,
 }
 
-/// The journal entry that records the order's current state, with the hash chain at that entry.
+/// The entry in the hash-chained journal that records the order's current state.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Receipt)]
 struct ReceiptBody {
     /// Index of the journal entry.
     index: u64,
-    /// The chain's hash, in hexadecimal.
+    /// Hash of the journal up to this entry, in hexadecimal.
     chain: String,
 }
 
@@ -236,7 +236,7 @@ impl<'a> Frame<'a> {
         let starts_at_ms = performance.schedule.starts_at_ms;
         let standing = self.app.selling.standing(order, asker);
         let is_for_seller = standing.is_some_and(Standing::may_act_for_seller);
-        // An order has at most 200 tickets.
+        // The index fits in a `u8`, because an order has at most 200 tickets.
         let tickets =
             (0..).zip(&order.tickets).map(|(index, ticket)| self.ticket(order, index, ticket, asker));
         OrderBody {
@@ -318,8 +318,8 @@ impl<'a> Frame<'a> {
     }
 }
 
-/// Renders the parts of a pending transfer that the caller may see. A buyer who transferred the ticket cannot
-/// see later transfers.
+/// Renders the parts of a pending transfer that the caller may see. Once the buyer has transferred a ticket,
+/// the buyer cannot see transfers by its new holder.
 fn offer(order: &Order, index: u8, ticket: &Ticket, hand: Hand) -> Option<OfferBody> {
     let to = ticket.offered.as_ref().filter(|_to| hand != Hand::Of(Standing::Buyer))?;
     let token = invitation(order, index).filter(|_token| hand == Hand::Holder).map(tokens::text);

@@ -353,8 +353,8 @@ async fn tickets_pdf(
     printing::pdf(&app, &proved.order, None, &asker, &query, texts).await
 }
 
-/// Loads an order and the caller's relation to it. An order that the caller may not read is reported as
-/// unknown.
+/// Loads an order and the caller's role in it, such as buyer or seller. An order that the caller may not read
+/// is reported as not found.
 pub(crate) fn find(app: &App, id: OrderId, asker: &Asker) -> Result<(Proved, Standing), Problem> {
     let unknown = || Problem::not_found("order");
     let proved = app.selling.proved(id)?.ok_or_else(unknown)?;
@@ -431,7 +431,8 @@ pub(crate) fn language(app: &App, headers: &HeaderMap) -> String {
     app.selling.language(Language::of_visit(headers, None).tag())
 }
 
-/// Returns the details of the person who buys or accepts a ticket, from the request or the account.
+/// Returns the name and e-mail address of the person who buys or accepts a ticket, from the request or else
+/// from the caller's account.
 pub(crate) async fn buyer(
     app: &App,
     caller: &Caller,

@@ -28,7 +28,7 @@ pub(crate) fn write(document: &mut Value) -> Result<(), String> {
         let known = &mut document["components"]["schemas"][schema];
         let Value::Object(fields) = fields else { return Err(format!("{schema} has no fields")) };
         for (field, bound) in fields {
-            // The empty field name addresses the schema itself.
+            // An empty field name means that the constraint applies to the schema itself.
             let place = match field.as_str() {
                 "" => Some(&mut *known),
                 field => known.pointer_mut(&format!("/properties/{field}")),
@@ -118,12 +118,12 @@ fn lines_or_none(chars_max: usize) -> Value {
     json!({"maxLength": chars_max, "pattern": format!(r"^([^{CONTROL}]|\n)*$")})
 }
 
-/// One of these words.
+/// A string equal to one of `words`.
 fn one_of<'w>(words: impl IntoIterator<Item = &'w str>) -> Value {
     json!({"enum": words.into_iter().collect::<Vec<_>>()})
 }
 
-/// A comma-separated list of these words.
+/// A string that is a comma-separated list of values from `words`.
 fn some_of<'w>(words: impl IntoIterator<Item = &'w str>) -> Value {
     let words: Vec<_> = words.into_iter().collect();
     let word = words.join("|");

@@ -40,7 +40,8 @@ const MOMENT: &str = concat!(
 /// An HTTP or HTTPS URL, or an empty string.
 const WEB_ADDRESS: &str = " *(https?://[A-Za-z0-9.:-]+([/?#][!-~]*)?)?";
 
-/// Returns the constraints of every schema. The empty field name addresses the schema itself.
+/// Returns the field constraints of each request schema, by schema name. An empty field name means the schema
+/// itself.
 pub(super) fn all() -> Vec<(&'static str, Value)> {
     let password = || chars(PASSWORD_CHARS_MIN..=PASSWORD_CHARS_MAX);
     let zip = || with(chars(1..=ZIP_CHARS_MAX), like("[A-Za-z0-9-]([A-Za-z0-9 -]*[A-Za-z0-9-])?", "94612"));

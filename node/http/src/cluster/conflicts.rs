@@ -125,12 +125,13 @@ pub(super) async fn settle(
     let Seizure { from, epoch, .. } = placement.seized().ok_or_else(unknown)?;
     let home = office.view.groups().get(&from).and_then(|group| office.view.nodes().get(&group.preferred));
     if home.is_some_and(|home| home.status == NodeStatus::Removed) {
-        // The node will never return, so its unreplicated data is lost.
+        // The box office node was permanently removed, so its unreplicated data is lost.
         app.replica.directory(None, directory::Command::Reconcile { venue, epoch }).await??;
         tracing::warn!(account = %office.by.account, venue, "operator wrote off the unreplicated sales of a removed box office");
         return Ok(axum::http::StatusCode::NO_CONTENT);
     }
-    // This step only starts the removal; the leader deletes the rows by itself.
+    // This command only starts deleting the venue's data at the box office; that group's leader deletes the
+    // rows in the background.
     let ledger = Step { venue, epoch, act: Act::Forget { limit: 0 } };
     let step = migration::Step { ledger, items: Vec::new(), manifest: None, answers: Vec::new() };
     let by = By { account: office.by.account, operator: true };
@@ -272,7 +273,8 @@ fn places(app: &App, order: &Order, owners: &[(u8, u128)]) -> Vec<ConflictPlace>
     order.valid_tickets().map(|(_index, ticket)| ticket.place.place).map(place).collect()
 }
 
-/// Returns a seat's status in the venue's new group, and the other order that has it there, if any.
+/// Returns a seat's status in the Raft group that took over the venue, and the id of any other order that has
+/// booked the seat in that group.
 fn there(order: OrderId, owned: Option<(u8, u128)>) -> (String, Option<String>) {
     let Some((status, owner)) = owned else { return ("unknown".to_owned(), None) };
     match SeatStatus::from_byte(status) {

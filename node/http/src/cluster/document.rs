@@ -36,7 +36,7 @@ pub struct ClusterBody {
     pub groups: Vec<GroupBody>,
     /// Total number of venues.
     pub venues_total: usize,
-    /// The first venues, up to the requested limit, with the group that owns each.
+    /// Venues with the Raft group that owns each, up to the requested limit.
     pub venues: Vec<VenueBody>,
     /// Takeovers from box offices that are in progress or have unresolved conflicts.
     pub takeovers: Vec<TakeoverBody>,
@@ -59,14 +59,14 @@ pub struct TakeoverBody {
     /// The group that takes over the venue.
     #[schema(example = "g2")]
     pub to: String,
-    /// The node whose copy was used.
+    /// The node whose replica of the box office's data was used for the takeover.
     #[schema(example = "n2")]
     pub by: String,
-    /// Index of the last box office ledger entry in the copy, once known.
+    /// Index of the last ledger entry replicated from the box office before the takeover, once known.
     pub base_index: Option<u64>,
-    /// Time of that entry.
+    /// Time of the ledger entry at `base_index`.
     pub base_at: Option<String>,
-    /// `under-way`; `unheard` until the box office reports its later sales; then `listed`.
+    /// `under-way` during the takeover, then `unheard` until the box office reports its sales, then `listed`.
     #[schema(example = "listed")]
     pub state: String,
     /// Number of unresolved conflicts, once they are listed.
@@ -112,7 +112,7 @@ pub struct ConflictBody {
     /// The order.
     #[schema(example = "ord_01kc0000000000000000000000")]
     pub order: String,
-    /// `late` if it was placed after the copy; `changed` if the new group has an older version.
+    /// `late` if the order was never replicated; `changed` if the venue's new group has an older version.
     #[schema(example = "late")]
     pub origin: String,
     /// The order's status at the box office.
@@ -139,7 +139,7 @@ pub struct ConflictBody {
     pub places: Vec<ConflictPlace>,
     /// `refund`, `keep` or `leave`; null until a verdict is given.
     pub verdict: Option<String>,
-    /// Reason why the order could not be kept.
+    /// Reason why the `keep` verdict could not be carried out.
     pub objection: Option<String>,
     /// `refunded`, `kept`, `left`, `same` or `void`; null while unresolved.
     pub end: Option<String>,
@@ -158,7 +158,7 @@ pub struct ConflictPlace {
     /// group is unreachable.
     #[schema(example = "booked")]
     pub there: String,
-    /// The other order that has the seat in the new group.
+    /// Id of a different order that has booked the seat in the venue's new group.
     pub order: Option<String>,
 }
 
@@ -236,7 +236,7 @@ pub struct NodeBody {
     pub joined_at: Option<String>,
     /// Expiry of the node's certificate. Reported only for the responding node.
     pub certificate_until: Option<String>,
-    /// Seconds by which its clock is ahead of the cluster's; negative if behind, null if correct.
+    /// Seconds by which the node's clock is ahead of the cluster's; negative if behind, null if correct.
     pub clock_ahead_seconds: Option<i64>,
     /// The groups that this node leads.
     pub homes: Vec<String>,
@@ -276,15 +276,15 @@ pub struct GroupBody {
     pub commands: u64,
     /// Milliseconds since the leader last heard from a quorum.
     pub quorum_silent_ms: Option<u64>,
-    /// Milliseconds by which the group's time is ahead of the clock. Sales end that much too early.
+    /// Milliseconds by which the group's log time is ahead of the system clock. Sales end this much early.
     pub time_ahead_ms: u64,
-    /// Feature level. It rises to the latest once all nodes are upgraded.
+    /// Feature level: the version of the rules for applying commands. It rises once all nodes are upgraded.
     pub level: u16,
     /// Hold limits; null below feature level 1, where each node's configuration applies.
     pub limits: Option<LimitsBody>,
     /// Number of venues that the group owns.
     pub venues: usize,
-    /// The account shards that the group owns.
+    /// Numbers of the account shards (partitions of the accounts) that the group owns.
     pub account_shards: Vec<u32>,
     /// The responding node's position in the group's change feed; null on a standalone node.
     pub feed: Option<FeedBody>,
@@ -349,7 +349,7 @@ pub struct ReplicaBody {
     /// A diverged replica does not serve requests and copies the state again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub parted_since: Option<u64>,
-    /// Log index at which the replicas diverged with no majority, if so reported. Sales are stopped.
+    /// Log index at which the replicas diverged with no majority state, which stops sales. Usually omitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub split_since: Option<u64>,
 }
@@ -359,11 +359,11 @@ pub struct ReplicaBody {
 #[serde(default)]
 #[schema(as = ClusterFeed)]
 pub struct FeedBody {
-    /// Epoch of the latest change received.
+    /// Epoch of the latest change event that the responding node received.
     pub epoch: u64,
-    /// Log index of the latest change received.
+    /// Log index of the latest change event that the responding node received.
     pub index: u64,
-    /// Milliseconds since the leader last confirmed this position; null if not since startup.
+    /// Milliseconds since the leader last confirmed this position; null if it has not done so since startup.
     pub silent_ms: Option<u64>,
 }
 
@@ -382,7 +382,7 @@ pub struct VenueBody {
     /// The group that owns the venue.
     #[schema(example = "g2")]
     pub group: String,
-    /// Number of times the venue has moved.
+    /// Number of times the venue has moved to another group.
     pub epoch: u64,
     /// Destination group of a move in progress.
     pub moving_to: Option<String>,
@@ -415,7 +415,7 @@ pub struct ChangeBody {
     pub decided: bool,
     /// The resulting steps.
     pub steps: Vec<StepBody>,
-    /// Risks to consider.
+    /// Warnings about the risks of the change.
     pub warnings: Vec<StepBody>,
 }
 
@@ -447,7 +447,7 @@ pub struct VenueMoveBody {
     /// The group that owns the venue.
     #[schema(example = "g1")]
     pub group: String,
-    /// Number of times the venue has moved.
+    /// Number of times the venue has moved to another group.
     pub epoch: u64,
     /// The destination group.
     #[schema(example = "g2")]
@@ -458,7 +458,7 @@ pub struct VenueMoveBody {
     pub phase: Option<String>,
     /// Number of the current attempt.
     pub attempt: u64,
-    /// Number of rows sent.
+    /// Number of database rows copied to the destination group.
     pub rows_sent: u64,
     /// Duration of the sales pause in milliseconds; null until it has ended.
     pub frozen_ms: Option<u64>,
@@ -502,13 +502,13 @@ impl VenueMoveBody {
 #[serde(default)]
 #[schema(as = ClusterDrill)]
 pub struct DrillBody {
-    /// The plan of a real takeover at this moment.
+    /// The steps that a real takeover would take now.
     pub plan: ChangeBody,
-    /// Number of ledger entries by which the copy lags; null if the box office is unreachable.
+    /// Ledger entries by which the replica lags behind the box office; null if the box office is unreachable.
     pub entries_behind: Option<u64>,
-    /// Number of real orders taken over.
+    /// Number of real orders in the replica that the drill took over.
     pub orders: u64,
-    /// Number of valid tickets in those orders.
+    /// Number of valid tickets in the orders that the drill took over.
     pub tickets: u64,
     /// Duration of the takeover in milliseconds, excluding network and disk time.
     pub takeover_ms: u64,

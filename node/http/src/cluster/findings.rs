@@ -5,7 +5,7 @@ use marquee_texts::{Language, Texts};
 
 use super::document::{ClusterBody, Finding, GroupBody, NodeBody, Sentence, TakeoverBody};
 
-/// A change feed that is silent for longer than this is stale.
+/// A group's change feed counts as stale if its leader has sent nothing for longer than this.
 const NEWS_MS_MAX: u64 = 5_000;
 /// A replica that is behind by more entries than this is lagging.
 const LAG_MAX: u64 = 10_000;
@@ -26,7 +26,7 @@ pub(crate) fn look(cluster: &ClusterBody, now_ms: u64) -> Vec<Finding> {
     findings
 }
 
-/// A background worker that keeps failing.
+/// Builds the finding for a background worker that keeps failing.
 pub(super) fn of_worker(node: &NodeBody, worker: &WorkerId) -> Finding {
     let named = [("id", node.id.as_str()), ("name", &node.name), ("worker", &worker.to_string())];
     let finding = finding("worker-failing", "finding-worker-failing", &named).of_node(&node.id);
@@ -84,7 +84,7 @@ fn of_clock(node: &NodeBody) -> Option<Finding> {
     Some(finding("clock-wrong", key, &named).of_node(id))
 }
 
-/// Reports a group whose time is ahead of the clock.
+/// Reports a group whose log time is ahead of the system clock.
 fn of_time(group: &GroupBody) -> Option<Finding> {
     let GroupBody { id, time_ahead_ms, .. } = group;
     let named = [("group", id.as_str()), ("minutes", &minutes(time_ahead_ms / 1_000))];
@@ -158,7 +158,7 @@ fn of_group(cluster: &ClusterBody, group: &GroupBody, findings: &mut Vec<Finding
     let counted = |code: &str, key: &'static str, there: usize, all: usize| {
         finding(code, key, &[named, ("there", &there.to_string()), ("all", &all.to_string())])
     };
-    // A solo group has a single voter, so its other replicas do not affect the quorum.
+    // A box office's (solo) group has a single voter, so its other replicas do not affect the quorum.
     if !is_solo && of > 0 && there <= of / 2 {
         add(counted("no-quorum", "finding-no-quorum", there, of));
     } else if !is_solo && there < of && there - 1 <= of / 2 {

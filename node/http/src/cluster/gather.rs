@@ -23,7 +23,7 @@ use crate::instant::instant;
 
 /// Timeout for a leader's status report.
 pub(super) const HOME_MAX: Duration = Duration::from_millis(800);
-/// Number of conflicting orders, by selling group and venue.
+/// Number of unresolved takeover conflicts, by the box office's group and then by venue number.
 type Conflicts = BTreeMap<GroupId, BTreeMap<u32, u64>>;
 
 /// Maximum number of leaders queried concurrently.
@@ -71,7 +71,7 @@ pub async fn gather(app: &App, venues_max: usize) -> ClusterBody {
     cluster
 }
 
-/// The failing workers of each node: this node's own, and those that the others gossip.
+/// Returns the failing background workers of each node. Those of other nodes are learned through gossip.
 fn failing_workers(app: &App) -> BTreeMap<NodeId, Vec<WorkerId>> {
     let mut failing = BTreeMap::new();
     if let Some(net) = &app.net {
@@ -245,7 +245,7 @@ fn group(
         None => "nobody",
     };
     let status = status.map(|(status, _by_home)| status).unwrap_or_default();
-    // Prefer the leader hint if it is from a later term than the status.
+    // Prefer the leader that this node last learned of, if its Raft term is later than the status report's.
     let hint = hint.filter(|(_home, term)| *term > status.term);
     let (home, term) = hint.map_or((status.home, status.term), |(home, term)| (Some(home), term));
     let body = GroupBody {
@@ -270,7 +270,8 @@ fn group(
     (record.id, body)
 }
 
-/// Lists the replicas assigned by the directory, in its order, followed by members that are leaving.
+/// Lists the replicas that the cluster directory assigns to the group, followed by Raft members that are
+/// being removed.
 fn replicas(record: &GroupRecord, status: &GroupStatus) -> Vec<ReplicaBody> {
     let role = |node: &NodeId| match (status.voters.contains(node), status.learners.contains(node)) {
         (true, _) => "voter",

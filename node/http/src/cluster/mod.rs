@@ -1,7 +1,8 @@
 //! Operator routes for cluster status and node management.
 //!
 //! A change can be previewed with `?plan=true`, which returns its steps as text and as data. An accepted
-//! change is a directory command, which each group's rebalancer (`steward`) then carries out.
+//! change is recorded in the cluster directory, and a background task in each group (`steward`) carries it
+//! out.
 
 mod conflicts;
 pub mod document;
@@ -346,7 +347,8 @@ impl<'a> Office<'a> {
         Ok(of(&situation)?)
     }
 
-    /// Submits the command to the directory, unless only the plan was requested, and returns the plan.
+    /// Submits the command to the cluster directory and returns the plan. With `is_plan`, only returns the
+    /// plan.
     async fn decide(
         &self,
         plan: &Plan,

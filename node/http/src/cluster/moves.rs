@@ -71,7 +71,8 @@ pub(super) async fn read_move(
     let placement = office.view.placements().get(&venue);
     let placement = *placement.ok_or_else(|| Problem::new(kinds::UNKNOWN_VENUE))?;
     let context = app.replica.context();
-    // The directory does not record a venue's previous group, so query every group once the venue has left.
+    // The source group has the progress. After the move the directory no longer records that group, so query
+    // every group.
     let groups: Vec<GroupId> = match placement.moving_to {
         // A takeover runs in the destination group.
         Some(to) if placement.under_seizure().is_some() => vec![to],

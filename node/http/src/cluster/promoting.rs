@@ -24,10 +24,10 @@ use crate::{App, kinds, routes};
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct PromotionForm {
-    /// Number or name of a node that has a copy. Defaults to the node with the most recent copy.
+    /// Number or name of the node that takes over. Defaults to the node with the most recent replica.
     #[schema(example = "london-1")]
     to: Option<String>,
-    /// Confirms that changes made at the box office since the copy may be lost.
+    /// Confirms that changes that the box office has not replicated yet may be lost.
     #[serde(default)]
     accept_loss: bool,
 }
@@ -125,7 +125,7 @@ impl Office<'_> {
         Ok(axum::Json(ChangeBody::new(&plan, &self.view, true)))
     }
 
-    /// Returns the log position of the group's copy on each reachable node.
+    /// Returns the log position of the group's replica on each reachable node.
     pub(super) async fn copies(&self, group: GroupId) -> Copies {
         let context = self.app.replica.context();
         let asked = self.view.replicas(group).iter().map(|node| async move {

@@ -64,8 +64,8 @@ impl Caller {
         Err(Problem::new(kinds::FORBIDDEN).detail(format!("this requires the role {role}")))
     }
 
-    /// Returns the identity that hold limits are counted against. A guest without a cookie is identified by
-    /// the hold's own secret.
+    /// Returns the identity that the per-customer hold limit is counted against. A guest without a cookie is
+    /// identified by the new hold's secret.
     pub fn holder(&self, secret: Secret) -> Holder {
         match self {
             Self::Account(signed) => Holder::Account(signed.account),
@@ -99,7 +99,8 @@ impl FromRequestParts<App> for Caller {
 }
 
 impl Caller {
-    /// Authenticates a request. The result is cached in the request, so it is rate-limited only once.
+    /// Authenticates a request. The result is cached in the request's extensions, so that the request counts
+    /// only once against the account's rate limit.
     ///
     /// # Errors
     /// If a token or cookie is invalid, or the account exceeds its rate limit.
@@ -117,8 +118,8 @@ impl Caller {
             return Self::by_cookies(parts, app);
         };
         if let Some(key) = member_key(&parts.headers) {
-            // The key is verified later, by its box office. Here it only provides a namespace for idempotency
-            // keys.
+            // A box office member key is verified later, against that box office's ledger. Here it only
+            // provides a namespace for idempotency keys.
             return Ok(Self::Guest(Some(Visitor(hash_of(key.secret)))));
         }
         let token = header.to_str().ok().and_then(|value| {
@@ -179,6 +180,6 @@ impl FromRequestParts<App> for Client {
 }
 
 fn address(parts: &Parts) -> IpAddr {
-    // Only tests that bypass `front` have no peer.
+    // The peer IP address is missing only in tests that call the router directly.
     parts.extensions.get::<Peer>().map_or(IpAddr::from([0, 0, 0, 0]), |peer| peer.0)
 }

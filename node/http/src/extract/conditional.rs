@@ -27,7 +27,7 @@ impl ETag {
         Self(format!("W/\"{version}-{}\"", &blake3::hash(answer).to_hex()[..16]))
     }
 
-    /// Returns a tag that hashes `parts`. It is only for cache validation.
+    /// Returns a weak tag that is a hash of `parts`. It has no version, so it cannot be used with `If-Match`.
     pub fn of(parts: &[&[u8]]) -> Self {
         let mut hasher = blake3::Hasher::new();
         for part in parts {
@@ -102,7 +102,7 @@ impl FromRequestParts<App> for IfMatch {
         if tag == "*" {
             return Ok(Self::Any);
         }
-        // A tag in a foreign format matches no version.
+        // An entity tag that this server could not have issued matches no version.
         let words = opaque(tag).strip_prefix('"').and_then(|tag| tag.strip_suffix('"'));
         // The version may be followed by a hash of the response body.
         let version = words.and_then(|words| words.split('-').next()?.parse().ok());
@@ -122,7 +122,8 @@ impl OptionalFromRequestParts<App> for IfMatch {
     }
 }
 
-/// Strips the weak marker `W/`. A proxy may have added it, and versions are exact anyway.
+/// Strips the weak validator prefix `W/`, which a proxy may have added. The version in the tag is exact
+/// either way.
 fn opaque(tag: &str) -> &str {
     tag.strip_prefix("W/").unwrap_or(tag)
 }

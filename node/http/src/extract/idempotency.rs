@@ -17,8 +17,8 @@ use crate::problem::Problem;
 const HEADER: &str = "idempotency-key";
 /// Maximum length of a key.
 pub(crate) const KEY_BYTES_MAX: usize = 255;
-/// Length of the shortest common random keys, which have 126 random bits. Keys of this length are assumed to
-/// be unguessable.
+/// An idempotency key with at least this many characters is assumed to be random and unguessable. It is the
+/// length of the shortest common format, which has 126 random bits.
 const RANDOM_LETTERS_MIN: usize = 21;
 
 /// The request's idempotency key, if it has one.

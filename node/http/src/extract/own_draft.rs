@@ -12,8 +12,8 @@ use super::Caller;
 use crate::organizing::writer;
 use crate::{App, routing};
 
-/// Whether the path's `{id}` is a draft, or a performance of one, that the caller may edit. Credentials are
-/// checked only for drafts.
+/// Whether the path's `{id}` names a draft event, or a performance of one, that the caller may edit. The
+/// caller is authenticated only if the id belongs to a draft.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct OwnDraft(pub(crate) bool);
 

@@ -1,4 +1,4 @@
-//! The node whose pages the customer is using.
+//! Extracts the base URL of the node whose web pages the customer is using.
 
 use std::convert::Infallible;
 

@@ -24,7 +24,7 @@ use crate::routing::Routes;
 use crate::selection::Shop;
 use crate::{App, Problem, kills, routes};
 
-/// Allowed lead time of a standing rule, in days.
+/// Allowed range for how many days before a performance a branch's automatic allotment is made.
 pub(crate) const DAYS_AHEAD: std::ops::RangeInclusive<u32> = 1..=366;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 
@@ -43,14 +43,14 @@ pub(super) fn router(app: &App) -> Routes {
 struct BranchForm {
     /// Name of the branch, recorded as the sales channel. An existing branch with this name is updated.
     name: String,
-    /// Name of the node whose group holds the branch's ledger. A new branch defaults to the venue's group.
+    /// Name of the node whose Raft group stores the branch's ledger. Defaults to the venue's group if new.
     node: Option<String>,
     /// Maximum number of seats allotted per performance.
     limit: Option<u32>,
     rule: Option<BranchRule>,
 }
 
-/// A standing rule that allots a share of every performance to the branch, once per performance.
+/// A rule that automatically allots a share of each performance's seats to the branch, once per performance.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct BranchRule {
@@ -106,7 +106,7 @@ struct AllotmentForm {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RecallForm {
-    /// Seize the seats immediately, for a branch that is lost. Its unreported sales may be sold again.
+    /// Take the seats back at once from a lost branch. Seats of its unreported sales may be sold twice.
     #[serde(default)]
     accept_loss: bool,
 }
@@ -291,7 +291,7 @@ async fn name_branch(
     let group = group
         .ok_or_else(|| Problem::not_found("node").error("/node", "the cluster has no node with this name"))?;
     if group != usual && view.is_box_office(NodeId(group.0)) {
-        // That machine may belong to another organizer.
+        // A box office node may belong to another organizer, so only an operator may choose one.
         caller.require(Role::Operator)?;
     }
     let outcome =

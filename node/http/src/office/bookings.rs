@@ -49,7 +49,7 @@ pub(super) struct OfficeBooking {
     tender: String,
     #[schema(value_type = String)]
     currency: Currency,
-    /// Amount that a till must pay out for tickets cancelled earlier, in minor units.
+    /// Refund for already cancelled tickets that a till still has to pay out, in minor units.
     owed: i64,
     /// Note for door staff.
     note: String,

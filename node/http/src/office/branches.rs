@@ -1,4 +1,5 @@
-//! A branch's allotment routes: its stock and reseller sales. They work without the venue's leader.
+//! Routes for a branch (an outlet or reseller) to list, sell and return its allotted seats. They work while
+//! the venue's leader is unreachable.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -55,7 +56,7 @@ struct StockSeat {
     /// Whether the seat is adjacent to the previous one in this list.
     is_beside: bool,
     restricted_view: bool,
-    /// Grows with the squared distance from the hall's focal point, if it has one. Lower is better.
+    /// Proportional to the squared distance from the hall's focal point; null without one. Lower is better.
     remoteness: Option<u32>,
 }
 

@@ -57,7 +57,7 @@ struct ScanForm {
     performance_ids: Vec<PerformanceId>,
     /// A random key for each scan. An accepted scan counts once, however often it is sent.
     key: Option<String>,
-    /// Time at which an offline scanner let the attendee pass. It is recorded even if it was a mistake.
+    /// For an offline scan, the time of passage. The passage is recorded even if the ticket was invalid.
     #[schema(value_type = Option<String>, format = DateTime)]
     at: Option<Timestamp>,
 }
@@ -81,12 +81,12 @@ struct Checkin {
     /// Time of the ticket's first entry, excluding this scan.
     #[serde(skip_serializing_if = "Option::is_none")]
     first_at: Option<String>,
-    /// Gate of that first entry.
+    /// Gate of the ticket's first entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     first_gate: Option<String>,
     /// Null if the code is not for this venue.
     ticket: Option<ScannedTicket>,
-    /// Attendance of the performance, if the scan reached the ledger.
+    /// Attendance of the performance. Omitted if the scan was rejected before it was recorded.
     #[serde(skip_serializing_if = "Option::is_none")]
     count: Option<CountBody>,
 }
@@ -127,7 +127,7 @@ pub(super) struct TicketBearer {
 pub(super) struct CountBody {
     /// Number of tickets used.
     admitted: u32,
-    /// Entries minus exits.
+    /// Number of attendees inside: entries minus exits.
     inside: u32,
     /// Entries allowed by an offline scanner that the ledger would have refused.
     objections: u32,
@@ -300,7 +300,8 @@ async fn decide_all(
     Ok(in_order.into_values().collect())
 }
 
-/// Scopes a scan key to its scanner, so that two scanners that both count from 1 do not collide.
+/// Hashes a scan's idempotency key with the scanner's name, so that two scanners that both count from 1 do
+/// not collide.
 fn scan_key(worker: &str, key: &str) -> u128 {
     let mut hash = [0; 16];
     blake3::Hasher::new()
@@ -354,7 +355,8 @@ async fn decide(
     Ok(Checkin { result, reason, first_at, first_gate, ticket: shown, count: Some(count.into()) })
 }
 
-/// Returns the claims that the ticket's current code would contain.
+/// Returns the ticket id, performance and serial that the ticket's current QR code would contain, for a
+/// check-in without a code.
 fn present_claims(app: &App, office: OfficeId, ticket: TicketId) -> Result<Option<TicketClaims>, Failure> {
     let order = read(&app.replica, |ledger| ledger.order_at(office, ticket.order()))?;
     Ok(order.and_then(|order| {

@@ -27,8 +27,8 @@ use crate::{App, Problem, printing};
 
 /// Retry interval for a failed device.
 const AGAIN: Duration = Duration::from_secs(2);
-/// The drawer opens only for a receipt younger than this. It must not open unattended when a backlog is
-/// printed later.
+/// The cash drawer opens only if the receipt being printed is younger than this. Otherwise it could open
+/// unattended when a backlog of receipts is printed later.
 const DRAWER_MS_MAX: u64 = 30_000;
 
 /// The last known device status of a group's tills.
@@ -114,8 +114,8 @@ struct Station<'a> {
     troubles: Troubles,
 }
 
-/// Returns whether a card payment is pending for the receipt or its tickets. A partial return moves the
-/// amount due to a later receipt.
+/// Returns whether a card payment is pending for the receipt or for the order on it. The order is checked too
+/// because a partial return moves the amount due to a later receipt.
 fn awaits_card(app: &App, till: TillId, number: u64) -> Result<bool, Problem> {
     let tickets = receipt_of(app, till, number)?.0.tickets();
     let unpaid = read(&app.replica, |ledger| ledger.till(till))?.unpaid;
@@ -143,7 +143,8 @@ impl Station<'_> {
         self.troubles.printer = None;
         let mut first = 0;
         while let Some((number, job)) = read(&app.replica, |ledger| ledger.jobs(till, first, 1))?.pop() {
-            // The next leader would print the same jobs.
+            // Stop if this worker is shutting down. Otherwise the next leader could print the same jobs
+            // again.
             if worker.is_draining() {
                 break;
             }

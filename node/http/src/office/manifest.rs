@@ -43,7 +43,7 @@ struct DoorManifest {
     is_cancelled: bool,
     /// Ed25519 public keys in base64url, by the key number in ticket codes.
     keys: BTreeMap<String, String>,
-    /// The gate's rules. The first rule whose `fact` is known and within its range denies entry.
+    /// Denial rules of the gate, in order. The first rule whose `fact` is known and in range denies entry.
     bars: Vec<DoorBar>,
     /// Tickets with revoked codes. Check these before `bars`.
     revoked: Vec<RevokedTicket>,
@@ -69,7 +69,7 @@ struct DoorBar {
 struct RevokedTicket {
     #[schema(value_type = String)]
     id: TicketId,
-    /// Codes with a lower serial are revoked. If null, all codes are.
+    /// The ticket's codes with a serial number below this are revoked. If null, all its codes are.
     below_serial: Option<u32>,
     reason: &'static str,
 }
@@ -252,7 +252,7 @@ async fn door_names(
         for order in &orders {
             let note = read(&app.replica, |ledger| ledger.note(order))?;
             for (index, ticket) in order.valid_tickets() {
-                // An order has at most 200 tickets.
+                // The cast is safe, because an order has at most 200 tickets.
                 let index = index as u8;
                 let content = serde_json::to_vec(&TicketBearer::new(&shop, order, index, &note, texts))
                     .map_err(|error| Problem::internal(&error))?;

@@ -58,7 +58,7 @@ struct MemberForm {
     may_search: bool,
 }
 
-/// A person or device that works at a box office.
+/// A clerk, scanner or reseller that has access to a box office.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = OfficeMember)]
 struct MemberBody {
@@ -117,7 +117,7 @@ struct KeyBody {
     office_id: OfficeId,
 }
 
-/// Returns a duty's API name, its gate, and whether it may search by name.
+/// Returns the API name of a member's role, the member's gate, and whether the member may search by name.
 pub(super) fn duty_words(duty: Duty) -> (&'static str, Option<String>, bool) {
     match duty {
         Duty::Clerk { .. } => ("clerk", None, true),

@@ -46,7 +46,7 @@ pub(super) struct ReceiptBody {
     till_id: TillId,
     /// Receipt number, starting at 1 and without gaps.
     pub(super) number: u64,
-    /// Number of the session, which is also the number of its closing.
+    /// Number of the till session, which runs from opening to closing.
     session: u32,
     at: String,
     /// The member's name, or the account id of the venue's manager.
@@ -61,7 +61,7 @@ pub(super) struct ReceiptBody {
     pub(super) tender: Option<&'static str>,
     /// Change due to the customer.
     pub(super) change: Option<i64>,
-    /// Reasons and the invoice recipient.
+    /// Free text, such as the reason for a return or comp, or the invoice recipient.
     pub(super) note: String,
     pub(super) sold: Option<LinesBody>,
     pub(super) returned: Option<LinesBody>,
@@ -73,7 +73,7 @@ pub(super) struct ReceiptBody {
     card_due: Option<i64>,
     /// The terminal's approval code, or the clerk who confirmed the payment.
     pub(super) card_approval: Option<String>,
-    /// Output of the signing device.
+    /// Signature from the till's receipt signing device.
     pub(super) signature: Option<String>,
     /// BLAKE3 hash of this receipt, chained to the previous one.
     hash: String,

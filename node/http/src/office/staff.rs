@@ -127,7 +127,7 @@ pub(super) fn manager(app: &App, caller: &Caller, office: OfficeId) -> Result<()
     }
 }
 
-/// A box office in a path: its own id, or a venue id for that venue's own box office.
+/// A box office id parsed from a path. A venue id is also accepted, and means that venue's own box office.
 pub(super) struct OfficePath(pub(super) OfficeId);
 
 impl std::str::FromStr for OfficePath {

@@ -52,7 +52,7 @@ struct TillBody {
     has_printer: bool,
     /// Whether the node is connected to the till's card terminal.
     has_terminal: bool,
-    /// Numbers of the first receipts in the print queue.
+    /// Numbers of the oldest receipts that are waiting to be printed.
     unprinted: Vec<u64>,
     /// Device faults that need attention.
     troubles: Vec<Trouble>,

@@ -12,7 +12,7 @@ use marquee_state::catalog::showcase::WIDTHS;
 use crate::extract::{ETag, IfNoneMatch};
 use crate::{App, Problem, kinds, routes, routing};
 
-/// `Retry-After` for an image whose nodes are all unreachable.
+/// `Retry-After` when all nodes that store an image are unreachable.
 pub(super) const RETRY: Duration = Duration::from_secs(5);
 
 /// Returns whether the path is for an image. Images have a separate rate limit and no caller-dependent

@@ -66,7 +66,8 @@ impl Routes {
         self.router.split_for_parts()
     }
 
-    /// Panics if two different schemas share a name: `utoipa` would silently document both types as one of them.
+    /// Records the names of OpenAPI schemas. Panics if two different schemas share a name, because `utoipa`
+    /// would silently document both types with one of them.
     fn claim_names(&mut self, schemas: impl IntoIterator<Item = (String, RefOr<Schema>)>) {
         for (name, schema) in schemas {
             let is_unique = self.schemas.get(&name).is_none_or(|known| *known == schema);
@@ -99,8 +100,8 @@ async fn guard(
         if let Some(caller) = parts.extensions.get::<PageCaller>()
             && !parts.method.is_safe()
         {
-            // Report a CSRF mismatch first. It shows that the session ended after the form was loaded, which
-            // is more useful than a permission error.
+            // For a form post, report a CSRF error in preference to the permission error. A CSRF mismatch
+            // shows that the session ended after the form was loaded, which is more useful to the visitor.
             let form = read(&parts.headers, body, Body::Small, &app.settings.limits).await?;
             let token = form_urlencoded::parse(&form).find(|(name, _value)| name == "csrf");
             csrf::check(&app, caller, &token.map(|(_name, token)| token).unwrap_or_default())?;

@@ -18,7 +18,7 @@ use marquee_state::accounts::Role;
 
 use super::routes;
 
-/// Everything that is known about a route apart from its handler.
+/// A route's method, path, routing rule, authorization and limits.
 #[derive(Debug)]
 pub struct Route {
     /// The method. `HEAD` requests use the `GET` route.
@@ -41,11 +41,12 @@ pub struct Route {
 /// receiving node, which usually rejects it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Decider {
-    /// Any node, from its copy of the catalog. A stale response reports its age.
+    /// Any node handles the request from its copy of the catalog. A stale response reports its age.
     Copy,
     /// Any node.
     Anywhere,
-    /// Any node except a confined box office, which forwards the request to the directory's leader.
+    /// Any node except a confined box office (a venue's node without the cluster's secrets), which forwards
+    /// the request to the directory's leader.
     FullNode,
     /// The leader for the venue or account of the path's `{id}`.
     Id,
@@ -65,7 +66,8 @@ pub enum Decider {
     HallId,
     /// The leader for the body's `performance_id`.
     PerformanceId,
-    /// The leader for the box office of the member key or, for an account, for the first ticket in the body.
+    /// The leader for the box office that the caller's member key belongs to. If the caller is an account,
+    /// the leader for the venue of the first scanned ticket in the body.
     Door,
 }
 
@@ -102,7 +104,7 @@ impl Who {
     }
 }
 
-/// The rate limit class of a route.
+/// The rate limit class of a route. It is descriptive: a handler applies the sign-in limit itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Rate {
     /// Limited by `limits.per_address` and `limits.per_account`.
@@ -115,9 +117,9 @@ pub enum Rate {
 /// The body size limit of a route.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Body {
-    /// `limits.body`.
+    /// Limited by the `limits.body` setting.
     Small,
-    /// `limits.upload`. An unauthorized caller is rejected before the body is read.
+    /// Limited by the `limits.upload` setting. An unauthorized caller is rejected before the body is read.
     Large,
     /// The image size limit. An unauthorized caller is rejected before the body is read.
     Photo,

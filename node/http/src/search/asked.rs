@@ -200,7 +200,8 @@ impl Sought {
     }
 }
 
-/// Returns the location filter, and the location that a name or postal code resolved to.
+/// Returns the search's location filter. If the request gave a place name or postal code, also returns the
+/// location that it resolved to.
 fn place(
     app: &App,
     asked: &Asked,

@@ -231,8 +231,8 @@ impl Availability {
         }
     }
 
-    /// Returns whether the performance at this venue and start time has available tickets. Unknown
-    /// availability counts as available.
+    /// Returns whether the performance of the indexed event and venue (`key`) that starts at `start` has
+    /// available tickets. Unknown availability counts as available.
     pub(crate) fn is_free(&self, key: Key, start: Timestamp) -> bool {
         let catalog = self.copy.read();
         performance_at(&catalog, key, start).is_none_or(|performance| self.has_free(performance.id))

@@ -16,7 +16,7 @@ use serde::Serialize;
 
 /// The static parts of a seat map's JSON.
 pub(crate) struct Template {
-    /// `"seat_map":{…},"sections":[…],"categories":[…],"seats":[`
+    /// The JSON that precedes the seats: `"seat_map":{…},"sections":[…],"rows":[…],"categories":[…]`.
     head: Vec<u8>,
     /// All seats, without their status.
     seats: Vec<u8>,

@@ -71,7 +71,8 @@ impl SeatMaps {
         if let Some(known) = self.current(selling, id)? {
             return Ok(Some(known));
         }
-        // Read the catalog version first, so that the seats are never older than the version in their tag.
+        // Read the performance's version before its seats, so that the `ETag` never claims a newer version
+        // than the seats reflect.
         let Some(version) = version(selling, id) else { return Ok(None) };
         let reading = selling.clone();
         let templates = self.templates.clone();

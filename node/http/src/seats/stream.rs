@@ -24,7 +24,7 @@ use crate::shares::Share;
 use crate::{App, kinds, routes};
 
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
-/// Sets the browser's reconnection delay.
+/// Server-sent event field that sets the browser's reconnection delay to one second.
 const RETRY: &[u8] = b"retry: 1000\n\n";
 const LAST_EVENT_ID: &str = "last-event-id";
 
@@ -81,8 +81,8 @@ pub(crate) async fn stream(
 }
 
 /// Subscribes to seat changes, resuming from `after` or starting with a snapshot. Changes come from the local
-/// replica of the venue's group. Without one they come from its leader, over one subscription shared by all
-/// clients of this node.
+/// replica of the venue's group. If this node has no replica, they come from the group's leader, over one
+/// subscription shared by all clients of this node.
 async fn begin(
     app: &App,
     id: PerformanceId,

@@ -1,5 +1,5 @@
-//! Builds the text of a wallet pass. It contains no name or price, because the sender of a transferred ticket
-//! still receives the voided pass.
+//! Builds the text of a wallet pass. A pass contains no name or price, because after a ticket transfer the
+//! previous holder's phone still receives updates to the voided pass.
 
 use marquee_cluster::replica::Failure;
 use marquee_formats::calendar;

@@ -1,8 +1,8 @@
 //! The Apple Wallet web service that devices call. Apple defines its paths, bodies and statuses, so it is not
 //! in the OpenAPI document.
 //!
-//! The node that sends a push also handles these requests, so a notified phone never reads an older copy of
-//! the catalog.
+//! These requests are routed to the node that sends the push notifications, so a notified phone never reads
+//! from a node whose catalog does not have the change yet.
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
@@ -92,7 +92,8 @@ async fn changes(
     check_type(&app, &pass_type)?;
     let passes = app.replica.snapshot()?.wallets().on_device(&device).map_err(Failure::from)?;
     let latest = passes.iter().map(|(_pass, revision)| *revision).max().unwrap_or(0);
-    // Ignore a tag newer than the latest revision, which can occur after a backup is restored.
+    // Ignore a `passesUpdatedSince` value newer than the latest revision, which can occur after a backup is
+    // restored.
     let seen = since.passes_updated_since.parse().ok().filter(|seen| *seen <= latest).unwrap_or(0_u64);
     let changed: Vec<_> =
         passes.into_iter().filter_map(|(pass, revision)| (revision > seen).then_some(pass)).collect();

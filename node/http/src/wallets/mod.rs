@@ -68,8 +68,8 @@ pub async fn google_link(
     };
     google.write_class(&pass.occasion, now).await.map_err(failed)?;
     let written = google.write_object(&pass, now).await;
-    // Register after the writes, even if their response was lost. They may have overwritten a newer update,
-    // and registering schedules that update again.
+    // Register the pass after the uploads, even if the last one appears to have failed. An upload may have
+    // overwritten a newer update at Google, and registering schedules that update again.
     let key = RegistrationKey { performance, pass: id, device: Device::Google };
     ask(app, Command::Register { key, push_token: String::new() }).await?;
     written.and_then(|()| google.link(&pass, now)).map_err(failed)
@@ -128,8 +128,9 @@ async fn google_pass(
     Ok(axum::Json(WalletLink { url }))
 }
 
-/// Builds the pass for the ticket's current serial, if the caller may see its code. The venue's leader may be
-/// a box office without wallet keys, so only the order is fetched from it.
+/// Builds the wallet pass for the ticket's current code, if the caller may see that code. The pass is built
+/// here because the venue's leader may be a box office without wallet keys; only the order is fetched from
+/// the leader.
 async fn issued(
     app: &App,
     ticket: TicketId,
