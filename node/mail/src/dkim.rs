@@ -88,7 +88,7 @@ impl Signer {
         format!("{}._domainkey.{}", self.selector, self.domain)
     }
 
-    /// Returns the value of that DNS record.
+    /// Returns the value of the DNS TXT record that publishes the public key.
     #[must_use]
     pub fn record(&self) -> String {
         let (kind, key) = match self.kind() {
@@ -124,7 +124,7 @@ impl Signer {
         );
         let mut data = String::new();
         for (nth, name) in names.iter().enumerate() {
-            // A name listed a second time (oversigning) matches no further header and contributes nothing.
+            // The second listing of an oversigned header name matches no header, so it adds no signed data.
             let value =
                 fields.iter().find(|(known, _value)| known == name).filter(|_| !names[..nth].contains(name));
             if let Some((name, value)) = value {

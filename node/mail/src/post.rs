@@ -201,7 +201,8 @@ impl Post {
                             because
                         }
                         Err(Refusal::Server(because)) => {
-                            // A rejection of this e-mail is more informative than another server's outage.
+                            // If an earlier server rejected this e-mail, report that error: it is more
+                            // informative than an outage.
                             if !matches!(refusal, Refusal::Letter(_)) {
                                 refusal = Refusal::Server(format!("{}: {because}", server.name));
                             }
@@ -221,7 +222,7 @@ impl Post {
     }
 
     /// Waits until a server is available, then returns how many e-mails can be sent in about one second.
-    /// Starting more sends than that delays more urgent e-mails.
+    /// Callers should start no more sends than that, or urgent e-mails will queue behind them.
     pub async fn room(&self) -> usize {
         loop {
             let (now, mut back) = (Instant::now(), None::<Instant>);
@@ -244,8 +245,9 @@ impl Post {
         self.servers.iter().all(Server::is_down)
     }
 
-    /// Returns how long to delay e-mails to `to` because its domain's circuit breaker is open. A caller that
-    /// gets `None` should send, because its attempt may be the breaker's probe.
+    /// Returns how long to delay e-mails to `to` because its domain's circuit breaker is open. After `None`
+    /// the caller should send the e-mail, because the breaker may be waiting for that attempt to test whether
+    /// the domain has recovered.
     #[must_use]
     pub fn rest_of(&self, to: &str) -> Option<Duration> {
         let (now, domain) = (Instant::now(), to.rsplit_once('@')?.1.to_ascii_lowercase());

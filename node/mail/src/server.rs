@@ -27,7 +27,7 @@ pub(super) struct Server {
     transport: AsyncSmtpTransport<Tokio1Executor>,
     timeout: Duration,
     per_second: Option<u32>,
-    /// Limits concurrent sends. The library's pool limits only idle connections.
+    /// Limits concurrent sends. `lettre`'s pool limits only idle connections.
     places: Semaphore,
     turns: Mutex<Turns>,
 }
@@ -36,7 +36,7 @@ pub(super) struct Server {
 #[derive(Debug)]
 struct Turns {
     breaker: Breaker,
-    /// The earliest instant that the rate limit allows.
+    /// The earliest instant at which the rate limit allows the next e-mail.
     next: Instant,
 }
 
@@ -74,8 +74,8 @@ impl Server {
         Self { name, transport, timeout, per_second, places: Semaphore::new(connections as usize), turns }
     }
 
-    /// Returns how many e-mails the server accepts in about one second. After a cooldown that is 1, for the
-    /// probe.
+    /// Returns how many e-mails the server accepts in about one second. Returns 1 right after the circuit
+    /// breaker's cooldown, when only one trial e-mail is allowed.
     ///
     /// # Errors
     /// The end of the cooldown, while the circuit breaker is open.
@@ -88,7 +88,7 @@ impl Server {
         }
     }
 
-    /// Whether its circuit breaker has opened and no attempt has succeeded since.
+    /// Whether the server's circuit breaker has opened and no attempt has succeeded since.
     pub(super) fn is_down(&self) -> bool {
         self.turns.lock().breaker.state() != BreakerState::Closed
     }
@@ -119,7 +119,7 @@ impl Server {
         if self.turns.lock().breaker.state() == BreakerState::Open {
             return Err(Refusal::Server("it is left out for a while".to_owned()));
         }
-        // The library's own timeout covers only connecting.
+        // `lettre`'s own timeout covers only connecting.
         let sent = tokio::time::timeout(self.timeout, self.transport.send_raw(envelope, letter)).await;
         let sent = match sent {
             Ok(Ok(_taken)) => Ok(()),
@@ -148,8 +148,8 @@ impl Server {
 fn refusal(error: &Error) -> Refusal {
     let because = error.to_string();
     let Some(code) = error.status() else {
-        // A client error means that the library rejected an e-mail the server cannot handle. Any other error
-        // is a connection failure.
+        // A client error means that `lettre` did not send the e-mail because the server lacks a required
+        // extension. Any other error is a connection failure.
         return if error.is_client() { Refusal::Letter(because) } else { Refusal::Server(because) };
     };
     let code = code.to_string().parse().unwrap_or_default();

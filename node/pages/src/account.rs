@@ -21,7 +21,7 @@ use super::visit::{Frame, Here, Posted, Visit, age_words, go_to};
 struct AccountPage {
     frame: Frame,
     problem: Option<ProblemView>,
-    /// Message key of the confirmation for the preceding action.
+    /// Translation key of the success message shown after a form was submitted.
     saved: Option<&'static str>,
     version: u64,
     email: String,

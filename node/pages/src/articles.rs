@@ -16,11 +16,11 @@ pub(super) struct Article {
     parts: &'static [Part],
     /// Message key of extra search keywords that do not appear in the text.
     also: &'static str,
-    /// How the article uses the visitor's bookings.
+    /// Whether the article lists the visitor's bookings, and with which actions.
     pub(super) own: Own,
 }
 
-/// A paragraph: its message key, and the link target of its marked span.
+/// A paragraph of an article: its translation key and, if its text has a `[bracketed]` link, the link's URL.
 struct Part {
     key: &'static str,
     link: Option<&'static str>,
@@ -28,16 +28,16 @@ struct Part {
     is_mailed: bool,
 }
 
-/// How an article uses the visitor's bookings.
+/// Whether a help article lists the visitor's bookings, and which action it offers for each.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Own {
-    /// Does not show them.
+    /// The article shows no bookings.
     Nothing,
-    /// Lists them.
+    /// The article lists the bookings.
     Bookings,
-    /// Offers to resend their tickets.
+    /// The article offers to resend each booking's tickets.
     Letters,
-    /// Links to their cancellation pages.
+    /// The article links to each booking's cancellation page.
     Cancelling,
 }
 
@@ -135,7 +135,7 @@ pub(super) static ARTICLES: [Article; 9] = [
 /// A translated paragraph.
 pub(super) struct Paragraph {
     pub(super) words: Cut,
-    /// Link target of the marked span.
+    /// URL of the link in the text, if it has one.
     pub(super) link: Option<&'static str>,
 }
 

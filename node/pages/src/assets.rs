@@ -164,15 +164,15 @@ pub(super) async fn asset(
     };
     let mut response = has.answer(&ETag::of(&[&asset.bytes]), || asset.answer(coding, body));
     response.headers_mut().insert(header::VARY, HeaderValue::from_static("accept-encoding"));
-    // A page left open from another version requests another hash. Serve the current asset, but do not cache
-    // it.
+    // A page loaded from another Marquee version requests an outdated hash. Serve the current asset, but do
+    // not let it be cached under that URL.
     let kept = if hash == ASSETS.hash { "public, max-age=31536000, immutable" } else { "no-cache" };
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static(kept));
     Ok(response)
 }
 
-/// Serves the failover service worker. Its policy allows every origin, because the list of nodes changes
-/// while the worker stays installed. It only contacts those nodes.
+/// Serves the failover service worker. Its content security policy allows every origin, because the cluster's
+/// nodes can change while the worker stays installed. The worker itself contacts only those nodes.
 pub(super) async fn switch_worker(has: IfNoneMatch) -> Result<Response, Problem> {
     worker("switch-worker.js", "default-src 'none'; connect-src https: http:", &has)
 }
@@ -362,7 +362,7 @@ mod tests {
         let left = "import { a } from \"./a.js\";\nconst b = a / 2; // half\nexport { b };\n";
         assert_eq!(String::from_utf8(sent).unwrap(), left);
         assert_eq!(without_comments("icon.svg", b"// a\n".to_vec()), b"// a\n");
-        // Code that follows a comment on its last line would be stripped with it.
+        // No script may have code after the `*/` that ends a comment, because the whole line is stripped.
         for name in Files::iter().filter(|name| name.ends_with(".js")) {
             let file = Files::get(&name).unwrap();
             let text = std::str::from_utf8(&file.data).unwrap();

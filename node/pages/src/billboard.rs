@@ -1,4 +1,4 @@
-//! The top of the home page: one featured event, and themed shelves of other events.
+//! The top of the home page: one featured event, and themed shelves (rows of event cards, such as "Tonight").
 
 use std::borrow::Cow;
 use std::net::IpAddr;
@@ -16,7 +16,8 @@ use super::event::about::summary;
 use super::figure::Figure;
 use super::visit::Visit;
 
-/// Number of events requested from the feed. Followed events come first and must leave room for nearby ones.
+/// Number of recommended events to request. It is several shelves' worth, because events that the visitor
+/// follows come first and would otherwise crowd out nearby ones.
 const PICKS: usize = 4 * SHELF_EVENTS;
 /// Maximum distance at which an event is labeled as nearby.
 const NEAR_KM: f64 = 100.0;
@@ -41,7 +42,7 @@ pub(super) struct Shelf {
 }
 
 impl Billboard {
-    /// Builds the billboard, omitting the visitor's feed if the search index fails.
+    /// Builds the featured event and the shelves. Recommendations are omitted if the search index fails.
     pub(super) async fn of(visit: &Visit, address: IpAddr, now_ms: u64) -> Self {
         let (app, texts) = (&visit.app, visit.texts());
         let request = FeedRequest { limit: Some(PICKS.to_string()), ..FeedRequest::default() };

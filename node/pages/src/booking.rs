@@ -57,7 +57,7 @@ struct BookingPage {
     goes_on: bool,
     seller: String,
     is_pending: bool,
-    /// Id of the order's hold. `hold_is_open` is set if it can be used for another payment attempt.
+    /// Id of the order's seat hold. If `hold_is_open` is set, the buyer can retry the payment with this hold.
     hold: String,
     hold_is_open: bool,
     payment: &'static str,
@@ -351,7 +351,7 @@ fn has_tickets(order: &Order) -> bool {
     order.tickets.iter().any(|ticket| ticket.status != TicketStatus::Cancelled)
 }
 
-/// Counts the tickets that are not cancelled, or all tickets if every one is.
+/// Counts the tickets that are not cancelled. For a fully cancelled order, returns the original count.
 pub(super) fn live_tickets(order: &Order) -> usize {
     let live = order.tickets.iter().filter(|ticket| ticket.status != TicketStatus::Cancelled).count();
     if live == 0 { order.tickets.len() } else { live }
@@ -391,13 +391,13 @@ pub(super) fn status_of(texts: Texts, status: OrderStatus) -> Status {
 /// Returns whether the page should refresh automatically.
 fn is_pending(order: &Order) -> bool {
     let payment = match order.payment {
-        // The buyer often returns from the bank before its confirmation arrives.
+        // The buyer often returns from the bank's page before the bank's confirmation reaches this node.
         PaymentStatus::Pending | PaymentStatus::ActionRequired { .. } => true,
         PaymentStatus::Free | PaymentStatus::Captured { .. } | PaymentStatus::Declined { .. } => false,
     };
     let refunding = order.refunds.iter().any(|refund| refund.status == RefundStatus::Requested);
     let waits = matches!(order.status, OrderStatus::AwaitingPayment | OrderStatus::Lapsed);
-    // A box office refund stays pending until the buyer collects it, so refreshing would not help.
+    // A box office refund stays pending until the buyer collects the money, so refreshing would not help.
     (waits && payment) || (refunding && !order.is_paid_at_counter())
 }
 
@@ -451,7 +451,7 @@ pub(super) const CANCELLED_BY_BUYER: &str = "Cancelled by the buyer";
 pub(super) const CANCELLED_BY_ORGANIZER: &str = "Cancelled by the organizer";
 
 /// Explains the state of the payment. `is_back` is set if the buyer has just returned from the external
-/// payment page, possibly before its confirmation.
+/// payment page, possibly before the gateway has confirmed the payment.
 fn explained(texts: Texts, order: &Order, hold_is_open: bool, is_back: bool) -> Option<Explained> {
     let step = |href, name| NextStep { href, name: texts.t(name) };
     let again = step(format!("/performances/{}", order.performance), "choose-seats-again");
@@ -531,7 +531,7 @@ fn tickets(visit: &Visit, order: &Order, showing: &Showing, hall: &HallMap) -> V
     views.filter(|ticket| ticket.status != "pending").collect()
 }
 
-/// Returns the labeled section, row and seat, or the area.
+/// Returns a ticket's section, row and seat number, or its general admission area, as labeled values.
 pub(super) fn place_facts(texts: Texts, hall: &HallMap, place: Place) -> Vec<Fact> {
     let fact = |name, value: &str| Fact { name: texts.t(name), value: value.to_owned() };
     match place {

@@ -15,7 +15,8 @@ use super::booking::{Paid, Status, live_tickets, status_of};
 use super::ticket::ticket_status;
 use super::visit::{Frame, Here, Visit};
 
-/// Bookings per page. This is large because the next performance may have been booked long before the others.
+/// Bookings per page. Pages are fetched by purchase date, so they are large to make it likely that the first
+/// one includes the next performance.
 const BOOKINGS: usize = 100;
 /// How long after its start a performance still counts as upcoming, in milliseconds.
 const STILL_MS: u64 = 4 * 3_600_000;

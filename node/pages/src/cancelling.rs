@@ -114,7 +114,7 @@ fn page(
     let back_of = |order: &Order, price| if for_buyer { order.back_of(price, now_ms) } else { price };
     let (mut lines, mut total, mut ids) = (Vec::new(), 0, Vec::new());
     for (index, ticket) in order.valid_tickets() {
-        // An order has at most 200 tickets.
+        // An order has at most 200 tickets, so the index fits in a `u8`.
         let ticket_id = id.ticket(index as u8);
         if matches!(chosen, Chosen::Named(named) if !named.contains(&ticket_id)) {
             continue;

@@ -9,7 +9,8 @@ use marquee_texts::{Texts, When};
 
 use super::figure::Figure;
 
-/// Maximum number of performances to count.
+/// Maximum number of upcoming performances counted for a card. Beyond it, the card shows "more than" this
+/// number.
 const DATES: usize = 60;
 
 /// View model of the `event_card` macro.

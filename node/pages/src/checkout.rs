@@ -40,9 +40,10 @@ struct CheckoutPage {
     frame: Frame,
     hold: String,
     performance: PerformanceId,
-    /// The held seats as JSON pairs of seat id and concession, for the browser's other tabs.
+    /// The held seats as JSON pairs of seat id and concession (ticket type). A script shares them with the
+    /// browser's other tabs.
     seats: String,
-    /// Whether other concessions are available for these seats.
+    /// Whether other ticket types, such as child tickets, are available for these seats.
     has_other_types: bool,
     order_button: String,
     title: String,
@@ -236,8 +237,8 @@ fn seats_of<'c>(hold: &Hold, hall: &HallMap, concessions: &'c [String]) -> Vec<(
     seats.collect()
 }
 
-/// Returns the message key of the order button. A German page addresses consumers in Germany and Austria,
-/// wherever the venue is.
+/// Returns the translation key of the order button. The label must state the obligation to pay if the venue's
+/// country requires that, or if the page is in German and so targets consumers in Germany and Austria.
 fn order_button(country: &str, language: Language) -> &'static str {
     if language == Language::German || OBLIGATION_IS_SAID_IN.contains(&country) {
         "order-and-pay"
@@ -297,8 +298,8 @@ pub(super) async fn pay(
         Err(problem) => return Err(problem),
     };
     let settled = visit.app.selling.settled(order, SETTLE_WAIT).await?;
-    // If the gateway or bank requires a further step, the booking page forwards the buyer there. It is also
-    // the return URL.
+    // If the gateway or bank requires a further step, the booking page forwards the buyer there. The buyer
+    // returns to the booking page afterward.
     let must_go_on = settled
         .as_ref()
         .is_some_and(|settled| matches!(settled.order.payment, PaymentStatus::ActionRequired { .. }));
@@ -306,7 +307,7 @@ pub(super) async fn pay(
     response.headers_mut().extend(visit.paid_cookie(id, order).map(|cookie| (header::SET_COOKIE, cookie)));
     if settled.is_some_and(|settled| settled.order.buyer.account.is_none()) {
         let cookie = visit.order_cookie(order, hold.secret);
-        // Append, so that the other cookie is not replaced.
+        // Append, so that the checkout cookie set above is not replaced.
         cookie.map(|cookie| response.headers_mut().append(header::SET_COOKIE, cookie));
     }
     Ok(response)

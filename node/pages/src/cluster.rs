@@ -33,7 +33,7 @@ struct ClusterPage {
     commands: Commands,
 }
 
-/// Commands and requests shown on the page. They are not translated.
+/// CLI commands and API requests that the page suggests to operators. They are not translated.
 struct Commands {
     conflicts: &'static str,
     request: &'static str,
@@ -61,7 +61,7 @@ struct NodeView {
 struct GroupView {
     id: String,
     home: String,
-    /// Whether the group is not led by its preferred node.
+    /// Whether the Raft group's leader is a node other than the preferred one.
     is_away: bool,
     is_solo: bool,
     term: u64,
@@ -77,7 +77,7 @@ struct ReplicaView {
     words: String,
 }
 
-/// The venues of a group.
+/// The venues that one Raft group owns.
 struct OwnerView {
     group: String,
     words: String,
@@ -85,7 +85,7 @@ struct OwnerView {
     more: usize,
 }
 
-/// A venue that was taken over from a box office.
+/// A venue that was failed over from its box office node to another node.
 struct TakeoverView {
     venue: u32,
     name: String,
@@ -154,7 +154,7 @@ fn page(frame: Frame, cluster: &ClusterBody) -> ClusterPage {
     }
 }
 
-/// Node names by id, and the translations.
+/// Resolves node ids to display names.
 struct Names<'c> {
     texts: Texts,
     nodes: BTreeMap<&'c str, &'c str>,

@@ -160,8 +160,8 @@ async fn question(visit: &Visit, form: Asked, problem: Option<&Problem>) -> Ques
         form,
         bookings,
         sends_mail: visit.app.settings.cluster.mail.is_sent(),
-        // The key is stable for an hour, so going back to a re-rendered form and resubmitting the same text
-        // creates no duplicate. After that, or after a rejection, it is a new request.
+        // The idempotency key changes only once an hour, so reloading the form and resubmitting the same text
+        // creates no duplicate. A rejected form gets a fresh key.
         request: match problem {
             None => format!("question-{}", visit.app.now_ms() / HOUR_MS),
             Some(_refused) => random_text(),
@@ -268,7 +268,7 @@ pub(super) async fn say(
     support::read_own(&visit.app.replica, id, &visit.asker()).await?;
     let key = posted.key();
     let Said { message, closes, seen } = posted.form;
-    // Text entered before closing is sent too.
+    // If the customer typed a message and then clicked "close", send the message first.
     let said = match closes && message.trim().is_empty() {
         true => Ok(seen),
         false => ask_on(&visit, (id, key), &message, seen).await,

@@ -9,7 +9,7 @@ use super::letters::{Letters, Words};
 
 impl Letters {
     /// Composes the e-mail for a dispute or its outcome. Returns `None` if the dispute has changed state
-    /// since, which has its own e-mail.
+    /// since the e-mail was queued, because the new state triggers its own e-mail.
     pub(super) async fn dispute(
         &self,
         texts: Texts,
@@ -17,7 +17,8 @@ impl Letters {
         name: &str,
         act: GatewayAct,
     ) -> Result<Option<Words>, Problem> {
-        // A node that has just started may still be catching up. The error makes the e-mail retry later.
+        // A node that has just started may not know the order yet. Return an error, so that the e-mail is
+        // retried later.
         let unknown = || Problem::not_found("order");
         let order = self.orders(vec![id]).await?.pop().ok_or_else(unknown)?;
         let showing = self.0.selling.showing_or_draft(order.performance).ok_or_else(unknown)?;

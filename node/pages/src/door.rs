@@ -1,4 +1,5 @@
-//! The scanner page: a shell that any node can serve, and the only page allowed to use the camera.
+//! The ticket scanner for door staff: an HTML shell that any node can serve. It is the only page allowed to
+//! use the camera.
 //!
 //! It contains no venue or personal data, because its service worker caches it on the phone. See
 //! `assets/door/page.js` for how it works.

@@ -25,7 +25,7 @@ use serde::Deserialize;
 use super::visit::{Visit, rendered};
 use super::{assets, sheets};
 
-/// Limits on events, and on days and showtimes per event. Links lead to the rest.
+/// Maximum number of events shown, and of days and showtimes per event. The page links to the full schedule.
 const EVENTS_MAX: usize = 24;
 const DAYS_MAX: usize = 3;
 const SHOWTIMES_MAX: usize = 24;
@@ -75,7 +75,7 @@ pub(super) fn line(visit: &Visit, venue: VenueId) -> String {
     format!("<script src=\"{}\" data-venue=\"{venue}\" async></script>", visit.absolute("/embed.js"))
 }
 
-/// Serves the embed script. Its URL never changes, as for a service worker.
+/// Serves the embed script. Its URL never changes, so browsers must revalidate it.
 pub(super) async fn script(has: IfNoneMatch) -> Result<Response, Problem> {
     assets::worker("programme/embed.js", "default-src 'none'", &has)
 }

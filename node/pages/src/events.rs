@@ -16,7 +16,7 @@ use super::card::Card;
 use super::problems::{ProblemView, UNKNOWN_PLACE, WRONG_DATE, WRONG_KIND};
 use super::visit::{Frame, Here, Visit};
 
-/// Events per page, without and with shelves above the list.
+/// Events per page. The smaller size applies when recommendations are shown above the list.
 const EVENTS: usize = 24;
 const EVENTS_BELOW: usize = 12;
 /// Search radius around a location.

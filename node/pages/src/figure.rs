@@ -1,4 +1,5 @@
-//! Selects images for pages: the upload for the role, else another suitable upload, else generated artwork.
+//! Selects images for pages. It prefers an upload with the requested role (such as poster), then another
+//! suitable upload, then generated artwork.
 
 use data_encoding::BASE64;
 use marquee_print::art::{BACKDROP, POSTER};
@@ -68,7 +69,7 @@ impl Figure {
 
     fn new(picture: &Picture) -> Self {
         let Picture { hash, width, height, focus: Focus { x, y }, .. } = *picture;
-        // Stop at the first width that holds the image at full size.
+        // Offer the standard widths up to the first one that is at least as wide as the original.
         let widths = &WIDTHS[..=WIDTHS.partition_point(|served| *served < width).min(WIDTHS.len() - 1)];
         let sources =
             widths.iter().map(|served| format!("/pictures/{hash}/{served}.webp {}w", width.min(*served)));
@@ -89,7 +90,8 @@ impl Figure {
     }
 }
 
-/// A draft's artwork shows its title, so the URL needs the preview key.
+/// Returns the path of an event's generated artwork. A draft's artwork reveals its title, so its path
+/// includes the preview key.
 fn art_path(event: &Event, shape: &str) -> String {
     let key = event.showcase.draft.map(|draft| format!("&key={}", draft.preview)).unwrap_or_default();
     format!("/events/{}/{shape}.svg?v={}{key}", event.id, event.stamp.version)

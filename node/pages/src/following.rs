@@ -78,7 +78,7 @@ pub(super) async fn followed(visit: &Visit) -> Option<Vec<Followed>> {
     let (replica, Some(signed)) = (&visit.app.replica, visit.caller.signed()) else {
         return Some(Vec::new());
     };
-    // The button's form needs a leader at the feature level that supports lists.
+    // Hide the button on a confined box office node, and while the account's leader runs an older version.
     if !are_reachable(&visit.app, signed.account) {
         return None;
     }

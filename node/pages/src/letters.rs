@@ -35,14 +35,14 @@ use super::ticket_letters::given_to;
 
 /// Maximum number of bookings listed in an e-mail.
 const BOOKINGS: usize = 20;
-/// Number of the recipient's orders scanned to find them. Some are skipped because their tickets were
-/// transferred.
+/// Maximum number of orders read to build a booking list. It exceeds the number listed, because some orders
+/// no longer belong to the recipient.
 const BOOKINGS_READ: usize = 200;
 /// Number of times a booking list is retried when a venue's home node does not respond. After that, it is
 /// sent without that venue's bookings.
 const BOOKINGS_TRIES: u16 = 3;
-/// Limits ticket rendering to one e-mail at a time, each followed by a pause as long as the rendering took.
-/// An on-sale queues thousands of e-mails, which must not starve it of CPU.
+/// Limits ticket rendering to one e-mail at a time, each followed by a pause as long as the rendering took. A
+/// sales rush queues thousands of e-mails, and rendering them must not take the CPU away from selling.
 static SETTING: Semaphore = Semaphore::const_new(1);
 /// Maximum number of links in a booking list.
 const FACTS: usize = 50;
@@ -168,7 +168,8 @@ impl Letters {
         notice: Notice,
         written_ms: u64,
     ) -> Result<Option<(Words, Vec<Attachment>)>, Problem> {
-        // A node that has just started may still be catching up. The error makes the e-mail retry later.
+        // A node that has just started may not know the order yet. Return an error, so that the e-mail is
+        // retried later.
         let unknown = || Problem::not_found("order");
         let order = self.orders(vec![id]).await?.pop().ok_or_else(unknown)?;
         let showing = self.0.selling.showing_or_draft(order.performance).ok_or_else(unknown)?;
@@ -183,7 +184,8 @@ impl Letters {
         }
         let has_valid = order.valid_tickets().next().is_some();
         // Never send to an erased buyer or a former e-mail address, because the link grants access to the
-        // order. Tickets cancelled in the meantime get their own e-mail.
+        // order. Also skip the e-mail if all tickets have since been cancelled, because the cancellation
+        // triggers its own.
         let is_moot = match notice {
             Notice::Booked | Notice::Moved { .. } => !has_valid,
             Notice::Unfulfilled
@@ -235,7 +237,7 @@ impl Letters {
         Ok(Some((words, attachments)))
     }
 
-    /// Returns whether the performance no longer starts at `from_ms`.
+    /// Returns whether the performance has been rescheduled away from the start time `from_ms`.
     ///
     /// # Errors
     /// Fails if the rescheduling may not have reached this node yet.
@@ -361,8 +363,8 @@ impl Letters {
         }))
     }
 
-    /// Composes a support reply, or the receipt for a question. The receipt omits the text, because anyone
-    /// can enter someone else's e-mail address.
+    /// Composes a support reply, or the receipt for a question. The receipt omits the question's text, so
+    /// that the form cannot be used to send spam to someone else's e-mail address.
     async fn conversation(
         &self,
         texts: Texts,
@@ -396,8 +398,8 @@ impl Letters {
         }))
     }
 
-    /// Returns the links an e-mail address is entitled to: the order if it is the buyer's, and tickets
-    /// transferred to it.
+    /// Returns the links that the recipient `to` may receive: the booking if they bought it, and each ticket
+    /// that was transferred to them.
     fn listed(&self, texts: Texts, order: &Order, to: &EmailAddress) -> Vec<Fact> {
         let Some(showing) = self.0.selling.showing_or_draft(order.performance) else { return Vec::new() };
         let when = texts.when(showing.performance.schedule.starts_at_ms, &showing.zone, 0);

@@ -262,8 +262,8 @@ async fn not_found(State(app): State<App>, request: Request) -> Response {
 }
 
 /// Refreshes the session. A script whose access token has expired calls this route, and the session
-/// middleware renews the token. The response has no body, but a header with the CSRF token for the till,
-/// whose page contains none.
+/// middleware renews the token. The response has no body. A header carries the CSRF token, because the
+/// point-of-sale page does not embed one.
 async fn keep_going(State(app): State<App>, caller: PageCaller) -> Response {
     let token = [(csrf::HEADER, csrf::token(&app, &caller))];
     (StatusCode::NO_CONTENT, [(header::CACHE_CONTROL, "no-store")], token).into_response()

@@ -41,7 +41,7 @@ pub(super) struct Chosen {
     list: String,
 }
 
-/// Query of a share link. The secret is in the query string because that is not logged.
+/// Query of a share link. The secret is in the query string because query strings are not logged.
 #[derive(Deserialize)]
 pub(super) struct Link {
     #[serde(default)]

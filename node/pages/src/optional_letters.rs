@@ -124,7 +124,8 @@ impl Letters {
         to_buyer: bool,
         to: &EmailAddress,
     ) -> Result<Option<Coming>, Problem> {
-        // A node that has just started may still be catching up. The error makes the e-mail retry later.
+        // A node that has just started may not know the order yet. Return an error, so that the e-mail is
+        // retried later.
         let unknown = || Problem::not_found("order");
         let order = self.orders(vec![held.order]).await?.pop().ok_or_else(unknown)?;
         let showing = self.0.selling.showing_or_draft(order.performance).ok_or_else(unknown)?;
@@ -134,8 +135,8 @@ impl Letters {
             Some(given) => *index == usize::from(given),
             None => ticket.gift.is_none(),
         };
-        // The ticket may have been transferred while the e-mail was queued. Only its current holder may get
-        // its key.
+        // The ticket may have been transferred while the e-mail was queued. Only its current holder may
+        // receive the link that grants access to it.
         let has = |(_index, ticket): &(usize, &Ticket)| to_buyer || is_at(order.holder(ticket), to);
         let places = order.valid_tickets().filter(is_theirs).filter(has);
         let places: Vec<String> =

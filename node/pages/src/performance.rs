@@ -146,7 +146,8 @@ fn page(visit: &Visit, id: PerformanceId, problem: Option<&Problem>) -> Result<P
     let is_awaited = is_soon || is_box_office_only || (closed.is_none() && !selling.full([id])?.is_empty());
     let returns = (is_awaited && visit.app.settings.cluster.mail.is_sent()).then_some(false);
     let mut frame = visit.frame(Here::Events);
-    // Hide the staleness banner, which promises that booking will resume shortly.
+    // While the box office is selling offline, hide the stale-data banner: it would wrongly promise that
+    // online booking resumes shortly.
     frame.stale.take_if(|_age| is_box_office_only);
     Ok(PerformancePage {
         frame,
@@ -321,7 +322,7 @@ fn selection(form: &BestForm, performance: &Arc<Performance>) -> Result<Selectio
             .position(|known| known == key)
             .ok_or_else(|| Problem::new(kinds::UNKNOWN_PRICE))?,
     };
-    // A performance has at most 256 concessions.
+    // A performance has at most 256 concessions (ticket types), so the index fits in a `u8`.
     let concession = concession as u8;
     let mut letters = form.place.chars();
     let (what, number) = (letters.next(), letters.as_str().parse::<u16>().ok());

@@ -61,7 +61,7 @@ pub(super) async fn person(visit: Visit, Path(asked): Path<String>) -> Result<Re
     let page = {
         let catalog = visit.app.replica.catalog_copy().read();
         let mut events: Vec<_> = catalog.featuring(&asked).take(LOOKED_AT_MAX).collect();
-        // Use the spelling of the earliest listing, so that later ones cannot change it.
+        // Take the name's spelling from the earliest event, so that later events cannot change it.
         let mut names = events.iter().rev().flat_map(|event| &event.facts.performers);
         let name =
             names.find(|name| fold(name) == fold(&asked)).ok_or_else(|| Problem::not_found("performer"))?;

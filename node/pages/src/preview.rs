@@ -1,7 +1,7 @@
 //! `/preview/{id}?key=…`: a preview of a draft event, for anyone with the link.
 //!
-//! The key is in the query string because that is not logged. The path counts as a personal page, so it is
-//! neither cached nor indexed.
+//! The key is in the query string because query strings are not logged. The path counts as a personal page,
+//! so it is neither cached nor indexed.
 
 use axum::response::Response;
 use jiff::tz::TimeZone;

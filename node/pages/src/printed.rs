@@ -54,7 +54,7 @@ pub(super) fn calendar_of<'t>(
     Ok((headers, document).into_response())
 }
 
-/// Builds the iCalendar text of that entry.
+/// Builds the iCalendar text for an order's performance, listing the seats of the `valid` tickets.
 pub(super) fn calendar_text<'t>(
     app: &App,
     order: &Order,

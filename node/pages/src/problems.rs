@@ -43,8 +43,8 @@ impl ProblemView {
         }
     }
 
-    /// Like `new`, for a page with a fresh `request` key, from which an already submitted form can be
-    /// submitted again.
+    /// Like `new`, for a form that is shown again with a fresh idempotency key. A reused key is reported as
+    /// "already submitted".
     pub(super) fn of_form(problem: &Problem) -> Self {
         let mut view = Self::new(problem);
         if view.code == kinds::KEY_REUSED.code {
@@ -69,7 +69,8 @@ impl ProblemView {
 impl Told {
     fn new(texts: Texts, code: &str, title: &str, words: &str) -> Self {
         let Some(told) = texts.known(&format!("problem-{code}")) else {
-            // These are rare, and seen only by operators and by organizers who write catalog files.
+            // Problems without a translation are rare. Only operators, and organizers who write catalog
+            // files, see them.
             let title = match texts.language() {
                 Language::English => title.to_owned(),
                 Language::German | Language::Spanish => texts.t("problem-other").into_owned(),
@@ -196,7 +197,8 @@ async fn page_of(asked: Asked, visit: Option<Visit>, response: Response) -> Resp
         let then: String = form_urlencoded::byte_serialize(back.as_bytes()).collect();
         return Redirect::to(&format!("/sign-in?then={then}")).into_response();
     }
-    // No page can be built for an ended session. The detail says how to sign in again.
+    // An ended session has no page context to render with, so return the problem's detail as plain text. It
+    // explains how to sign in again.
     let Some(visit) = visit else { return (parts.status, document.detail).into_response() };
     let told = Told::new(visit.texts(), &document.code, &document.title, &document.detail);
     let is_ours = parts.status.is_server_error();

@@ -120,11 +120,12 @@ const KINDS: [&str; 14] = [
 /// Maximum number of help articles listed.
 const ARTICLES_MAX: usize = 2;
 
-/// Radius options in kilometers, chosen to be round numbers in kilometers and in miles respectively.
+/// Search radius options, in kilometers. The first list has round numbers of kilometers, the second of miles.
 const RADII_KM: [f64; 6] = [10.0, RADIUS_KM_DEFAULT, 100.0, 250.0, 500.0, RADIUS_KM_MAX];
 const RADII_OF_MILES_KM: [f64; 6] = [16.1, RADIUS_KM_DEFAULT, 80.0, 161.0, 402.0, RADIUS_KM_MAX];
 
-/// "Tonight" ends early the next morning, which must not count as another day.
+/// Subtracted from the end of a date range before display. A search for "tonight" extends past midnight, but
+/// should be shown as one day.
 const SMALL_HOURS: SignedDuration = SignedDuration::from_hours(6);
 
 const SORTS: [&str; 5] = ["relevance", "date", "distance", "price", "rating"];

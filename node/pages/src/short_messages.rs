@@ -84,8 +84,8 @@ impl Letters {
     }
 }
 
-/// Truncates a text, using only ASCII spaces and dots. One character outside the SMS alphabet more than
-/// doubles the cost of a message.
+/// Truncates a text with `...` and replaces Unicode spaces with ASCII ones. A single character outside the
+/// SMS alphabet, such as `…`, more than doubles the cost of a message.
 fn cut(text: &str, chars_max: usize) -> String {
     let plain = text.chars().map(|sign| if sign.is_whitespace() && sign != '\n' { ' ' } else { sign });
     if plain.clone().count() <= chars_max {

@@ -179,8 +179,8 @@ pub(super) async fn ticket(
     }
 }
 
-/// Moves the link's token to a cookie, so that it does not stay in the URL. A used token must not overwrite a
-/// valid one.
+/// Moves the link's token to a cookie, so that it does not stay in the URL. An invalid or already used token
+/// is ignored, so that it does not overwrite a valid cookie.
 fn by_link(
     visit: &Visit,
     id: TicketId,
@@ -252,7 +252,7 @@ async fn offer_page(
 ) -> Result<OfferPage, Problem> {
     let hall = visit.app.selling.map_of(&looked.showing.performance)?;
     let account = match visit.caller.caller().account_id() {
-        // The account may be on a different home node than the ticket.
+        // This may query another node, because the account and the ticket can be stored on different ones.
         Some(account) => Some(visit.app.selling.buyer_of(account, None).await?),
         None => None,
     };

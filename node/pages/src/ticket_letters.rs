@@ -19,7 +19,7 @@ pub(super) fn given_to<'o>(
     to: &'o EmailAddress,
 ) -> impl Iterator<Item = (u8, &'o Gift)> + 'o {
     let given = order.valid_tickets().filter_map(|(index, ticket)| Some((index, ticket.gift.as_ref()?)));
-    // An order has at most 200 tickets.
+    // An order has at most 200 tickets, so the index fits in a `u8`.
     given.filter(|(_index, gift)| is_at(&gift.holder, to)).map(|(index, gift)| (index as u8, gift))
 }
 
@@ -32,7 +32,8 @@ impl Letters {
         id: TicketId,
         what: TicketNotice,
     ) -> Result<Option<(Words, Vec<Attachment>)>, Problem> {
-        // A node that has just started may still be catching up. The error makes the e-mail retry later.
+        // A node that has just started may not know the order yet. Return an error, so that the e-mail is
+        // retried later.
         let unknown = || Problem::not_found("order");
         let index = id.index().ok_or_else(unknown)?;
         let order = self.orders(vec![id.order()]).await?.pop().ok_or_else(unknown)?;
@@ -69,7 +70,8 @@ impl Letters {
                 words.facts.push(place(ticket).into());
                 papers = self.papers_of_given(texts, &order, index).await?;
             }
-            // Each e-mail address gets only one e-mail, so include all of its tickets.
+            // A recipient gets only one rescheduling e-mail, so include every ticket that was transferred to
+            // them.
             TicketNotice::Moved { .. } => {
                 for (index, _gift) in given_to(&order, to) {
                     let words_of = place(&order.tickets[usize::from(index)]);

@@ -21,8 +21,8 @@ struct TillPage {
     sheets: [&'static str; 5],
 }
 
-/// Serves the shell. `?lang=` overrides the language, because the form that sets the language cookie needs a
-/// session.
+/// Serves the point-of-sale page. `?lang=` overrides the language, because the form that sets the language
+/// cookie needs a session.
 pub(super) async fn till(uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let mut query = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
     let named = query.find_map(|(name, tag)| (name == "lang").then_some(tag));
@@ -40,8 +40,8 @@ pub(super) async fn till(uri: Uri, headers: HeaderMap) -> Result<Response, Probl
             sheets::sheet("till/till.css"),
         ],
     };
-    // Receipts are fetched with the clerk's key and printed from a frame that inherits this policy. No other
-    // nodes are allowed.
+    // Receipts are fetched with the clerk's key and printed from a `blob:` frame that inherits this policy.
+    // The page may connect only to this node.
     let policy = format!(
         "default-src 'self'; style-src {}; img-src 'self' data:; frame-src blob:; object-src blob:; \
          base-uri 'none'; form-action 'self'; frame-ancestors 'self'",

@@ -37,9 +37,9 @@ pub(super) struct Visit {
     visitor: Option<Visitor>,
     /// A guest's access token for the booking or conversation at this path.
     order_token: Option<Secret>,
-    /// The order that this browser placed at this checkout.
+    /// On a checkout page, the order that this browser has already placed there. Read from a cookie.
     pub(super) paid: Option<OrderId>,
-    /// The performance of the checkout at this path.
+    /// On a checkout page, the performance whose seats were held. Read from a cookie.
     pub(super) held: Option<PerformanceId>,
     /// The token for the ticket at this path, or for its pending transfer.
     ticket_token: Option<Secret>,
@@ -135,7 +135,7 @@ impl Frame {
         self.with("stars-of-five", "stars", self.texts.decimal(mean, 1))
     }
 
-    /// Returns a message split around its link.
+    /// Translates a message and splits it around its `[bracketed]` link text.
     pub(super) fn cut(&self, key: &str) -> Cut {
         self.texts.cut(key)
     }
@@ -233,8 +233,8 @@ impl Visit {
         if is_below(&self.path, &routes::PAGES_PERSONAL) {
             return Ok(self.in_language(Html(html)));
         }
-        // The CSRF token is masked differently on every render, so hash its underlying proof instead. A
-        // cached page's token stays valid while that proof is the same.
+        // The CSRF token is masked differently on every render, so compute the `ETag` from its unmasked
+        // value. The token in a cached page stays valid while that value is unchanged.
         let proof = csrf::proof(&self.app, &self.caller);
         let tag = ETag::of(&[&proof, html.replace(&self.csrf, "").as_bytes()]);
         let mut response = self.in_language(self.has.answer(&tag, || Html(html)));
@@ -282,7 +282,8 @@ impl Visit {
     pub(super) async fn account(&self) -> Result<Option<Account>, Problem> {
         let Some(signed) = self.caller.signed() else { return Ok(None) };
         let replica = &self.app.replica;
-        // A venue's pages are served by the venue's group, which may not store the account.
+        // This may query another node: the Raft group that serves a venue's pages does not always store the
+        // account.
         let account = replica.context().account(replica.id(), signed.account).await?;
         Ok(Some(account.ok_or(marquee_state::accounts::Refusal::UnknownAccount)?))
     }
@@ -400,7 +401,7 @@ const ORDER_SECONDS: u64 = 365 * 24 * 60 * 60;
 const HELD_COOKIE: &str = "marquee_held";
 const HELD_SECONDS: u64 = 24 * 60 * 60;
 
-/// Awaits optional data from another node. Returns `None` on failure or timeout.
+/// Awaits data that a page can do without. Returns `None` on failure or after 1.5 seconds.
 pub(super) async fn if_prompt<T, E>(read: impl Future<Output = Result<T, E>>) -> Option<T> {
     const PATIENCE: Duration = Duration::from_millis(1_500);
     tokio::time::timeout(PATIENCE, read).await.ok()?.ok()
@@ -472,7 +473,8 @@ pub(super) struct Posted<T> {
 #[derive(Deserialize)]
 pub(super) struct NoFields {}
 
-/// Hashes of the form's `request` value with its sender, and of its content.
+/// Hashes that identify a form submission. `id` covers the sender and the form's `request` field; `body`
+/// covers the path and the content.
 struct Sent {
     id: [u8; 32],
     body: [u8; 32],
@@ -500,7 +502,7 @@ impl<T> Posted<T> {
         }
     }
 
-    /// Returns that secret as a token.
+    /// Derives an access token from [`secret`](Self::secret). A resubmission yields the same token.
     pub(super) fn token(&self) -> Secret {
         Secret(half(&self.secret()))
     }

@@ -1,7 +1,8 @@
 //! The buttons that add a ticket to Apple Wallet or Google Wallet.
 //!
-//! They are idempotent links, because the content security policy forbids forms that redirect to Google.
-//! Their paths are below the booking's or ticket's path, so that a guest's cookie is sent.
+//! They are links (which are safe to follow twice) rather than forms, because the content security policy
+//! forbids forms that redirect to Google. Their paths are below the booking's or ticket's path, so that a
+//! guest's cookie is sent.
 
 use std::borrow::Cow;
 

@@ -42,8 +42,8 @@ impl DiskCache {
         }
     }
 
-    /// Accounts for added bytes. Over the limit, evicts down to three quarters of it, so that the folder is
-    /// rarely listed.
+    /// Adds `added` bytes to the tracked disk usage. If the usage exceeds the limit, evicts files down to
+    /// three quarters of the limit, so that the folder rarely has to be listed.
     fn count(&self, added: u64) -> io::Result<()> {
         let mut bytes = self.bytes.lock();
         *bytes = bytes.map(|bytes| bytes + added).filter(|bytes| *bytes <= self.bytes_max);

@@ -21,13 +21,15 @@ use pixels::Pixels;
 pub const UPLOAD_BYTES_MAX: usize = 64 << 20;
 /// Maximum upload resolution, in megapixels.
 pub const MEGAPIXELS_MAX: u64 = 128;
-/// Maximum width and height of a master.
+/// Maximum width and height of a master image, the stored form of an upload.
 pub const MASTER_SIZE_MAX: (u32, u32) = (1_920, 3_840);
-/// Upper bound on a master's file size, even for translucent noise.
+/// Upper bound on the file size of a stored master image. It holds even for the worst case, random pixels
+/// with transparency.
 pub const MASTER_BYTES_MAX: usize = 16 << 20;
 
 const PREVIEW_SIZE_MAX: (u32, u32) = (16, 16);
-/// Encoder quality, out of 100. The master's is high because every rendition is re-encoded from it.
+/// Encoder quality, out of 100. The stored master image uses a high quality, because every served image is
+/// re-encoded from it.
 const MASTER_QUALITY: u8 = 92;
 const WEBP_QUALITY: u8 = 78;
 const JPEG_QUALITY: u8 = 80;
@@ -61,7 +63,7 @@ pub enum Unfit {
     /// SVG, which could run scripts under the node's origin.
     #[error("SVG images are not supported: export it as PNG")]
     Svg,
-    /// HEIC or AVIF, whose decoders are video codecs.
+    /// HEIC or AVIF, which would require a video codec to decode.
     #[error("HEIC and AVIF images are not supported: export it as JPEG")]
     Heif,
     /// Any other format, such as HTML, PDF or TIFF, or an empty file.

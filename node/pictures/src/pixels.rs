@@ -21,8 +21,8 @@ impl Pixels {
         }
     }
 
-    /// Decodes a master, or returns `None` if it is invalid. The size is checked first, because it may come
-    /// from an untrusted (confined) box office.
+    /// Decodes a master, or returns `None` if it is invalid. The size is checked first, because the file may
+    /// come from an untrusted box office node.
     pub(crate) fn of_master(master: &[u8]) -> Option<Self> {
         let header = webp::BitstreamFeatures::new(master)?;
         let (width, height) = (header.width(), header.height());
@@ -123,8 +123,8 @@ impl Pixels {
     }
 }
 
-/// Resizes an image. The sharp filter needs 16 bytes per pixel, so a large image is first averaged down to
-/// twice the target size.
+/// Resizes an image. The Catmull-Rom filter needs 16 bytes per pixel, so a large image is first averaged down
+/// to twice the target size.
 fn scaled<P: Pixel<Subpixel = u8> + 'static>(
     mut image: ImageBuffer<P, Vec<u8>>,
     width: u32,

@@ -27,7 +27,7 @@ pub(super) struct Column<'t> {
     pub(super) blocks: Vec<Block<'t>>,
 }
 
-/// Maximum lines for one text on a slip, so that it cannot use up the paper roll.
+/// Maximum number of lines for one text on a receipt, so that a long text cannot use up the paper roll.
 pub(super) const LINES_MAX: usize = 60;
 /// Style of the labels above values.
 const WORD: Style = Style::new(Weight::Regular, 8.0, SOFT);

@@ -42,7 +42,7 @@ pub(super) const FONTS: &[&[u8]] = &[
     include_bytes!("../fonts/MarqueeHangul.ttf"),
     include_bytes!("../fonts/DroidSansFallback.ttf"),
 ];
-/// Number of leading entries that are weights of the primary font.
+/// Number of entries at the start of `FONTS` that are weights of the primary font.
 const WEIGHTS: usize = 2;
 
 /// A parsed font.

@@ -17,7 +17,8 @@ pub struct Slip {
     pub lines: Vec<Line>,
 }
 
-/// An element of a slip. Long text wraps to at most sixty lines, and empty text takes no space.
+/// An element of a receipt or closing report. Long text wraps to at most sixty lines, and empty text takes no
+/// space.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Line {
     /// Large bold text.
@@ -38,13 +39,14 @@ const HEADING: Style = Style::new(Weight::Bold, 13.0, INK);
 const TEXT: Style = Style::new(Weight::Regular, 9.0, INK);
 const TOTAL: Style = Style::new(Weight::Bold, 11.0, INK);
 const CODE: f32 = mm(42.0);
-/// Four modules of the QR code with the largest modules.
+/// Blank margin above and below a QR code: four modules of the smallest code (21 by 21), whose modules are
+/// the largest.
 const QUIET_ZONE: f32 = CODE * 4.0 / 21.0;
-/// Maximum page length. Longer slips continue on another page, because PDF viewers and printer drivers limit
-/// the page size.
+/// Maximum page length. Longer printouts continue on another page, because PDF viewers and printer drivers
+/// limit the page size.
 const PIECE_MAX: f32 = mm(2_000.0);
 
-/// Renders a PDF for an 80 mm roll: one page per ticket, then the slip.
+/// Renders a PDF for an 80 mm roll: one page per ticket, then the receipt or report in `slip`.
 ///
 /// # Errors
 /// Fails if there is nothing to print, a code is too long, or the PDF cannot be written.

@@ -91,7 +91,8 @@ pub(super) const BRAND: &str = "Marquee";
 const A4: (f32, f32) = (mm(210.0), mm(297.0));
 const MARGIN: f32 = mm(12.0);
 const PADDING: f32 = mm(7.0);
-/// Width of the stub with the code. At 150 dpi, a module of the densest code is four dots wide.
+/// Width of the tear-off stub that carries the QR code. At 150 dpi, each square of the densest code is still
+/// four dots wide.
 const STUB: f32 = mm(56.0);
 const CODE: f32 = mm(46.0);
 const ROLL: f32 = mm(80.0);

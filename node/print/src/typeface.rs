@@ -101,12 +101,13 @@ pub fn legible(text: &str) -> String {
         if letter.is_whitespace() {
             legible.push(' ');
         } else if is_joiner(letter) {
-            // Some writing systems need joiners for correct spelling. Drop those between pictographs.
+            // Some writing systems need joiners for correct spelling. Keep one only after a character that
+            // the primary font lacks.
             if legible.chars().next_back().is_some_and(|before| !Typeface::of(Weight::Regular).has(before)) {
                 legible.push(letter);
             }
         } else if is_ornament(letter) || letter.is_control() {
-            // Dropped.
+            // Drop pictographs, invisible formatting and control characters.
         } else if has(letter) {
             legible.push(letter);
         } else {

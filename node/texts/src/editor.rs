@@ -16,8 +16,9 @@ use super::scripts::parts;
 /// File name suffix of the editor's message files.
 const OF_EDITOR: &str = "editor.ftl";
 
-/// Generates a language's editor modules as pairs of name prefix and source. `hall-` and `kills-` cover the
-/// initial views of those pages, and `tools-` covers all other editor scripts.
+/// Generates a language's editor modules as pairs of file name prefix and JavaScript source. `hall-` covers
+/// the initial view of the hall editor, `kills-` that of the page that takes seats off sale, and `tools-`
+/// covers all other editor scripts.
 pub fn editor_scripts(
     language: Language,
     hall: &Said,

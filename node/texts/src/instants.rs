@@ -124,7 +124,7 @@ impl Texts {
         if self.language() == Language::English && is_name(&abbreviation) {
             return abbreviation;
         }
-        // Do not use the zone's city, which is rarely the venue's.
+        // Fall back to "local time". The city in a time zone's name is rarely the venue's city.
         self.t("time-at-venue").into_owned()
     }
 }
@@ -140,7 +140,7 @@ fn shown(at: &ZonedDateTime) -> DateTime<Gregorian> {
     let date = Date::try_new_gregorian(at.year().into(), month, day);
     let time =
         Time::try_new(at.hour().unsigned_abs(), at.minute().unsigned_abs(), at.second().unsigned_abs(), 0);
-    // This cannot fail, because both libraries use the same calendar and time ranges.
+    // This cannot fail, because `jiff` and ICU use the same calendar and time ranges.
     DateTime { date: date.expect("a valid date converts"), time: time.expect("a valid time converts") }
 }
 

@@ -26,7 +26,7 @@ static DECIMALS: LazyLock<[DecimalFormatter; 3]> = LazyLock::new(|| {
 static LISTS: LazyLock<[ListFormatter; 3]> = LazyLock::new(|| {
     Language::ALL.map(|language| {
         let made = ListFormatter::try_new_and(language.locale().into(), ListFormatterOptions::default());
-        // As above.
+        // The data is compiled in, and falls back to the root locale.
         made.expect("list formats are compiled in")
     })
 });

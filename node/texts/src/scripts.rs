@@ -117,7 +117,8 @@ fn argument(inline: &InlineExpression<String>) -> &str {
 
 fn variant(variant: &Variant<String>) -> (String, Value) {
     let (VariantKey::Identifier { name: key } | VariantKey::NumberLiteral { value: key }) = &variant.key;
-    // Scripts fall back to `other`, which has to be the default.
+    // The default marker is not sent: scripts always fall back to `other`, so that variant must be the
+    // default.
     (key.clone(), parts(&variant.value))
 }
 

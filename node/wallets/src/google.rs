@@ -120,7 +120,7 @@ impl Google {
         json!({
             "id": self.id(&occasion.id),
             "issuerName": occasion.seller,
-            // Send this even for an approved class, because only Google may set that status.
+            // Send `UNDER_REVIEW` even for an approved class, because only Google may set `APPROVED`.
             "reviewStatus": "UNDER_REVIEW",
             "eventName": name(&occasion.title),
             "venue": {"name": name(&occasion.venue), "address": name(&occasion.address)},

@@ -16,7 +16,7 @@ const BYTES_MAX: usize = 32 << 20;
 const LINE_MAX: u64 = 64 << 10;
 /// The maximum duration of a connection.
 const PATIENCE: Duration = Duration::from_secs(300);
-/// Recipients in this domain are rejected, so that the handling of rejections can be tested.
+/// Recipients in this domain are rejected, so that tests can provoke a rejection.
 const NOBODY: &str = "@invalid>";
 
 pub(super) async fn serve(listener: TcpListener, caught: Arc<Caught>) {

@@ -54,7 +54,8 @@ pub(super) struct EventPage {
     summary: String,
     facts: Vec<Fact>,
     showtimes: Showtimes,
-    /// Key that keeps links to other performances inside a draft's preview. Empty otherwise.
+    /// The secret key of a draft preview, added to links so that they stay in the preview. Empty for a
+    /// published event.
     preview_key: String,
     houses: Vec<House>,
     address: String,

@@ -27,10 +27,10 @@ const DATES_MAX: usize = 200;
 /// Limits for the venue filter: upcoming performances scanned, and venues offered.
 const LOOKED_AT_MAX: usize = 2_000;
 const VENUES_MAX: usize = 200;
-/// Days become tabs above this number of performances per venue.
+/// With more performances per venue than this, the page shows one tab per day instead of a list.
 const LISTED_EACH_MAX: usize = 4;
 
-/// The performances of one page.
+/// The performances shown on one page of an event's showtimes.
 pub(super) struct Dates {
     pub(super) shown: Vec<Arc<Performance>>,
     /// Venues with upcoming performances, ordered by their first one.
@@ -80,7 +80,7 @@ pub(super) struct Showing {
     pub(super) state: &'static str,
     /// Label of the state. Empty for `open`.
     pub(super) note: String,
-    /// Occupancy in tenths, if known.
+    /// Share of the seats that are taken, from 0 to 10. `None` if unknown or not on sale.
     pub(super) taken: Option<u64>,
     pub(super) formats: Vec<String>,
     /// Accessibility features.
@@ -175,8 +175,8 @@ impl Showtimes {
         }
     }
 
-    /// Returns the page of the first performance that is not yet on sale. Failing that, and if nothing is
-    /// available, returns the first sold-out one.
+    /// Returns the URL of a performance whose waitlist the visitor can join: the first one that is not yet on
+    /// sale or, if no tickets are available at all, the first sold-out one.
     pub(super) fn awaited(&self) -> Option<String> {
         let first = |states: &[&str]| {
             let mut all = self.days.iter().flat_map(|day| &day.stages).flat_map(|stage| &stage.showings);
@@ -203,7 +203,7 @@ impl Showing {
                 "soon",
                 texts.with("on-sale-from", "when", texts.when(schedule.on_sale_from_ms, &zone, now_ms).text),
             ),
-            // It stays linked, because its page has the waitlist form.
+            // A sold-out performance keeps its link, because its page has the waitlist form.
             Some(Free { free: 0, .. }) => ("full", texts.t("sold-out").into()),
             Some(free) if has_few(free) => ("few", texts.count("places-left", free.free)),
             Some(_) | None => ("open", String::new()),

@@ -90,7 +90,7 @@ fn hall_twice(desk: &Desk, event: EventId) -> Option<(String, Vec<String>)> {
         let is_meant = schedule.shares_hall() || shown.status == PerformanceStatus::Cancelled;
         let (from_ms, until_ms) = (schedule.starts_at_ms, schedule.hall_until_ms());
         let other = catalog.in_hall(hall, Some(shown.id), from_ms, until_ms).filter(|_other| !is_meant)?;
-        // It is enough that one of the two is marked as sharing the hall.
+        // An overlap is intended if either performance is marked as sharing the hall.
         let title =
             &catalog.event_or_draft(other.event).filter(|_event| !other.schedule.shares_hall())?.facts.title;
         Some(format!("{}: {title}", say.when(from_ms, &catalog.zone(shown.venue)).text))

@@ -32,7 +32,8 @@ struct EventFormPage {
     heading: String,
     problem: Option<ProblemView>,
     form: FormView,
-    /// Whether a rejected form was submitted as a draft. Pressing Enter must not publish it then.
+    /// Whether the form creates a draft. If so, pressing Enter must save a draft rather than publish the
+    /// event.
     is_draft: bool,
     /// Action URL and description of the delete form. `None` for a new event.
     deletion: Option<(String, String)>,
@@ -127,7 +128,8 @@ pub(super) async fn delete(
     }
 }
 
-/// Returns the event's performances after checking that all can be deleted, so that none is deleted in vain.
+/// Returns the event's performances after checking that all can be deleted, so that a failure does not leave
+/// the event half deleted.
 fn removable(desk: &Desk, event: EventId) -> Result<Vec<PerformanceId>, Problem> {
     let all: Vec<PerformanceId> = {
         let catalog = desk.visit.app.replica.catalog_copy().read();
@@ -137,7 +139,8 @@ fn removable(desk: &Desk, event: EventId) -> Result<Vec<PerformanceId>, Problem>
         return Err(Problem::new(kinds::HAS_PERFORMANCES));
     }
     for performance in &all {
-        // If this node has no replica, the performance's home node enforces this instead.
+        // If this node has no replica of the performance, the node that owns it checks for orders on
+        // deletion.
         let sold = desk.visit.app.selling.sold(*performance)?;
         if sold.is_some_and(|sold| sold.has_orders) {
             return Err(Problem::new(kinds::HAS_ORDERS));
@@ -208,7 +211,7 @@ fn groups(say: &Say, is_new: bool) -> Vec<Group> {
 }
 
 fn field_of(pointer: &str) -> String {
-    // A new event is submitted as the first item of a list.
+    // Events are created in batches, so error pointers for a new event start with `events/0/`.
     first_part(pointer.trim_start_matches("events/0/"))
 }
 

@@ -89,7 +89,8 @@ impl Filled {
 }
 
 impl Desk {
-    /// Performs a form's action idempotently. Returns `None` if the form is invalid or rejected.
+    /// Applies the catalog change that a form describes, using the form's idempotency key. Returns `None` if
+    /// the form is invalid or rejected.
     ///
     /// # Errors
     /// See [`Filled::settle`].

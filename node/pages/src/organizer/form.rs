@@ -340,7 +340,8 @@ impl Field {
                     let option = self.options.iter().find(|option| option.value == other);
                     say.by_now(option.map_or(&other, |option| &option.label))
                 });
-                // A browser's date picker cannot accept the UTC offset that disambiguates a repeated hour.
+                // Fall back to a text input for values that a date picker cannot hold, such as the UTC offset
+                // needed when daylight saving time repeats an hour.
                 let is_plain = self.value.is_empty()
                     || self.value.len() == "2026-12-05T19:30".len() && self.value.contains('T');
                 if self.kind == "datetime-local" && (!is_plain || self.fault.is_some()) {

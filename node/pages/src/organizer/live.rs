@@ -42,7 +42,7 @@ struct LivePage {
     cancelled: Option<CancelledView>,
     /// After a rescheduling: the previous start, and the number of attendance confirmations.
     moved: Option<String>,
-    /// Confirmation of the preceding action.
+    /// Success message shown after the performance was cancelled or rescheduled.
     told: Option<String>,
     bar: Bar,
     free: String,
@@ -86,7 +86,7 @@ struct CategoryRow {
     revenue: String,
 }
 
-/// Query parameter that names the preceding action.
+/// Query parameter that the redirect sets after a cancellation or rescheduling, to show a success message.
 #[derive(Debug, serde::Deserialize)]
 pub(super) struct Told {
     #[serde(default)]
@@ -202,7 +202,7 @@ impl Minutes {
     fn new(desk: &Desk, minutes: &[u32; MINUTES]) -> Self {
         let most = u64::from(*minutes.iter().max().unwrap_or(&0)).max(1);
         let bars = minutes.iter().enumerate().map(|(nth, count)| {
-            // At most 60.
+            // The height is at most 60, so the cast is lossless.
             let height = (u64::from(*count) * 60 / most) as u32;
             (nth * 10, 60 - height, height)
         });

@@ -7,7 +7,7 @@ use marquee_ledger::Key;
 use marquee_services::catalog::Writer;
 use marquee_state::catalog::command::Action;
 
-/// Maximum number of actions in flight. The leader commits queued ones in one batch.
+/// Maximum number of actions in flight. The Raft leader commits the queued actions in one batch.
 const AT_ONCE: usize = 128;
 
 /// Runs actions in order until one fails. Returns the number completed and the error, if any.

@@ -81,7 +81,8 @@ pub(super) async fn create(
     }
 }
 
-/// Parses the offer and records every error at its field. `is_past` decides which start times are rejected.
+/// Parses the performance's times and sales terms, and records every error at its field. `is_past` decides
+/// which start times are rejected.
 fn offer(
     desk: &Desk,
     filled: &mut Filled,
@@ -105,7 +106,7 @@ fn offer(
     }
     if let Some(schedule) = schedule.filter(|schedule| schedule.on_sale_until_ms > schedule.starts_at_ms) {
         let late = schedule.on_sale_until_ms - schedule.starts_at_ms;
-        // Sales may continue for a while after the start, but not after the end.
+        // Sales may continue for up to a day after the start.
         if late > SALE_AFTER_START_MAX_MS {
             faults.add("/on_sale_until", "must be within a day of the start");
         }

@@ -181,7 +181,8 @@ pub(super) async fn order(
         let waits = matches!(letter.state, State::Waiting { .. });
         LetterLine { id, about: letter_words(say, &letter.draft.about), at, status, because, waits }
     });
-    // Gateway calls may contain details meant only for the platform's own staff.
+    // Show payment gateway calls only to support agents, because they may contain details that organizers
+    // must not see.
     let calls = if desk.helps() { calls_of(&desk.visit.app.replica, id)? } else { Vec::new() };
     let page = OrderPage {
         frame: desk.frame(),

@@ -18,7 +18,8 @@ use super::rights::Desk;
 #[template(path = "organizer/pictures.html")]
 struct PicturesPage {
     frame: Frame,
-    /// Path of the public event or venue page. The API and organizer paths end with it.
+    /// Path of the public event or venue page. The API path and the organizer page's path are formed by
+    /// adding a prefix to it.
     path: String,
     name: String,
     /// Performers who can have a portrait. `None` for a venue, which has no poster either.

@@ -32,7 +32,8 @@ struct ProgrammePage {
     problem: Option<ProblemView>,
     done: Option<String>,
     form: FormView,
-    /// At most as many drafts as one command can publish: selected ones first, then unscheduled ones.
+    /// The listed drafts: selected ones first, then unscheduled ones. The list is limited to the number that
+    /// one command can publish.
     drafts: Vec<DraftLine>,
     has_scheduled: bool,
     promotion_words: String,

@@ -133,7 +133,7 @@ fn read(desk: &Desk, order: &Order, filled: &mut Filled) -> Option<Wish> {
     if reason.chars().count() > REASON_CHARS_MAX || reason.contains('\n') {
         faulty.add("reason", format!("must be one line of at most {REASON_CHARS_MAX} characters"));
     }
-    // An order has at most 200 tickets.
+    // An order has at most 200 tickets, so the index fits in a `u8`.
     let valid: Vec<TicketId> = order.valid_tickets().map(|(index, _)| order.id.ticket(index as u8)).collect();
     let wish = match fields.get("what").as_str() {
         "amount" => match minor_units(&fields.get("amount"), order.currency) {

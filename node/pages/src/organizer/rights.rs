@@ -72,7 +72,7 @@ impl Desk {
         trail
     }
 
-    /// Returns the page frame of an order page.
+    /// Returns the layout data of an order page, with the support or organizer navigation item selected.
     pub(super) fn frame(&self) -> Frame {
         self.visit.frame(if self.helps { Here::Support } else { Here::Organize })
     }
@@ -126,7 +126,7 @@ impl Desk {
         // An organizer may also be the buyer. On these pages they act as the seller.
         let standing = self.visit.app.selling.standing(&proved.order, &self.visit.asker());
         match standing {
-            // Agents must not act for the seller on their own purchases.
+            // Support agents must not refund or change orders that they bought themselves.
             Some(Standing::Buyer) if self.helps => Err(Problem::forbidden("you bought this yourself")),
             Some(Standing::Seller | Standing::Buyer) => Ok((proved, showing)),
             Some(Standing::Support) if self.helps => Ok((proved, showing)),

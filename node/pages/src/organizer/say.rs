@@ -95,7 +95,7 @@ impl Say {
         line(self.texts, hall, sale, place)
     }
 
-    /// Returns the label of a concession key.
+    /// Returns the translated label of a concession (ticket type), such as `child`.
     pub(super) fn concession(&self, key: &str) -> String {
         self.texts.word("concession", key)
     }
@@ -121,8 +121,8 @@ impl Say {
     }
 
     /// Normalizes a form's dates and times for validation. Day and month order depends on both the page
-    /// language and the venue's country: `1/10/2027` is in January if both agree, and is left ambiguous
-    /// otherwise.
+    /// language and the venue's country: `1/10/2027` is read as January 10 only if both put the month first,
+    /// and is left ambiguous if they disagree.
     pub(super) fn read_times(&self, country: &str, fields: &mut Fields) {
         let order = Order::of_reader(self.texts.language(), country);
         for name in ["starts_at", "doors_at", "on_sale_from", "on_sale_until"] {

@@ -37,7 +37,8 @@ impl Crumb {
     }
 }
 
-/// An occupancy bar. The segment ends are in permille of the capacity.
+/// An occupancy bar. `sold_end` and `held_end` are the positions at which its two segments end, in
+/// thousandths of the capacity.
 pub(super) struct Bar {
     pub(super) sold_end: u32,
     pub(super) held_end: u32,
@@ -102,7 +103,7 @@ pub(super) fn status_of(
 }
 
 /// Formats the non-zero amount of each currency, joined by ` + `. If there is none, formats zero in the
-/// `usual` currency.
+/// default currency `usual`.
 pub(super) fn amounts(
     say: &Say,
     takings: &Takings,

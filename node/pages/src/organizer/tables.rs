@@ -131,7 +131,7 @@ fn tell(app: &App, order: &Order, records: &mut Vec<[String; TICKET_COLUMNS.len(
     let showing =
         app.selling.showing_or_draft(order.performance).ok_or_else(|| Problem::not_found("performance"))?;
     let hall = app.selling.map_of(&showing.performance)?;
-    // An order has at most 200 tickets.
+    // An order has at most 200 tickets, so the index fits in a `u8`.
     let tickets = (0..).zip(&order.tickets);
     records.extend(tickets.map(|(nth, ticket)| record(order, &showing, &hall, nth, ticket)));
     Ok(())

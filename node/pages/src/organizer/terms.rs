@@ -45,8 +45,8 @@ fn grid_of(stage: &Stage, concessions: &[String]) -> String {
     format!("{}@{}/{}", stage.hall.id, stage.version, concessions.join(","))
 }
 
-/// Parses the submitted terms. Returns `None` if the request only updates the price table, after adapting the
-/// fields to it.
+/// Parses the submitted terms. First adapts the fields to the current rows and columns of the price table.
+/// Returns `None` if the user asked only to refresh that table.
 pub(super) fn sent(filled: &mut Filled, stage: &Stage) -> Option<Typed> {
     let is_other_table = fit_table(&mut filled.fields, stage);
     if filled.fields.has("table") {

@@ -49,7 +49,8 @@ struct FormView {
     is_for_buyers: bool,
     /// Key, name and selection state of each price category.
     categories: Vec<(String, String, bool)>,
-    /// The performance the message can be limited to: its id, its start, and whether it is selected.
+    /// The option to send the message for one performance only: its id, its start time, and whether the
+    /// option is selected.
     date: Option<(String, String, bool)>,
 }
 

@@ -320,7 +320,7 @@ fn field_of(pointer: &str) -> String {
 fn read(say: &Say, filled: &mut Filled) -> Option<VenueFacts> {
     let Filled { fields, faulty, .. } = filled;
     let mut groups = groups(say, true, String::new());
-    // The two coordinate fields form a single document member.
+    // Latitude and longitude are two form fields but one JSON value, so they are parsed separately.
     groups.iter_mut().for_each(|group| group.fields.retain(|field| !["lat", "lon"].contains(&&*field.name)));
     let mut form: VenueForm = document::read(&groups, fields, faulty)?;
     form.point = point(fields, faulty);

@@ -49,7 +49,7 @@ struct EndpointPage {
     kinds: Vec<KindChoice>,
     /// The signing secret, if it was just created.
     secret: Option<String>,
-    /// Keyword for the preceding action.
+    /// The action that was just completed (`saved` or `sent`), which selects the success message.
     done: String,
     deliveries: Vec<DeliveryRow>,
     next: Option<String>,
@@ -88,7 +88,7 @@ struct AttemptRow {
     said: String,
 }
 
-/// Query parameters: the preceding action and the delivery log cursor.
+/// Query parameters: the action that was just completed, and the delivery log cursor.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct Asked {
     #[serde(default)]
@@ -157,7 +157,8 @@ pub(super) async fn act(
     }
 }
 
-/// Performs the action and returns its keyword, or `None` if the endpoint was deleted.
+/// Performs the action that the form requests. Returns `saved` or `sent` to select the success message, or
+/// `None` if the endpoint was deleted.
 async fn done(
     desk: &Desk,
     webhooks: Webhooks<'_>,

@@ -1,5 +1,5 @@
-//! Generated posters and backdrops. Their URLs include the subject's version, so they can be cached for a
-//! long time.
+//! Generated posters and backdrops. Their URLs include the version of the event or venue, so they can be
+//! cached for a long time.
 
 use axum::extract::State;
 use axum::http::header;
@@ -38,7 +38,8 @@ pub(crate) async fn event_backdrop(
 pub(crate) async fn venue_backdrop(State(app): State<App>, Id(id): Id<VenueId>) -> Result<Response, Problem> {
     let venue = app.replica.catalog_copy().read().venue(id).cloned();
     let facts = &venue.as_ref().ok_or_else(|| Problem::not_found("venue"))?.facts;
-    // Venues are often named after lakes or streets, so only their kind selects the motif.
+    // Choose the artwork by the venue's kind only. Names often mention lakes or streets, which would select
+    // an unrelated scene.
     Ok(served(Subject { kind: facts.kind.word(), title: "", id: id.0 }.backdrop(), KEPT))
 }
 

@@ -39,7 +39,7 @@ pub(crate) async fn feed(
             link("self", format!("{}{address}", front.0)),
             link("alternate", format!("{}{}", front.0, filter.address("/", None))),
         ],
-        // Atom requires an author for every entry. This one is the fallback.
+        // Atom requires an author for every entry. The feed's author applies to entries that have none.
         authors: vec![person("Marquee")],
         generator: Some(Generator { value: "Marquee".to_owned(), ..Generator::default() }),
         entries: found.iter().map(|listed| entry(&catalog, listed, now_ms, &front.0)).collect(),

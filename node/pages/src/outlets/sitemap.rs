@@ -1,7 +1,7 @@
 //! Sitemaps and `robots.txt`. Sitemap parts are large and are streamed.
 //!
-//! A sitemap may only list URLs at or below its own directory, so all parts are at the root. Search engines
-//! may still request `/sitemap/0`, the path used by earlier versions.
+//! A sitemap may only list URLs at or below its own directory, so all parts are at the root. They are also
+//! served under `/sitemap/0` and so on, for search engines that have stored those URLs.
 
 use std::fmt::Write;
 
@@ -31,7 +31,7 @@ pub(crate) async fn sitemap(State(app): State<App>, front: Storefront) -> Respon
     document("application/xml; charset=utf-8", text)
 }
 
-/// Serves one part. The first also lists the pages that belong to no event.
+/// Serves one part of the sitemap. Part 0 also lists the pages that belong to no event.
 pub(crate) async fn sitemap_part(
     State(app): State<App>,
     front: Storefront,

@@ -180,7 +180,7 @@ async fn page(
 }
 
 /// Loads the conversation's booking and the requester's other bookings, by account and by e-mail address.
-/// Organizers get only the former, because the others may be for other organizers' events.
+/// Organizers see only the conversation's booking, because the others may be for other organizers' events.
 async fn bookings(
     visit: &Visit,
     known: &Conversation,

@@ -3,7 +3,7 @@
 
 use std::fmt::{Arguments, Write};
 
-/// The lightest tone.
+/// The highest tone value, which selects the lightest color of a palette. Tone 0 selects the darkest.
 pub(super) const INKS: f32 = 4.0;
 
 /// Palettes of five colors each, from dark to light.

@@ -1,4 +1,4 @@
-//! Tickets and slips in ESC/POS, the command language of receipt printers.
+//! Tickets and receipts in ESC/POS, the command language of receipt printers.
 //!
 //! Lines have 42 characters, which fits both the Epson TM-T88 (512 dots) and TM-T20 (576 dots). Text that
 //! Windows-1252 can encode uses the printer's font. Other text is sent as a raster image in our own fonts,
@@ -26,17 +26,18 @@ const COLUMNS: usize = 42;
 const DOTS: usize = COLUMNS * 12;
 /// `GS W`: sets the same print area on printers of both widths.
 const PRINT_AREA: [u8; 4] = [0x1d, b'W', (DOTS % 256) as u8, (DOTS / 256) as u8];
-/// `ESC p`: pulses pin 2, on for 100 ms and off for 500 ms. The library's command omits the two durations, so
-/// a printer would consume the next two bytes instead.
+/// `ESC p`: pulses pin 2, on for 100 ms and off for 500 ms. The `escpos` crate's command omits the two
+/// durations, so a printer would consume the next two bytes instead.
 const DRAWER_PULSE: [u8; 5] = [0x1b, b'p', 0, 50, 250];
-/// Maximum QR code payload. It keeps modules at least three dots wide, and prevents the two length bytes from
-/// forming a real-time command.
+/// Maximum QR code payload. It keeps the code's squares at least three dots wide, and ensures that the
+/// printer cannot mistake the two length bytes for a real-time command.
 const CODE_BYTES_MAX: usize = 1_000;
-/// Maximum module size in dots, so that the four-module quiet zone fits into one empty line.
+/// Maximum size of a QR code module (one square) in dots, so that the required four-module margin fits into
+/// one empty line.
 const MODULE_DOTS_MAX: usize = 7;
 
 /// Builds a print job. The drawer opens first, so that the clerk can give change during printing. Then each
-/// ticket and the slip are printed and cut.
+/// ticket and the receipt (`slip`) are printed and cut.
 ///
 /// # Errors
 /// Fails if a code is empty, exceeds 1,000 bytes, or contains a control character.
@@ -181,7 +182,7 @@ fn wrapped(mut rest: &str) -> Vec<String> {
     lines
 }
 
-/// A driver that collects the library's output in memory.
+/// A driver that collects the `escpos` crate's output in memory.
 #[derive(Default)]
 struct Spool(RefCell<Vec<u8>>);
 

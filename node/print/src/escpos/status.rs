@@ -9,8 +9,8 @@ pub const STATUS_BYTES: usize = 3;
 /// A printer's response to [`ASK_STATUS`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Status {
-    /// The printer is not printing, for one of the reasons below or because of an error such as a jammed
-    /// cutter.
+    /// The printer is not printing, because its cover is open, it is out of paper, or it has an error such as
+    /// a jammed cutter.
     pub is_offline: bool,
     /// The paper cover is open.
     pub is_cover_open: bool,

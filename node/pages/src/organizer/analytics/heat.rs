@@ -98,12 +98,12 @@ impl Heat {
     }
 }
 
-/// Returns the shade for `sold` relative to the maximum `of`. Only zero sales give shade 0.
+/// Maps `sold`, out of a maximum of `of`, to a shade from 0 to `SHADES`. Shade 0 means no sales at all.
 fn shade(sold: u64, of: u64) -> u32 {
     if of == 0 {
         return 0;
     }
-    // At most `SHADES`.
+    // The value is at most `SHADES`, so the cast is lossless.
     (sold * u64::from(SHADES)).div_ceil(of).min(u64::from(SHADES)) as u32
 }
 
@@ -151,7 +151,7 @@ fn sections(say: &Say, map: &HallMap, sold: &SoldPlaces) -> Vec<Section> {
     }
     let named = sums.into_iter().filter(|(_section, (_sold, of))| *of > 0);
     let named = named.map(|(section, (sold, of))| {
-        // At most 1,000.
+        // The value is at most 1,000, so the cast is lossless.
         let permille = (sold * 1_000 / of).min(1_000) as u32;
         Section {
             name: map

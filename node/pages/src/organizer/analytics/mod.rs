@@ -1,7 +1,7 @@
 //! `/organizer/analytics`: sales reports for all events, one event or one performance.
 //!
-//! No orders are scanned: the ledger keeps sales counters, and the home nodes sum them. Each [`chart`] has an
-//! equivalent table.
+//! No orders are scanned: the ledger keeps sales counters, and the node that owns each venue sums them. Each
+//! [`chart`] has an equivalent table.
 
 mod chart;
 mod heat;
@@ -40,7 +40,8 @@ use super::shown::Crumb;
 const PERIODS: [u32; 4] = [7, 30, 90, 0];
 /// Default period of the all-events report, in days.
 const DAYS_USUAL: u32 = 30;
-/// Periods shorter than this many days are charted from their first day, longer ones from the first sale.
+/// If a period began fewer than this many days ago, its chart starts on the period's first day. Otherwise the
+/// chart starts at the first sale.
 const SPAN_MAX: u32 = 400;
 /// Maximum number of events listed.
 const EVENTS_MAX: usize = 25;
@@ -352,7 +353,7 @@ impl Figures {
                 "holds",
                 &say.number(holds),
             );
-            // At most 1,000.
+            // The value is at most 1,000, so the cast is lossless.
             (say.share((bought * 1_000 / holds).min(1_000) as u32), words)
         });
         Self {

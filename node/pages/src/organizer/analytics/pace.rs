@@ -19,7 +19,7 @@ use super::chart::round_up;
 const EARLIER_MAX: usize = 12;
 /// Maximum number of days before the start that the chart covers.
 const DAYS_MAX: usize = 180;
-/// Days before the start that get a table row, in addition to today.
+/// Offsets, in days before the performance, that get a row in the table. Today also gets one.
 const TOLD: [usize; 9] = [0, 1, 3, 7, 14, 30, 60, 90, 180];
 const WIDTH: usize = 600;
 const HEIGHT: i64 = 200;
@@ -47,7 +47,7 @@ pub(super) struct Row {
 /// Cumulative valid tickets, indexed by days before the start.
 struct Curve {
     counts: [i64; DAYS_MAX + 1],
-    /// Days left until the start. Their sales are not known yet.
+    /// Days left until the performance starts. Counts for those future days are not valid yet.
     left: usize,
 }
 
@@ -87,8 +87,8 @@ impl Curve {
     fn new(sold: &SalesSum, start: Day, today: Day) -> Self {
         let mut counts = [0; DAYS_MAX + 1];
         for (day, sales) in sold.sales.values().flat_map(|sales| &sales.days) {
-            // Sales before the charted range count from its first day; door sales after midnight count on its
-            // last.
+            // Sales before the charted range are added to its first day. Sales after the day of the
+            // performance are added to its last day.
             let before = (start.saturating_sub(*day) as usize).min(DAYS_MAX);
             counts[..=before].iter_mut().for_each(|count| *count += sales.tickets - sales.cancelled);
         }
@@ -105,12 +105,12 @@ impl Curve {
 /// day.
 fn mean(curves: &[Curve], before: usize) -> Option<i64> {
     let known: Vec<i64> = curves.iter().filter_map(|curve| curve.at(before)).collect();
-    // There are at most `EARLIER_MAX`.
+    // There are at most `EARLIER_MAX` curves, so the cast is lossless.
     (!known.is_empty()).then(|| known.iter().sum::<i64>() / known.len() as i64)
 }
 
 impl Pace {
-    /// The first curve is this performance's.
+    /// Builds the chart. The first curve belongs to the reported performance, and the rest to earlier ones.
     fn new(desk: &Desk, curves: &[Curve]) -> Self {
         let say = &desk.say;
         let (own, earlier) = (&curves[0], &curves[1..]);
