@@ -1,8 +1,8 @@
 //! Allowlist for requests from a confined box office. Anything not listed here is rejected.
 //!
 //! The check runs before the log, against this node's view of the directory. A request that arrives before
-//! the directory change that permits it is rejected, and the box office's workers retry. Files of
-//! [pictures](crate::pictures) use a separate stream with its own rule.
+//! the directory change that permits it is rejected, and the box office's workers retry. [Image
+//! files](crate::pictures) use a separate stream, which has its own access rule.
 
 use std::net::Ipv6Addr;
 
@@ -48,8 +48,8 @@ pub fn admit(view: &View, from: NodeId, group: GroupId, request: RpcRequest) -> 
     is_admitted.then_some(request)
 }
 
-/// Returns whether a group's response is accepted. Tickets in returned orders get signed, so a box office may
-/// only return orders of its own venues.
+/// Returns whether a group's response to a query is trusted. This node signs the tickets in returned orders,
+/// so a box office may only return orders of its own venues.
 #[must_use]
 pub fn may_answer(view: &View, group: GroupId, found: &Found) -> bool {
     if let Found::PerformanceOrders(found) = found {
@@ -67,8 +67,8 @@ pub fn may_have(view: &View, group: GroupId, order: &Order) -> bool {
         .is_none_or(|office| office.has(order.id.partition()) && office.has(order.performance.partition()))
 }
 
-/// Returns an IP address in a private network (RFC 4193) unique to the box office. All of its clients count
-/// as that network.
+/// Returns an IP address in a private network (RFC 4193) unique to the box office. For rate limiting, all of
+/// the box office's clients count as that network.
 fn address_of(node: NodeId) -> Ipv6Addr {
     Ipv6Addr::from((0xfd6d << 112) | (u128::from(node.0 as u32) << 80) | 1)
 }
@@ -110,7 +110,7 @@ impl Sender<'_> {
     fn may_tell_ledger(&self, command: &marquee_ledger::Command) -> bool {
         use marquee_ledger::Command as Of;
         match command {
-            // Operations that were in flight when a venue moved away from the box office.
+            // Allow operations that were in flight when a venue moved away from the box office.
             Of::SettlePayment { .. }
             | Of::SettleRefund { .. }
             | Of::NoteAtGateway { .. }
@@ -120,7 +120,7 @@ impl Sender<'_> {
             Of::Office(_venue, act) => {
                 matches!(**act, OfficeAct::Venue(VenueAct::Claim(branch, ..)) if self.keeps(branch))
             }
-            // Orders that the box office sold after a takeover of its venue.
+            // Allow importing the orders that the box office sold after another group took over its venue.
             Of::Transfer(step) => {
                 let Act::Adopt(adoption) = &step.act else { return false };
                 let seizure = self.placement(step.venue).and_then(Placement::seized);
@@ -164,7 +164,7 @@ impl Sender<'_> {
         match command {
             Of::Write { messages, .. } => messages.iter().all(|draft| is_own(&draft.about)),
             Of::Tell { notes, .. } => notes.iter().all(|note| is_own(&note.noted.about)),
-            // Resends an e-mail.
+            // Clears the bounce status of an e-mail address, which is part of resending an e-mail.
             Of::Return { news: messages::Return::AddressRight, .. } => true,
             Of::Wish { performance, .. } | Of::Unwish { performance, .. } => {
                 self.office.has(performance.partition())

@@ -6,8 +6,9 @@
 //!
 //! It then renews its certificate with a full node once a minute. Like a joining node, it authenticates with
 //! a signature instead of a certificate, so renewal works even after the certificate has expired. The request
-//! includes the box office's current start, the same identifier that full nodes put in their own
-//! certificates. This detects a stale copy of its data directory.
+//! includes the box office's run id, which identifies the current run of its process. Full nodes put the
+//! same kind of id in their own certificates. An outdated run id reveals a stale copy of the data
+//! directory.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -29,7 +30,7 @@ use crate::net::Net;
 use crate::newcomer::{Newcomer, Proof};
 use crate::rpc;
 
-/// Name of the form token key in a confined box office's key directory.
+/// Name of the key that signs web form tokens, in a confined box office's key directory.
 pub const FORM_KEY: &str = "forms";
 /// Interval between certificate renewals.
 const REPORT_EVERY: Duration = Duration::from_secs(60);
@@ -53,7 +54,7 @@ pub(crate) struct Outfit {
     peers: Vec<(NodeId, SocketAddr)>,
 }
 
-/// The result of each renewal. It contains no secrets.
+/// The certificates and public keys that a box office receives at each renewal. Contains no secrets.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Issued {
     certificates: String,

@@ -35,8 +35,8 @@ use crate::workers::Workers;
 
 /// Timeout for a command or query sent to another group's leader.
 const REQUEST_MAX: Duration = Duration::from_secs(8);
-/// Timeout for looking up an e-mail address in groups other than that of its shard. Sign-ups wait for this
-/// lookup, so a group without a leader must not block them.
+/// Timeout for looking up an e-mail address in groups other than the one that it hashes to. Sign-ups wait for
+/// this lookup, so a group without a leader must not block them.
 const ELSEWHERE_MAX: Duration = Duration::from_secs(1);
 /// How long to wait for a write made on another node to appear in the local cache.
 const COPY_MAX: Duration = Duration::from_secs(3);
@@ -49,7 +49,7 @@ pub struct NodeContext {
     pub views: Arc<Views>,
     /// Revoked sessions.
     pub revocations: Arc<Revocations>,
-    /// Keeps the three caches above up to date.
+    /// Keeps the cached catalog, directory and revoked sessions up to date.
     pub spread: Arc<Spread>,
     /// Client for requests to group leaders.
     pub home_client: Arc<HomeClient>,
@@ -131,7 +131,8 @@ impl NodeContext {
         self.homes.write().remove(&group);
     }
 
-    /// Returns the group that owns a partition.
+    /// Returns the group that owns a partition (a venue or an account shard). `here` is the caller's own
+    /// group.
     #[must_use]
     pub fn group(&self, owner: Partition, here: GroupId) -> GroupId {
         owner.group(&self.views.now(), here)
@@ -226,8 +227,8 @@ impl NodeContext {
         }
     }
 
-    /// Looks up an e-mail address in all groups except that of its shard. An account stays in its original
-    /// shard when its e-mail address changes.
+    /// Looks up an account by e-mail address in all groups except the one that the e-mail address hashes to.
+    /// An account stays in its original shard when its e-mail address changes.
     ///
     /// # Errors
     /// If no group has the account and at least one did not respond.

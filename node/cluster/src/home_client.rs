@@ -38,7 +38,8 @@ const PROBE_AFTER: Duration = Duration::from_millis(120);
 const PROBE_MAX: Duration = Duration::from_millis(500);
 /// Time after which the next replica is tried, if the current target is not known to be the leader.
 const GUESS_MAX: Duration = Duration::from_millis(300);
-/// Number of times to check whether this node is ready as leader before trying other nodes.
+/// After this node is elected, how many times a request checks whether it is ready to lead before trying
+/// other nodes.
 const TAKING_OVER_MAX: u32 = 30;
 
 /// Runs requests on this node, for the groups that it leads.
@@ -133,11 +134,12 @@ impl HomeClient {
 
     /// Sets the handler for local requests. Call it once, before the first request.
     pub fn employ(&self, local: Arc<dyn Local>) {
-        // A second call would be a harmless wiring mistake.
+        // A second call is a programming error, but harmless, so it is ignored.
         let _ = self.local.set(local);
     }
 
-    /// Records a leader hint, unless that node may not hold the group.
+    /// Records that node `home` is reported to lead the group in `term`. Ignored if that node is not allowed
+    /// to have a replica of the group.
     pub fn hint(&self, group: GroupId, home: NodeId, term: u64) {
         if self.views.now().may_hold(home, group) {
             self.hints.take(group, home, term);
@@ -421,7 +423,8 @@ async fn exchange(
     };
     let asked = async {
         let mut stream = transport.open(target, Kind::Forward, left).await?;
-        // Check this regardless of hints: requests contain passwords, and responses are trusted.
+        // Never send another group's request to a confined box office, whatever the leader hints say:
+        // requests contain passwords, and responses are trusted.
         if transport.is_confined(target) && group.0 != target.0 {
             let reason = format!("the peer is a confined box office and has no replica of {group}");
             return Err(TransportError::Unreachable { peer: target, reason });

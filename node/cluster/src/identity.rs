@@ -51,13 +51,13 @@ struct Kept {
     /// Id of the storage files that hold the node's Raft votes and log.
     #[serde(default)]
     files: Option<u64>,
-    /// Nodes that the cluster has given up on. Their connections are always rejected.
+    /// Nodes that were removed or declared lost. Their connections are always rejected.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     lost: BTreeSet<u64>,
-    /// The latest start, as recorded in the node's certificate.
+    /// The id of the node's latest run, as recorded in its certificate.
     #[serde(default)]
     start: Option<KeptStart>,
-    /// The latest known start of each peer.
+    /// The id of each peer's latest known run.
     #[serde(default)]
     met: BTreeMap<u64, Start>,
     /// The reason peers reject this node, if they do.
@@ -71,19 +71,20 @@ struct Kept {
     offices: BTreeSet<u64>,
 }
 
-/// The stored record of a node's latest start.
+/// The stored id of a node's latest run. Peers compare these ids to detect a node that was started from a
+/// stale copy of its data directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptStart {
-    /// The start's number and nonce.
+    /// The run's sequence number and random nonce.
     pub start: Start,
-    /// Whether a peer has seen this start. If not, the next start reuses it. Otherwise, repeatedly restarting
-    /// a stale copy would make it look like the newest.
+    /// Whether a peer has seen this id. If not, the next run reuses the id, so that restarting a stale copy
+    /// repeatedly cannot make it look like the newest.
     pub is_known: bool,
 }
 
 impl KeptStart {
-    /// Returns the start that follows `last`, using a unique `nonce`. The first start gets the number
-    /// `first`.
+    /// Returns the id for the run after `last`, using a unique `nonce`. A node's first run gets the sequence
+    /// number `first`.
     #[must_use]
     pub const fn after(last: Option<Self>, first: u64, nonce: u64) -> Self {
         let start = match last {
@@ -344,12 +345,12 @@ impl Belonging {
         if is_news { self.save() } else { Ok(()) }
     }
 
-    /// Stores a certificate for the next start.
+    /// Stores the node's certificate and key, which are loaded when the node next starts.
     pub(crate) fn keep(&self, identity: &NodeIdentity) -> Result<(), BelongingError> {
         write(&self.folder.join(NODE), identity.to_pem().as_bytes())
     }
 
-    /// Returns the node's current start.
+    /// Returns the id of the node's current run.
     pub(crate) fn start(&self) -> Option<Start> {
         self.kept.lock().start.map(|kept| kept.start)
     }
@@ -376,8 +377,8 @@ impl Belonging {
         Ok(self.kept.lock().starts)
     }
 
-    /// Issues the certificate for this start, using a unique `nonce`. The old one is not reused, because the
-    /// clock may have changed since the last start.
+    /// Issues the certificate for this run of the node, using a unique `nonce`. The previous certificate is
+    /// not reused, because the clock may have changed since the last run.
     ///
     /// # Errors
     /// If the certificate cannot be issued or written.
@@ -390,8 +391,8 @@ impl Belonging {
         self.renew(Validity::starting(SystemTime::now(), lifetime))
     }
 
-    /// Increments the current start's number, to be announced to peers. Any earlier copy of the data
-    /// directory then counts as stale.
+    /// Increments the sequence number in the current run's id, and returns the id to announce to peers. Any
+    /// earlier copy of the data directory then counts as stale.
     ///
     /// # Errors
     /// If the file cannot be written.
@@ -404,7 +405,7 @@ impl Belonging {
         Ok(counted)
     }
 
-    /// Records that a peer has seen the current start.
+    /// Records that a peer has seen the id of the current run.
     ///
     /// # Errors
     /// If the file cannot be written.
@@ -415,13 +416,13 @@ impl Belonging {
         self.save()
     }
 
-    /// Returns the latest known start of each peer.
+    /// Returns the id of each peer's latest known run.
     #[must_use]
     pub fn met(&self) -> BTreeMap<NodeId, Start> {
         self.kept.lock().met.iter().map(|(node, start)| (NodeId(*node), *start)).collect()
     }
 
-    /// Stores the latest known start of each peer.
+    /// Stores the id of each peer's latest known run.
     ///
     /// # Errors
     /// If the file cannot be written.
@@ -468,13 +469,13 @@ impl Belonging {
         self.save()
     }
 
-    /// Returns the nodes that the cluster has given up on.
+    /// Returns the nodes that were removed or declared lost.
     #[must_use]
     pub fn lost(&self) -> BTreeSet<NodeId> {
         self.kept.lock().lost.iter().copied().map(NodeId).collect()
     }
 
-    /// Records that the cluster has given up on `nodes`.
+    /// Records `nodes` as lost, so that their connections are rejected from the next start on.
     ///
     /// # Errors
     /// If the file cannot be written.

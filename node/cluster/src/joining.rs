@@ -41,7 +41,7 @@ struct Question {
     /// Failover mode of the group that the node founds.
     #[serde(default)]
     group: GroupKind,
-    /// Identifies the node when it retries. Nodes of format 1 neither send nor require it.
+    /// Identifies the node when it retries. Versions that use data format 1 neither send nor require it.
     #[serde(default)]
     proof: Option<Proof>,
 }
@@ -178,7 +178,7 @@ async fn admit(replica: &Replica, issuer: &Issuer<'_>, question: &Bytes) -> Resu
             replica.directory(Some(once(&token, &name)), Command::Join { token, facts, group }).await
         }
     };
-    // The joining node does not know its token's type, so try it as a box office token.
+    // The request does not state the token's type, so try an unknown token as a box office token.
     if let (Ok(Err(Refusal::UnknownToken)), Some(key)) = (&answered, newcomer)
         && level >= levels::OFFICES
     {

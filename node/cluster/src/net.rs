@@ -29,13 +29,13 @@ const GOSSIP_INTERVAL: Duration = Duration::from_millis(200);
 const FEED_INTERVAL: Duration = Duration::from_millis(500);
 /// Interval between load updates.
 const LOAD_INTERVAL: Duration = Duration::from_secs(5);
-/// Interval between increments of the start number, which distinguishes a running node from copies of its
-/// data directory.
+/// Interval between increments of the sequence number in this node's run id. The number distinguishes a
+/// running node from copies of its data directory.
 const COUNT_ON: Duration = Duration::from_secs(60);
-/// Gossip key for the node's current start.
+/// Gossip key for the id of the node's current run.
 const START_KEY: &str = "start";
-/// Gossip key for the MAC of the start. Gossip passes through confined box offices, and a forged start would
-/// permanently lock a node out.
+/// Gossip key for the MAC of the node's run id. Gossip passes through confined box offices, and a forged run
+/// id would permanently lock a node out.
 const START_PROOF_KEY: &str = "start-proof";
 /// Gossip key for the MAC of the node's public IP addresses.
 pub(crate) const ADDRESSES_PROOF_KEY: &str = "addresses-proof";
@@ -258,13 +258,13 @@ impl Net {
         });
     }
 
-    /// Checks the MAC `shown` to verify that a full node published `said`. A box office could forge gossip
-    /// for any node.
+    /// Returns whether `shown` is the correct MAC for the gossip value `said`, which proves that a full node
+    /// published the value. A box office could forge gossip for any node.
     pub(crate) fn is_proved(&self, node: NodeId, said: &str, shown: Option<&String>) -> bool {
         gossip_secret(&self.belonging).is_some_and(|secret| shown == Some(&proof(&secret, node, said)))
     }
 
-    /// Starts the tasks that persist each peer's latest start, and whether peers have seen this node's.
+    /// Starts the tasks that announce this node's run id and persist the run ids of its peers.
     fn keep_starts(&self, views: Arc<Views>) {
         let (belonging, mut met) = (Arc::clone(&self.belonging), self.quic.starts().watch());
         self.spawn(tell_known(Arc::clone(&self.belonging), self.membership.clone()));
@@ -394,8 +394,8 @@ impl Presence for Net {
     }
 }
 
-/// Periodically increments the start number and gossips it. It is written to disk first, so peers never know
-/// a higher number than the data directory has.
+/// Periodically increments the sequence number in this node's run id and gossips the id. The id is written to
+/// disk first, so peers never know a higher number than the data directory has.
 async fn count_on(belonging: Arc<Belonging>, gossip: Gossip) {
     loop {
         tokio::time::sleep(COUNT_ON).await;
@@ -415,7 +415,7 @@ async fn count_on(belonging: Arc<Belonging>, gossip: Gossip) {
     }
 }
 
-/// Returns the key with which full nodes authenticate their gossiped starts and IP addresses.
+/// Returns the key with which full nodes authenticate their gossiped run ids and IP addresses.
 fn gossip_secret(belonging: &Belonging) -> Option<SecretKey> {
     let authority = belonging.authority()?.to_pem();
     Some(SecretKey::new(blake3::derive_key("marquee 2026 starts in gossip", authority.as_bytes())))
@@ -425,7 +425,7 @@ fn proof(secret: &SecretKey, node: NodeId, said: &str) -> String {
     blake3::keyed_hash(secret, format!("{node} {said}").as_bytes()).to_hex()[..32].to_owned()
 }
 
-/// Records that this start is known to peers, as soon as one is alive.
+/// Waits until a peer is alive, then records that peers have seen this node's run id.
 async fn tell_known(belonging: Arc<Belonging>, membership: Membership) {
     let mut members = membership.members();
     let is_met = |members: &BTreeMap<NodeId, Member>| {

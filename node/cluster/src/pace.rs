@@ -25,13 +25,13 @@ use crate::replica::Replica;
 const LOOK: Duration = Duration::from_secs(1);
 /// Number of consecutive samples needed for a change.
 const LOOKS: usize = 30;
-/// The possible values of a group's reach, in milliseconds.
+/// The round-trip times, in milliseconds, that a group's Raft timeouts can be tuned for.
 const STEPS_MS: [u64; 9] = [0, 25, 50, 100, 150, 250, 400, 550, 700];
 /// Round trips up to this long fit within the base timeouts.
 const NEAR: Duration = Duration::from_millis(10);
 /// Assumed round-trip time between regions before any measurement.
 const WAN_ROUND_TRIP: Duration = Duration::from_millis(250);
-/// Time allotted to each replica's change before the next one starts.
+/// Replicas change their Raft timeouts one after another, this far apart.
 const TURN: Duration = Duration::from_secs(10);
 /// Maximum lag, in log entries, of a replica that may receive leadership.
 const LAG_MAX: u64 = 64;
@@ -124,7 +124,7 @@ fn steps() -> impl Iterator<Item = Duration> {
     STEPS_MS.into_iter().map(Duration::from_millis)
 }
 
-/// Returns the lowest step that covers `round_trip`.
+/// Rounds `round_trip` up to one of `STEPS_MS`, capped at the largest.
 fn step(round_trip: Duration) -> Duration {
     let last = Duration::from_millis(STEPS_MS[STEPS_MS.len() - 1]);
     steps().find(|step| round_trip <= NEAR.max(*step)).unwrap_or(last)
@@ -163,14 +163,14 @@ struct Turns(BTreeMap<GroupId, Turn>);
 
 #[derive(Default)]
 struct Turn {
-    /// The pending timeouts, and since when they have been the better fit.
+    /// The timeouts to switch to, and since when the measurements have called for them.
     due: Option<(Timeouts, Instant)>,
     /// Timeouts are not shortened before this time, so that the other replicas can catch up.
     rests_until: Option<Instant>,
 }
 
 impl Turns {
-    /// Returns the timeouts to switch to, once they have been the better fit for `wait`.
+    /// Returns the timeouts to switch to, once the measurements have called for them for at least `wait`.
     fn look(
         &mut self,
         group: GroupId,
@@ -198,7 +198,7 @@ fn others(replica: &Replica, own: NodeId) -> Vec<NodeId> {
     members.voters.into_iter().filter(|member| votes && *member != own).collect()
 }
 
-/// Returns this replica's position in the order of changes.
+/// Returns this replica's position in the order in which voters change their timeouts. The leader is last.
 fn place(replica: &Replica, own: NodeId) -> u32 {
     let is_home = |node: &NodeId| replica.watch().borrow().home == Some(*node);
     let voters = replica.group().members().voters;
@@ -212,7 +212,7 @@ fn place(replica: &Replica, own: NodeId) -> u32 {
 async fn change(net: &Net, replica: &Replica, better: Timeouts) {
     let (id, group) = (replica.id(), replica.group());
     if replica.watch().borrow().home == Some(net.belonging.node()) {
-        // The steward transfers leadership back after this node has changed its timeouts.
+        // The rebalancer transfers leadership back after this node has changed its timeouts.
         let lags = group.lags();
         let fit = |node: &NodeId| net.is_alive(*node) && lags.get(node).is_some_and(|lag| *lag <= LAG_MAX);
         let voters = group.members().voters.into_iter().filter(|node| *node != net.belonging.node());

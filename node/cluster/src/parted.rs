@@ -1,9 +1,9 @@
 //! Honors the responses that a replica gave while its state had diverged from the majority.
 //!
-//! A diverged replica sets its state aside and replaces it with the majority's. If it was the leader in the
-//! meantime, buyers got responses based on the old state. This module reads that state and brings the group
-//! up to date: it restores unknown orders and records unknown payments. Each buyer gets the seats or a
-//! refund. Cases that need an operator are logged, and the old state is then kept.
+//! A diverged replica saves its state under other table names and replaces it with the majority's. If it was
+//! the leader in the meantime, buyers got responses based on the old state. This module reads that state and
+//! brings the group up to date: it restores unknown orders and records unknown payments. Each buyer gets the
+//! seats or a refund. Cases that need an operator are logged, and the old state is then kept.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -20,7 +20,7 @@ use marquee_state::levels;
 use crate::replica::{Failure, Replica};
 use crate::workers::Worker;
 
-/// Interval for checking for set-aside states and gossiping this replica's status.
+/// Interval for gossiping this replica's divergence status and checking for saved diverged states.
 const ROUND: Duration = Duration::from_millis(500);
 /// Constant mixed with the order's id and secret to form the idempotency key of a restore.
 const KEY: u128 = 0x7265_7374_6f72_6500_0000_0000_0000_0000;
@@ -37,8 +37,8 @@ pub fn split_key(group: GroupId) -> String {
     format!("split/{group}")
 }
 
-/// Gossips this replica's divergence status, and settles the responses it gave while diverged. Runs until
-/// dropped.
+/// Gossips this replica's divergence status, and restores the orders and payments that it confirmed while
+/// diverged. Runs until dropped.
 pub async fn look_after(replica: Replica, gossip: Gossip) {
     let worker = replica.worker("divergence-repair");
     worker.run(|| report_and_settle(&worker, &replica, &gossip)).await;
@@ -61,7 +61,8 @@ async fn report_and_settle(worker: &Worker, replica: &Replica, gossip: &Gossip) 
     }
 }
 
-/// Settles all set-aside states. `seen` collects those that need an operator.
+/// Restores the orders and payments from every saved diverged state. `seen` collects the states that need an
+/// operator, which are then skipped.
 async fn settle_all(replica: &Replica, seen: &mut BTreeSet<u64>) {
     let leftovers = match replica.group().leftovers() {
         Ok(leftovers) => leftovers,
@@ -91,7 +92,8 @@ async fn settle_all(replica: &Replica, seen: &mut BTreeSet<u64>) {
     }
 }
 
-/// Proposes the commands that honor the responses to buyers. Returns whether everything was settled.
+/// Restores the orders and payments that only one saved diverged state has. Returns `false` if an operator
+/// must review something.
 async fn settle(replica: &Replica, leftover: &Leftover) -> Result<bool, Failure> {
     if leftover.answered < leftover.since {
         return Ok(true);
@@ -141,8 +143,8 @@ async fn settle(replica: &Replica, leftover: &Leftover) -> Result<bool, Failure>
     Ok(is_all)
 }
 
-/// Returns whether the set-aside state has no receipts, scans or branch sales since the divergence. These
-/// cannot be restored automatically.
+/// Returns whether the saved diverged state has no receipts, scans or branch sales since the divergence.
+/// These cannot be restored automatically.
 fn are_offices_alike(replica: &Replica, leftover: &Leftover) -> Result<bool, Failure> {
     let snapshot = replica.snapshot()?;
     let aside =
@@ -176,7 +178,8 @@ enum Owed {
     Judgement,
 }
 
-/// Returns the action needed for an order that the group also has.
+/// Returns the repair action for an order that exists both in the diverged state (`here`) and in the group's
+/// current state (`now`).
 fn owed(here: &Order, now: &Order) -> Owed {
     let mut tickets = here.tickets.iter().zip(&now.tickets);
     let is_given_back = tickets
@@ -226,7 +229,8 @@ fn purchase(order: &Order) -> (u128, u128, u64) {
     (order.first_secret().0, order.performance.0, order.placed_at_ms)
 }
 
-/// Returns the orders placed or changed here since the divergence, each with the action it needs.
+/// Returns the orders that the diverged replica placed or changed after it diverged, each with the action it
+/// needs.
 fn debts(replica: &Replica, leftover: &Leftover) -> Result<Vec<(Order, Owed)>, Failure> {
     let snapshot = replica.snapshot()?;
     let now = snapshot.ledger()?;

@@ -1,8 +1,8 @@
 //! Lets an operator select the correct replica when replicas have diverged and no state has a majority.
 //!
-//! The decision is sent to every replica. The others set their state aside and copy that of the selected one.
-//! This restores a majority, and sales resume. Responses given only by one of the others are settled as
-//! described in [`parted`](crate::parted).
+//! The decision is sent to every replica. The other replicas save their own state and replace it with a copy
+//! of the selected replica's. This restores a majority, and sales resume. Orders that only one of the other
+//! replicas confirmed are restored as described in [`parted`](crate::parted).
 
 use std::time::Duration;
 

@@ -79,7 +79,7 @@ pub struct Spread {
 
 /// The complete public state of a replica.
 pub struct Told<'s> {
-    /// The stamp of the replica's last entry.
+    /// The version to publish the objects with, derived from the index of the replica's last entry.
     pub stamp: u64,
     /// All objects except seat maps.
     pub all: &'s [Public],
@@ -89,10 +89,11 @@ pub struct Told<'s> {
     pub away: BTreeSet<u32>,
 }
 
-/// Records that a replica was opened, or that its state was replaced by another replica's.
+/// Signals that a replica's complete public state must be published, as after the replica was opened or its
+/// state was replaced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Opening {
-    /// Number of times this has happened.
+    /// Number of times the replica's complete state has needed publishing.
     pub count: u64,
     /// Index of the last entry in the state.
     pub index: u64,
@@ -138,7 +139,7 @@ impl Spread {
     /// Connects to the feed. Call it once; a standalone node has no feed.
     pub fn connect(self: &Arc<Self>, feed: Feed) {
         feed.subscribe(Arc::clone(self) as Arc<dyn FeedSink>);
-        // A second call would be a harmless wiring mistake.
+        // A second call is a programming error, but harmless, so it is ignored.
         let _ = self.feed.set(feed);
     }
 
@@ -169,7 +170,8 @@ impl Spread {
         decode(object.body.as_ref()?)
     }
 
-    /// Subscribes to the openings of this node's replicas.
+    /// Returns a receiver that changes whenever a local replica's complete state must be published, as after
+    /// it is opened or replaced.
     #[must_use]
     pub fn openings(&self) -> watch::Receiver<BTreeMap<GroupId, Opening>> {
         self.openings.subscribe()

@@ -126,7 +126,8 @@ impl Steward {
                     self.hand_over(group, &view).await;
                 }
             }
-            // Add members only after the group has reached its target feature level.
+            // Skip membership changes in this round: the feature level must be raised before members are
+            // added.
             Err(failure) => {
                 tracing::debug!(group = %self.replica.id(), %failure, "failed to raise the group's feature level; will retry");
             }
@@ -147,7 +148,7 @@ impl Steward {
         if !concerned.all(|node| self.peers.level_of(node).is_some_and(|known| known >= level)) {
             return Ok(());
         }
-        // Later groups inherit their limits from the cluster's first group.
+        // Later groups inherit their sales limits from the cluster's first group.
         let limits = match replica.id() {
             DIRECTORY => replica.first_limits(),
             _later => {

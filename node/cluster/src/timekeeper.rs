@@ -35,7 +35,8 @@ const ANSWER_MAX: Duration = Duration::from_secs(1);
 const ALONE_AFTER: Duration = Duration::from_secs(3);
 /// Clocks within this tolerance count as equal.
 const SAME_MS: i64 = 2_000;
-/// A clock more than this far ahead of the last entry is suspect.
+/// If the clock is more than this far ahead of the last log entry and no peer is available, an operator must
+/// confirm it.
 const FAR_MS: u64 = 30 * 24 * 3_600_000;
 
 /// The request sent to peers. The response is the time in Unix milliseconds, little-endian.
@@ -134,7 +135,8 @@ impl Timekeeper {
         self.last_entry_ms.fetch_max(decided_ms, Ordering::AcqRel);
     }
 
-    /// Checks the clock against the last entry, for when no peer is available.
+    /// Checks the clock against the time of the last log entry, for use when no peer is available. If the
+    /// clock is far ahead, writes are blocked until an operator confirms it.
     pub fn go_alone(&self) {
         let (now_ms, last_ms) = (self.now_ms(), self.last_entry_ms.load(Ordering::Acquire));
         let is_far = last_ms > 0 && now_ms.saturating_sub(last_ms) > FAR_MS;

@@ -1,4 +1,4 @@
-//! Account operations below HTTP: authorization, passwords, tokens and the resulting commands.
+//! Account operations, independent of HTTP: authorization, passwords, tokens and the resulting commands.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -62,7 +62,7 @@ pub enum Error {
     /// The refresh token belongs to no session, or was reused, which ended its session.
     #[error("the refresh token is no longer valid")]
     RefreshInvalid,
-    /// The link has already been used or has expired.
+    /// The e-mailed link has already been used or has expired.
     #[error("the link has already been used or has expired")]
     LinkOver,
     /// The link belongs to a different account than the caller's.
@@ -164,8 +164,8 @@ pub async fn create_account(
     Ok(replica.context().account(replica.id(), id).await?.ok_or(Refusal::UnknownAccount)?)
 }
 
-/// Rejects an e-mail address that another account uses in a different group, or under the Unicode spelling of
-/// its domain from before domains were normalized. The command itself checks the address's own group. An
+/// Rejects an e-mail address that another account uses in a different group, or that an older account stores
+/// with its domain in Unicode form. The state machine checks the group that the e-mail address hashes to. An
 /// unresponsive group does not block the request.
 pub(crate) async fn is_free(
     replica: &Replica,

@@ -1,8 +1,8 @@
 //! Verifying an account's e-mail address, changing it, and reverting a change.
 //!
-//! Verification requires being signed in to the account. Otherwise, someone whom a stranger signed up could
-//! follow the link and give the stranger's account access to their guest bookings. Such a person resets the
-//! password by e-mail instead, which also verifies the address.
+//! Verification requires being signed in to the account. Otherwise, a stranger could sign up with someone
+//! else's e-mail address, and its owner, by following the link, would give that account access to their guest
+//! bookings. The owner resets the password by e-mail instead, which also verifies the address.
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::AccountId;
@@ -132,7 +132,8 @@ impl Service<'_> {
     }
 }
 
-/// Returns the e-mail address that a link keeps, or `None` if there is no change to stop or revert.
+/// Returns the e-mail address that a revert link restores or retains, or `None` if there is no change to stop
+/// or revert.
 fn kept_by<'a>(link: &AccountLink, account: &'a Account, now_ms: u64) -> Option<&'a EmailAddress> {
     let present = Some(&account.email).filter(|_present| account.address.next.is_some());
     [present, account.address.returns_to(now_ms)].into_iter().flatten().find(|email| link.is_for(email))

@@ -29,7 +29,7 @@ const LONGEST: Duration = Duration::from_secs(60);
 /// Delays between attempts to deliver an announcement.
 const RETRY: Backoff = Backoff::exponential(Duration::from_secs(5), Duration::from_secs(600));
 
-/// The progress of an announcement that is not yet queued for everyone.
+/// The retry state of an announcement that is not yet queued for all recipients.
 #[derive(Default)]
 struct Bringing {
     telling: Telling,

@@ -90,7 +90,8 @@ impl Writer {
         let is_own_group =
             context.group(Catalog::partition(&command), self.replica.id()) == self.replica.id();
         let answer = self.replica.catalog(key, command).await?;
-        // `Replica::catalog` waits only for writes to other groups, but a follower's copy also lags behind its own group.
+        // `Replica::catalog` waits only for writes to other groups, but a follower's copy also lags behind
+        // its own group.
         if is_own_group
             && !self.replica.is_home()
             && let Ok(outcome) = &answer
@@ -113,8 +114,8 @@ impl Writer {
         }
     }
 
-    /// Omits an empty list of formats where it changes nothing, so that the command does not need a feature
-    /// level that the cluster may lack.
+    /// Omits a performance's empty list of formats where it changes nothing, so that the command does not
+    /// need a feature level that the cluster may lack.
     fn drop_idle_formats(&self, action: &mut Action) {
         if let Action::CreatePerformance { offer, .. } = action {
             offer.formats.take_if(|formats| formats.is_empty());

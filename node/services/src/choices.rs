@@ -89,9 +89,9 @@ pub async fn unwanted(
     replica.context().query(group, UnwantedAt { at, account }).await
 }
 
-/// Returns the account's opt-outs at its current e-mail address, if that is not `at`. They apply at `at` too,
-/// because e-mails about tickets go to the address used for the purchase even after the account's address has
-/// changed.
+/// Returns the opt-outs stored for the account's current e-mail address, if that differs from the mailbox
+/// `at`. They also apply to `at`, because e-mails about tickets go to the address used for the purchase even
+/// after the account's address has changed.
 ///
 /// # Errors
 /// If the account's group or its mailbox's group does not respond.

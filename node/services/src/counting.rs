@@ -1,8 +1,8 @@
 //! Sales totals. The leader makes the ledger [count](marquee_ledger::turnover) each performance's sales.
 //!
-//! A performance is counted from its creation. Performances from older versions, or from a group that did not
-//! count, already have orders. Those are backfilled in small batches, so that buyers are not delayed. If a
-//! venue's time zone changes, its daily totals are recounted.
+//! A performance is counted from its creation. A performance created by an older version, or moved from a
+//! group at an older feature level, may already have uncounted orders. Those are backfilled in small batches,
+//! so that buyers are not delayed. If a venue's time zone changes, its daily totals are recounted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -57,7 +57,7 @@ impl Listener for Arrivals {
         });
         let mut changed = changed.peekable();
         if changed.peek().is_some() {
-            // One entry beyond the limit signals an overflow.
+            // Allow one entry beyond the limit, which signals the worker to scan all performances.
             let mut named = self.named.lock();
             let left = (NAMED_MAX + 1).saturating_sub(named.len());
             named.extend(changed.take(left));

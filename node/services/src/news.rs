@@ -29,10 +29,10 @@ use crate::telling::Telling;
 const LOOK: Duration = Duration::from_secs(10 * 60);
 /// The batch size for reading followers.
 const ACCOUNTS_READ: usize = 200;
-/// The time after which every node is assumed to know a new performance.
+/// The time after which a new performance is assumed to have been replicated to every node.
 const HEARD_MS: u64 = 10 * MINUTE_MS;
-/// The maximum duration of one pass over all accounts. Performances created during a pass are missing even
-/// from its last messages.
+/// The maximum duration of one pass over all accounts. A pass reads the catalog once, so even its last
+/// notifications omit the performances created meanwhile.
 const PASS_MS: u64 = 60 * MINUTE_MS;
 /// The maximum age of a performance that counts as new.
 const NEW_MS: u64 = 7 * 24 * 60 * MINUTE_MS;
@@ -104,8 +104,8 @@ struct Told<'t> {
 }
 
 impl Told<'_> {
-    /// Returns the announcement time up to which this notification covered an event's performances. One
-    /// listed performance stands for all of its event's.
+    /// Returns the announcement time up to which this notification covered an event's performances. If the
+    /// notification listed one performance of the event, it counts as covering all of them.
     fn until_ms(&self, dates: &[Date]) -> u64 {
         let is_named = dates.iter().any(|date| self.performances.contains(&date.performance.id));
         self.at_ms.saturating_sub(if is_named { HEARD_MS } else { HEARD_MS + PASS_MS })

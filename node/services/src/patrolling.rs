@@ -2,8 +2,8 @@
 //! upcoming performances.
 //!
 //! Checksums detect disk corruption. This detects memory errors and bugs that occurred before a page was
-//! checksummed. Past performances are left to backups and `marquee ledger verify`, because reading an
-//! unrepairable page stops the node, which last year's orders do not justify.
+//! checksummed. Past performances are left to backups and `marquee ledger verify`, because reading a corrupt
+//! page that cannot be repaired stops the node, and old orders are not worth that risk.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -15,10 +15,10 @@ use marquee_ledger::PerformanceId;
 use marquee_ledger::audit::Patrol;
 use marquee_state::partition::Partition;
 
-/// The orders read per step and the pause after each step, for at most 1,000 orders per second.
+/// The number of orders checked per step. With `PAUSE` after each step, at most 1,000 are checked per second.
 const ORDERS_AT_ONCE: usize = 100;
 const PAUSE: Duration = Duration::from_millis(100);
-/// The pause before each round.
+/// The pause before each pass over the upcoming performances.
 const REST: Duration = Duration::from_mins(10);
 
 /// Runs the consistency check forever, and counts the problems found in `violations`.

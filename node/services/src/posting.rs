@@ -139,8 +139,8 @@ pub async fn write_tickets(replica: &Replica, order: &Order, language: &str) -> 
     Ok(true)
 }
 
-/// Returns the message id for the next ticket resend, or `None` at the daily limit. Each day has a fixed set
-/// of ids, and an id is reused for a minute.
+/// Returns the message id for the next ticket resend, or `None` at the daily limit. Each day has one id per
+/// allowed resend. Requests within a minute get the same id, so they produce one e-mail.
 fn name_of_tickets(to: &EmailAddress, order: OrderId, now_ms: u64, written: &[Message]) -> Option<MessageId> {
     let day = (now_ms / DAY_MS).to_be_bytes();
     let name = |nth: u8| MessageId::of(to, &[b"tickets", &order.0.to_be_bytes(), &day, &[nth]]);
@@ -180,8 +180,8 @@ pub async fn post_all(replica: Replica, post: Arc<Post>, composer: Arc<dyn Compo
     worker.run_on_leader(start).await;
 }
 
-/// Sends up to `limit` messages that are due and commits the results. Returns the time until the next message is due, or `None`
-/// if the queue is empty.
+/// Sends up to `limit` messages that are due and commits the results. Returns the time until the next message
+/// is due, or `None` if the queue is empty.
 async fn send_due(
     worker: &Worker,
     replica: &Replica,
@@ -420,7 +420,7 @@ mod tests {
         sends.abort();
     }
 
-    /// Begins a shutdown while it composes a message.
+    /// A composer that starts a shutdown while it renders a message.
     struct Draining(Replica);
 
     impl Composer for Draining {
@@ -442,7 +442,7 @@ mod tests {
         assert_eq!((catcher.messages().len(), due.len()), (1, 1));
     }
 
-    /// Panics on messages to Eve.
+    /// A composer that panics on messages to `eve@example.org`.
     struct Panicking;
 
     impl Composer for Panicking {

@@ -30,8 +30,8 @@ const LONGEST: Duration = Duration::from_secs(30);
 const RETRY: Backoff = Backoff::exponential(Duration::from_secs(2), Duration::from_secs(512));
 /// The delay before a failed read or commit is retried.
 const PAUSE: Duration = Duration::from_secs(2);
-/// How long a message is retried. Any later, it might wake someone for something they have already read by
-/// e-mail.
+/// How long a message is retried. A later SMS or push could wake the recipient with news that they have
+/// already read by e-mail.
 const TRIED_MS: u64 = 2 * 3_600_000;
 
 /// Renders SMS and push messages.
@@ -132,7 +132,8 @@ async fn send(
     // The id includes the time, because serial numbers are reused after a restore from backup.
     let id = format!("{}_{}_{}", message.account, message.serial, message.written_ms);
     let answer = relay.send(&id, message.channel.name(), &dispatch, instant(replica.clock_ms())).await;
-    // Other client errors can be caused by a single recipient.
+    // Only these statuses indicate an outage of the relay. Other 4xx statuses can be caused by a single
+    // recipient.
     let is_outage = |status: StatusCode| matches!(status.as_u16(), 300..=399 | 401 | 403 | 404 | 500..);
     is_down.store(answer.as_ref().ok().is_none_or(|answer| is_outage(answer.status)), Ordering::Relaxed);
     Ok(match answer {

@@ -36,16 +36,16 @@ const DAY: (Time, Time) = (time(9, 0, 0, 0), time(20, 0, 0, 0));
 /// The time of day at which sending stops. It is later than the last due time, because checking and sending
 /// take a while.
 const NIGHT: Time = time(21, 0, 0, 0);
-/// The maximum time from a default reminder to the start: from 20:00 to the end of the next day, plus an hour
-/// for daylight saving time.
+/// The maximum time from a default reminder to the performance's start: from 20:00 to the end of the next
+/// day, plus an hour for daylight saving time.
 const AHEAD_MS: u64 = 29 * HOUR_MS;
 /// The maximum time from a reminder to the start if the organizer chose the longest lead time.
 const AHEAD_MAX_MS: u64 = AHEAD_MS + *REMINDER_HOURS.end() as u64 * HOUR_MS;
-/// No reminder is sent this close to the start, when people are already on their way.
+/// No reminder is sent this close to the performance's start, when people are already on their way.
 const TOO_LATE_MS: u64 = 2 * HOUR_MS;
-/// Orders placed less than this long before the reminder is due get none.
+/// An order gets the default reminder only if it was placed at least this long before the reminder is due.
 const JUST_MS: u64 = 12 * HOUR_MS;
-/// How long an extra reminder stays due.
+/// How long after its due time an extra (opt-in) reminder is still sent.
 const MADE_UP_MS: u64 = 24 * HOUR_MS;
 /// The minimum time between an extra reminder and the default reminder or the purchase.
 const APART_MS: u64 = 2 * HOUR_MS;

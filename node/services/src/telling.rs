@@ -18,7 +18,7 @@ use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::command::AT_ONCE_MAX;
 use marquee_state::messages::{Command, Draft, Note, Refusal};
 
-/// The timeout for a shard when other work is waiting.
+/// The timeout for a request to a shard, used when other work is waiting behind the request.
 pub(crate) const ANSWER_MAX: Duration = Duration::from_secs(3);
 /// How long an unresponsive shard is skipped.
 const SILENT: Duration = Duration::from_secs(10);
@@ -61,12 +61,13 @@ pub(crate) struct Telling {
     /// The progress of the account shards that need a separate notification.
     notes: Shards,
     failure: Option<Failure>,
-    /// Whether this pass missed some recipients, regardless of the shards' responses.
+    /// Whether some recipients could not be loaded in this pass.
     has_gap: bool,
 }
 
 impl Telling {
-    /// Creates a sender that shares the set of unresponsive shards with others.
+    /// Creates an instance whose requests time out, and that shares the set of unresponsive shards with other
+    /// instances.
     pub(crate) fn amid(silence: &Silence) -> Self {
         Self { silence: silence.clone(), has_successors: true, ..Self::default() }
     }
@@ -101,7 +102,7 @@ impl Telling {
         !self.letters.missing.contains(&shard_of(&draft.to)) && elsewhere(draft).is_none_or(is_noted)
     }
 
-    /// Records that some recipients could not be loaded, so this pass completes no shard.
+    /// Records that some recipients could not be loaded, so no shard is marked complete after this pass.
     pub(crate) fn fail(&mut self, failure: Failure) {
         self.has_gap = true;
         self.failure.get_or_insert(failure);

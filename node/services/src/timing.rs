@@ -170,9 +170,9 @@ fn time_at(starts_at_ms: u64, zone: &TimeZone, days: i16, minute: u16) -> Option
     u64::try_from(at.timestamp().as_millisecond()).ok()
 }
 
-/// Returns whether an unsent message should be sent for a performance. It is skipped if it was due before it
-/// was written or the performance was created, if it is long overdue, or if it was due before a start that
-/// has passed.
+/// Returns whether an unsent message should be sent for a performance. The message is skipped if its send
+/// time precedes its own or the performance's creation, if it is long overdue, or if it was meant for before
+/// the performance and the performance has started.
 fn is_on(message: &TimedMessage, performance: &Performance, at_ms: u64, now_ms: u64) -> bool {
     let starts_at_ms = performance.schedule.starts_at_ms;
     performance.status == PerformanceStatus::Scheduled

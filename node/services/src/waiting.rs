@@ -161,7 +161,7 @@ enum Step {
     Nothing,
     /// The seats are sold out again, so end the round. The next available seats start a new one.
     End,
-    /// Notify this many people.
+    /// Notify this many people on the waitlist.
     Call(u32),
 }
 

@@ -16,7 +16,7 @@ use crate::replica::Failure;
 /// Pagination cursor: a performance and the last order scanned in it.
 pub type OrderCursor = (PerformanceId, OrderId);
 
-/// Cursor position before the first order of a performance.
+/// The cursor value that starts a search at a performance's first order.
 pub const FROM_FIRST: OrderId = OrderId(0);
 
 /// An order search request.

@@ -48,7 +48,7 @@ impl SalesSum {
     /// Adds a performance's sales. Daily figures are limited to `period`.
     pub fn add(&mut self, turnover: Turnover, period: Period) {
         self.views += turnover.views();
-        // Counts are never negative once the turnover is complete.
+        // Counts are never negative once the ledger has counted all of the performance's orders.
         self.holds += u64::try_from(turnover.holds).unwrap_or(0);
         self.holds_bought += u64::try_from(turnover.holds_bought).unwrap_or(0);
         for (currency, sales) in turnover.sales {

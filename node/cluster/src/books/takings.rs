@@ -92,7 +92,7 @@ impl Takings {
 
     /// Adds the ledger's counters for a performance.
     pub fn add_turnover(&mut self, turnover: &Turnover) {
-        // Counts are never negative once the turnover is complete.
+        // Counts are never negative once the ledger has counted all of the performance's orders.
         let number = |count: i64| u64::try_from(count).unwrap_or(0);
         self.booked += number(turnover.booked);
         self.waiting += number(turnover.waiting);

@@ -62,14 +62,14 @@ pub struct Sight {
 }
 
 impl Sight {
-    /// Creates one from a full IP address. An IPv4-mapped IPv6 address is treated as IPv4.
+    /// Creates a prefix that covers exactly one IP address. An IPv4-mapped IPv6 address is treated as IPv4.
     #[must_use]
     pub fn whole(address: IpAddr) -> Self {
         let address = address.to_canonical();
         Self { address, known_bits: width(address) }
     }
 
-    /// Creates one from the first `known_bits` bits of an IP address.
+    /// Creates a prefix from the first `known_bits` bits of an IP address.
     #[must_use]
     pub fn prefix(address: IpAddr, known_bits: u8) -> Self {
         Self { address, known_bits: known_bits.min(width(address)) }

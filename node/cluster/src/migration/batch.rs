@@ -1,4 +1,4 @@
-//! Reads the data for one round of a move, in batches of bounded size.
+//! Reads the data for one copy round of a venue move, in batches of bounded size.
 //!
 //! Reads block, and a venue may be too large for memory. A separate thread therefore reads one snapshot and
 //! stays at most a few batches ahead of the sender. On a single-threaded runtime, as in simulations,
@@ -65,7 +65,7 @@ pub(super) struct Batch {
     bytes: usize,
 }
 
-/// The data that the destination already has.
+/// The data that the destination group of a venue move already has.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Known {
     /// The destination has all ledger changes up to this log index. 0 until the first full copy is done.
@@ -74,7 +74,8 @@ pub(super) struct Known {
     pub(super) items: BTreeMap<ItemName, u128>,
 }
 
-/// The source's final state, which the destination must match before it takes ownership.
+/// The venue's final state in the source group, which the destination group must match before it takes
+/// ownership.
 #[derive(Debug)]
 pub(super) struct SourceState {
     pub(super) digest: Digest,
@@ -112,7 +113,7 @@ fn is_one_thread() -> bool {
     matches!(Handle::current().runtime_flavor(), RuntimeFlavor::CurrentThread)
 }
 
-/// Returns the venue's current state. The venue must be frozen.
+/// Reads the checksums and counters that the destination must match. Sales of the venue must be frozen.
 pub(super) async fn bill(origin: &Origin, venue: u32) -> Result<SourceState, Halt> {
     let origin = origin.clone();
     let reading = move || {

@@ -30,7 +30,7 @@ const CLEARING_PAUSE: Duration = Duration::from_millis(5);
 /// Pause before retrying to record a finished move in the directory.
 const DIRECTORY_PAUSE: Duration = Duration::from_millis(20);
 
-/// Drives one attempt to move a venue.
+/// Drives one attempt to move a venue from this group (the source) to another (the destination).
 pub(super) struct Coordinator<'h> {
     replica: &'h Replica,
     origin: Origin,
@@ -45,7 +45,7 @@ pub(super) struct Coordinator<'h> {
     level_there: Level,
 }
 
-/// The state in which an attempt finds the venue.
+/// How far a venue move had progressed when the current attempt started.
 enum Begun {
     /// The venue is still selling here.
     Selling,
@@ -53,7 +53,7 @@ enum Begun {
     Frozen,
     /// The destination already owns the venue.
     Settled,
-    /// The destination has fenced off this epoch, because an earlier attempt began to cancel the move.
+    /// The destination permanently rejects this move, because an earlier attempt began to cancel the move.
     ShutOut,
 }
 

@@ -34,7 +34,7 @@ use crate::rpc::RpcRequest;
 
 const OFFICE: GroupId = GroupId(2);
 const HEIR: GroupId = GroupId(3);
-/// The epoch of the takeover. The stand-in receives the venue one epoch earlier.
+/// The epoch of the takeover. The simulated box office receives the venue one epoch earlier.
 const EPOCH: u64 = 2;
 
 /// Limits a node to one drill at a time, because a drill holds several copies of the venue in memory.
@@ -52,9 +52,11 @@ pub struct Played {
     pub tickets: u64,
     /// Duration of the takeover in milliseconds, excluding network and disk.
     pub takeover_ms: u64,
-    /// The fake orders as they were listed, each with its resolved conflict. Empty if nothing is on sale.
+    /// The fake orders as they were before conflict resolution, each with its resolved conflict. Empty if
+    /// nothing is on sale.
     pub conflicts: Vec<(Conflict, Order)>,
-    /// For each conflict, the holders of its seats at the new owner when it was listed; see [`SeatOwners`].
+    /// For each conflict, who had the order's seats in the new owner's ledger before conflict resolution; see
+    /// [`SeatOwners`].
     pub owners: Vec<Option<Vec<(u8, u128)>>>,
     /// Audit violations found in the two ledgers at the end.
     pub violations: Vec<String>,

@@ -58,7 +58,7 @@ enum Halt {
     /// The directory rejected a command.
     #[error("the directory rejected the command: {0}")]
     Directory(#[from] marquee_state::directory::Refusal),
-    /// The replica has no copy of the venue.
+    /// This node's replica of the source group does not contain the venue.
     #[error("this node's replica of the group does not contain the venue")]
     NoCopy,
     /// Another attempt or another leader has superseded this one.

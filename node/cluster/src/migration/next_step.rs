@@ -35,7 +35,8 @@ pub enum NextStep {
         /// The snapshot that the takeover was based on.
         base: Departure,
     },
-    /// Resolve the sales made after that snapshot, then delete the venue's rows and update the directory.
+    /// Resolve the sales that this group made after the takeover's snapshot, then delete the venue's rows and
+    /// update the directory.
     Reconcile {
         /// The epoch of the takeover.
         epoch: u64,
@@ -99,8 +100,8 @@ fn after_seizure(group: GroupId, placement: Placement, standing: Standing) -> Op
         Stage::Yielded(_) | Stage::Leaving | Stage::Gone if at == epoch => {
             Some(NextStep::Reconcile { epoch })
         }
-        // The venue has since moved back, so all conflicts were resolved. Only the directory update is
-        // missing.
+        // The venue has moved back to this group since the takeover, so all conflicts were resolved. Only the
+        // directory update is missing.
         Stage::Owned
         | Stage::Copied(_)
         | Stage::Departed(_)

@@ -1,10 +1,10 @@
 //! Resolves the sales that a group made after its venue was taken over.
 //!
-//! Two cases are automatic. An order that came to nothing is copied to the new owner so that its buyer can
-//! still see it. An order that is the same in both groups is not a conflict. All other orders wait for an
-//! operator's verdict. Each step is a single idempotent log entry. The new owner stores its response to an
-//! adoption under a key specific to the verdict, so a delayed message cannot adopt an order that has since
-//! been given up.
+//! Two cases are automatic. An order that ended with no valid tickets and no pending payment is copied to the
+//! new owner so that its buyer can still see it. An order that is the same in both groups is not a conflict.
+//! All other orders wait for an operator's verdict. Each step is a single idempotent log entry. The request
+//! that makes the new owner import (adopt) an order has one idempotency key per verdict, so a delayed request
+//! cannot import an order after the verdict has changed.
 //!
 //! Changes to halls and performances, kills, receipts, scans and reservations are not merged: the new owner's
 //! version wins. They are listed, and the rows are kept until an operator has reviewed them.
@@ -31,7 +31,8 @@ use crate::replica::{Failure, Replica, Snapshot};
 
 /// Number of orders fetched from the new owner per query.
 const ORDERS_AT_ONCE: usize = 200;
-/// Constant mixed with the order id and the verdict count to form an adoption's idempotency key.
+/// Mixed with the order id and the number of operator decisions to form the idempotency key for importing an
+/// order into the venue's new owner.
 const KEY: u128 = 0x6164_6f70_7469_6f6e_0000_0000_0000_0000;
 
 /// Resolves as many conflicts as possible. Once none remain, deletes the venue's rows and updates the
@@ -127,7 +128,8 @@ impl Account<'_> {
         Ok(known)
     }
 
-    /// Resolves an order's conflict unless it must wait for a verdict or a refund. Returns whether it did.
+    /// Resolves an order's conflict unless it must wait for an operator's decision or a refund. Returns
+    /// whether the conflict was resolved.
     async fn settle_one(&self, entry: &Entry, owners: Option<&Order>) -> Result<bool, Halt> {
         let Entry { conflict, order, .. } = entry;
         let end = match (conflict.verdict, conflict.origin) {
@@ -159,7 +161,7 @@ impl Account<'_> {
         Ok(true)
     }
 
-    /// Asks the venue's new owner to adopt an order.
+    /// Asks the group that now owns the venue to import an order into its ledger.
     async fn adopt(&self, entry: &Entry) -> Result<Result<Outcome, Refusal>, Halt> {
         let Entry { conflict, order, layout_version } = entry;
         let adoption = Adoption { order: order.clone(), layout_version: *layout_version, keeps_day: false };

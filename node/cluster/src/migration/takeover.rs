@@ -27,8 +27,8 @@ use crate::workers::Worker;
 /// Number of ids that the new owner skips, out of 2^40, because the source may keep allocating ids while
 /// disconnected.
 const COUNTER_GAP: u64 = 1 << 28;
-/// Gap added to change event stamps, so that the new owner's stamps exceed any that the source still
-/// produces.
+/// Added to the version numbers (stamps) of change events, so that the new owner's events supersede any that
+/// the disconnected source still produces.
 const STAMP_GAP: u64 = 1 << 32;
 
 /// Runs the takeovers that the directory assigns to this node for the replica's group. Runs until dropped.
@@ -120,8 +120,8 @@ impl Taking<'_> {
             | Stage::Gone
             | Stage::Yielded(_) => 0,
         };
-        // Randomness separates two coordinators that see the same state: the higher attempt number fences off
-        // the other.
+        // Add a random number, so that two coordinators that see the same state are unlikely to pick the same
+        // attempt number. The destination rejects the lower one.
         let [chance] = marquee_state::keys::random::<1>();
         send(self.replica, &origin, self.placement.venue, (epoch, self.to), earlier + 1 + u64::from(chance))
             .await?;

@@ -60,7 +60,7 @@ impl PictureStore {
         });
     }
 
-    /// Stores a master on node `to`, which may be this node. Returns whether it is durable there.
+    /// Stores a master image on node `to`, which may be this node. Returns whether it is durable there.
     pub(super) async fn send(self: Arc<Self>, to: NodeId, master: Bytes) -> bool {
         match self.net.as_ref().filter(|net| net.belonging.node() != to) {
             Some(net) => matches!(ask(net, to, &Request::Keep(master)).await, Some(Reply::Kept)),
@@ -68,8 +68,8 @@ impl PictureStore {
         }
     }
 
-    /// Fetches a master from the replicas of `groups`, nearest first. Then tries the other nodes, because the
-    /// venue may have moved from one of them.
+    /// Fetches a master image from the replicas of `groups`, nearest first. Then tries the other nodes,
+    /// because the venue may have moved from one of them.
     pub(super) async fn fetch(&self, hash: PictureHash, groups: &[GroupId]) -> Option<Bytes> {
         let (net, view) = (self.net.as_ref()?, self.context.views.now());
         let mut peers = net.others();

@@ -27,9 +27,9 @@ use crate::context::NodeContext;
 use crate::net::Net;
 use crate::replica::Failure;
 
-/// Subdirectory of the data directory for the masters that this node must keep.
+/// Subdirectory of the data directory for the master (full-size) images that this node must store durably.
 pub const KEPT: &str = "pictures";
-/// Subdirectory of the data directory for cached renditions and other groups' masters.
+/// Subdirectory of the data directory for cached resized images and for other groups' master images.
 const CACHED: &str = "picture-cache";
 const CACHED_BYTES_MAX: u64 = 1 << 30;
 /// Context string for deriving the image encryption key from the storage key.
@@ -62,7 +62,7 @@ pub enum ReplicateError {
     Failed(#[from] Failure),
 }
 
-/// Returns the directory of masters for a store. Its files are encrypted if the store is.
+/// Returns the directory of master images for a store. Its files are encrypted if the store is.
 #[must_use]
 pub fn kept_folder(options: &StoreOptions) -> Folder {
     folder(options, KEPT)
@@ -78,7 +78,7 @@ impl PictureStore {
         store
     }
 
-    /// Returns the masters that this node must keep, named by their hashes.
+    /// Returns the directory of master images that this node stores durably, named by their hashes.
     #[must_use]
     pub const fn kept(&self) -> &Folder {
         &self.kept
@@ -126,7 +126,7 @@ impl PictureStore {
         Err(ReplicateError::NoMajority { copies, voters })
     }
 
-    /// Returns a master from the local disk or else from a peer, or `None` if no reachable node has it.
+    /// Returns a master image from the local disk or else from a peer, or `None` if no reachable node has it.
     pub async fn master(self: &Arc<Self>, hash: PictureHash) -> Option<Bytes> {
         if let Some(master) = self.read(hash).await {
             return Some(master);
@@ -157,7 +157,7 @@ impl PictureStore {
         self.on_disk(read).await?.map(Bytes::from)
     }
 
-    /// Stores a master locally. Returns whether it is durable.
+    /// Stores a master image on this node's disk. Returns whether the write succeeded.
     async fn keep(self: &Arc<Self>, master: Bytes) -> bool {
         self.on_disk(move |store| store.kept.write(&PictureHash::of(&master).to_string(), &master))
             .await

@@ -16,13 +16,13 @@ use crate::replica::Replica;
 
 /// Interval for checking whether images, placements, replicas or peers have changed.
 const LOOK: Duration = Duration::from_millis(500);
-/// Interval for comparing the directory with the catalog even if nothing has changed.
+/// Interval for comparing the stored image files with the catalog even if nothing has changed.
 const COMPARE: Duration = Duration::from_secs(60);
 const FETCHES_MAX: usize = 4;
 /// Interval between garbage collections. Also the delay before the first, which gives a starting node time to
 /// load the catalog.
 const SWEEP: Duration = Duration::from_secs(60 * 60);
-/// Interval at which each referenced file is read, verified and touched.
+/// Interval at which each referenced file is read and verified, and its modification time is updated.
 const SCRUB: Duration = Duration::from_secs(24 * 60 * 60);
 /// An unreferenced file is deleted after being untouched for this long. Until then, its command may still be
 /// in flight, or a backup may be copying a state that references it.

@@ -1,4 +1,4 @@
-//! Predicts the effect of an operator command, using the same rules as the steward.
+//! Predicts the effect of an operator command, using the same rules as the rebalancer.
 //!
 //! A plan is accurate only as long as the nodes' status does not change. An [`Objection`] is the reason a
 //! command is rejected.
@@ -67,7 +67,7 @@ pub enum Step {
         /// The new leader.
         to: NodeId,
     },
-    /// A replica sets its state aside and copies that of another replica.
+    /// A replica replaces its diverged state with a copy of another replica's state.
     Reconciles {
         /// The group.
         group: GroupId,
@@ -110,7 +110,7 @@ pub enum Warning {
         /// The current leader.
         on: NodeId,
     },
-    /// A solo group cannot change leader, so its venues must be moved.
+    /// A solo group (a box office's group, with one voter) cannot change leader, so its venues must be moved.
     SoloStays {
         /// The group.
         group: GroupId,
@@ -159,7 +159,7 @@ pub enum Warning {
         /// The group.
         group: GroupId,
     },
-    /// The replica used for a takeover lacks the group's later changes.
+    /// A takeover loses the changes that the group made after the last entry of the replica being used.
     Loss {
         /// The group.
         group: GroupId,
@@ -238,7 +238,7 @@ pub enum Objection {
         /// The group's leader.
         on: NodeId,
     },
-    /// The group is shared, so it fails over automatically.
+    /// All replicas of the group vote, so it fails over automatically and needs no takeover.
     #[error("{0} is a shared group: it fails over automatically")]
     NotSolo(GroupId),
     /// The leader is alive, so the venue can be moved without data loss.

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::Ask;
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// Maximum number of grants per response.
+/// Maximum number of new or changed allotments whose details one response includes.
 const GRANTS_MAX: usize = 16;
 
 /// Fetches a branch's allotments.
@@ -35,7 +35,8 @@ pub struct BranchNews {
     pub rule: Option<StandingRule>,
     /// The branch's open allotments, each with whether the venue wants it returned.
     pub open: Vec<(Allotment, bool)>,
-    /// Up to `GRANTS_MAX` grants that the branch has not accepted or whose terms have changed.
+    /// The seats and terms of up to `GRANTS_MAX` allotments that the branch has not accepted yet or whose
+    /// terms have changed.
     pub grants: Vec<Grant>,
 }
 

@@ -90,8 +90,8 @@ impl Ask for LanguageOf {
     }
 }
 
-/// Checks whether a waitlist entry is still active, as far as the shard knows: the customer has not bought
-/// tickets since joining and has not unsubscribed.
+/// Checks whether a waitlist entry is still active, according to the queried shard: the customer has not
+/// bought tickets since joining and has not unsubscribed.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct WaitsStill {
     /// The customer's e-mail address.

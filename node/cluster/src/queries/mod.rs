@@ -168,7 +168,7 @@ queries! {
     Lists(Vec<EventList>) { ListsOf(ListsOf) }
     /// Reviews.
     Reviews(Vec<Review>) { ReviewsBy(ReviewsBy) }
-    /// Orders with their receipts.
+    /// Orders, each with the journal's hash chain link for its last change.
     Orders(Vec<(Order, Option<ChainLink>)>) { Orders(Orders), PaidAfter(PaidAfter) }
     /// A venue's catalog entities, each with the hash of its record.
     VenueItems(Vec<(ItemName, u128)>) { VenueItems(VenueItems) }
@@ -206,7 +206,7 @@ queries! {
     Unwanted(Unwanted) { UnwantedAt(UnwantedAt) }
     /// A recipient's language.
     Language(Option<String>) { LanguageOf(LanguageOf) }
-    /// Whether the queried condition holds.
+    /// The result of a yes-or-no query.
     Holds(bool) { WaitsStill(WaitsStill) }
     /// The event types that an account's webhook endpoints subscribe to.
     KindsWanted(Kinds) { KindsWanted(KindsWanted) }

@@ -9,7 +9,7 @@ use crate::books::finding::{self, OrderWish, OrdersFound};
 use crate::books::takings::{self, Takings};
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// Fetches orders with their receipts. Unknown ids are skipped.
+/// Fetches orders, each with the journal's hash chain link for its last change. Unknown ids are skipped.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Orders(pub Vec<OrderId>);
 

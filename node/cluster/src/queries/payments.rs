@@ -34,7 +34,7 @@ pub struct PaidAfter {
 }
 
 impl Ask for PaidAfter {
-    /// The receipts are always `None`.
+    /// The hash chain links are always `None`.
     type Answer = Vec<(Order, Option<ChainLink>)>;
 
     const READS_MANY: bool = true;

@@ -62,7 +62,8 @@ struct Parts {
     namespace: Arc<str>,
     context: Arc<NodeContext>,
     clock: Clock,
-    /// How far the log's timestamps are ahead of the true time.
+    /// How far the log's timestamps are ahead of the true time, after an operator has corrected a clock that
+    /// ran fast.
     ahead_ms: Arc<AtomicU64>,
     ledger: marquee_ledger::Options,
     level_max: Level,
@@ -75,7 +76,7 @@ pub struct ReplicaOptions {
     pub group: GroupOptions,
     /// The network to the group's other replicas.
     pub network: Arc<GroupNetwork>,
-    /// Whether this node founds the group, if it has no members yet.
+    /// Whether this node creates the group, if the group has no members yet.
     pub founds: bool,
     /// The ledger's cache sizes, and the initial limits of a new group.
     pub ledger: marquee_ledger::Options,
@@ -374,13 +375,13 @@ impl Replica {
         told.map(|(status, _is_homes)| status).ok_or(Failure::NotHome { group, home: None })
     }
 
-    /// Returns the group's current limits.
+    /// Returns the group's current sales limits, such as the maximum seats per hold.
     #[must_use]
     pub fn limits_now(&self) -> Limits {
         self.limits().ok().flatten().unwrap_or_else(|| self.first_limits())
     }
 
-    /// Returns the limits in this node's configuration, which a new group starts with.
+    /// Returns the sales limits in this node's configuration, which a new group starts with.
     #[must_use]
     pub fn first_limits(&self) -> Limits {
         self.0.ledger.into()
@@ -433,7 +434,7 @@ impl Replica {
         }
     }
 
-    /// Returns the group's limits, if a command has set them.
+    /// Returns the group's sales limits, if a command has set them.
     fn limits(&self) -> Result<Option<Limits>, Failure> {
         Ok(self.snapshot()?.ledger()?.limits()?)
     }

@@ -24,7 +24,8 @@ impl Snapshot {
         Ok(Reader::open(&self.state, &self.namespace)?)
     }
 
-    /// Returns a reader for a ledger whose tables were set aside under other names.
+    /// Returns a reader for a ledger whose tables were saved under other names, as happens after a
+    /// divergence.
     ///
     /// # Errors
     /// If reading the state fails.

@@ -6,11 +6,12 @@ use tokio::time::Instant;
 
 use super::{WorkerId, WorkerStatus};
 
-/// The number of consecutive failures from which a worker can count as failing.
+/// The minimum number of consecutive failures before a worker is reported as failing.
 const FAILURES_MIN: u32 = 3;
 /// Errors are normal during an election, so they count only after this long without a success.
 const ERRORS_TOLERATED: Duration = Duration::from_secs(60);
-/// Panics expire after this long without another one. Otherwise a worker with nothing left to do would never recover.
+/// Panics expire after this long without another one. Otherwise a worker with nothing left to do would never
+/// recover.
 const PANICS_EXPIRE: Duration = Duration::from_mins(5);
 
 pub(super) struct Health {
@@ -18,7 +19,7 @@ pub(super) struct Health {
     pub(super) rounds: u32,
     /// The node is shutting down.
     pub(super) is_closed: bool,
-    /// The term in which the loop was started has ended.
+    /// The Raft leadership term in which the loop was started has ended.
     pub(super) is_deposed: bool,
     last_success: Instant,
     /// Consecutive errors.
@@ -33,7 +34,8 @@ pub(super) struct Health {
 struct PanicStreak {
     length: u32,
     last: Instant,
-    /// A streak of item panics ends only by expiring: other items and the rounds around them succeed all along.
+    /// Whether the panics came from single items rather than the whole loop. Such a streak ends only by
+    /// expiring, because other items keep succeeding meanwhile.
     is_of_items: bool,
 }
 
@@ -80,7 +82,8 @@ impl Health {
         self.errors = self.errors.saturating_add(1);
     }
 
-    /// `crashes` counts recent crashes even if rounds succeeded in between, which also makes a crash loop visible.
+    /// Records a crash of the loop. `crashes` counts recent crashes even if work succeeded in between, so
+    /// that a crash loop is reported.
     pub(super) fn crashed(&mut self, crashes: u32, is_panic: bool) {
         self.restarts += 1;
         self.panics += u64::from(is_panic);
@@ -92,7 +95,8 @@ impl Health {
         self.extend_streak(1, true);
     }
 
-    /// Whether panics hold back the time of the last success. One or two item panics do not.
+    /// Returns whether recent panics are serious enough to stop `last_success` from advancing. One or two
+    /// panics of single items are not.
     fn is_crashing(&self) -> bool {
         self.streak.is_some_and(|streak| !streak.is_of_items || streak.length >= FAILURES_MIN)
     }

@@ -1,12 +1,15 @@
 //! Supervises background work.
 //!
-//! A [`Worker`] has a name and runs a loop, [on every replica](Worker::run) or [on the leader only](Worker::run_on_leader). If the
-//! loop panics or returns unexpectedly, it is restarted with backoff. The loop marks each unit of work as a [round](Worker::round)
-//! and is idle in between. Rounds determine the worker's [status](WorkerStatus), and a shutdown waits for them.
+//! A [`Worker`] has a name and runs a loop, [on every replica](Worker::run) or [on the leader
+//! only](Worker::run_on_leader). If the loop panics or returns unexpectedly, it is restarted with backoff.
+//! The loop marks each unit of work as a [round](Worker::round) and is idle in between. Rounds determine the
+//! worker's [status](WorkerStatus), and a shutdown waits for them.
 //!
-//! A loop must be safe to cancel and to restart at any `await`: its pending work belongs in the replicated state.
+//! A loop must be safe to cancel and to restart at any `await`: its pending work belongs in the replicated
+//! state.
 //!
-//! **Architecture invariant**: supervision uses no randomness and only tokio's clock, so simulations stay deterministic.
+//! **Architecture invariant**: supervision uses no randomness and only tokio's clock, so simulations stay
+//! deterministic.
 
 mod health;
 #[cfg(test)]
@@ -32,7 +35,7 @@ use tokio_util::sync::CancellationToken;
 
 /// Delays between restarts.
 const RESTART: Backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(30));
-/// A loop that ran this long starts again from the shortest restart delay.
+/// If a loop ran this long before crashing, its restart backoff is reset.
 const STABLE_AFTER: Duration = Duration::from_secs(60);
 /// How long rounds in progress may continue after a shutdown begins.
 const DRAIN_MAX: Duration = Duration::from_secs(2);
@@ -40,7 +43,8 @@ const DRAIN_POLL: Duration = Duration::from_millis(5);
 /// The gossip key that lists a node's failing workers, separated by commas. It is absent if there are none.
 const FAILING_KEY: &str = "failing-workers";
 const GOSSIP_INTERVAL: Duration = Duration::from_secs(1);
-/// Limits the gossip value, and with it the findings that one node can cause.
+/// Maximum number of failing workers listed in gossip. It also bounds the warnings that one node can cause on
+/// others.
 const FAILING_MAX: usize = 64;
 
 /// The workers of a node.
@@ -48,8 +52,8 @@ const FAILING_MAX: usize = 64;
 pub struct Workers(Mutex<BTreeMap<WorkerId, Arc<Mutex<Health>>>>);
 
 impl Workers {
-    /// Returns the handle of a group's worker, or of a node-wide one. Handles with the same group and name share their status.
-    /// The name consists of lowercase ASCII letters and hyphens.
+    /// Returns the handle of a group's worker, or of a node-wide one. Handles with the same group and name
+    /// share their status. The name consists of lowercase ASCII letters and hyphens.
     #[must_use]
     pub fn register(&self, group: Option<GroupId>, name: &'static str) -> Worker {
         let id = WorkerId { group, name: name.to_owned() };
@@ -69,8 +73,8 @@ impl Workers {
         self.statuses().into_iter().filter(|status| status.is_failing).map(|status| status.id).collect()
     }
 
-    /// Stops the workers of all groups from starting rounds, and waits up to two seconds for the rounds in progress. The caller
-    /// then cancels their tasks.
+    /// Stops the workers of all groups from starting rounds, and waits up to two seconds for the rounds in
+    /// progress. The caller then cancels their tasks.
     pub async fn drain_groups(&self) {
         let all = self.0.lock().clone();
         let drains = all.iter().filter(|(id, _health)| id.group.is_some()).map(|(id, health)| {
@@ -137,8 +141,8 @@ impl std::fmt::Display for WorkerId {
 pub struct WorkerStatus {
     /// The worker's group and name.
     pub id: WorkerId,
-    /// True after three consecutive crashes, after three item panics less than five minutes apart, or after at least three errors
-    /// and a minute without a success.
+    /// True after three consecutive crashes, after three item panics less than five minutes apart, or after
+    /// at least three errors and a minute without a success.
     pub is_failing: bool,
     /// Time since the last success. Zero while a healthy worker is idle, or waits to become the leader.
     pub since_success: Duration,
@@ -148,7 +152,7 @@ pub struct WorkerStatus {
     pub panics: u64,
 }
 
-/// An item's work panicked. The panic has been logged and counted.
+/// Error returned when processing one item panicked. The panic has been logged and counted.
 #[derive(Debug, thiserror::Error)]
 #[error("internal error")]
 pub struct Panicked;
@@ -168,14 +172,14 @@ impl Worker {
         Self { leadership: Some(leadership), ..self }
     }
 
-    /// For a loop that returns by itself when `stopping` is cancelled: it is not restarted then.
+    /// Sets the stop token. A loop that returns after `stopping` is cancelled is not restarted.
     #[must_use]
     pub fn until(self, stopping: CancellationToken) -> Self {
         Self { stopping, ..self }
     }
 
-    /// Runs the loop that `start` creates, and creates another after a panic or an unexpected exit. Returns only if the loop ends
-    /// after its replica was closed or its [stop token](Self::until) was cancelled.
+    /// Runs the loop that `start` creates, and creates another after a panic or an unexpected exit. Returns
+    /// only if the loop ends after its replica was closed or its [stop token](Self::until) was cancelled.
     pub async fn run<F: Future<Output = ()>>(&self, mut start: impl FnMut() -> F) {
         let _running = Running(self);
         let mut crashes = 0_u32;
@@ -200,8 +204,9 @@ impl Worker {
         }
     }
 
-    /// Like [`run`](Self::run), but only while this node leads the group. Each term gets a fresh loop. When the term ends, rounds in
-    /// progress finish before the loop is dropped, so that they can commit what they sent. Returns when the replica is closed.
+    /// Like [`run`](Self::run), but only while this node leads the group. Each term gets a fresh loop. When
+    /// the term ends, rounds in progress finish before the loop is dropped, so that they can commit what they
+    /// sent. Returns when the replica is closed.
     pub async fn run_on_leader<F: Future<Output = ()>>(&self, mut start: impl FnMut() -> F) {
         let Some(mut views) = self.leadership.clone() else { return self.run(start).await };
         while let Ok(term) = views.wait_for(|view| view.is_home).await.map(|view| view.term) {
@@ -221,7 +226,8 @@ impl Worker {
         }
     }
 
-    /// Does one unit of work and records its result. While the worker drains, the work is not started and this never returns.
+    /// Does one unit of work and records its result. During a shutdown or after a loss of leadership, the
+    /// work is not started and the future never resolves.
     ///
     /// # Errors
     /// The error of `work`. The caller logs it and retries.
@@ -242,8 +248,8 @@ impl Worker {
         self.try_round(work.map(Ok::<T, Infallible>)).map(|Ok(done)| done)
     }
 
-    /// Does a [round](Self::round) if this node leads the group. For loops that poll on every replica and whose rounds handle a
-    /// change of leader themselves.
+    /// Does a [round](Self::round) if this node leads the group. For loops that poll on every replica and
+    /// whose rounds handle a change of leader themselves.
     pub fn leader_round<T>(&self, work: impl Future<Output = T>) -> impl Future<Output = Option<T>> {
         let is_leader = self.leadership.as_ref().is_none_or(|views| views.borrow().is_home);
         if !is_leader {
@@ -252,7 +258,8 @@ impl Worker {
         OptionFuture::from(is_leader.then(|| self.round(work)))
     }
 
-    /// Processes one item, such as an e-mail or a payment, so that its panic affects neither the loop nor other items.
+    /// Processes one item, such as an e-mail or a payment, so that its panic affects neither the loop nor
+    /// other items.
     ///
     /// # Errors
     /// If `work` panicked. The caller schedules the item for a retry.
@@ -279,17 +286,18 @@ impl Worker {
         result
     }
 
-    /// Records a success outside a round.
+    /// Records a success of work that does not run inside [`round`](Self::round).
     pub fn succeeded(&self) {
         self.health().succeeded();
     }
 
-    /// Records an error outside a round.
+    /// Records an error of work that does not run inside [`round`](Self::round).
     pub fn failed(&self) {
         self.health().failed();
     }
 
-    /// Like [`busy`](Self::busy), but never returns while the worker drains. Otherwise it returns without yielding.
+    /// Like [`busy`](Self::busy), but never resolves during a shutdown or after a loss of leadership.
+    /// Otherwise it resolves without yielding.
     pub async fn admit(&self) -> Busy<'_> {
         let busy = self.busy();
         if self.is_draining() {
@@ -299,7 +307,8 @@ impl Worker {
         busy
     }
 
-    /// Marks work in progress that spans several iterations of the loop. A drain waits until the guard is dropped.
+    /// Marks work in progress that spans several iterations of the loop. A drain waits until the guard is
+    /// dropped.
     #[must_use]
     pub fn busy(&self) -> Busy<'_> {
         self.health().begin_round();

@@ -50,10 +50,10 @@ use self::shelves::Shelves;
 const WRITER_HEAP_BYTES: usize = 24 << 20;
 /// How long a location's time zone is cached. It can change as venues are added and removed.
 const ZONE_FOR: Duration = Duration::from_secs(600);
-/// How long shelves are cached. They become stale as seats sell and shows start.
+/// How long the themed event lists are cached. They become stale as seats sell and shows start.
 const SHELVES_FOR: Duration = Duration::from_secs(10);
-/// Up to this many events, every catalog change invalidates the cached shelves. A larger catalog changes too
-/// often for that.
+/// Up to this many events, every catalog change invalidates the cached themed event lists. A larger catalog
+/// changes too often for that.
 const SMALL_CATALOG: usize = 200;
 
 /// The node's search index, with its caches and indexing progress.
@@ -70,7 +70,7 @@ pub struct Finder {
     /// Time zones, cached per half degree of latitude and longitude.
     zones: Cache<(i32, i32), TimeZone>,
     nearby: Nearby,
-    /// Shelves, cached per catalog generation and tenth of a degree.
+    /// Themed event lists, cached per catalog generation and per tenth of a degree of latitude and longitude.
     shelves: Cache<(u64, Option<[i32; 2]>), Arc<Shelves>>,
 }
 

@@ -21,7 +21,8 @@ const CELLS_IN_RADIUS: f64 = 10.0;
 const RADIUS_USUAL_KM: f64 = 100.0;
 /// Kilometers per degree of latitude.
 const DEGREE_KM: f64 = 111.2;
-/// Beyond this radius or this latitude, any change anywhere invalidates a cached result.
+/// For a larger search radius, or beyond `POLAR_DEG` of latitude, any index change invalidates a cached
+/// result.
 const REACH_MAX_KM: f64 = 500.0;
 const POLAR_DEG: f64 = 80.0;
 /// The total number of cached candidates, about ten megabytes.

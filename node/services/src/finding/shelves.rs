@@ -17,13 +17,13 @@ use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::query::ListedEvent;
 
-/// The maximum number of events on a shelf.
+/// The maximum number of events in one themed list.
 pub const SHELF_EVENTS: usize = 6;
 /// The number of nearest venues considered.
 pub const VENUES_MAX: usize = 100;
 /// The number of upcoming performances considered per venue.
 pub const DATES_EACH_MAX: usize = 500;
-/// Venues beyond this distance are considered only if there is none within it.
+/// Venues beyond this distance are considered only if no nearer venue has upcoming performances.
 const NEAR_KM: f64 = 100.0;
 const HOUR_MS: u64 = 3_600_000;
 /// How long an event counts as just announced.
@@ -56,7 +56,8 @@ pub const fn has_few(free: Free) -> bool {
 }
 
 impl Shelves {
-    /// Builds the shelves for a location. Without one, uses the venues with the soonest performances.
+    /// Builds the themed lists for a location. Without a location, uses the venues with the soonest
+    /// performances.
     #[must_use]
     pub fn around(
         catalog: &CatalogIndex,

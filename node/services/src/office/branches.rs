@@ -25,9 +25,9 @@ use crate::selling::{NotDone, misplaced};
 const ROUND: Duration = Duration::from_millis(500);
 /// The timeout for a request to the venue. It is short so that a restored connection is used promptly.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
-/// The maximum number of entries per report.
+/// The maximum number of sales and voids that a branch reports to its venue in one command.
 const ENTRIES_MAX: u32 = 200;
-/// The number of rounds between catalog scans for performances that match a standing rule.
+/// The number of rounds between catalog scans for performances that the branch is allotted automatically.
 const ROUNDS_PER_LOOK: u32 = 10;
 
 /// Synchronizes a group's branches whenever this node is its leader. Never returns.
@@ -96,7 +96,8 @@ impl Keeper<'_> {
 
     async fn round(&mut self) -> Result<(), NotDone> {
         let (replica, branch) = (self.replica, self.branch);
-        // Read these before querying the venue. Any that the venue then does not list, it has reclaimed.
+        // Read the branch's allotments before querying the venue. Any that the response then omits have been
+        // reclaimed by the venue.
         let held: Vec<Consignment> = read(replica, |ledger| {
             let open = ledger.open_allotments(branch)?.into_iter();
             open.filter_map(|(id, _performance)| ledger.consignment(branch, id).transpose()).collect()
@@ -136,7 +137,7 @@ impl Keeper<'_> {
              recall it with accept_loss");
         }
         if !held.is_relinquished && (has_forgotten || self.is_to_give_back(&held, is_wanted)?) {
-            // A later round reads the final entries together with this mark, and reports them.
+            // A later round sees that the allotment is relinquished, and reports its final sales.
             let act = if has_forgotten { BranchAct::Relinquish(id) } else { giving_back(self.replica, id) };
             self.here(act).await?;
         }

@@ -12,7 +12,8 @@ use ring::digest::{SHA256, digest};
 use crate::selling::codes::{TicketClaims, TicketKeys};
 use crate::selling::{NotDone, misplaced};
 
-/// A door without explicit performances admits to those that start within this time before or after now.
+/// A scanner that is not assigned to specific performances accepts tickets for those that start within this
+/// time before or after now.
 const TODAY_MS: u64 = 12 * 3_600_000;
 
 /// Verifies a ticket code and returns its claims, if it belongs to this office's venue.
@@ -26,8 +27,8 @@ pub fn read(keys: &TicketKeys, office: OfficeId, code: &str) -> Result<TicketCla
     keys.verify(code, 0).map_err(|_not_ours| Denial::Forged)
 }
 
-/// Returns whether a door admits to `performance`. It must be in `named`, or be one of today's performances
-/// if `named` is empty. On a day without performances, any is accepted.
+/// Returns whether a scanner accepts tickets for `performance`. The performance must be in `named`, or be one
+/// of today's performances if `named` is empty. On a day without performances, any is accepted.
 #[must_use]
 pub fn is_for(replica: &Replica, named: &[PerformanceId], performance: PerformanceId) -> bool {
     if !named.is_empty() {

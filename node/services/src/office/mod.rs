@@ -1,4 +1,4 @@
-//! Box office services below HTTP. The rules are in the [ledger](marquee_ledger::office).
+//! Box office services, independent of HTTP. The rules are in the [ledger](marquee_ledger::office).
 //!
 //! [`staff`] authenticates office members. [`door`] verifies ticket codes and encrypts guest names for
 //! scanners. [`branches`] synchronizes a branch with its venue. A till's devices are its [`printer`], its

@@ -2,7 +2,7 @@
 //!
 //! Printers do not acknowledge jobs. The status is queried before and after a job, and the job counts as
 //! printed if both are healthy. Otherwise the whole job is sent again later, so a ticket may be printed
-//! twice. It still admits only once.
+//! twice. The ticket can still be used only once.
 
 use std::io;
 use std::net::SocketAddr;

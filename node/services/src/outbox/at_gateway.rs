@@ -88,7 +88,8 @@ impl Outbox {
     }
 }
 
-/// Returns whether a retry is pointless. An object that the gateway refuses to return is not Marquee's.
+/// Returns whether a retry is pointless. If the gateway refuses to return a payment, refund or dispute, it
+/// does not belong to Marquee.
 fn is_in_vain(error: &GatewayError, what: &str) -> bool {
     tracing::debug!(%error, "failed to fetch {what} from the gateway");
     error.fate() == Fate::Refused

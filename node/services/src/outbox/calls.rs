@@ -14,7 +14,8 @@ use marquee_state::levels;
 
 use super::{Outbox, Pause};
 
-/// The number of attempts before the first interim entry, reached after about 13 seconds.
+/// The number of gateway calls before an unfinished payment or refund is first written to the order's call
+/// log, reached after about 13 seconds.
 const TRIES_MIN: u32 = 8;
 
 /// The calls that this leader has made for one payment or refund.
@@ -38,14 +39,14 @@ impl Outbox {
         Calls { refund, from_ms: self.0.replica.now_ms(), tries: 0, said: String::new() }
     }
 
-    /// Logs the finished calls if there was more than one.
+    /// Writes the final entry to the order's call log, if the task needed more than one gateway call.
     pub(super) async fn end_calls(&self, order: OrderId, calls: &Calls) {
         if calls.tries > 1 {
             self.keep_calls(order, calls, 0).await;
         }
     }
 
-    /// Writes an interim entry each time the number of attempts doubles.
+    /// Writes an interim entry to the order's call log each time the number of attempts doubles.
     pub(super) async fn go_on_with_calls(&self, order: OrderId, calls: &Calls, pause: &Pause) {
         if calls.tries >= TRIES_MIN && calls.tries.is_power_of_two() {
             // The pause is at most 30 seconds, so the cast cannot truncate.

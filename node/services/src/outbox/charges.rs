@@ -55,7 +55,8 @@ impl Outbox {
     /// Calls the gateway until the payment's final result is known. Returns `None` if there is nothing left
     /// to report to the ledger.
     ///
-    /// `busy` stays set after the last gateway call, so that a shutdown also waits for its report.
+    /// `busy` stays set after the last gateway call, so that a shutdown also waits until the result is
+    /// reported to the ledger.
     async fn end_of_charge<'o>(
         &'o self,
         task: &Charge,
@@ -121,7 +122,8 @@ impl Outbox {
                     }
                     // The gateway no longer has the intent.
                     Fate::Refused if known.is_some() => (known, in_doubt) = (None, Some(Instant::now())),
-                    // A previous leader may have charged with different parameters. If so, its intent counts.
+                    // A previous leader may have charged with different parameters. If so, use the payment
+                    // intent that it created.
                     Fate::Refused if standing == Standing::Wanted => {
                         match gateway.find(request.order.clone()).await {
                             Ok(Some(intent)) => {

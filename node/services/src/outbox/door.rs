@@ -102,7 +102,8 @@ impl Incoming {
 }
 
 impl Tasks {
-    /// Makes [`next`](Self::next) point to the table first.
+    /// Makes the next call of [`next`](Self::next) return `InTable`, so that the outbox rereads the task
+    /// table.
     pub(super) fn rescan(&self) {
         self.overflow.happened.store(true, Ordering::Release);
     }

@@ -33,8 +33,8 @@ impl Outbox {
                 worker.round(self.free_lapsed()).await;
                 at_start_ms = u64::MAX;
             }
-            // The next expiry time arrives before the command's response. If it did not, the log's time is
-            // behind, so retry shortly.
+            // The ledger reports the next expiry time before it answers the command. If it reported none, the
+            // log's time has not reached the expiry yet, so retry shortly.
             let wait = Duration::from_millis(next_ms.saturating_sub(now_ms)).clamp(SHORTEST, LONGEST);
             tokio::select! {
                 changed = next.changed() => if changed.is_err() { return },

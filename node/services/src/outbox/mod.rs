@@ -76,7 +76,7 @@ const UNDER_WAY_MAX: usize = 100_000;
 const TASKS_READ: usize = 1_000;
 /// The number of orders of a canceled performance that one command cancels.
 const CANCELLED_AT_ONCE: u32 = 200;
-/// The number of settled payments cached, so that a redundant webhook costs no command.
+/// The number of settled payments cached, so that a redundant webhook causes no ledger command.
 const SETTLED_REMEMBERED: u64 = 200_000;
 const TASKS_WORKER: &str = "outbox-tasks";
 
@@ -116,7 +116,8 @@ struct Work {
     stopping: CancellationToken,
 }
 
-/// The dispatcher's progress. It survives a restart of the dispatcher, so that no task runs twice at the same time.
+/// The dispatcher's progress. It survives a restart of the dispatcher, so that no task runs twice at the same
+/// time.
 struct Dispatch {
     tasks: door::Tasks,
     places: Arc<Semaphore>,
@@ -136,10 +137,10 @@ enum End {
 /// Whether a task may already have been started.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Asked {
-    /// It has not: it was committed while this outbox was running.
+    /// The task is new: it was committed while this outbox was running.
     NotYet,
-    /// It may have: it was read from the table or moved here with its venue. A previous leader may have been
-    /// executing it, and may have captured money without recording it.
+    /// The task may have been started: it was read from the table or moved here with its venue. A previous
+    /// leader may have been executing it, and may have captured money without recording it.
     Perhaps,
 }
 
@@ -184,7 +185,7 @@ impl Outbox {
         self.supervise("order-notices", |outbox, worker| async move { outbox.bring_notices(&worker).await });
     }
 
-    /// Runs a loop as a supervised worker until the outbox rests.
+    /// Runs a loop as a supervised worker until the outbox stops.
     fn supervise<F: Future<Output = ()> + Send>(
         &self,
         name: &'static str,
@@ -311,8 +312,8 @@ impl Outbox {
         Some(())
     }
 
-    /// Retries a task after a panic. The interrupted attempt may have reached the gateway, so the retry resumes the task as a new
-    /// leader would.
+    /// Executes a task, and retries it after a panic. The interrupted attempt may have reached the gateway,
+    /// so the retry resumes the task as a new leader would.
     async fn carry_out_isolated(&self, number: u64, (task, mut asked): (Task, Asked)) {
         let mut pause = Pause::new();
         while self.0.worker.isolate(self.carry_out(number, (task.clone(), asked))).await.is_err() {

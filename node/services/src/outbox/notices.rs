@@ -28,10 +28,10 @@ use crate::telling::{Silence, Telling};
 pub(super) const WAITING_MAX: usize = 4_096;
 /// The batch size for reading the orders of a rescheduled performance.
 const ORDERS_READ: usize = 500;
-/// The highest ticket serial for which a transfer offer is e-mailed, so that one ticket cannot be used to
-/// spam strangers.
+/// Transfer offers are e-mailed only up to this ticket serial number, which increases with each transfer, so
+/// that one ticket cannot be used to spam strangers.
 const OFFERED_MAX: u32 = 10;
-/// The interval between scans for notifications left in the table.
+/// The interval between scans of the task table for notifications that failed or did not fit in the queue.
 const LEFT_PAUSE: Duration = Duration::from_secs(10);
 
 /// A notification with its task number.
@@ -135,7 +135,7 @@ impl Outbox {
         }
     }
 
-    /// Returns the next batch of notifications from the table. Wraps around at the end.
+    /// Returns the next batch of notifications from the task table. Wraps around at the end.
     fn left(&self, looked: &mut u64) -> Vec<Noticed> {
         if *looked == 0 {
             self.0.notices_left.store(false, Ordering::Release);
@@ -234,7 +234,8 @@ impl Outbox {
     }
 }
 
-/// Processes items together, and one at a time after a panic, so that one item cannot block the others. Returns false after a panic.
+/// Processes items together, and one at a time after a panic, so that one item cannot block the others.
+/// Returns false after a panic.
 pub(super) async fn process_batch<'i, T, F: Future<Output = ()>>(
     worker: &Worker,
     items: &'i [T],

@@ -126,7 +126,7 @@ fn told(
     let event = happening.event.or_else(|| shown.map(|shown| shown.event));
     let seller = match event.and_then(|event| catalog.event_or_draft(event)) {
         Some(event) => Seller::Account(event.stamp.owner),
-        // An event exists as long as it has performances, so it has not been replicated here yet.
+        // The performance exists, so its event must too. The event has not been replicated to this node yet.
         None if shown.is_some() => Seller::Unknown,
         None => Seller::Nobody,
     };

@@ -38,7 +38,8 @@ impl Outbox {
     /// Calls the gateway until the refund's final result is known. Returns `None` if there is nothing left to
     /// report to the ledger.
     ///
-    /// `busy` stays set after the last gateway call, so that a shutdown also waits for its report.
+    /// `busy` stays set after the last gateway call, so that a shutdown also waits until the result is
+    /// reported to the ledger.
     async fn end_of_refund<'o>(
         &'o self,
         task: Payback,

@@ -308,7 +308,8 @@ async fn refund_pending_for_a_day_is_not_paid_twice() {
 async fn a_payment_that_panics_is_reported_and_resumed() {
     let stage = Stage::<Forgetful>::new().await;
     stage.gateway.0.lock().panics = true;
-    // The outbox reads the empty table first, so the task arrives as a new one and is charged without a lookup.
+    // The outbox reads the empty table first, so the task arrives as a new one and is charged without a
+    // lookup.
     stage.outbox.begin();
     tokio::time::sleep(Duration::from_secs(1)).await;
     let order = stage.buy_both_seats().await;

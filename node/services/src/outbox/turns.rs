@@ -11,9 +11,10 @@ use marquee_state::levels;
 
 use super::Outbox;
 
-/// A call that takes longer than this is assumed to be queued.
+/// A gateway call that takes longer than this is assumed to be waiting for the rate limiter.
 const IN_LINE: Duration = Duration::from_secs(20);
-/// A hold is extended when it has less time left than this. It exceeds the maximum backoff plus [`IN_LINE`].
+/// A hold is extended when it has less time left than this. The value exceeds the maximum retry backoff plus
+/// [`IN_LINE`].
 const LEFT_MS_MIN: u64 = 60_000;
 
 impl Outbox {

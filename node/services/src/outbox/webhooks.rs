@@ -9,7 +9,8 @@ use marquee_payments::{EventKind, GatewayEvent, IntentStatus, WebhookError};
 use super::calls::{intent_words, refund_words};
 use super::{End, Outbox, charges, refunds};
 
-/// The number of a delivery's events that are processed concurrently, so that they share log entries.
+/// The number of events from one webhook request that are processed concurrently, so that they share log
+/// entries.
 const AT_ONCE: usize = 512;
 
 /// The reason a webhook delivery was not accepted.

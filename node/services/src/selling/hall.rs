@@ -17,7 +17,7 @@ use super::tables;
 
 /// The total number of seats in cached maps, at about 70 bytes each.
 const SEATS_KEPT_MAX: u64 = 500_000;
-/// The fixed cache cost of a map, measured in seats.
+/// The cache weight of a seat map's fixed overhead, as an equivalent number of seats.
 const MAP_BASE_SEATS: u32 = 64;
 const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 

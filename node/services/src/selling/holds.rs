@@ -65,8 +65,8 @@ impl Selling {
         Ok(self.0.unpaid.ask(wish, key, now_ms)?)
     }
 
-    /// Submits a command for seats that were counted. If the outcome is unknown, the seats still count toward
-    /// the limit, so disconnecting early does not bypass it.
+    /// Submits a command whose seats were counted toward the network's unpaid-seat limit. If the outcome is
+    /// unknown, the seats still count toward the limit, so disconnecting early does not bypass it.
     pub(super) async fn ask_for(
         &self,
         asked: Option<&Asked>,

@@ -31,7 +31,7 @@ use super::live::{Base, Live, SeatWatch};
 
 /// The timeout for starting a subscription.
 const BEGIN_MAX: Duration = Duration::from_secs(5);
-/// The delay before resubscribing. It doubles up to `LONGEST_PAUSE`.
+/// Delays between attempts to resubscribe.
 const RETRY: Backoff = Backoff::exponential(Duration::from_millis(20), Duration::from_secs(1));
 /// The interval for checking whether there are still watchers.
 const LOOK: Duration = Duration::from_secs(15);
@@ -237,7 +237,7 @@ impl Mirror {
 enum Taken {
     /// There is nothing to forward.
     NoNews,
-    /// A change to forward, which covers all sequence numbers from this one on.
+    /// A change to forward, with the first sequence number that it covers.
     Changed(u64, SeatChange),
     /// The snapshot is of a different seat map or is older than the known state, so watchers must be reset.
     Other,

@@ -18,7 +18,7 @@ use tokio::time::Instant;
 use super::unpaid::{Network, is_paid};
 use super::{NotDone, Selling, misplaced};
 
-/// An order with the receipt that proves its current state.
+/// An order with its receipt: the journal's hash chain link that proves the order's current state.
 #[derive(Debug, Clone)]
 pub struct Proved {
     /// The order itself.
@@ -80,7 +80,8 @@ impl Selling {
         self.0.replica.now_ms().saturating_add(payment_ms)
     }
 
-    /// Stops counting an order's seats if it was paid before the unpaid-seat limiter learned its id.
+    /// Stops counting an order's seats as unpaid if the order was paid before the unpaid-seat limiter learned
+    /// its id.
     fn look_whether_paid(&self, id: OrderId) -> Result<(), Failure> {
         let order = self.0.replica.snapshot()?.ledger()?.order(id)?;
         if order.is_some_and(|order| is_paid(order.status)) {
@@ -118,7 +119,8 @@ impl Selling {
         Ok(self.read(id, |_order| true)?.map(|(proved, _proof)| proved))
     }
 
-    /// Reads an order, and its receipt if `wants` returns true. Also returns that result.
+    /// Reads an order, and its receipt if `wants` returns true for the order. The returned flag is the result
+    /// of `wants`.
     fn read(&self, id: OrderId, wants: impl Fn(&Order) -> bool) -> Result<Option<(Proved, bool)>, Failure> {
         let snapshot = self.0.replica.snapshot()?;
         let ledger = snapshot.ledger()?;

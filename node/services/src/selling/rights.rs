@@ -49,7 +49,8 @@ pub enum Hand {
     Holder,
     /// The recipient of a pending transfer, who has its link.
     Invited,
-    /// Someone with a role on the order only. A buyer in this role has transferred the ticket.
+    /// Someone who has a role on the order but does not hold the ticket, such as a buyer who has transferred
+    /// it.
     Of(Standing),
 }
 

@@ -16,8 +16,8 @@ use super::{NotDone, Selling, misplaced};
 const ORDERS: usize = 100;
 
 impl Selling {
-    /// Returns a ticket's code if the ticket is valid and the caller may use it. This is the only way to
-    /// obtain a code.
+    /// Returns a ticket's code if the ticket is valid and the caller may use it. Unlike `TicketKeys::code`,
+    /// this checks authorization.
     #[must_use]
     pub fn code(&self, order: &Order, index: u8, performance: &Performance, asker: &Asker) -> Option<String> {
         let ticket = order.tickets.get(usize::from(index))?;

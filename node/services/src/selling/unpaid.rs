@@ -32,7 +32,7 @@ const SITE: u32 = 4;
 const COUNTS_ON: u64 = 2;
 /// The maximum number of tracked holds and orders, at about 300 bytes each.
 const GRANTS_MAX: usize = 1 << 16;
-/// The table size at which sweeping for expired entries starts. It is repeated whenever the table has
+/// The table size at which expired entries are first removed. The removal is repeated whenever the table has
 /// doubled.
 const SWEPT_FROM: usize = 1 << 10;
 
@@ -87,7 +87,7 @@ pub(super) struct Wish {
     pub(super) until_ms: u64,
 }
 
-/// A counted request that is waiting for the ledger's response.
+/// A request that counts toward the unpaid-seat limit and is waiting for the ledger's response.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Asked {
     wish: Wish,
@@ -112,7 +112,8 @@ struct Book {
     swept_len: usize,
 }
 
-/// A grant's sort key. Within a performance and network, the grants that stop counting soonest come first.
+/// The sort key of a grant (the seats counted for one request). Within a performance and network, the grants
+/// that stop counting soonest come first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Entry {
     performance: PerformanceId,
@@ -137,8 +138,8 @@ impl Unpaid {
         Self { places_per_address, book: Mutex::default() }
     }
 
-    /// Counts a request, or returns `None` if the limit is disabled. A network with no unpaid seats is
-    /// limited only by the ledger, and a retry is always allowed.
+    /// Checks a request against its network's limit and counts its seats. Returns `None` if the limit is
+    /// disabled. A retry, or a request from a network with no unpaid seats, always passes.
     pub(super) fn ask(
         &self,
         wish: Wish,

@@ -77,8 +77,8 @@ async fn bring(replica: &Replica) -> Result<usize, Failure> {
     failed.map_or(Ok(count), Err)
 }
 
-/// Queues the e-mails for one message. The requester gets a receipt for the first message and every reply.
-/// The agent gets the requester's messages.
+/// Queues the e-mails for one message. The requester gets a confirmation of their first message, and a copy
+/// of each agent's reply. The agent gets the requester's messages.
 async fn write(replica: &Replica, conversation: Conversation, number: u16) -> Result<(), Failure> {
     // The account was deleted, and its conversations are deleted with it.
     let Some(to) = address_of(replica, &conversation.requester).await? else { return Ok(()) };

@@ -65,7 +65,8 @@ async fn update_passes(worker: &Worker, replica: &Replica, providers: &Providers
         let round = Round { worker, replica, providers, composer, apple, google };
         let _busy = worker.admit().await;
         let done = round.run(&mut visits).await;
-        // An outage lasts through the idle rounds between retries, until no update is owed.
+        // Keep reporting an outage during the idle rounds between retries, until all failed updates have
+        // succeeded.
         is_down |= round.apple.0.into_inner() || round.google.0.into_inner();
         is_down &= visits.values().any(|visit| visit.failures > 0);
         match is_down || done.is_err() {
@@ -87,7 +88,7 @@ struct Listing {
     versions: [u64; 4],
 }
 
-/// The last comparison of a performance's passes.
+/// The result of the last check of a performance's wallet passes, and when the next is due.
 struct Visit {
     listing: Listing,
     next_at: Instant,
@@ -268,7 +269,7 @@ impl Round<'_> {
 }
 
 /// Skips a provider for the rest of a round once it is unavailable, so that it does not delay the other one.
-/// No call starts while the worker drains.
+/// No call starts during a shutdown or after a loss of leadership.
 struct Outage<'w>(AtomicBool, &'w Worker);
 
 impl Outage<'_> {

@@ -99,7 +99,8 @@ async fn deliver(worker: &Worker, mut round: Round, slot: &Slot) {
             Some(first) = round.attempts.join_next() => {
                 let more = std::iter::from_fn(|| round.attempts.try_join_next());
                 let results = std::iter::once(first).chain(more).take(AT_ONCE_MAX);
-                // A lost attempt would stay marked as in flight. Exiting restarts the worker, which sends it again.
+                // A lost attempt would stay marked as in flight. Exiting restarts the worker, which sends it
+                // again.
                 let Ok(results) = results.collect::<Result<Vec<_>, _>>() else { return };
                 // Record the results before sending more, because an unrecorded delivery would be sent again.
                 while let Err(failure) = worker.record(round.settle(&results).await) {

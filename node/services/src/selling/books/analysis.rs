@@ -46,7 +46,8 @@ pub struct TicketType {
     pub concession: String,
 }
 
-/// Identifies the performances of an event whose category and concession indexes mean the same ticket types.
+/// Groups an event's performances by seat map and concessions. Within such a set, a category or concession
+/// index always means the same ticket type.
 type Set<'p> = (EventId, HallId, u32, &'p [String]);
 
 /// One query to a group, covering whole or partial sets of performances.

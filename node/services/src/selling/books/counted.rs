@@ -1,9 +1,9 @@
 //! A cache of revenue totals, computed in the background.
 //!
-//! Computing a total reads every order, which takes seconds for a million. Only one computation per key
-//! therefore runs at a time. A caller waits briefly for it and otherwise gets the previous result, if any. A
-//! result is cached for a multiple of its computation time, so recomputing it takes only a small share of a
-//! core.
+//! If the ledger has not counted a performance's sales yet, computing its total reads every order, which
+//! takes seconds for a million orders. Only one computation per key therefore runs at a time. A caller waits
+//! briefly for it and otherwise gets the previous result, if any. A result is cached for a multiple of its
+//! computation time, so recomputing it takes only a small share of a core.
 
 use std::collections::HashMap;
 use std::sync::Arc;

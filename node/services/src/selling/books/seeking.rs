@@ -25,7 +25,7 @@ pub const FOUND_MAX: usize = 30;
 /// The maximum number of orders read per e-mail address. Some may belong to other buyers who transferred a
 /// ticket to it.
 const READ_MAX: usize = 200;
-/// The maximum numbers of upcoming and of past performances searched.
+/// The maximum number of upcoming performances searched.
 const AHEAD_MAX: usize = 400;
 const BEHIND_MAX: usize = 100;
 /// The maximum age of the past performances searched, in milliseconds.

@@ -46,8 +46,8 @@ impl Orders {
     }
 
     pub(super) fn publish(&self, changes: &[Change]) {
-        // A watcher is counted before it reads the order. So either it is seen here, or its read has seen the
-        // commit being published.
+        // A watcher increments `count` before it reads the order. So either this check sees the watcher, or
+        // the watcher's read includes the commit being published.
         if self.count.load(Ordering::SeqCst) == 0 {
             return;
         }

@@ -32,7 +32,7 @@ pub(super) const PACE: Duration = Duration::from_millis(50);
 const LINGER: Duration = Duration::from_secs(60);
 /// The maximum number of seat changes queued for the dispatcher. On overflow, all watchers are reset.
 const CHANGES_WAITING_MAX: usize = 1_000_000;
-/// The maximum number of events that a channel buffers, and of seats in them.
+/// The maximum number of events that a channel buffers for reconnecting watchers.
 const KEPT_EVENTS_MAX: usize = 256;
 const KEPT_SEATS_MAX: usize = 100_000;
 /// The maximum number of events that a watcher may lag behind.
@@ -51,7 +51,7 @@ pub(super) struct Seats {
 }
 
 enum Left {
-    /// A change that covers all sequence numbers from this one on.
+    /// A seat change, with the first sequence number that it covers.
     Changed(u64, SeatChange),
     OtherTerms(PerformanceId),
     /// The venue is no longer sold by this group.
@@ -167,8 +167,8 @@ impl Seats {
 
     pub(super) fn publish(&self, changes: &[Change]) {
         self.door.leave(changes.iter().filter_map(|change| match change {
-            // A channel is counted before its snapshot is read. So either it is seen here, or the snapshot
-            // includes the commit being published.
+            // A channel's counter is incremented before its snapshot is read. So either `is_watched` sees the
+            // channel, or the snapshot includes the commit being published.
             Change::Seats(change) if self.is_watched(change.performance) => {
                 Some((Left::Changed(change.seq, change.clone()), weight(change)))
             }
