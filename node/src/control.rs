@@ -38,8 +38,9 @@ const SOCKET: &str = "socket";
 /// Maximum length of a Unix socket path that the operating system accepts.
 const PATH_BYTES_MAX: usize = 100;
 
-/// Returns the socket's path, and a directory handle that must stay open while the path is used. A path that
-/// is too long is replaced by one through that handle.
+/// Returns the control socket's path and an open handle to its directory. If the real path is too long for a
+/// Unix socket, the returned path goes through `/proc/self/fd`, so the handle must stay open while the path
+/// is used.
 fn socket(data_dir: &Path) -> io::Result<(PathBuf, File)> {
     let folder = data_dir.join(FOLDER);
     let open = File::open(&folder)?;
@@ -50,7 +51,8 @@ fn socket(data_dir: &Path) -> io::Result<(PathBuf, File)> {
     Ok((PathBuf::from(format!("/proc/self/fd/{}/{SOCKET}", open.as_raw_fd())), open))
 }
 
-/// Guard that deletes the socket on drop, because some tools cannot copy a directory that contains one.
+/// Guard that deletes the control socket file on drop, because some tools cannot copy a directory that
+/// contains a socket.
 pub struct Listening {
     path: PathBuf,
 }

@@ -45,9 +45,10 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-/// Interval at which a leader publishes availability.
+/// Interval at which a group's leader publishes seat availability to the other nodes.
 const TELL_FREE: Duration = Duration::from_secs(1);
-/// Bit position of the epoch when it is combined with a Raft term. Terms stay far below this.
+/// Left shift that packs a venue's epoch and a Raft term into one number for ordering availability updates.
+/// Terms stay far below 2^40.
 const EPOCH_SHIFT: u32 = 40;
 /// Retry delay after a group fails to open.
 const OPEN_AGAIN: Duration = Duration::from_secs(2);
@@ -64,7 +65,7 @@ pub struct Resources {
     pub context: Arc<NodeContext>,
     /// State shared by the HTTP apps of all groups.
     pub shared: Arc<Shared>,
-    /// The clock, checked against those of peers.
+    /// The node's clock, which is checked against the clocks of its peers.
     pub keeper: Arc<Timekeeper>,
     /// The payment gateways.
     pub gateways: Gateways,
@@ -148,8 +149,8 @@ impl GroupManager {
         &self.servers
     }
 
-    /// Opens a group's replica, builds its server and starts its workers. With `founds`, this node founds the
-    /// group if it has no members.
+    /// Opens a group's replica, builds its server and starts its workers. If `founds` is true and the group
+    /// has no members yet, this node creates the group as its first member.
     ///
     /// # Errors
     /// If the group fails to open.
@@ -189,8 +190,9 @@ impl GroupManager {
             context: Arc::clone(&resources.context),
         };
         let listeners: Vec<Arc<dyn Listener>> = vec![
-            // This must come before `door`: a buyer who learns that an order is paid may place a new hold
-            // immediately.
+            // `unpaid` must be notified before `door`, which wakes the outbox. A buyer who learns that an
+            // order is paid may place a new hold immediately, and the paid seats must no longer count toward
+            // the unpaid-seat limit by then.
             Arc::clone(&unpaid) as _,
             Arc::clone(&door) as _,
             Arc::clone(&live) as _,
@@ -258,13 +260,15 @@ impl GroupManager {
             self.spawn(migration::takeover::look_after(replica.clone(), resources.node));
             self.spawn(keep_published(replica.clone(), net.feed.clone(), publish_aside));
         }
-        // The remaining workers are a leader's. Skip them for a confined box office's group, which could
-        // otherwise make this replica the leader and have it send payments and e-mails from a forged log.
+        // The remaining workers act only on a group's leader. Do not start them for the group of a confined
+        // box office elsewhere: that box office is untrusted, and could make this replica the leader to have
+        // it execute payments and send e-mails from a forged log.
         if app.is_office_elsewhere(replica.id()) {
             return;
         }
         let gossip = net.map(|net| net.gossip.clone());
-        // Not cancelled from outside: it stops the outbox before it returns.
+        // Bypass `Self::spawn`, which would cancel this task at shutdown. The task watches the shutdown token
+        // itself, so that it can stop the outbox first.
         self.tasks.spawn(live_on(replica.clone(), outbox, gossip, self.stopping.clone()));
         self.spawn(counting::count_all(replica.clone(), bells.arrived));
         if let Some(sender) = resources.sender.clone() {
@@ -303,13 +307,15 @@ impl GroupManager {
         }
     }
 
-    /// Runs a service until the groups close. The service runs its loop in a [`Worker`], which restarts it and reports its health.
+    /// Runs a background service until the groups close. The service runs its loop in a [`Worker`], which
+    /// restarts the loop and reports its health.
     fn spawn(&self, service: impl Future<Output = ()> + Send + 'static) {
         self.tasks.spawn(self.stopping.clone().run_until_cancelled_owned(Box::pin(service)));
     }
 
-    /// Keeps opening the groups that the directory assigns to this node, or for which peers send Raft
-    /// messages.
+    /// Starts the background tasks that adapt the Raft timeouts and open replicas. A replica is opened when
+    /// the cluster directory assigns its group to this node, or when a peer sends a Raft message for that
+    /// group.
     pub fn follow(self: &Arc<Self>, net: &Arc<Net>) {
         let (called, calls) = mpsc::channel::<GroupId>(64);
         self.resources.network.on_unknown_group(move |group, _from| {
@@ -397,8 +403,8 @@ impl GroupManager {
     }
 }
 
-/// Logs a warning if the configured limits differ from the group's, because editing the configuration has no
-/// effect on them.
+/// Logs a warning if the hold limits in the configuration file differ from those stored in the group. The
+/// file's values apply only when a cluster is created.
 fn tell_other_limits(replica: &Replica) {
     let (group, named) = (replica.status().limits, replica.first_limits());
     let named = Limits { ahead_ms: group.map_or(0, |group| group.ahead_ms), ..named };
@@ -413,9 +419,10 @@ fn tell_other_limits(replica: &Replica) {
     }
 }
 
-/// Returns the groups that a node must open: those that the directory assigns to it, and those in which it
-/// was a voter at startup. The latter matter because the directory's own voters must elect a leader without
-/// consulting it, and because a group's membership may lag behind the directory.
+/// Returns the Raft groups that a node must open: those that the cluster directory assigns to it, and those
+/// in which it was a voter at startup (`votes`). The second set is needed because the group that stores the
+/// directory must elect a leader before the directory is up to date, and because a group's membership may lag
+/// behind the directory.
 #[must_use]
 pub fn held(view: &View, votes: &BTreeSet<GroupId>, node: NodeId) -> BTreeSet<GroupId> {
     let groups = view.groups().values().filter(|group| group.replicas.contains(&node));
@@ -438,7 +445,8 @@ pub fn is_ours(view: &View, group: GroupId, node: NodeId) -> bool {
     view.groups().get(&group).is_none_or(|known| known.replicas.contains(&node))
 }
 
-/// Follows leadership changes: publishes hints, and runs the outbox while this node is the leader.
+/// Reacts to a group's leadership changes: tells other nodes about the leader through gossip, and runs the
+/// outbox while this node is the leader.
 pub async fn live_on(
     replica: Replica,
     outbox: Outbox,
@@ -446,7 +454,8 @@ pub async fn live_on(
     stopping: CancellationToken,
 ) {
     let worker = replica.worker("leadership").until(stopping.clone());
-    // Survives a restart of the loop, because the outbox keeps running meanwhile.
+    // Whether the outbox is running. The flag lives outside the loop because the outbox keeps running when
+    // the loop restarts.
     let works = AtomicBool::new(false);
     worker.run(|| follow_leadership(&worker, &replica, (&outbox, &works), gossip.as_ref(), &stopping)).await;
     if works.into_inner() {
@@ -513,8 +522,8 @@ impl Listener for Dirty {
     }
 }
 
-/// Publishes changed availability to all nodes once a second, while this node is the leader. The feed accepts
-/// nothing from a confined box office, so the other replicas of its group publish for it.
+/// Publishes changed seat availability to all nodes once a second, while this node is the group's leader. A
+/// confined box office is not trusted to publish, so the other replicas of its group do that on its behalf.
 pub async fn tell_free(replica: Replica, dirty: Arc<Dirty>) {
     let worker = replica.worker("availability-feed");
     worker.run(|| publish_availability(&worker, &replica, &dirty)).await;
@@ -574,7 +583,8 @@ where
         if let (Some(opening), _) = wanted
             && published != Some(wanted)
         {
-            // A replacement state is announced before it becomes readable.
+            // A newly installed state is announced before it can be read, so wait until its log index has
+            // been applied.
             let mut applied = replica.group().applied();
             if applied.wait_for(|applied| *applied >= opening.index).await.is_err() {
                 return;

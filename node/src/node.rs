@@ -71,14 +71,15 @@ use crate::groups::{BuildError, GroupManager, Resources};
 use crate::secrets::Secrets;
 use crate::{control, dns};
 
-/// Initial retry delay for directory updates. It doubles up to `LONGEST_PAUSE`.
+/// Backoff between retries of a write to the cluster directory.
 const RETRY: Backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(5));
 /// Interval at which a node gossips its clock offset.
 const TELL_CLOCK: Duration = Duration::from_secs(1);
 /// Default URL of the sandbox gateway.
 const SANDBOX_URL: &str = "http://127.0.0.1:8081";
 
-/// An open node.
+/// A running node with its storage, replicas and background workers. It accepts requests only during
+/// [`Node::serve`].
 pub struct Node {
     front: GroupServer,
     groups: Arc<GroupManager>,
@@ -205,8 +206,8 @@ impl Node {
         Self::open_over(settings, address, options).await
     }
 
-    /// Like [`open`](Self::open), but with explicit store options, which afterwards show whether corruption
-    /// was detected.
+    /// Like [`open`](Self::open), but with explicit store options. The caller can keep a clone of them to
+    /// check later whether the store detected corruption.
     pub(crate) async fn open_over(
         settings: Settings,
         address: SocketAddr,
@@ -446,7 +447,8 @@ impl Node {
         if let Some(net) = &self.net {
             net.stop().await;
         }
-        // Wait so that the index is unlocked for the next open, which also repairs it if the worker panicked.
+        // Wait for the indexer to release its lock on the search index. Ignore a panic: the next start
+        // repairs the index.
         let _ = self.indexing.await;
         let _ = self.upkeep.await;
         self.groups.close().await;
@@ -457,7 +459,8 @@ impl Node {
     }
 }
 
-/// Runs the loop that `start` creates as a node-wide worker.
+/// Returns a future that runs the loop created by `start` as a supervised worker, which restarts the loop if
+/// it fails.
 fn supervised<S, F>(app: &App, name: &'static str, start: S) -> impl Future<Output = ()> + use<S, F>
 where
     S: FnMut() -> F,
@@ -523,7 +526,8 @@ pub(crate) fn is_kept_elsewhere(settings: &Settings, belonging: Option<&Belongin
         && belonging.is_some_and(|belonging| !belonging.is_confined() && !belonging.peers().is_empty())
 }
 
-/// Checks that a member still has the storage files from its first start.
+/// Checks that a cluster member's database files are the ones that it created at its first start, and were
+/// not deleted or replaced.
 fn check_files(belonging: &Belonging, store: &Store) -> Result<(), OpenError> {
     let files = store.files_id(u64::from_be_bytes(marquee_state::keys::random()))?;
     Ok(belonging.check_files(files)?)
@@ -580,7 +584,7 @@ pub fn backup_source(app: &App) -> Result<Source, KeyError> {
     })
 }
 
-/// Builds the node's description for the directory.
+/// Builds the node's entry for the cluster directory: its name, location and network addresses.
 #[must_use]
 pub fn facts(settings: &Settings, http: SocketAddr, quic: SocketAddr) -> NodeFacts {
     let own = &settings.node;
@@ -596,8 +600,8 @@ pub fn facts(settings: &Settings, http: SocketAddr, quic: SocketAddr) -> NodeFac
     }
 }
 
-/// Registers this node in the directory, retrying until it succeeds. The first node creates the directory;
-/// other members update addresses that may have changed.
+/// Registers this node in the cluster directory, retrying until it succeeds. The first node creates the
+/// directory. Other nodes update their entry, because their network addresses may have changed.
 pub async fn introduce(replica: Replica, node: NodeId, facts: NodeFacts) {
     let mut delays = RETRY.delays();
     loop {
@@ -629,7 +633,8 @@ async fn tell_clock(keeper: Arc<Timekeeper>, gossip: Gossip) {
     }
 }
 
-/// Turns gossiped leadership claims into leader hints.
+/// Watches gossip for nodes that claim to lead a group, and passes each claim to `home_client` as a routing
+/// hint.
 pub async fn follow_hints(gossip: Gossip, home_client: Arc<HomeClient>) {
     let mut told = gossip.nodes();
     loop {
@@ -705,7 +710,8 @@ fn system_clock() -> Clock {
     })
 }
 
-/// Builds the configured gateway, wrapped in its guard and keyed by its name.
+/// Builds the configured payment gateway, wraps it with rate limits and a circuit breaker, and registers it
+/// under its name.
 fn gateways(payments: &Payments) -> Result<Gateways, OpenError> {
     let read = |source: &Option<SecretSource>, usual: &str| -> Result<Secret, SecretError> {
         source

@@ -1,5 +1,5 @@
-//! A node's signing and verification keys: the cluster's secrets, or a confined box office's substitutes for
-//! them.
+//! A node's signing and verification keys. A full node uses the cluster's secret keys. A confined box office,
+//! which is not trusted with those, uses its own keys and the cluster's public keys.
 
 use std::sync::Arc;
 
@@ -14,7 +14,8 @@ use marquee_state::keys::{KeyError, KeyFolder, PublicKeys, SecretKey, form_key};
 
 pub(crate) struct Secrets {
     pub(crate) tokens: Tokens,
-    /// A confined box office generates its own, so links that it signs are not valid on other nodes.
+    /// The key for signed links. A confined box office generates its own, so links that it signs are not
+    /// valid on other nodes.
     pub(crate) request_secret: SecretKey,
     pub(crate) form_secret: SecretKey,
     pub(crate) ticket_keys: Arc<TicketKeys>,

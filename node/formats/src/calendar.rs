@@ -86,8 +86,9 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     let titles: Vec<&str> =
         lines.iter().filter(|line| line.name == "SUMMARY").map(|line| &*line.value).collect();
     let title = intake.facts(event).title.clone();
-    // A calendar for a single show may use a different title. A venue's full calendar mixes this show with
-    // others, and another title may contain this one, so prefer exact matches.
+    // Choose how entry titles are matched against the event's title. A venue's full calendar also lists other
+    // shows, whose titles may contain this one. So match exactly if any entry matches exactly, and by
+    // substring otherwise.
     let is_it: fn(&str, &str) -> bool = match titles.iter().any(|other| is_same(&title, other)) {
         true => is_same,
         false => is_alike,
@@ -205,7 +206,7 @@ impl Entry<'_> {
         let spot = |line: usize, field: &str| Spot { line, column: 1, field: field.to_owned() };
         let summary = self.line("SUMMARY").map_or("", |line| &*line.value);
         let title = Quoted(summary);
-        // iCalendar has no "postponed" status, so people put the word in the title.
+        // iCalendar has no "postponed" status, so look for a status word in the entry's title.
         let own = &intake.facts(programme.event).title;
         let marked = NotSold::in_title(summary).filter(|_why| NotSold::in_title(own).is_none());
         let is_it = if marked.is_some() { is_alike } else { programme.is_it };

@@ -4,7 +4,8 @@ use std::str::FromStr;
 
 use marquee_state::visible::plain;
 
-/// Unit suffixes accepted after a number, by the part of the field name that identifies the unit.
+/// Unit suffixes accepted after a number. Each entry pairs a word in the field name, such as `hours`, with
+/// the space-separated suffixes allowed in that field.
 const UNITS: [(&str, &str); 5] = [
     ("minutes", MINUTES),
     ("min", MINUTES),
@@ -29,7 +30,7 @@ pub fn whole<T: FromStr>(text: &str, field: &str) -> Option<T> {
     }
     match number.split_once(['.', ',']) {
         None => number.parse().ok(),
-        // Three zeros are rejected because they could be a thousands group.
+        // Accept `30.0` and `30.00`, but not `30.000`, which could mean thirty thousand.
         Some((whole, "0" | "00")) => whole.parse().ok(),
         Some(_fraction) => None,
     }

@@ -29,7 +29,7 @@ const BEFORE_TIME: [&str; 10] = ["", "t", "at", "um", "ab", "a las", "a la", "@"
 const EXCERPT_CHARS_MAX: usize = 60;
 /// Countries that write the month first.
 const MONTH_FIRST: [&str; 11] = ["AS", "FM", "GU", "MH", "MP", "PH", "PR", "PW", "UM", "US", "VI"];
-/// Countries that use both orders.
+/// Countries in which both day-first and month-first dates are common.
 const BOTH_WAYS: [&str; 3] = ["CA", "KE", "ZA"];
 
 /// Order of day and month in a date such as `2/6/2027`.
@@ -42,7 +42,7 @@ pub enum Order {
 }
 
 impl Order {
-    /// Returns the order used in a country, or `None` if it uses both.
+    /// Returns the order of day and month used in a country, or `None` if both orders are common there.
     #[must_use]
     pub fn of_country(country: &str) -> Option<Self> {
         match country {
@@ -52,7 +52,7 @@ impl Order {
         }
     }
 
-    /// Returns the order if the user's language and the venue's country agree on it.
+    /// Returns the order of day and month if the user's language and the venue's country agree on it.
     #[must_use]
     pub fn of_reader(language: Language, country: &str) -> Option<Self> {
         let own = match language {
@@ -142,8 +142,8 @@ impl Hand {
         }
     }
 
-    /// Returns an error for a date with a time such as `07:30`, which is ambiguous only because the author
-    /// uses AM and PM elsewhere.
+    /// Returns an error if `text` has a morning time without AM or PM, such as `07:30`, although other
+    /// samples from the same author use AM and PM.
     pub(crate) fn doubt(self, text: &str) -> Option<Unclear> {
         let text = plain(text);
         let (_day, rest) = WrittenDay::leading(&text)?;
@@ -157,8 +157,8 @@ impl Hand {
         Habits { order: self.order(country), counts_to_24: self.has_24_hours && !self.has_12_hours }
     }
 
-    /// Returns the order that the samples prove, or else the country's order. Returns `None` if the samples
-    /// contain both orders.
+    /// Returns the order of day and month that the samples show, or the order used in `country` if they are
+    /// inconclusive. Returns `None` if the samples contain both orders.
     #[must_use]
     pub fn order(self, country: &str) -> Option<Order> {
         match (self.has_day_first, self.has_month_first) {
@@ -236,8 +236,9 @@ pub fn read_times(text: &str) -> Vec<Result<Time, Unclear>> {
     listed_times(&plain(text)).iter().map(|item| read_time(item)).collect()
 }
 
-/// Normalizes a date and time. If only the time is invalid, a date that needs `order` is still normalized, so
-/// that validation reports the time.
+/// Normalizes a date and time to ISO 8601, leaving unparsable text unchanged. If the time is invalid and the
+/// date is ambiguous without `order`, the date alone is normalized. Later validation then reports the invalid
+/// time instead of the ambiguous date.
 #[must_use]
 pub fn moment(text: &str, order: Option<Order>) -> String {
     let day_only = || {
@@ -313,10 +314,11 @@ fn for_checks(text: &str, zone: &TimeZone) -> Result<String, String> {
     };
     match read_moment(text, Habits::default()) {
         Ok(iso) => Ok(iso),
-        // Let validation report it: its message shows the expected format.
+        // Pass the text through. The caller's validation rejects it with a message that shows the expected
+        // format.
         Err(Unclear::NoDay(_)) => Ok(text.to_owned()),
-        // The suffix equals the zone's own offset, so the start is the same whether it is an end time or an
-        // offset.
+        // In text such as `01:30-05:00`, the second part could be an end time or a UTC offset. If it equals
+        // the zone's own offset, both readings give the same start, so accept it.
         Err(Unclear::Span(_)) if has_own_offset() => Ok(text.to_owned()),
         Err(unclear) => Err(unclear.to_string()),
     }

@@ -4,7 +4,8 @@ use marquee_ledger::PerformanceId;
 use marquee_search::fold::fold;
 use marquee_state::quoted::Quoted;
 
-/// Folded status words from schema.org, English, German and Spanish.
+/// Comma-separated status words from schema.org, English, German and Spanish, in lowercase and without
+/// accents.
 const WORDS: [(NotSold, &str); 3] = [
     (
         NotSold::Cancelled,

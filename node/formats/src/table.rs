@@ -79,9 +79,9 @@ pub const COLUMNS: [&str; 16] = [
     "on_sale_from",
     "formats",
 ];
-/// Default concession of a price.
+/// The ticket type of a price that names none.
 const USUAL: &str = "adult";
-/// Folded words that start a totals row.
+/// Words that mark a totals row when they are its first non-empty cell, in lowercase and without accents.
 const SUMS: [&str; 6] = ["total", "totals", "sum", "summe", "gesamt", "suma"];
 
 /// Parses a CSV file of performances.
@@ -143,8 +143,8 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     intake.finish()
 }
 
-/// Returns the line on which a record starts. The reported position is the end of the previous record, so
-/// empty lines after it must be added.
+/// Returns the line on which a record starts. The `csv` crate reports the end of the previous record as the
+/// position, so this adds the empty lines in between.
 fn line_of(record: &StringRecord, text: &str) -> u64 {
     let Some(position) = record.position() else { return 1 };
     let rest = usize::try_from(position.byte()).ok().and_then(|at| text.get(at..)).unwrap_or_default();
@@ -168,7 +168,8 @@ struct Table<'t> {
     only: [Option<String>; 2],
     /// Topics already reported, so that they are not repeated for every row.
     told: BTreeSet<&'static str>,
-    /// Folded status values already reported as imported. The note limit bounds its size.
+    /// Normalized values of the status column that already have a note saying that their rows are imported.
+    /// The limit on notes bounds the size of this set.
     statuses: BTreeSet<String>,
 }
 
@@ -188,8 +189,8 @@ impl Table<'_> {
                 }
             }
             self.hand.look_at(&self.start(&record).text());
-            // Sample only the date: a sale starting at 00:00 does not prove that a show at 7:30 is in the
-            // morning.
+            // Sample only the date of the sale start. A time such as 00:00 would suggest a 24-hour clock, and
+            // a show at 7:30 would then be read as a morning show.
             if let Some((day, _has_time)) = moments::leading_day(self.field(&record, "on_sale_from")) {
                 self.hand.look_at(&day);
             }
@@ -569,7 +570,7 @@ fn column_of(fault: &Fault) -> &'static str {
     }
 }
 
-/// Concessions, the default one first, and prices.
+/// A parsed price list: the ticket types (concessions) with the default one first, and the prices.
 type Prices = (Vec<String>, Vec<PriceForm>);
 
 /// Parses prices such as `stalls=45.00; stalls/child=20.00`.

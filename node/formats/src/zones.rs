@@ -48,8 +48,9 @@ const WINDOWS: &[(&str, &str)] = &[
     ("W. Europe Standard Time", "Europe/Berlin"),
 ];
 
-/// Resolves an IANA name, a Windows name, or a path that ends in an IANA name. The file's `own` definition
-/// takes precedence if the name is not a location, such as `GMT` used for London time.
+/// Resolves a time zone from an IANA name, a Windows name, or a path that ends in an IANA name. `own` is the
+/// calendar file's definition of that name, if any. It takes precedence for a name such as `GMT`, which files
+/// often use for London time.
 pub(crate) fn named(name: &str, own: Option<&TimeZone>) -> Option<TimeZone> {
     let name = name.trim();
     let windows = WINDOWS.iter().find(|(windows, _place)| windows.eq_ignore_ascii_case(name));

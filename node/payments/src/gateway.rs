@@ -28,9 +28,9 @@ pub trait PaymentGateway: Send + Sync + 'static {
     /// Searches for an order's intent, for use when the response to its charge was lost. Prefers a succeeded
     /// intent if there are several.
     ///
-    /// `None` does not prove that there is no charge, because a gateway's search may lag. While the payment
-    /// is still wanted, retrying [`charge`](Self::charge) with the same key is the reliable way, but only
-    /// within a day, because gateways expire idempotency keys.
+    /// `None` does not prove that there is no charge, because a gateway's search may lag. If the order should
+    /// still be paid, retry [`charge`](Self::charge) with the same key instead, which is reliable. Do that
+    /// only within a day, because gateways expire idempotency keys.
     fn find(&self, order: String) -> Answer<'_, Option<Intent>>;
 
     /// Returns how long a new charge may remain invisible to [`find`](Self::find).
@@ -40,8 +40,8 @@ pub trait PaymentGateway: Send + Sync + 'static {
     /// but only within a day. After that, call [`find_refund`](Self::find_refund) first.
     fn refund(&self, request: RefundRequest) -> Answer<'_, Refund>;
 
-    /// Returns the intent's refund with the given idempotency key. `None` is definitive for any refund call
-    /// that has returned or timed out.
+    /// Returns the intent's refund with the given idempotency key. Unlike [`find`](Self::find), this does not
+    /// lag: once a refund call has returned or timed out, `None` means that it created no refund.
     fn find_refund(&self, intent: IntentId, key: String) -> Answer<'_, Option<Refund>>;
 
     /// Returns the current state of a refund.
@@ -296,7 +296,8 @@ pub struct Dispute {
 /// The status of a dispute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DisputeStatus {
-    /// The bank has made an inquiry. No money has moved, and none may.
+    /// The bank has asked about the payment. No money has been withdrawn, and the inquiry may end without a
+    /// chargeback.
     Inquiry,
     /// The money was withdrawn pending a decision.
     Open,
@@ -331,8 +332,8 @@ pub struct GatewayEvent {
     pub id: EventId,
     /// The payment that the event concerns.
     pub intent: IntentId,
-    /// The id of the order. `None` if the event does not name it, as for a refund made in the gateway's
-    /// dashboard; get it from [`PaymentGateway::intent`] then.
+    /// The id of the order, or `None` if the event does not include it, as for a refund made in the gateway's
+    /// dashboard. In that case, look it up with [`PaymentGateway::intent`].
     pub order: Option<String>,
     /// The event's type and payload.
     pub kind: EventKind,

@@ -167,7 +167,8 @@ impl PaymentGateway for Guarded {
     }
 }
 
-/// A call that the breaker allowed. If it is dropped before it ends, it counts as abandoned.
+/// A gateway call that the circuit breaker has admitted. Dropping it without calling `end` reports the call
+/// as abandoned.
 struct Attempt<'a> {
     breaker: &'a Mutex<Breaker>,
     permit: Option<Permit>,
@@ -297,7 +298,7 @@ mod tests {
     async fn rejections_and_rate_limits_do_not_open_breaker() {
         let (guarded, answers) = guarded();
         for _ in 0..8 {
-            // These also lower the call rate, which is tested in `pace`.
+            // `Busy` errors also lower the call rate, which the rate limiter has its own tests for.
             answers.send(Err(GatewayError::Busy { retry_after: None })).await.unwrap();
             answers.send(Err(GatewayError::refused("no", "no"))).await.unwrap();
             assert_eq!(ask(&guarded).await.unwrap_err().fate(), Fate::NotDone);

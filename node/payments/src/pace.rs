@@ -11,20 +11,23 @@ use tokio::time::Instant;
 /// The rate after the first rejection, in calls per second.
 const FIRST: f64 = 100.0;
 const SLOWEST: f64 = 1.0;
-/// The rate at which limiting stops.
+/// Once the rate reaches this many calls per second, limiting is switched off.
 const FASTEST: f64 = 1_000.0;
 /// The factor by which a rejection lowers the rate.
 const REFUSED: f64 = 0.7;
 /// The rate increase per accepted call, which adds up to about 10 % per second.
 const GAIN: f64 = 0.1;
-/// How long rejections are ignored after lowering the rate, because those calls started at the old rate.
+/// After the rate is lowered, further rejections do not lower it again for this long, because those calls
+/// started at the old rate.
 const DEAF: Duration = Duration::from_secs(1);
-/// The cap on a `Retry-After` from a gateway or proxy, because buyers are waiting.
+/// The longest `Retry-After` from a gateway or proxy that is honored. Longer ones are capped, because buyers
+/// are waiting.
 const REST_MAX: Duration = Duration::from_secs(60);
-/// The longest time a call waits for the rate limit. After that, it may no longer be needed.
+/// The longest time that a call waits for the rate limiter. A call that would wait longer fails immediately,
+/// because its result might no longer be needed by then.
 const WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// Schedules the start times of calls.
+/// An adaptive rate limiter that assigns each gateway call a start time.
 #[derive(Debug)]
 pub(super) struct Pace {
     per_second: Option<f64>,

@@ -19,9 +19,9 @@ use crate::replica::Replica;
 
 /// The lowest scheduling priority (nice value), so that sales come first.
 const PRIORITY: i32 = 19;
-/// Number of pieces buffered for the receiver.
+/// Number of backup records that the channel buffers before the backup thread waits for the receiver.
 const PIECES_WAITING: usize = 4;
-/// How long the receiver may take to accept one piece.
+/// How long the receiver may take to accept one backup record before the backup is aborted.
 const TAKEN_MAX: Duration = Duration::from_secs(120);
 /// Timeout for fetching missing images from peers.
 const REPLENISH_MAX: Duration = Duration::from_secs(60);
@@ -44,8 +44,8 @@ pub struct Source {
     pub now_ms: u64,
 }
 
-/// Starts a backup and returns its pieces, each compressed and prefixed with its length. Dropping the
-/// receiver cancels the backup.
+/// Starts a backup and returns a stream of its records, each compressed and prefixed with its length.
+/// Dropping the receiver cancels the backup.
 ///
 /// # Errors
 /// If the backup thread cannot be spawned.
@@ -165,7 +165,8 @@ fn copy_pictures(store: &Arc<PictureStore>, out: &mut Out) -> Result<(), Stopped
         match store.kept().read(&file.name) {
             Ok(Some(master)) => out.put(&Piece::Picture(master.into()))?,
             Ok(None) => {}
-            // Continue on error: a failing disk is when the backup of the sales matters most.
+            // Skip an unreadable image instead of aborting. If the disk is failing, backing up the sales data
+            // is more urgent than ever.
             Err(error) => tracing::error!(%hash, %error, "the backup omits an unreadable image"),
         }
     }

@@ -18,7 +18,8 @@ use super::{Beginning, FORMAT, FoundAll, Piece};
 
 const STATE: &str = "state.sealed";
 const DESCRIPTION: &str = "backup.json";
-/// Maximum decompressed size of a piece: enough for a 16 MiB row and the rest of the piece.
+/// Maximum decompressed size of a backup record: enough for a 16 MiB table row plus the other rows in the
+/// same record.
 const PIECE_BYTES_MAX: usize = 48 << 20;
 
 /// Error returned when a backup cannot be written or read.
@@ -175,7 +176,8 @@ impl Writer {
         Ok(Self { folder: folder.to_owned(), file, sealer, rest: BytesMut::new() })
     }
 
-    /// Consumes the node's stream of length-prefixed pieces. `bytes` may end in the middle of a piece.
+    /// Encrypts and writes the next chunk of the node's stream of length-prefixed backup records. `bytes` may
+    /// end in the middle of a record.
     ///
     /// # Errors
     /// If writing fails.
@@ -274,7 +276,7 @@ pub struct Contents {
     pub found: FoundAll,
 }
 
-/// Reads the whole encrypted file and calls `show` for each piece.
+/// Decrypts the whole backup file and calls `show` for each record.
 ///
 /// # Errors
 /// If the file is corrupt or incomplete, or `show` fails.

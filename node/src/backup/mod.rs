@@ -73,7 +73,7 @@ pub struct Beginning {
     pub members: Vec<NodeId>,
     /// All groups of the cluster.
     pub groups: Vec<GroupId>,
-    /// The data directory's secret keys, by file name.
+    /// The secret keys from the node's data directory, each with its file name.
     pub keys: Vec<(String, Bytes)>,
 }
 

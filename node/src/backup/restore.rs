@@ -21,8 +21,9 @@ use super::{Beginning, FoundAll, Piece};
 
 /// Staging subdirectory in which the files are built before they are moved into place.
 const DRAFT: &str = "restoring";
-/// The restored files, in the order in which they are moved into place. A node that finds the first without
-/// the last reports a mismatch.
+/// The restored files and directories, in the order in which they are moved from the staging directory into
+/// place. If a restore is interrupted in between, a starting node finds the log without the state and reports
+/// the mismatch.
 const PARTS: [&str; 5] = ["log.redb", "keys", "cluster", pictures::KEPT, "state.redb"];
 
 /// The file that is moved last.
@@ -57,7 +58,7 @@ pub enum RestoreFailed {
     /// The cluster membership files cannot be written.
     #[error(transparent)]
     Belonging(#[from] BelongingError),
-    /// No backup contains the directory, which records the group that owns each venue.
+    /// No backup contains the cluster directory, the replicated record of which group owns each venue.
     #[error(
         "none of these backups contains the cluster's directory (group {DIRECTORY}); add the backup of a \
          node that holds it (--from can be repeated)"
@@ -83,8 +84,8 @@ pub struct Restored {
     pub missing: BTreeSet<GroupId>,
 }
 
-/// Restores backups, each with its key, into the data directory of `options`. If several contain the same
-/// group, the newest state is used.
+/// Restores a node's data directory, given in `options`, from one or more backups and their keys. If several
+/// backups contain the same Raft group, the newest copy is used.
 ///
 /// # Errors
 /// If a backup is corrupt or the directory already has a node's data. The directory is then left unchanged.

@@ -17,7 +17,7 @@ use zeroize::Zeroizing;
 const PURPOSE: &str = "marquee 2026 backup";
 const MAGIC: &[u8; 16] = b"marquee backup 1";
 const SALT: usize = 16;
-/// Maximum frame size. The longest row is half as large.
+/// Maximum size of an encrypted frame, well above that of the largest table row.
 const FRAME_BYTES_MAX: usize = 64 << 20;
 
 /// Error returned when an encrypted file cannot be read.

@@ -34,7 +34,7 @@ pub(super) fn back_up(
     key: Option<PathBuf>,
     json: bool,
 ) -> Result<ExitCode, Failed> {
-    // Check this first, so that no key is generated needlessly.
+    // Check that the target directory is empty first, so that no key is generated needlessly.
     if std::fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some()) {
         return Err(Failed::because(&FolderError::Taken(folder.to_owned())));
     }

@@ -37,7 +37,7 @@ pub(super) struct Wanted {
     pub(super) json: bool,
 }
 
-/// Values that some formats do not contain.
+/// Values that the user supplies for an import because some file formats do not contain them.
 #[derive(Debug, Args)]
 pub(super) struct GivenArguments {
     /// Key or id of the venue that a seating plan belongs to.
@@ -93,7 +93,7 @@ struct ToldCounts {
 pub(super) fn run(settings: Settings, wanted: &Wanted) -> Result<ExitCode, Failed> {
     let mut sources = Vec::new();
     for (source, guess) in Source::read_as(&wanted.file, wanted.encoding)? {
-        // Print this before any errors, which a wrong guess may have caused.
+        // Print the guessed encoding before any parse errors, because a wrong guess may have caused them.
         if let Some(guess) = guess {
             output::notice(&format!(
                 "{} is not UTF-8; reading it as {guess} (override with --encoding)",

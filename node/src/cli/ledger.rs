@@ -86,8 +86,8 @@ pub(super) fn verify(settings: &Settings, json: bool) -> Result<ExitCode, Failed
     Ok(if violations_count == 0 { ExitCode::SUCCESS } else { ExitCode::from(VIOLATED) })
 }
 
-/// Reads every page to verify its checksum. The audit covers only the ledger, not the catalog, accounts or
-/// other parts.
+/// Reads every database page to verify its checksum. This also covers the catalog, accounts and other tables
+/// that the ledger audit does not read.
 fn read_every_page(state: &ReadTransaction) -> Result<(), Failed> {
     for table in state.list_tables()? {
         let name = table.name().to_owned();

@@ -20,7 +20,8 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
         output::line(&format!("{} is valid", config.display()));
         return Ok(ExitCode::SUCCESS);
     }
-    // A configuration read from a pipe could not be read again after the restart.
+    // Restart with the low-memory allocator options only if the configuration is a regular file. A pipe could
+    // not be read a second time.
     if config.is_file() && is_box_office(&settings) {
         allocator::restart_frugal();
     }

@@ -132,7 +132,8 @@ impl Answering {
     }
 }
 
-/// Returns whether `address` is a single host. The source address of a datagram can be forged.
+/// Returns whether `address` identifies a single host. A query with a forged broadcast or multicast source
+/// must get no response.
 fn is_answerable(address: IpAddr) -> bool {
     let broadcast = match address {
         IpAddr::V4(address) => address.is_broadcast(),
@@ -177,7 +178,8 @@ async fn answer_datagrams(socket: &Datagrams, answering: &Answering) {
         let asked = match socket.receive(&mut buffer).await {
             Ok(received) => received,
             Err(error) => {
-                // On some systems, this reports an earlier response that could not be delivered.
+                // On some systems, a receive error only means that an earlier response could not be
+                // delivered.
                 tracing::debug!(%error, "failed to receive a DNS datagram");
                 tokio::task::yield_now().await;
                 continue;

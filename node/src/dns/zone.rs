@@ -9,7 +9,8 @@ use hickory_server::proto::rr::{DNSClass, LowerName, Name, RData, Record, Record
 use marquee_cluster::geo::{Candidate, Geo, Sight};
 use marquee_config::{Dns, DomainName, Settings};
 
-/// The zone is never transferred, so the serial can be constant.
+/// Serial number in the SOA record. It can be constant because the zone is never transferred to a secondary
+/// server.
 const SERIAL: u32 = 1;
 /// SOA timers recommended by RIPE-203. They are unused, because there are no secondaries.
 const REFRESH_SECONDS: i32 = 86_400;
@@ -107,7 +108,7 @@ impl Zone {
         let contact = name(contact.as_ref().map_or(usual_contact.as_str(), DomainName::as_str))?;
         // Configuration validation limits the TTL.
         let ttl_seconds = u32::try_from(ttl.as_secs()).unwrap_or(u32::MAX);
-        // The list is never empty.
+        // `name_servers` is never empty, so the fallback is not used.
         let primary = name_servers.first().cloned().unwrap_or_else(|| apex.clone());
         let soa = SOA::new(
             primary,

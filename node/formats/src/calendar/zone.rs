@@ -133,7 +133,7 @@ mod tests {
         ] {
             assert_eq!(local(changes, at).as_deref(), Some(time), "{at}");
         }
-        // One-off transitions do not apply to the following year.
+        // A zone without yearly rules is ignored, because its transitions say nothing about later years.
         let once = change("STANDARD", "20261025T030000", "+0100", "")
             + &change("DAYLIGHT", "20260329T020000", "+0200", "");
         assert_eq!(local(&once, "2027-07-17T12:00:00Z"), None);

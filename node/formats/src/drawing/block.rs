@@ -10,12 +10,12 @@ use super::draw::{Budget, Palette, PlacedRow, PlacedSeat, in_range};
 use super::form::{BlockForm, Numbering, SeatsForm};
 use super::labels::labels;
 
-/// Defaults that a section passes to its contents.
+/// Default values that the blocks, tables, rows and areas of a section inherit from it.
 #[derive(Clone, Copy)]
 pub(super) struct Inherited {
     /// Default price category.
     pub(super) category: Option<u8>,
-    /// Rank of the first row.
+    /// Rank of the first row. Best-available selection prefers lower ranks.
     pub(super) rank: u32,
 }
 
@@ -229,7 +229,7 @@ fn number(form: &BlockForm, place: u32, count: u32) -> u32 {
         Numbering::Even => (2, 2, place),
         Numbering::Center => {
             let middle = count.div_ceil(2);
-            // The first number is left of the center and the second is right of it.
+            // Seat 1 is just left of the center, and seat 2 is just right of it.
             if place < middle { (1, 2, middle - 1 - place) } else { (1, 2, place - middle) }
         }
     };
@@ -261,10 +261,12 @@ enum Mark {
     Restricted,
 }
 
-/// A seat list in the form: field name, the mark it applies, and the seats.
+/// One list of special seats in a block: the name of its form field, the attribute that it sets, and the
+/// seats.
 type MarkList<'f> = (&'static str, Mark, &'f [SeatsForm]);
 
-/// Seat marks by row and seat number, each with its source field and whether the seat was found.
+/// Special seat attributes, such as accessible or restricted view, by row label and seat number. Each entry
+/// also has the form field that listed the seat, and whether the seat was found in the block.
 struct Marks(BTreeMap<(String, String), (Mark, &'static str, bool)>);
 
 impl Marks {

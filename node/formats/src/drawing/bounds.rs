@@ -6,13 +6,13 @@ use marquee_ledger::layout::ROW_SEATS_MAX;
 
 /// Maximum number of sections per hall.
 pub const SECTIONS_MAX: usize = 1_000;
-/// Number of price categories per hall.
+/// Allowed number of price categories per hall.
 pub const CATEGORIES: RangeInclusive<usize> = 1..=50;
 /// Maximum number of general-admission areas per hall.
 pub const AREAS_MAX: usize = 200;
-/// Capacity of an area, in people.
+/// Allowed capacity of a general-admission area, in people.
 pub const AREA_CAPACITY: RangeInclusive<u32> = 1..=500_000;
-/// Number of points in an outline.
+/// Allowed number of points in the outline of a stage or area.
 pub const OUTLINE_POINTS: RangeInclusive<usize> = 3..=500;
 /// Maximum length of a key, in characters.
 pub const KEY_CHARS_MAX: usize = 50;
@@ -22,48 +22,48 @@ pub const LABELS_MAX: usize = 2_000;
 pub const LABEL_CHARS_MAX: usize = 20;
 /// Maximum label length of a row defined seat by seat. It leaves room for a table's prefix plus its label.
 pub const ROW_LABEL_CHARS_MAX: usize = 2 * LABEL_CHARS_MAX;
-/// Number of seats per row.
+/// Allowed number of seats per row.
 pub const ROW_SEATS: RangeInclusive<usize> = 1..=ROW_SEATS_MAX;
-/// Maximum rank of a section.
+/// Maximum rank of a section. Best-available selection prefers lower ranks.
 pub const SECTION_RANK_MAX: u32 = 1_000_000;
-/// Maximum rank of a row.
+/// Maximum rank of a row. Best-available selection prefers lower ranks.
 pub const RANK_MAX: u32 = 1_000_000_000;
 
-/// Width and height of a drawing.
+/// Allowed width and height of a drawing, in seat spacings.
 pub const SIZE: RangeInclusive<f64> = 1.0..=1e6;
-/// Coordinates of seats and outline points.
+/// Allowed coordinates of seats and outline points.
 pub const PLACE: RangeInclusive<f64> = -1e6..=1e6;
-/// Coordinates of blocks, tables and bowls.
+/// Allowed coordinates of seat blocks, tables and stadium tiers.
 pub const GROUP_PLACE: RangeInclusive<f64> = -1e5..=1e5;
-/// An angle, in degrees.
+/// Allowed direction or rotation of a block of seats, in degrees.
 pub const ANGLE: RangeInclusive<f64> = -360.0..=360.0;
-/// Distance from the front row to the focus of its curve.
+/// Allowed radius of a curved front row. Zero means straight rows.
 pub const CURVE: RangeInclusive<f64> = 0.0..=1e5;
-/// Spacing between rows, seats or tables.
+/// Allowed spacing between rows, seats or tables.
 pub const GAP: RangeInclusive<f64> = 0.1..=100.0;
-/// Width of an aisle.
+/// Allowed width of an aisle, in seat spacings.
 pub const AISLE: RangeInclusive<f64> = 0.0..=100.0;
-/// Number of seats added per row.
+/// Allowed number of seats that each row has more than the row in front of it.
 pub const GROWTH: RangeInclusive<f64> = -100.0..=100.0;
-/// Angle that the rows of a wedge span, in degrees.
+/// Allowed angle that the rows of a wedge-shaped block span, in degrees.
 pub const WEDGE: RangeInclusive<f64> = 0.1..=360.0;
 
-/// Number of chairs per table.
+/// Allowed number of chairs per table.
 pub const CHAIRS: RangeInclusive<u32> = 1..=30;
-/// Number of columns in a grid of tables.
+/// Allowed number of columns in a grid of tables.
 pub const COLUMNS: RangeInclusive<u32> = 1..=1_000;
 
-/// Width and height of a bowl's field.
+/// Allowed width and height of a stadium's playing field.
 pub const FIELD: RangeInclusive<f64> = 1.0..=1e5;
-/// Distance from the edge of the field to the front row.
+/// Allowed distance from the edge of the playing field to the front row.
 pub const DISTANCE: RangeInclusive<f64> = 0.0..=1e4;
-/// The radius of a bowl's corners.
+/// Allowed corner radius of a stadium tier's front row.
 pub const CORNER: RangeInclusive<f64> = 1.0..=1e4;
-/// Number of sections along one side of a bowl.
+/// Allowed number of sections along one side of a stadium tier.
 pub const SIDE_PARTS: RangeInclusive<u32> = 1..=100;
-/// Number of sections around one corner of a bowl.
+/// Allowed number of sections around one corner of a stadium tier.
 pub const CORNER_PARTS: RangeInclusive<u32> = 0..=100;
-/// Maximum number for a bowl's first section.
+/// Highest number at which the section numbering of a stadium tier may start.
 pub const FIRST_NUMBER_MAX: u32 = 1_000_000;
-/// Maximum rank of a bowl's best sections.
+/// Maximum best-available rank of the best sections in a stadium tier.
 pub const BOWL_RANK_MAX: u32 = 100_000;

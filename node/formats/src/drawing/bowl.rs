@@ -13,7 +13,8 @@ use super::draw::{PlacedRow, floats, in_range};
 use super::form::{BlockForm, BowlForm, SectionForm};
 use super::labels::labels;
 
-/// Rank added per section away from the center of a side. Corner sections add `CORNER_RANK`.
+/// How much the best-available rank increases with each section away from the center of a side. Corner
+/// sections get a fixed increase of `CORNER_RANK`.
 const RANK_STEP: u32 = 1;
 const CORNER_RANK: u32 = 20;
 
@@ -112,8 +113,8 @@ fn outward(degrees: f64) -> [f64; 2] {
     [sin, -cos]
 }
 
-/// Builds a block on the side that lies in `direction`. Seen from the field, `part` counts from left to
-/// right.
+/// Builds the block of seats for one straight section on the side of the field that lies in `direction`, in
+/// degrees. `part` is the index of the section on that side, from left to right as seen from the field.
 fn side_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64, part: u32) -> BlockForm {
     let (out, along) = (outward(direction), outward(direction + 90.0));
     let is_upper_or_lower = direction % 180.0 == 0.0;
@@ -127,7 +128,7 @@ fn side_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64, 
     let away = depth / 2.0 + corner;
     let at = [0, 1].map(|axis: usize| form.at[axis] + out[axis] * away + along[axis] * from_middle);
     BlockForm {
-        // The centers of n seats span n - 1, plus half a seat at each end.
+        // Each seat is one unit wide, so the number of seats is the width minus the aisle.
         seats: Some((width - form.aisle).max(0.0).floor() as u32),
         facing: facing(direction),
         row_gap: form.row_gap,
@@ -135,7 +136,8 @@ fn side_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64, 
     }
 }
 
-/// Builds a wedge in the corner that comes clockwise after the side in `direction`.
+/// Builds the wedge-shaped block of seats for one corner section. The corner is the next one clockwise from
+/// the side that lies in `direction`.
 fn corner_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64, part: u32) -> BlockForm {
     let (side, next) = (outward(direction), outward(direction + 90.0));
     let focus = [0, 1].map(|axis: usize| form.at[axis] + (side[axis] + next[axis]) * straight[axis] / 2.0);

@@ -22,7 +22,8 @@ use super::{bowl, overlap, tables};
 const ROWS_MAX: usize = 20_000;
 /// Margin around a drawing that has no explicit size.
 const MARGIN: f64 = 2.0;
-/// A section's first row has the section's rank multiplied by this factor.
+/// Factor that converts a section's best-available rank to the rank of its first row, leaving room to rank
+/// its other rows.
 const RANKS_PER_SECTION: u32 = 1_000;
 /// Maximum size of a source drawing that is stored with its seat map.
 const KEPT_BYTES_MAX: usize = 64 * 1024;
@@ -509,8 +510,8 @@ impl Frame {
     }
 }
 
-/// Converts a length to hundredths. Validated lengths cannot overflow, and the cast clamps negative ones to
-/// zero.
+/// Converts a length in seat spacings to the seat map's unit, hundredths of a seat spacing. Validated lengths
+/// cannot overflow, and the cast clamps negative ones to zero.
 fn hundredths(length: f64) -> u32 {
     (length * 100.0).round() as u32
 }

@@ -14,9 +14,9 @@ pub struct Drawing {
     /// The stage, screen or field that the audience faces.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<StageForm>,
-    /// The ideal seating position. Best-available selection prefers the seats nearest to it, and ranks only
-    /// break ties. If the stage's shape is `screen`, it defaults to the center, two thirds of the way back.
-    /// Otherwise ranks decide by default.
+    /// The ideal seating position. Best-available selection prefers the seats nearest to it, and uses ranks
+    /// only to break ties. If omitted in a hall whose stage shape is `screen`, it is the center, two thirds
+    /// of the way back. If omitted in any other hall, seats are selected by rank alone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub focal_point: Option<[f64; 2]>,
     /// Price categories, most expensive first.

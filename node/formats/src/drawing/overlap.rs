@@ -15,8 +15,8 @@ const TOLD_MAX: usize = 20;
 
 /// Reports overlapping seats. A spatial grid keeps the check fast for stadiums.
 ///
-/// Errors in the first `drawn` sections point to the section. Later sections were generated, so their errors
-/// point to `bowls`.
+/// The first `drawn` sections are listed in the drawing, so an error in one of them has the JSON pointer of
+/// that section. The other sections were generated from `bowls`, so their errors point there.
 pub(super) fn check(
     sections: &[Section],
     drawn: usize,

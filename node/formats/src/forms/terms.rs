@@ -19,7 +19,7 @@ use crate::moments;
 /// Codes starting with X that are multinational currencies. The other X codes are metals, funds and test
 /// codes.
 const CURRENCIES_OF_SEVERAL: [&str; 5] = ["XAF", "XCD", "XCG", "XOF", "XPF"];
-/// Default concession of a performance that lists none.
+/// The ticket type used if the sale terms list no concessions.
 const CONCESSION_USUAL: &str = "adult";
 const HOUR_MS: u64 = 60 * 60 * 1_000;
 const MINUTE_MS: u64 = 60 * 1_000;
@@ -35,7 +35,7 @@ pub struct TermsForm {
     /// ISO 4217 currency code for all prices.
     #[schema(example = "USD")]
     pub currency: String,
-    /// Keys of the concessions, with the default one first. Defaults to `["adult"]`.
+    /// Keys of the concessions (ticket types), with the default one first. Defaults to `["adult"]`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(example = json!(["adult", "child"]))]
     pub concessions: Vec<String>,
@@ -78,7 +78,7 @@ pub struct PriceForm {
     /// Key of a price category of the seat map.
     #[schema(example = "stalls")]
     pub category: String,
-    /// Key of a concession. Defaults to the first one.
+    /// Key of a concession (ticket type). Defaults to the first one in `concessions`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "adult")]
     pub concession: Option<String>,
@@ -247,7 +247,8 @@ impl TermsForm {
         };
         let accessibility = self.accessibility(faults);
         let formats = self.formats(faults);
-        // The real end time is set by the code that writes the performance to the catalog.
+        // `until_ms` is a placeholder. The real end time is set when the performance is written to the
+        // catalog.
         let occupancy = Occupancy {
             until_ms: schedule.starts_at_ms,
             is_shared: self.shares_hall,

@@ -97,7 +97,8 @@ impl VenueForm {
             let is_open = [("/country", &facts.country), ("/time_zone", &facts.time_zone)]
                 .iter()
                 .any(|(pointer, text)| fault.pointer == *pointer && text.is_empty());
-            // Report only the first missing field: the country usually determines the time zone.
+            // Pass other errors through. If both the country and the time zone are missing, report only the
+            // first, because the country usually determines the time zone.
             if !is_open {
                 faults.add(fault.pointer, fault.detail);
             } else if let Some(unsure) = unsure.take() {
@@ -108,7 +109,8 @@ impl VenueForm {
     }
 }
 
-/// Fills in an empty city, country or time zone, and with them an empty US state. Specified values are kept.
+/// Fills in a venue's missing city, country or time zone from the rest of its street address. When it does,
+/// it also fills in a missing US state. Values that are already set are kept.
 ///
 /// # Errors
 /// Returns [`Unsure`] if the country or time zone cannot be determined.

@@ -1,6 +1,8 @@
-//! A macro for forms that share most fields with their facts type, so that each field is listed only once.
+//! A macro for forms that share most fields with a catalog type such as `EventFacts`, so that each field is
+//! listed only once.
 
-/// Defines a form. The fields after `with fields of` are copied to and from the facts type by name.
+/// Defines a form struct. The fields after `with fields of T` are copied by name to and from the catalog type
+/// `T`.
 macro_rules! form {
     (
         $(#[$about:meta])*

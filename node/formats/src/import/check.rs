@@ -43,7 +43,7 @@ pub(super) struct CheckedVenue {
     pub(super) key: String,
     pub(super) facts: VenueFacts,
     pub(super) zone: TimeZone,
-    /// Id of the existing venue that this refers to. It takes precedence over the key.
+    /// Id of the venue if it already exists in the catalog. It takes precedence over `key`.
     pub(super) known: Option<VenueId>,
 }
 
@@ -114,7 +114,8 @@ pub fn check(sources: &[Source], selling: &Selling) -> Result<Checked, Vec<Mista
     for (index, source) in sources.iter().enumerate() {
         documents.push(desk.open(index, source));
     }
-    // Read list by list across all documents, so that objects are known before they are referenced.
+    // Read the venues of all documents first, then all offers, and so on, so that every object is known
+    // before it is referenced.
     for list in LISTS {
         for (index, document) in documents.iter_mut().enumerate() {
             desk.read_list(index, list, document.remove(list));
@@ -131,7 +132,8 @@ struct Desk<'s> {
     /// Index of each object by kind and key. `None` if the object is defined but invalid.
     names: BTreeMap<(&'static str, String), Option<usize>>,
     offers: Vec<Arc<TermsForm>>,
-    /// Hall occupancy. Relative and fixed start times are tracked separately.
+    /// The times at which the imported performances occupy each hall. Relative and fixed start times cannot
+    /// be compared, so they are tracked separately.
     times: HallTimes<(usize, bool), usize>,
     /// Whether `PERFORMANCES_MAX` was exceeded.
     is_cut: bool,

@@ -45,7 +45,7 @@ pub(super) struct PerformanceEntry {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Daily {
-    /// Days after the import.
+    /// The first day of the series, in days after the import.
     from_day: u32,
     days: u32,
     times: Vec<String>,

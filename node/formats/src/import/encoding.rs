@@ -38,7 +38,8 @@ impl Encoding {
         let ascii = &bytes[..encoding_rs::Encoding::ascii_valid_up_to(bytes)];
         let line = ascii.iter().rposition(|byte| *byte == b'\n').unwrap_or(0);
         let end = bytes.len().min(ascii.len() + SAMPLE_BYTES_MAX);
-        // The detector models words, not prices: it would read `£45` as Polish `Ł45`.
+        // The detector is trained on words, not prices: it would read `£45` as Polish `Ł45`. Assume
+        // Windows-1252 if the text contains such a price.
         let is_price = |three: &[u8]| {
             let is_beside_sign = |byte: &u8| byte.is_ascii_digit() || b" \t\r\n\"(),;=|".contains(byte);
             matches!(three, [before, 0xa3 | 0xa5, after] if is_beside_sign(before) && is_beside_sign(after))

@@ -101,7 +101,7 @@ pub struct Intake<'k> {
 }
 
 impl<'k> Intake<'k> {
-    /// Starts the intake of a file. `file` is the name used in messages.
+    /// Creates an empty collector for one imported file. `file` is the name used in messages.
     #[must_use]
     pub fn new(reader: Reader<'k>, file: &str) -> Self {
         Self {
@@ -341,13 +341,14 @@ impl<'k> Intake<'k> {
         self.checked.images.note(ImageOf::Event(event), url);
     }
 
-    /// Returns the facts of an event.
+    /// Returns the details of the event with index `event`, such as its title and duration.
     #[must_use]
     pub fn facts(&self, event: usize) -> &EventFacts {
         &self.checked.events[event].facts
     }
 
-    /// Sets the facts of an existing event from the file. The first call for an event wins.
+    /// Replaces the details of an existing event with those from the file. Only the first call for an event
+    /// has an effect.
     pub fn describe(&mut self, event: usize, facts: EventFacts) {
         let event = &mut self.checked.events[event];
         if !event.is_told {
@@ -469,7 +470,8 @@ impl<'k> Intake<'k> {
         }
         let made_key = at_ms.map(|at_ms| {
             let rest = format!("/{}/{}", hall.key, local(at_ms, zone));
-            // Truncating the event key is safe: hall and start distinguish performances.
+            // Truncate the event key if necessary. The hall and start time are enough to keep performance
+            // keys distinct.
             let room = KEY_CHARS_MAX.saturating_sub(rest.chars().count());
             self.checked.events[wanted.event].key.chars().take(room).chain(rest.chars()).collect::<String>()
         });
@@ -488,7 +490,8 @@ impl<'k> Intake<'k> {
             {
                 faults.add("/starts_at", other);
             }
-            // A rejected performance has no index, so it must not be reported as a conflict for later ones.
+            // Record the hall as occupied only for a valid performance. A rejected one is not stored, so
+            // later ones must not conflict with it.
             if faults.is_empty() {
                 self.times.put(index, wanted.hall, at_ms, until_ms);
             }

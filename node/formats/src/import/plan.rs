@@ -548,13 +548,15 @@ fn offer(
     offer.unwrap_or_else(|| unreachable!("checked terms have an offer"))
 }
 
-/// Returns the imported facts, keeping the event's existing trailer if the file has none.
+/// Returns the imported event details, keeping the event's existing trailer if the file has none.
 fn completed(told: &EventFacts, known: &Event) -> EventFacts {
     let trailer = if told.trailer.is_empty() { &known.facts.trailer } else { &told.trailer };
     EventFacts { trailer: trailer.clone(), ..told.clone() }
 }
 
-/// Treats an object that was resolved by id as unchanged, and otherwise uses the comparison result.
+/// Classifies an imported object. If the file only refers to an existing object (`known`), it counts as
+/// unchanged. Otherwise `found` decides: it has the id of the object with the same key, and whether the two
+/// are equal.
 fn standing_of<Id>(known: Option<Id>, found: Option<(Id, bool)>) -> Standing<Id> {
     known.map_or_else(|| standing(found), Standing::Same)
 }
@@ -580,7 +582,8 @@ fn has_map(replica: &Replica, id: HallId, map: &marquee_state::catalog::SeatMap)
 struct What<'k>(&'static str, &'k str);
 
 impl What<'_> {
-    /// Creates the object. If a concurrent import took the key first, returns that object.
+    /// Creates the object. If a concurrent import has already created one with the same key, returns that
+    /// one.
     async fn create(self, writer: &Writer, action: Action) -> Result<Created, ImportError> {
         match writer.create(None, action).await {
             Err(WriteError::Refused(Refusal::KeyTaken { by, .. })) => Ok(by),

@@ -18,7 +18,7 @@ pub(super) enum Start {
     Fixed(String),
     /// A number of days after the import.
     Days(u32, Time),
-    /// A number of weeks after the first such weekday that follows the import.
+    /// A number of weeks after the first occurrence of the given weekday that follows the day of the import.
     Weeks(u32, Weekday, Time),
 }
 
@@ -39,7 +39,7 @@ impl Start {
             Self::Days(days, time) => (i64::from(*days).days(), *time),
             Self::Weeks(weeks, weekday, time) => {
                 let ahead = i64::from(today.weekday().until(*weekday));
-                // Use the first such weekday strictly after today.
+                // If today is that weekday, use the one in the next week.
                 let ahead = if ahead == 0 { 7 } else { ahead };
                 (Span::new().days(ahead + 7 * i64::from(*weeks)), *time)
             }

@@ -1,5 +1,5 @@
-//! Maps event facts to and from schema.org properties. Movie-only properties are not exported for other kinds
-//! of event.
+//! Maps an event's details to and from schema.org properties. Movie-only properties are not exported for
+//! other kinds of event.
 
 use jiff::{SignedDuration, Span};
 use marquee_state::catalog::EventKind;
@@ -27,7 +27,8 @@ pub(super) fn property(fact: &str) -> Option<&'static str> {
     })
 }
 
-/// Reads an event's facts. Missing properties keep their values from `before`.
+/// Reads an event's details from schema.org properties. Fields whose property is missing keep their values
+/// from `before`.
 pub(super) fn read(
     node: &Node<'_>,
     (kind, title): (EventKind, String),
@@ -75,7 +76,8 @@ pub(super) fn decoded(text: &str) -> String {
     decoded.map_or_else(|_not_html| text.trim().to_owned(), |decoded| decoded.trim().to_owned())
 }
 
-/// Writes an event's facts. Some properties belong on `work`, the creative work being shown.
+/// Writes an event's details as schema.org properties. Most go on `event`; the age rating goes on `work`, the
+/// creative work being shown.
 pub(super) fn write(facts: &EventFacts, event: &mut Value, work: &mut Value) {
     event["name"] = json!(facts.title);
     if !facts.description.is_empty() {

@@ -252,8 +252,8 @@ fn read_event(
     }
 }
 
-/// Returns the status marker in a name, such as "CANCELLED". Ignores it if it is part of the existing event's
-/// title, or is the whole name of a new event.
+/// Returns the status marker in an entry's name, such as "CANCELLED". The word is not a marker if the
+/// existing event (`known`) has it in its title, or if it is the whole name of a new event.
 pub(super) fn marked(name: &str, known: Option<&EventFacts>) -> Option<NotSold> {
     NotSold::in_title(name).filter(|why| match known {
         Some(known) => NotSold::in_title(&known.title) != Some(*why),
@@ -346,7 +346,8 @@ fn on_sale_from(offers: &Node<'_>, zone: &TimeZone, now_ms: u64) -> Option<Strin
     let from = each
         .filter_map(|offer| offer.get("validFrom")?.value.as_str())
         .filter(|text| !text.trim().is_empty());
-    // Some plugins write the Unix epoch to mean "always", which validation might reject.
+    // Some calendar plugins write the Unix epoch to mean "always on sale". A time zone can shift it to before
+    // 1970, which validation rejects, so treat it as zero.
     let read = |text: &str| {
         moments::instant(text, zone)
             .ok()

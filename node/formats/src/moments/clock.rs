@@ -4,8 +4,8 @@ use jiff::civil::Time;
 
 use super::{Unclear, excerpt};
 
-/// Largest real offset behind UTC, in hours. ISO 8601 would also accept the end of `20:00-24:00` as an
-/// offset.
+/// The largest negative UTC offset of any time zone, in hours. A larger value, as in `20:00-24:00`, must be
+/// the end of a time range.
 const HOURS_BEHIND_MAX: u8 = 12;
 /// Suffixes allowed after the digits, without spaces and periods, and the clock that each implies.
 const SUFFIXES: [(&str, Clock); 13] = [
@@ -130,8 +130,9 @@ pub(super) fn without_offset(text: &str) -> (&str, String) {
     numbered.or_else(|| Some((before_utc(text)?, "Z".to_owned()))).unwrap_or((text, String::new()))
 }
 
-/// Returns whether the text is a time range such as `19:30-21:30` or `19:30-22`. Machine-generated offsets
-/// differ: the time has seconds and the offset does not.
+/// Returns whether the text is a time range such as `19:30-21:30` or `19:30-22`, rather than a time with a
+/// negative UTC offset. Text such as `13:30:00-05:00`, where only the first part has seconds, counts as an
+/// offset.
 pub(super) fn is_span(text: &str) -> bool {
     text.split_once('-').is_some_and(|(from, until)| {
         let is_time = |text: &str| WrittenTime::of(text.trim()).is_some();

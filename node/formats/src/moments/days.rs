@@ -31,7 +31,7 @@ const WEEKDAYS: [&str; 7] = [
 ];
 /// Filler words that are ignored between the parts of a date.
 const FILLERS: [&str; 12] = [",", "st", "nd", "rd", "th", "the", "of", "den", "de", "del", "el", "º"];
-/// Enough for a weekday, three numbers and two separators.
+/// Maximum number of tokens in a date: a weekday, three numbers and two separators.
 const TOKENS_MAX: usize = 6;
 
 /// A parsed date that may be invalid or ambiguous.
@@ -43,7 +43,7 @@ pub(super) struct WrittenDay<'t> {
     pub(super) day: i8,
     /// Whether day and month could be swapped.
     pub(super) may_swap: bool,
-    /// Days after Monday.
+    /// The weekday written before the date, if any. Monday is 0.
     weekday: Option<i8>,
 }
 
@@ -58,7 +58,8 @@ impl<'t> WrittenDay<'t> {
         Some((day, text[day.text.len()..].trim_start_matches(['日', '일'])))
     }
 
-    /// Resolves the date. A weekday takes precedence over `order`.
+    /// Converts to a calendar date. If day and month could be swapped, a written weekday decides between the
+    /// two readings, and otherwise `order` does.
     pub(super) fn date(self, order: Option<Order>) -> Result<Date, Unclear> {
         let day_first = Date::new(self.year, self.month, self.day).ok();
         let month_first = Date::new(self.year, self.day, self.month).ok().filter(|_date| self.may_swap);

@@ -37,7 +37,7 @@ const CELL_MAX: f64 = 200.0;
 const PIXELS_MAX: f64 = 1e6;
 /// Default seat radius, in pixels.
 const RADIUS: f64 = 10.0;
-/// Normal range of seat spacing, in pixels. Plans outside it are rescaled.
+/// Range of median seat spacing, in pixels, within which a plan keeps its scale. Other plans are rescaled.
 const USUAL_PIXELS: std::ops::RangeInclusive<f64> = 12.0..=60.0;
 /// A gap counts as an aisle if it exceeds the plan's median seat spacing by this factor.
 const AISLE_FACTOR: f64 = 1.6;

@@ -16,7 +16,7 @@ use crate::reading::Given;
 /// Columns accepted in place of `starts_at`.
 pub(super) const DATE: &str = "date";
 pub(super) const TIME: &str = "time";
-/// An import-only column.
+/// The column that marks a row as cancelled, postponed or sold out. Exports do not have it.
 pub(super) const STATUS: &str = "status";
 /// Column names used by calendar plugins and ticket shops, with their canonical names.
 pub const ALIASES: [(&str, &str); 21] = [
@@ -42,8 +42,8 @@ pub const ALIASES: [(&str, &str); 21] = [
     ("event currency code", "currency"),
     ("currency code", "currency"),
 ];
-/// Folded informal column names in the supported languages. They apply only if no canonical name or alias
-/// maps to the same column.
+/// Informal column names in the supported languages, in lowercase and without accents, by canonical name.
+/// They apply only if no canonical name or alias maps to the same column.
 const EVERYDAY: [(&str, &str); 8] = [
     ("event", "show,film,movie,veranstaltung,titel,stuck,evento,titulo,obra,pelicula"),
     ("hall", "room,screen,auditorium,saal,ort,spielstatte,sala,lugar,recinto"),
@@ -54,8 +54,8 @@ const EVERYDAY: [(&str, &str); 8] = [
     ("currency", "wahrung,moneda"),
     (STATUS, "event status,estado"),
 ];
-/// A folded German name that can mean the start, a deadline or a remark. It means the start only if other
-/// columns lack the date or the time.
+/// A German column name that can mean the start, a deadline or a remark. It is ignored if other columns
+/// provide both the date and the time.
 const VAGUE_START: &str = "termin";
 /// Maximum length of a currency symbol with its country prefix: `CA$`.
 const SIGN_CHARS_MAX: usize = 3;
@@ -119,7 +119,8 @@ pub(super) fn priced_in(name: &str) -> Option<(String, String)> {
         currency_named(unit).is_some() || unit.ends_with(SIGNS) && unit.chars().count() <= SIGN_CHARS_MAX
     };
     let last = name.trim_end_matches([')', ']']).rsplit_once([' ', '(', '[', '_', '/']);
-    // Folding drops symbols anywhere in the name, so the symbol need not be removed here.
+    // Otherwise accept a currency symbol anywhere in the name. It need not be removed, because `fold` drops
+    // symbols before names are compared.
     let anywhere = || Some((name.as_str(), name.matches(SIGNS).next()?));
     let (name, unit) = last.filter(|(_name, unit)| is_unit(unit)).or_else(anywhere)?;
     let name = name.trim_end_matches(|letter: char| !letter.is_alphanumeric());

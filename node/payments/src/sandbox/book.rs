@@ -30,7 +30,8 @@ pub(super) struct Book {
     refunds: Shelf<RefundRecord>,
     events: VecDeque<Arc<EventView>>,
     undelivered: VecDeque<Arc<EventView>>,
-    /// At most one timer per intent or refund. It is removed with its record.
+    /// The pending timers. Each intent or refund has at most one, which is removed when the record is
+    /// evicted.
     timers: BTreeMap<TimerKey, Timer>,
     timers_set: u64,
     pub(super) stats: Stats,
@@ -312,7 +313,8 @@ impl Book {
         Ok(PageView { intent: self.intent_view(number, record), return_url })
     }
 
-    /// Derives a secret specific to an intent's page and a purpose.
+    /// Derives a token for the approval page of the intent `id`. Each `purpose`, such as the URL or the form,
+    /// gets a different token.
     pub(super) fn page_secret(&self, purpose: &str, id: &str) -> Result<String, Rejection> {
         Ok(self.page_token(purpose, self.intent_number(id)?))
     }
@@ -520,7 +522,8 @@ impl Book {
         self.number_in("pi", id).ok_or(Rejection::NoSuchIntent)
     }
 
-    /// Parses the number from an id of the form `kind_run_number` that belongs to this run.
+    /// Parses the record number from an id of the form `kind_run_number`. Returns `None` for another kind of
+    /// id, or one issued before the sandbox was restarted.
     fn number_in(&self, kind: &str, id: &str) -> Option<u64> {
         let rest = id.strip_prefix(kind)?.strip_prefix('_')?;
         rest.strip_prefix(&*self.setup.run)?.strip_prefix('_')?.parse().ok()

@@ -57,8 +57,8 @@ fn news(book: &mut Book) -> Vec<String> {
     book.take_batch().iter().map(statuses).collect()
 }
 
-/// The card, the response status, the immediate events, the time to advance, the events by then, and the
-/// final status.
+/// One test card's expected behavior: the card, the status in the charge response, the events emitted
+/// immediately, the milliseconds to advance the clock, the events emitted by then, and the final status.
 type Story = (&'static str, Status, &'static [&'static str], i64, &'static [&'static str], Status);
 
 #[test]

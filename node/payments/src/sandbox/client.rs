@@ -165,7 +165,8 @@ impl PaymentGateway for Client {
         })
     }
 
-    /// A charge is visible immediately, but its request may still be in flight.
+    /// Returns the call timeout. The sandbox's search does not lag, but a charge request may still be in
+    /// flight for that long.
     fn search_lag(&self) -> Duration {
         self.deadline
     }

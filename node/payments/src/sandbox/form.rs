@@ -32,7 +32,7 @@ const fn card(
     TestCard { number, method, name, hint }
 }
 
-/// The numbers belong to no bank but pass the Luhn check.
+/// The test cards that the form offers. Their numbers are not real, but pass the Luhn check.
 const CARDS: &[TestCard] = &[
     card("4242424242424242", "card_ok", "card-ok", "card-ok-hint"),
     card("4000002760003184", "card_two_step", "card-two-step", "card-two-step-hint"),

@@ -89,8 +89,8 @@ async fn decide(
     }
 }
 
-/// Returns whether the form was submitted from this origin. A request with neither header is not from a
-/// browser, so the form token is sufficient.
+/// Returns whether the form was submitted from this origin. A request with neither `Sec-Fetch-Site` nor
+/// `Origin` is accepted: it does not come from a browser, so the form token is sufficient.
 fn is_same_origin(headers: &HeaderMap) -> bool {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     if let Some(site) = text("sec-fetch-site") {
@@ -172,7 +172,8 @@ fn respond(status: StatusCode, shop_origin: &str, page: &Page<'_>) -> Response {
     let headers = [
         (header::CONTENT_SECURITY_POLICY, policy.as_str()),
         (header::CACHE_CONTROL, "no-store"),
-        // Not `no-referrer`, which would make the form's own `Origin` null.
+        // With `no-referrer`, the browser would submit the form with `Origin: null`, which fails the
+        // same-origin check.
         (header::REFERRER_POLICY, "same-origin"),
         (header::VARY, "accept-language"),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),

@@ -192,7 +192,7 @@ impl Clock {
 async fn serve(listener: TcpListener, shared: Arc<Shared>) {
     let stopping = shared.stopping.clone();
     let listener = listener.tap_io(|connection| {
-        // A failure only affects latency, so keep the connection.
+        // Failing to set `TCP_NODELAY` only affects latency, so keep the connection.
         let _ = connection.set_nodelay(true);
     });
     let server = axum::serve(listener, handlers::router(shared));

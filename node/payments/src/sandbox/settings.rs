@@ -69,8 +69,8 @@ impl Default for Limits {
 
 /// The values that are fixed while the server runs.
 pub(super) struct Setup {
-    /// A random part of every id, so that ids from an earlier run, which a ledger may still hold, do not
-    /// match.
+    /// A random string generated at startup and included in every id. A ledger may still hold ids from before
+    /// a restart, and those must not match new records.
     pub(super) run: String,
     /// The base URL of the hosted pages, such as `http://127.0.0.1:8081/pay`.
     pub(super) pages: String,

@@ -84,8 +84,8 @@ impl Stripe {
         Err(refused)
     }
 
-    /// Fetches the payment of a completed session. The inner result is the intent if it succeeded or was
-    /// canceled, and otherwise the status to report for the session.
+    /// Fetches the payment intent of a completed Checkout session. The inner result is `Ok` with the intent
+    /// if it succeeded or was canceled. Otherwise it is `Err` with the status to report for the session.
     async fn paid(&self, payment: &str) -> Result<Result<Intent, IntentStatus>, GatewayError> {
         let answer = self.get(&format!("/v1/payment_intents/{}", path_segment(payment)?)).await?;
         let object: IntentObject = fine(&answer)?.json()?;

@@ -190,8 +190,9 @@ impl Stripe {
         self.http.ask(request).await
     }
 
-    /// Converts an intent. One that requires an unsupported action is canceled first, because it could
-    /// otherwise take the money after the seats were sold to someone else.
+    /// Converts Stripe's payment intent to an [`Intent`]. If it requires a customer action that Marquee
+    /// cannot present, it is canceled first. Otherwise it could still be paid after the seats were sold to
+    /// someone else.
     async fn followed(&self, object: IntentObject) -> Result<Intent, GatewayError> {
         if !object.waits_in_vain() {
             return object.try_into();
@@ -229,8 +230,9 @@ impl PaymentGateway for Stripe {
                 ("metadata[order]", &request.order),
             ];
             if request.method.starts_with(CONFIRMATION_TOKEN) {
-                // By default a confirmation token leaves authentication to Stripe.js, but by then the
-                // customer is on a page without it.
+                // With a confirmation token, Stripe by default expects Stripe.js to authenticate the
+                // customer. The customer has left the page that loads Stripe.js by now, so request a redirect
+                // instead.
                 form.extend([("confirmation_token", request.method.as_str()), ("use_stripe_sdk", "false")]);
             } else {
                 form.push(("payment_method", &request.method));
@@ -357,7 +359,7 @@ impl PaymentGateway for Stripe {
         })
     }
 
-    /// Stripe keeps events for thirty days.
+    /// Lists the events since `since`. Stripe keeps events for only 30 days.
     fn events(&self, since: Timestamp, after: Option<EventId>) -> Answer<'_, EventPage> {
         Box::pin(async move {
             let query = Serializer::new(String::new())

@@ -56,8 +56,8 @@ struct Refused {
     code: String,
 }
 
-/// Issues an operator token with the node's own keys. Anyone who can read those keys already has more power
-/// than that.
+/// Issues an operator access token signed with the local node's keys. This grants no new privilege: anyone
+/// who can read those keys already controls the node.
 fn own_token(config: &Path) -> Result<Zeroizing<String>, Failed> {
     let folder = load(config)?.storage.data_dir;
     if !folder.join("keys").is_dir() {

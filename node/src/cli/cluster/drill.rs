@@ -31,7 +31,8 @@ pub(super) async fn box_office_lost(
     let mut all = Vec::new();
     for (called, venue) in venues {
         let asked = client.ask("POST", &format!("/v1/cluster/venues/{}/drill", word(&called)), None).await;
-        // A real promotion would be rejected too, so report a failure and continue with the other venues.
+        // If the drill is rejected, a real takeover would be too. Record that as a failure and continue with
+        // the other venues.
         let drill =
             asked.unwrap_or_else(|failed| DrillBody { failures: vec![failed.words], ..DrillBody::default() });
         if !json {

@@ -17,10 +17,12 @@ use crate::cli::ledger::groups;
 use crate::cli::{Failed, load, output};
 use crate::node::store_options;
 
-/// The scan runs from newest to oldest, and stops after this many consecutive orders that the cluster has.
-/// Both logs are identical before the point of divergence.
+/// Number of consecutive orders found in the cluster that ends the scan, which runs from newest to oldest.
+/// Older orders need no check, because the node's log and the cluster's are identical up to the point where
+/// they diverged.
 const KNOWN_IN_A_ROW: usize = 200;
-/// Number of log entries scanned at first. It doubles in each round.
+/// Number of recent log entries scanned for orders in the first round. The number doubles in each further
+/// round.
 const ENTRIES_FIRST: u64 = 10_000;
 
 /// An order that is booked on the node but not in the cluster.
@@ -83,7 +85,7 @@ async fn look(client: &mut Client, ledger: &Reader<'_>, missing: &mut Vec<Missin
                 place.insert(known.map(|known| known.status));
             }
             let there = asked.get(&order.id).cloned().flatten();
-            // An order that both sides booked may have been cancelled since.
+            // A cancelled order is not missing: the cluster may have cancelled it after the logs diverged.
             let is_known = there.as_deref().is_some_and(|there| matches!(there, "booked" | "cancelled"));
             known_in_a_row = if is_known { known_in_a_row + 1 } else { 0 };
             if known_in_a_row >= KNOWN_IN_A_ROW {

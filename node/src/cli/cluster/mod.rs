@@ -78,8 +78,8 @@ pub(super) enum Command {
         /// Lifetime of the token in seconds. Default: `cluster.trust.token_lifetime`.
         #[arg(long, value_name = "SECONDS")]
         lifetime: Option<u64>,
-        /// Create a token for a confined box office, which keeps selling its own venues offline and receives
-        /// none of the cluster's secrets.
+        /// Create a token for a confined box office: a node that keeps selling its own venues offline and
+        /// receives none of the cluster's secret keys.
         #[arg(long)]
         box_office: bool,
         /// Show what would be created, without creating it.
@@ -163,11 +163,11 @@ pub(super) enum Command {
         #[command(flatten)]
         change: Change,
     },
-    /// Select the correct replica when a group's replicas have diverged and none has a majority.
+    /// Choose which replica is correct when a group's replicas have diverged and no majority agrees.
     ///
-    /// The other replicas set their state aside and copy that node's. Buyers whose orders exist only on
-    /// another replica get their seats or a refund. Choose a node on healthy hardware; if all are healthy,
-    /// choose the last leader.
+    /// The other replicas set their own state aside and copy it from the chosen node. Buyers whose orders
+    /// exist only on another replica get their seats or a refund. Choose a node on healthy hardware; if all
+    /// are healthy, choose the last leader.
     #[command(
         after_help = "Examples:\n  marquee cluster reconcile g2 --right london-1 --plan\n  marquee cluster reconcile g1 --right n2 --config node.toml"
     )]
@@ -222,7 +222,7 @@ pub(super) enum Command {
         /// The node whose replica to use. Default: the most up-to-date one.
         #[arg(long, value_name = "NODE")]
         to: Option<String>,
-        /// Confirm that sales missing from the replica may cause conflicts or be lost.
+        /// Confirm that sales that never reached the replica may cause conflicts or be lost.
         #[arg(long)]
         accept_loss: bool,
         #[command(flatten)]
@@ -236,18 +236,19 @@ pub(super) enum Command {
     Conflicts {
         /// Venue number, id or name. If omitted, lists all venues that were taken over.
         venue: Option<String>,
-        /// Copy the order to the venue's new owner, so that its tickets stay valid. Its seats must be
+        /// Keep the order valid by copying it to the group that took over the venue. Its seats must be
         /// available there.
         #[arg(long, value_name = "ORDER")]
         keep: Vec<String>,
         /// Cancel and refund the order.
         #[arg(long, value_name = "ORDER")]
         refund: Vec<String>,
-        /// Keep the new owner's version of an order that existed before the takeover.
+        /// For an order that existed before the takeover, discard the box office's changes and keep the
+        /// version of the group that took over.
         #[arg(long, value_name = "ORDER")]
         leave: Vec<String>,
-        /// Mark the remaining changes as reviewed. The box office's other changes are discarded once no order
-        /// is in conflict.
+        /// Mark the box office's remaining catalog changes as reviewed. They are discarded once no order is
+        /// in conflict.
         #[arg(long, requires = "venue")]
         settle: bool,
         #[command(flatten)]
@@ -276,8 +277,8 @@ pub(super) enum Command {
         #[arg(long)]
         json: bool,
     },
-    /// List a stopped node's sales that the cluster lacks because it continued without that node. Exits with
-    /// 1 if there are any.
+    /// List the sales on a stopped node that are missing from the cluster, because the cluster was recovered
+    /// or restored without that node. Exits with 1 if there are any.
     #[command(
         after_help = "Example:\n  marquee cluster missing --config old.toml --node https://london-1.example.com"
     )]

@@ -41,7 +41,8 @@ pub(super) async fn move_venue(
             output::text(&words);
             last = words;
         }
-        // The directory may show the move as finished before the leader reports its result.
+        // The cluster directory may show the move as finished before the source group leaves the `frozen`
+        // phase. Keep polling until the result is known.
         let is_told = look.phase.as_deref() != Some("frozen");
         if look.moving_to.is_none() && is_told {
             let stays = look.phase.as_deref() == Some("called-off");

@@ -21,13 +21,13 @@ pub(super) struct Promotion {
     pub(super) plan: bool,
 }
 
-/// The operator's verdicts on conflicting orders.
+/// The operator's decisions on the orders in conflict after a takeover, as lists of order ids.
 #[derive(Default)]
 pub(super) struct Verdicts {
     pub(super) keep: Vec<String>,
     pub(super) refund: Vec<String>,
     pub(super) leave: Vec<String>,
-    /// Whether to mark the remaining changes as reviewed.
+    /// Whether to mark the box office's remaining catalog changes as reviewed.
     pub(super) settle: bool,
 }
 
@@ -49,14 +49,16 @@ pub(super) async fn promote(client: &mut Client, asked: &Promotion, json: bool) 
     Ok(ExitCode::SUCCESS)
 }
 
-/// Returns whether `called` refers to a node. A bare number refers to a venue.
+/// Returns whether `called` is the id or name of a node. A plain number identifies a venue, not a node.
 fn is_node(cluster: &ClusterBody, called: &str) -> bool {
-    // A removed node still appears as the preferred node of its solo group.
+    // A removed box office is no longer in the node list, but its group still names it as the preferred
+    // leader.
     cluster.nodes.iter().any(|node| node.id == called || node.name == called)
         || cluster.groups.iter().any(|group| group.preferred == called)
 }
 
-/// Submits any verdicts. Then lists a venue's conflicts, or all takeovers if no venue is given.
+/// Submits the operator's decisions on conflicting orders, if any. Then lists the venue's conflicts, or all
+/// takeovers if no venue is given.
 pub(super) async fn conflicts(
     client: &mut Client,
     venue: Option<&str>,

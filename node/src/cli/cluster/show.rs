@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::table::Table;
 use crate::cli::output;
 
-/// A venue limit high enough for any cluster.
+/// Value of the `venues` query parameter that is high enough to list every venue of any cluster.
 pub(super) const VENUES_ALL: usize = 100_000;
 
 pub(super) type Cluster = ClusterBody;

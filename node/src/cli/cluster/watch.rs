@@ -51,7 +51,8 @@ fn behind(words: &str, why: &str) -> String {
 const MARK: &str = "! ";
 const MARK_END: &str = "\n! Last known status:\n\n";
 
-/// Redraws the screen without flicker, by clearing the rest of each line and then everything below.
+/// Returns the text with escape sequences that draw it over the previous screen. To avoid flicker, they clear
+/// only the rest of each line and the area below the text.
 fn screen(words: &str) -> String {
     format!("\x1b[H{}\n\x1b[K\nPress Ctrl-C to exit.\x1b[K\x1b[J", words.trim_end().replace('\n', "\x1b[K\n"))
 }

@@ -70,7 +70,8 @@ fn settings() -> Result<Settings, Failed> {
     Settings::parse(SETTINGS, "config/demo.toml").map_err(|error| Failed::usage(error.to_string()))
 }
 
-/// Returns the gateway's address: the port after the first node's, or port 0 if that is 0.
+/// Returns the sandbox gateway's listen address, which uses the port after the first node's. If the node uses
+/// port 0, so does the gateway.
 const fn gateway_address(node: SocketAddr) -> SocketAddr {
     let port = match node.port() {
         0 => 0,

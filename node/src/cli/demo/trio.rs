@@ -210,7 +210,8 @@ async fn run_nodes(
             .stdout(Stdio::null())
             .kill_on_drop(true)
             .spawn()?;
-        // Take the handle, because waiting for a child would close its standard input.
+        // Move the standard input handle out of `child`. `Child::wait` would otherwise close it, which stops
+        // the node.
         inputs.push(child.stdin.take());
         children.push(child);
     }
