@@ -215,9 +215,9 @@ fn tell(seed: u64, outcome: &Outcome) -> anyhow::Result<()> {
     let seconds = *virtual_ms as f64 / 1_000.0;
     writeln!(
         out,
-        "seed {seed}: {} trace {hash} of {lines} lines, {seconds:.1} s, {nodes} nodes, {crashes} crashes, {} answers, {} booked, {} cancelled, \
-         {} commits, {} examined, {} strayed",
-        if violations.is_empty() { "ok" } else { "WRONG" },
+        "seed {seed}: {} trace {hash} of {lines} lines, {seconds:.1} s, {nodes} nodes, {crashes} crashes, {} responses, {} booked, {} cancelled, \
+         {} commits, {} leader checks, {} diverged entries",
+        if violations.is_empty() { "ok" } else { "FAILED" },
         counts.answers,
         counts.booked,
         counts.cancelled,
@@ -338,7 +338,7 @@ fn run_all(options: &Options) -> anyhow::Result<bool> {
     let mut wrong = wrong.into_inner().unwrap_or_default();
     wrong.sort_unstable();
     let (ran, took) = (ran.into_inner(), seconds() - begin);
-    writeln!(std::io::stdout(), "{ran} seeds in {took} s, {} wrong {wrong:?}", wrong.len())?;
+    writeln!(std::io::stdout(), "{ran} seeds in {took} s, {} failed {wrong:?}", wrong.len())?;
     Ok(wrong.is_empty())
 }
 

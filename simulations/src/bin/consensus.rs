@@ -96,7 +96,7 @@ async fn measure_all(options: &Options, folder: &Path) -> anyhow::Result<Vec<Row
             std::fs::create_dir_all(&folder)?;
             let etcd = Etcd::start(&folder).await?;
             for callers in &options.callers {
-                add(&format!("etcd {version}: puts by gRPC"), etcd.measure(*callers, lasts).await?);
+                add(&format!("etcd {version}: puts over gRPC"), etcd.measure(*callers, lasts).await?);
             }
         }
         None => tell("etcd is not installed (Debian package etcd-server); measuring Marquee only"),
@@ -106,9 +106,9 @@ async fn measure_all(options: &Options, folder: &Path) -> anyhow::Result<Vec<Row
         let folder = folder.join(&name);
         let mut three = Three::start_with(&folder, *work, options.stadiums)?;
         for callers in &options.callers {
-            add(&format!("marquee: {name}s, by QUIC"), three.measure_outside(*callers, lasts).await?);
+            add(&format!("marquee: {name}s, over QUIC"), three.measure_outside(*callers, lasts).await?);
             let inside = tokio::task::block_in_place(|| three.measure_inside(*callers, lasts))?;
-            add(&format!("marquee: {name}s, callers at the home"), inside);
+            add(&format!("marquee: {name}s, callers in the leader"), inside);
         }
         let stored = tokio::task::block_in_place(|| three.audit())?;
         tell(&format!("audit passed: {stored} {name}s on each replica"));

@@ -63,8 +63,8 @@ fn run(options: &Options) -> anyhow::Result<()> {
 /// Formats the results as a Markdown table.
 fn table(measured: &[Measured]) -> String {
     let mut table = String::from(
-        "| nodes | change on 50 % | 99 % | all | slowest of 10 | death suspected | down at 99 % | \
-         value told to all | formed | membership B/s | gossip B/s | feed B/s | bytes per change |\n\
+        "| nodes | change reaches 50 % | 99 % | all | slowest of 10 | failure suspected | down at 99 % | \
+         gossip reaches all | cluster formed | membership B/s | gossip B/s | feed B/s | bytes per change |\n\
          |---|---|---|---|---|---|---|---|---|---|---|---|---|\n",
     );
     for at in measured {

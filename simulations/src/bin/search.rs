@@ -73,7 +73,7 @@ fn run(options: &Options) -> anyhow::Result<()> {
     let (index, built) = build(&catalog, folder.path())?;
     let (generated, indexed) = (built.documents, index.documents());
     anyhow::ensure!(indexed == generated, "{generated} documents were generated, but {indexed} are indexed");
-    tell("built");
+    tell("index built");
     let questions = questions(&catalog, options.events, options.seed, options.questions as usize);
     let mut asked = Vec::new();
     for way in Asked::ALL {
@@ -94,7 +94,7 @@ async fn over_http(options: &Options, catalog: &Catalog, rate: u32) -> anyhow::R
     let questions = questions(catalog, options.events, options.seed, options.questions as usize);
     let mut out = std::io::stdout();
     writeln!(out, "the node indexed the catalog in {:.1} s", stage.filled_in.as_secs_f64())?;
-    writeln!(out, "\n| asked {rate} times a second | p50 | p99 | longest | wrong |\n|---|---|---|---|---|")?;
+    writeln!(out, "\n| {rate} requests per second | p50 | p99 | max | errors |\n|---|---|---|---|---|")?;
     let mut failed = 0;
     for way in Way::ALL {
         let count = rate as usize * options.seconds;

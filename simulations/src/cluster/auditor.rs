@@ -201,7 +201,7 @@ impl Auditor {
             books.answers.entry(key).or_insert_with(|| got.clone()).clone()
         };
         if !is_same(&first, got) {
-            self.violated(format!("key {key:x} was answered {first:?} first and {got:?} later"));
+            self.violated(format!("idempotency key {key:x} first returned {first:?}, then {got:?}"));
         }
     }
 
@@ -228,7 +228,9 @@ impl Auditor {
             taken
         };
         if !taken.is_empty() {
-            self.violated(format!("{hold} was granted seats {taken:?} of {performance}, which are sold"));
+            self.violated(format!(
+                "{hold} was granted seats {taken:?} of {performance}, which are already sold"
+            ));
         }
     }
 
@@ -259,7 +261,7 @@ impl Auditor {
             doubled.next().map(|(id, other)| (*id, other.seats.clone(), sale.seats.clone()))
         };
         if let Some((other, theirs, ours)) = doubled {
-            self.violated(format!("{other} has seats {theirs:?}, and {order} has seats {ours:?}"));
+            self.violated(format!("double sale: {other} has seats {theirs:?}, {order} has {ours:?}"));
         }
     }
 
@@ -330,7 +332,7 @@ impl Auditor {
         }
         let ahead_ms = replica.decided_ms().saturating_sub(now_ms);
         if ahead_ms > AHEAD_MS_MAX {
-            self.violated(format!("at entry {applied} of group {group}, its time is {ahead_ms} ms ahead"));
+            self.violated(format!("the time of entry {applied} in group {group} is {ahead_ms} ms ahead"));
         }
         let Some((index, hashes)) = chains(replica)? else { return Ok(()) };
         if self.mutant == Some(node) {
@@ -342,7 +344,7 @@ impl Auditor {
         let first = *self.books.lock().chains.entry((group, index)).or_insert(hashes);
         if first != hashes {
             self.violated(format!(
-                "at entry {index} of group {group}, node {node} has other hashes than another replica"
+                "the hashes of group {group} on node {node} differ from another replica's at entry {index}"
             ));
         }
         Ok(())
@@ -370,7 +372,7 @@ impl Auditor {
         }
         let snapshot = replica.snapshot()?;
         for what in self.examine_ledger(replica, &snapshot.ledger()?)? {
-            self.violated(format!("at node {node}, home of group {group} in term {term}: {what}"));
+            self.violated(format!("on node {node}, leader of group {group} in term {term}: {what}"));
         }
         Ok(())
     }
@@ -386,7 +388,7 @@ impl Auditor {
                 });
                 let owners: Vec<GroupId> = owners.map(|(group, _)| *group).collect();
                 if owners.len() > 1 {
-                    wrong.push(format!("{performance} is sold by the groups {owners:?}"));
+                    wrong.push(format!("{performance} is on sale in several groups: {owners:?}"));
                 }
             }
         }
@@ -432,11 +434,11 @@ impl Auditor {
             let valid: i64 = order.valid_tickets().map(|(_, ticket)| ticket.place.price).sum();
             if moved.captured != 0 && moved.captured != order.total {
                 let (id, total) = (order.id, order.total);
-                self.violated(format!("{id} costs {total}, and the gateway took {}", moved.captured));
+                self.violated(format!("{id} costs {total}, but the gateway charged {}", moved.captured));
             }
             if moved.captured - moved.refunded != valid {
                 let id = order.id;
-                self.violated(format!("{id} has tickets for {valid}, and the gateway moved {moved:?}"));
+                self.violated(format!("{id} has valid tickets worth {valid}, but the gateway has {moved:?}"));
             }
         }
     }
@@ -457,7 +459,7 @@ impl Books {
         for (secret, places) in live {
             let asked = self.claims.get(&secret).copied().unwrap_or_default();
             if places > asked {
-                wrong.push(format!("{places} places were sold to who asked for {asked}"));
+                wrong.push(format!("{places} tickets were sold to a buyer who requested {asked}"));
             }
         }
     }
@@ -472,12 +474,12 @@ impl Books {
     ) -> Result<(), Failure> {
         let name = show.performance;
         let Some(performance) = ledger.performance(name)? else {
-            wrong.push(format!("{name} is on sale, and is not there"));
+            wrong.push(format!("{name} was put on sale but is missing from the ledger"));
             return Ok(());
         };
         let seats = performance.seats;
         if seats.free + seats.held + seats.booked + seats.killed != show.seats {
-            wrong.push(format!("{name} has {seats:?}, and the hall has {} seats", show.seats));
+            wrong.push(format!("{name} has the counts {seats:?}, but its hall has {} seats", show.seats));
         }
         let mut owned: BTreeMap<SeatIndex, Vec<OrderId>> = BTreeMap::new();
         for order in orders.iter().filter(|order| order.is_live()) {
@@ -492,34 +494,36 @@ impl Books {
         for seat in 0..show.seats {
             let owners = owned.get(&seat).map(Vec::as_slice).unwrap_or_default();
             if owners.len() > 1 {
-                wrong.push(format!("seat {seat} of {name} has the owners {owners:?}"));
+                wrong.push(format!("seat {seat} of {name} has several owners: {owners:?}"));
             }
             use marquee_ledger::change::SeatStatus as Of;
             match ledger.seat_owner(name, seat)? {
                 None | Some((Of::Free | Of::Killed, _)) => {
                     if let [owner, ..] = owners {
-                        wrong.push(format!("seat {seat} of {name} is free, and {owner} has it"));
+                        wrong.push(format!("seat {seat} of {name} is free, but {owner} has a ticket for it"));
                     }
                 }
                 Some((Of::Held, hold)) => {
                     held += 1;
                     let places = ledger.hold(HoldId(hold))?.map(|hold| seats_of(&hold.places));
                     if places.is_none_or(|places| !places.contains(&seat)) {
-                        wrong.push(format!("seat {seat} of {name} is held by who does not know"));
+                        wrong.push(format!("seat {seat} of {name} is held, but its hold does not list it"));
                     }
                 }
                 Some((Of::Booked, order)) => {
                     booked += 1;
                     if owners != [OrderId(order)] {
                         wrong.push(format!(
-                            "seat {seat} of {name} is sold to {order:x}, and {owners:?} have it"
+                            "seat {seat} of {name} is sold to {order:x}, but its tickets are in {owners:?}"
                         ));
                     }
                 }
             }
         }
         if (held, booked) != (seats.held, seats.booked) {
-            wrong.push(format!("{name} has {seats:?}; counted are {held} held and {booked} booked"));
+            wrong.push(format!(
+                "{name} has the counts {seats:?}, but {held} seats are held and {booked} booked"
+            ));
         }
         self.check_area(show, performance.areas.first(), wrong);
         Ok(())
@@ -533,11 +537,11 @@ impl Books {
     ) {
         let (name, area) = (show.performance, area.copied().unwrap_or_default());
         if area.free + area.held + area.booked != show.area {
-            wrong.push(format!("the area of {name} has {area:?}, and room for {}", show.area));
+            wrong.push(format!("the area of {name} has {area:?}, but a capacity of {}", show.area));
         }
         let asked = self.area_asked.get(&name).copied().unwrap_or_default();
         if area.held + area.booked > asked {
-            wrong.push(format!("the area of {name} has {area:?}, and {asked} places were asked for"));
+            wrong.push(format!("the area of {name} has {area:?}, but only {asked} tickets were requested"));
         }
     }
 }
@@ -545,7 +549,7 @@ impl Books {
 /// Checks that an acknowledged order exists with its acknowledged status.
 fn check_sale(id: OrderId, sale: &Sale, order: Option<&Order>, wrong: &mut Vec<String>) {
     let Some(order) = order else {
-        wrong.push(format!("{id} was placed, and is not there"));
+        wrong.push(format!("{id} was acknowledged but is missing from the ledger"));
         return;
     };
     let is_whole = match sale.standing {
@@ -557,7 +561,7 @@ fn check_sale(id: OrderId, sale: &Sale, order: Option<&Order>, wrong: &mut Vec<S
         Standing::Cancelled => order.status == OrderStatus::Cancelled,
     };
     if !is_whole {
-        wrong.push(format!("{id} was answered to be {:?}, and is {:?}", sale.standing, order.status));
+        wrong.push(format!("{id} was acknowledged as {:?} but is {:?}", sale.standing, order.status));
     }
 }
 
@@ -639,7 +643,7 @@ impl Listener for Witness {
         for (performance, seq) in differs {
             let Self { node, group, .. } = self;
             self.auditor.violated(format!(
-                "change {seq} of {performance} is another on node {node}, group {group}, than it was elsewhere"
+                "change {seq} of {performance} in group {group} on node {node} differs from another replica's"
             ));
         }
     }

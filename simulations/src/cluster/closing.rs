@@ -26,14 +26,14 @@ pub(super) fn close(world: &mut World) {
     if !world.auditor.violations().is_empty() {
         return;
     }
-    note!(world.trace, "everything heals");
+    note!(world.trace, "all faults end");
     world.heal();
     world.public.stage.is_closing.store(true, Ordering::Relaxed);
     let rests = [
-        ("every group goes by the latest rules", is_raised as fn(&World) -> bool),
+        ("all groups reach the latest feature level", is_raised as fn(&World) -> bool),
         ("the cluster settles", is_settled),
-        ("nodes with old disks are turned away", World::has_no_outdated),
-        ("everybody is answered", is_answered),
+        ("nodes with outdated disks are rejected", World::has_no_outdated),
+        ("all clients have a response", is_answered),
         ("the outboxes are empty", has_no_tasks),
     ];
     for (what, is_so) in rests {
@@ -50,9 +50,9 @@ pub(super) fn close(world: &mut World) {
     // The task only starts with the next step.
     let _began = world.run_while(10, is_answered);
     let rests = [
-        ("every group carries something out", is_answered as fn(&World) -> bool),
+        ("every group commits a command", is_answered as fn(&World) -> bool),
         ("the cluster settles again", is_settled),
-        ("replicas have the same", have_same_index),
+        ("all replicas have applied the same entries", have_same_index),
         ("all nodes have the same catalog", have_same_catalog),
     ];
     for (what, is_so) in rests {
@@ -67,12 +67,13 @@ pub(super) fn close(world: &mut World) {
 fn wait(world: &mut World, what: &str, is_so: fn(&World) -> bool) -> bool {
     let is_fine = |world: &World| world.auditor.violations().is_empty();
     let came = world.run_while(CALM_MS_MAX, |world| !is_so(world) && is_fine(world));
-    note!(world.trace, "{what}: {came}");
+    note!(world.trace, "waited until {what}: {}", if came { "done" } else { "timed out" });
     if !came {
         world.public.stage.is_over.store(true, Ordering::Relaxed);
         let waiting = world.public.stage.waiting();
         world.auditor.violated(format!(
-            "it heals, and then this does not come in {CALM_MS_MAX} ms: {what}; at work are {waiting:?}; {:?}; {:?}; {}",
+            "timed out after {CALM_MS_MAX} ms waiting until {what}; busy clients: {waiting:?}; \
+             unsettled: {:?}; catalog difference: {:?}; replicas: {}",
             world.why_unsettled(),
             catalog_difference(world),
             progress(world)
@@ -144,7 +145,7 @@ fn progress(world: &World) -> String {
             let metrics = replica.group().metrics();
             let lags = replica.group().lags();
             let (applied, last, term) = (metrics.applied_index, metrics.last_index, metrics.term);
-            format!("{group} on {node}: {applied} of {last} in term {term}, behind are {lags:?}")
+            format!("group {group} on node {node}: applied {applied} of {last}, term {term}, lags {lags:?}")
         })
     });
     told.collect::<Vec<_>>().join("; ")
@@ -161,7 +162,7 @@ fn catalog_difference(world: &World) -> Option<String> {
         world.sites.iter().filter_map(|(node, site)| Some((node, site.life.as_ref()?.seen.context()?)));
     let told: Vec<_> =
         lives.map(|(node, context)| (node, told(world, &context.copy, &context.views.now()))).collect();
-    let Some((first, expected)) = told.first() else { return Some("no node runs".to_owned()) };
+    let Some((first, expected)) = told.first() else { return Some("no node is running".to_owned()) };
     if let Some(unknown) = expected.iter().find(|line| line.ends_with(" None")) {
         return Some(format!("{first} lacks {unknown}"));
     }
@@ -199,7 +200,7 @@ fn compare_states(world: &World) {
                 Some((other, known)) => {
                     if let Some(difference) = difference(known, &rows) {
                         world.auditor.violated(format!(
-                            "group {group} has other rows on node {node} than on node {other}, at the same entry: {difference}"
+                            "the rows of group {group} differ between nodes {node} and {other} at the same entry: {difference}"
                         ));
                     }
                 }
@@ -220,7 +221,7 @@ fn audit_replica(world: &World, node: NodeId, replica: &Replica) {
         Ok(report) if report.is_whole() => {}
         Ok(report) => {
             let found = report.violations.join("; ");
-            world.auditor.violated(format!("the audit of group {group} on node {node}: {found}"));
+            world.auditor.violated(format!("the audit of group {group} failed on node {node}: {found}"));
         }
         Err(failure) => world.auditor.violated(format!("group {group} cannot be audited: {failure}")),
     }
@@ -231,7 +232,7 @@ fn examine_books(world: &mut World) {
     for at in world.homesteads().values() {
         if let Err(failure) = world.auditor.examine(at.node, &at.replica, at.term) {
             let (group, node) = (at.replica.id(), at.node);
-            world.auditor.violated(format!("group {group} cannot be examined on node {node}: {failure}"));
+            world.auditor.violated(format!("group {group} cannot be checked on node {node}: {failure}"));
         }
         let view = at.replica.context().views.now();
         let ours =
@@ -266,7 +267,9 @@ fn check_notices(world: &World, orders: &[Order]) {
             |message: &&Message| matches!(message.draft.about, About::Order { notice: Notice::Booked, .. });
         match written {
             Some(Ok(written)) if written.iter().filter(is_booked).count() == 1 => {}
-            other => world.auditor.violated(format!("the buyer of {} was written {other:?}", order.id)),
+            other => world
+                .auditor
+                .violated(format!("expected one confirmation e-mail for {}, found {other:?}", order.id)),
         }
     }
 }
@@ -352,7 +355,7 @@ mod tests {
         let leaders = world.homesteads();
         let other = leaders.values().find(|leader| leader.node != leaders[&GroupId(1)].node).unwrap().node;
         drop(leaders);
-        world.crash(other, "the test stops it");
+        world.crash(other, "stopped by the test");
         assert!(!has_no_tasks(&world), "a group without a leader may still have a refund to send");
         assert!(!have_same_index(&world), "a group without a leader cannot be compared");
     }

@@ -122,7 +122,7 @@ impl Visitor {
         match &got {
             Ok(_) => {}
             Err(Miss::Broken(why)) => {
-                note!(self.public.trace, "{}: node {node} is broken: {why}", self.name);
+                note!(self.public.trace, "{}: node {node} returned an error: {why}", self.name);
                 self.node = None;
             }
             Err(Miss::NotDone | Miss::Unknown) => self.node = None,
@@ -171,7 +171,7 @@ impl Visitor {
             | Got::Office(_)
             | Got::Done
             | Got::Status(_) => {
-                self.public.auditor.violated(format!("the ledger was asked, and answered {got:?}"));
+                self.public.auditor.violated(format!("unexpected response to a ledger command: {got:?}"));
                 None
             }
         }
@@ -211,7 +211,7 @@ impl Customer {
         let stage = Arc::clone(&self.visitor.public.stage);
         while !stage.is_closing() {
             self.visitor.rest(5, 250).await;
-            stage.begin(&self.visitor.name, "choosing".to_owned());
+            stage.begin(&self.visitor.name, "choosing an action".to_owned());
             let done = match self.visitor.dice.roll(100) {
                 0..45 => self.take_one().await,
                 45..65 => self.look().await,
@@ -220,10 +220,7 @@ impl Customer {
                 _ => self.hold_once().await,
             };
             if done.is_none() {
-                self.visitor
-                    .public
-                    .auditor
-                    .violated(format!("{} has no answer to the end", self.visitor.name));
+                self.visitor.public.auditor.violated(format!("{} never got a response", self.visitor.name));
                 break;
             }
         }
@@ -262,7 +259,7 @@ impl Customer {
         // Unanswered reads are not retried.
         if let Ok(Got::Seat(seat)) = self.visitor.ask_once(Asked::Seat(place.0, place.1)).await {
             auditor.ends(place, operation, Reply::Seen(seat));
-            note!(self.visitor.public.trace, "{} sees seat {}: {seat:?}", self.visitor.name, place.1);
+            note!(self.visitor.public.trace, "{} reads seat {}: {seat:?}", self.visitor.name, place.1);
         }
         Some(())
     }
@@ -336,7 +333,7 @@ impl Customer {
         let auditor = &self.visitor.public.auditor;
         match answer {
             Err(why) if is_fit(why) => auditor.ends(place, operation, Reply::Refused),
-            other => auditor.violated(format!("an operation on seat {} was answered {other:?}", place.1)),
+            other => auditor.violated(format!("unexpected result for seat {}: {other:?}", place.1)),
         }
     }
 
@@ -422,7 +419,7 @@ impl Customer {
                     Some(order) => return Some(order.status),
                     None => {
                         let auditor = &self.visitor.public.auditor;
-                        auditor.violated(format!("{order} was placed, and its home does not know it"));
+                        auditor.violated(format!("{order} was acknowledged but is missing at the leader"));
                         return None;
                     }
                 }
@@ -442,7 +439,7 @@ impl Customer {
         let wish = AreaWish { area: 0, concession: 0, quantity: 1 };
         let command = Command::Hold(hold_request(&show, claim, Selection::Areas(vec![wish])));
         let got = self.visitor.ask_once(Asked::Ledger(Request { key: None, command })).await;
-        note!(self.visitor.public.trace, "{} asks once: {got:?}", self.visitor.name);
+        note!(self.visitor.public.trace, "{} sends a hold without retries: {got:?}", self.visitor.name);
         Some(())
     }
 }

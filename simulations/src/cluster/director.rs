@@ -216,9 +216,9 @@ impl Director {
             Duty::Touch { groups } => self.touch(groups).await,
         };
         if done.is_none() {
-            self.visitor.public.auditor.violated(format!("the operator has no answer to the end: {duty:?}"));
+            self.visitor.public.auditor.violated(format!("an operator action never completed: {duty:?}"));
         }
-        note!(self.visitor.public.trace, "operator: done with {duty:?}");
+        note!(self.visitor.public.trace, "operator: finished {duty:?}");
         stage.finish(&self.visitor.name);
     }
 
@@ -241,7 +241,7 @@ impl Director {
     }
 
     fn unexpected<T>(&self, got: &Got) -> Option<T> {
-        self.visitor.public.auditor.violated(format!("another part was asked, and answered {got:?}"));
+        self.visitor.public.auditor.violated(format!("unexpected kind of response: {got:?}"));
         None
     }
 
@@ -259,7 +259,7 @@ impl Director {
                 Some(())
             }
             other => {
-                self.visitor.public.auditor.violated(format!("a node cannot join: {other:?}"));
+                self.visitor.public.auditor.violated(format!("a node failed to join: {other:?}"));
                 None
             }
         }
@@ -325,7 +325,7 @@ impl Director {
     pub(super) async fn place_venue(&mut self, group: GroupId) -> Option<u32> {
         let placed = self.directory(Command::PlaceVenue { group }).await?;
         let Ok(Outcome::Placed(number)) = placed else {
-            self.visitor.public.auditor.violated(format!("a venue is not placed: {placed:?}"));
+            self.visitor.public.auditor.violated(format!("failed to place a venue: {placed:?}"));
             return None;
         };
         let action = Action::CreateVenue {
@@ -334,7 +334,7 @@ impl Director {
             facts: venue_facts(&format!("venue {number}")),
         };
         if let Err(refusal) = self.catalog(action).await? {
-            self.visitor.public.auditor.violated(format!("a venue is not made: {refusal}"));
+            self.visitor.public.auditor.violated(format!("failed to create a venue: {refusal}"));
             return None;
         }
         Some(number)
@@ -349,7 +349,10 @@ impl Director {
         for command in [define, open] {
             let (_request, result) = self.visitor.ask_ledger(command).await?;
             if let Err(refusal) = result {
-                self.visitor.public.auditor.violated(format!("a show is not opened: {refusal}"));
+                self.visitor
+                    .public
+                    .auditor
+                    .violated(format!("failed to put a performance on sale: {refusal}"));
                 return None;
             }
         }
@@ -379,7 +382,7 @@ impl Director {
     /// Edits the catalog until the run is closing.
     pub async fn organize(mut self, venues: Vec<VenueId>) {
         let stage = Arc::clone(&self.visitor.public.stage);
-        stage.begin(&self.visitor.name, "organizing".to_owned());
+        stage.begin(&self.visitor.name, "editing the catalog".to_owned());
         while !stage.is_closing() {
             self.visitor.rest(100, 700).await;
             let title = format!("{:x}", self.visitor.dice.roll(1 << 32));
@@ -402,10 +405,10 @@ impl Director {
                     | catalog::Outcome::Transferred(_),
                 )) => {}
                 Some(Err(refusal)) => {
-                    self.visitor.public.auditor.violated(format!("the catalog refuses: {refusal}"));
+                    self.visitor.public.auditor.violated(format!("the catalog rejected an edit: {refusal}"));
                 }
                 None => {
-                    self.visitor.public.auditor.violated("an organizer has no answer to the end".to_owned());
+                    self.visitor.public.auditor.violated("an organizer never got a response".to_owned());
                     break;
                 }
             }

@@ -145,7 +145,7 @@ impl World {
         let nodes: Vec<NodeId> = self.sites.keys().copied().collect();
         for (nth, node) in (0..).zip(nodes) {
             self.come_back(node, back_ms + 40 * nth);
-            self.crash(node, "the power fails everywhere");
+            self.crash(node, "cluster-wide power cut");
         }
     }
 
@@ -155,7 +155,7 @@ impl World {
             (site.is_rotten, site.rots) = (true, pages);
         }
         self.come_back(node, back_ms);
-        self.crash(node, "its files are to rot");
+        self.crash(node, "stopped to corrupt its files");
     }
 
     /// Rolls a node's disks back to an earlier shutdown as soon as a node can be spared, if necessary after
@@ -176,7 +176,7 @@ impl World {
         }
         let (node, disks) = old.swap_remove(node as usize % old.len());
         self.come_back(node, back_ms);
-        self.crash(node, "it is put back from older disks");
+        self.crash(node, "stopped to roll back its disks");
         if let Some(site) = self.sites.get_mut(&node) {
             (site.is_outdated, site.content) = (true, disks);
         }
@@ -194,7 +194,7 @@ impl World {
             Some(for_ms) => self.end_later(for_ms, Ending::RightClock(node)),
             None => {
                 self.come_back(node, EMPTY_MS);
-                self.crash(node, "its clock's battery is empty");
+                self.crash(node, "restarting with a wrong clock");
             }
         }
         if let Some(site) = self.sites.get_mut(&node) {
@@ -220,7 +220,7 @@ impl World {
         let Some(node) = self.node_at(node) else { return };
         self.come_back(node, back_ms);
         match how {
-            Crash::Now => self.crash(node, "it crashes at once"),
+            Crash::Now => self.crash(node, "immediate crash"),
             Crash::AtStep(step, passes) => {
                 if let Some(life) = self.sites.get(&node).and_then(|site| site.life.as_ref()) {
                     life.pace.crash_at(step, passes);
@@ -280,7 +280,7 @@ impl World {
             Ending::PutBack { node, back_ms } => self.put_back(node, back_ms),
             Ending::Updated(node) => {
                 self.come_back(node, UPDATE_MS);
-                self.crash(node, "it is updated");
+                self.crash(node, "upgrade");
             }
         }
     }

@@ -235,7 +235,7 @@ async fn look(replica: &Replica, performance: PerformanceId, seat: SeatIndex) ->
     match response.map_err(|_lost| Miss::NotDone)?.reply {
         Reply::Http(HttpReply { body, .. }) => {
             let seat = std::str::from_utf8(&body).ok().and_then(read_seat);
-            seat.map(Got::Seat).ok_or_else(|| Miss::Broken("a seat cannot be read".to_owned()))
+            seat.map(Got::Seat).ok_or_else(|| Miss::Broken("failed to parse the seat state".to_owned()))
         }
         Reply::Failed(why) => Err(Miss::Broken(why)),
         Reply::Answer(_)
@@ -313,7 +313,7 @@ async fn get_seat(replica: Option<&Replica>, target: &str) -> Reply {
     }
     let place = target.split_once('/');
     let place = place.and_then(|(show, seat)| Some((PerformanceId(show.parse().ok()?), seat.parse().ok()?)));
-    let Some((performance, seat)) = place else { return Reply::Failed("a target that is none".to_owned()) };
+    let Some((performance, seat)) = place else { return Reply::Failed("invalid request target".to_owned()) };
     let view = replica.context().views.now();
     let is_here = view.group_of_venue(performance.partition()) == replica.id();
     if !is_here || replica.sells(performance.partition()).is_ok_and(|sells| !sells) {

@@ -466,7 +466,7 @@ async fn turned_away(barred: &mut watch::Receiver<Option<Barred>>) -> String {
     match barred.wait_for(Option::is_some).await.map(|barred| *barred) {
         Ok(Some(Barred { by, why })) => {
             Situation::OutdatedDisksRejected.reached_if(why == Refusal::Outdated);
-            format!("{} turns it away: {}", name(by), why.name())
+            format!("rejected by {}: {}", name(by), why.name())
         }
         // The transport is gone, so the node is shutting down.
         Ok(None) | Err(_) => std::future::pending().await,

@@ -253,10 +253,10 @@ impl World {
         let director = self.director();
         self.outside.spawn(director.build(self.plan.nodes));
         if !self.run_while(BUILD_MS_MAX, |world| !world.board.is_on_sale()) {
-            self.auditor.violated("the cluster does not get ready".to_owned());
+            self.auditor.violated("timed out setting up the cluster".to_owned());
             return;
         }
-        note!(self.trace, "customers come");
+        note!(self.trace, "customers start buying");
         self.admit_customers();
         self.storm();
         closing::close(self);
@@ -372,7 +372,7 @@ impl World {
         let panics = std::mem::take(&mut *PANICS.lock());
         let failure = life.seen.failure().or_else(|| panics.into_iter().next());
         if life.pace.has_crashed() || life.power.is_off() {
-            self.crash(node, "it crashes");
+            self.crash(node, "injected crash");
         } else if let Some(failure) = failure {
             self.fail(node, &failure);
         } else {
@@ -401,11 +401,11 @@ impl World {
     /// Handles a node that stopped by itself. This is a violation unless its disks were corrupted or rolled
     /// back, or it is the mutant.
     fn fail(&mut self, node: NodeId, failure: &str) {
-        note!(self.trace, "{} stops: {failure}", name(node));
+        note!(self.trace, "{} failed: {failure}", name(node));
         let is_sound = self.sites.get(&node).is_none_or(Site::is_sound);
         let is_mutant = self.plan.mutant.is_some_and(|mutant| mutant.node == node);
         Situation::CorruptionStopsNode.reached_if(self.sites.get(&node).is_some_and(|site| site.is_rotten));
-        self.crash(node, "it stopped");
+        self.crash(node, "failure");
         if let Some(site) = self.sites.get_mut(&node) {
             site.is_given_up = true;
             site.back_at_ms = None;
@@ -413,7 +413,7 @@ impl World {
         if !is_sound || is_mutant {
             self.have_done(Duty::Replace { node });
         } else {
-            self.auditor.violated(format!("{} stops on sound disks: {failure}", name(node)));
+            self.auditor.violated(format!("{} failed although its disks are intact: {failure}", name(node)));
         }
     }
 
@@ -459,7 +459,7 @@ impl World {
         if self.plan.keys_rot && site.starts == 2 {
             let keys: Vec<_> =
                 self.auditor.performances().iter().map(|performance| performance.0.to_be_bytes()).collect();
-            note!(self.trace, "keys of {} rot", name(node));
+            note!(self.trace, "corrupted keys on {}", name(node));
             rot_keys(&mut site.content.state, &keys);
         }
         if site.rots > 0 {
@@ -471,7 +471,7 @@ impl World {
                 rot(state, site.rots, &BTreeSet::new(), &mut dice)
             };
             site.rots = 0;
-            note!(self.trace, "{spoiled} pages of {} rot", name(node));
+            note!(self.trace, "corrupted {spoiled} pages on {}", name(node));
         }
         let settings = Settings {
             node,
@@ -520,7 +520,7 @@ impl World {
         let mut dice = self.dice.fork(node.0);
         let Some(site) = self.sites.get_mut(&node) else { return };
         let Some(life) = site.life.take() else { return };
-        note!(self.trace, "{} is off: {why}", name(node));
+        note!(self.trace, "{} is down: {why}", name(node));
         self.crashes += 1;
         self.network.leave(node);
         self.doors.close(node);
@@ -557,7 +557,7 @@ impl World {
                 site.is_given_up = true;
                 site.back_at_ms = None;
             }
-            self.crash(node, "it was removed");
+            self.crash(node, "removed from the cluster");
         }
     }
 
@@ -652,23 +652,23 @@ impl World {
         for node in view.members() {
             let life = self.sites.get(&node.id).and_then(|site| site.life.as_ref());
             if !life.is_some_and(|life| life.seen.is_open()) {
-                return Some(format!("{} is not there", name(node.id)));
+                return Some(format!("{} is not running", name(node.id)));
             }
         }
         if let Some(placement) = view.placements().values().find(|placement| placement.moving_to.is_some()) {
-            return Some(format!("{placement:?} moves"));
+            return Some(format!("a venue is still moving: {placement:?}"));
         }
         for group in view.groups().values() {
             let wanted: BTreeSet<NodeId> = group.replicas.iter().copied().collect();
             let Some(at) = homes.get(&group.id) else {
-                return Some(format!("group {} has no home", group.id));
+                return Some(format!("group {} has no leader", group.id));
             };
             let members = at.replica.group().members();
             let (voters, learners): (BTreeSet<NodeId>, BTreeSet<NodeId>) =
                 wanted.iter().partition(|node| group.kind == GroupKind::Shared || **node == group.preferred);
             if wanted.len() < REPLICAS_MIN || members.voters != voters || members.learners != learners {
                 return Some(format!(
-                    "group {}, home {} in term {}: {wanted:?} are wanted, {members:?} are there, behind are {:?}",
+                    "group {} (leader {}, term {}) should have replicas {wanted:?} but has {members:?}; lags {:?}",
                     group.id,
                     name(at.node),
                     at.term,
@@ -683,7 +683,7 @@ impl World {
     pub(super) fn why_unsettled(&self) -> Option<String> {
         match self.view() {
             Some(view) => self.unsettled(&view, &self.homesteads()),
-            None => Some("the directory has no home".to_owned()),
+            None => Some("the directory has no leader".to_owned()),
         }
     }
 }

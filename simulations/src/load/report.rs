@@ -185,7 +185,7 @@ impl Report {
                 writeln!(out, "{}: {} got no response: {why}", scenario.name, scenario.unanswered)?;
             }
             for example in &scenario.findings.examples {
-                writeln!(out, "{}: WRONG: {example}", scenario.name)?;
+                writeln!(out, "{}: FAILED: {example}", scenario.name)?;
             }
         }
         let Self { status_5xx, double_booked, lost, unclaimed, unanswered, .. } = self;
@@ -234,6 +234,6 @@ mod tests {
         let mut told = Vec::new();
         report.write(&mut told).unwrap();
         let told = String::from_utf8(told).unwrap();
-        assert!(told.contains("holds: WRONG: gone") && told.contains("lost 1"), "{told}");
+        assert!(told.contains("holds: FAILED: gone") && told.contains("lost 1"), "{told}");
     }
 }

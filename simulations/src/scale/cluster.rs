@@ -268,6 +268,6 @@ async fn measure_death(
     let suspected = start.elapsed();
     let enough = (nodes.len() as f64 * 0.99).ceil() as usize;
     let knowing = || nodes.values().filter(|node| state(node) == Some(Liveness::Down)).count();
-    until("99 % know", || knowing() >= enough).await?;
+    until("99 % of the nodes mark the failed node as down", || knowing() >= enough).await?;
     Ok((suspected, start.elapsed()))
 }

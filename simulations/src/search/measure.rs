@@ -150,11 +150,11 @@ impl Asked {
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
-            Self::TextPlaceDate => "text + place + date",
-            Self::WithFacets => "text + place + date, facets",
+            Self::TextPlaceDate => "text + location + date",
+            Self::WithFacets => "text + location + date, facets",
             Self::FreeText => "free text with a zip code, dates",
             Self::TextOnly => "text only",
-            Self::PlaceDate => "place + date",
+            Self::PlaceDate => "location + date",
             Self::Misspelled => "misspelled word",
             Self::Suggest => "suggest",
             Self::SuggestFirst => "suggest, first letters",

@@ -61,7 +61,7 @@ impl Way {
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
-            Self::Search => "text + place + date, over HTTP",
+            Self::Search => "text + location + date, over HTTP",
             Self::Suggest => "suggest, over HTTP",
             Self::Feed => "feed, over HTTP",
         }

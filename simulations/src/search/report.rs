@@ -48,7 +48,7 @@ impl Report {
             );
         }
         text.push_str(
-            "| asked | p50 | p99 | results | PostgreSQL p50 | p99 | results | ratio p50 | p99 |\n\
+            "| query | p50 | p99 | results | PostgreSQL p50 | p99 | results | ratio p50 | p99 |\n\
              |---|---|---|---|---|---|---|---|---|\n",
         );
         for (way, times) in &self.asked {

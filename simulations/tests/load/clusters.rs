@@ -80,7 +80,7 @@ fn two_runs_of_a_seed_print_the_same_trace() {
 
 #[test]
 fn a_diverged_replica_is_caught_if_replicas_do_not_compare_states() {
-    assert_caught(Situation::ReplicaDiverged, "uncompared", "has other rows on node");
+    assert_caught(Situation::ReplicaDiverged, "uncompared", "differ between nodes");
 }
 
 #[test]
@@ -90,23 +90,23 @@ fn a_wrong_clock_is_caught_if_nodes_do_not_compare_clocks() {
 
 #[test]
 fn outdated_disks_are_caught_if_nodes_do_not_compare_starts() {
-    let violation = "this does not come in 90000 ms: nodes with old disks are turned away";
+    let violation = "timed out after 90000 ms waiting until nodes with outdated disks are rejected";
     assert_caught(Situation::OutdatedDisksRejected, "starts-uncompared", violation);
 }
 
 #[test]
 fn a_corrupted_key_is_caught_if_nodes_do_not_verify_checksums() {
-    assert_caught(Situation::BitFlipRepaired, "pages-unchecked", "WRONG");
+    assert_caught(Situation::BitFlipRepaired, "pages-unchecked", ": FAILED trace");
 }
 
 #[test]
 fn lost_writes_are_caught_if_the_log_is_not_synced() {
-    assert_caught(Situation::PowerCut, "log-unsynced", "WRONG");
+    assert_caught(Situation::PowerCut, "log-unsynced", ": FAILED trace");
 }
 
 #[test]
 fn entries_that_are_applied_twice_are_caught() {
-    assert_caught(Situation::PowerCut, "applied-twice", "WRONG");
+    assert_caught(Situation::PowerCut, "applied-twice", ": FAILED trace");
 }
 
 /// Runs one seed, asserts that it finds no violation, and returns its output.

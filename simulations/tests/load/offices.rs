@@ -18,5 +18,5 @@ fn double_sales_after_a_promotion_are_listed_as_conflicts() {
 #[test]
 fn a_double_sale_is_caught_if_a_venue_seizes_an_allotment_after_a_timeout() {
     let (code, output) = run("6", &["--sabotage", "seized-by-timeout"]);
-    assert!(code == Some(1) && output.contains("a seat is acknowledged twice"), "{output}");
+    assert!(code == Some(1) && output.contains("a seat was sold twice"), "{output}");
 }

@@ -86,7 +86,7 @@ impl Ambush {
         }
         let doomed = self.lookout.lock().doomed.take();
         if let Some(node) = doomed.and_then(|group| Some(world.homesteads().get(&group)?.node)) {
-            world.crash(node, "it crashes while its venue answers");
+            world.crash(node, "crash while waiting for the venue's response");
         }
     }
 
@@ -106,7 +106,7 @@ impl Lookout {
         {
             return false;
         }
-        note!(self.trace, "fault: a crash in {step:?} of {id}");
+        note!(self.trace, "fault: crash at step {step:?} of {id}");
         self.crashed_in.insert(step);
         let hits_caller =
             matches!(step, AllotmentStep::Report | AllotmentStep::Reclaim) && self.dice.chance(400);

@@ -31,7 +31,7 @@ pub(super) fn examine(world: &mut World, houses: [House; 2], books: &mut Books) 
     let mut audit = Audit { books, wrong: Vec::new() };
     for house in houses {
         if audit.house(world, house).is_none() {
-            audit.wrong.push(format!("venue {} cannot be examined", house.venue()));
+            audit.wrong.push(format!("venue {} cannot be audited", house.venue()));
         }
     }
     audit.wrong.into_iter().for_each(|what| world.auditor.violated(what));
@@ -67,11 +67,11 @@ impl Audit<'_> {
             // If a sale's response was lost before a promotion, the retry goes to a group that does not know
             // its key.
             if !books.sales.contains_key(&order.id) && !books.conflicts.contains_key(&order.id) {
-                self.wrong.push(format!("{} was sold to nobody", order.id));
+                self.wrong.push(format!("{} matches no acknowledged sale", order.id));
             }
             for (_index, ticket) in order.valid_tickets() {
                 if let Some(other) = owners.insert(ticket.place.place, order.id) {
-                    self.wrong.push(format!("{other} and {} have a ticket for one seat", order.id));
+                    self.wrong.push(format!("{other} and {} have tickets for the same seat", order.id));
                 }
             }
         }
@@ -82,14 +82,15 @@ impl Audit<'_> {
             }
             for other in books.rivals(id).filter(|other| id < *other && !is_listed(id) && !is_listed(*other))
             {
-                self.wrong
-                    .push(format!("a seat is acknowledged to {id} and to {other}, and neither is listed"));
+                self.wrong.push(format!(
+                    "{id} and {other} share a seat, but neither is listed as a conflict or clash"
+                ));
             }
         }
         let free = ledger.performance(house.performance)?.map(|performance| performance.seats.free);
         if free != Some(super::SEATS - owners.len() as u32) {
             self.wrong.push(format!(
-                "{} has {} tickets, and {free:?} seats free",
+                "{} has {} valid tickets but {free:?} free seats",
                 house.performance,
                 owners.len()
             ));
@@ -107,7 +108,7 @@ impl Audit<'_> {
             if kept().filter(|(_key, entered)| entered.is_admitted).count() > 1
                 || groups.len() < admitted().count()
             {
-                self.wrong.push(format!("{ticket} is admitted twice: {entries:?}"));
+                self.wrong.push(format!("{ticket} was admitted twice: {entries:?}"));
             }
             expected.extend(kept().map(|(key, _entered)| (*ticket, *key)));
         }
@@ -115,7 +116,7 @@ impl Audit<'_> {
             for passage in
                 attendance.passages.iter().filter(|passage| !expected.remove(&(ticket, passage.key)))
             {
-                self.wrong.push(format!("nobody came in with {ticket} as in {passage:?}"));
+                self.wrong.push(format!("{ticket} has an entry that matches no scan: {passage:?}"));
             }
         }
         self.wrong.extend(expected.iter().map(|(ticket, key)| format!("scan {key} of {ticket} is lost")));
@@ -132,7 +133,7 @@ impl Audit<'_> {
         }
         let booked = ledger.till(till)?.session.map(|session| session.drawer());
         if booked != Some(cash) {
-            self.wrong.push(format!("the drawer of {till} holds {cash}, and {booked:?} by the ledger"));
+            self.wrong.push(format!("the drawer of {till} holds {cash}, but the ledger records {booked:?}"));
         }
         Ok(())
     }
@@ -152,13 +153,22 @@ fn flaw(books: &Books, sold: &Sold, order: &Order) -> Option<&'static str> {
     let is_used = books.entries.keys().any(|ticket| ticket.order() == order.id);
     let may_clash = sold.returns.len() > 1 || (is_returned && is_used) || books.is_at_risk(order.id);
     let flaws = [
-        (!order.tickets.iter().map(|ticket| &ticket.place.place).eq(&sold.places), "has other seats"),
-        (!is_booked && !may_be_cancelled, "is cancelled, and nobody was told"),
-        (is_booked && is_returned && verdict != Some(Verdict::Leave), "was paid back, and admits"),
-        (is_booked && verdict == Some(Verdict::Refund), "was refunded as a conflict, and admits"),
-        (sold.returns.len() > 1 && !is_clash && conflict.is_none(), "was paid back twice, and is not listed"),
-        (is_clash && !may_clash, "is a clash without a reason"),
-        (!is_in_doubt && cash != if is_returned { 0 } else { sold.price() }, "has other cash than the tills"),
+        (
+            !order.tickets.iter().map(|ticket| &ticket.place.place).eq(&sold.places),
+            "has different seats than were sold",
+        ),
+        (!is_booked && !may_be_cancelled, "was cancelled without a refund or conflict"),
+        (is_booked && is_returned && verdict != Some(Verdict::Leave), "was refunded but is still valid"),
+        (is_booked && verdict == Some(Verdict::Refund), "was refunded as a conflict but is still valid"),
+        (
+            sold.returns.len() > 1 && !is_clash && conflict.is_none(),
+            "was refunded twice but is not listed as a conflict or clash",
+        ),
+        (is_clash && !may_clash, "is listed as a clash without a cause"),
+        (
+            !is_in_doubt && cash != if is_returned { 0 } else { sold.price() },
+            "records a different amount of cash than the tills took",
+        ),
     ];
     flaws.into_iter().find_map(|(is_so, flaw)| is_so.then_some(flaw))
 }

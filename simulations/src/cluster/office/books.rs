@@ -82,10 +82,10 @@ impl Books {
         let (id, places) = (lines.order, lines.places.iter().map(|priced| priced.place).collect());
         let sold = Sold { till, by, places, returns: Vec::new(), returns_asked: 0, returns_refused: 0 };
         if let Some(other) = self.sales.insert(id, sold) {
-            self.auditor.violated(format!("{id} is also the id of {other:?}"));
+            self.auditor.violated(format!("order id {id} was already used for {other:?}"));
         }
         for other in self.rivals(id).filter(|other| !self.is_at_risk(id) && !self.is_at_risk(*other)) {
-            self.auditor.violated(format!("a seat is acknowledged twice: to {other} and to {id}"));
+            self.auditor.violated(format!("a seat was sold twice, in {other} and {id}"));
         }
     }
 
@@ -119,7 +119,7 @@ impl Books {
     pub(super) fn scanned(&mut self, scan: &Scan, answered: &Answered) {
         let (ticket, order) = (scan.ticket, scan.ticket.order());
         let Ok(Some(OfficeOutcome::Scanned(verdict))) = &answered.result else {
-            return self.auditor.violated(format!("a scan of {ticket} is answered {answered:?}"));
+            return self.auditor.violated(format!("unexpected response to a scan of {ticket}: {answered:?}"));
         };
         let has_reason = match verdict.denial {
             None => true,
@@ -127,7 +127,7 @@ impl Books {
             Some(_) => self.is_at_risk(order) || !self.sales[&order].stands(),
         };
         if !has_reason {
-            self.auditor.violated(format!("{ticket} is good, and the door says {verdict:?}"));
+            self.auditor.violated(format!("{ticket} is valid but was denied: {verdict:?}"));
         }
         if verdict.denial.is_none() || scan.passed_at_ms.is_some() {
             let entered = Entered { by: answered.by, is_admitted: verdict.denial.is_none() };
@@ -173,7 +173,7 @@ impl Books {
             (sales().filter(|sold| !sold.till.office().is_own()).count(), "at branches"),
             (sales().map(|sold| sold.returns.len()).sum(), "voids"),
             (admissions().sum(), "admitted"),
-            (entries - admissions().sum::<usize>(), "objections"),
+            (entries - admissions().sum::<usize>(), "offline scan conflicts"),
             (self.sales.keys().flat_map(|id| self.rivals(*id)).count() / 2, "double sales"),
             (self.conflicts.len(), "conflicts"),
             (self.clashes.len(), "clashes"),

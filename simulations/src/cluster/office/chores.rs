@@ -20,7 +20,7 @@ use crate::cluster::world::World;
 /// got no response.
 pub(super) fn begin(world: &mut World, houses: [House; 2]) -> Option<String> {
     if !is_answered(world) {
-        return Some(format!("these wait for an answer: {:?}", world.public.stage.waiting()));
+        return Some(format!("clients are waiting for a response: {:?}", world.public.stage.waiting()));
     }
     if let Some(why) = world.why_unsettled() {
         return Some(why);
@@ -34,7 +34,7 @@ pub(super) fn begin(world: &mut World, houses: [House; 2]) -> Option<String> {
     }
     for chore in chores {
         let mut visitor = world.director().visitor;
-        world.public.stage.begin(&visitor.name, "a chore".to_owned());
+        world.public.stage.begin(&visitor.name, "cleanup".to_owned());
         world.outside.spawn(async move {
             let _attempt = visitor.ask_once(chore).await;
             visitor.public.stage.finish(&visitor.name);
@@ -54,14 +54,14 @@ fn look(world: &mut World, house: House, chores: &mut Vec<Asked>) -> Option<Vec<
             let recall = Box::new(OfficeAct::Venue(VenueAct::Recall(allotment.id)));
             chores.push(Asked::Office(world.dice.number(), house.performance.office(), recall));
         }
-        open.extend(allotment.is_open().then(|| format!("{allotment:?} is not back")));
+        open.extend(allotment.is_open().then(|| format!("{allotment:?} has not been returned")));
     }
     let held =
         read(&homes.get(&house.branch_group())?.replica, |ledger| ledger.open_allotments(house.branch))
             .ok()?;
     open.extend(held.iter().map(|(id, _performance)| format!("{id} is not settled")));
     if placement.seizure.is_some() {
-        open.push(format!("{placement:?} is in conflict"));
+        open.push(format!("{placement:?} has unresolved conflicts"));
         let verdicts =
             read(&homes.get(&SOLO)?.replica, |ledger| verdicts(ledger, venue, &mut world.dice)).ok()?;
         chores.extend(verdicts.iter().map(|command| Asked::Command(SOLO, encode_command(command))));

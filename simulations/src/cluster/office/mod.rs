@@ -99,7 +99,7 @@ impl House {
 pub(super) fn play(world: &mut World, seed: u64, scenario: Scenario) -> Option<Tally> {
     world.has_offices = true;
     let Some(houses) = build(world) else {
-        world.auditor.violated(format!("the box office does not get ready: {:?}", world.why_unsettled()));
+        world.auditor.violated(format!("timed out setting up the box office: {:?}", world.why_unsettled()));
         return None;
     };
     let books = Arc::new(Mutex::new(Books::new(world.auditor.clone())));
@@ -221,7 +221,10 @@ impl Evening<'_> {
             match incident {
                 Incident::Fault(fault) => self.world.strike(fault),
                 Incident::LineCut { from, for_ms } => {
-                    note!(self.world.trace, "fault: the box office is cut from {from:?} for {for_ms} ms");
+                    note!(
+                        self.world.trace,
+                        "fault: the box office is partitioned from {from:?} for {for_ms} ms"
+                    );
                     let ways = from.into_iter().flat_map(|node| [(node, BOX_OFFICE), (BOX_OFFICE, node)]);
                     self.world.cut(ways.collect(), for_ms);
                 }
@@ -244,7 +247,7 @@ impl Evening<'_> {
         while self.run_until(self.world.now_ms + CHORES_MS) {
             let Some(left) = chores::begin(self.world, self.houses) else { return };
             if self.world.now_ms >= until_ms {
-                self.world.auditor.violated(format!("it heals, and {CALM_MS_MAX} ms later {left}"));
+                self.world.auditor.violated(format!("cleanup timed out after {CALM_MS_MAX} ms: {left}"));
             }
         }
     }

@@ -116,7 +116,7 @@ impl Staff {
         // Sometimes resend the scan with a new request key. The scan's own key must deduplicate it.
         let times = if dice.chance(200) { 2 } else { 1 };
         if scan.passed_at_ms.is_some() {
-            self.visitor.public.stage.begin(&self.visitor.name, "scanning alone".to_owned());
+            self.visitor.public.stage.begin(&self.visitor.name, "scanning offline".to_owned());
             self.visitor.rest(200, 1_500).await;
         }
         for _time in 0..times {

@@ -20,11 +20,11 @@ use crate::load::audit::Findings;
 const LANES: usize = 16;
 /// The restarts, each with its clock error in hours. All but the first follow a SIGKILL and happen offline.
 const RESTARTS: [(&str, i8); 5] = [
-    ("stopped in order", 0),
-    ("killed, line cut", 0),
-    ("the same, clock -5 h", -5),
-    ("the same, clock +5 h", 5),
-    ("the same, clock right", 0),
+    ("graceful stop", 0),
+    ("killed, offline", 0),
+    ("offline, clock -5 h", -5),
+    ("offline, clock +5 h", 5),
+    ("offline, clock correct", 0),
 ];
 
 /// Results of the measurement.
