@@ -46,7 +46,8 @@ impl Pipeline {
         Self::over(store, NodeId(1), GroupNetwork::alone(), true).await
     }
 
-    /// Opens a replica that founds the group if `founds` is set, and otherwise waits for the leader.
+    /// Opens a replica on `store`. If `founds` is set, it creates the group. Otherwise it waits to be added
+    /// by the leader.
     ///
     /// # Errors
     /// Fails if the storage cannot be opened.

@@ -14,7 +14,8 @@ fn auditorium(shape: &str, mut block: Value, mut drawing: Value) -> Value {
     drawing
 }
 
-/// Puts a drawing on sale in a new venue. Returns the hall id and the performance id.
+/// Creates a venue with a hall from the seat map drawing, and puts a performance on sale there. Returns the
+/// hall id and the performance id.
 async fn on_sale(show: &Show, country: &str, mut drawing: Value) -> (String, String) {
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let make = async |path: &str, body: Value| {

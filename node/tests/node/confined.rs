@@ -1,4 +1,5 @@
-//! A confined box office sells its own venues, but holds no cluster secrets and has no other permissions.
+//! A confined box office node sells tickets for its own venues, but holds no cluster secrets and has no other
+//! permissions.
 
 use std::fs;
 use std::process::ExitCode;

@@ -86,7 +86,7 @@ async fn booking_is_exported_as_a_calendar_entry() {
     show.close().await;
 }
 
-/// Exports the show's hall. Returns the plan's path, the plan and the hall's `ETag`.
+/// Exports the fixture's hall as a seating plan. Returns the plan's path, the plan and the hall's `ETag`.
 async fn plan_of(show: &Show) -> (String, Value, String) {
     let performance = show.get(&format!("/v1/performances/{}", show.performance), &[]).await.json();
     let hall = performance["hall"]["id"].as_str().unwrap().to_owned();
@@ -224,7 +224,7 @@ async fn a_plan_of_200_megabytes_is_refused_before_it_is_read() {
     show.close().await;
 }
 
-/// Parses and validates an import file as the show's organizer.
+/// Parses and validates an import file as the fixture's organizer.
 pub(crate) fn read(house: &House, name: &str, text: &str, given: &Given) -> Result<Checked, Vec<Mistake>> {
     let source = Source { name: name.to_owned(), text: text.to_owned() };
     let replica = &house.app.replica;

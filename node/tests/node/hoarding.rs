@@ -83,7 +83,7 @@ impl Home {
         Self { selling, replica, clock: time, performance, _folder: folder }
     }
 
-    /// Holds the best seats as an anonymous client with the given IP address number.
+    /// Holds the best seats as an anonymous client whose IP address is derived from `address`.
     async fn hold(&self, address: u32, quantity: usize) -> Result<Held, NotDone> {
         let secret = u128::from_be_bytes(marquee_node::keys::random());
         let best = BestAvailable {

@@ -257,7 +257,7 @@ async fn performance_created_during_a_digest_appears_in_the_next() {
     stage.set("2026-06-02T10:05:00-07:00");
     stage.event = other;
     let second = stage.performance("2026-07-02T19:30:00-07:00").await;
-    // The digest was collected at 10:00 and written half an hour later.
+    // The digest was collected at 10:00 and queued half an hour later.
     stage.set("2026-06-02T10:30:00-07:00");
     let draft = Draft {
         id: MessageId::of(&ann.email, &[b"news"]),

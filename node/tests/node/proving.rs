@@ -112,7 +112,7 @@ async fn guest_bookings_join_the_account_that_verifies_the_email() {
     let page = browser.get("/bookings").await;
     assert!(text(&page).contains(first["id"].as_str().unwrap()), "{}", text(&page));
 
-    // A later guest booking joins the account when its confirmation e-mail is written.
+    // A later guest booking is linked to the account when its confirmation e-mail is queued.
     let second = show.book(&show.hold(&[1]).await, "card_ok").await.json();
     let both = async {
         while listed().await != [second["id"].clone(), first["id"].clone()] {

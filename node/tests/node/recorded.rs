@@ -120,7 +120,8 @@ fn groups(state: &ReadTransaction) -> BTreeSet<GroupId> {
     tables.filter_map(|table| group(table.name())).collect()
 }
 
-/// Compares the ledger and parts journals entry by entry and reports the first difference.
+/// Compares both journals (of the ledger and of all other state) entry by entry and reports the first
+/// difference.
 fn compare(of: &str, group: GroupId, upto: u64, recorded: &ReadTransaction, found: &ReadTransaction) {
     let links = |state: &ReadTransaction, index: u64| -> [(&str, Option<ChainLink>); 2] {
         let namespace = group.namespace();

@@ -44,7 +44,7 @@ async fn ask(house: &House, action: Action) -> Outcome {
     house.app.replica.catalog(None, Command { by, action }).await.unwrap().unwrap()
 }
 
-/// Creates an event with one performance in the show's first hall.
+/// Creates an event with one performance in the fixture's first hall.
 async fn put_on(show: &Show, facts: EventFacts) -> EventId {
     let house = &show.house;
     let events = vec![(None, facts)];

@@ -54,7 +54,7 @@ impl Show {
         Self::with(Terms { hold_ms: 600_000, ticket_limit: 0 }, Settings::default()).await
     }
 
-    /// Opens a show with cheap password hashing, for tests that create accounts.
+    /// Opens the fixture with cheap password hashing, for tests that create accounts.
     pub(crate) async fn for_people() -> Self {
         let mut settings = Settings::default();
         settings.cluster.accounts.password =

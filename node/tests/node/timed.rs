@@ -28,7 +28,7 @@ use crate::pages::{Browser, field, text};
 use crate::show::{self, ORGANIZER, STRANGER};
 use crate::writing::{letter, open};
 
-/// Answers leader queries from the local replica.
+/// Handles queries addressed to a group's leader by running them on the local replica.
 struct Home(Replica);
 
 impl Local for Home {
@@ -70,7 +70,7 @@ impl Stage {
         timing::put(&self.replica, ORGANIZER, id, change(timed)).await.unwrap().unwrap();
     }
 
-    /// Advances the clock, writes the messages that are due and returns all recipients so far.
+    /// Advances the clock, queues the messages that are due and returns all recipients so far.
     async fn told_by(&self, now: &str) -> Vec<String> {
         self.set(now);
         // Start from empty progress, as a newly elected leader would.

@@ -109,8 +109,8 @@ async fn open() -> (Show, String) {
     (show, organizer)
 }
 
-/// Registers an endpoint for all event types except `*scheduled`, because the fixture's own may still be in
-/// flight.
+/// Registers an endpoint for all event types except `*scheduled`, because such events from the fixture's
+/// setup may still be in flight.
 async fn add(show: &Show, by: &str, url: &str) -> Value {
     let kinds: Vec<&str> =
         Kind::ALL.map(Kind::word).into_iter().filter(|word| !word.ends_with("scheduled")).collect();

@@ -76,8 +76,9 @@ struct Options {
     /// Inject each bug in turn and run up to 200 seeds until one detects it.
     #[arg(long)]
     prove: bool,
-    /// Searches for seeds that reach these situations, and stops when each has one. Runs only seeds whose plans have the necessary
-    /// faults, the most promising first, so give it many --seeds. With --sabotage, a seed must also catch that mistake.
+    /// Search for seeds that reach these situations, and stop when each has one. Runs only seeds whose plans
+    /// have the necessary faults, the most promising first, so give it many --seeds. With --sabotage, a seed
+    /// must also detect that bug.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "SITUATIONS", conflicts_with_all = ["prove", "box_office"])]
     reach: Vec<Situation>,
     /// Run only this seed, in the current process.
@@ -112,7 +113,8 @@ enum Mistake {
     Uncompared,
     /// A node trusts its own clock without comparing it with its peers'.
     ClockUncompared,
-    /// Nodes do not check their peers' start numbers, so an outdated copy can rejoin.
+    /// Nodes do not check their peers' restart counters, so a node with an outdated data directory can
+    /// rejoin.
     StartsUncompared,
     /// Pages of the state are read without checking for corruption.
     PagesUnchecked,
@@ -183,7 +185,7 @@ fn alone(seed: u64, options: &Options) -> anyhow::Result<bool> {
     let seizes_by_timeout = options.sabotage == Some(Mistake::SeizedByTimeout);
     let office = (options.box_office || seizes_by_timeout).then_some(Scenario { seizes_by_timeout });
     let is_told = options.trace;
-    // Use a new thread, whose hash map keys have not been initialized yet.
+    // Use a new thread, so that its `HashMap` hash keys are drawn from the seeded generator.
     let run = std::thread::Builder::new()
         .name("cluster".to_owned())
         .stack_size(16 << 20)
@@ -371,7 +373,7 @@ fn search(options: &Options) -> anyhow::Result<bool> {
     Ok(missing.is_empty())
 }
 
-/// Runs a seed with a mistake, prints the result, and returns whether a check failed.
+/// Runs a seed with an injected bug, prints the result, and returns whether a check failed.
 fn catches(seed: u64, options: &Options, mistake: Mistake) -> bool {
     let output = child(seed, options, Some(mistake)).and_then(|mut child| Ok(child.output()?));
     output.is_ok_and(|output| {

@@ -209,7 +209,7 @@ struct Run {
     session: Session,
     stage: Stage,
     run: String,
-    /// The hall shared by the purchases and half scenarios.
+    /// The hall shared by the `purchases` and `half` scenarios.
     hall: Option<Hall>,
     reached_per_second: Option<f64>,
 }

@@ -56,7 +56,8 @@ pub struct Show {
 pub struct Auditor {
     books: Arc<Mutex<Books>>,
     trace: Trace,
-    /// The node whose replicas may diverge, as long as no request is served from the diverged state.
+    /// The node that deliberately misapplies a log entry. Its replicas may diverge, as long as no request is
+    /// served from the diverged state.
     mutant: Option<NodeId>,
 }
 
@@ -88,7 +89,7 @@ struct Books {
     shows: BTreeMap<PerformanceId, Show>,
     /// The first response to each idempotency key.
     answers: BTreeMap<u128, Got>,
-    /// Number of tickets requested, by the request's secret.
+    /// Number of tickets requested, keyed by the hold request's secret, which identifies the buyer.
     claims: BTreeMap<u128, u32>,
     /// Total number of standing tickets ever requested, by performance.
     area_asked: BTreeMap<PerformanceId, u32>,
@@ -96,8 +97,8 @@ struct Books {
     holds: BTreeMap<HoldId, (PerformanceId, Vec<SeatIndex>)>,
     histories: BTreeMap<(PerformanceId, SeatIndex), Vec<Operation>>,
     moments: u64,
-    /// Hash of the change at each sequence number of a performance. The flag separates the history of the
-    /// group that a venue is taken over from.
+    /// Hash of the change at each sequence number of a performance. The flag is true for changes made by a
+    /// venue's old group in a forced takeover, whose history diverges from the new group's.
     changes: BTreeMap<((PerformanceId, u64), bool), [u8; 32]>,
     /// A venue being taken over, and its old group, which may keep selling.
     forked: Option<(u32, GroupId)>,
@@ -125,7 +126,7 @@ pub struct Counts {
     pub commits: u64,
     /// Full checks of a leader's state.
     pub examined: u64,
-    /// Entries at which the mutant node's state had diverged.
+    /// Log entries at which the deliberately faulty node's state differed from the other replicas'.
     pub strayed: u64,
 }
 
@@ -184,7 +185,8 @@ impl Auditor {
         self.books.lock().shows.values().cloned().collect()
     }
 
-    /// Records that `places` tickets were requested with this secret.
+    /// Records that the hold request with this `secret` asked for `places` tickets. `of_area` is true for
+    /// standing tickets.
     pub fn claims(&self, secret: u128, performance: PerformanceId, places: u32, of_area: bool) {
         let mut books = self.books.lock();
         *books.claims.entry(secret).or_default() += places;
@@ -590,7 +592,8 @@ fn seats_of(places: &[command::PricedPlace]) -> Vec<SeatIndex> {
     places.iter().filter_map(seat).collect()
 }
 
-/// Returns the later of the last indexes of the ledger and parts hash chains, and both hashes.
+/// Returns the highest log index in the replica's two hash chains (one for the ledger, one for all other
+/// state), and the head hashes of both, concatenated.
 fn chains(replica: &Replica) -> Result<Option<(u64, [u8; 64])>, Failure> {
     let state = replica.group().snapshot()?;
     let namespace = replica.id().namespace();

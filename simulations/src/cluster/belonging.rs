@@ -1,5 +1,5 @@
-//! A node's record of its own starts and those of its peers. It simulates `cluster.json` in the data
-//! directory.
+//! Simulates `cluster.json`, in which a node records its own restart counter and those of its peers. The
+//! counters reveal a node that was started from an outdated copy of its data directory.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -45,7 +45,8 @@ impl Belonging {
         self.kept.lock().clone()
     }
 
-    /// Assigns and stores the identity of this start, using a unique nonce.
+    /// Assigns and stores the counter and nonce that identify the current run of the node. `nonce` must be
+    /// unique.
     #[must_use]
     pub fn identify(&self, nonce: u64) -> Start {
         let next = KeptStart::after(self.kept.lock().start, 1, nonce);
@@ -53,7 +54,7 @@ impl Belonging {
         next.start
     }
 
-    /// Records that a peer has seen this start.
+    /// Records that a peer has seen the node's current restart counter.
     pub fn note_known(&self) {
         self.write(|kept| {
             if let Some(start) = &mut kept.start {
@@ -62,13 +63,13 @@ impl Belonging {
         });
     }
 
-    /// Returns the last start seen of each peer.
+    /// Returns the last restart counter seen from each peer.
     #[must_use]
     pub fn met(&self) -> BTreeMap<NodeId, Start> {
         self.kept.lock().met.clone()
     }
 
-    /// Stores the last start seen of each peer.
+    /// Stores the last restart counter seen from each peer.
     pub fn remember_met(&self, met: BTreeMap<NodeId, Start>) {
         self.write(|kept| kept.met = met);
     }

@@ -47,7 +47,7 @@ pub(super) fn close(world: &mut World) {
     }
     let groups: Vec<GroupId> = world.homesteads().into_keys().collect();
     world.have_done(Duty::Touch { groups });
-    // The task only starts with the next step.
+    // The spawned operator task starts only in the next simulation step, so wait until it is busy.
     let _began = world.run_while(10, is_answered);
     let rests = [
         ("every group commits a command", is_answered as fn(&World) -> bool),

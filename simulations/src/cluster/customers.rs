@@ -181,7 +181,8 @@ impl Visitor {
 /// A simulated customer.
 pub struct Customer {
     visitor: Visitor,
-    /// Free performances sold one seat at a time. Their seat histories are checked for linearizability.
+    /// Zero-price performances, sold one seat at a time. Their seat histories are checked for
+    /// linearizability.
     plain: Vec<Show>,
     /// Paid performances with multi-seat holds, standing areas and holds that expire.
     lively: Vec<Show>,
@@ -196,7 +197,7 @@ impl Customer {
         Self { visitor: Visitor::new(name, public, dice), plain, lively, remembered: Vec::new() }
     }
 
-    /// Keeps reading seats through one node, even if it fails, until the run is closing.
+    /// Keeps reading seats through one node, even if it fails, until the run enters its final phase.
     pub async fn watch(mut self, node: NodeId) {
         let stage = Arc::clone(&self.visitor.public.stage);
         while !stage.is_closing() {
@@ -206,7 +207,7 @@ impl Customer {
         }
     }
 
-    /// Buys tickets until the run is closing.
+    /// Buys tickets until the run enters its final phase.
     pub async fn run(mut self) {
         let stage = Arc::clone(&self.visitor.public.stage);
         while !stage.is_closing() {
@@ -264,7 +265,8 @@ impl Customer {
         Some(())
     }
 
-    /// Holds one free seat, then books or releases it. Most bookings are later cancelled.
+    /// Holds one seat of a zero-price performance, then books or releases it. Most bookings are later
+    /// cancelled.
     async fn take_one(&mut self) -> Option<()> {
         let Some(show) = self.show(true) else { return Some(()) };
         let seat = self.visitor.dice.roll(show.seats.into()) as SeatIndex;
@@ -322,7 +324,7 @@ impl Customer {
         }
     }
 
-    /// Records a refusal, which must have a reason that the seat model allows.
+    /// Records a rejected seat operation. A rejection that `is_fit` does not accept is a violation.
     fn ends_refused(
         &self,
         place: (marquee_ledger::PerformanceId, SeatIndex),

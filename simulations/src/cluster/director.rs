@@ -24,10 +24,10 @@ use super::trace::note;
 pub const START_MS: u64 = 1_800_000_000_000;
 /// Seats per row.
 const ROW_SEATS: u32 = 6;
-/// Hold duration for paid performances. Holds on free performances outlast the run.
+/// Hold duration for paid performances. Holds on zero-price performances outlast the run.
 const LIVELY_HOLD_MS: u64 = 3_000;
 
-/// State shared between the director and the world. Clones share it.
+/// State shared between the simulated operator and the simulation driver. Clones share it.
 #[derive(Clone, Default)]
 pub struct Board(Arc<Notes>);
 
@@ -123,11 +123,11 @@ pub enum Duty {
         /// The target group.
         to: GroupId,
     },
-    /// Takes over a venue from a replica of its solo group.
+    /// Forces a failover of a box office's venue, using another node's replica of the box office's group.
     Promote {
         /// The venue's number.
         venue: u32,
-        /// The node that takes the venue from its replica into its own group.
+        /// The node that takes over. It copies the venue from its replica into its own group.
         by: NodeId,
     },
     /// Adds a node.
@@ -148,7 +148,7 @@ pub enum Duty {
 pub struct Director {
     /// The client that sends the requests.
     pub visitor: Visitor,
-    /// State shared with the world.
+    /// State shared with the simulation driver.
     pub board: Board,
 }
 
@@ -197,8 +197,8 @@ impl Director {
                 let _attempt = self.visitor.ask_once(Asked::HandOver(group, to)).await;
                 Some(())
             }
-            // One attempt is enough. A returning replica may have resolved the split or the node may be gone,
-            // and the world repeats the action if needed.
+            // One attempt is enough. A returning replica may have resolved the divergence or the node may be
+            // gone, and the simulation driver repeats the action if needed.
             Duty::Reconcile { group, right } => {
                 let _attempt = self.visitor.ask_once(Asked::Reconcile(group, right)).await;
                 Some(())
@@ -379,7 +379,7 @@ impl Director {
         }
     }
 
-    /// Edits the catalog until the run is closing.
+    /// Edits the catalog until the run enters its final phase.
     pub async fn organize(mut self, venues: Vec<VenueId>) {
         let stage = Arc::clone(&self.visitor.public.stage);
         stage.begin(&self.visitor.name, "editing the catalog".to_owned());

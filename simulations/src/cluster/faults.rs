@@ -1,4 +1,4 @@
-//! Injects the faults of a plan into the world and ends them.
+//! Injects the planned faults into the simulated cluster and ends them when they are due.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -34,7 +34,7 @@ pub(super) enum Ending {
     FineWeather,
     FastDisk(NodeId),
     RightClock(NodeId),
-    /// Retries a disk rollback that was postponed because no node could be spared.
+    /// Retries a disk rollback that was postponed because the cluster could not afford to lose a node.
     PutBack {
         node: u64,
         back_ms: u64,
@@ -44,8 +44,8 @@ pub(super) enum Ending {
 }
 
 impl World {
-    /// Maps a number from the plan to a node. Even numbers select a leader of a group with venues, if there
-    /// is one.
+    /// Maps a random number from the fault plan to a node. Even numbers select a leader of a group with
+    /// venues, if there is one.
     fn node_at(&self, place: u64) -> Option<NodeId> {
         let mut nodes: Vec<NodeId> =
             self.sites.iter().filter(|(_, site)| !site.is_given_up).map(|(node, _)| *node).collect();
@@ -158,8 +158,8 @@ impl World {
         self.crash(node, "stopped to corrupt its files");
     }
 
-    /// Rolls a node's disks back to an earlier shutdown as soon as a node can be spared, if necessary after
-    /// the fault phase.
+    /// Rolls a node's disks back to an earlier shutdown as soon as the cluster can afford to lose a node, if
+    /// necessary after the fault phase.
     fn put_back(&mut self, node: u64, back_ms: u64) {
         // Corruption may stay undetected until the end of the run, and the other nodes must remain intact
         // until then.

@@ -330,7 +330,7 @@ async fn get_seat(replica: Option<&Replica>, target: &str) -> Reply {
     }
 }
 
-/// Returns a seat's state in a replica, including the claim that holds or booked it.
+/// Returns a seat's state in a replica, including the secret of the hold or order that owns it.
 ///
 /// # Errors
 /// Fails if the storage cannot be read.

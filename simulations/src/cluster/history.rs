@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-/// Identifies the owner of a seat by the number of the request that held it.
+/// Identifies the owner of a seat by the secret of the request that held it.
 pub type Claim = u128;
 
 /// A seat's state.
@@ -17,22 +17,22 @@ pub type Claim = u128;
 pub enum Seat {
     /// Available for sale.
     Free,
-    /// Held by a claim.
+    /// Held by the given owner.
     Held(Claim),
-    /// Sold to a claim.
+    /// Sold to the given owner.
     Booked(Claim),
 }
 
 /// An operation requested on a seat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wish {
-    /// Hold the seat for the claim.
+    /// Hold the seat for the given owner.
     Hold(Claim),
-    /// Book the seat that the claim holds.
+    /// Book the seat that the given owner holds.
     Book(Claim),
-    /// Release the claim's hold.
+    /// Release the given owner's hold.
     Release(Claim),
-    /// Cancel the claim's booking.
+    /// Cancel the given owner's booking.
     Cancel(Claim),
     /// Read the seat's state.
     Look,

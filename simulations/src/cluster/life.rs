@@ -92,10 +92,11 @@ pub struct Settings {
     pub sabotage: Sabotage,
     /// Highest feature level that the node's version supports.
     pub level_max: Level,
-    /// The node's local ledger options. They must have no effect once a group has its own limits.
+    /// The node's local ledger options. Once a group has stored its own limits, these options must not affect
+    /// how commands are applied.
     pub ledger: marquee_ledger::Options,
-    /// Whether to run the branch and takeover workers. Even idle workers draw random numbers and would change
-    /// every seed's trace.
+    /// Whether to run the background workers for box office branches and venue takeovers. Even idle workers
+    /// draw random numbers and would change every seed's trace.
     pub has_offices: bool,
 }
 
@@ -121,7 +122,7 @@ pub struct Disks {
     pub state: Disk,
     /// The disk for `feed.redb`.
     pub feed: Disk,
-    /// The start records of `cluster.json`.
+    /// The simulated `cluster.json`, which stores restart counters.
     pub belonging: Belonging,
 }
 
@@ -130,7 +131,7 @@ pub struct Life {
     runtime: Runtime,
     /// The runtime's time when the node started.
     began: Instant,
-    /// The world's time when the node started.
+    /// The simulation's time when the node started.
     born_ms: u64,
     /// State that the simulation driver can observe.
     pub seen: Arc<Seen>,
@@ -228,7 +229,8 @@ impl Life {
         Ok(Self { runtime, began, born_ms: now_ms, seen, power, disks, pace })
     }
 
-    /// Runs the node until the world's clock reaches `now_ms`. After a pause, the node's clock jumps forward.
+    /// Runs the node until the simulation's clock reaches `now_ms`. After a pause, the node's clock jumps
+    /// forward.
     pub fn run_until(&self, now_ms: u64) {
         let until = self.began + Duration::from_millis(now_ms.saturating_sub(self.born_ms));
         self.runtime.block_on(async {
@@ -397,7 +399,7 @@ impl Parts {
         tokio::spawn(introduce(front.clone(), node, facts(node, &name(node))));
         tokio::spawn(self.surroundings.doors.clone().serve(node, front));
         seen.is_open.store(true, Ordering::Relaxed);
-        // The switch must stay alive, or the node stops receiving messages.
+        // The message dispatcher (`switch`) must stay alive, or the node stops receiving messages.
         let failure = tokio::select! {
             biased;
             failure = store.failed() => failure.to_string(),
@@ -407,7 +409,8 @@ impl Parts {
         Err(failure)
     }
 
-    /// Connects the node to the network and announces its start number. Earlier versions do not announce one.
+    /// Connects the node to the network and announces its restart counter. Earlier versions do not announce
+    /// one.
     fn join(&self, switch: &Arc<Switch>) -> Arc<MemoryTransport> {
         let Settings { node, seed, level_max, sabotage, .. } = self.settings;
         let (network, switch) = (&self.surroundings.network, Arc::clone(switch));
@@ -443,14 +446,14 @@ impl Parts {
     }
 }
 
-/// Persists the last start seen of each peer.
+/// Persists the last restart counter seen from each peer.
 async fn remember_starts(belonging: Belonging, mut met: watch::Receiver<BTreeMap<NodeId, Start>>) {
     while met.changed().await.is_ok() {
         belonging.remember_met(met.borrow_and_update().clone());
     }
 }
 
-/// Marks this start as known as soon as a peer responds.
+/// As soon as a peer responds, records that the node's current restart counter is known to the cluster.
 async fn tell_known(own: NodeId, belonging: Belonging, membership: Membership) {
     let mut members = membership.members();
     let is_met = members.wait_for(|members| {
@@ -612,7 +615,7 @@ impl Outside {
         self.runtime.spawn(work);
     }
 
-    /// Runs all client tasks until the world's clock reaches `now_ms`.
+    /// Runs all client tasks until the simulation's clock reaches `now_ms`.
     pub fn run_until(&self, now_ms: u64) {
         let until = self.began + Duration::from_millis(now_ms);
         self.runtime.block_on(async { tokio::time::sleep_until(until).await });

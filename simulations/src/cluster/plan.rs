@@ -32,8 +32,8 @@ pub struct Plan {
     pub gateway_lost_per_mille: u64,
     /// Whether the initial nodes run an earlier version until they restart or the faults end.
     pub begins_earlier: bool,
-    /// Whether single bits of keys flip in each node's state during its first downtime. Nodes must tolerate
-    /// this without any violation.
+    /// Whether single bits of database keys flip in each node's state file during its first downtime. Nodes
+    /// must tolerate this without any violation.
     pub keys_rot: bool,
     /// A node that misapplies one entry.
     pub mutant: Option<Mutant>,
@@ -108,8 +108,8 @@ pub enum Fault {
         /// Delay until the restart, in milliseconds.
         back_ms: u64,
     },
-    /// Crashes a node and restarts it with its disks from an earlier shutdown, as soon as a node can be
-    /// spared.
+    /// Crashes a node and restarts it with its disks from an earlier shutdown, as soon as the cluster can
+    /// afford to lose a node.
     PutBack {
         /// Index among the nodes that have such earlier disks.
         node: u64,
@@ -248,7 +248,7 @@ impl Plan {
             faults.extend(paces(seed, storm_ms, wan));
         }
         // Earlier versions do not compare states. If another node is permanently lost, there may be no
-        // majority to identify the mutant.
+        // majority to identify the node that misapplied an entry.
         let can_compare =
             !wishes.calm && !begins_earlier && !faults.iter().any(|(_at, fault)| fault.loses_a_node());
         let mutant = can_compare.then(|| mutant(seed, nodes)).flatten();
@@ -277,7 +277,7 @@ impl Plan {
         }
     }
 
-    /// Returns the highest feature level that a node supports in its start number `starts`.
+    /// Returns the highest feature level that a node supports after it has been started `starts` times.
     #[must_use]
     pub fn level_max(&self, node: NodeId, starts: u64) -> Level {
         if self.begins_earlier && node.0 <= self.nodes && starts == 1 { Level::FIRST } else { levels::LATEST }
@@ -353,7 +353,8 @@ impl Fault {
     }
 }
 
-/// Chooses the mutant with a separate generator, so that it does not affect the rest of the plan.
+/// Chooses the node that misapplies an entry. Uses a separate random generator, so that the choice does not
+/// affect the rest of the plan.
 fn mutant(seed: u64, nodes: u64) -> Option<Mutant> {
     let mut dice = Dice::new(seed ^ 0x0dd1_0000);
     dice.chance(500).then(|| Mutant { node: NodeId(dice.between(1, nodes)), at: dice.between(20, 400) })
@@ -370,7 +371,8 @@ fn paces(seed: u64, storm_ms: u64, wan: bool) -> Vec<(u64, Fault)> {
     (0..count).map(&mut pace).collect()
 }
 
-/// Generates wrong-clock faults with a separate generator.
+/// Generates wrong-clock faults with a separate random generator, so that they do not affect the rest of the
+/// plan.
 fn wrong_clocks(seed: u64, storm_ms: u64) -> Vec<(u64, Fault)> {
     let mut dice = Dice::new(seed ^ 0xc10c_0000);
     let count = dice.roll(4);
@@ -384,7 +386,8 @@ fn wrong_clocks(seed: u64, storm_ms: u64) -> Vec<(u64, Fault)> {
     (0..count).map(&mut wrong).collect()
 }
 
-/// Generates disk rollbacks with a separate generator.
+/// Generates disk rollbacks with a separate random generator, so that they do not affect the rest of the
+/// plan.
 fn old_disks(seed: u64, storm_ms: u64) -> Vec<(u64, Fault)> {
     let mut dice = Dice::new(seed ^ 0x01dd_15c5);
     let count = dice.roll(3);

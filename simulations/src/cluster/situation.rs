@@ -1,16 +1,18 @@
 //! Rare situations that a run can reach, most of them the precondition of a bug that the simulator found.
 //!
-//! Any change to the schedule changes what a seed does, so a seed that passes may no longer test its bug. Each regression seed
-//! therefore asserts its situations, and `cluster --reach` searches for a replacement.
+//! Any code change that affects task scheduling changes what a seed does, so a seed that passes may no longer
+//! test its bug. Each regression seed therefore asserts its situations, and `cluster --reach` searches for a
+//! replacement.
 //!
-//! The simulator detects a situation itself where it can. Where only the node knows, the node has a probe: a `tracing` event whose
-//! field is the situation's name in snake case. Its condition is evaluated only if a subscriber enables the event.
+//! The simulator detects a situation itself where it can. Where only the node can detect it, the node has a
+//! probe: a `tracing` event whose field is the situation's name in snake case. Its condition is evaluated
+//! only if a subscriber enables the event.
 //!
 //! ```text
 //! tracing::trace!(target: "probe", bit_flip_repaired = true);
 //! ```
 //!
-//! A detector must not change the schedule. It does not wait, draw random numbers or read a node's disks.
+//! A detector must not affect task scheduling. It does not wait, draw random numbers or read a node's disks.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,7 +35,8 @@ use super::world::{Homestead, World};
 const REPORT_PREFIX: &str = "reached [";
 
 thread_local! {
-    /// A run, with all of its nodes, has one thread.
+    /// The situations reached so far. Thread-local storage suffices, because a run and all of its nodes share
+    /// one thread.
     static REACHED: RefCell<BTreeSet<Situation>> = RefCell::default();
 }
 
@@ -80,7 +83,8 @@ pub enum Situation {
     SnapshotWithheld,
     /// A replica had answered requests as the leader after it diverged, so its orders are compared with the group's.
     DivergedReplicaHadAnswered,
-    /// A diverged replica has a free order that must not be restored: the group has it, or its buyer cancelled it.
+    /// A diverged replica has a zero-price order that must not be restored, because the group already has it
+    /// or its buyer cancelled it.
     DivergedFreeOrder,
     /// A node reads a page with a flipped bit and repairs it.
     BitFlipRepaired,
@@ -260,7 +264,8 @@ pub(super) fn take_reached() -> BTreeSet<Situation> {
     REACHED.take()
 }
 
-/// Detects the situations that show in the nodes' memory. The world calls this periodically.
+/// Detects the situations that are visible in the nodes' in-memory state. The simulation driver calls this
+/// periodically.
 pub(super) fn observe(world: &World, leaders: &BTreeMap<GroupId, Homestead>) {
     for (node, replica) in world.replicas() {
         let group = replica.group();

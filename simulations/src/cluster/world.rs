@@ -365,7 +365,8 @@ impl World {
             return;
         }
         life.run_until(self.now_ms);
-        // Do this even if the node has just crashed, because it may already have sent a response.
+        // Record the leaders even if the node has just crashed, because it may already have sent a response
+        // as leader.
         for replica in life.seen.replicas() {
             self.auditor.hear(replica.id(), *replica.watch().borrow());
         }
@@ -399,7 +400,7 @@ impl World {
     }
 
     /// Handles a node that stopped by itself. This is a violation unless its disks were corrupted or rolled
-    /// back, or it is the mutant.
+    /// back, or it is the node that deliberately misapplies an entry.
     fn fail(&mut self, node: NodeId, failure: &str) {
         note!(self.trace, "{} failed: {failure}", name(node));
         let is_sound = self.sites.get(&node).is_none_or(Site::is_sound);

@@ -13,7 +13,7 @@ use super::settings::GATEWAY;
 
 /// Timeout for a process to get its own network namespace.
 const NAMESPACE_MAX: Duration = Duration::from_secs(10);
-/// Lock port. The process that listens on it at a subnet's host IP address owns the subnet.
+/// TCP port used as a lock: the process that listens on it at a subnet's host IP address owns that subnet.
 const CLAIM: u16 = 8_082;
 
 /// The network that connects the members of a fleet.

@@ -152,7 +152,8 @@ impl Fleet {
         self.join_by(member, &json!({"lifetime_seconds": 600})).await
     }
 
-    /// Like `join`, for a confined box office, whose group has no automatic failover.
+    /// Like `join`, for a confined box office: it gets none of the cluster's secret keys, and its group has
+    /// no automatic failover.
     pub async fn join_box_office(&mut self, member: u8) -> anyhow::Result<()> {
         self.join_by(member, &json!({"lifetime_seconds": 600, "box_office": true})).await
     }

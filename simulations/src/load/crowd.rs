@@ -99,7 +99,7 @@ impl Crowd {
             }
         }
         progress(gate.meter.ended());
-        // All tasks have ended and dropped their references.
+        // All customer tasks have ended, so this is the only reference.
         let gate = std::sync::Arc::into_inner(gate).expect("all tasks have ended");
         let possessions = gate.possessions.into_inner().unwrap_or_else(PoisonError::into_inner);
         Ok(Outcome { counts: gate.meter.finish(), possessions })

@@ -431,8 +431,8 @@ fn venues(seed: u64, count: u32) -> Vec<Venue> {
         .collect()
 }
 
-/// Finds the largest scale at which the total does not exceed `performances`, and returns it with the
-/// shortfall.
+/// Finds the largest scale factor for per-event performance counts whose total does not exceed
+/// `performances`. Returns the factor and the number of performances still missing.
 fn scaled(events: u32, performances: u32) -> (f64, u32) {
     let sum = |scale: f64| -> u64 {
         (0..events).map(|rank| ((scale / f64::from(rank + 1).sqrt()) as u64).max(1)).sum()

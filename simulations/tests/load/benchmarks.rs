@@ -18,7 +18,7 @@ struct Printed {
 }
 
 impl Printed {
-    /// One report per line.
+    /// Parses each line of standard output as a JSON report.
     fn reports(&self) -> Vec<Value> {
         self.stdout.lines().map(|line| line.parse().unwrap()).collect()
     }
@@ -103,7 +103,7 @@ fn failover_loses_nothing_when_the_leader_is_partitioned() {
     fail_over("cut,deaf");
 }
 
-/// The part of `boxoffice` that needs no privileges.
+/// Tests the part of the `boxoffice` program that does not need root.
 #[test]
 fn a_box_office_joins_a_cluster_of_real_processes() {
     let _turn = CLUSTER.lock();

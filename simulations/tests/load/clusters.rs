@@ -19,7 +19,8 @@ macro_rules! seeds {
     };
 }
 
-// When the schedule changes, a seed can lose a situation. Its test then prints the command that finds a replacement.
+// A code change that affects task scheduling can make a seed miss its situation. Its test then prints the
+// command that finds a replacement.
 seeds! {
     seed_734: [UnchangedRecordRepublished, RequestDuringHandover],
     seed_9677: [HeartbeatSlowerThanElection, DeposedLeaderWithoutSuccessor, VoterChangeBlocked],
@@ -134,8 +135,8 @@ fn assert_reaches(seed: &str, expected: &[Situation]) {
     );
 }
 
-/// Runs the seed of a situation with a deliberate mistake, and asserts that the simulator reports the violation and a replay
-/// command. The seed's own test shows that it passes without the mistake.
+/// Runs the seed of a situation with an injected bug, and asserts that the simulator reports the violation
+/// and a replay command. The seed's own test shows that it passes without the bug.
 fn assert_caught(situation: Situation, mistake: &str, violation: &str) {
     let (test, _situations) =
         SEEDS.iter().find(|(_test, situations)| situations.contains(&situation)).unwrap();

@@ -173,7 +173,8 @@ async fn validation_matches_the_openapi_document() {
     // A schema shared by several bodies is tested only in the first.
     let mut tried = BTreeSet::new();
     for (method, path, operation) in operations {
-        // Skip the stream, which never ends, and the plan routes, whose schema is a third party's.
+        // Skip the seat stream, which never ends, and the seating plan routes, whose schema is a third
+        // party's.
         if path.ends_with("/stream") || path.ends_with("/plans") || path.ends_with("/plan.json") {
             continue;
         }

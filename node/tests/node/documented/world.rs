@@ -18,7 +18,7 @@ pub(super) struct World {
     movie: Value,
     /// A performance in `hall` for which nothing is sold.
     performance: Value,
-    /// Seat map of the `show` performance, where holds and orders are placed.
+    /// Seat map of the performance in the `show` field, where holds and orders are placed.
     seats: Value,
     hold: Value,
     order: Value,

@@ -113,7 +113,7 @@ impl Person {
     }
 }
 
-/// Sets up a show with its office, its organizer and a clerk at an open till.
+/// Sets up a performance on sale with its box office, its organizer and a clerk at an open till.
 async fn counter(mut settings: Settings) -> (Show, OfficeId, Person, Person) {
     settings.cluster.accounts.password =
         PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };

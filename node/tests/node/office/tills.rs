@@ -70,7 +70,8 @@ async fn till_session_sells_closes_and_exports() {
 async fn till_is_restricted_to_its_offices_staff() {
     let (show, office, organizer, clerk) = counter(Settings::default()).await;
     let rival = Person { bearer: show.bearer(STRANGER, &[Role::Organizer, Role::BoxOffice]), ..clerk };
-    // The fixture used the first venue number without registering it in the directory, so use that number up.
+    // The fixture used the first venue number without registering it in the directory, so allocate that
+    // number now to prevent its reuse.
     show.house.app.replica.directory(None, Command::PlaceVenue { group: DIRECTORY }).await.unwrap().unwrap();
     let venue = json!({"name": "Rex", "kind": "theater", "city": "Chicago", "country": "US", "time_zone": "America/Chicago"});
     let venue: VenueId = text(&rival.posts("venues", venue).await["id"]).parse().unwrap();

@@ -20,7 +20,7 @@ use crate::show::{ORGANIZER, Show, Terms, offer};
 
 const DATES: u64 = 13_000;
 
-/// Adds `DATES` performances to the show's event, two hours apart. Returns the time taken.
+/// Adds `DATES` performances to the fixture's event, two hours apart. Returns the time taken.
 async fn make_dates(show: &Show) -> Duration {
     let now_ms = show.house.app.now_ms();
     let house = &show.house;

@@ -6,7 +6,7 @@ use super::{faulty, filled, led_on, organizer, told};
 use crate::pages::{check_page, field, text};
 use crate::show::Show;
 
-/// Returns the fields of a performance form for the show's hall, with the given start time.
+/// Returns the fields of a performance form for the fixture's hall, with the given start time.
 fn terms(starts_at: &str) -> Vec<(&str, &str)> {
     vec![
         ("starts_at", starts_at),

@@ -134,8 +134,8 @@ async fn event_is_created_edited_and_deleted_unless_tickets_are_sold() {
     let event = show.get(&here.replace("/organizer", "/v1"), &[]).await.json();
     assert_eq!(event["duration_min"], Value::Null);
 
-    // The show's event has two performances. Once one has an order, neither the event nor any performance is
-    // deleted.
+    // The fixture's event has two performances. Once one has an order, neither the event nor any performance
+    // is deleted.
     show.book(&show.hold(&[0]).await, "card_ok").await;
     let sold = format!("/organizer/events/{}", show.event);
     let edit = browser.get(&format!("{sold}/edit")).await;

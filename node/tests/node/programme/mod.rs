@@ -1,4 +1,4 @@
-//! An organizer's program: drafts, publication, promotion, trailers, screening formats and embedding.
+//! Publishing events: drafts, publication, promotion, trailers, screening formats and embedding.
 
 mod drafts;
 mod showcase;

@@ -1,4 +1,4 @@
-//! Promoted events, trailers, screening formats, and embedding the program in another website.
+//! Promoted events, trailers, screening formats, and embedding the schedule in another website.
 
 use serde_json::{Value, json};
 

@@ -32,8 +32,8 @@ fn status(pass: &Value) -> &str {
     word(&pass["eventTicket"]["headerFields"][0]["value"])
 }
 
-/// A mock phone that knows only the node's socket address and the contents of a pass. Its name is also its
-/// push token.
+/// A mock phone that knows only the node's socket address and the contents of a pass. The string is both its
+/// device id and its push token.
 struct Phone<'p>(&'p str, SocketAddr);
 
 impl Phone<'_> {

@@ -21,8 +21,8 @@ use super::House;
 use crate::cluster::trace::{Trace, note};
 use crate::cluster::world::World;
 
-/// Crash probability per thousand steps, until a step of that kind has crashed. `AGAIN_PER_MILLE` applies
-/// afterward.
+/// Crash probability per thousand for a kind of protocol step that has not had a crash yet. After the first
+/// crash, `AGAIN_PER_MILLE` applies.
 const FIRST_PER_MILLE: u64 = 300;
 const AGAIN_PER_MILLE: u64 = 10;
 
@@ -43,7 +43,7 @@ type Taken = (AllotmentStep, AllotmentId, u32);
 /// Installs crash hooks on every node.
 pub(super) struct Ambush {
     lookout: Arc<Mutex<Lookout>>,
-    /// For each node, the start in which its hook was installed.
+    /// For each node, its start count when its crash hook was last installed.
     armed: BTreeMap<NodeId, u64>,
 }
 
@@ -116,7 +116,8 @@ impl Lookout {
         !hits_caller
     }
 
-    /// Returns the steps visible in a ledger, or none if it has not changed.
+    /// Returns the allotment protocol steps that a ledger shows as committed, or an empty list if the ledger
+    /// has not changed since the last call.
     fn taken(&mut self, group: GroupId, ledger: &Reader<'_>) -> Result<Vec<(Taken, House)>, Broken> {
         use AllotmentStep::{Accept, Allot, Reclaim, Relinquish, Report, Settle};
         let (mut taken, index) = (Vec::new(), ledger.last_index()?);

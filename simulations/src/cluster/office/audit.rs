@@ -8,8 +8,9 @@
 //! * Each cash drawer and each order accounts for the cash that clerks took and did not refund.
 //! * The ledger admitted no ticket twice and has a record of every entry.
 //!
-//! After a promotion, only the box office's later orders reach the venue's new owner. Its later receipts and
-//! scans are therefore excluded, and tickets admitted again as a result are counted separately.
+//! After a promotion (a forced failover), the box office passes its unreplicated orders to the venue's new
+//! owner, but not its unreplicated receipts and scans. The audit excludes those, and counts tickets that were
+//! admitted again as a result separately.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -64,8 +65,8 @@ impl Audit<'_> {
         let orders = ledger.orders_of(house.performance, None, usize::MAX)?;
         let mut owners = BTreeMap::new();
         for order in &orders {
-            // If a sale's response was lost before a promotion, the retry goes to a group that does not know
-            // its key.
+            // If a sale's response was lost before a forced failover, the retry goes to a group that does not
+            // know its key.
             if !books.sales.contains_key(&order.id) && !books.conflicts.contains_key(&order.id) {
                 self.wrong.push(format!("{} matches no acknowledged sale", order.id));
             }

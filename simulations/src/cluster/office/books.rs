@@ -28,15 +28,16 @@ pub(super) struct Books {
     pub(super) sales: BTreeMap<OrderId, Sold>,
     /// Entries through the gates, by ticket and scan key.
     pub(super) entries: BTreeMap<TicketId, BTreeMap<u128, Entered>>,
-    /// Allotments that a manager seized, each with the number of seats requested.
+    /// Allotments that a manager took back without the branch's confirmation, each with the number of seats
+    /// requested.
     pub(super) seized: Vec<(AllotmentId, u32)>,
     /// The venue that an operator took over, accepting possible loss.
     pub(super) promoted: Option<u32>,
-    /// Index of the box office's last entry in the promoted replica.
+    /// Index of the last box office log entry that was replicated before the forced failover.
     pub(super) copied_upto: u64,
-    /// Conflicts that the box office listed after the promotion, as last observed.
+    /// Conflicts that the box office listed after the forced failover, as last observed.
     pub(super) conflicts: BTreeMap<OrderId, Conflict>,
-    /// Clashes that the venues list at the end.
+    /// Branch sales that conflict with their venue's ledger, as listed at the end of the run.
     pub(super) clashes: BTreeSet<OrderId>,
 }
 
@@ -158,7 +159,8 @@ impl Books {
             || self.seized.iter().any(|(id, seats)| id.has_order(order, *seats))
     }
 
-    /// Returns whether the box office made this decision after the last entry of the promoted replica.
+    /// Returns whether the box office committed the log entry `by` too late for it to be replicated before
+    /// the forced failover.
     pub(super) fn is_past_copy(&self, venue: u32, by: Decision) -> bool {
         self.promoted == Some(venue) && by.group == SOLO && by.index > self.copied_upto
     }

@@ -69,8 +69,8 @@ fn look(world: &mut World, house: House, chores: &mut Vec<Asked>) -> Option<Vec<
     Some(open)
 }
 
-/// Returns a verdict for each undecided conflict. Once none is open, returns the command that makes the box
-/// office delete the venue.
+/// Returns a command that resolves each undecided conflict of a venue takeover. Once no conflict is open,
+/// returns the command that makes the box office delete the venue.
 fn verdicts(ledger: &Reader<'_>, venue: u32, dice: &mut Dice) -> Result<Vec<Command>, Broken> {
     let standing = ledger.standing(venue)?;
     if !matches!(standing.stage, Stage::Yielded(_)) {

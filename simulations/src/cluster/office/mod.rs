@@ -210,8 +210,8 @@ impl Evening<'_> {
 
     fn storm(&mut self, seed: u64) {
         let copies = self.world.view().and_then(|view| Some(view.groups().get(&SOLO)?.replicas.clone()));
-        // Do not promote the branch's leader: the box office must be able to send its branch updates that the
-        // promoted replica never gets.
+        // Do not fail over to the branch's leader. The box office must be able to send updates to its branch
+        // that the node taking over never receives.
         let heir = copies.into_iter().flatten().find(|node| *node != BOX_OFFICE && node.0 != AGENCY.0);
         let (begin_ms, heir) = (self.world.now_ms, heir.unwrap_or(REGIONS[0]));
         for (at_ms, incident) in plan::incidents(&self.world.plan, seed, heir) {

@@ -76,8 +76,8 @@ pub(in crate::cluster) fn fit(plan: Plan, seed: u64) -> Plan {
     }
 }
 
-/// Returns all incidents in order, with their times from the start of the fault phase. `heir` has the replica
-/// to promote.
+/// Returns all incidents in order, with their times from the start of the fault phase. `heir` is the node
+/// that takes over the box office's venue in a forced failover.
 pub(super) fn incidents(plan: &Plan, seed: u64, heir: NodeId) -> Vec<(u64, Incident)> {
     let mut dice = Dice::new(seed ^ 0x0ff1_ce00);
     let mut all: Vec<_> =

@@ -19,7 +19,7 @@ const ANSWER_MAX: Duration = Duration::from_secs(15);
 pub(super) struct Client {
     address: SocketAddr,
     connection: Option<Connection>,
-    /// The key of an office member.
+    /// The bearer token of a clerk or scanner.
     pub(super) bearer: Option<String>,
     /// The header that carries a guest's hold or order token.
     pub(super) token: Option<(&'static str, String)>,
@@ -30,7 +30,7 @@ impl Client {
         Self { address, connection: None, bearer: None, token: None }
     }
 
-    /// Returns a client with the same key for the node at `address`.
+    /// Returns a client with the same bearer token for the node at `address`.
     pub(super) fn at(&self, address: SocketAddr) -> Self {
         Self { bearer: self.bearer.clone(), ..Self::new(address) }
     }

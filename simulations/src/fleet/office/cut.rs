@@ -77,8 +77,8 @@ impl Report {
     }
 }
 
-/// Runs one setup on a fleet created by [`start`](super::start). Fails if links cannot be cut or a sale is
-/// rejected.
+/// Sells and scans during one partition, on a cluster created by [`start`](super::start). Fails if links
+/// cannot be cut or a sale is rejected.
 pub async fn sell(fleet: &Fleet, venue_at: VenueAt, sizes: Sizes) -> anyhow::Result<Report> {
     ensure!(sizes.scans <= sizes.sales, "there are more scans than tickets");
     let (home, away) = match venue_at {

@@ -66,8 +66,8 @@ impl House {
         Ok(house)
     }
 
-    /// Allots half of the seats to a new branch with a clerk in a member's group. Returns the branch's id and
-    /// the number of seats it accepted.
+    /// Creates a branch with a clerk in the group of node `member`, and allots half of the seats to it.
+    /// Returns the branch's id and the number of seats it accepted.
     pub(super) async fn allot_half(&mut self, fleet: &Fleet, member: u8) -> anyhow::Result<(String, u32)> {
         let form = json!({"name": "Branch", "node": format!("node-{member}")});
         let path = format!("/v1/venues/{}/branches", self.venue);

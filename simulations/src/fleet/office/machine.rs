@@ -18,7 +18,8 @@ use crate::load::audit::Findings;
 
 /// Number of connections used for scans.
 const LANES: usize = 16;
-/// The restarts, each with its clock error in hours. All but the first follow a SIGKILL and happen offline.
+/// Label and clock error in hours for each restart. All restarts but the first follow a SIGKILL and happen
+/// while the box office is offline.
 const RESTARTS: [(&str, i8); 5] = [
     ("graceful stop", 0),
     ("killed, offline", 0),
