@@ -24,7 +24,7 @@ pub enum Refusal {
     #[stored(since = 0)]
     UnknownLayout,
     /// The layout version, performance or name already exists with different content.
-    #[error("it exists already, with another content")]
+    #[error("it already exists with different content")]
     #[stored(since = 0)]
     AlreadyExists,
     /// The input is invalid, for example a malformed layout or terms. The text describes the problem.
@@ -60,11 +60,11 @@ pub enum Refusal {
     #[stored(since = 0)]
     SaleOver,
     /// The selection is empty or lists a seat twice.
-    #[error("choose at least one place, and none of them twice")]
+    #[error("choose at least one seat, and no seat twice")]
     #[stored(since = 0)]
     EmptySelection,
     /// The selection has more seats than one hold allows.
-    #[error("at most {max} places at once")]
+    #[error("at most {max} seats can be selected at once")]
     #[stored(since = 0, fields = 1)]
     TooManyPlaces {
         /// Maximum number of seats per hold.
@@ -103,7 +103,7 @@ pub enum Refusal {
         free: u32,
     },
     /// No adjacent free seats match the request. Request fewer seats or relax the filters.
-    #[error("no {quantity} seats side by side are free")]
+    #[error("{quantity} adjacent seats are not available")]
     #[stored(since = 0, fields = 2)]
     NoneSideBySide {
         /// Number of seats requested.
@@ -126,11 +126,11 @@ pub enum Refusal {
         max: u32,
     },
     /// The hold does not exist or has expired, or the secret is wrong.
-    #[error("there is no such hold, or it has lapsed")]
+    #[error("the hold does not exist or has expired")]
     #[stored(since = 0)]
     UnknownHold,
     /// The hold was already extended or cannot be extended.
-    #[error("the hold was extended before, or cannot be")]
+    #[error("the hold has already been extended or is not extendable")]
     #[stored(since = 0)]
     NotExtendable,
     /// The hold already has an order with a pending payment.
@@ -153,7 +153,7 @@ pub enum Refusal {
     #[stored(since = 0)]
     NotBooked,
     /// The cancellation deadline of the order's refund policy has passed.
-    #[error("the time to cancel is over")]
+    #[error("the cancellation deadline has passed")]
     #[stored(since = 0, fields = 1)]
     TooLateToCancel {
         /// The deadline, in Unix milliseconds.
@@ -173,12 +173,12 @@ pub enum Refusal {
     /// The gateway's report does not match the order: the amount is not positive, the order is free, or no
     /// such payment was captured. Retrying does not help. A captured amount that differs from the order's
     /// total is not rejected: it is recorded and then refunded.
-    #[error("the amount is not what the order costs")]
+    #[error("the amount does not match the order total")]
     #[stored(since = 0)]
     AmountMismatch,
     /// The ticket has no pending transfer with this serial: the offer was accepted, cancelled or replaced.
     /// Retrying does not help.
-    #[error("the ticket is not on offer, or not any more")]
+    #[error("the ticket is not being offered, or the offer has ended")]
     #[stored(since = 0)]
     NotOffered,
     /// The venue is migrating to another group or already belongs to one. This rejection is not journaled, so
@@ -188,17 +188,17 @@ pub enum Refusal {
     Moved,
     /// The migration step is stale: a later attempt or migration superseded it, or this migration has ended.
     /// The caller should reread the venue's migration state.
-    #[error("this step of the move is overtaken")]
+    #[error("this step of the venue move is out of date")]
     #[stored(since = 0)]
     StaleStep,
     /// The data received in a venue migration or from a branch is incomplete or differs from the sender's.
     /// Nothing was finalized; send the missing data.
-    #[error("the venue is not here whole")]
+    #[error("the venue's data has not been fully transferred to this group")]
     #[stored(since = 0)]
     Incomplete,
     /// The destination of a migration still owns the venue or has leftover rows of it. Those rows must be
     /// deleted first.
-    #[error("rows of the venue are here already")]
+    #[error("this group already contains data of the venue")]
     #[stored(since = 0)]
     LeftOver,
     /// The order has no unresolved conflict from a forced takeover in this group. Retrying does not help.
@@ -206,15 +206,15 @@ pub enum Refusal {
     #[stored(since = 0)]
     NoConflict,
     /// A different resolution was already chosen for this takeover conflict. Retrying does not help.
-    #[error("something else was decided about the order before")]
+    #[error("the order's conflict already has a different decision")]
     #[stored(since = 0)]
     Judged,
     /// The venue still has open order conflicts, so its rows cannot be removed. Retry when all are resolved.
-    #[error("orders of the venue are in conflict still")]
+    #[error("the venue still has unresolved order conflicts")]
     #[stored(since = 0)]
     InConflict,
     /// Another performance occupies the hall at that time. Choose another time or mark the hall as shared.
-    #[error("{by} has the hall at that time")]
+    #[error("the hall is in use by {by} at that time")]
     #[stored(since = 2, fields = 1)]
     HallTaken {
         /// The overlapping performance.

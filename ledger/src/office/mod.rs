@@ -90,11 +90,13 @@ pub enum OfficeRefusal {
     #[stored(since = 7)]
     Unknown(String),
     /// The operation is not available at this kind of office.
-    #[error("a branch sells and voids what was allotted to it; all else is done at the venue's own office")]
+    #[error(
+        "a branch can only sell and void its allotted seats; use the venue's main box office for other operations"
+    )]
     #[stored(since = 7)]
     OtherOffice,
     /// The invitation is unknown, expired or already used.
-    #[error("this set-up code was used already, or is too old")]
+    #[error("this setup code has already been used or has expired")]
     #[stored(since = 7)]
     InvitationSpent,
     /// The till has no open session.
@@ -106,7 +108,7 @@ pub enum OfficeRefusal {
     #[stored(since = 7)]
     TillOpen,
     /// The amount due differs from the one shown to the clerk, or exceeds the cash tendered.
-    #[error("it comes to {due} minor units")]
+    #[error("the amount due is {due} minor units")]
     #[stored(since = 7, fields = 1)]
     OtherAmount {
         /// Amount due in minor units. Negative for a payout.
@@ -120,7 +122,7 @@ pub enum OfficeRefusal {
         cash: i64,
     },
     /// A refund must use the original payment method.
-    #[error("it was paid by {method}, and goes back the same way")]
+    #[error("the order was paid by {method} and must be refunded the same way")]
     #[stored(since = 7, fields = 1)]
     OtherTender {
         /// The original payment method.

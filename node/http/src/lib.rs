@@ -38,6 +38,7 @@ pub mod follows;
 mod front;
 pub mod group_servers;
 mod halls;
+pub mod hashed_text;
 mod holds;
 pub mod instant;
 mod kills;

@@ -59,7 +59,7 @@ static CONDITIONAL_READS: &[&Route] = &[
     tags(
         (name = "catalog", description = "Browse and search venues, events and performances."),
         (name = "selling", description = "Seats, holds, bookings and tickets."),
-        (name = "performances", description = "Waiting lists: be notified when seats become available."),
+        (name = "performances", description = "Join or leave the waiting list of a performance."),
         (name = "reviews", description = "Ratings and reviews of events, replies and moderation."),
         (name = "accounts", description = "Sign-up, sessions, profile and notifications."),
         (name = "support", description = "Conversations between customers and support."),

@@ -233,5 +233,5 @@ fn coming(text: &str, now_ms: u64) -> Result<u64, String> {
         return Err("must be a timestamp with a UTC offset, such as 2026-12-01T10:00:00-05:00".to_owned());
     }
     let at_ms = checks::instant(text, &TimeZone::UTC)?;
-    if at_ms > now_ms { Ok(at_ms) } else { Err("lies in the past".to_owned()) }
+    if at_ms > now_ms { Ok(at_ms) } else { Err("must be in the future".to_owned()) }
 }

@@ -16,6 +16,7 @@ use marquee_state::accounts::passwords::PasswordError;
 use marquee_state::catalog;
 use marquee_state::directory;
 
+use super::hashed_text;
 use super::instant::instant;
 use super::kinds;
 use super::problem::{Fate, Problem};
@@ -61,7 +62,7 @@ impl From<catalog::Refusal> for Problem {
             Of::UnknownConcession { price, .. } => {
                 Self::invalid(&format!("/prices/{price}/concession"), &detail)
             }
-            Of::Invalid(_) => Self::new(kinds::INVALID).detail(detail),
+            Of::Invalid(text) => Self::new(kinds::INVALID).detail(hashed_text::display(&text)),
             Of::Sale(refusal) => refusal.into(),
         }
     }
@@ -107,7 +108,7 @@ impl From<Refusal> for Problem {
             Refusal::UnknownPerformance => Self::new(kinds::UNKNOWN_PERFORMANCE),
             Refusal::UnknownLayout => Self::new(kinds::UNKNOWN_SEAT_MAP),
             Refusal::AlreadyExists => Self::new(kinds::ALREADY_EXISTS),
-            Refusal::Invalid(_) => Self::new(kinds::INVALID).detail(detail),
+            Refusal::Invalid(text) => Self::new(kinds::INVALID).detail(hashed_text::display(&text)),
             Refusal::SeatsInUse { first, count } => {
                 Self::new(kinds::SEATS_IN_USE).detail(detail).with("first", first).with("count", count)
             }

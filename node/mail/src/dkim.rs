@@ -105,7 +105,7 @@ impl Signer {
     /// Returns the unchanged e-mail with a `DKIM-Signature` header prepended. `now_s` is the Unix time in
     /// seconds.
     pub(super) fn signed(&self, letter: &[u8], now_s: u64) -> Result<Vec<u8>, String> {
-        let end = letter.windows(4).position(|bytes| bytes == b"\r\n\r\n").ok_or("a letter has no body")?;
+        let end = letter.windows(4).position(|bytes| bytes == b"\r\n\r\n").ok_or("the e-mail has no body")?;
         let (head, body) = (String::from_utf8_lossy(&letter[..end + 2]), &letter[end + 4..]);
         let fields = fields(&head);
         let is_there = |name: &&str| fields.iter().any(|(known, _value)| known == name);

@@ -177,7 +177,7 @@ impl Post {
     /// Tries each server at most once. Waits while all healthy servers are at their rate limit.
     async fn hand_over(&self, envelope: &Envelope, letter: &[u8]) -> Result<(), Refusal> {
         let mut left: Vec<&Server> = self.servers.iter().collect();
-        let mut refusal = Refusal::Server("no mail server works just now".to_owned());
+        let mut refusal = Refusal::Server("no SMTP server is available".to_owned());
         loop {
             let (now, mut next) = (Instant::now(), None::<Instant>);
             let free = left.iter().position(|server| match server.turn(now) {

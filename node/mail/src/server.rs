@@ -117,7 +117,7 @@ impl Server {
         let _place = self.places.acquire().await;
         // The breaker may have opened while this send waited for a connection.
         if self.turns.lock().breaker.state() == BreakerState::Open {
-            return Err(Refusal::Server("it is left out for a while".to_owned()));
+            return Err(Refusal::Server("temporarily skipped after a recent failure".to_owned()));
         }
         // `lettre`'s own timeout covers only connecting.
         let sent = tokio::time::timeout(self.timeout, self.transport.send_raw(envelope, letter)).await;

@@ -9,9 +9,9 @@ use jiff::tz::TimeZone;
 use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
-use marquee_http::tokens;
 use marquee_http::wording::{doors_words, hall_words, title_words, venue_words};
 use marquee_http::wording::{line, map_link, refund_words_of, seat_parts};
+use marquee_http::{hashed_text, tokens};
 use marquee_ledger::command::Place;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::money::Account;
@@ -441,7 +441,7 @@ pub(super) fn said(texts: Texts, words: &str) -> String {
         "The card was declined." => "card-was-declined",
         CANCELLED_BY_BUYER => "cancelled-by-buyer",
         CANCELLED_BY_ORGANIZER => "cancelled-by-organizer",
-        _others => return words.to_owned(),
+        _others => return hashed_text::display(words),
     };
     texts.t(key).into_owned()
 }

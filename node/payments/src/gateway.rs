@@ -60,13 +60,15 @@ pub trait PaymentGateway: Send + Sync + 'static {
     /// the [`next`](EventPage::next) cursor of the previous page.
     fn events(&self, _since: Timestamp, _after: Option<EventId>) -> Answer<'_, EventPage> {
         Box::pin(async {
-            Err(GatewayError::refused("not_offered", "this gateway does not tell what happened"))
+            Err(GatewayError::refused("not_offered", "this gateway does not support listing events"))
         })
     }
 
     /// Registers a domain that displays the payment form. Wallets are offered only on registered domains.
     fn register_domain(&self, _domain: String) -> Answer<'_, DomainStatus> {
-        Box::pin(async { Err(GatewayError::refused("not_offered", "this gateway needs to know no domains")) })
+        Box::pin(async {
+            Err(GatewayError::refused("not_offered", "this gateway does not support domain registration"))
+        })
     }
 
     /// Returns the gateway's embeddable payment form, if it has one.
@@ -354,7 +356,7 @@ pub enum EventKind {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GatewayError {
     /// The request may have been executed (timeout, lost connection or 5xx). Retry with the same key.
-    #[error("the gateway's answer was lost: {reason}")]
+    #[error("no valid response from the gateway, so the outcome is unknown: {reason}")]
     Unknown {
         /// The underlying error.
         reason: String,
@@ -367,13 +369,13 @@ pub enum GatewayError {
     },
     /// Rate limited by the gateway (429) or by [`Guarded`](super::Guarded). Nothing was executed. Retry
     /// later.
-    #[error("the gateway takes no more calls at the moment")]
+    #[error("the gateway is busy or rate limiting requests")]
     Busy {
         /// How long to wait before retrying, if known.
         retry_after: Option<Duration>,
     },
     /// The gateway rejected the credentials. Nothing was executed. Retry after an operator has fixed them.
-    #[error("the gateway does not accept our key: {message}")]
+    #[error("the gateway rejected the API key: {message}")]
     Unauthorized {
         /// The gateway's error message.
         message: String,
@@ -442,7 +444,7 @@ pub(super) fn path_segment(id: &str) -> Result<&str, GatewayError> {
     if clean {
         Ok(id)
     } else {
-        Err(GatewayError::refused("invalid_id", format!("{id:?} is no id of a gateway")))
+        Err(GatewayError::refused("invalid_id", format!("{id:?} is not a valid gateway id")))
     }
 }
 

@@ -73,7 +73,7 @@ impl HttpClient {
     pub(super) async fn send(&self, request: Request<Full<Bytes>>) -> Result<HttpAnswer, GatewayError> {
         match tokio::time::timeout(self.deadline, self.exchange(request)).await {
             Ok(answer) => answer,
-            Err(_elapsed) => Err(GatewayError::unknown(format!("no answer within {:?}", self.deadline))),
+            Err(_elapsed) => Err(GatewayError::unknown(format!("no response within {:?}", self.deadline))),
         }
     }
 
@@ -86,7 +86,7 @@ impl HttpClient {
             // 408: the server timed out reading the request. 424: one of its dependencies failed.
             408 | 424 | 500.. => Err(GatewayError::unknown(format!("status {}", answer.status))),
             200..=299 | 400.. => Ok(answer),
-            _ => Err(GatewayError::unknown(format!("status {}, which no gateway uses", answer.status))),
+            _ => Err(GatewayError::unknown(format!("unexpected HTTP status {}", answer.status))),
         }
     }
 
@@ -101,7 +101,8 @@ impl HttpClient {
         })?;
         let (head, body) = response.into_parts();
         let body = Limited::new(body, ANSWER_BYTES_MAX).collect().await;
-        let body = body.map_err(|error| GatewayError::unknown(format!("the answer broke off: {error}")))?;
+        let body =
+            body.map_err(|error| GatewayError::unknown(format!("the response was interrupted: {error}")))?;
         Ok(HttpAnswer { status: head.status, headers: head.headers, body: body.to_bytes() })
     }
 }

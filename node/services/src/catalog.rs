@@ -145,7 +145,7 @@ impl Writer {
     fn who_has_the_hall(&self, by: PerformanceId) -> String {
         let index = self.replica.catalog_copy().read();
         let Some(shown) = index.performance_or_draft(by) else {
-            return format!("{by} has the hall at that time");
+            return format!("the hall is in use by {by} at that time");
         };
         let title = index
             .event_or_draft(shown.event)
@@ -340,7 +340,7 @@ fn check(action: &mut Action, faults: &mut Faults) {
         Action::CancelPerformance { reason, .. } => {
             clear(reason);
             if reason.trim().is_empty() {
-                faults.add("/reason", "must say why: the buyers are told");
+                faults.add("/reason", "is required: the buyers will see it");
             }
             faults.text("/reason", reason, REASON_CHARS_MAX);
         }

@@ -252,11 +252,11 @@ async fn send(
 ) -> Sending {
     if let Some(rest) = post.rest_of(message.draft.to.as_str()) {
         let from_ms = now_ms + u64::try_from(rest.as_millis()).unwrap_or_default();
-        return later(message, from_ms, "this domain refuses all letters".to_owned());
+        return later(message, from_ms, "the recipient's domain is rejecting all e-mails".to_owned());
     }
     let composed = match composer.compose(message).await {
         Ok(Some(letter)) => post.send(&letter).await,
-        Ok(None) => Err(Unsent::Never { because: "there is nothing to say any more".to_owned() }),
+        Ok(None) => Err(Unsent::Never { because: "the e-mail is no longer relevant".to_owned() }),
         Err(Uncomposed(because)) => Err(Unsent::Now { because }),
     };
     let result = match composed {

@@ -120,7 +120,9 @@ async fn send(
     message: &ShortMessage,
 ) -> Result<Sending, Failure> {
     if replica.now_ms().saturating_sub(message.written_ms) > TRIED_MS {
-        return Ok(Sending::GivenUp { because: "it was not taken within two hours".to_owned() });
+        return Ok(Sending::GivenUp {
+            because: "the relay did not accept the message within two hours".to_owned(),
+        });
     }
     let later = |because| later(replica, message, because);
     let profile = replica.snapshot()?.messages().short().profile(message.account)?;

@@ -437,7 +437,7 @@ async fn invalid_input_is_reported_field_by_field_and_changes_nothing() {
     let unpaid = with("prices", json!([{"category": "stalls", "amount": 20}]));
     let told = host.post("/v1/performances", unpaid).await.problem(422, "invalid");
     assert_eq!(told["errors"][0]["pointer"], "/prices/0/amount");
-    assert!(told["errors"][0]["detail"].as_str().unwrap().contains("Stripe takes no less than"), "{told}");
+    assert!(told["errors"][0]["detail"].as_str().unwrap().contains("Stripe's minimum charge is"), "{told}");
     host.post("/v1/performances", with("seat_map_version", json!(9))).await.problem(404, "unknown-seat-map");
     host.post("/v1/performances", with("hall_id", json!("hal_00000000000000000000000000")))
         .await

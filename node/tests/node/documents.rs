@@ -323,7 +323,7 @@ async fn csv_import_is_idempotent() {
     }
     let unknown = format!("{header}\n{event},{hall},2199-12-05T19:30,XXQ,best=45.00,\n");
     let told = self::told(read(&show.house, "dates.csv", &unknown, &Given::default()));
-    assert_eq!(told, ["dates.csv:2:1: currency: XXQ is no currency of ISO 4217"]);
+    assert_eq!(told, ["dates.csv:2:1: currency: XXQ is not an ISO 4217 currency"]);
     let header = self::told(read(&show.house, "dates.csv", "colour,size\n", &Given::default()));
     assert!(
         header.len() == 1 && header[0].contains("must include the columns event, hall, starts_at;"),

@@ -57,6 +57,7 @@ async fn monitoring_endpoints_report_health_and_metrics() {
     let (status, text) = read("/metrics").await;
     for line in [
         "# TYPE marquee_group_has_home gauge",
+        "marquee_group_is_leader{group=\"g1\"} 1",
         "marquee_group_is_home{group=\"g1\"} 1",
         "marquee_group_state_differs{group=\"g1\"} 0",
         "marquee_group_holds{group=\"g1\"} 0",

@@ -34,10 +34,10 @@ pub struct Address<'a> {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unsure {
     /// The city and postal code are unknown or do not match each other.
-    #[error("must be said: it does not follow from this city and postal code")]
+    #[error("is required: it cannot be determined from this city and postal code")]
     Unknown,
     /// The address matches places with different countries or time zones. Holds their labels.
-    #[error("must be said, as the place may be {}", .0.join(" / "))]
+    #[error("is required because the location could be {}", .0.join(" / "))]
     Several(Vec<String>),
 }
 

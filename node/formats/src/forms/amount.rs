@@ -33,10 +33,10 @@ pub enum NotAnAmount {
     #[error("must not be negative")]
     Negative,
     /// The separator is ambiguous: it could precede a thousands group or three decimal places.
-    #[error("may be thousands or less than one: write it without a sign between thousands")]
+    #[error("is ambiguous: write it without a thousands separator")]
     Thousands,
     /// The amount has more decimal places than its currency.
-    #[error("must have at most {digits} digits behind the point")]
+    #[error("must have at most {digits} decimal places")]
     TooFine {
         /// Number of decimal places of the currency.
         digits: u32,
@@ -45,10 +45,10 @@ pub enum NotAnAmount {
     #[error("must be a whole number: the currency has no smaller unit")]
     NotWhole,
     /// The amount has the symbol or code of a different currency.
-    #[error("is in another currency than the one that is chosen")]
+    #[error("is not in the selected currency")]
     OtherCurrency,
     /// The amount has too many digits.
-    #[error("is too much")]
+    #[error("is too large")]
     TooMuch,
 }
 

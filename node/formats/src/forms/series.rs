@@ -61,12 +61,12 @@ impl SeriesForm {
         let times = self.times(faults);
         let (days, times) = (days?, times?);
         if days.is_empty() {
-            faults.add("/weekdays", "none of these days lies between the first and the last day");
+            faults.add("/weekdays", "none of these weekdays falls between the first and the last day");
             return None;
         }
         if days.len() * times.len() > SERIES_MAX {
             let count = days.len() * times.len();
-            faults.add("/until", format!("{count} performances are too many at once: at most {SERIES_MAX}"));
+            faults.add("/until", format!("{count} performances exceed the limit of {SERIES_MAX}"));
             return None;
         }
         let mut starts = Vec::with_capacity(days.len() * times.len());
@@ -126,7 +126,7 @@ impl SeriesForm {
 /// Records an error at `pointer` if `at_ms` is not in the future.
 pub fn not_past(pointer: &str, at_ms: u64, now_ms: u64, faults: &mut Faults) {
     if at_ms <= now_ms {
-        faults.add(pointer, "lies in the past");
+        faults.add(pointer, "must be in the future");
     }
 }
 
@@ -225,7 +225,7 @@ mod tests {
         assert!(backwards.starts_with("/until must not be before"), "{backwards}");
         let hours = "00:00 01:00 02:00 03:00 04:00 05:00";
         let many = told(&series("2031-01-01", "2033-12-31", week, hours, ""));
-        assert!(many.contains("6576 performances are too many at once: at most 5000"), "{many}");
+        assert!(many.contains("6576 performances exceed the limit of 5000"), "{many}");
         let long = told(&series("2031-01-01", "2041-01-01", week, "20:00", ""));
         assert!(long.starts_with("/until must be within five years"), "{long}");
         let past = told(&series("2026-12-01", "2026-12-01", week, "20:00", ""));

@@ -297,7 +297,7 @@ impl TermsForm {
                 Err(format!("{code} is not a payment currency"))
             }
             Some(_in_use) => Ok(currency),
-            None => Err(format!("{code} is no currency of ISO 4217")),
+            None => Err(format!("{code} is not an ISO 4217 currency")),
         }
     }
 

@@ -12,6 +12,15 @@ use marquee_replication::membership::Liveness;
 use crate::App;
 use crate::cluster::CLOCK_KEY;
 
+/// Pairs of metric name and alias. Both names are exported, with the same samples.
+const ALIASES: [(&str, &str); 5] = [
+    ("group_is_leader", "group_is_home"),
+    ("group_has_leader", "group_has_home"),
+    ("group_emails_queued", "group_letters_waiting"),
+    ("http_responses_total", "answers_total"),
+    ("http_errors_total", "refusals_total"),
+];
+
 /// The exposition text, with the samples grouped by metric.
 #[derive(Default)]
 struct Text(String);
@@ -25,14 +34,17 @@ impl Text {
         help: &str,
         numbers: impl IntoIterator<Item = (L, N)>,
     ) {
-        let mut numbers = numbers.into_iter().peekable();
-        if numbers.peek().is_none() {
+        let numbers: Vec<_> = numbers.into_iter().collect();
+        if numbers.is_empty() {
             return;
         }
-        // Writing to a `String` cannot fail.
-        _ = writeln!(self.0, "# HELP marquee_{name} {help}\n# TYPE marquee_{name} {kind}");
-        for (labels, number) in numbers {
-            _ = writeln!(self.0, "marquee_{name}{labels} {number}");
+        let alias = ALIASES.iter().find(|(metric, _alias)| *metric == name).map(|(_metric, alias)| *alias);
+        for name in std::iter::once(name).chain(alias) {
+            // Writing to a `String` cannot fail.
+            _ = writeln!(self.0, "# HELP marquee_{name} {help}\n# TYPE marquee_{name} {kind}");
+            for (labels, number) in &numbers {
+                _ = writeln!(self.0, "marquee_{name}{labels} {number}");
+            }
         }
     }
 }
@@ -56,10 +68,10 @@ fn groups(app: &App, text: &mut Text) {
         text.put(name, kind, help, numbers);
     };
     let metrics = |replica: &Replica| replica.group().metrics();
-    put("group_is_home", "gauge", "Whether this node is the group's leader.", &|replica| {
+    put("group_is_leader", "gauge", "Whether this node is the group's leader.", &|replica| {
         Some(metrics(replica).is_home.into())
     });
-    put("group_has_home", "gauge", "Whether this node knows the group's leader.", &|replica| {
+    put("group_has_leader", "gauge", "Whether this node knows the group's leader.", &|replica| {
         Some(metrics(replica).home.is_some().into())
     });
     put(
@@ -101,7 +113,7 @@ fn groups(app: &App, text: &mut Text) {
         let since_ms = replica.snapshot().ok()?.ledger().ok()?.waiting_since_ms().ok()?;
         Some(since_ms.map_or(0, |since_ms| replica.now_ms().saturating_sub(since_ms) / 1_000))
     });
-    put("group_letters_waiting", "gauge", "Outgoing messages waiting to be sent.", &|replica| {
+    put("group_emails_queued", "gauge", "Outgoing messages waiting to be sent.", &|replica| {
         replica.snapshot().ok()?.messages().waiting().ok()
     });
     put(
@@ -174,10 +186,10 @@ fn answers(app: &App, text: &mut Text) {
         app.answered.by_class.iter().enumerate().map(|(class, count)| (class, count.load(Ordering::Relaxed)));
     let classes = classes.filter(|(_class, count)| *count > 0);
     let classes = classes.map(|(class, count)| (format!("{{status=\"{class}xx\"}}"), count));
-    text.put("answers_total", "counter", "HTTP responses, by status class.", classes);
+    text.put("http_responses_total", "counter", "HTTP responses, by status class.", classes);
     let refused = app.answered.refused.lock().clone();
     let refused = refused.iter().map(|(code, count)| (format!("{{code=\"{code}\"}}"), count));
-    text.put("refusals_total", "counter", "HTTP error responses, by problem code.", refused);
+    text.put("http_errors_total", "counter", "HTTP error responses, by problem code.", refused);
 }
 
 fn machine(app: &App, text: &mut Text) {

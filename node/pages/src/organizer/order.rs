@@ -5,7 +5,7 @@ use axum::response::Response;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_http::extract::{Id, Storefront};
 use marquee_http::wording::{hall_words, venue_words};
-use marquee_http::{Problem, tokens};
+use marquee_http::{Problem, hashed_text, tokens};
 use marquee_ledger::calls::Call;
 use marquee_ledger::change::Notice;
 use marquee_ledger::money::Account;
@@ -166,7 +166,7 @@ pub(super) async fn order(
         let (status, failure) = refund_mark(say, order, &refund.status);
         RefundLine {
             amount: say.money(refund.amount, order.currency),
-            reason: refund.reason.clone(),
+            reason: hashed_text::display(&refund.reason),
             at: at(refund.requested_at_ms),
             status,
             failure,
@@ -305,9 +305,10 @@ fn letter_mark(say: &Say, state: &State) -> (Mark, String) {
         State::GivenUp { because, .. } if because == posting::STOPPED => {
             (Mark { key: "stopped", name: say.t("org-letter-stopped"), kind: "" }, String::new())
         }
-        State::GivenUp { because, .. } => {
-            (Mark { key: "given-up", name: say.t("org-letter-given-up"), kind: "bad" }, because.clone())
-        }
+        State::GivenUp { because, .. } => (
+            Mark { key: "given-up", name: say.t("org-letter-given-up"), kind: "bad" },
+            hashed_text::display(because),
+        ),
         State::Bounced { because, .. } => {
             (Mark { key: "bounced", name: say.t("org-letter-bounced"), kind: "bad" }, because.clone())
         }

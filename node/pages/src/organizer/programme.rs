@@ -110,7 +110,7 @@ fn read(fields: &Fields, now_ms: u64) -> Result<Act, (&'static str, String)> {
             let at_ms =
                 moments::start(&fields.get("publish_at"), &zone).map_err(|detail| ("publish_at", detail))?;
             if at_ms <= now_ms {
-                return Err(("publish_at", "lies in the past".to_owned()));
+                return Err(("publish_at", "must be in the future".to_owned()));
             }
             Act::Schedule(events, Some(at_ms))
         }

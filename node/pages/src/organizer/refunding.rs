@@ -128,7 +128,7 @@ fn read(desk: &Desk, order: &Order, filled: &mut Filled) -> Option<Wish> {
     let Filled { fields, faulty, .. } = filled;
     let reason = visible(&fields.get("reason"));
     if reason.is_empty() {
-        faulty.add("reason", "must say why: the buyer reads it");
+        faulty.add("reason", "is required: the buyer will see it");
     }
     if reason.chars().count() > REASON_CHARS_MAX || reason.contains('\n') {
         faulty.add("reason", format!("must be one line of at most {REASON_CHARS_MAX} characters"));
@@ -138,7 +138,7 @@ fn read(desk: &Desk, order: &Order, filled: &mut Filled) -> Option<Wish> {
     let wish = match fields.get("what").as_str() {
         "amount" => match minor_units(&fields.get("amount"), order.currency) {
             Ok(0) => {
-                faulty.add("amount", "must be more than nothing");
+                faulty.add("amount", "must be greater than zero");
                 None
             }
             Ok(amount) if amount > order.refundable() => {

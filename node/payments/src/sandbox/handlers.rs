@@ -183,12 +183,12 @@ async fn spoil(State(shared): State<Arc<Shared>>, request: Request, next: Next) 
     if !latency.is_zero() {
         tokio::time::sleep(latency).await;
     }
-    let unavailable = || error(StatusCode::SERVICE_UNAVAILABLE, "unavailable", "A fault was asked for.");
+    let unavailable = || error(StatusCode::SERVICE_UNAVAILABLE, "unavailable", "Injected fault.");
     match fault {
         Fault::None => next.run(request).await,
         Fault::Unavailable => unavailable(),
         Fault::RateLimited => {
-            let answer = error(StatusCode::TOO_MANY_REQUESTS, "rate_limited", "A fault was asked for.");
+            let answer = error(StatusCode::TOO_MANY_REQUESTS, "rate_limited", "Injected fault.");
             ([(header::RETRY_AFTER, "1")], answer).into_response()
         }
         Fault::AnswerLost => {

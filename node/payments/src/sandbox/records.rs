@@ -188,11 +188,11 @@ pub(super) enum Rejection {
     NoSuchDispute,
     #[error("the intent has no captured money")]
     NotCaptured,
-    #[error("the intent does not wait for capture")]
+    #[error("the intent is not awaiting capture")]
     NotCapturable,
-    #[error("the intent does not wait for anything")]
+    #[error("the intent is no longer pending")]
     NotOpen,
-    #[error("only {left_minor} are left to give back or capture")]
+    #[error("only {left_minor} minor units are left to refund or capture")]
     AmountTooLarge { left_minor: i64 },
     #[error("the intent is in another currency")]
     CurrencyMismatch,

@@ -78,13 +78,16 @@ pub fn check_price(minor: i64, currency: &str) -> Result<(), String> {
         return Ok(());
     }
     let number = to_stripe(&Money { minor, currency: currency.to_owned() })
-        .map_err(|_refused| format!("Stripe cannot take {}", display(minor, currency)))?;
+        .map_err(|_refused| format!("Stripe cannot charge {}", display(minor, currency)))?;
     let least = LEAST.iter().find(|(known, _least)| *known == currency).map_or(1, |(_known, least)| *least);
     if minor < least {
-        return Err(format!("Stripe takes no less than {}; it may be free", display(least, currency)));
+        return Err(format!(
+            "Stripe's minimum charge is {}; free tickets are also allowed",
+            display(least, currency)
+        ));
     }
     if number > most(currency) {
-        return Err(format!("Stripe takes no charge as large as {}", display(minor, currency)));
+        return Err(format!("{} exceeds Stripe's maximum charge", display(minor, currency)));
     }
     Ok(())
 }
@@ -102,7 +105,7 @@ pub(super) fn to_stripe(amount: &Money) -> Result<i64, GatewayError> {
     exact.ok_or_else(|| {
         GatewayError::refused(
             "amount_not_expressible",
-            format!("Stripe cannot take {minor} minor units of {currency}"),
+            format!("Stripe cannot charge {minor} minor units of {currency}"),
         )
     })
 }

@@ -113,14 +113,18 @@ impl Stripe {
             (Some("expired"), _, _) => IntentStatus::Canceled,
             (Some("open"), _, Some(url)) => IntentStatus::RequiresAction { url },
             (status, _, _) => {
-                let reason = format!("a session's status is {status:?}, without what belongs to it");
+                let reason =
+                    format!("a Checkout session with status {status:?} lacks the fields for that status");
                 return Err(GatewayError::unknown(reason));
             }
         };
         let (Some(order), Some(amount), Some(currency)) =
             (session.metadata.order, session.amount_total, session.currency)
         else {
-            return Err(GatewayError::refused("not_ours", format!("{} is no session of ours", session.id)));
+            return Err(GatewayError::refused(
+                "not_ours",
+                format!("{} is not a Checkout session created by Marquee", session.id),
+            ));
         };
         Ok(Intent { id: IntentId::new(session.id), order, amount: from_stripe(amount, &currency), status })
     }

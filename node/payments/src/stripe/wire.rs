@@ -218,7 +218,7 @@ impl TryFrom<IntentObject> for Intent {
     fn try_from(object: IntentObject) -> Result<Self, GatewayError> {
         let status = object.status()?;
         let order = object.metadata.order.ok_or_else(|| {
-            GatewayError::refused("not_ours", format!("{} carries no order of ours", object.id))
+            GatewayError::refused("not_ours", format!("{} has no Marquee order in its metadata", object.id))
         })?;
         Ok(Self {
             id: IntentId::new(object.id),
@@ -262,7 +262,7 @@ impl TryFrom<DisputeObject> for Dispute {
     /// Fails for a dispute without a payment intent, which cannot be Marquee's, or for an unknown status.
     fn try_from(object: DisputeObject) -> Result<Self, GatewayError> {
         let intent = object.payment_intent.ok_or_else(|| {
-            GatewayError::refused("not_ours", format!("{} is about no payment intent", object.id))
+            GatewayError::refused("not_ours", format!("{} has no payment intent", object.id))
         })?;
         let status = match object.status.as_str() {
             "needs_response" | "under_review" => DisputeStatus::Open,

@@ -372,7 +372,7 @@ pub enum Refusal {
     #[stored(since = 0)]
     TooManyOrders,
     /// The account has reached its limit of follows.
-    #[error("at most {FOLLOWS_MAX} things can be followed")]
+    #[error("an account can follow at most {FOLLOWS_MAX} events, venues and performers")]
     #[stored(since = 0)]
     TooManyFollows,
     /// The e-mail address is neither the account's current nor its pending one. Not retryable. Added in

@@ -311,11 +311,11 @@ pub enum Refusal {
     #[stored(since = 0)]
     UnknownPerformance,
     /// The caller does not own the entity.
-    #[error("this belongs to somebody else")]
+    #[error("this resource belongs to another organizer")]
     #[stored(since = 0)]
     NotYours,
     /// The entity was modified concurrently. Reload it and retry.
-    #[error("it has version {version} now")]
+    #[error("the current version is {version}")]
     #[stored(since = 0, fields = 1)]
     Stale {
         /// The entity's current version.
@@ -366,11 +366,11 @@ pub enum Refusal {
     #[stored(since = 0)]
     Sale(marquee_ledger::Refusal),
     /// The event or venue has no image with this hash.
-    #[error("there is no such picture")]
+    #[error("there is no such image")]
     #[stored(since = 8)]
     UnknownPicture,
     /// The event or venue has reached its limit of images. Remove one and retry.
-    #[error("an event or a venue can have {PICTURES_MAX} pictures")]
+    #[error("an event or a venue can have at most {PICTURES_MAX} images")]
     #[stored(since = 8)]
     TooManyPictures,
 }

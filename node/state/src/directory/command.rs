@@ -241,7 +241,7 @@ pub enum Refusal {
     #[stored(since = 0)]
     UnknownNode,
     /// The node was permanently removed. Not retryable.
-    #[error("the node was removed for good; it can only join anew, under another number")]
+    #[error("the node was permanently removed; it can only join again as a new node")]
     #[stored(since = 0)]
     NodeRemoved,
     /// The group does not exist. Not retryable.
@@ -249,7 +249,7 @@ pub enum Refusal {
     #[stored(since = 0)]
     UnknownGroup,
     /// The replica list is invalid: it needs one to seven distinct, eligible nodes. Not retryable.
-    #[error("a group needs one to seven replicas, each on another node that was not removed")]
+    #[error("a group needs one to seven replicas, each on a different node that has not been removed")]
     #[stored(since = 0)]
     UnfitReplicas,
     /// The venue does not exist. Not retryable.
@@ -268,22 +268,24 @@ pub enum Refusal {
     #[stored(since = 0)]
     AlreadyThere,
     /// The venue is not moving, or is moving at a different epoch. Reload its placement.
-    #[error("the venue does not move to epoch {epoch}")]
+    #[error("the venue has no move in progress for epoch {epoch}")]
     #[stored(since = 0, fields = 1)]
     NotMoving {
         /// The epoch given in the command.
         epoch: u64,
     },
     /// The venue's group is shared, so it fails over automatically. Not retryable.
-    #[error("the venue's group is shared: another replica takes over by itself")]
+    #[error("the venue's group is shared: it fails over automatically")]
     #[stored(since = 0)]
     NotSolo,
     /// A takeover needs a shared destination group, and a replica of the venue's group other than its leader.
-    #[error("a venue is taken over by a replica of its group that is not its home, into a shared group")]
+    #[error(
+        "a takeover needs a follower of the venue's group as the successor and a shared group as the target"
+    )]
     #[stored(since = 0)]
     UnfitSuccessor,
     /// Sales from an earlier takeover still have unresolved conflicts. Retry later.
-    #[error("orders of the venue are in conflict still since it was taken over the last time")]
+    #[error("the venue still has unresolved order conflicts from its last takeover")]
     #[stored(since = 0)]
     InConflict,
     /// The takeover already copies the venue from a different replica position. Restart the takeover with the
@@ -295,7 +297,7 @@ pub enum Refusal {
         epoch: u64,
     },
     /// The leader of a solo group cannot change. Not retryable.
-    #[error("a solo group has its home on the node that founded it")]
+    #[error("the leader of a solo group must stay on the node that created it")]
     #[stored(since = 0)]
     HomeStays,
 }

@@ -341,31 +341,31 @@ pub enum Refusal {
     TooLong,
     /// The organizer has reached a daily limit on announcements.
     #[error(
-        "at most {PER_PERFORMANCE_MAX} announcements a day go to who has tickets of a performance, {PER_DAY_MAX} in all"
+        "at most {PER_PERFORMANCE_MAX} announcements per day can be sent for a performance, and {PER_DAY_MAX} in total"
     )]
     #[stored(since = 5)]
     EnoughToday,
     /// The scheduled message is too long, lists too many price categories, or has a send time out of range.
     #[error(
-        "at most {TEXT_CHARS_MAX} characters and {CATEGORIES_MAX} price categories, from {} days before to {} days after a date",
+        "at most {TEXT_CHARS_MAX} characters and {CATEGORIES_MAX} price categories, from {} days before to {} days after a performance",
         -DAYS.start(), DAYS.end()
     )]
     #[stored(since = 6)]
     BeyondBounds,
     /// The organizer has reached a limit on scheduled messages.
     #[error(
-        "at most {} messages go out on the same day before or after a date, and an account has at most {}",
+        "at most {} messages can be scheduled for the same day relative to a performance, and an account can have at most {}",
         timed::PER_DAY_MAX,
         timed::KEPT_MAX
     )]
     #[stored(since = 6)]
     EnoughTimed,
     /// The performance's waitlist is full.
-    #[error("{LINE_MAX} people wait for these tickets already")]
+    #[error("the waiting list is full: it has {LINE_MAX} entries")]
     #[stored(since = 6)]
     LongLine,
     /// The account has reached its daily limit of verification codes.
-    #[error("at most {CODES_PER_DAY_MAX} codes are sent in a day")]
+    #[error("at most {CODES_PER_DAY_MAX} codes can be sent per day")]
     #[stored(since = 6)]
     EnoughCodes,
 }

@@ -138,19 +138,21 @@ pub enum Refusal {
     #[stored(since = 5)]
     Unfit,
     /// The conversation has reached its message limit.
-    #[error("a conversation has at most {LINES_MAX} messages, {ASKED_MAX} before the last answers")]
+    #[error(
+        "a conversation has at most {LINES_MAX} messages, and a customer can no longer write once it has {ASKED_MAX}"
+    )]
     #[stored(since = 5)]
     Full,
     /// The requester has reached the daily limit of new conversations.
-    #[error("at most {OPENED_PER_DAY_MAX} conversations begin in a day")]
+    #[error("at most {OPENED_PER_DAY_MAX} conversations can be started per day")]
     #[stored(since = 5)]
     TooMany,
     /// The requester or another agent has written a message that the caller has not read.
-    #[error("somebody has written something since")]
+    #[error("the conversation has a newer message")]
     #[stored(since = 5)]
     Asked,
     /// The requester has reached the daily limit of messages.
-    #[error("at most {ASKED_PER_DAY_MAX} messages are written in a day")]
+    #[error("at most {ASKED_PER_DAY_MAX} messages can be sent per day")]
     #[stored(since = 5)]
     WrittenEnough,
 }

@@ -202,7 +202,7 @@ pub enum Refusal {
     #[stored(since = 6)]
     TooManyEndpoints,
     /// The URL is too long, or the command has too many items.
-    #[error("an address has at most {URL_BYTES_MAX} bytes, and a command names at most {AT_ONCE_MAX} things")]
+    #[error("a URL can have at most {URL_BYTES_MAX} bytes, and a request at most {AT_ONCE_MAX} items")]
     #[stored(since = 6)]
     TooMuch,
 }
