@@ -18,7 +18,7 @@ mod fold;
 
 /// Totals for one city. The coordinate sums cover its `located` ZIP codes.
 #[derive(Default)]
-struct City {
+struct CityTotals {
     zips: u32,
     located: u32,
     lat_sum: f64,
@@ -34,7 +34,7 @@ fn main() {
     zips.sort_by(|a, b| a.zip_code.cmp(&b.zip_code));
 
     // Index a city under its primary name and the alternatives that the postal service accepts.
-    let mut cities: BTreeMap<(String, String, String), City> = BTreeMap::new();
+    let mut cities: BTreeMap<(String, String, String), CityTotals> = BTreeMap::new();
     for zip in &zips {
         for name in std::iter::once(&zip.city).chain(&zip.acceptable_cities) {
             let city = cities.entry((fold::fold(name), zip.state.clone(), name.clone())).or_default();
@@ -42,7 +42,7 @@ fn main() {
             if city.zone.is_empty() {
                 city.zone.clone_from(&zip.timezone);
             }
-            if let Some((lat, lon)) = point(zip) {
+            if let Some((lat, lon)) = zip_coordinates(zip) {
                 city.located += 1;
                 city.lat_sum += lat;
                 city.lon_sum += lon;
@@ -65,7 +65,7 @@ fn main() {
     let mut zips_tsv = String::new();
     for zip in &zips {
         let line = lines[&(fold::fold(&zip.city), zip.state.clone(), zip.city.clone())];
-        let (lat, lon) = match point(zip) {
+        let (lat, lon) = match zip_coordinates(zip) {
             Some((lat, lon)) => (lat.to_string(), lon.to_string()),
             None => (String::new(), String::new()),
         };
@@ -81,7 +81,7 @@ fn main() {
 }
 
 /// Returns a ZIP code's coordinates. The data uses 0, 0 for codes without a location, such as military ones.
-fn point(zip: &zipcodes::Zipcode) -> Option<(f64, f64)> {
+fn zip_coordinates(zip: &zipcodes::Zipcode) -> Option<(f64, f64)> {
     let (lat, lon) = (zip.lat.parse().ok()?, zip.long.parse().ok()?);
     (lat != 0.0 || lon != 0.0).then_some((lat, lon))
 }

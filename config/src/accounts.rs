@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
-use crate::mistake::{Rule, rule};
+use crate::error::{ValidationRule, rule};
 use crate::{ByteSize, DomainName};
 
 /// Authentication settings for customers and organizers.
@@ -58,7 +58,7 @@ impl Default for PasswordCost {
 }
 
 impl Accounts {
-    pub(crate) fn rules(&self) -> [Rule; 5] {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 5] {
         let minute = Duration::from_secs(60);
         let access = minute..=60 * minute;
         let refresh = self.access_token_lifetime..=Duration::from_secs(366 * 24 * 60 * 60);

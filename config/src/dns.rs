@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
-use crate::mistake::{Rule, rule};
+use crate::error::{ValidationRule, rule};
 use crate::{ListenAddress, RateLimit};
 
 /// Settings for the built-in DNS server, which resolves the cluster's domain name to the healthy nodes
@@ -60,7 +60,7 @@ impl Default for Dns {
 }
 
 impl Dns {
-    pub(crate) fn rules(&self) -> [Rule; 4] {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 4] {
         let ttl = Duration::from_secs(1)..=Duration::from_secs(24 * 60 * 60);
         let whole_seconds = self.ttl.subsec_nanos() == 0;
         [
@@ -95,7 +95,7 @@ impl DomainName {
 
     /// Returns whether `host` is this domain or one of its subdomains.
     #[must_use]
-    pub fn has(&self, host: &str) -> bool {
+    pub fn contains_host(&self, host: &str) -> bool {
         let above = host.len().checked_sub(self.0.len()).and_then(|at| host.split_at_checked(at));
         above.is_some_and(|(below, name)| {
             name.eq_ignore_ascii_case(&self.0) && (below.is_empty() || below.ends_with('.'))
@@ -163,7 +163,7 @@ mod tests {
             ("com", false),
             ("", false),
         ] {
-            assert_eq!(domain.has(host), expected, "{host}");
+            assert_eq!(domain.contains_host(host), expected, "{host}");
         }
         let parse = |url: &str| {
             let text = format!("http.public_url = {url:?}\ncluster.accounts.cookie_domain = \"example.com\"");

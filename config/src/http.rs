@@ -8,7 +8,7 @@ use std::str::FromStr;
 use ipnet::IpNet;
 use serde::{Deserialize, Deserializer, de};
 
-use crate::mistake::{Rule, rule};
+use crate::error::{ValidationRule, rule};
 
 /// HTTP listener and proxy settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
@@ -44,7 +44,7 @@ pub struct Tls {
 }
 
 impl Http {
-    pub(crate) fn rules(&self) -> [Rule; 2] {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 2] {
         let insecure = self.tls.is_some() && self.public_url.as_ref().is_some_and(|url| !url.is_https());
         let pointless = |address: &IpAddr| address.is_unspecified() || address.is_multicast();
         [
@@ -188,7 +188,7 @@ impl TryFrom<String> for PublicUrl {
     fn try_from(text: String) -> Result<Self, NotAPublicUrl> {
         let authority = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
         match authority.map(|rest| rest.strip_suffix('/').unwrap_or(rest)) {
-            Some(host) if is_authority(host) => {
+            Some(host) if is_host_and_port(host) => {
                 Ok(Self(text.strip_suffix('/').map_or_else(|| text.clone(), str::to_owned)))
             }
             Some(_) | None => Err(NotAPublicUrl(text)),
@@ -203,7 +203,7 @@ impl fmt::Display for PublicUrl {
 }
 
 /// Returns whether `text` is a host with an optional port, and no user, path, query or fragment.
-pub(crate) fn is_authority(text: &str) -> bool {
+pub(crate) fn is_host_and_port(text: &str) -> bool {
     let (host, port) = match text.rsplit_once(':') {
         // Colons inside brackets belong to an IPv6 address.
         Some((host, port)) if !port.ends_with(']') => (host, Some(port)),

@@ -8,13 +8,13 @@
 //!
 //! - **Node** settings: [`Node`] (name and location), [`Http`], [`NodeNetwork`], [`Dns`], [`Storage`],
 //!   [`Limits`], [`Logging`]. They may differ between nodes.
-//! - **Cluster** settings, under `[cluster.…]`: [`Selling`], [`Accounts`], [`Payments`], [`Mail`], [`Relay`],
-//!   [`Wallets`], [`Webhooks`], [`Replication`], [`Region`]s, [`Trust`]. They must be identical on all nodes.
+//! - **Cluster** settings, under `[cluster.…]`: [`SalesDefaults`], [`Accounts`], [`Payments`], [`Mail`], [`RelaySettings`],
+//!   [`Wallets`], [`Webhooks`], [`Replication`], [`Region`]s, [`CredentialLifetimes`]. They must be identical on all nodes.
 //!   A venue's home node can change, and a failover must not change the rules for customers.
 //!
 //! # Validation
 //!
-//! Unknown keys and out-of-range values are rejected. A [`Mistake`] gives the file, line, column and key, and
+//! Unknown keys and out-of-range values are rejected. A [`ConfigError`] gives the file, line, column and key, and
 //! describes the accepted values:
 //!
 //! ```text
@@ -29,6 +29,7 @@
 //! This crate does not read the clock, the network or the command line. There is no reload: changes to the
 //! file take effect after a restart.
 
+mod compat;
 mod settings;
 
 mod accounts;
@@ -52,30 +53,32 @@ mod webhooks;
 
 mod byte_size;
 mod duration;
+mod error;
 mod location;
-mod mistake;
 mod secret;
 
+#[doc(hidden)]
+pub use crate::compat::*;
 pub use accounts::{Accounts, PasswordCost};
 pub use byte_size::{ByteSize, NotAByteSize};
 pub use dns::{Dns, DomainName, NotADomainName};
+pub use error::{ConfigError, LoadError};
 pub use http::{Http, ListenAddress, Network, NotAListenAddress, NotANetwork, NotAPublicUrl, PublicUrl, Tls};
 pub use limits::{Limits, RateLimit};
 pub use location::{Location, NotALocation};
 pub use logging::{LogFormat, Logging};
 pub use mail::{Dkim, Mail, MailServer};
-pub use mistake::{LoadError, Mistake};
 pub use network::NodeNetwork;
-pub use node::{NameRefused, Node, NodeGroup, NodeName, RegionName, ZoneName};
+pub use node::{FailoverMode, InvalidName, Node, NodeName, RegionName, ZoneName};
 pub use payments::{GatewayKind, Payments};
 pub use regions::Region;
-pub use relay::Relay;
-pub use replication::{Replication, Trust};
+pub use relay::RelaySettings;
+pub use replication::{CredentialLifetimes, Replication};
 pub use secret::{Secret, SecretError, SecretSource};
 pub use seller::Seller;
-pub use selling::Selling;
+pub use selling::SalesDefaults;
 pub use settings::{Cluster, Settings};
 pub use storage::{Encryption, KeyError, Storage, StorageKey};
-pub use tills::{Drawer, TerminalKind, TillDevices};
+pub use tills::{CashDrawer, TerminalKind, TillDevices};
 pub use wallets::{AppleWallet, GoogleWallet, WalletKind, Wallets};
-pub use webhooks::{Receivers, Webhooks};
+pub use webhooks::{AllowedEndpoints, Webhooks};

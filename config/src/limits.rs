@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::Deserialize;
 
 use crate::ByteSize;
-use crate::mistake::{Rule, rule};
+use crate::error::{ValidationRule, rule};
 
 /// Resource limits. A request over a limit always gets a response: 408, 413, 429 or 503.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -91,7 +91,7 @@ impl RateLimit {
 }
 
 impl Limits {
-    pub(crate) fn rules(&self) -> [Rule; 14] {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 14] {
         let rate = "per_minute and burst must be at least 1";
         let timeout =
             |duration: Duration| (Duration::from_millis(100)..=Duration::from_secs(600)).contains(&duration);

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use crate::mistake::{Rule, rule};
+use crate::error::{ValidationRule, rule};
 
 /// Logging settings.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -31,7 +31,7 @@ impl Default for Logging {
 }
 
 impl Logging {
-    pub(crate) fn rules(&self) -> [Rule; 1] {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 1] {
         [rule(
             "logging.filter",
             !self.filter.trim().is_empty(),

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
-use crate::mistake::{Rule, rule};
-use crate::payments::is_local;
+use crate::error::{ValidationRule, rule};
+use crate::payments::is_loopback_host;
 use crate::secret::SecretSource;
 
 /// E-mail sender and SMTP settings.
@@ -60,7 +60,7 @@ pub struct MailServer {
 
 /// Maximum length of the bounce mailbox's local part. The part before the `@` may have 64 characters, and 41
 /// of them are needed for the `+` and the e-mail's id.
-const RETURNS_NAME_MAX: usize = 23;
+const BOUNCE_LOCAL_PART_MAX: usize = 23;
 
 impl Default for Mail {
     fn default() -> Self {
@@ -79,18 +79,18 @@ impl Default for Mail {
 impl Mail {
     /// Returns whether e-mail is enabled, meaning that at least one server is configured.
     #[must_use]
-    pub const fn is_sent(&self) -> bool {
+    pub const fn is_enabled(&self) -> bool {
         !self.servers.is_empty()
     }
 
-    pub(crate) fn rules(&self) -> impl Iterator<Item = Rule> {
+    pub(crate) fn validation_rules(&self) -> impl Iterator<Item = ValidationRule> {
         let timeout = Duration::from_secs(1)..=Duration::from_secs(300);
         let servers = self.servers.iter().enumerate().flat_map(|(nth, server)| {
             let has_both = server.user.is_some() == server.password.is_some();
             [
                 rule(
                     format!("cluster.mail.servers[{nth}]"),
-                    server.is_safe(),
+                    server.is_encrypted_or_local(),
                     "url must begin with smtps://, or end with ?tls=required, unless the server is on this machine",
                 ),
                 rule(
@@ -105,12 +105,12 @@ impl Mail {
                 ),
             ]
         });
-        let returns = self.returns.as_deref().is_none_or(is_mailbox);
+        let returns = self.returns.as_deref().is_none_or(is_bounce_mailbox);
         let selector = self.dkim.as_ref().is_none_or(|dkim| is_domain(&dkim.selector));
         [
             rule(
                 "cluster.mail.from",
-                !self.is_sent() || self.from.contains('@'),
+                !self.is_enabled() || self.from.contains('@'),
                 "must specify the sender, such as \"Marquee <tickets@example.com>\"",
             ),
             rule("cluster.mail.timeout", timeout.contains(&self.timeout), "must be from 1s to 5m"),
@@ -130,12 +130,12 @@ impl Mail {
 
 impl MailServer {
     /// Returns whether the connection is encrypted or stays on this machine.
-    fn is_safe(&self) -> bool {
+    fn is_encrypted_or_local(&self) -> bool {
         match self.url.split_once("://") {
             Some(("smtps", _server)) => true,
             Some(("smtp", server)) => {
                 let (authority, rest) = server.split_once(['/', '?']).unwrap_or((server, ""));
-                rest.ends_with("tls=required") || is_local(authority)
+                rest.ends_with("tls=required") || is_loopback_host(authority)
             }
             Some(_) | None => false,
         }
@@ -143,10 +143,10 @@ impl MailServer {
 }
 
 /// Returns whether `address` can receive bounces: short and simple enough for any mail server.
-fn is_mailbox(address: &str) -> bool {
+fn is_bounce_mailbox(address: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'-' | b'_');
     address.split_once('@').is_some_and(|(name, domain)| {
-        (1..=RETURNS_NAME_MAX).contains(&name.len()) && name.bytes().all(is_plain) && is_domain(domain)
+        (1..=BOUNCE_LOCAL_PART_MAX).contains(&name.len()) && name.bytes().all(is_plain) && is_domain(domain)
     })
 }
 

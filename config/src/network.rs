@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
-use crate::mistake::{Rule, rule};
+use crate::error::{ValidationRule, rule};
 use crate::{ListenAddress, RegionName};
 
 /// Settings for traffic between nodes. Without this section the node runs standalone: it opens no cluster
@@ -38,7 +38,7 @@ impl Default for NodeNetwork {
 }
 
 impl NodeNetwork {
-    pub(crate) fn rules(&self) -> Vec<Rule> {
+    pub(crate) fn validation_rules(&self) -> Vec<ValidationRule> {
         let reachable = |address: ListenAddress| {
             let address = address.socket_addr();
             !address.ip().is_unspecified() && address.port() != 0

@@ -22,13 +22,13 @@ pub struct Node {
     pub location: Option<Location>,
     /// Failover mode of the Raft group that this node creates. Use `solo` for a box office that must keep
     /// selling while offline. Read only when the node joins a cluster. Default: `shared`.
-    pub group: NodeGroup,
+    pub group: FailoverMode,
 }
 
 /// Failover mode of the Raft group that a node creates when it joins a cluster.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum NodeGroup {
+pub enum FailoverMode {
     /// Any node with a replica takes over automatically when this node fails.
     #[default]
     Shared,
@@ -43,7 +43,7 @@ impl Default for Node {
             region: RegionName("local".to_owned()),
             zone: ZoneName("a".to_owned()),
             location: None,
-            group: NodeGroup::Shared,
+            group: FailoverMode::Shared,
         }
     }
 }
@@ -67,7 +67,7 @@ pub struct ZoneName(String);
 /// Error returned when a string is not a valid node, region or zone name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not a name; write 1 to 63 lower-case letters, digits and hyphens, beginning with a letter")]
-pub struct NameRefused(String);
+pub struct InvalidName(String);
 
 /// Implements the methods and traits common to all name types.
 macro_rules! name {
@@ -81,10 +81,10 @@ macro_rules! name {
         }
 
         impl TryFrom<String> for $name {
-            type Error = NameRefused;
+            type Error = InvalidName;
 
-            fn try_from(text: String) -> Result<Self, NameRefused> {
-                if is_name(&text) { Ok(Self(text)) } else { Err(NameRefused(text)) }
+            fn try_from(text: String) -> Result<Self, InvalidName> {
+                if is_valid_name(&text) { Ok(Self(text)) } else { Err(InvalidName(text)) }
             }
         }
 
@@ -106,7 +106,7 @@ name!(NodeName);
 name!(RegionName);
 name!(ZoneName);
 
-fn is_name(text: &str) -> bool {
+fn is_valid_name(text: &str) -> bool {
     (1..=63).contains(&text.len())
         && text.starts_with(|c: char| c.is_ascii_lowercase())
         && !text.ends_with('-')
@@ -123,7 +123,7 @@ mod tests {
             assert!(NodeName::try_from(text.to_owned()).is_ok(), "{text:?} should be accepted");
         }
         for text in ["", "1a", "-a", "a-", "A", "a_b", "é", &"x".repeat(64)] {
-            assert_eq!(NodeName::try_from(text.to_owned()), Err(NameRefused(text.to_owned())));
+            assert_eq!(NodeName::try_from(text.to_owned()), Err(InvalidName(text.to_owned())));
         }
     }
 }

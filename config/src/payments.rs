@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
+use crate::error::{ValidationRule, rule};
 use crate::http::PublicUrl;
-use crate::mistake::{Rule, rule};
 use crate::secret::SecretSource;
 
 /// Payment gateway settings. All nodes must use the same gateway account, because one node may refund an
@@ -64,11 +64,11 @@ impl Default for Payments {
 }
 
 impl Payments {
-    pub(crate) fn rules(&self) -> [Rule; 5] {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 5] {
         let timeout = Duration::from_millis(100)..=Duration::from_secs(120);
         let has_secrets = self.api_key.is_some() && self.webhook_secret.is_some();
         let is_stripe = self.gateway == GatewayKind::Stripe;
-        let is_here = |url: &PublicUrl| is_local(url.as_str().trim_start_matches("http://"));
+        let is_here = |url: &PublicUrl| is_loopback_host(url.as_str().trim_start_matches("http://"));
         let in_the_clear = self.url.as_ref().is_some_and(|url| !url.is_https() && !is_here(url));
         [
             rule(
@@ -93,7 +93,7 @@ impl Payments {
 }
 
 /// Returns whether a host, with an optional port, is a loopback host.
-pub(crate) fn is_local(authority: &str) -> bool {
+pub(crate) fn is_loopback_host(authority: &str) -> bool {
     let address =
         authority.parse::<SocketAddr>().map(|address| address.ip()).or_else(|_no_port| authority.parse());
     address.is_ok_and(|address: IpAddr| address.is_loopback())

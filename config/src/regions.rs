@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use crate::mistake::{Rule, rule};
+use crate::error::{ValidationRule, rule};
 use crate::{Location, Network, RegionName};
 
 /// A region, under `[cluster.regions.NAME]`.
@@ -19,7 +19,10 @@ pub struct Region {
 }
 
 /// Returns the validation rules for all regions and for the node's `own` region.
-pub(crate) fn rules(regions: &BTreeMap<RegionName, Region>, own: &RegionName) -> Vec<Rule> {
+pub(crate) fn validation_rules(
+    regions: &BTreeMap<RegionName, Region>,
+    own: &RegionName,
+) -> Vec<ValidationRule> {
     let mut rules = vec![rule(
         "node.region",
         regions.is_empty() || regions.contains_key(own),

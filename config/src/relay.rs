@@ -4,16 +4,16 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
+use crate::error::{ValidationRule, rule};
 use crate::mail::Mail;
-use crate::mistake::{Rule, rule};
-use crate::payments::is_local;
+use crate::payments::is_loopback_host;
 use crate::secret::SecretSource;
 
 /// The relay: a service run by the operator that receives SMS and push messages as signed webhooks and
 /// forwards them to a provider.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Relay {
+pub struct RelaySettings {
     /// The relay's URL. If unset, neither SMS nor push is offered.
     pub url: Option<String>,
     /// Webhook signing secret: `whsec_` followed by at least 24 bytes in base64.
@@ -28,25 +28,25 @@ pub struct Relay {
     pub timeout: Duration,
 }
 
-impl Default for Relay {
+impl Default for RelaySettings {
     fn default() -> Self {
         Self { url: None, secret: None, sms: Vec::new(), push: false, timeout: Duration::from_secs(10) }
     }
 }
 
-impl Relay {
+impl RelaySettings {
     /// Returns whether SMS may be sent to `number`, which must not contain spaces.
     #[must_use]
-    pub fn reaches(&self, number: &str) -> bool {
+    pub fn allows_sms_to(&self, number: &str) -> bool {
         self.sms.iter().any(|prefix| number.starts_with(prefix))
     }
 
-    pub(crate) fn rules(&self, mail: &Mail) -> [Rule; 7] {
+    pub(crate) fn validation_rules(&self, mail: &Mail) -> [ValidationRule; 7] {
         let timeout = Duration::from_millis(100)..=Duration::from_secs(60);
         let (is_named, has_channel) = (self.url.is_some(), self.push || !self.sms.is_empty());
         let is_safe = |url: &str| {
             let plain = url.strip_prefix("http://").and_then(|rest| rest.split(['/', '?']).next());
-            url.starts_with("https://") || plain.is_some_and(is_local)
+            url.starts_with("https://") || plain.is_some_and(is_loopback_host)
         };
         let is_prefix = |prefix: &String| {
             prefix.strip_prefix('+').is_some_and(|digits| digits.bytes().all(|digit| digit.is_ascii_digit()))
@@ -63,7 +63,7 @@ impl Relay {
             rule(url, !is_named || self.secret.is_some(), "also requires a secret"),
             rule(
                 url,
-                !is_named || mail.is_sent(),
+                !is_named || mail.is_enabled(),
                 "requires cluster.mail.servers, because SMS and push messages are sent along with e-mails",
             ),
             rule(
@@ -85,7 +85,7 @@ mod tests {
         let whole = "[cluster.mail]\nfrom = 'a@b.example'\nservers = [{ url = 'smtps://b.example' }]\n\
                      [cluster.relay]\nurl = 'https://r.example/in'\nsecret = { env = 'S' }\nsms = ['+49']";
         let relay = Settings::parse(whole, "x").unwrap().cluster.relay;
-        assert!(relay.reaches("+491713920012") && !relay.reaches("+12025550143"));
+        assert!(relay.allows_sms_to("+491713920012") && !relay.allows_sms_to("+12025550143"));
         for (right, wrong, told) in [
             ("\nurl", "\n#", "is required when"),
             ("https:", "http:", "https://"),

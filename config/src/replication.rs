@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
-use crate::mistake::{Rule, rule};
+use crate::error::{ValidationRule, rule};
 
 /// Replication settings.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -25,7 +25,7 @@ impl Default for Replication {
 }
 
 impl Replication {
-    pub(crate) fn rules(&self) -> [Rule; 1] {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 1] {
         [rule(
             "cluster.replication.replicas",
             matches!(self.replicas, 1 | 3 | 5 | 7),
@@ -37,7 +37,7 @@ impl Replication {
 /// Lifetimes of node certificates and join tokens.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Trust {
+pub struct CredentialLifetimes {
     /// Lifetime of a node certificate. Nodes renew their certificates well before expiry. Default: 30 days.
     #[serde(with = "crate::duration")]
     pub certificate_lifetime: Duration,
@@ -49,14 +49,14 @@ pub struct Trust {
 const MINUTE: Duration = Duration::from_secs(60);
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
-impl Default for Trust {
+impl Default for CredentialLifetimes {
     fn default() -> Self {
         Self { certificate_lifetime: 30 * DAY, token_lifetime: 60 * MINUTE }
     }
 }
 
-impl Trust {
-    pub(crate) fn rules(&self) -> [Rule; 2] {
+impl CredentialLifetimes {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 2] {
         [
             rule(
                 "cluster.trust.certificate_lifetime",

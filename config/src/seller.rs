@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 
-use crate::mistake::{Rule, rule};
+use crate::error::{ValidationRule, rule};
 
 /// Maximum length of the seller's name, which is stored with every order.
 const NAME_CHARS_MAX: usize = 100;
@@ -25,7 +25,7 @@ pub struct Seller {
 }
 
 impl Seller {
-    pub(crate) fn rules(&self) -> [Rule; 2] {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 2] {
         let is_line = !self.name.contains('\n') && self.name.chars().count() <= NAME_CHARS_MAX;
         [
             rule(

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
-use crate::mistake::{Rule, rule};
+use crate::error::{ValidationRule, rule};
 
 /// Default sales terms, which a performance can override.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Selling {
+pub struct SalesDefaults {
     /// How long selected seats are held for a customer. Default: 10 min.
     #[serde(with = "crate::duration")]
     pub hold: Duration,
@@ -37,7 +37,7 @@ pub struct Selling {
     pub sale_ends_before: Duration,
 }
 
-impl Default for Selling {
+impl Default for SalesDefaults {
     fn default() -> Self {
         Self {
             hold: Duration::from_secs(10 * 60),
@@ -55,8 +55,8 @@ impl Default for Selling {
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 const HALF_MINUTE: Duration = Duration::from_secs(30);
 
-impl Selling {
-    pub(crate) fn rules(&self) -> [Rule; 6] {
+impl SalesDefaults {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 6] {
         let places = 1..=1_000;
         [
             rule("cluster.selling.hold", (HALF_MINUTE..=DAY).contains(&self.hold), "must be from 30s to 24h"),

@@ -5,11 +5,12 @@ use std::path::Path;
 
 use serde::Deserialize;
 
-use crate::mistake::{Document, LoadError, Mistake, Rule, rule};
+use crate::error::{ConfigError, LoadError, TomlDocument, ValidationRule, rule};
 use crate::tills::{self, TillDevices};
 use crate::{
-    Accounts, Dns, Http, Limits, Logging, Mail, Node, NodeNetwork, Payments, PublicUrl, Region, RegionName,
-    Relay, Replication, Seller, Selling, Storage, Trust, Wallets, Webhooks, regions,
+    Accounts, CredentialLifetimes, Dns, Http, Limits, Logging, Mail, Node, NodeNetwork, Payments, PublicUrl,
+    Region, RegionName, RelaySettings, Replication, SalesDefaults, Seller, Storage, Wallets, Webhooks,
+    regions,
 };
 
 /// The complete configuration of a node.
@@ -41,7 +42,7 @@ pub struct Settings {
 #[serde(default, deny_unknown_fields)]
 pub struct Cluster {
     /// Default sales terms.
-    pub selling: Selling,
+    pub selling: SalesDefaults,
     /// Authentication of customers and organizers.
     pub accounts: Accounts,
     /// The payment gateway.
@@ -49,7 +50,7 @@ pub struct Cluster {
     /// E-mail delivery.
     pub mail: Mail,
     /// SMS and push delivery.
-    pub relay: Relay,
+    pub relay: RelaySettings,
     /// Webhook delivery to organizers' endpoints.
     pub webhooks: Webhooks,
     /// Apple Wallet and Google Wallet passes.
@@ -61,7 +62,7 @@ pub struct Cluster {
     /// Regions, by name.
     pub regions: BTreeMap<RegionName, Region>,
     /// Lifetimes of node certificates and join tokens.
-    pub trust: Trust,
+    pub trust: CredentialLifetimes,
 }
 
 impl Settings {
@@ -83,48 +84,51 @@ impl Settings {
     /// Parses and validates `text`. `file` is the file name used in errors.
     ///
     /// # Errors
-    /// The first [`Mistake`].
-    pub fn parse(text: &str, file: &str) -> Result<Self, Mistake> {
-        let document = Document::new(text, file)?;
-        let settings: Self = document.read()?;
-        settings.rules().find(|rule| !rule.holds).map_or(Ok(()), |broken| Err(document.mistake(&broken)))?;
+    /// The first [`ConfigError`].
+    pub fn parse(text: &str, file: &str) -> Result<Self, ConfigError> {
+        let document = TomlDocument::new(text, file)?;
+        let settings: Self = document.parse_settings()?;
+        settings
+            .validation_rules()
+            .find(|rule| !rule.holds)
+            .map_or(Ok(()), |broken| Err(document.error_for_rule(&broken)))?;
         Ok(settings)
     }
 
     /// Returns the rules that types cannot enforce: ranges, and dependencies between settings.
-    fn rules(&self) -> impl Iterator<Item = Rule> {
+    fn validation_rules(&self) -> impl Iterator<Item = ValidationRule> {
         let cluster = &self.cluster;
         self.http
-            .rules()
+            .validation_rules()
             .into_iter()
-            .chain(self.network.iter().flat_map(NodeNetwork::rules))
-            .chain(self.dns.rules())
-            .chain(self.storage.rules())
-            .chain(self.limits.rules())
-            .chain(self.logging.rules())
-            .chain(tills::rules(&self.tills))
-            .chain(cluster.selling.rules())
-            .chain(cluster.accounts.rules())
-            .chain(cluster.payments.rules())
-            .chain(cluster.mail.rules())
-            .chain(cluster.relay.rules(&cluster.mail))
-            .chain(cluster.webhooks.rules())
-            .chain(cluster.wallets.rules())
-            .chain(cluster.seller.rules())
-            .chain(cluster.replication.rules())
-            .chain(regions::rules(&cluster.regions, &self.node.region))
-            .chain(cluster.trust.rules())
-            .chain([cookie_rule(self)])
+            .chain(self.network.iter().flat_map(NodeNetwork::validation_rules))
+            .chain(self.dns.validation_rules())
+            .chain(self.storage.validation_rules())
+            .chain(self.limits.validation_rules())
+            .chain(self.logging.validation_rules())
+            .chain(tills::validation_rules(&self.tills))
+            .chain(cluster.selling.validation_rules())
+            .chain(cluster.accounts.validation_rules())
+            .chain(cluster.payments.validation_rules())
+            .chain(cluster.mail.validation_rules())
+            .chain(cluster.relay.validation_rules(&cluster.mail))
+            .chain(cluster.webhooks.validation_rules())
+            .chain(cluster.wallets.validation_rules())
+            .chain(cluster.seller.validation_rules())
+            .chain(cluster.replication.validation_rules())
+            .chain(regions::validation_rules(&cluster.regions, &self.node.region))
+            .chain(cluster.trust.validation_rules())
+            .chain([cookie_domain_rule(self)])
     }
 }
 
 /// Requires the public URL to be within the cookie domain. Browsers reject the cookie otherwise.
-fn cookie_rule(settings: &Settings) -> Rule {
+fn cookie_domain_rule(settings: &Settings) -> ValidationRule {
     let domain = settings.cluster.accounts.cookie_domain.as_ref();
     let host = settings.http.public_url.as_ref().map(PublicUrl::host);
     rule(
         "cluster.accounts.cookie_domain",
-        domain.is_none_or(|domain| host.is_some_and(|host| domain.has(host))),
+        domain.is_none_or(|domain| host.is_some_and(|host| domain.contains_host(host))),
         "must be the domain of every node's http.public_url",
     )
 }
@@ -134,7 +138,7 @@ mod tests {
     use super::*;
 
     /// Returns the error message for the invalid configuration `text`.
-    fn mistake(text: &str) -> String {
+    fn error_message(text: &str) -> String {
         Settings::parse(text, "x.toml").expect_err("the configuration should be rejected").to_string()
     }
 
@@ -221,7 +225,7 @@ mod tests {
             ),
         ];
         for (text, expected) in cases {
-            assert_eq!(mistake(text), expected, "for {text:?}");
+            assert_eq!(error_message(text), expected, "for {text:?}");
         }
     }
 

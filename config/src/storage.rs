@@ -8,7 +8,7 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use crate::ByteSize;
-use crate::mistake::{Rule, rule};
+use crate::error::{ValidationRule, rule};
 use crate::secret::{SecretError, SecretSource};
 
 /// Storage settings.
@@ -41,7 +41,7 @@ impl Default for Storage {
 }
 
 impl Storage {
-    pub(crate) fn rules(&self) -> [Rule; 3] {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 3] {
         let interval = Duration::from_millis(10)..=Duration::from_secs(60);
         [
             rule("storage.data_dir", !self.data_dir.as_os_str().is_empty(), "must specify a directory"),

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 
-use crate::mistake::{Rule, rule};
+use crate::error::{ValidationRule, rule};
 
 /// The devices of one till. A till that is not listed in the configuration prints through the browser, and
 /// its clerk confirms card payments manually.
@@ -17,7 +17,7 @@ pub struct TillDevices {
     /// IP address and port of an 80 mm ESC/POS printer on the node's network. The port is typically 9100.
     pub printer: Option<SocketAddr>,
     /// The cash drawer connected to the printer. Default: none.
-    pub drawer: Drawer,
+    pub drawer: CashDrawer,
     /// The card terminal. Default: a standalone terminal that the node does not control.
     pub terminal: Option<TerminalKind>,
     /// Path of the executable that talks to the country's fiscal signing device.
@@ -27,7 +27,7 @@ pub struct TillDevices {
 /// A cash drawer.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Drawer {
+pub enum CashDrawer {
     /// No drawer, or one that is opened manually.
     #[default]
     None,
@@ -45,7 +45,7 @@ pub enum TerminalKind {
     Simulated,
 }
 
-pub(crate) fn rules(tills: &[TillDevices]) -> impl Iterator<Item = Rule> {
+pub(crate) fn validation_rules(tills: &[TillDevices]) -> impl Iterator<Item = ValidationRule> {
     tills.iter().enumerate().flat_map(|(nth, till)| {
         let is_id = till.id.strip_prefix("til_").is_some_and(|digits| digits.len() == 26);
         let is_first = tills[..nth].iter().all(|other| other.id != till.id);
@@ -57,7 +57,7 @@ pub(crate) fn rules(tills: &[TillDevices]) -> impl Iterator<Item = Rule> {
             ),
             rule(
                 format!("tills[{nth}].drawer"),
-                till.drawer == Drawer::None || till.printer.is_some(),
+                till.drawer == CashDrawer::None || till.printer.is_some(),
                 "requires a printer, which opens the drawer",
             ),
         ]

@@ -5,8 +5,8 @@ use std::time::Duration;
 use serde::Deserialize;
 
 use crate::PublicUrl;
-use crate::mistake::{Rule, rule};
-use crate::payments::is_local;
+use crate::error::{ValidationRule, rule};
+use crate::payments::is_loopback_host;
 use crate::secret::SecretSource;
 
 /// Mobile wallet settings. Only configured wallets are offered.
@@ -71,10 +71,10 @@ impl Default for Wallets {
 }
 
 impl Wallets {
-    pub(crate) fn rules(&self) -> [Rule; 5] {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 5] {
         let (apple, google) = (self.apple.as_ref(), self.google.as_ref());
         let recheck = Duration::from_secs(1)..=Duration::from_secs(24 * 3_600);
-        let is_safe = |url: &PublicUrl| url.as_str().strip_prefix("http://").is_none_or(is_local);
+        let is_safe = |url: &PublicUrl| url.as_str().strip_prefix("http://").is_none_or(is_loopback_host);
         let is_number = |text: &str| !text.is_empty() && text.bytes().all(|digit| digit.is_ascii_digit());
         [
             rule("cluster.wallets.recheck", recheck.contains(&self.recheck), "must be from 1s to 24h"),

@@ -5,14 +5,14 @@ use std::path::Path;
 
 use marquee_config::Settings;
 
-const SAMPLES: [&str; 2] = ["node.toml", "demo.toml"];
+const SAMPLE_FILES: [&str; 2] = ["node.toml", "demo.toml"];
 
-fn sample(name: &str) -> String {
+fn read_sample(name: &str) -> String {
     std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(name)).expect("the sample file exists")
 }
 
 /// Returns the sample with its commented-out defaults uncommented.
-fn with_defaults_set(text: &str) -> String {
+fn uncomment_defaults(text: &str) -> String {
     let is_setting =
         |line: &str| line.starts_with('#') && line[1..].starts_with(|c: char| c.is_ascii_lowercase());
     let lines = text.lines().map(|line| if is_setting(line) { &line[1..] } else { line });
@@ -21,16 +21,16 @@ fn with_defaults_set(text: &str) -> String {
 
 #[test]
 fn every_sample_parses() {
-    for name in SAMPLES {
-        Settings::parse(&sample(name), name).unwrap_or_else(|mistake| panic!("{mistake}"));
+    for name in SAMPLE_FILES {
+        Settings::parse(&read_sample(name), name).unwrap_or_else(|mistake| panic!("{mistake}"));
     }
 }
 
 #[test]
 fn defaults_shown_in_samples_are_correct() {
-    for name in SAMPLES {
-        let text = sample(name);
-        let told = with_defaults_set(&text);
+    for name in SAMPLE_FILES {
+        let text = read_sample(name);
+        let told = uncomment_defaults(&text);
         assert!(name != "node.toml" || told.len() < text.len(), "{name} shows no defaults");
         assert_eq!(Settings::parse(&told, name), Settings::parse(&text, name), "{name}");
     }
@@ -38,7 +38,7 @@ fn defaults_shown_in_samples_are_correct() {
 
 #[test]
 fn production_sample_lists_every_setting() {
-    let told = with_defaults_set(&sample("node.toml").replace("\n##", "\n"));
+    let told = uncomment_defaults(&read_sample("node.toml").replace("\n##", "\n"));
     Settings::parse(&told, "node.toml").expect("the disabled examples are valid");
     let tables = [
         "node",

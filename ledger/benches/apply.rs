@@ -10,22 +10,22 @@ use marquee_ledger::command::{
     BestAvailable, HoldRequest, Holder, OrderRequest, PaymentChoice, PaymentResult, Secret, Selection,
 };
 use marquee_ledger::layout::{Layout, Row, Seat, SeatKind};
-use marquee_ledger::migration::{self, Act, Blob, Piece, Settlement, Step};
+use marquee_ledger::migration::{self, Blob, Cutover, MigrationAction, MigrationStep, RowBatch};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::read::Reader;
 use marquee_ledger::record::{decode, encode};
+use marquee_ledger::sales_totals::{DaySales, TicketTypeSales, UtcOffsets};
 use marquee_ledger::terms::{Price, RefundPolicy, Terms};
-use marquee_ledger::turnover::{Clock, DaySales, TypeSales};
 use marquee_ledger::{
-    Broken, Command, EventId, HallId, Key, Ledger, Options, OrderId, Outcome, PerformanceId, Position,
-    Request, Turnover,
+    Command, EventId, FatalError, HallId, Ledger, LogPosition, Options, OrderId, Outcome, PerformanceId,
+    Request, RequestKey, SalesTotals,
 };
 use redb::backends::InMemoryBackend;
 use redb::{Database, Durability, ReadableDatabase, ReadableTable, TableDefinition};
 
 const ROWS: u32 = 1_000;
-const ROW_SEATS: u32 = 50;
-const SEATS: u32 = ROWS * ROW_SEATS;
+const SEATS_PER_ROW: u32 = 50;
+const SEATS: u32 = ROWS * SEATS_PER_ROW;
 const COMMANDS_PER_ENTRY: u32 = 1_000;
 const VENUE: u32 = 1;
 const HALL: HallId = HallId::from_parts(1, VENUE, 1);
@@ -36,7 +36,7 @@ fn main() {
 }
 
 /// A ledger with an empty stadium on sale.
-struct Stadium {
+struct StadiumFixture {
     commands_per_entry: u32,
     state: Database,
     ledger: Ledger,
@@ -44,16 +44,16 @@ struct Stadium {
     keys: u128,
 }
 
-impl Stadium {
+impl StadiumFixture {
     fn new() -> Self {
-        Self::with_entries_of(COMMANDS_PER_ENTRY)
+        Self::with_batch_size(COMMANDS_PER_ENTRY)
     }
 
-    fn with_entries_of(commands_per_entry: u32) -> Self {
+    fn with_batch_size(commands_per_entry: u32) -> Self {
         let mut stadium = Self { commands_per_entry, ..Self::empty() };
         let setting = vec![
-            Command::DefineLayout { hall: HALL, version: 1, layout: layout() },
-            Command::OpenPerformance { performance: PERFORMANCE, terms: terms() },
+            Command::DefineLayout { hall: HALL, version: 1, layout: stadium_layout() },
+            Command::OpenPerformance { performance: PERFORMANCE, terms: default_terms() },
         ];
         stadium.apply(setting);
         stadium
@@ -71,31 +71,41 @@ impl Stadium {
         Self { commands_per_entry: COMMANDS_PER_ENTRY, state, ledger, index: 0, keys: 0 }
     }
 
-    fn read<T>(&self, question: impl FnOnce(&Reader<'_>) -> Result<T, Broken>) -> T {
+    fn read<T>(&self, question: impl FnOnce(&Reader<'_>) -> Result<T, FatalError>) -> T {
         let snapshot = self.state.begin_read().expect("a read transaction starts");
         question(&Reader::open(&snapshot, "g1").expect("the reader opens")).expect("the query succeeds")
     }
 
-    fn step(&mut self, act: Act) {
-        self.apply(vec![Command::Transfer(Box::new(Step { venue: VENUE, epoch: 1, act }))]);
+    fn apply_migration_step(&mut self, act: MigrationAction) {
+        self.apply(vec![Command::Transfer(Box::new(MigrationStep { venue: VENUE, epoch: 1, act }))]);
     }
 
     /// Sends the rows changed after log index `after`, or all rows if it is 0. Returns the new total number
     /// of batches sent.
-    fn send(&self, to: &mut Self, mut pieces: u64, after: u64) -> u64 {
+    fn send_rows(&self, to: &mut Self, mut pieces: u64, after: u64) -> u64 {
         let rows = self.read(|reader| {
             let mut rows = Vec::new();
             if after > 0 {
-                return reader.noted(VENUE, after)?.into_iter().map(|name| reader.row(name)).collect();
+                return reader
+                    .changed_row_keys(VENUE, after)?
+                    .into_iter()
+                    .map(|name| reader.row(name))
+                    .collect();
             }
             reader.each_row(VENUE, |name, value| {
-                rows.push(migration::Row { name, value: Some(Blob(value)) });
-                Ok::<_, Broken>(())
+                rows.push(migration::RowUpdate { name, value: Some(Blob(value)) });
+                Ok::<_, FatalError>(())
             })?;
             Ok(rows)
         });
         for rows in rows.chunks(200) {
-            to.step(Act::Arrive(Piece::new(1, pieces, rows.to_vec(), Vec::new(), None)));
+            to.apply_migration_step(MigrationAction::Arrive(RowBatch::new(
+                1,
+                pieces,
+                rows.to_vec(),
+                Vec::new(),
+                None,
+            )));
             pieces += 1;
         }
         pieces
@@ -103,22 +113,22 @@ impl Stadium {
 
     /// Sells all seats in pairs.
     fn sell_out(&mut self) {
-        self.sell(SEATS / 2);
+        self.sell_pairs(SEATS / 2);
     }
 
     /// Sells `pairs` pairs of seats.
-    fn sell(&mut self, pairs: u32) {
+    fn sell_pairs(&mut self, pairs: u32) {
         for first in (0..pairs).step_by(COMMANDS_PER_ENTRY as usize) {
             let count = COMMANDS_PER_ENTRY.min(pairs - first);
             let holds = (0..count).map(|_nth| hold_best_pair()).collect();
-            let orders = self.apply(holds).into_iter().map(order).collect();
-            let payments = self.apply(orders).iter().map(payment).collect();
+            let orders = self.apply(holds).into_iter().map(order_command).collect();
+            let payments = self.apply(orders).iter().map(capture_command).collect();
             self.apply(payments);
         }
     }
 
     /// Fills every performance's sales totals with sales on `days` different days.
-    fn age_turnovers(&self, days: u32) {
+    fn fill_daily_sales(&self, days: u32) {
         let table: TableDefinition<'_, &[u8; 16], &[u8]> = TableDefinition::new("g1/ledger_turnovers");
         let state = self.state.begin_write().expect("a write transaction starts");
         {
@@ -129,7 +139,7 @@ impl Stadium {
                 .map(|row| *row.expect("the row is readable").0.value())
                 .collect();
             for key in keys {
-                let mut turnover: Turnover = {
+                let mut turnover: SalesTotals = {
                     let known = rows.get(&key).expect("the row is readable").expect("the turnover exists");
                     decode(known.value()).expect("the turnover decodes")
                 };
@@ -137,7 +147,7 @@ impl Stadium {
                     turnover.sales.entry("USD".parse().expect("USD is a valid currency code")).or_default();
                 let sold = DaySales { tickets: 20, cancelled: 1, sold: 123_400, refunded: 4_500 };
                 sales.days.extend((20_000..20_000 + days).map(|day| (day, sold)));
-                sales.types.insert((0, 0), TypeSales { tickets: 1_900, amount: 11_000_000 });
+                sales.types.insert((0, 0), TicketTypeSales { tickets: 1_900, amount: 11_000_000 });
                 rows.insert(&key, encode(&turnover).as_slice()).expect("the row is written");
             }
         }
@@ -155,13 +165,13 @@ impl Stadium {
             transaction
                 .set_durability(Durability::None)
                 .expect("the transaction has no persistent savepoint");
-            let at = Position { index: self.index, now_ms: 1_000 + self.index };
+            let at = LogPosition { index: self.index, now_ms: 1_000 + self.index };
             let mut entry = self.ledger.begin(&transaction, at).expect("the entry begins");
             for command in commands.by_ref().take(self.commands_per_entry as usize) {
                 self.keys += 1;
                 // Scatter the keys like the hashes used in production.
                 let id = self.keys.wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
-                let request = Request { key: Some(Key { id, body: id }), command };
+                let request = Request { key: Some(RequestKey { id, body: id }), command };
                 let answer = entry.apply(&request).expect("the command is applied");
                 outcomes.push(answer.result.expect("the command is accepted"));
             }
@@ -178,22 +188,22 @@ impl Stadium {
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn the_frozen_part_of_a_move(bencher: Bencher<'_, '_>) {
     let copied = || {
-        let (mut from, mut to) = (Stadium::new(), Stadium::empty());
-        from.sell(10_000);
-        from.step(Act::Prepare);
-        to.step(Act::Await { attempt: 1 });
-        let pieces = from.send(&mut to, 0, 0);
+        let (mut from, mut to) = (StadiumFixture::new(), StadiumFixture::empty());
+        from.sell_pairs(10_000);
+        from.apply_migration_step(MigrationAction::Prepare);
+        to.apply_migration_step(MigrationAction::Await { attempt: 1 });
+        let pieces = from.send_rows(&mut to, 0, 0);
         let through = from.read(|reader| reader.last_index());
-        from.sell(200);
+        from.sell_pairs(200);
         (from, to, pieces, through)
     };
     bencher.with_inputs(copied).bench_local_values(|(mut from, mut to, pieces, through)| {
-        from.step(Act::Depart { attempt: 1 });
-        let pieces = from.send(&mut to, pieces, through);
-        let digest = from.read(|reader| reader.digest_of(VENUE));
-        let departure = from.read(|reader| reader.departure());
-        let last = Piece::new(1, pieces, Vec::new(), Vec::new(), None);
-        to.step(Act::Settle(Settlement { last, digest, departure }));
+        from.apply_migration_step(MigrationAction::Depart { attempt: 1 });
+        let pieces = from.send_rows(&mut to, pieces, through);
+        let digest = from.read(|reader| reader.venue_digest(VENUE));
+        let departure = from.read(|reader| reader.handover_point());
+        let last = RowBatch::new(1, pieces, Vec::new(), Vec::new(), None);
+        to.apply_migration_step(MigrationAction::Settle(Cutover { last, digest, departure }));
         (from, to)
     });
 }
@@ -202,23 +212,26 @@ fn the_frozen_part_of_a_move(bencher: Bencher<'_, '_>) {
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn hold_one_chosen_seat(bencher: Bencher<'_, '_>) {
     // 24,001 is coprime to the seat count, so every seat is picked exactly once.
-    let holds = || (0..SEATS).map(|nth| hold(Selection::Seats(vec![(nth * 24_001 % SEATS, 0)]))).collect();
-    bencher.counter(ItemsCount::new(SEATS)).with_inputs(|| (Stadium::new(), holds())).bench_local_values(
-        |(mut stadium, holds)| {
+    let holds =
+        || (0..SEATS).map(|nth| hold_command(Selection::Seats(vec![(nth * 24_001 % SEATS, 0)]))).collect();
+    bencher
+        .counter(ItemsCount::new(SEATS))
+        .with_inputs(|| (StadiumFixture::new(), holds()))
+        .bench_local_values(|(mut stadium, holds)| {
             stadium.apply(holds);
             stadium
-        },
-    );
+        });
 }
 
 /// Holds one specific seat per log entry, which measures the per-entry overhead.
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn hold_one_chosen_seat_per_entry(bencher: Bencher<'_, '_>) {
     const COUNT: u32 = 10_000;
-    let holds = || (0..COUNT).map(|nth| hold(Selection::Seats(vec![(nth * 24_001 % SEATS, 0)]))).collect();
+    let holds =
+        || (0..COUNT).map(|nth| hold_command(Selection::Seats(vec![(nth * 24_001 % SEATS, 0)]))).collect();
     bencher
         .counter(ItemsCount::new(COUNT))
-        .with_inputs(|| (Stadium::with_entries_of(1), holds()))
+        .with_inputs(|| (StadiumFixture::with_batch_size(1), holds()))
         .bench_local_values(|(mut stadium, holds)| {
             stadium.apply(holds);
             stadium
@@ -231,7 +244,7 @@ fn hold_best_two(bencher: Bencher<'_, '_>) {
     let count = SEATS / 2;
     bencher
         .counter(ItemsCount::new(count))
-        .with_inputs(|| (Stadium::new(), (0..count).map(|_nth| hold_best_pair()).collect()))
+        .with_inputs(|| (StadiumFixture::new(), (0..count).map(|_nth| hold_best_pair()).collect()))
         .bench_local_values(|(mut stadium, holds)| {
             stadium.apply(holds);
             stadium
@@ -243,9 +256,9 @@ fn hold_best_two(bencher: Bencher<'_, '_>) {
 #[divan::bench(sample_count = 5, sample_size = 1, args = [true, false])]
 fn purchase_best_two(bencher: Bencher<'_, '_>, has_turnover: bool) {
     let open = || {
-        let mut stadium = Stadium::new();
+        let mut stadium = StadiumFixture::new();
         if has_turnover {
-            stadium.apply(vec![count_turnover()]);
+            stadium.apply(vec![count_sales_command()]);
         }
         stadium
     };
@@ -258,28 +271,28 @@ fn purchase_best_two(bencher: Bencher<'_, '_>, has_turnover: bool) {
 /// Reads the sales totals of 5,000 performances, each with sales on 100 days.
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn read_5_000_turnovers(bencher: Bencher<'_, '_>) {
-    let mut stadium = Stadium::new();
+    let mut stadium = StadiumFixture::new();
     let ids: Vec<_> = (1..=5_000).map(|nth| PerformanceId::from_parts(2, VENUE, 2 + nth)).collect();
     // Use a one-row hall, because the seat count does not matter here.
-    let row = Layout { rows: layout().rows.into_iter().take(1).collect(), ..layout() };
+    let row = Layout { rows: stadium_layout().rows.into_iter().take(1).collect(), ..stadium_layout() };
     stadium.apply(vec![Command::DefineLayout { hall: HALL, version: 2, layout: row }]);
-    let terms = Terms { layout_version: 2, ..terms() };
+    let terms = Terms { layout_version: 2, ..default_terms() };
     let open = |performance: &PerformanceId| Command::OpenPerformance {
         performance: *performance,
         terms: terms.clone(),
     };
     stadium.apply(ids.iter().map(open).collect());
     let count = |performance: &PerformanceId| {
-        let clock = Clock(vec![(0, 3_600)]);
+        let clock = UtcOffsets(vec![(0, 3_600)]);
         Command::CountTurnover { performance: *performance, clock, limit: 1 }
     };
     stadium.apply(ids.iter().map(count).collect());
-    stadium.age_turnovers(100);
+    stadium.fill_daily_sales(100);
     bencher.counter(ItemsCount::new(ids.len())).bench_local(|| {
         stadium.read(|reader| {
             let mut days = 0;
             for id in &ids {
-                let turnover = reader.turnover(*id)?.expect("the performance has a turnover");
+                let turnover = reader.sales_totals(*id)?.expect("the performance has a turnover");
                 days += turnover.sales.values().map(|sales| sales.days.len()).sum::<usize>();
             }
             assert_eq!(days, 500_000);
@@ -292,24 +305,24 @@ fn read_5_000_turnovers(bencher: Bencher<'_, '_>) {
 /// sales were correct.
 #[divan::bench(sample_count = 5, sample_size = 1)]
 fn audit_sold_out(bencher: Bencher<'_, '_>) {
-    let mut stadium = Stadium::new();
+    let mut stadium = StadiumFixture::new();
     stadium.sell_out();
     bencher.counter(ItemsCount::new(SEATS / 2)).bench_local(|| {
         let snapshot = stadium.state.begin_read().expect("a read transaction starts");
         let report = audit(&snapshot, "g1", &mut |_progress| {}).expect("the audit completes");
-        assert!(report.is_whole() && report.tickets_valid == u64::from(SEATS), "{report:?}");
+        assert!(report.is_clean() && report.tickets_valid == u64::from(SEATS), "{report:?}");
         report
     });
 }
 
-fn count_turnover() -> Command {
-    Command::CountTurnover { performance: PERFORMANCE, clock: Clock(vec![(0, 3_600)]), limit: 1 }
+fn count_sales_command() -> Command {
+    Command::CountTurnover { performance: PERFORMANCE, clock: UtcOffsets(vec![(0, 3_600)]), limit: 1 }
 }
 
 /// Measures reopening a ledger with 200,000 idempotency keys.
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn open_with_200_000_keys(bencher: Bencher<'_, '_>) {
-    let mut stadium = Stadium::new();
+    let mut stadium = StadiumFixture::new();
     let commands = (0..200_000).map(|_nth| Command::FinishTasks { tasks: Vec::new() }).collect();
     stadium.apply(commands);
     bencher.counter(ItemsCount::new(200_000u32)).bench_local(|| {
@@ -320,7 +333,7 @@ fn open_with_200_000_keys(bencher: Bencher<'_, '_>) {
     });
 }
 
-fn hold(selection: Selection) -> Command {
+fn hold_command(selection: Selection) -> Command {
     Command::Hold(HoldRequest {
         performance: PERFORMANCE,
         holder: Holder::Guest(7),
@@ -331,10 +344,10 @@ fn hold(selection: Selection) -> Command {
 
 fn hold_best_pair() -> Command {
     let (concessions, section, category, accessible) = (vec![0, 0], None, None, false);
-    hold(Selection::BestAvailable(BestAvailable { concessions, section, category, accessible }))
+    hold_command(Selection::BestAvailable(BestAvailable { concessions, section, category, accessible }))
 }
 
-fn order(outcome: Outcome) -> Command {
+fn order_command(outcome: Outcome) -> Command {
     let Outcome::Held(held) = outcome else { unreachable!("expected the outcome of a hold") };
     Command::PlaceOrder(OrderRequest {
         hold: held.hold,
@@ -354,31 +367,31 @@ fn order(outcome: Outcome) -> Command {
     })
 }
 
-fn payment(outcome: &Outcome) -> Command {
+fn capture_command(outcome: &Outcome) -> Command {
     let Outcome::Ordered { order, total, .. } = *outcome else {
         unreachable!("expected the outcome of an order")
     };
-    let intent = intent_of(order);
+    let intent = payment_intent_id(order);
     Command::SettlePayment { order, result: PaymentResult::Captured { intent, amount: total.amount } }
 }
 
-fn intent_of(order: OrderId) -> String {
+fn payment_intent_id(order: OrderId) -> String {
     format!("pi_{order}")
 }
 
-fn layout() -> Layout {
+fn stadium_layout() -> Layout {
     let seat = |number: u32| Seat {
         label: number.to_string(),
         category: 0,
         kind: SeatKind::Standard,
         // Put an even number of seats on each side of the aisle, so that pairs fill the hall.
-        apart: number == ROW_SEATS / 2,
+        apart: number == SEATS_PER_ROW / 2,
     };
     let row = |rank: u32| Row {
         section: 0,
         label: rank.to_string(),
         rank,
-        seats: (1..=ROW_SEATS).map(seat).collect(),
+        seats: (1..=SEATS_PER_ROW).map(seat).collect(),
     };
     Layout {
         sections: vec!["Stands".to_owned()],
@@ -389,7 +402,7 @@ fn layout() -> Layout {
     }
 }
 
-fn terms() -> Terms {
+fn default_terms() -> Terms {
     Terms {
         event: EventId::from_parts(3, 1, 3),
         hall: HALL,

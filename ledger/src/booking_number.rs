@@ -15,12 +15,12 @@ use crate::ids::OrderId;
 
 const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 /// Bits per digit.
-const DIGIT: u32 = 5;
+const BITS_PER_DIGIT: u32 = 5;
 /// Minimum and maximum number of digits in the counter.
-const DIGITS: std::ops::RangeInclusive<usize> = 4..=8;
+const COUNTER_DIGITS: std::ops::RangeInclusive<usize> = 4..=8;
 /// An odd multiplier and its inverse modulo 2⁶⁴.
-const FACTOR: u64 = 0x9e37_79b9_7f4a_7c15;
-const INVERSE: u64 = inverse(FACTOR);
+const SCRAMBLE_FACTOR: u64 = 0x9e37_79b9_7f4a_7c15;
+const UNSCRAMBLE_FACTOR: u64 = modular_inverse(SCRAMBLE_FACTOR);
 
 /// Short unique identifier of an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -50,10 +50,10 @@ impl BookingNumber {
 
 impl fmt::Display for BookingNumber {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let venue = digits(u64::from(self.venue), digits_of(u64::from(self.venue), 1));
-        let count = digits_of(self.counter, *DIGITS.start());
-        let counter = digits(shuffled(self.counter, count), count);
-        let check = check(venue.iter().chain(&counter).copied());
+        let venue = to_digits(u64::from(self.venue), digit_count(u64::from(self.venue), 1));
+        let count = digit_count(self.counter, *COUNTER_DIGITS.start());
+        let counter = to_digits(scramble(self.counter, count), count);
+        let check = compute_check_digit(venue.iter().chain(&counter).copied());
         let text = |digits: &[u8]| {
             digits.iter().map(|digit| char::from(ALPHABET[usize::from(*digit)])).collect::<String>()
         };
@@ -70,28 +70,33 @@ impl FromStr for BookingNumber {
         let (venue, rest) =
             text.split_once(|letter: char| !letter.is_alphanumeric()).ok_or(NotABookingNumber)?;
         let read = |text: &str| {
-            text.chars().filter(|letter| letter.is_alphanumeric()).map(value).collect::<Option<Vec<u8>>>()
+            text.chars()
+                .filter(|letter| letter.is_alphanumeric())
+                .map(parse_digit)
+                .collect::<Option<Vec<u8>>>()
         };
         let (venue, rest) = (read(venue).ok_or(NotABookingNumber)?, read(rest).ok_or(NotABookingNumber)?);
         let (check_digit, counter) = rest.split_last().ok_or(NotABookingNumber)?;
         let is_whole = (1..=7).contains(&venue.len())
-            && DIGITS.contains(&counter.len())
-            && check(venue.iter().chain(counter).copied()) == *check_digit;
+            && COUNTER_DIGITS.contains(&counter.len())
+            && compute_check_digit(venue.iter().chain(counter).copied()) == *check_digit;
         if !is_whole {
             return Err(NotABookingNumber);
         }
-        let number = |digits: &[u8]| digits.iter().fold(0, |sum, digit| (sum << DIGIT) | u64::from(*digit));
+        let number =
+            |digits: &[u8]| digits.iter().fold(0, |sum, digit| (sum << BITS_PER_DIGIT) | u64::from(*digit));
         let found = Self {
             venue: u32::try_from(number(&venue)).map_err(|_too_large| NotABookingNumber)?,
-            counter: unshuffled(number(counter), counter.len()),
+            counter: unscramble(number(counter), counter.len()),
         };
         // Accept only the canonical form, without extra leading digits.
-        let is_shortest = digits_of(found.counter, *DIGITS.start()) == counter.len() && venue[0] != 0;
+        let is_shortest =
+            digit_count(found.counter, *COUNTER_DIGITS.start()) == counter.len() && venue[0] != 0;
         if is_shortest { Ok(found) } else { Err(NotABookingNumber) }
     }
 }
 
-fn value(letter: char) -> Option<u8> {
+fn parse_digit(letter: char) -> Option<u8> {
     let letter = match letter.to_ascii_uppercase() {
         'O' => '0',
         'I' | 'L' => '1',
@@ -103,34 +108,34 @@ fn value(letter: char) -> Option<u8> {
 }
 
 /// Returns the number of digits needed for `number`, but at least `least`.
-fn digits_of(number: u64, least: usize) -> usize {
-    (64 - number.leading_zeros()).div_ceil(DIGIT).max(1).max(least as u32) as usize
+fn digit_count(number: u64, least: usize) -> usize {
+    (64 - number.leading_zeros()).div_ceil(BITS_PER_DIGIT).max(1).max(least as u32) as usize
 }
 
-fn digits(number: u64, count: usize) -> Vec<u8> {
-    (0..count).rev().map(|place| (number >> (place as u32 * DIGIT) & 31) as u8).collect()
+fn to_digits(number: u64, count: usize) -> Vec<u8> {
+    (0..count).rev().map(|place| (number >> (place as u32 * BITS_PER_DIGIT) & 31) as u8).collect()
 }
 
-const fn mask(count: usize) -> u64 {
-    (1 << (count as u32 * DIGIT)) - 1
+const fn digit_mask(count: usize) -> u64 {
+    (1 << (count as u32 * BITS_PER_DIGIT)) - 1
 }
 
 /// Permutes the numbers of `count` digits. Each step is invertible: the multiplier is odd, and the XOR shift
 /// leaves the upper half unchanged.
-const fn shuffled(number: u64, count: usize) -> u64 {
-    let half = (count as u32 * DIGIT).div_ceil(2);
-    let mixed = number.wrapping_mul(FACTOR) & mask(count);
-    (mixed ^ (mixed >> half)).wrapping_mul(FACTOR) & mask(count)
+const fn scramble(number: u64, count: usize) -> u64 {
+    let half = (count as u32 * BITS_PER_DIGIT).div_ceil(2);
+    let mixed = number.wrapping_mul(SCRAMBLE_FACTOR) & digit_mask(count);
+    (mixed ^ (mixed >> half)).wrapping_mul(SCRAMBLE_FACTOR) & digit_mask(count)
 }
 
-const fn unshuffled(number: u64, count: usize) -> u64 {
-    let half = (count as u32 * DIGIT).div_ceil(2);
-    let mixed = number.wrapping_mul(INVERSE) & mask(count);
-    (mixed ^ (mixed >> half)).wrapping_mul(INVERSE) & mask(count)
+const fn unscramble(number: u64, count: usize) -> u64 {
+    let half = (count as u32 * BITS_PER_DIGIT).div_ceil(2);
+    let mixed = number.wrapping_mul(UNSCRAMBLE_FACTOR) & digit_mask(count);
+    (mixed ^ (mixed >> half)).wrapping_mul(UNSCRAMBLE_FACTOR) & digit_mask(count)
 }
 
 /// Computes the inverse modulo 2⁶⁴ by Newton's method. Each step doubles the number of correct bits.
-const fn inverse(odd: u64) -> u64 {
+const fn modular_inverse(odd: u64) -> u64 {
     let mut inverse = odd;
     let mut step = 0;
     while step < 5 {
@@ -142,12 +147,12 @@ const fn inverse(odd: u64) -> u64 {
 
 /// Computes the check digit: the sum of the digits, each multiplied by a different power of the field's
 /// generator (modulo x⁵ + x² + 1).
-fn check(digits: impl Iterator<Item = u8>) -> u8 {
+fn compute_check_digit(digits: impl Iterator<Item = u8>) -> u8 {
     // Horner's rule: each digit multiplies the running sum by the generator once more.
-    digits.fold(0, |sum, digit| times_generator(sum ^ digit))
+    digits.fold(0, |sum, digit| multiply_by_generator(sum ^ digit))
 }
 
-const fn times_generator(value: u8) -> u8 {
+const fn multiply_by_generator(value: u8) -> u8 {
     let doubled = value << 1;
     if doubled & 0b10_0000 == 0 { doubled } else { doubled ^ 0b10_0101 }
 }
@@ -156,7 +161,7 @@ const fn times_generator(value: u8) -> u8 {
 mod tests {
     use super::*;
 
-    fn number(venue: u32, counter: u64) -> BookingNumber {
+    fn make_booking_number(venue: u32, counter: u64) -> BookingNumber {
         BookingNumber::from(OrderId::from_parts(1_764_000_000_000, venue, counter))
     }
 
@@ -164,16 +169,16 @@ mod tests {
     fn booking_numbers_round_trip() {
         for counter in [0, 1, 41, 0xf_ffff, 0x10_0000, 123_456_789, 0xff_ffff_ffff] {
             for venue in [1, 7, 31, 32, 40_000, u32::MAX] {
-                let number = number(venue, counter);
+                let number = make_booking_number(venue, counter);
                 assert_eq!(number.to_string().parse(), Ok(number), "{number}");
             }
         }
-        assert!(number(7, 41).to_string().len() <= 7);
+        assert!(make_booking_number(7, 41).to_string().len() <= 7);
     }
 
     #[test]
     fn consecutive_counters_give_dissimilar_numbers() {
-        let texts: Vec<_> = (0..1_000).map(|counter| number(7, counter).to_string()).collect();
+        let texts: Vec<_> = (0..1_000).map(|counter| make_booking_number(7, counter).to_string()).collect();
         let distinct: std::collections::BTreeSet<_> = texts.iter().collect();
         assert_eq!(distinct.len(), texts.len());
         let alike = texts.windows(2).filter(|pair| pair[0][..4] == pair[1][..4]).count();
@@ -182,7 +187,7 @@ mod tests {
 
     #[test]
     fn typos_are_detected_and_alternative_spellings_are_accepted() {
-        let known = number(1_234, 567_890);
+        let known = make_booking_number(1_234, 567_890);
         let text = known.to_string();
         for (place, letter) in text.char_indices().filter(|(_place, letter)| *letter != '-') {
             for other in ALPHABET.iter().map(|other| char::from(*other)).filter(|other| *other != letter) {

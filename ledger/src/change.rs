@@ -4,9 +4,11 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::PaymentChoice;
+#[doc(hidden)]
+pub use crate::compat::change::*;
 use crate::ids::{AccountId, OrderId, PerformanceId};
 use crate::layout::SeatIndex;
-use crate::migration::Standing;
+use crate::migration::MigrationState;
 use crate::money::Money;
 use crate::order::{OrderStatus, RefundId};
 
@@ -29,7 +31,7 @@ pub enum Change {
         /// The task's number in the outbox.
         number: u64,
         /// The work to perform.
-        task: Task,
+        task: OutboxTask,
         /// Whether the task migrated here with its venue, so that another group's leader may already have
         /// started it.
         is_begun: bool,
@@ -39,7 +41,7 @@ pub enum Change {
         /// The venue's number.
         venue: u32,
         /// The new migration state.
-        standing: Standing,
+        standing: MigrationState,
     },
     /// The earliest hold expiry changed. The value is in Unix milliseconds, or `u64::MAX` if no hold is open.
     NextExpiry(u64),
@@ -93,7 +95,7 @@ impl SeatStatus {
 
 /// A customer notification about an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-pub enum Notice {
+pub enum OrderNotice {
     /// The order is booked and its tickets are valid.
     #[stored(since = 4)]
     Booked,
@@ -153,7 +155,7 @@ pub enum TicketNotice {
 
 /// An event that is delivered only to the seller's webhook endpoints. Customers are not notified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-pub enum Report {
+pub enum SellerEvent {
     /// A ticket was transferred to another person.
     #[stored(since = 6, fields = 2)]
     Passed {
@@ -181,7 +183,7 @@ pub enum Report {
     CalledOff(PerformanceId),
 }
 
-impl Report {
+impl SellerEvent {
     /// Returns the order that the event concerns, if any.
     #[must_use]
     pub const fn order(&self) -> Option<OrderId> {
@@ -206,7 +208,7 @@ impl Report {
 /// An outbox task: a side effect that the leader performs at least once, using the order id as the
 /// idempotency key.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum Task {
+pub enum OutboxTask {
     /// Charges an order through the gateway, retrying until the payment is captured or declined. Completed by
     /// [`SettlePayment`](crate::Command::SettlePayment).
     #[stored(since = 0, fields = 4)]
@@ -250,7 +252,7 @@ pub enum Task {
         /// The order that the notification concerns.
         order: OrderId,
         /// The kind of notification.
-        notice: Notice,
+        notice: OrderNotice,
         /// Log index of the entry that caused the notification. It distinguishes two notifications of the
         /// same kind.
         index: u64,
@@ -278,7 +280,7 @@ pub enum Task {
     #[stored(since = 6, fields = 3)]
     Report {
         /// The event to send.
-        report: Report,
+        report: SellerEvent,
         /// Time of the event, in Unix milliseconds.
         at_ms: u64,
         /// Log index of the entry that caused the event.
@@ -286,7 +288,7 @@ pub enum Task {
     },
 }
 
-impl Task {
+impl OutboxTask {
     /// Returns the number of the venue that the task concerns.
     #[must_use]
     pub const fn partition(&self) -> u32 {

@@ -3,17 +3,19 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::calls::Call;
+#[doc(hidden)]
+pub use crate::compat::command::*;
+use crate::gateway_calls::GatewayCall;
 use crate::ids::{AccountId, HallId, HoldId, OfficeId, OrderId, PerformanceId, TicketId};
 use crate::layout::{Layout, SeatIndex};
 use crate::limits::Limits;
-use crate::migration::{Adoption, Standing, Step};
+use crate::migration::{MigrationState, MigrationStep, OrderImport};
 use crate::money::Money;
-use crate::office::{OfficeAct, OfficeOutcome};
-use crate::order::{Buyer, GatewayAct, OrderStatus, RefundId};
+use crate::office::{OfficeCommand, OfficeOutcome};
+use crate::order::{Buyer, GatewayRefundState, OrderStatus, RefundId};
 use crate::refusal::Refusal;
+use crate::sales_totals::UtcOffsets;
 use crate::terms::Terms;
-use crate::turnover::Clock;
 
 /// A command with an optional idempotency key that makes retries safe.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -21,7 +23,7 @@ use crate::turnover::Clock;
 pub struct Request {
     /// Idempotency key. Without one, the command is applied each time it arrives, so only inherently
     /// idempotent commands omit it.
-    pub key: Option<Key>,
+    pub key: Option<RequestKey>,
     /// The command to apply.
     pub command: Command,
 }
@@ -29,7 +31,7 @@ pub struct Request {
 /// An idempotency key, hashed by the node that received the request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub struct Key {
+pub struct RequestKey {
     /// Hash of the caller's identity and the key that the caller chose.
     pub id: u128,
     /// Hash of the request. Reusing an `id` with a different `body` is rejected.
@@ -70,7 +72,7 @@ pub enum Selection {
     BestAvailable(BestAvailable),
     /// Admissions to general-admission areas.
     #[stored(since = 0)]
-    Areas(Vec<AreaWish>),
+    Areas(Vec<AreaRequest>),
 }
 
 /// A request for the best available adjacent seats.
@@ -91,7 +93,7 @@ pub struct BestAvailable {
 /// A request for admissions to one general-admission area.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub struct AreaWish {
+pub struct AreaRequest {
     /// Index into the layout's areas.
     pub area: u16,
     /// Index into the terms' concessions.
@@ -232,7 +234,7 @@ pub enum Command {
         /// The tickets to cancel. An empty list means all valid tickets.
         tickets: Vec<TicketId>,
         /// Whether the buyer or the seller cancels, which determines the refund amount.
-        ground: CancelGround,
+        ground: CancellingParty,
         /// Free-text reason given by the caller.
         reason: String,
         /// The account that cancelled the tickets, or `None` if the buyer did. Requires feature level 2.
@@ -291,7 +293,7 @@ pub enum Command {
     },
     /// Applies one step of a venue's migration to another group.
     #[stored(since = 0)]
-    Transfer(Box<Step>),
+    Transfer(Box<MigrationStep>),
     /// Accepts a ticket transfer. The ticket gets a new code that the sender has never seen.
     #[stored(since = 0, fields = 4)]
     AcceptTicket {
@@ -335,21 +337,21 @@ pub enum Command {
         /// Amount in minor units of the order's currency.
         amount: i64,
         /// Current state of the refund or dispute.
-        act: GatewayAct,
+        act: GatewayRefundState,
     },
     /// Restores an order that existed only on a replica that diverged from the majority. The order either
     /// gets its seats or is refunded. Requires feature level 1.
     #[stored(since = 1)]
-    Restore(Box<Adoption>),
+    Restore(Box<OrderImport>),
     /// Adds the next batch of a performance's existing orders to its sales totals
-    /// ([`Turnover`](crate::turnover::Turnover)), creating the totals if necessary. Repeated until none
+    /// ([`SalesTotals`](crate::sales_totals::SalesTotals)), creating the totals if necessary. Repeated until none
     /// remain. Counting restarts if `clock` differs from the stored one. Requires feature level 5.
     #[stored(since = 5, fields = 3)]
     CountTurnover {
         /// The performance whose sales are totaled.
         performance: PerformanceId,
         /// The venue's UTC offsets, which define day boundaries.
-        clock: Clock,
+        clock: UtcOffsets,
         /// Maximum number of orders to count.
         limit: u32,
     },
@@ -359,7 +361,7 @@ pub enum Command {
         /// The order that the call concerns.
         order: OrderId,
         /// The call or event to log.
-        call: Call,
+        call: GatewayCall,
     },
     /// Links guest orders to an account that has verified the guest's e-mail address. Skips orders that
     /// already have an account or now have a different e-mail address. Requires feature level 6.
@@ -405,7 +407,7 @@ pub enum Command {
     },
     /// Performs a box office operation. Requires feature level 7.
     #[stored(since = 7, fields = 2)]
-    Office(OfficeId, Box<OfficeAct>),
+    Office(OfficeId, Box<OfficeCommand>),
 }
 
 impl Command {
@@ -491,7 +493,7 @@ pub struct Cancellation {
     /// The tickets to cancel. An empty list means all valid tickets.
     pub tickets: Vec<TicketId>,
     /// Whether the buyer or the seller cancels, which determines the refund amount.
-    pub ground: CancelGround,
+    pub ground: CancellingParty,
     /// Free-text reason given by the caller.
     pub reason: String,
     /// The account that cancelled the tickets, or `None` if the buyer did.
@@ -569,7 +571,7 @@ pub enum PaymentResult {
 
 /// The party on whose behalf tickets are cancelled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-pub enum CancelGround {
+pub enum CancellingParty {
     /// The buyer cancels. The order's refund policy sets the refund amount and the deadline.
     #[stored(since = 0)]
     Buyer,
@@ -596,7 +598,7 @@ pub enum Outcome {
     Done,
     /// A hold was placed.
     #[stored(since = 0)]
-    Held(Held),
+    Held(PlacedHold),
     /// A hold was extended.
     #[stored(since = 0, fields = 1)]
     Extended {
@@ -641,7 +643,7 @@ pub enum Outcome {
     },
     /// A migration step was applied. Carries the venue's resulting migration state.
     #[stored(since = 0)]
-    Stands(Standing),
+    Stands(MigrationState),
     /// Result of a box office operation.
     #[stored(since = 7)]
     Office(Box<OfficeOutcome>),
@@ -650,11 +652,11 @@ pub enum Outcome {
 /// A newly placed hold.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
-pub struct Held {
+pub struct PlacedHold {
     /// Id of the hold.
     pub hold: HoldId,
     /// The held seats, sorted by seat and then by area.
-    pub places: Vec<PricedPlace>,
+    pub places: Vec<PricedSeat>,
     /// Expiry time, in Unix milliseconds.
     pub expires_at_ms: u64,
     /// Total price of the held seats.
@@ -664,9 +666,9 @@ pub struct Held {
 /// A seat or area admission with its price.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
-pub struct PricedPlace {
+pub struct PricedSeat {
     /// The seat or area.
-    pub place: Place,
+    pub place: SeatOrArea,
     /// Index into the layout's categories.
     pub category: u8,
     /// Index into the terms' concessions.
@@ -677,7 +679,7 @@ pub struct PricedPlace {
 
 /// A numbered seat, or one admission to a general-admission area.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-pub enum Place {
+pub enum SeatOrArea {
     /// A numbered seat.
     #[stored(since = 0)]
     Seat(SeatIndex),

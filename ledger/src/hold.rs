@@ -3,7 +3,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::command::{Holder, PricedPlace, Secret};
+use crate::command::{Holder, PricedSeat, Secret};
 use crate::ids::{OrderId, PerformanceId};
 
 /// An open hold. The record is deleted when the hold expires, is released or is booked.
@@ -17,7 +17,7 @@ pub struct Hold {
     /// Secret that gives access to the hold.
     pub secret: Secret,
     /// The held seats, sorted by seat and then by area.
-    pub places: Vec<PricedPlace>,
+    pub places: Vec<PricedSeat>,
     /// Expiry time, in Unix milliseconds. The seats are freed only when the leader's `ExpireHolds` command is
     /// applied.
     pub expires_at_ms: u64,
@@ -46,7 +46,7 @@ pub struct CustomerKey(pub u128);
 impl CustomerKey {
     /// Returns the key for an account or a guest session.
     #[must_use]
-    pub fn of_holder(holder: Holder) -> Self {
+    pub fn from_holder(holder: Holder) -> Self {
         match holder {
             Holder::Account(account) => Self::hash(b"account", &account.0.to_be_bytes()),
             Holder::Guest(session) => Self::hash(b"guest", &session.to_be_bytes()),
@@ -55,7 +55,7 @@ impl CustomerKey {
 
     /// Returns the key for an e-mail address, ignoring case and surrounding whitespace.
     #[must_use]
-    pub fn of_email(email: &str) -> Self {
+    pub fn from_email(email: &str) -> Self {
         Self::hash(b"email", email.trim().to_lowercase().as_bytes())
     }
 

@@ -8,6 +8,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+#[doc(hidden)]
+pub use crate::compat::ids::*;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// Maximum number of tickets in an order. A ticket's number must fit in the last 8 bits of its id, where 0
@@ -18,7 +20,7 @@ pub const TICKETS_PER_ORDER_MAX: usize = 200;
 pub(crate) const COUNTER_MAX: u64 = 0xff_ffff_ffff;
 
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
-const DIGITS: usize = 26;
+const ENCODED_LEN: usize = 26;
 
 /// Packs the parts of an id. `millis` is truncated to 48 bits and `counter` to 40.
 #[must_use]
@@ -83,7 +85,7 @@ macro_rules! id {
             type Err = NotAnId;
 
             fn from_str(text: &str) -> Result<Self, NotAnId> {
-                read_id(text, Self::PREFIX).map(Self).ok_or(NotAnId { prefix: Self::PREFIX })
+                parse_id(text, Self::PREFIX).map(Self).ok_or(NotAnId { prefix: Self::PREFIX })
             }
         }
 
@@ -102,9 +104,9 @@ macro_rules! id {
         impl<'de> Deserialize<'de> for $name {
             fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
                 if deserializer.is_human_readable() {
-                    deserializer.deserialize_str(Text(Self::PREFIX)).map(Self)
+                    deserializer.deserialize_str(TextIdVisitor(Self::PREFIX)).map(Self)
                 } else {
-                    deserializer.deserialize_bytes(Binary).map(Self)
+                    deserializer.deserialize_bytes(BinaryIdVisitor).map(Self)
                 }
             }
         }
@@ -126,14 +128,14 @@ id!(/** Id of an allotment: seats that a branch has the right to sell. */ Allotm
 
 /// Flag in an id's owner field. If it is set, the remaining bits are a group number instead of a venue
 /// number.
-pub const GROUP_PARTITIONS: u32 = 1 << 31;
+pub const GROUP_PARTITION_FLAG: u32 = 1 << 31;
 /// Bit offset of the till number in a till id.
 const TILL_SHIFT: u32 = 40;
 
 impl OfficeId {
     /// Returns the id of the venue's own box office, as opposed to a branch.
     #[must_use]
-    pub const fn own(venue: u32) -> Self {
+    pub const fn for_venue(venue: u32) -> Self {
         Self::from_parts(0, venue, venue as u64)
     }
 
@@ -145,14 +147,14 @@ impl OfficeId {
 
     /// Returns whether this is the venue's own box office and not a branch.
     #[must_use]
-    pub const fn is_own(self) -> bool {
-        self.0 == Self::own(self.venue()).0 && self.group().is_none()
+    pub const fn is_venue_office(self) -> bool {
+        self.0 == Self::for_venue(self.venue()).0 && self.group().is_none()
     }
 
     /// Returns the number of the group that hosts this branch, or `None` for a venue's own office.
     #[must_use]
     pub const fn group(self) -> Option<u32> {
-        self.partition().checked_sub(GROUP_PARTITIONS)
+        self.partition().checked_sub(GROUP_PARTITION_FLAG)
     }
 
     /// Returns the id of this office's till with the given number. Till numbers start at 1.
@@ -180,7 +182,7 @@ impl PerformanceId {
     /// Returns the id of the box office at the performance's venue, as opposed to a branch.
     #[must_use]
     pub const fn office(self) -> OfficeId {
-        OfficeId::own(self.partition())
+        OfficeId::for_venue(self.partition())
     }
 }
 
@@ -227,7 +229,7 @@ impl TicketId {
 }
 
 fn write_id(f: &mut fmt::Formatter<'_>, prefix: &str, bits: u128) -> fmt::Result {
-    let mut digits = [0u8; DIGITS];
+    let mut digits = [0u8; ENCODED_LEN];
     let mut rest = bits;
     for digit in digits.iter_mut().rev() {
         *digit = ALPHABET[(rest & 31) as usize];
@@ -237,9 +239,9 @@ fn write_id(f: &mut fmt::Formatter<'_>, prefix: &str, bits: u128) -> fmt::Result
     digits.iter().try_for_each(|&digit| fmt::Write::write_char(f, char::from(digit)))
 }
 
-fn read_id(text: &str, prefix: &str) -> Option<u128> {
+fn parse_id(text: &str, prefix: &str) -> Option<u128> {
     let digits = text.strip_prefix(prefix)?.as_bytes();
-    if digits.len() != DIGITS || digits[0] > b'7' {
+    if digits.len() != ENCODED_LEN || digits[0] > b'7' {
         return None;
     }
     digits.iter().try_fold(0u128, |bits, digit| {
@@ -248,9 +250,9 @@ fn read_id(text: &str, prefix: &str) -> Option<u128> {
     })
 }
 
-struct Text(&'static str);
+struct TextIdVisitor(&'static str);
 
-impl serde::de::Visitor<'_> for Text {
+impl serde::de::Visitor<'_> for TextIdVisitor {
     type Value = u128;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -258,13 +260,13 @@ impl serde::de::Visitor<'_> for Text {
     }
 
     fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<u128, E> {
-        read_id(text, self.0).ok_or_else(|| E::invalid_value(serde::de::Unexpected::Str(text), &self))
+        parse_id(text, self.0).ok_or_else(|| E::invalid_value(serde::de::Unexpected::Str(text), &self))
     }
 }
 
-struct Binary;
+struct BinaryIdVisitor;
 
-impl serde::de::Visitor<'_> for Binary {
+impl serde::de::Visitor<'_> for BinaryIdVisitor {
     type Value = u128;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

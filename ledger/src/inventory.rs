@@ -7,31 +7,33 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::broken::Broken;
 use crate::change::{SeatChange, SeatStatus};
-use crate::command::{Place, PricedPlace};
+use crate::command::{PricedSeat, SeatOrArea};
+use crate::compiled_layout::CompiledLayout;
+use crate::error::FatalError;
 use crate::ids::PerformanceId;
 use crate::layout::{SeatIndex, SeatKind};
-use crate::plan::Plan;
 use crate::record;
-use crate::tables::{self, AreaCount, BLOCK_SEATS, Header, Offer, SeatBlock, Tables};
+use crate::tables::{
+    self, AreaCount, InventoryCounts, PerformanceRecord, SEATS_PER_BLOCK, SeatBlock, Tables,
+};
 
-/// Owner of a seat: the id of a hold, order or kill, or [`NOBODY`].
-pub(crate) type Owner = u128;
+/// Owner of a seat: the id of a hold, order or kill, or [`NO_OWNER`].
+pub(crate) type SeatOwner = u128;
 
 /// The owner of a free seat.
-pub(crate) const NOBODY: Owner = 0;
+pub(crate) const NO_OWNER: SeatOwner = 0;
 
 /// The seats and areas of one performance.
 #[derive(Debug)]
 pub(crate) struct Inventory {
-    pub(crate) offer: Offer,
-    pub(crate) plan: Arc<Plan>,
+    pub(crate) offer: PerformanceRecord,
+    pub(crate) plan: Arc<CompiledLayout>,
     /// Price by category and concession.
     prices: Vec<Option<i64>>,
-    header: Header,
+    header: InventoryCounts,
     statuses: Vec<SeatStatus>,
-    owners: Vec<Owner>,
+    owners: Vec<SeatOwner>,
     /// One bit mask per row of `plan`. Bit `n` is set if the row has a run of exactly `n` adjacent vacant
     /// seats. Bit 63 stands for 63 or more.
     runs: Vec<u64>,
@@ -42,14 +44,14 @@ pub(crate) struct Inventory {
     vacant: Vec<u16>,
     /// Search start: the rows of `plan` before this index have no vacant seat.
     first_vacant_row: usize,
-    touched: Touched,
+    touched: PendingChanges,
     /// Log index of the last use, for LRU eviction.
     pub(crate) used_at: u64,
 }
 
 /// The seats and areas changed by the log entry being applied.
 #[derive(Debug, Default)]
-struct Touched {
+struct PendingChanges {
     any: bool,
     seats: BTreeSet<SeatIndex>,
     areas: BTreeSet<u16>,
@@ -63,32 +65,32 @@ impl Inventory {
     pub(crate) fn load(
         tables: &Tables<'_>,
         performance: PerformanceId,
-        offer: Offer,
-        plan: Arc<Plan>,
-    ) -> Result<Self, Broken> {
+        offer: PerformanceRecord,
+        plan: Arc<CompiledLayout>,
+    ) -> Result<Self, FatalError> {
         let seat_count = plan.seats.len();
         let mut statuses = vec![SeatStatus::Free; seat_count];
-        let mut owners = vec![NOBODY; seat_count];
+        let mut owners = vec![NO_OWNER; seat_count];
         tables::for_each_block(&*tables.seats, performance, |block, content| {
-            let first = block as usize * BLOCK_SEATS;
+            let first = block as usize * SEATS_PER_BLOCK;
             for (seat, (status, owner)) in (first..).zip(content.seats) {
                 if let (Some(known), Some(holder)) = (statuses.get_mut(seat), owners.get_mut(seat)) {
                     (*known, *holder) = (status, owner);
                 } else if status != SeatStatus::Free {
-                    return Err(Broken::contradiction(format!(
+                    return Err(FatalError::contradiction(format!(
                         "{performance} has no seat {seat}, but it is sold"
                     )));
                 }
             }
             Ok(())
         })?;
-        let header: Option<Header> = tables::record_of(&*tables.headers, performance.0)?;
+        let header: Option<InventoryCounts> = tables::read_record(&*tables.headers, performance.0)?;
         let header = header
-            .ok_or_else(|| Broken::contradiction(format!("the counts of {performance} are missing")))?;
-        let counted = Header::of(&plan, &statuses);
+            .ok_or_else(|| FatalError::contradiction(format!("the counts of {performance} are missing")))?;
+        let counted = InventoryCounts::from_statuses(&plan, &statuses);
         if header.seats != counted.seats {
             let (counts, found) = (header.seats, counted.seats);
-            return Err(Broken::contradiction(format!(
+            return Err(FatalError::contradiction(format!(
                 "{performance} counts {counts:?} seats by status, and has {found:?}"
             )));
         }
@@ -104,10 +106,10 @@ impl Inventory {
             vacant: vec![0; rows],
             first_vacant_row: 0,
             plan,
-            touched: Touched::default(),
+            touched: PendingChanges::default(),
             used_at: 0,
         };
-        (0..rows).for_each(|row| inventory.measure(row));
+        (0..rows).for_each(|row| inventory.recount_row(row));
         Ok(inventory)
     }
 
@@ -124,7 +126,7 @@ impl Inventory {
         self.statuses.get(seat as usize).copied()
     }
 
-    pub(crate) fn owner(&self, seat: SeatIndex) -> Option<Owner> {
+    pub(crate) fn owner(&self, seat: SeatIndex) -> Option<SeatOwner> {
         self.owners.get(seat as usize).copied()
     }
 
@@ -140,7 +142,7 @@ impl Inventory {
     }
 
     /// Returns the remaining capacity of an area.
-    pub(crate) fn area_free(&self, area: u16) -> u32 {
+    pub(crate) fn area_capacity_left(&self, area: u16) -> u32 {
         self.header.areas[usize::from(area)].free()
     }
 
@@ -150,11 +152,11 @@ impl Inventory {
 
     /// Returns one bit mask per row. Bit `n` is set if the row has a run of exactly `n` adjacent vacant
     /// seats.
-    pub(crate) fn runs(&self) -> &[u64] {
+    pub(crate) fn vacant_run_masks(&self) -> &[u64] {
         &self.runs
     }
 
-    pub(crate) fn clear_runs_in_row(&self, row: usize) -> u64 {
+    pub(crate) fn clear_view_run_mask(&self, row: usize) -> u64 {
         self.clear_runs[row]
     }
 
@@ -167,58 +169,60 @@ impl Inventory {
     }
 
     /// Returns the seats that are not free, with status and owner, in index order.
-    pub(crate) fn taken(&self) -> impl Iterator<Item = (SeatIndex, SeatStatus, Owner)> + '_ {
+    pub(crate) fn taken_seats(&self) -> impl Iterator<Item = (SeatIndex, SeatStatus, SeatOwner)> + '_ {
         let seats = (0..).zip(&self.statuses).zip(&self.owners);
         seats.filter(|((_seat, status), _owner)| **status != SeatStatus::Free).map(|((s, t), o)| (s, *t, *o))
     }
 
     /// Marks the performance as changed, so that its sequence number advances and views refresh.
-    pub(crate) const fn touch(&mut self) {
+    pub(crate) const fn mark_changed(&mut self) {
         self.touched.any = true;
     }
 
     /// Replaces the terms and status, and rebuilds the price list.
-    pub(crate) fn set_offer(&mut self, offer: Offer) {
+    pub(crate) fn set_performance(&mut self, offer: PerformanceRecord) {
         self.prices = price_list(&offer, &self.plan);
         self.offer = offer;
-        self.touch();
+        self.mark_changed();
     }
 
     /// Returns whether any seat or area admission is held, booked or killed.
     pub(crate) fn is_in_use(&self) -> bool {
-        self.taken().next().is_some() || self.header.areas.iter().any(|count| count.taken() > 0)
+        self.taken_seats().next().is_some() || self.header.areas.iter().any(|count| count.taken() > 0)
     }
 
     /// Replaces the layout. Every taken seat and occupied area must keep its index in the new plan. Call
-    /// [`set_offer`](Self::set_offer) afterwards.
-    pub(crate) fn set_plan(&mut self, plan: Arc<Plan>) {
+    /// [`set_performance`](Self::set_performance) afterwards.
+    pub(crate) fn set_layout(&mut self, plan: Arc<CompiledLayout>) {
         self.statuses.resize(plan.seats.len(), SeatStatus::Free);
-        self.owners.resize(plan.seats.len(), NOBODY);
-        self.header.fit(&plan, &self.statuses);
+        self.owners.resize(plan.seats.len(), NO_OWNER);
+        self.header.recount(&plan, &self.statuses);
         self.runs = vec![0; plan.rows.len()];
         self.clear_runs = vec![0; plan.rows.len()];
         self.vacant = vec![0; plan.rows.len()];
         self.first_vacant_row = 0;
         self.plan = plan;
-        (0..self.plan.rows.len()).for_each(|row| self.measure(row));
+        (0..self.plan.rows.len()).for_each(|row| self.recount_row(row));
     }
 
     /// Changes the status and owner of `places`. Fails if a seat is not currently in the `from` state.
-    pub(crate) fn pass(
+    pub(crate) fn transition_seats(
         &mut self,
-        places: impl IntoIterator<Item = Place>,
-        from: (SeatStatus, Owner),
-        to: (SeatStatus, Owner),
-    ) -> Result<(), Broken> {
-        self.touch();
+        places: impl IntoIterator<Item = SeatOrArea>,
+        from: (SeatStatus, SeatOwner),
+        to: (SeatStatus, SeatOwner),
+    ) -> Result<(), FatalError> {
+        self.mark_changed();
         let mut row = None;
         for place in places {
             match place {
-                Place::Seat(seat) => {
+                SeatOrArea::Seat(seat) => {
                     let index = seat as usize;
                     if (self.statuses[index], self.owners[index]) != from {
                         let is = (self.statuses[index], self.owners[index]);
-                        return Err(Broken::contradiction(format!("seat {seat} is {is:?}, not {from:?}")));
+                        return Err(FatalError::contradiction(format!(
+                            "seat {seat} is {is:?}, not {from:?}"
+                        )));
                     }
                     (self.statuses[index], self.owners[index]) = to;
                     self.header.seats[from.0 as usize] -= 1;
@@ -227,43 +231,43 @@ impl Inventory {
                     // Seats arrive sorted, so each row is recounted only once.
                     let of = self.plan.row_of[index] as usize;
                     if let Some(done) = row.replace(of).filter(|done| *done != of) {
-                        self.measure(done);
+                        self.recount_row(done);
                     }
                 }
-                Place::Area(area) => {
+                SeatOrArea::Area(area) => {
                     let count = &mut self.header.areas[usize::from(area)];
-                    shift_count(count, from.0, to.0)?;
+                    move_area_admission(count, from.0, to.0)?;
                     self.touched.areas.insert(area);
                 }
             }
         }
         if let Some(last) = row {
-            self.measure(last);
+            self.recount_row(last);
         }
         Ok(())
     }
 
     /// Returns whether all of `places` are available. Admissions to the same area must fit its remaining
     /// capacity together.
-    pub(crate) fn are_free(&self, places: &[PricedPlace]) -> bool {
+    pub(crate) fn are_free(&self, places: &[PricedSeat]) -> bool {
         let seats_free = places.iter().all(|place| match place.place {
-            Place::Seat(seat) => self.status(seat) == Some(SeatStatus::Free),
-            Place::Area(area) => usize::from(area) < self.plan.areas.len(),
+            SeatOrArea::Seat(seat) => self.status(seat) == Some(SeatStatus::Free),
+            SeatOrArea::Area(area) => usize::from(area) < self.plan.areas.len(),
         });
-        let in_area = |area| places.iter().filter(|place| place.place == Place::Area(area)).count();
+        let in_area = |area| places.iter().filter(|place| place.place == SeatOrArea::Area(area)).count();
         seats_free
             && places.iter().all(|place| match place.place {
-                Place::Seat(_) => true,
-                Place::Area(area) => in_area(area) <= self.area_free(area) as usize,
+                SeatOrArea::Seat(_) => true,
+                SeatOrArea::Area(area) => in_area(area) <= self.area_capacity_left(area) as usize,
             })
     }
 
     /// Writes the current entry's changes to the tables and returns the change event, if any.
-    pub(crate) fn store(
+    pub(crate) fn write_changes(
         &mut self,
         tables: &mut Tables<'_>,
         performance: PerformanceId,
-    ) -> Result<Option<SeatChange>, Broken> {
+    ) -> Result<Option<SeatChange>, FatalError> {
         if !self.touched.any {
             return Ok(None);
         }
@@ -271,9 +275,9 @@ impl Inventory {
         self.header.seq += 1;
         let mut written = None;
         for seat in &touched.seats {
-            let block = *seat as usize / BLOCK_SEATS;
+            let block = *seat as usize / SEATS_PER_BLOCK;
             if written.replace(block) != Some(block) {
-                let bytes = self.block(block).encode();
+                let bytes = self.seat_block(block).encode();
                 tables.seats.insert(&tables::block_key(performance, block as u32), bytes.as_slice())?;
             }
         }
@@ -288,14 +292,14 @@ impl Inventory {
                 .areas
                 .iter()
                 .filter(|area| usize::from(**area) < self.plan.areas.len())
-                .map(|area| (*area, self.area_free(*area)))
+                .map(|area| (*area, self.area_capacity_left(*area)))
                 .collect(),
         }))
     }
 
-    fn block(&self, block: usize) -> SeatBlock {
-        let first = (block * BLOCK_SEATS).min(self.statuses.len());
-        let end = (first + BLOCK_SEATS).min(self.statuses.len());
+    fn seat_block(&self, block: usize) -> SeatBlock {
+        let first = (block * SEATS_PER_BLOCK).min(self.statuses.len());
+        let end = (first + SEATS_PER_BLOCK).min(self.statuses.len());
         let mut content = SeatBlock::FREE;
         let seats = self.statuses[first..end].iter().zip(&self.owners[first..end]);
         for (slot, (status, owner)) in content.seats.iter_mut().zip(seats) {
@@ -305,11 +309,11 @@ impl Inventory {
     }
 
     /// Recomputes a row's vacant seat count and run lengths.
-    fn measure(&mut self, position: usize) {
-        let (lengths, vacant) = self.runs_of(position, |seat| self.is_vacant(seat));
+    fn recount_row(&mut self, position: usize) {
+        let (lengths, vacant) = self.scan_row_runs(position, |seat| self.is_vacant(seat));
         if self.plan.has_restricted {
             let is_clear = |seat| self.is_vacant(seat) && !self.plan.seats[seat as usize].is_restricted;
-            let (clear, _count) = self.runs_of(position, is_clear);
+            let (clear, _count) = self.scan_row_runs(position, is_clear);
             self.clear_runs[position] = clear;
         }
         self.runs[position] = lengths;
@@ -324,7 +328,7 @@ impl Inventory {
 
     /// Scans a row for seats that satisfy `is_open`. Returns a bit mask of the lengths of their adjacent
     /// runs, and the number of those seats.
-    fn runs_of(&self, position: usize, is_open: impl Fn(SeatIndex) -> bool) -> (u64, u16) {
+    fn scan_row_runs(&self, position: usize, is_open: impl Fn(SeatIndex) -> bool) -> (u64, u16) {
         let row = self.plan.rows[position];
         let (mut lengths, mut run, mut open) = (0u64, 0u32, 0u16);
         let close = |lengths: &mut u64, run: u32| {
@@ -348,16 +352,16 @@ impl Inventory {
     }
 }
 
-impl Header {
+impl InventoryCounts {
     /// Builds the counts for a plan with these seat statuses and empty areas.
-    pub(crate) fn of(plan: &Plan, statuses: &[SeatStatus]) -> Self {
+    pub(crate) fn from_statuses(plan: &CompiledLayout, statuses: &[SeatStatus]) -> Self {
         let mut header = Self::default();
-        header.fit(plan, statuses);
+        header.recount(plan, statuses);
         header
     }
 
     /// Copies the area capacities from `plan` and recounts the seats.
-    fn fit(&mut self, plan: &Plan, statuses: &[SeatStatus]) {
+    fn recount(&mut self, plan: &CompiledLayout, statuses: &[SeatStatus]) {
         self.areas.resize(plan.areas.len(), AreaCount::default());
         for (count, area) in self.areas.iter_mut().zip(&plan.areas) {
             count.capacity = area.capacity;
@@ -367,7 +371,7 @@ impl Header {
     }
 }
 
-fn price_list(offer: &Offer, plan: &Plan) -> Vec<Option<i64>> {
+fn price_list(offer: &PerformanceRecord, plan: &CompiledLayout) -> Vec<Option<i64>> {
     let concessions = offer.terms.concessions.len();
     let mut prices = vec![None; usize::from(plan.categories) * concessions];
     for price in &offer.terms.prices {
@@ -380,10 +384,11 @@ fn price_list(offer: &Offer, plan: &Plan) -> Vec<Option<i64>> {
     prices
 }
 
-fn shift_count(count: &mut AreaCount, from: SeatStatus, to: SeatStatus) -> Result<(), Broken> {
+fn move_area_admission(count: &mut AreaCount, from: SeatStatus, to: SeatStatus) -> Result<(), FatalError> {
     let taken = |number: &mut u32| {
-        *number = number.checked_sub(1).ok_or_else(|| Broken::contradiction("an area counts below zero"))?;
-        Ok::<_, Broken>(())
+        *number =
+            number.checked_sub(1).ok_or_else(|| FatalError::contradiction("an area counts below zero"))?;
+        Ok::<_, FatalError>(())
     };
     match from {
         SeatStatus::Held => taken(&mut count.held)?,

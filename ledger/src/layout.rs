@@ -4,6 +4,8 @@
 //! order, so a performance's seats fit in an array and adjacent seats have adjacent indices. Seat coordinates
 //! and appearance belong to the catalog.
 
+#[doc(hidden)]
+pub use crate::compat::layout::*;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -31,13 +33,13 @@ pub struct Layout {
     /// View data that ranks seats more precisely than row rank does. Omitted from the encoding when absent.
     #[stored(since = 8)]
     #[serde(default)]
-    pub sight: Option<Sight>,
+    pub sight: Option<Sightlines>,
 }
 
 /// Quality of the view from each seat.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 2)]
-pub struct Sight {
+pub struct Sightlines {
     /// Squared distance of each seat from the hall's focal point, in any consistent unit. Empty if the hall
     /// has no focal point.
     pub remoteness: Vec<u32>,

@@ -35,7 +35,7 @@
 //!
 //! 1. Basic types: [`ids`], [`money`], [`layout`], [`terms`].
 //! 2. The public interface: [`command`], [`refusal`], [`hold`], [`order`], [`change`], [`limits`],
-//!    [`turnover`], [`calls`].
+//!    [`sales_totals`], [`gateway_calls`].
 //! 3. Storage: `tables`, the [`record`] encoding and the [`journal`].
 //! 4. Seat selection: `plan` (a compiled layout), `inventory` (a performance's seats in memory) and `best`.
 //! 5. The business rules in `apply`, and the [`audit`], which verifies their results independently.
@@ -53,13 +53,16 @@
 
 mod apply;
 pub mod audit;
-mod best;
+mod best_available;
 mod booking_number;
-mod broken;
-pub mod calls;
+mod cache;
 pub mod change;
 pub mod command;
-pub mod halls;
+mod compat;
+mod compiled_layout;
+mod error;
+pub mod gateway_calls;
+pub mod hall_schedule;
 pub mod hold;
 pub mod ids;
 mod inventory;
@@ -67,26 +70,26 @@ pub mod journal;
 pub mod layout;
 pub mod levels;
 pub mod limits;
-mod memory;
+mod log_position;
 pub mod migration;
 pub mod money;
 pub mod office;
 pub mod order;
-mod plan;
-mod position;
 pub mod read;
 pub mod record;
 pub mod refusal;
+pub mod sales_totals;
 mod tables;
 pub mod terms;
-pub mod turnover;
 mod visitor;
 
+#[doc(hidden)]
+pub use crate::compat::*;
 pub use apply::{Ledger, LedgerEntry, Options};
 pub use booking_number::{BookingNumber, NotABookingNumber};
-pub use broken::Broken;
 pub use change::Change;
-pub use command::{Answer, Command, Key, Outcome, Request};
+pub use command::{Answer, Command, Outcome, Request, RequestKey};
+pub use error::FatalError;
 pub use hold::Hold;
 pub use ids::{
     AccountId, AllotmentId, ConversationId, EventId, HallId, HoldId, OfficeId, OrderId, PerformanceId,
@@ -95,10 +98,10 @@ pub use ids::{
 pub use journal::Journal;
 pub use layout::Layout;
 pub use limits::Limits;
+pub use log_position::LogPosition;
 pub use marquee_schema::Level;
 pub use money::{Currency, Money};
 pub use order::Order;
-pub use position::Position;
 pub use refusal::Refusal;
-pub use turnover::Turnover;
+pub use sales_totals::SalesTotals;
 pub use visitor::TableVisitor;

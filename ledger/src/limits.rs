@@ -9,7 +9,7 @@ use redb::{ReadTransaction, ReadableTable, TableDefinition, TableError, TableHan
 use serde::Deserialize;
 
 use crate::apply::Options;
-use crate::broken::Broken;
+use crate::error::FatalError;
 use crate::ids::TICKETS_PER_ORDER_MAX;
 use crate::record;
 
@@ -32,18 +32,18 @@ pub struct Limits {
     pub ahead_ms: u64,
 }
 
-const PLACES: std::ops::RangeInclusive<u32> = 1..=1_000;
+const SEATS_PER_HOLD_RANGE: std::ops::RangeInclusive<u32> = 1..=1_000;
 
 impl Limits {
     /// Returns the validation error, if the limits are invalid.
-    pub(crate) fn mistake(self) -> Option<String> {
-        if !PLACES.contains(&self.places_per_hold_max) {
+    pub(crate) fn validation_error(self) -> Option<String> {
+        if !SEATS_PER_HOLD_RANGE.contains(&self.places_per_hold_max) {
             return Some("a hold can have from 1 to 1000 places".to_owned());
         }
         (self.keys_max < 2).then(|| "at least 2 keys are to be remembered".to_owned())
     }
 
-    pub(crate) fn places_max(self) -> u32 {
+    pub(crate) fn max_seats_per_hold(self) -> u32 {
         self.places_per_hold_max.min(TICKETS_PER_ORDER_MAX as u32)
     }
 }
@@ -60,32 +60,35 @@ impl From<Options> for Limits {
 }
 
 /// Returns the definition of the single-row table that stores the limits.
-pub(crate) const fn definition(table: &str) -> TableDefinition<'_, (), &'static [u8]> {
+pub(crate) const fn table_definition(table: &str) -> TableDefinition<'_, (), &'static [u8]> {
     TableDefinition::new(table)
 }
 
 /// Reads the stored limits in a write transaction. The table does not exist until limits are first set, and
 /// this does not create it.
-pub(crate) fn set_in(state: &WriteTransaction, table: &str) -> Result<Option<Limits>, Broken> {
+pub(crate) fn read_in_transaction(
+    state: &WriteTransaction,
+    table: &str,
+) -> Result<Option<Limits>, FatalError> {
     if !state.list_tables()?.any(|known| known.name() == table) {
         return Ok(None);
     }
-    only_row(&state.open_table(definition(table))?)
+    decode_single_row(&state.open_table(table_definition(table))?)
 }
 
 /// Reads the stored limits from a snapshot.
-pub(crate) fn set_at(state: &ReadTransaction, table: &str) -> Result<Option<Limits>, Broken> {
-    match state.open_table(definition(table)) {
+pub(crate) fn read_from_snapshot(state: &ReadTransaction, table: &str) -> Result<Option<Limits>, FatalError> {
+    match state.open_table(table_definition(table)) {
         Err(TableError::TableDoesNotExist(_)) => Ok(None),
-        table => only_row(&table?),
+        table => decode_single_row(&table?),
     }
 }
 
-pub(crate) fn write(state: &WriteTransaction, table: &str, limits: Limits) -> Result<(), Broken> {
-    state.open_table(definition(table))?.insert((), record::encode(&limits).as_slice())?;
+pub(crate) fn write(state: &WriteTransaction, table: &str, limits: Limits) -> Result<(), FatalError> {
+    state.open_table(table_definition(table))?.insert((), record::encode(&limits).as_slice())?;
     Ok(())
 }
 
-fn only_row(table: &impl ReadableTable<(), &'static [u8]>) -> Result<Option<Limits>, Broken> {
+fn decode_single_row(table: &impl ReadableTable<(), &'static [u8]>) -> Result<Option<Limits>, FatalError> {
     table.get(())?.map(|bytes| record::decode(bytes.value())).transpose()
 }

@@ -4,6 +4,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+#[doc(hidden)]
+pub use crate::compat::money::*;
 use marquee_schema::Stored;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -83,7 +85,7 @@ pub struct Money {
 
 /// The accounts of an order's double-entry bookkeeping. Debits are positive, and each posting sums to zero.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
-pub enum Account {
+pub enum PostingAccount {
     /// Funds that the payment gateway holds for the seller.
     #[stored(since = 0)]
     Gateway,

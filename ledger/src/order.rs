@@ -6,12 +6,14 @@
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
-use crate::command::{PaymentChoice, PricedPlace, Secret};
+use crate::command::{PaymentChoice, PricedSeat, Secret};
+#[doc(hidden)]
+pub use crate::compat::order::*;
 use crate::hold::CustomerKey;
 use crate::ids::{AccountId, EventId, HoldId, OrderId, PerformanceId};
 use crate::levels;
-use crate::money::{Account, Currency};
-use crate::office::till::COUNTER;
+use crate::money::{Currency, PostingAccount};
+use crate::office::till::COUNTER_GATEWAY;
 use crate::terms::RefundPolicy;
 
 /// A buyer or ticket holder.
@@ -91,7 +93,7 @@ pub struct Order {
 /// Returns the feature level that a payment method requires. An order paid at a till requires the level that
 /// introduced box offices, although it uses no field added at that level.
 fn level_of_counter_payment(choice: &PaymentChoice) -> Level {
-    if choice.gateway == COUNTER { levels::OFFICES } else { Level::FIRST }
+    if choice.gateway == COUNTER_GATEWAY { levels::OFFICES } else { Level::FIRST }
 }
 
 /// Lifecycle status of an order.
@@ -153,7 +155,7 @@ pub enum PaymentStatus {
 #[stored(since = 0, fields = 5)]
 pub struct Ticket {
     /// The seat or area, with its price.
-    pub place: PricedPlace,
+    pub place: PricedSeat,
     /// Current status of the ticket.
     pub status: TicketStatus,
     /// Version of the ticket's code. It increments when a transfer is offered, accepted or cancelled, and
@@ -163,7 +165,7 @@ pub struct Ticket {
     pub offered: Option<Buyer>,
     /// The completed transfer, if the current holder is not the buyer.
     #[serde(default)]
-    pub gift: Option<Gift>,
+    pub gift: Option<TicketTransfer>,
     /// Records that the buyer will attend although the performance was rescheduled. Holds the time of that
     /// rescheduling (its `bought_before_ms`), or 0 if the buyer has not confirmed. Requires feature level 6.
     #[stored(since = 6)]
@@ -174,7 +176,7 @@ pub struct Ticket {
 /// A completed ticket transfer.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub struct Gift {
+pub struct TicketTransfer {
     /// The current ticket holder.
     pub holder: Buyer,
     /// Secret that gives a guest holder access to the ticket.
@@ -244,17 +246,19 @@ pub enum RefundStatus {
         /// The gateway's id for the refund or dispute.
         name: String,
         /// Current state of the refund or dispute.
-        act: GatewayAct,
+        act: GatewayRefundState,
     },
 }
 
 impl RefundStatus {
     /// Returns whether the buyer has received the money.
     #[must_use]
-    pub const fn is_paid_back(&self) -> bool {
+    pub const fn is_refunded(&self) -> bool {
         match self {
             Self::Settled => true,
-            Self::AtGateway { act, .. } => matches!(act, GatewayAct::Refunded | GatewayAct::DisputeLost),
+            Self::AtGateway { act, .. } => {
+                matches!(act, GatewayRefundState::Refunded | GatewayRefundState::DisputeLost)
+            }
             Self::Requested | Self::Failed { .. } => false,
         }
     }
@@ -262,13 +266,16 @@ impl RefundStatus {
     /// Returns whether this is an open dispute or one that the seller lost.
     #[must_use]
     pub const fn is_dispute(&self) -> bool {
-        matches!(self, Self::AtGateway { act: GatewayAct::Disputed | GatewayAct::DisputeLost, .. })
+        matches!(
+            self,
+            Self::AtGateway { act: GatewayRefundState::Disputed | GatewayRefundState::DisputeLost, .. }
+        )
     }
 }
 
 /// State of a refund or dispute that originated at the gateway.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-pub enum GatewayAct {
+pub enum GatewayRefundState {
     /// The refund succeeded.
     #[stored(since = 5)]
     Refunded,
@@ -293,20 +300,20 @@ pub struct Posting {
     /// Time of the posting, in Unix milliseconds.
     pub at_ms: u64,
     /// Change to each account, in minor units. The lines sum to zero.
-    pub lines: Vec<(Account, i64)>,
+    pub lines: Vec<(PostingAccount, i64)>,
     /// Audit remark for an action that moved no money. If it is set, `lines` is empty. Requires feature level
     /// 6.
     #[stored(since = 6)]
     #[serde(default)]
-    pub remark: Option<Remark>,
+    pub remark: Option<AuditRemark>,
 }
 
 /// An audit remark: an action taken on an order, with its reason and actor.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 3)]
-pub struct Remark {
+pub struct AuditRemark {
     /// The action taken.
-    pub deed: Deed,
+    pub deed: OrderAction,
     /// Free-text reason for the action.
     pub reason: String,
     /// The acting account, if it was a user other than the buyer.
@@ -315,7 +322,7 @@ pub struct Remark {
 
 /// An action on an order that moves no money.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-pub enum Deed {
+pub enum OrderAction {
     /// Tickets were cancelled without a refund.
     #[stored(since = 6, fields = 1)]
     Cancelled {
@@ -334,15 +341,15 @@ impl Order {
     /// Returns whether the order was paid at a box office, so that only a till can refund it.
     #[must_use]
     pub fn is_paid_at_counter(&self) -> bool {
-        self.choice.gateway == COUNTER
+        self.choice.gateway == COUNTER_GATEWAY
     }
 
     /// Returns the amount in minor units that a till pays out for returned tickets worth `price`, including
     /// any refund already owed. Returns 0 for an order paid online.
     #[must_use]
-    pub fn back_at_counter(&self, price: i64) -> i64 {
+    pub fn counter_refund_amount(&self, price: i64) -> i64 {
         if self.is_paid_at_counter() {
-            price.min(self.refundable()).max(0) - self.balance(Account::Owed)
+            price.min(self.refundable()).max(0) - self.balance(PostingAccount::Owed)
         } else {
             0
         }
@@ -358,23 +365,23 @@ impl Order {
     #[must_use]
     pub fn is_charged_back(&self) -> bool {
         let is_lost = |refund: &Refund| {
-            matches!(refund.status, RefundStatus::AtGateway { act: GatewayAct::DisputeLost, .. })
+            matches!(refund.status, RefundStatus::AtGateway { act: GatewayRefundState::DisputeLost, .. })
         };
         self.refunds.iter().any(is_lost)
     }
 
     /// Returns the order's audit remarks with their timestamps.
-    pub fn remarks(&self) -> impl Iterator<Item = (u64, &Remark)> {
+    pub fn remarks(&self) -> impl Iterator<Item = (u64, &AuditRemark)> {
         self.postings.iter().filter_map(|posting| Some((posting.at_ms, posting.remark.as_ref()?)))
     }
 
     /// Returns the secret that the order was placed with. It identifies the purchase even if the order id or
     /// the buyer has changed.
     #[must_use]
-    pub fn first_secret(&self) -> Secret {
+    pub fn original_secret(&self) -> Secret {
         let former = self.remarks().find_map(|(_at_ms, remark)| match remark.deed {
-            Deed::BuyerChanged { former } => Some(former),
-            Deed::Cancelled { .. } => None,
+            OrderAction::BuyerChanged { former } => Some(former),
+            OrderAction::Cancelled { .. } => None,
         });
         former.unwrap_or(self.secret)
     }
@@ -382,13 +389,13 @@ impl Order {
     /// Returns whether two records describe the same purchase.
     #[must_use]
     pub fn is_same_purchase(&self, other: &Self) -> bool {
-        self.secret == other.secret || self.first_secret() == other.first_secret()
+        self.secret == other.secret || self.original_secret() == other.original_secret()
     }
 
     /// Returns whether this order claims or has consumed its hold. A declined or expired order gives up that
     /// claim.
     #[must_use]
-    pub const fn has_its_hold(&self) -> bool {
+    pub const fn claims_hold(&self) -> bool {
         match self.status {
             OrderStatus::AwaitingPayment
             | OrderStatus::Booked
@@ -407,7 +414,7 @@ impl Order {
 
     /// Returns the tickets that `account` holds, with their indices: those it bought and has not transferred,
     /// and those it received. A ticket with a pending transfer still belongs to the sender.
-    pub fn tickets_of(&self, account: AccountId) -> impl Iterator<Item = (usize, &Ticket)> {
+    pub fn tickets_held_by(&self, account: AccountId) -> impl Iterator<Item = (usize, &Ticket)> {
         let tickets = self.tickets.iter().enumerate();
         tickets.filter(move |(_index, ticket)| self.holder(ticket).account == Some(account))
     }
@@ -415,13 +422,13 @@ impl Order {
     /// Returns the capture posting, which is the first one that moves money. In a restored order, remarks may
     /// precede it.
     #[must_use]
-    pub fn capture(&self) -> Option<&Posting> {
+    pub fn capture_posting(&self) -> Option<&Posting> {
         self.postings.iter().find(|posting| posting.remark.is_none())
     }
 
     /// Returns the balance of `account` over all postings, in minor units.
     #[must_use]
-    pub fn balance(&self, account: Account) -> i64 {
+    pub fn balance(&self, account: PostingAccount) -> i64 {
         self.postings
             .iter()
             .flat_map(|posting| &posting.lines)
@@ -434,20 +441,21 @@ impl Order {
     /// pending refunds.
     #[must_use]
     pub fn refundable(&self) -> i64 {
-        self.balance(Account::Gateway) + self.balance(Account::Owed)
+        self.balance(PostingAccount::Gateway) + self.balance(PostingAccount::Owed)
     }
 
     /// Returns the refund share to show the buyer at `now_ms`, in basis points. The actual refund is computed
     /// when the cancellation is applied.
     #[must_use]
-    pub const fn share_at(&self, now_ms: u64) -> u16 {
+    pub const fn refund_share_at(&self, now_ms: u64) -> u16 {
         if now_ms < self.whole_until_ms { 10_000 } else { self.refund_policy.share_basis_points }
     }
 
     /// Returns the part of `price` that the buyer would be refunded at `now_ms`.
     #[must_use]
-    pub fn back_of(&self, price: i64, now_ms: u64) -> i64 {
-        RefundPolicy { share_basis_points: self.share_at(now_ms), ..self.refund_policy }.share_of(price)
+    pub fn refund_for_price(&self, price: i64, now_ms: u64) -> i64 {
+        RefundPolicy { share_basis_points: self.refund_share_at(now_ms), ..self.refund_policy }
+            .refunded_amount(price)
     }
 
     /// Returns the valid tickets with their indices.
@@ -457,7 +465,7 @@ impl Order {
 
     /// Returns whether the order occupies its seats, so that its tickets count toward the ticket limit.
     #[must_use]
-    pub const fn is_live(&self) -> bool {
+    pub const fn occupies_seats(&self) -> bool {
         match self.status {
             OrderStatus::AwaitingPayment | OrderStatus::Booked => true,
             OrderStatus::Lapsed
@@ -471,13 +479,13 @@ impl Order {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::Place;
+    use crate::command::SeatOrArea;
     use crate::record;
 
     /// The old ticket encoding, from when transfers needed no acceptance.
     #[derive(serde::Serialize)]
-    struct Before {
-        place: PricedPlace,
+    struct LegacyTicket {
+        place: PricedSeat,
         status: TicketStatus,
         serial: u32,
         holder: Option<Buyer>,
@@ -485,14 +493,14 @@ mod tests {
 
     #[test]
     fn legacy_transferred_ticket_decodes_as_a_pending_offer() {
-        let place = PricedPlace { place: Place::Area(0), category: 0, concession: 0, price: 100 };
+        let place = PricedSeat { place: SeatOrArea::Area(0), category: 0, concession: 0, price: 100 };
         let bob = Buyer {
             account: None,
             email: "bob@example.org".to_owned(),
             name: "Bob".to_owned(),
             language: String::new(),
         };
-        let kept = Before { place, status: TicketStatus::Valid, serial: 1, holder: Some(bob.clone()) };
+        let kept = LegacyTicket { place, status: TicketStatus::Valid, serial: 1, holder: Some(bob.clone()) };
         let read: Ticket = record::decode(&record::encode(&kept)).unwrap();
         let offered = Ticket {
             place,

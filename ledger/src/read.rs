@@ -10,9 +10,11 @@ use std::sync::OnceLock;
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, ReadableTableMetadata, TableError};
 
 use crate::booking_number::BookingNumber;
-use crate::broken::Broken;
-use crate::calls::Call;
-use crate::change::{SeatStatus, Task};
+use crate::change::{OutboxTask, SeatStatus};
+#[doc(hidden)]
+pub use crate::compat::read::*;
+use crate::error::FatalError;
+use crate::gateway_calls::GatewayCall;
 use crate::hold::Hold;
 use crate::ids::{AllotmentId, HallId, HoldId, OrderId, PerformanceId};
 use crate::journal::{self, ChainLink};
@@ -20,25 +22,26 @@ use crate::layout::{Layout, SeatIndex};
 use crate::limits::{self, Limits};
 use crate::order::Order;
 use crate::record;
+use crate::sales_totals::{self, SalesTotals};
 use crate::tables::{
-    self, BLOCK_SEATS, Header, IdKey, Kill, Names, Offer, PairKey, id_key, order_key, split_pair,
+    self, IdKey, InventoryCounts, KillRecord, PairKey, PerformanceRecord, SEATS_PER_BLOCK, TableNames,
+    id_key, order_key, split_pair,
 };
 use crate::terms::{PerformanceStatus, Terms};
-use crate::turnover::{self, Turnover};
 
 /// Maximum number of outbox tasks scanned to find one that is not a notification.
-const TASKS_LOOKED: usize = 100;
+const MAX_TASKS_SCANNED: usize = 100;
 /// Maximum number of orders scanned when the binary search for a booking number fails.
-const NUMBERS_LOOKED: usize = 100_000;
+const BOOKING_NUMBER_SCAN_LIMIT: usize = 100_000;
 
 /// A read-only view of a ledger's tables in one snapshot.
 pub struct Reader<'t> {
     pub(crate) state: &'t ReadTransaction,
-    pub(crate) names: Names,
-    turnovers: OnceLock<Option<Turnovers>>,
+    pub(crate) names: TableNames,
+    turnovers: OnceLock<Option<SalesTotalsTable>>,
 }
 
-type Turnovers = ReadOnlyTable<&'static IdKey, &'static [u8]>;
+type SalesTotalsTable = ReadOnlyTable<&'static IdKey, &'static [u8]>;
 
 /// Current sales state of a performance.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -63,7 +66,7 @@ pub struct Performance {
 
 /// Record counts of a ledger.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Counts {
+pub struct RecordCounts {
     /// Open holds.
     pub holds: u64,
     /// Orders of any status.
@@ -127,16 +130,16 @@ impl SeatCounts {
 }
 
 /// Maximum number of orders scanned to find a hold's order. A full scan takes a few milliseconds.
-const ORDERS_LOOKED_MAX: usize = 3_000;
+const HOLD_ORDER_SCAN_LIMIT: usize = 3_000;
 
 impl<'t> Reader<'t> {
     /// Opens the ledger whose tables are in `namespace`.
     ///
     /// # Errors
     /// Fails on a storage error or if no ledger exists in that namespace.
-    pub fn open(state: &'t ReadTransaction, namespace: &str) -> Result<Self, Broken> {
-        let names = Names::new(namespace);
-        state.open_table(names.offers())?;
+    pub fn open(state: &'t ReadTransaction, namespace: &str) -> Result<Self, FatalError> {
+        let names = TableNames::new(namespace);
+        state.open_table(names.performances_table())?;
         Ok(Self { state, names, turnovers: OnceLock::new() })
     }
 
@@ -148,9 +151,9 @@ impl<'t> Reader<'t> {
         state: &'t ReadTransaction,
         namespace: &str,
         name: impl Fn(&str) -> String,
-    ) -> Result<Self, Broken> {
-        let names = Names::new(namespace).renamed(name);
-        state.open_table(names.offers())?;
+    ) -> Result<Self, FatalError> {
+        let names = TableNames::new(namespace).renamed(name);
+        state.open_table(names.performances_table())?;
         Ok(Self { state, names, turnovers: OnceLock::new() })
     }
 
@@ -158,7 +161,7 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn orders_since(&self, index: u64) -> Result<Vec<Order>, Broken> {
+    pub fn orders_since(&self, index: u64) -> Result<Vec<Order>, FatalError> {
         let table = self.state.open_table(self.names.orders())?;
         let mut orders = Vec::new();
         for row in table.iter()? {
@@ -174,8 +177,8 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn limits(&self) -> Result<Option<Limits>, Broken> {
-        limits::set_at(self.state, &self.names.limits)
+    pub fn limits(&self) -> Result<Option<Limits>, FatalError> {
+        limits::read_from_snapshot(self.state, &self.names.limits)
     }
 
     /// Returns an order. Its `cancel_until_ms` and `whole_until_ms` reflect the performance's current start
@@ -183,16 +186,16 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn order(&self, id: OrderId) -> Result<Option<Order>, Broken> {
-        let order = tables::order_of(&self.state.open_table(self.names.orders())?, id)?;
-        order.map(|order| self.rescheduled(order)).transpose()
+    pub fn order(&self, id: OrderId) -> Result<Option<Order>, FatalError> {
+        let order = tables::read_order(&self.state.open_table(self.names.orders())?, id)?;
+        order.map(|order| self.with_current_deadlines(order)).transpose()
     }
 
     /// Returns the orders with these ids, in the same sequence, skipping ids that do not exist.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn orders(&self, ids: &[OrderId]) -> Result<Vec<Order>, Broken> {
+    pub fn orders(&self, ids: &[OrderId]) -> Result<Vec<Order>, FatalError> {
         ids.iter().filter_map(|id| self.order(*id).transpose()).collect()
     }
 
@@ -200,12 +203,12 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn orders_of(
+    pub fn performance_orders(
         &self,
         performance: PerformanceId,
         after: Option<OrderId>,
         limit: usize,
-    ) -> Result<Vec<Order>, Broken> {
+    ) -> Result<Vec<Order>, FatalError> {
         let first = after.map_or(0, |order| order.0.saturating_add(1));
         let (first, last) =
             (order_key(performance, OrderId(first)), order_key(performance, OrderId(u128::MAX)));
@@ -215,7 +218,7 @@ impl<'t> Reader<'t> {
             let id = OrderId(split_pair(row?.0.value()).1);
             let order = self.order(id)?;
             orders.push(
-                order.ok_or_else(|| Broken::contradiction(format!("{performance} has no order {id}")))?,
+                order.ok_or_else(|| FatalError::contradiction(format!("{performance} has no order {id}")))?,
             );
         }
         Ok(orders)
@@ -229,8 +232,8 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn order_by_number(&self, number: BookingNumber) -> Result<Option<OrderId>, Broken> {
-        let offers = self.state.open_table(self.names.offers())?;
+    pub fn order_by_number(&self, number: BookingNumber) -> Result<Option<OrderId>, FatalError> {
+        let offers = self.state.open_table(self.names.performances_table())?;
         let index = self.state.open_table(self.names.performance_orders())?;
         let mut performances = Vec::new();
         for row in offers.iter()? {
@@ -245,7 +248,7 @@ impl<'t> Reader<'t> {
                 let (from, to) = (order_key(performance, OrderId(from)), order_key(performance, OrderId(to)));
                 let mut rows = index.range::<&PairKey>(&from..=&to)?;
                 let row = if is_first { rows.next() } else { rows.next_back() }.transpose()?;
-                Ok::<_, Broken>(row.map(|row| OrderId(split_pair(row.0.value()).1)))
+                Ok::<_, FatalError>(row.map(|row| OrderId(split_pair(row.0.value()).1)))
             };
             let mut ends = (end_of(0, u128::MAX, true)?, end_of(0, u128::MAX, false)?);
             // For most performances, the wanted counter is outside the range from their first order to their
@@ -275,7 +278,7 @@ impl<'t> Reader<'t> {
                     return Ok(Some(order));
                 }
                 looked += 1;
-                if looked == NUMBERS_LOOKED {
+                if looked == BOOKING_NUMBER_SCAN_LIMIT {
                     return Ok(None);
                 }
             }
@@ -288,12 +291,12 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn order_of_hold(&self, hold: HoldId) -> Result<Option<Order>, Broken> {
+    pub fn order_of_hold(&self, hold: HoldId) -> Result<Option<Order>, FatalError> {
         let table = self.state.open_table(self.names.orders())?;
         // Ids sort by creation time, so the order comes after the hold's id.
-        for row in table.range::<&IdKey>(&id_key(hold.0)..)?.take(ORDERS_LOOKED_MAX) {
+        for row in table.range::<&IdKey>(&id_key(hold.0)..)?.take(HOLD_ORDER_SCAN_LIMIT) {
             let order: Order = record::decode(row?.1.value())?;
-            if order.hold == hold && order.has_its_hold() {
+            if order.hold == hold && order.claims_hold() {
                 return Ok(Some(order));
             }
         }
@@ -304,16 +307,16 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn hold(&self, id: HoldId) -> Result<Option<Hold>, Broken> {
-        tables::hold_of(&self.state.open_table(self.names.holds())?, id.0)
+    pub fn hold(&self, id: HoldId) -> Result<Option<Hold>, FatalError> {
+        tables::read_hold(&self.state.open_table(self.names.holds())?, id.0)
     }
 
     /// Returns a performance with its seat counts.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn performance(&self, id: PerformanceId) -> Result<Option<Performance>, Broken> {
-        let Some((offer, header)) = self.offer(id)? else { return Ok(None) };
+    pub fn performance(&self, id: PerformanceId) -> Result<Option<Performance>, FatalError> {
+        let Some((offer, header)) = self.load_performance(id)? else { return Ok(None) };
         let [free, held, booked, killed] = header.seats;
         let areas = header.areas.into_iter();
         let areas =
@@ -322,7 +325,7 @@ impl<'t> Reader<'t> {
             seq: header.seq,
             seats: SeatCounts { free, held, booked, killed },
             areas: areas.collect(),
-            has_orders: !self.orders_of(id, None, 1)?.is_empty(),
+            has_orders: !self.performance_orders(id, None, 1)?.is_empty(),
             terms: offer.terms,
             status: offer.status,
             cancelled_because: offer.called_off.map(|called_off| called_off.reason),
@@ -334,20 +337,20 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn layout(&self, hall: HallId, version: u32) -> Result<Option<Layout>, Broken> {
-        tables::layout_of(&self.state.open_table(self.names.layouts())?, hall, version)
+    pub fn layout(&self, hall: HallId, version: u32) -> Result<Option<Layout>, FatalError> {
+        tables::read_layout(&self.state.open_table(self.names.layouts())?, hall, version)
     }
 
     /// Returns the status of every seat and area of a performance.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn availability(&self, performance: PerformanceId) -> Result<Option<Availability>, Broken> {
-        let Some((_offer, header)) = self.offer(performance)? else { return Ok(None) };
+    pub fn availability(&self, performance: PerformanceId) -> Result<Option<Availability>, FatalError> {
+        let Some((_offer, header)) = self.load_performance(performance)? else { return Ok(None) };
         let mut statuses = vec![SeatStatus::Free; header.seats.iter().sum::<u32>() as usize];
         let blocks = self.state.open_table(self.names.seats())?;
         tables::for_each_block(&blocks, performance, |block, content| {
-            let seats = statuses.iter_mut().skip(block as usize * BLOCK_SEATS);
+            let seats = statuses.iter_mut().skip(block as usize * SEATS_PER_BLOCK);
             seats.zip(content.seats).for_each(|(known, (status, _owner))| *known = status);
             Ok(())
         })?;
@@ -364,12 +367,12 @@ impl<'t> Reader<'t> {
         &self,
         performance: PerformanceId,
         seat: SeatIndex,
-    ) -> Result<Option<(SeatStatus, u128)>, Broken> {
-        let key = tables::block_key(performance, seat / BLOCK_SEATS as u32);
+    ) -> Result<Option<(SeatStatus, u128)>, FatalError> {
+        let key = tables::block_key(performance, seat / SEATS_PER_BLOCK as u32);
         let blocks = self.state.open_table(self.names.seats())?;
         let Some(bytes) = blocks.get(&key)? else { return Ok(None) };
         let block = tables::SeatBlock::decode(bytes.value())?;
-        let owned = block.seats[seat as usize % BLOCK_SEATS];
+        let owned = block.seats[seat as usize % SEATS_PER_BLOCK];
         Ok(Some(owned).filter(|(status, _owner)| *status != SeatStatus::Free))
     }
 
@@ -378,11 +381,11 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn killed(&self, performance: PerformanceId) -> Result<Vec<KilledSeats>, Broken> {
+    pub fn killed_seats(&self, performance: PerformanceId) -> Result<Vec<KilledSeats>, FatalError> {
         let mut killed = Vec::new();
         for row in self.state.open_table(self.names.kills())?.iter()? {
             let (id, bytes) = row?;
-            let kill: Kill = record::decode(bytes.value())?;
+            let kill: KillRecord = record::decode(bytes.value())?;
             if kill.performance == performance
                 && self.allotment(AllotmentId(u128::from_be_bytes(*id.value())))?.is_none()
             {
@@ -396,7 +399,7 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn tasks(&self, after: u64, limit: usize) -> Result<Vec<(u64, Task)>, Broken> {
+    pub fn tasks(&self, after: u64, limit: usize) -> Result<Vec<(u64, OutboxTask)>, FatalError> {
         tables::tasks_after(&self.state.open_table(self.names.outbox())?, after, limit)
     }
 
@@ -406,15 +409,22 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn waiting_since_ms(&self) -> Result<Option<u64>, Broken> {
-        let is_notice =
-            |task: &Task| matches!(task, Task::Notify { .. } | Task::Announce { .. } | Task::Report { .. });
-        let first = self.tasks(0, TASKS_LOOKED)?.into_iter().find(|(_number, task)| !is_notice(task));
+    pub fn oldest_task_time_ms(&self) -> Result<Option<u64>, FatalError> {
+        let is_notice = |task: &OutboxTask| {
+            matches!(
+                task,
+                OutboxTask::Notify { .. } | OutboxTask::Announce { .. } | OutboxTask::Report { .. }
+            )
+        };
+        let first = self.tasks(0, MAX_TASKS_SCANNED)?.into_iter().find(|(_number, task)| !is_notice(task));
         let Some((_number, task)) = first else { return Ok(None) };
         let (order, refund) = match task {
-            Task::Charge { order, .. } | Task::IndexOrder { order, .. } => (order, None),
-            Task::Refund { order, refund, .. } => (order, Some(refund)),
-            Task::CancelOrders { .. } | Task::Notify { .. } | Task::Announce { .. } | Task::Report { .. } => {
+            OutboxTask::Charge { order, .. } | OutboxTask::IndexOrder { order, .. } => (order, None),
+            OutboxTask::Refund { order, refund, .. } => (order, Some(refund)),
+            OutboxTask::CancelOrders { .. }
+            | OutboxTask::Notify { .. }
+            | OutboxTask::Announce { .. }
+            | OutboxTask::Report { .. } => {
                 return Ok(None);
             }
         };
@@ -429,16 +439,16 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn turnover(&self, id: PerformanceId) -> Result<Option<Turnover>, Broken> {
+    pub fn sales_totals(&self, id: PerformanceId) -> Result<Option<SalesTotals>, FatalError> {
         let table = match self.turnovers.get() {
             Some(table) => table,
             None => {
-                let table = self.turnovers()?;
+                let table = self.sales_totals_table()?;
                 self.turnovers.get_or_init(|| table)
             }
         };
         let Some(table) = table else { return Ok(None) };
-        table.get(&id_key(id.0))?.map(|bytes| turnover::read(bytes.value())).transpose()
+        table.get(&id_key(id.0))?.map(|bytes| sales_totals::decode_sales_totals(bytes.value())).transpose()
     }
 
     /// Returns up to `limit` performance ids in ascending order, starting after the cursor `after`.
@@ -449,9 +459,9 @@ impl<'t> Reader<'t> {
         &self,
         after: Option<PerformanceId>,
         limit: usize,
-    ) -> Result<Vec<PerformanceId>, Broken> {
+    ) -> Result<Vec<PerformanceId>, FatalError> {
         let first = id_key(after.map_or(0, |performance| performance.0.saturating_add(1)));
-        let offers = self.state.open_table(self.names.offers())?;
+        let offers = self.state.open_table(self.names.performances_table())?;
         let rows = offers.range::<&IdKey>(&first..)?.take(limit);
         rows.map(|row| Ok(PerformanceId(u128::from_be_bytes(*row?.0.value())))).collect()
     }
@@ -460,7 +470,7 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn has_orders(&self, id: PerformanceId) -> Result<bool, Broken> {
+    pub fn has_orders(&self, id: PerformanceId) -> Result<bool, FatalError> {
         let (first, last) = (order_key(id, OrderId(0)), order_key(id, OrderId(u128::MAX)));
         let index = self.state.open_table(self.names.performance_orders())?;
         let first_order = index.range::<&PairKey>(&first..=&last)?.next();
@@ -471,8 +481,8 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn calls(&self, id: OrderId) -> Result<Vec<Call>, Broken> {
-        let known = self.calls_table()?.map_or(Ok(None), |table| tables::record_of(&table, id.0))?;
+    pub fn gateway_calls(&self, id: OrderId) -> Result<Vec<GatewayCall>, FatalError> {
+        let known = self.calls_table()?.map_or(Ok(None), |table| tables::read_record(&table, id.0))?;
         Ok(known.unwrap_or_default())
     }
 
@@ -480,7 +490,7 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn orders_after(&self, after: OrderId, limit: usize) -> Result<Vec<Order>, Broken> {
+    pub fn orders_after(&self, after: OrderId, limit: usize) -> Result<Vec<Order>, FatalError> {
         let first = id_key(after.0.saturating_add(1));
         let orders = self.state.open_table(self.names.orders())?;
         let rows = orders.range::<&IdKey>(&first..)?.take(limit);
@@ -488,16 +498,18 @@ impl<'t> Reader<'t> {
     }
 
     /// Opens the table of gateway calls. Returns `None` if the database predates that table.
-    pub(crate) fn calls_table(&self) -> Result<Option<ReadOnlyTable<&'static IdKey, &'static [u8]>>, Broken> {
-        match self.state.open_table(self.names.calls()) {
+    pub(crate) fn calls_table(
+        &self,
+    ) -> Result<Option<ReadOnlyTable<&'static IdKey, &'static [u8]>>, FatalError> {
+        match self.state.open_table(self.names.gateway_calls()) {
             Err(TableError::TableDoesNotExist(_)) => Ok(None),
             table => Ok(Some(table?)),
         }
     }
 
     /// Opens the table of sales totals. Returns `None` if the database predates that table.
-    pub(crate) fn turnovers(&self) -> Result<Option<Turnovers>, Broken> {
-        match self.state.open_table(self.names.turnovers()) {
+    pub(crate) fn sales_totals_table(&self) -> Result<Option<SalesTotalsTable>, FatalError> {
+        match self.state.open_table(self.names.sales_totals()) {
             Err(TableError::TableDoesNotExist(_)) => Ok(None),
             table => Ok(Some(table?)),
         }
@@ -507,8 +519,8 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn counts(&self) -> Result<Counts, Broken> {
-        Ok(Counts {
+    pub fn counts(&self) -> Result<RecordCounts, FatalError> {
+        Ok(RecordCounts {
             holds: self.state.open_table(self.names.holds())?.len()?,
             orders: self.state.open_table(self.names.orders())?.len()?,
             tasks: self.state.open_table(self.names.outbox())?.len()?,
@@ -520,7 +532,7 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn next_expiry(&self) -> Result<Option<u64>, Broken> {
+    pub fn next_expiry(&self) -> Result<Option<u64>, FatalError> {
         let mut next = None;
         for row in self.state.open_table(self.names.holds())?.iter()? {
             let hold: Hold = record::decode(row?.1.value())?;
@@ -533,7 +545,7 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn chain_head(&self) -> Result<Option<ChainLink>, Broken> {
+    pub fn chain_head(&self) -> Result<Option<ChainLink>, FatalError> {
         journal::head(self.state, &self.names.journal)
     }
 
@@ -542,7 +554,7 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn receipt(&self, index: u64) -> Result<Option<ChainLink>, Broken> {
+    pub fn chain_link_at(&self, index: u64) -> Result<Option<ChainLink>, FatalError> {
         journal::link_at(self.state, &self.names.journal, index)
     }
 
@@ -550,27 +562,33 @@ impl<'t> Reader<'t> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn chain_upto(&self, index: u64) -> Result<Option<ChainLink>, Broken> {
+    pub fn chain_link_up_to(&self, index: u64) -> Result<Option<ChainLink>, FatalError> {
         journal::link_upto(self.state, &self.names.journal, index)
     }
 
-    fn offer(&self, id: PerformanceId) -> Result<Option<(Offer, Header)>, Broken> {
-        let offers = self.state.open_table(self.names.offers())?;
-        let Some(offer) = tables::record_of::<Offer>(&offers, id.0)? else { return Ok(None) };
-        let header = tables::record_of::<Header>(&self.state.open_table(self.names.headers())?, id.0)?;
-        if header.is_none() && self.standing(id.partition())?.sells() {
-            return Err(Broken::contradiction(format!("the counts of {id} are missing")));
+    fn load_performance(
+        &self,
+        id: PerformanceId,
+    ) -> Result<Option<(PerformanceRecord, InventoryCounts)>, FatalError> {
+        let offers = self.state.open_table(self.names.performances_table())?;
+        let Some(offer) = tables::read_record::<PerformanceRecord>(&offers, id.0)? else { return Ok(None) };
+        let header = tables::read_record::<InventoryCounts>(
+            &self.state.open_table(self.names.inventory_counts())?,
+            id.0,
+        )?;
+        if header.is_none() && self.migration_state(id.partition())?.is_selling() {
+            return Err(FatalError::contradiction(format!("the counts of {id} are missing")));
         }
         // While a venue is migrating here, its counts may not have arrived yet.
         Ok(Some((offer, header.unwrap_or_default())))
     }
 
     /// Extends the order's cancellation deadlines if the performance was rescheduled after the purchase.
-    fn rescheduled(&self, mut order: Order) -> Result<Order, Broken> {
-        let offers = self.state.open_table(self.names.offers())?;
-        if let Some(offer) = tables::record_of::<Offer>(&offers, order.performance.0)? {
+    fn with_current_deadlines(&self, mut order: Order) -> Result<Order, FatalError> {
+        let offers = self.state.open_table(self.names.performances_table())?;
+        if let Some(offer) = tables::read_record::<PerformanceRecord>(&offers, order.performance.0)? {
             let until_ms = order.cancel_until_ms.max(offer.terms.cancel_until_ms(order.refund_policy));
-            order.whole_until_ms = offer.terms.whole_until_ms(order.placed_at_ms);
+            order.whole_until_ms = offer.terms.full_refund_deadline_ms(order.placed_at_ms);
             order.cancel_until_ms = until_ms.max(order.whole_until_ms);
         }
         Ok(order)

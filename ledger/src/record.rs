@@ -6,7 +6,7 @@
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::Broken;
+use crate::FatalError;
 
 /// Length of the checksum in bytes.
 pub(crate) const CHECKSUM_BYTES: usize = 4;
@@ -14,21 +14,21 @@ pub(crate) const CHECKSUM_BYTES: usize = 4;
 /// Encodes a value with its checksum.
 #[must_use]
 pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
-    let mut record = encode_bare(value);
-    seal(&mut record);
+    let mut record = encode_without_checksum(value);
+    append_checksum(&mut record);
     record
 }
 
 /// Verifies the checksum and decodes the value.
 ///
 /// # Errors
-/// Returns [`Broken::Damaged`] if the bytes were not produced by [`encode`] for a value of this type.
-pub fn decode<T: DeserializeOwned>(record: &[u8]) -> Result<T, Broken> {
-    decode_bare(unseal(record)?)
+/// Returns [`FatalError::Damaged`] if the bytes were not produced by [`encode`] for a value of this type.
+pub fn decode<T: DeserializeOwned>(record: &[u8]) -> Result<T, FatalError> {
+    decode_without_checksum(verify_checksum(record)?)
 }
 
 /// Encodes without a checksum, for values that are embedded in a larger record.
-pub(crate) fn encode_bare<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
+pub(crate) fn encode_without_checksum<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(128);
     // Cannot fail: writing to a `Vec` always succeeds, and no record contains a map of unknown length.
     #[expect(clippy::expect_used, reason = "see above")]
@@ -36,25 +36,25 @@ pub(crate) fn encode_bare<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     bytes
 }
 
-pub(crate) fn decode_bare<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Broken> {
-    rmp_serde::from_slice(bytes).map_err(|error| Broken::damaged(error.to_string()))
+pub(crate) fn decode_without_checksum<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, FatalError> {
+    rmp_serde::from_slice(bytes).map_err(|error| FatalError::damaged(error.to_string()))
 }
 
 /// Appends the checksum of `bytes`.
-pub(crate) fn seal(bytes: &mut Vec<u8>) {
+pub(crate) fn append_checksum(bytes: &mut Vec<u8>) {
     let checksum = crc32c::crc32c(bytes);
     bytes.extend_from_slice(&checksum.to_le_bytes());
 }
 
 /// Verifies and strips the checksum.
-pub(crate) fn unseal(record: &[u8]) -> Result<&[u8], Broken> {
+pub(crate) fn verify_checksum(record: &[u8]) -> Result<&[u8], FatalError> {
     let (content, checksum) = record
         .split_last_chunk::<CHECKSUM_BYTES>()
-        .ok_or_else(|| Broken::damaged("it is shorter than a checksum"))?;
+        .ok_or_else(|| FatalError::damaged("it is shorter than a checksum"))?;
     if crc32c::crc32c(content) == u32::from_le_bytes(*checksum) {
         Ok(content)
     } else {
-        Err(Broken::damaged("its checksum does not fit"))
+        Err(FatalError::damaged("its checksum does not fit"))
     }
 }
 

@@ -4,22 +4,22 @@
 //! |---|---|---|
 //! | `ledger_journal` | log index u64, chunk u32 | command responses; see [`journal`](crate::journal) |
 //! | `ledger_layouts` | hall u128, version u32 | [`Layout`] |
-//! | `ledger_performances` | performance u128 | [`Offer`]: terms and status |
-//! | `ledger_inventories` | performance u128 | [`Header`]: sequence number and counts |
+//! | `ledger_performances` | performance u128 | [`PerformanceRecord`]: terms and status |
+//! | `ledger_inventories` | performance u128 | [`InventoryCounts`]: sequence number and counts |
 //! | `ledger_seats` | performance u128, block u32 | [`SeatBlock`]: statuses and owners of 32 seats |
-//! | `ledger_kills` | kill u128 | [`Kill`]: seats taken off sale, with the reason |
+//! | `ledger_kills` | kill u128 | [`KillRecord`]: seats taken off sale, with the reason |
 //! | `ledger_holds` | hold u128 | [`Hold`], while it is open |
 //! | `ledger_orders` | order u128 | [`Order`] |
 //! | `ledger_performance_orders` | performance u128, order u128 | none; this is the index of orders by performance |
 //! | `ledger_customers` | performance u128, customer u128 | live ticket count u32, if there is a ticket limit |
-//! | `ledger_turnovers` | performance u128 | [`Turnover`](crate::turnover::Turnover), once counting has started |
-//! | `ledger_outbox` | task number u64 | [`Task`] |
-//! | `ledger_calls` | order u128 | [`Call`](crate::calls::Call)s: the order's gateway call log |
+//! | `ledger_turnovers` | performance u128 | [`SalesTotals`](crate::sales_totals::SalesTotals), once counting has started |
+//! | `ledger_outbox` | task number u64 | [`OutboxTask`] |
+//! | `ledger_calls` | order u128 | [`GatewayCall`](crate::gateway_calls::GatewayCall)s: the order's gateway call log |
 //! | `ledger_offices` | scope and kind u128, item u128 | tills, doors and allotments: see `office/rows.rs` |
-//! | `ledger_standings` | venue u32 | [`Standing`]: migration state of a venue |
+//! | `ledger_standings` | venue u32 | [`MigrationState`]: migration state of a venue |
 //! | `ledger_notes` | venue u32, log index u64 | keys of the rows that an entry wrote during a migration |
 //! | `ledger_conflicts` | venue u32, order u128 | [`Conflict`](crate::migration::Conflict) left by a forced takeover |
-//! | `ledger_arriving` | venue u32, task number u64 | [`Task`] staged by an incoming migration, under the source's number |
+//! | `ledger_arriving` | venue u32, task number u64 | [`OutboxTask`] staged by an incoming migration, under the source's number |
 //!
 //! Keys are big-endian, so byte order matches numeric order. Ids are time-ordered, so holds, orders, tasks
 //! and the journal are appended at the end of their tables, and a commit touches few pages. Every record ends
@@ -36,14 +36,14 @@ use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use crate::broken::Broken;
-use crate::change::{SeatStatus, Task};
+use crate::change::{OutboxTask, SeatStatus};
+use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HallId, OrderId, PerformanceId};
 use crate::journal;
 use crate::layout::{Layout, SeatIndex};
 use crate::limits;
-use crate::migration::{Notebook, NotedRows, NotedTasks, Shelf, Standing};
+use crate::migration::{ChangeTracker, MigrationState, TableKind, TrackedOutbox, TrackedTable};
 use crate::order::Order;
 use crate::record;
 use crate::terms::{PerformanceStatus, Terms};
@@ -55,7 +55,7 @@ pub(crate) type PairKey = [u8; 32];
 type Bytes = &'static [u8];
 
 /// The namespaced names of a ledger's tables.
-pub(crate) struct Names {
+pub(crate) struct TableNames {
     pub(crate) journal: String,
     layouts: String,
     offers: String,
@@ -77,7 +77,7 @@ pub(crate) struct Names {
     pub(crate) limits: String,
 }
 
-impl Names {
+impl TableNames {
     pub(crate) fn new(namespace: &str) -> Self {
         let name = |table: &str| format!("{namespace}/ledger_{table}");
         Self {
@@ -130,36 +130,36 @@ impl Names {
 
     /// Passes every table to `visitor`.
     pub(crate) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table(journal::definition(&self.journal))?;
+        visitor.table(journal::table_definition(&self.journal))?;
         visitor.table(self.layouts())?;
-        visitor.table(self.offers())?;
-        visitor.table(self.headers())?;
+        visitor.table(self.performances_table())?;
+        visitor.table(self.inventory_counts())?;
         visitor.table(self.seats())?;
         visitor.table(self.kills())?;
         visitor.table(self.holds())?;
         visitor.table(self.orders())?;
         visitor.table(self.performance_orders())?;
         visitor.table(self.customers())?;
-        visitor.table(self.turnovers())?;
+        visitor.table(self.sales_totals())?;
         visitor.table(self.outbox())?;
-        visitor.table(self.calls())?;
+        visitor.table(self.gateway_calls())?;
         visitor.table(self.offices())?;
-        visitor.table(self.standings())?;
-        visitor.table(self.notes())?;
-        visitor.table(self.arriving())?;
+        visitor.table(self.migration_states())?;
+        visitor.table(self.tracked_changes())?;
+        visitor.table(self.staged_tasks())?;
         visitor.table(self.conflicts())?;
-        visitor.table(limits::definition(&self.limits))
+        visitor.table(limits::table_definition(&self.limits))
     }
 
     pub(crate) fn layouts(&self) -> TableDefinition<'_, &'static SeatsKey, Bytes> {
         TableDefinition::new(&self.layouts)
     }
 
-    pub(crate) fn offers(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
+    pub(crate) fn performances_table(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
         TableDefinition::new(&self.offers)
     }
 
-    pub(crate) fn headers(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
+    pub(crate) fn inventory_counts(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
         TableDefinition::new(&self.headers)
     }
 
@@ -187,7 +187,7 @@ impl Names {
         TableDefinition::new(&self.customers)
     }
 
-    pub(crate) fn turnovers(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
+    pub(crate) fn sales_totals(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
         TableDefinition::new(&self.turnovers)
     }
 
@@ -195,7 +195,7 @@ impl Names {
         TableDefinition::new(&self.outbox)
     }
 
-    pub(crate) fn calls(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
+    pub(crate) fn gateway_calls(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
         TableDefinition::new(&self.calls)
     }
 
@@ -203,15 +203,15 @@ impl Names {
         TableDefinition::new(&self.offices)
     }
 
-    pub(crate) fn standings(&self) -> TableDefinition<'_, u32, Bytes> {
+    pub(crate) fn migration_states(&self) -> TableDefinition<'_, u32, Bytes> {
         TableDefinition::new(&self.standings)
     }
 
-    pub(crate) fn notes(&self) -> TableDefinition<'_, (u32, u64), Bytes> {
+    pub(crate) fn tracked_changes(&self) -> TableDefinition<'_, (u32, u64), Bytes> {
         TableDefinition::new(&self.notes)
     }
 
-    pub(crate) fn arriving(&self) -> TableDefinition<'_, (u32, u64), Bytes> {
+    pub(crate) fn staged_tasks(&self) -> TableDefinition<'_, (u32, u64), Bytes> {
         TableDefinition::new(&self.arriving)
     }
 
@@ -223,19 +223,19 @@ impl Names {
 /// The tables that an entry may write, opened once per entry. Most of them track changed rows for venues that
 /// are migrating. The order index needs no tracking, because the destination rebuilds it from the orders.
 pub(crate) struct Tables<'t> {
-    pub(crate) layouts: NotedRows<'t, 20>,
-    pub(crate) offers: NotedRows<'t, 16>,
-    pub(crate) headers: NotedRows<'t, 16>,
-    pub(crate) seats: NotedRows<'t, 20>,
-    pub(crate) kills: NotedRows<'t, 16>,
-    pub(crate) holds: NotedRows<'t, 16>,
-    pub(crate) orders: NotedRows<'t, 16>,
+    pub(crate) layouts: TrackedTable<'t, 20>,
+    pub(crate) offers: TrackedTable<'t, 16>,
+    pub(crate) headers: TrackedTable<'t, 16>,
+    pub(crate) seats: TrackedTable<'t, 20>,
+    pub(crate) kills: TrackedTable<'t, 16>,
+    pub(crate) holds: TrackedTable<'t, 16>,
+    pub(crate) orders: TrackedTable<'t, 16>,
     pub(crate) performance_orders: Table<'t, &'static PairKey, ()>,
-    pub(crate) customers: NotedRows<'t, 32>,
-    pub(crate) turnovers: NotedRows<'t, 16>,
-    pub(crate) outbox: NotedTasks<'t>,
-    pub(crate) calls: NotedRows<'t, 16>,
-    pub(crate) offices: NotedRows<'t, 32>,
+    pub(crate) customers: TrackedTable<'t, 32>,
+    pub(crate) turnovers: TrackedTable<'t, 16>,
+    pub(crate) outbox: TrackedOutbox<'t>,
+    pub(crate) calls: TrackedTable<'t, 16>,
+    pub(crate) offices: TrackedTable<'t, 32>,
     pub(crate) standings: Table<'t, u32, Bytes>,
     pub(crate) notes: Table<'t, (u32, u64), Bytes>,
     pub(crate) arriving: Table<'t, (u32, u64), Bytes>,
@@ -245,55 +245,59 @@ pub(crate) struct Tables<'t> {
 impl<'t> Tables<'t> {
     pub(crate) fn open(
         state: &'t WriteTransaction,
-        names: &Names,
-        notebook: &Rc<Notebook>,
-    ) -> Result<Self, Broken> {
+        names: &TableNames,
+        notebook: &Rc<ChangeTracker>,
+    ) -> Result<Self, FatalError> {
         Ok(Self {
-            layouts: noted(state.open_table(names.layouts())?, Shelf::Layout, notebook),
-            offers: noted(state.open_table(names.offers())?, Shelf::Offer, notebook),
-            headers: noted(state.open_table(names.headers())?, Shelf::Header, notebook),
-            seats: noted(state.open_table(names.seats())?, Shelf::Seats, notebook),
-            kills: noted(state.open_table(names.kills())?, Shelf::Kill, notebook),
-            holds: noted(state.open_table(names.holds())?, Shelf::Hold, notebook),
-            orders: noted(state.open_table(names.orders())?, Shelf::Order, notebook),
+            layouts: track_table(state.open_table(names.layouts())?, TableKind::Layout, notebook),
+            offers: track_table(state.open_table(names.performances_table())?, TableKind::Offer, notebook),
+            headers: track_table(state.open_table(names.inventory_counts())?, TableKind::Header, notebook),
+            seats: track_table(state.open_table(names.seats())?, TableKind::Seats, notebook),
+            kills: track_table(state.open_table(names.kills())?, TableKind::Kill, notebook),
+            holds: track_table(state.open_table(names.holds())?, TableKind::Hold, notebook),
+            orders: track_table(state.open_table(names.orders())?, TableKind::Order, notebook),
             performance_orders: state.open_table(names.performance_orders())?,
-            customers: noted(state.open_table(names.customers())?, Shelf::Customer, notebook),
-            turnovers: noted(state.open_table(names.turnovers())?, Shelf::Turnover, notebook),
-            outbox: NotedTasks::new(state.open_table(names.outbox())?, Rc::clone(notebook)),
-            calls: noted(state.open_table(names.calls())?, Shelf::Calls, notebook),
-            offices: noted(state.open_table(names.offices())?, Shelf::Office, notebook),
-            standings: state.open_table(names.standings())?,
-            notes: state.open_table(names.notes())?,
-            arriving: state.open_table(names.arriving())?,
+            customers: track_table(state.open_table(names.customers())?, TableKind::Customer, notebook),
+            turnovers: track_table(state.open_table(names.sales_totals())?, TableKind::Turnover, notebook),
+            outbox: TrackedOutbox::new(state.open_table(names.outbox())?, Rc::clone(notebook)),
+            calls: track_table(state.open_table(names.gateway_calls())?, TableKind::Calls, notebook),
+            offices: track_table(state.open_table(names.offices())?, TableKind::Office, notebook),
+            standings: state.open_table(names.migration_states())?,
+            notes: state.open_table(names.tracked_changes())?,
+            arriving: state.open_table(names.staged_tasks())?,
             conflicts: state.open_table(names.conflicts())?,
         })
     }
 
     /// Stores the keys of the rows that this log entry changed in migrating venues, so that the migration can
     /// resend those rows.
-    pub(crate) fn write_notes(&mut self, notebook: &Notebook, index: u64) -> Result<(), Broken> {
-        for (venue, names) in notebook.take() {
+    pub(crate) fn write_tracked_changes(
+        &mut self,
+        notebook: &ChangeTracker,
+        index: u64,
+    ) -> Result<(), FatalError> {
+        for (venue, names) in notebook.take_changed_rows() {
             self.notes.insert((venue, index), record::encode(&names).as_slice())?;
         }
         Ok(())
     }
 }
 
-fn noted<'t, const N: usize>(
+fn track_table<'t, const N: usize>(
     rows: Table<'t, &'static [u8; N], Bytes>,
-    shelf: Shelf,
-    notebook: &Rc<Notebook>,
-) -> NotedRows<'t, N> {
-    NotedRows::new(rows, shelf, Rc::clone(notebook))
+    shelf: TableKind,
+    notebook: &Rc<ChangeTracker>,
+) -> TrackedTable<'t, N> {
+    TrackedTable::new(rows, shelf, Rc::clone(notebook))
 }
 
 /// The stored terms and status of a performance.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub(crate) struct Offer {
+pub(crate) struct PerformanceRecord {
     pub(crate) terms: Terms,
     pub(crate) status: PerformanceStatus,
-    pub(crate) called_off: Option<CalledOff>,
+    pub(crate) called_off: Option<CancellationProgress>,
     /// Number of tickets whose buyers confirmed attendance after the latest rescheduling.
     #[stored(since = 6)]
     #[serde(default)]
@@ -303,7 +307,7 @@ pub(crate) struct Offer {
 /// Progress of cancelling the orders of a cancelled performance.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub(crate) struct CalledOff {
+pub(crate) struct CancellationProgress {
     pub(crate) reason: String,
     /// The last order processed.
     pub(crate) through: OrderId,
@@ -314,7 +318,7 @@ pub(crate) struct CalledOff {
 /// Sequence number and seat counts of a performance.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub(crate) struct Header {
+pub(crate) struct InventoryCounts {
     /// Incremented by every entry that touches the performance.
     pub(crate) seq: u64,
     /// Seat counts, indexed by [`SeatStatus`].
@@ -344,7 +348,7 @@ impl AreaCount {
 /// Seats that one command took off sale.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
-pub(crate) struct Kill {
+pub(crate) struct KillRecord {
     pub(crate) performance: PerformanceId,
     pub(crate) reason: String,
     pub(crate) at_ms: u64,
@@ -353,33 +357,33 @@ pub(crate) struct Kill {
 }
 
 /// Number of seats per block.
-pub(crate) const BLOCK_SEATS: usize = 32;
+pub(crate) const SEATS_PER_BLOCK: usize = 32;
 
 /// Statuses and owners of consecutive seats. The owner is the id of a hold, order or kill, or 0 for a free
 /// seat.
 pub(crate) struct SeatBlock {
-    pub(crate) seats: [(SeatStatus, u128); BLOCK_SEATS],
+    pub(crate) seats: [(SeatStatus, u128); SEATS_PER_BLOCK],
 }
 
 impl SeatBlock {
-    pub(crate) const FREE: Self = Self { seats: [(SeatStatus::Free, 0); BLOCK_SEATS] };
+    pub(crate) const FREE: Self = Self { seats: [(SeatStatus::Free, 0); SEATS_PER_BLOCK] };
 
     /// Encodes the block at a fixed length: one status byte per seat, 16 owner bytes per seat, then the
     /// checksum.
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let mut bytes = Vec::with_capacity(BLOCK_SEATS * 17 + record::CHECKSUM_BYTES);
+        let mut bytes = Vec::with_capacity(SEATS_PER_BLOCK * 17 + record::CHECKSUM_BYTES);
         bytes.extend(self.seats.iter().map(|(status, _owner)| *status as u8));
         self.seats.iter().for_each(|(_status, owner)| bytes.extend_from_slice(&owner.to_be_bytes()));
-        record::seal(&mut bytes);
+        record::append_checksum(&mut bytes);
         bytes
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, Broken> {
-        let wrong = || Broken::damaged("a block of seats is not one");
-        let content = record::unseal(bytes)?;
-        let (statuses, owners) = content.split_at_checked(BLOCK_SEATS).ok_or_else(wrong)?;
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, FatalError> {
+        let wrong = || FatalError::damaged("a block of seats is not one");
+        let content = record::verify_checksum(bytes)?;
+        let (statuses, owners) = content.split_at_checked(SEATS_PER_BLOCK).ok_or_else(wrong)?;
         let (owners, rest) = owners.as_chunks::<16>();
-        if owners.len() != BLOCK_SEATS || !rest.is_empty() {
+        if owners.len() != SEATS_PER_BLOCK || !rest.is_empty() {
             return Err(wrong());
         }
         let mut block = Self::FREE;
@@ -395,20 +399,20 @@ pub(crate) const fn id_key(id: u128) -> IdKey {
 }
 
 pub(crate) fn layout_key(hall: HallId, version: u32) -> SeatsKey {
-    wide_key(hall.0, version)
+    id_and_number_key(hall.0, version)
 }
 
 pub(crate) fn block_key(performance: PerformanceId, block: u32) -> SeatsKey {
-    wide_key(performance.0, block)
+    id_and_number_key(performance.0, block)
 }
 
 pub(crate) fn split_block_key(key: &SeatsKey) -> (PerformanceId, u32) {
-    let (id, number) = split_wide(key);
+    let (id, number) = split_id_and_number(key);
     (PerformanceId(id), number)
 }
 
 pub(crate) fn split_layout_key(key: &SeatsKey) -> (HallId, u32) {
-    let (id, number) = split_wide(key);
+    let (id, number) = split_id_and_number(key);
     (HallId(id), number)
 }
 
@@ -428,14 +432,14 @@ pub(crate) fn split_pair(key: &PairKey) -> (u128, u128) {
     (u128::from_be_bytes(first), u128::from_be_bytes(second))
 }
 
-fn wide_key(id: u128, number: u32) -> SeatsKey {
+fn id_and_number_key(id: u128, number: u32) -> SeatsKey {
     let mut key = [0; 20];
     key[..16].copy_from_slice(&id.to_be_bytes());
     key[16..].copy_from_slice(&number.to_be_bytes());
     key
 }
 
-fn split_wide(key: &SeatsKey) -> (u128, u32) {
+fn split_id_and_number(key: &SeatsKey) -> (u128, u32) {
     let (mut id, mut number) = ([0; 16], [0; 4]);
     id.copy_from_slice(&key[..16]);
     number.copy_from_slice(&key[16..]);
@@ -450,32 +454,32 @@ pub(crate) fn pair_key(first: u128, second: u128) -> PairKey {
 }
 
 /// Reads a record by its id.
-pub(crate) fn record_of<T: DeserializeOwned>(
+pub(crate) fn read_record<T: DeserializeOwned>(
     table: &impl ReadableTable<&'static IdKey, Bytes>,
     id: u128,
-) -> Result<Option<T>, Broken> {
+) -> Result<Option<T>, FatalError> {
     table.get(&id_key(id))?.map(|bytes| record::decode(bytes.value())).transpose()
 }
 
-pub(crate) fn hold_of(
+pub(crate) fn read_hold(
     table: &impl ReadableTable<&'static IdKey, Bytes>,
     id: u128,
-) -> Result<Option<Hold>, Broken> {
-    record_of(table, id)
+) -> Result<Option<Hold>, FatalError> {
+    read_record(table, id)
 }
 
-pub(crate) fn order_of(
+pub(crate) fn read_order(
     table: &impl ReadableTable<&'static IdKey, Bytes>,
     id: OrderId,
-) -> Result<Option<Order>, Broken> {
-    record_of(table, id.0)
+) -> Result<Option<Order>, FatalError> {
+    read_record(table, id.0)
 }
 
-pub(crate) fn layout_of(
+pub(crate) fn read_layout(
     table: &impl ReadableTable<&'static SeatsKey, Bytes>,
     hall: HallId,
     version: u32,
-) -> Result<Option<Layout>, Broken> {
+) -> Result<Option<Layout>, FatalError> {
     table.get(&layout_key(hall, version))?.map(|bytes| record::decode(bytes.value())).transpose()
 }
 
@@ -484,7 +488,7 @@ pub(crate) fn tasks_after(
     table: &impl ReadableTable<u64, Bytes>,
     after: u64,
     limit: usize,
-) -> Result<Vec<(u64, Task)>, Broken> {
+) -> Result<Vec<(u64, OutboxTask)>, FatalError> {
     let rows = table.range(after.saturating_add(1)..)?.take(limit);
     rows.map(|row| {
         let (number, task) = row?;
@@ -494,7 +498,9 @@ pub(crate) fn tasks_after(
 }
 
 /// Reads all stored migration states, keyed by venue number.
-pub(crate) fn standings(table: &impl ReadableTable<u32, Bytes>) -> Result<BTreeMap<u32, Standing>, Broken> {
+pub(crate) fn read_migration_states(
+    table: &impl ReadableTable<u32, Bytes>,
+) -> Result<BTreeMap<u32, MigrationState>, FatalError> {
     let rows = table.range::<u32>(..)?.map(|row| {
         let (venue, bytes) = row?;
         Ok((venue.value(), record::decode(bytes.value())?))
@@ -506,8 +512,8 @@ pub(crate) fn standings(table: &impl ReadableTable<u32, Bytes>) -> Result<BTreeM
 pub(crate) fn for_each_block(
     table: &impl ReadableTable<&'static SeatsKey, Bytes>,
     performance: PerformanceId,
-    mut take: impl FnMut(u32, SeatBlock) -> Result<(), Broken>,
-) -> Result<(), Broken> {
+    mut take: impl FnMut(u32, SeatBlock) -> Result<(), FatalError>,
+) -> Result<(), FatalError> {
     let (first, last) = (block_key(performance, 0), block_key(performance, u32::MAX));
     for row in table.range::<&SeatsKey>(&first..=&last)? {
         let (key, bytes) = row?;

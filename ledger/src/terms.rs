@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+#[doc(hidden)]
+pub use crate::compat::terms::*;
 use crate::ids::{EventId, HallId};
 use crate::money::Currency;
 use crate::refusal::Refusal;
@@ -53,13 +55,13 @@ pub struct Terms {
     /// - Other buyers cannot use up an account's ticket limit by entering its e-mail address.
     #[stored(since = 2)]
     #[serde(default)]
-    pub occupancy: Option<Occupancy>,
+    pub occupancy: Option<HallOccupancy>,
 }
 
 /// The period during which a performance occupies its hall.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 2, fields = 3)]
-pub struct Occupancy {
+pub struct HallOccupancy {
     /// End of the period, which begins at the performance's start.
     pub until_ms: u64,
     /// Whether the performance may overlap with others in the same hall.
@@ -69,13 +71,13 @@ pub struct Occupancy {
     /// The most recent rescheduling, if any.
     #[stored(since = 2)]
     #[serde(default)]
-    pub moved: Option<Moved>,
+    pub moved: Option<Rescheduling>,
 }
 
-impl Occupancy {
+impl HallOccupancy {
     /// Returns the time at which sales end regardless of the sales window, or `u64::MAX` if there is none.
     #[must_use]
-    pub const fn sold_until_ms(&self) -> u64 {
+    pub const fn sales_end_ms(&self) -> u64 {
         if self.ends_sale { self.until_ms } else { u64::MAX }
     }
 }
@@ -83,7 +85,7 @@ impl Occupancy {
 /// A rescheduling. Existing buyers may be unable to attend, so they can get a full refund.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 2, fields = 2)]
-pub struct Moved {
+pub struct Rescheduling {
     /// Time of the rescheduling, in Unix milliseconds. Orders placed earlier were made for the previous start
     /// time.
     pub bought_before_ms: u64,
@@ -92,7 +94,7 @@ pub struct Moved {
 }
 
 /// Time for which a performance occupies its hall if no duration is given, in milliseconds.
-pub const LENGTH_USUAL_MS: u64 = 2 * 60 * 60 * 1_000;
+pub const DEFAULT_DURATION_MS: u64 = 2 * 60 * 60 * 1_000;
 
 /// The price of a ticket.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -135,35 +137,35 @@ impl Terms {
     /// Returns the time at which sales end: the end of the sales window or of the performance, whichever is
     /// earlier.
     #[must_use]
-    pub fn sold_until_ms(&self) -> u64 {
-        self.occupancy.map_or(u64::MAX, |occupancy| occupancy.sold_until_ms()).min(self.on_sale_until_ms)
+    pub fn sales_end_ms(&self) -> u64 {
+        self.occupancy.map_or(u64::MAX, |occupancy| occupancy.sales_end_ms()).min(self.on_sale_until_ms)
     }
 
     /// Returns whether the performance has ended. Always false if the end time is unknown or estimated.
     #[must_use]
-    pub fn is_over(&self, now_ms: u64) -> bool {
-        self.occupancy.is_some_and(|occupancy| now_ms >= occupancy.sold_until_ms())
+    pub fn has_ended(&self, now_ms: u64) -> bool {
+        self.occupancy.is_some_and(|occupancy| now_ms >= occupancy.sales_end_ms())
     }
 
     /// Returns the most recent rescheduling, if any.
     #[must_use]
-    pub fn moved(&self) -> Option<Moved> {
+    pub fn last_rescheduling(&self) -> Option<Rescheduling> {
         self.occupancy.and_then(|occupancy| occupancy.moved)
     }
 
     /// Returns the full-refund deadline for an order placed at `placed_at_ms`, or 0 if the performance was
     /// not rescheduled after that.
     #[must_use]
-    pub fn whole_until_ms(&self, placed_at_ms: u64) -> u64 {
-        self.moved()
+    pub fn full_refund_deadline_ms(&self, placed_at_ms: u64) -> u64 {
+        self.last_rescheduling()
             .filter(|moved| placed_at_ms < moved.bought_before_ms)
             .map_or(0, |moved| moved.whole_until_ms)
     }
 
     /// Returns the time until which the performance occupies its hall.
     #[must_use]
-    pub fn hall_until_ms(&self) -> u64 {
-        let usual_ms = self.starts_at_ms.saturating_add(LENGTH_USUAL_MS);
+    pub fn occupancy_end_ms(&self) -> u64 {
+        let usual_ms = self.starts_at_ms.saturating_add(DEFAULT_DURATION_MS);
         self.occupancy.map_or(usual_ms, |occupancy| occupancy.until_ms)
     }
 
@@ -190,7 +192,7 @@ impl Terms {
         if self.on_sale_from_ms > self.on_sale_until_ms {
             return wrong("the sale ends before it begins");
         }
-        if self.hall_until_ms() < self.starts_at_ms {
+        if self.occupancy_end_ms() < self.starts_at_ms {
             return wrong("it ends before it starts");
         }
         if self.hold_ms == 0 {
@@ -206,7 +208,7 @@ impl Terms {
 impl RefundPolicy {
     /// Returns the refunded share of `amount`, in whole minor units.
     #[must_use]
-    pub fn share_of(&self, amount: i64) -> i64 {
+    pub fn refunded_amount(&self, amount: i64) -> i64 {
         // Compute in `i128` to avoid overflow.
         let share = i128::from(amount) * i128::from(self.share_basis_points.min(10_000));
         (if self.halves_up { share + 5_000 } else { share } / 10_000) as i64

@@ -25,39 +25,41 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio_stream::StreamExt;
 use tokio_stream::wrappers::ReceiverStream;
 
+#[doc(hidden)]
+pub use crate::compat::control::*;
 use crate::node::backup_source;
 use crate::{backup, node};
 
 /// Path that streams a backup.
-pub const BACKUP: &str = "/backup";
+pub const BACKUP_ROUTE: &str = "/backup";
 /// Path that confirms the system clock.
-pub const CLOCK: &str = "/clock/confirm";
+pub const CONFIRM_CLOCK_ROUTE: &str = "/clock/confirm";
 
-const FOLDER: &str = "control";
-const SOCKET: &str = "socket";
+const SOCKET_DIR: &str = "control";
+const SOCKET_FILE: &str = "socket";
 /// Maximum length of a Unix socket path that the operating system accepts.
 const PATH_BYTES_MAX: usize = 100;
 
 /// Returns the control socket's path and an open handle to its directory. If the real path is too long for a
 /// Unix socket, the returned path goes through `/proc/self/fd`, so the handle must stay open while the path
 /// is used.
-fn socket(data_dir: &Path) -> io::Result<(PathBuf, File)> {
-    let folder = data_dir.join(FOLDER);
+fn socket_path(data_dir: &Path) -> io::Result<(PathBuf, File)> {
+    let folder = data_dir.join(SOCKET_DIR);
     let open = File::open(&folder)?;
-    let path = folder.join(SOCKET);
+    let path = folder.join(SOCKET_FILE);
     if path.as_os_str().len() <= PATH_BYTES_MAX {
         return Ok((path, open));
     }
-    Ok((PathBuf::from(format!("/proc/self/fd/{}/{SOCKET}", open.as_raw_fd())), open))
+    Ok((PathBuf::from(format!("/proc/self/fd/{}/{SOCKET_FILE}", open.as_raw_fd())), open))
 }
 
 /// Guard that deletes the control socket file on drop, because some tools cannot copy a directory that
 /// contains a socket.
-pub struct Listening {
+pub struct SocketGuard {
     path: PathBuf,
 }
 
-impl Drop for Listening {
+impl Drop for SocketGuard {
     fn drop(&mut self) {
         // Ignore errors: the next start removes it too.
         let _ = fs::remove_file(&self.path);
@@ -68,10 +70,10 @@ impl Drop for Listening {
 ///
 /// # Errors
 /// If the socket cannot be created.
-pub fn listen(app: &App, keeper: &Arc<Timekeeper>) -> io::Result<Listening> {
+pub fn listen(app: &App, keeper: &Arc<Timekeeper>) -> io::Result<SocketGuard> {
     let data_dir = &app.settings.storage.data_dir;
-    DirBuilder::new().recursive(true).mode(0o700).create(data_dir.join(FOLDER))?;
-    let (path, folder) = socket(data_dir)?;
+    DirBuilder::new().recursive(true).mode(0o700).create(data_dir.join(SOCKET_DIR))?;
+    let (path, folder) = socket_path(data_dir)?;
     // This process has the store open, so an existing socket is left over from a killed node.
     match fs::remove_file(&path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -80,28 +82,28 @@ pub fn listen(app: &App, keeper: &Arc<Timekeeper>) -> io::Result<Listening> {
     let listener = UnixListener::bind(&path)?;
     drop(folder);
     let router = Router::new()
-        .route(BACKUP, get(back_up))
-        .route(CLOCK, get(confirm_clock))
+        .route(BACKUP_ROUTE, get(back_up))
+        .route(CONFIRM_CLOCK_ROUTE, get(confirm_clock))
         .with_state((app.clone(), Arc::clone(keeper)));
     let stopping = app.stopping.clone().cancelled_owned();
     let serving = axum::serve(listener, router).with_graceful_shutdown(stopping);
     tokio::spawn(async move { serving.await });
-    Ok(Listening { path: data_dir.join(FOLDER).join(SOCKET) })
+    Ok(SocketGuard { path: data_dir.join(SOCKET_DIR).join(SOCKET_FILE) })
 }
 
-type Asked = State<(App, Arc<Timekeeper>)>;
+type ControlState = State<(App, Arc<Timekeeper>)>;
 
-async fn confirm_clock(State((app, keeper)): Asked) -> Response {
+async fn confirm_clock(State((app, keeper)): ControlState) -> Response {
     match node::confirm_clock(&app, &keeper).await {
         Ok(set) => Json(set).into_response(),
         Err(failure) => (StatusCode::SERVICE_UNAVAILABLE, failure.to_string()).into_response(),
     }
 }
 
-async fn back_up(State((app, _keeper)): Asked) -> Response {
+async fn back_up(State((app, _keeper)): ControlState) -> Response {
     tracing::info!("starting a backup");
     let source = backup_source(&app).map_err(io::Error::other);
-    match source.and_then(backup::copy) {
+    match source.and_then(backup::start_backup) {
         Ok(pieces) => {
             let pieces = ReceiverStream::new(pieces).map(Ok::<Bytes, io::Error>);
             Body::from_stream(pieces).into_response()
@@ -115,12 +117,12 @@ async fn back_up(State((app, _keeper)): Asked) -> Response {
 ///
 /// # Errors
 /// If the request fails, the response is incomplete, or `take` fails.
-pub async fn ask<E: From<io::Error>>(
+pub async fn send_request<E: From<io::Error>>(
     data_dir: &Path,
     path: &str,
     mut take: impl FnMut(&[u8]) -> Result<(), E>,
 ) -> Result<Option<()>, E> {
-    let Ok((socket, folder)) = socket(data_dir) else { return Ok(None) };
+    let Ok((socket, folder)) = socket_path(data_dir) else { return Ok(None) };
     let stream = match UnixStream::connect(&socket).await {
         Ok(stream) => stream,
         Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused) => {

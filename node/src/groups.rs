@@ -8,53 +8,60 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::groups::*;
 use marquee_cluster::context::NodeContext;
-use marquee_cluster::net::Net;
+use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::replica::{Failure, Replica, ReplicaOptions};
 use marquee_cluster::timekeeper::Timekeeper;
 use marquee_cluster::workers::Worker;
-use marquee_cluster::{migration, pace, parted, steward};
-use marquee_http::group_servers::{GroupServer, GroupServers};
+use marquee_cluster::{adaptive_timeouts, divergence_repair, migration, rebalancer};
 use marquee_http::office::devices;
-use marquee_http::seats::SeatMaps;
-use marquee_http::{App, Parts, Shared};
-use marquee_ledger::migration::Standing;
+use marquee_http::selling::seats::SeatMapCache;
+use marquee_http::web::group_servers::{GroupServer, GroupServers};
+use marquee_http::{App, AppState, NodeState};
+use marquee_ledger::migration::MigrationState;
 use marquee_ledger::{Change, Limits, PerformanceId};
-use marquee_mail::Post;
-use marquee_pages::letters::Letters;
+use marquee_mail::Mailer;
+use marquee_pages::messaging::emails::MessageComposer;
 use marquee_replication::feed::Feed;
-use marquee_replication::{GroupError, GroupId, GroupNetwork, GroupOptions, NodeId, Store, votes_of};
-use marquee_services::counting::{self, Arrivals};
+use marquee_replication::{
+    GroupError, GroupId, GroupNetwork, GroupOptions, NodeId, Store, groups_with_voter,
+};
+use marquee_services::messaging::email_delivery::{self, MessageSignal};
 use marquee_services::office::branches;
-use marquee_services::outbox::{Door, Gateways, Outbox};
-use marquee_services::posting::{self, Slot};
-use marquee_services::selling::Selling;
+use marquee_services::outbox::{Gateways, Outbox, TaskChannel};
+use marquee_services::selling::SalesService;
 use marquee_services::selling::codes::TicketKeys;
-use marquee_services::selling::live::Live;
-use marquee_services::selling::unpaid::Unpaid;
-use marquee_services::support::letters::{self, Answers};
-use marquee_services::wallets::updating;
-use marquee_services::webhooks::delivering;
-use marquee_services::{announcing, news, patrolling, relaying, reminding, timing, viewing, waiting};
-use marquee_state::directory::View;
+use marquee_services::selling::live::LiveUpdates;
+use marquee_services::selling::sales_totals::{self, ChangedPerformances};
+use marquee_services::selling::unpaid_limit::UnpaidSeatLimiter;
+use marquee_services::selling::wallets::pass_updates;
+use marquee_services::support::emails::{self, SupportEmailSignal};
+use marquee_services::webhooks::delivery;
+use marquee_services::{
+    messaging::announcements, messaging::follower_notifications, messaging::reminders, messaging::scheduled,
+    messaging::sms_and_push, selling::consistency_check, selling::view_counts, selling::waitlist,
+};
+use marquee_state::directory::DirectoryView;
 use marquee_state::levels;
-use marquee_state::machine::Listener;
-use marquee_webhooks::{Relay, Sender};
+use marquee_state::machine::CommitListener;
+use marquee_webhooks::{SmsPushRelay, WebhookClient};
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 /// Interval at which a group's leader publishes seat availability to the other nodes.
-const TELL_FREE: Duration = Duration::from_secs(1);
+const AVAILABILITY_INTERVAL: Duration = Duration::from_secs(1);
 /// Left shift that packs a venue's epoch and a Raft term into one number for ordering availability updates.
 /// Terms stay far below 2^40.
 const EPOCH_SHIFT: u32 = 40;
 /// Retry delay after a group fails to open.
-const OPEN_AGAIN: Duration = Duration::from_secs(2);
+const OPEN_RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// The dependencies shared by all group servers.
-pub struct Resources {
+pub struct GroupResources {
     /// This node's id.
     pub node: NodeId,
     /// The node's storage.
@@ -64,24 +71,24 @@ pub struct Resources {
     /// State shared by the node's replicas.
     pub context: Arc<NodeContext>,
     /// State shared by the HTTP apps of all groups.
-    pub shared: Arc<Shared>,
+    pub shared: Arc<NodeState>,
     /// The node's clock, which is checked against the clocks of its peers.
     pub keeper: Arc<Timekeeper>,
     /// The payment gateways.
     pub gateways: Gateways,
     /// The e-mail sender, or `None` if e-mail is disabled.
-    pub post: Option<Arc<Post>>,
+    pub post: Option<Arc<Mailer>>,
     /// The sender of webhooks to organizers' endpoints, or `None` if they are disabled.
-    pub sender: Option<Arc<Sender>>,
+    pub sender: Option<Arc<WebhookClient>>,
     /// The SMS and push relay, or `None` if there is none.
-    pub relay: Option<Arc<Relay>>,
+    pub relay: Option<Arc<SmsPushRelay>>,
     /// The ticket signing keys.
     pub ticket_keys: Arc<TicketKeys>,
 }
 
 /// Owns this node's group servers and their background workers.
 pub struct GroupManager {
-    resources: Resources,
+    resources: GroupResources,
     servers: Arc<GroupServers>,
     /// The workers of all groups.
     tasks: TaskTracker,
@@ -114,27 +121,27 @@ pub enum BuildError {
 
 /// Commit listeners that wake the background workers.
 #[derive(Default)]
-struct Bells {
+struct WorkerWakers {
     /// Availability changed.
-    sold: Arc<Dirty>,
+    sold: Arc<AvailabilityChanges>,
     /// Orders arrived from another group.
-    arrived: Arc<Arrivals>,
+    arrived: Arc<ChangedPerformances>,
     /// A support agent replied.
-    answered: Arc<Answers>,
+    answered: Arc<SupportEmailSignal>,
     /// Webhooks are queued.
-    reported: Arc<delivering::Slot>,
+    reported: Arc<delivery::WebhookSignal>,
     /// E-mails are queued.
-    written: Arc<Slot>,
+    written: Arc<MessageSignal>,
     /// Organizer announcements are queued.
-    announced: Arc<Slot>,
+    announced: Arc<MessageSignal>,
     /// SMS or push messages are queued.
-    relayed: Arc<Slot>,
+    relayed: Arc<MessageSignal>,
 }
 
 impl GroupManager {
     /// Creates a manager with no open groups.
     #[must_use]
-    pub fn new(resources: Resources) -> Arc<Self> {
+    pub fn new(resources: GroupResources) -> Arc<Self> {
         Arc::new(Self {
             resources,
             servers: Arc::default(),
@@ -154,27 +161,27 @@ impl GroupManager {
     ///
     /// # Errors
     /// If the group fails to open.
-    pub async fn build(
+    pub async fn open_group(
         &self,
         group: GroupId,
         founds: bool,
-        net: Option<&Arc<Net>>,
+        net: Option<&Arc<ClusterNetwork>>,
     ) -> Result<GroupServer, BuildError> {
         let resources = &self.resources;
         let shared = &resources.shared;
         let settings = &shared.settings;
-        let door = Arc::<Door>::default();
-        let live = Arc::new(Live::new(&resources.context.workers, Some(group)));
-        let unpaid = Arc::new(Unpaid::new(settings.cluster.selling.places_per_address));
-        let bells = Bells::default();
+        let door = Arc::<TaskChannel>::default();
+        let live = Arc::new(LiveUpdates::new(&resources.context.workers, Some(group)));
+        let unpaid = Arc::new(UnpaidSeatLimiter::new(settings.cluster.selling.places_per_address));
+        let bells = WorkerWakers::default();
         let mut options = GroupOptions::new(group, resources.node, resources.keeper.clock());
-        options.timing = resources.keeper.timing();
+        options.timing = resources.keeper.watch_status();
         options.commands_waiting_max = settings.limits.commands_waiting as usize;
         if let Some(net) = net {
-            let view = resources.context.views.now();
+            let view = resources.context.views.current();
             let replicas = view.replicas(group).iter().copied();
             let others: Vec<_> = replicas.filter(|replica| *replica != resources.node).collect();
-            options.timeouts = net.pace.at_first(&others);
+            options.timeouts = net.pace.initial_timeouts(&others);
         }
         let options = ReplicaOptions {
             group: options,
@@ -189,7 +196,7 @@ impl GroupManager {
             clock: resources.keeper.clock(),
             context: Arc::clone(&resources.context),
         };
-        let listeners: Vec<Arc<dyn Listener>> = vec![
+        let listeners: Vec<Arc<dyn CommitListener>> = vec![
             // `unpaid` must be notified before `door`, which wakes the outbox. A buyer who learns that an
             // order is paid may place a new hold immediately, and the paid seats must no longer count toward
             // the unpaid-seat limit by then.
@@ -205,7 +212,7 @@ impl GroupManager {
             Arc::clone(&bells.relayed) as _,
         ];
         let replica = Replica::open(&resources.store, options, listeners).await?;
-        resources.keeper.note_entry(replica.decided_ms());
+        resources.keeper.record_entry_time(replica.last_command_ms());
         if net.is_none() {
             let voters = replica.group().members().voters;
             if voters.len() > 1 {
@@ -213,78 +220,81 @@ impl GroupManager {
                     voters: voters.iter().map(ToString::to_string).collect(),
                 });
             }
-            resources.keeper.go_alone();
-            if !resources.keeper.is_doubted() {
+            resources.keeper.check_without_peers();
+            if !resources.keeper.needs_confirmation() {
                 // A standalone node has no peers to wait for, so raise the feature level before the first
                 // sale.
-                replica.raise(replica.first_limits()).await?;
+                replica.raise_feature_level(replica.initial_limits()).await?;
             }
         }
-        tell_other_limits(&replica);
+        warn_on_limit_mismatch(&replica);
         let outbox = Outbox::new(replica.clone(), resources.gateways.clone(), door);
         if resources.post.is_some() {
-            outbox.write_to_organizers();
+            outbox.enable_dispute_emails();
         }
         let ticket_keys = Arc::clone(&resources.ticket_keys);
-        let app = App::new(Parts {
+        let app = App::new(AppState {
             shared: Arc::clone(shared),
             outbox: outbox.clone(),
-            selling: Selling::new(replica.clone(), live, unpaid, ticket_keys, &settings.cluster),
-            seat_maps: SeatMaps::default(),
+            selling: SalesService::new(replica.clone(), live, unpaid, ticket_keys, &settings.cluster),
+            seat_maps: SeatMapCache::default(),
             views: Arc::default(),
             devices: Arc::default(),
             replica: replica.clone(),
         });
-        let composer = Arc::new(Letters(app.clone()));
+        let composer = Arc::new(MessageComposer(app.clone()));
         let server = GroupServer { router: marquee_pages::router(app.clone())?, app };
         self.servers.add(server.clone());
-        self.start(&replica, outbox, composer, bells, net);
+        self.start_workers(&replica, outbox, composer, bells, net);
         Ok(server)
     }
 
     /// Starts a group's background workers. This is a separate function because each future is built on the
     /// stack, which would overflow if combined with opening the group.
-    fn start(
+    fn start_workers(
         &self,
         replica: &Replica,
         outbox: Outbox,
-        composer: Arc<Letters>,
-        bells: Bells,
-        net: Option<&Arc<Net>>,
+        composer: Arc<MessageComposer>,
+        bells: WorkerWakers,
+        net: Option<&Arc<ClusterNetwork>>,
     ) {
         let (resources, app) = (&self.resources, composer.0.clone());
-        self.spawn(tell_free(replica.clone(), bells.sold));
-        self.spawn(patrolling::patrol_all(replica.clone(), Arc::clone(&resources.shared.violations)));
+        self.spawn(run_availability_feed(replica.clone(), bells.sold));
+        self.spawn(consistency_check::run_consistency_worker(
+            replica.clone(),
+            Arc::clone(&resources.shared.violations),
+        ));
         if let Some(net) = net {
-            self.spawn(parted::look_after(replica.clone(), net.gossip.clone()));
-            self.spawn(migration::takeover::look_after(replica.clone(), resources.node));
-            self.spawn(keep_published(replica.clone(), net.feed.clone(), publish_aside));
+            self.spawn(divergence_repair::run_repair_worker(replica.clone(), net.gossip.clone()));
+            self.spawn(migration::takeover::run_takeover_worker(replica.clone(), resources.node));
+            self.spawn(run_state_feed(replica.clone(), net.feed.clone(), publish_on_blocking_thread));
         }
         // The remaining workers act only on a group's leader. Do not start them for the group of a confined
         // box office elsewhere: that box office is untrusted, and could make this replica the leader to have
         // it execute payments and send e-mails from a forged log.
-        if app.is_office_elsewhere(replica.id()) {
+        if app.is_remote_box_office(replica.id()) {
             return;
         }
         let gossip = net.map(|net| net.gossip.clone());
         // Bypass `Self::spawn`, which would cancel this task at shutdown. The task watches the shutdown token
         // itself, so that it can stop the outbox first.
-        self.tasks.spawn(live_on(replica.clone(), outbox, gossip, self.stopping.clone()));
-        self.spawn(counting::count_all(replica.clone(), bells.arrived));
+        self.tasks.spawn(run_leadership_worker(replica.clone(), outbox, gossip, self.stopping.clone()));
+        self.spawn(sales_totals::run_sales_count_worker(replica.clone(), bells.arrived));
         if let Some(sender) = resources.sender.clone() {
-            self.spawn(delivering::deliver_all(replica.clone(), sender, bells.reported));
+            self.spawn(delivery::run_webhook_worker(replica.clone(), sender, bells.reported));
         }
-        self.spawn(branches::tend_all(replica.clone()));
-        self.spawn(devices::serve_all(app.clone()));
-        self.spawn(viewing::count_all(replica.clone(), Arc::clone(&app.views)));
-        self.spawn(updating::update_all(
+        self.spawn(branches::run_branch_sync_worker(replica.clone()));
+        self.spawn(devices::run_device_workers(app.clone()));
+        self.spawn(view_counts::run_view_count_worker(replica.clone(), Arc::clone(&app.views)));
+        self.spawn(pass_updates::run_pass_update_worker(
             replica.clone(),
             Arc::clone(&resources.shared.wallets),
             Arc::new(app),
         ));
-        self.spawn(marquee_services::publishing::publish_all(replica.clone()));
+        self.spawn(marquee_services::catalog::publishing::run_publishing_worker(replica.clone()));
         if let Some(relay) = resources.relay.clone() {
-            self.spawn(relaying::relay_all(
+            self.spawn(sms_and_push::run_sms_push_worker(
                 replica.clone(),
                 relay,
                 Arc::clone(&composer) as _,
@@ -292,18 +302,18 @@ impl GroupManager {
             ));
         }
         if let Some(post) = resources.post.clone() {
-            self.spawn(posting::post_all(replica.clone(), post, composer, bells.written));
-            self.spawn(letters::write_all(replica.clone(), bells.answered));
-            self.spawn(reminding::remind_all(replica.clone()));
-            self.spawn(announcing::bring_all(replica.clone(), bells.announced));
-            self.spawn(news::tell_all(replica.clone()));
-            self.spawn(timing::write_all(replica.clone()));
-            self.spawn(waiting::call_all(replica.clone()));
+            self.spawn(email_delivery::run_email_worker(replica.clone(), post, composer, bells.written));
+            self.spawn(emails::run_support_email_worker(replica.clone(), bells.answered));
+            self.spawn(reminders::run_reminder_worker(replica.clone()));
+            self.spawn(announcements::run_announcement_worker(replica.clone(), bells.announced));
+            self.spawn(follower_notifications::run_follower_worker(replica.clone()));
+            self.spawn(scheduled::run_scheduled_message_worker(replica.clone()));
+            self.spawn(waitlist::run_waitlist_worker(replica.clone()));
         }
         if let Some(net) = net {
             let wanted = resources.shared.settings.cluster.replication.replicas.into();
-            self.spawn(steward::look_after(Arc::clone(net) as _, replica.clone(), wanted));
-            self.spawn(migration::look_after(replica.clone()));
+            self.spawn(rebalancer::run_rebalancer(Arc::clone(net) as _, replica.clone(), wanted));
+            self.spawn(migration::run_move_worker(replica.clone()));
         }
     }
 
@@ -316,7 +326,7 @@ impl GroupManager {
     /// Starts the background tasks that adapt the Raft timeouts and open replicas. A replica is opened when
     /// the cluster directory assigns its group to this node, or when a peer sends a Raft message for that
     /// group.
-    pub fn follow(self: &Arc<Self>, net: &Arc<Net>) {
+    pub fn watch_assignments(self: &Arc<Self>, net: &Arc<ClusterNetwork>) {
         let (called, calls) = mpsc::channel::<GroupId>(64);
         self.resources.network.on_unknown_group(move |group, _from| {
             // If the queue is full, drop the notification. Peers will send more messages soon.
@@ -326,7 +336,9 @@ impl GroupManager {
         let homes = move || servers.all().into_iter().map(|server| server.app.replica.clone()).collect();
         let (worker, paced) =
             (self.resources.context.workers.register(None, "raft-timeouts"), Arc::clone(net));
-        net.spawn(async move { worker.run(|| pace::keep(Arc::clone(&paced), &homes)).await });
+        net.spawn(async move {
+            worker.run(|| adaptive_timeouts::run_timeout_tuner(Arc::clone(&paced), &homes)).await
+        });
         let (groups, building) = (Arc::clone(self), Arc::clone(net));
         let (worker, calls) =
             (self.resources.context.workers.register(None, "group-opener"), tokio::sync::Mutex::new(calls));
@@ -337,21 +349,26 @@ impl GroupManager {
         });
     }
 
-    async fn open_groups(&self, worker: &Worker, net: &Arc<Net>, calls: &mut mpsc::Receiver<GroupId>) {
+    async fn open_groups(
+        &self,
+        worker: &Worker,
+        net: &Arc<ClusterNetwork>,
+        calls: &mut mpsc::Receiver<GroupId>,
+    ) {
         let context = Arc::clone(&self.resources.context);
-        let mut changes = context.views.changes();
-        let votes = votes(&self.resources.store, self.resources.node);
+        let mut changes = context.views.subscribe();
+        let votes = voter_groups(&self.resources.store, self.resources.node);
         loop {
-            let mut wanted = held(&context.views.now(), &votes, self.resources.node);
+            let mut wanted = groups_to_open(&context.views.current(), &votes, self.resources.node);
             while let Ok(group) = calls.try_recv() {
-                if is_ours(&context.views.now(), group, self.resources.node) {
+                if should_open_group(&context.views.current(), group, self.resources.node) {
                     wanted.insert(group);
                 }
             }
             let mut failed = false;
             for group in wanted {
                 if self.servers.server(group).is_none() {
-                    if let Err(error) = self.build(group, false, Some(net)).await {
+                    if let Err(error) = self.open_group(group, false, Some(net)).await {
                         tracing::error!(%group, %error, "failed to open the group's replica; will retry");
                         failed = true;
                     } else {
@@ -360,17 +377,17 @@ impl GroupManager {
                 }
             }
             if failed {
-                worker.failed();
+                worker.record_error();
             } else {
-                worker.succeeded();
+                worker.record_success();
             }
-            let again = if failed { OPEN_AGAIN } else { Duration::from_secs(60) };
+            let again = if failed { OPEN_RETRY_DELAY } else { Duration::from_secs(60) };
             tokio::select! {
                 changed = changes.changed() => if changed.is_err() { return },
                 call = calls.recv() => match call {
-                    Some(group) if is_ours(&context.views.now(), group, self.resources.node) => {
+                    Some(group) if should_open_group(&context.views.current(), group, self.resources.node) => {
                         if self.servers.server(group).is_none()
-                            && let Err(error) = self.build(group, false, Some(net)).await
+                            && let Err(error) = self.open_group(group, false, Some(net)).await
                         {
                             tracing::error!(%group, %error, "failed to open the group's replica; will retry");
                         }
@@ -405,8 +422,8 @@ impl GroupManager {
 
 /// Logs a warning if the hold limits in the configuration file differ from those stored in the group. The
 /// file's values apply only when a cluster is created.
-fn tell_other_limits(replica: &Replica) {
-    let (group, named) = (replica.status().limits, replica.first_limits());
+fn warn_on_limit_mismatch(replica: &Replica) {
+    let (group, named) = (replica.status().limits, replica.initial_limits());
     let named = Limits { ahead_ms: group.map_or(0, |group| group.ahead_ms), ..named };
     if let Some(group) = group.filter(|group| *group != named) {
         tracing::warn!(
@@ -424,15 +441,15 @@ fn tell_other_limits(replica: &Replica) {
 /// directory must elect a leader before the directory is up to date, and because a group's membership may lag
 /// behind the directory.
 #[must_use]
-pub fn held(view: &View, votes: &BTreeSet<GroupId>, node: NodeId) -> BTreeSet<GroupId> {
+pub fn groups_to_open(view: &DirectoryView, votes: &BTreeSet<GroupId>, node: NodeId) -> BTreeSet<GroupId> {
     let groups = view.groups().values().filter(|group| group.replicas.contains(&node));
     groups.map(|group| group.id).chain(votes.iter().copied()).collect()
 }
 
 /// Returns the groups in which a node is a voter, according to its storage.
 #[must_use]
-pub fn votes(store: &Store, node: NodeId) -> BTreeSet<GroupId> {
-    votes_of(store, node).unwrap_or_else(|error| {
+pub fn voter_groups(store: &Store, node: NodeId) -> BTreeSet<GroupId> {
+    groups_with_voter(store, node).unwrap_or_else(|error| {
         tracing::error!(%error, "failed to read the groups in which this node is a voter");
         BTreeSet::new()
     })
@@ -441,25 +458,25 @@ pub fn votes(store: &Store, node: NodeId) -> BTreeSet<GroupId> {
 /// Returns whether this node should open a group for which a peer sent a message. True unless the directory
 /// assigns the group only to other nodes.
 #[must_use]
-pub fn is_ours(view: &View, group: GroupId, node: NodeId) -> bool {
+pub fn should_open_group(view: &DirectoryView, group: GroupId, node: NodeId) -> bool {
     view.groups().get(&group).is_none_or(|known| known.replicas.contains(&node))
 }
 
 /// Reacts to a group's leadership changes: tells other nodes about the leader through gossip, and runs the
 /// outbox while this node is the leader.
-pub async fn live_on(
+pub async fn run_leadership_worker(
     replica: Replica,
     outbox: Outbox,
     gossip: Option<marquee_replication::gossip::Gossip>,
     stopping: CancellationToken,
 ) {
-    let worker = replica.worker("leadership").until(stopping.clone());
+    let worker = replica.register_worker("leadership").with_stop_token(stopping.clone());
     // Whether the outbox is running. The flag lives outside the loop because the outbox keeps running when
     // the loop restarts.
     let works = AtomicBool::new(false);
     worker.run(|| follow_leadership(&worker, &replica, (&outbox, &works), gossip.as_ref(), &stopping)).await;
     if works.into_inner() {
-        outbox.rest().await;
+        outbox.stop().await;
     }
 }
 
@@ -471,32 +488,32 @@ async fn follow_leadership(
     stopping: &CancellationToken,
 ) {
     let (id, context) = (replica.id(), Arc::clone(replica.context()));
-    let key = marquee_replication::gossip::home_key(id);
-    let mut views = replica.watch();
+    let key = marquee_replication::gossip::leader_hint_key(id);
+    let mut views = replica.watch_leader();
     loop {
         let view = *views.borrow_and_update();
         if let Some(known) = view.home {
-            context.home_client.hint(id, known, view.term);
+            context.home_client.record_hint(id, known, view.term);
         }
-        context.spread.set_home(id, view.is_home);
+        context.spread.set_leader(id, view.is_home);
         if let Some(gossip) = gossip {
             match view.is_home {
-                true => gossip.set(&key, marquee_replication::gossip::home_value(view.term, 0)),
+                true => gossip.set(&key, marquee_replication::gossip::leader_hint_value(view.term, 0)),
                 false => gossip.remove(&key),
             }
         }
         if view.is_home != works.load(Ordering::Relaxed) {
-            context.home_client.look_again();
+            context.home_client.notify_leader_change();
             if view.is_home {
                 tracing::info!(group = %id, term = view.term, "this node became the leader");
-                outbox.begin();
+                outbox.launch();
             } else {
                 tracing::info!(group = %id, "this node is no longer the leader");
-                outbox.rest().await;
+                outbox.stop().await;
             }
             works.store(view.is_home, Ordering::Relaxed);
         }
-        worker.succeeded();
+        worker.record_success();
         tokio::select! {
             changed = views.changed() => if changed.is_err() { break },
             () = stopping.cancelled() => break,
@@ -506,9 +523,9 @@ async fn follow_leadership(
 
 /// Performances whose availability has changed since it was last published.
 #[derive(Default)]
-pub struct Dirty(Mutex<BTreeSet<PerformanceId>>);
+pub struct AvailabilityChanges(Mutex<BTreeSet<PerformanceId>>);
 
-impl Listener for Dirty {
+impl CommitListener for AvailabilityChanges {
     fn ledger_changed(&self, changes: &[Change]) {
         let mut dirty = self.0.lock();
         for change in changes {
@@ -524,18 +541,18 @@ impl Listener for Dirty {
 
 /// Publishes changed seat availability to all nodes once a second, while this node is the group's leader. A
 /// confined box office is not trusted to publish, so the other replicas of its group do that on its behalf.
-pub async fn tell_free(replica: Replica, dirty: Arc<Dirty>) {
-    let worker = replica.worker("availability-feed");
+pub async fn run_availability_feed(replica: Replica, dirty: Arc<AvailabilityChanges>) {
+    let worker = replica.register_worker("availability-feed");
     worker.run(|| publish_availability(&worker, &replica, &dirty)).await;
 }
 
-async fn publish_availability(worker: &Worker, replica: &Replica, dirty: &Dirty) {
+async fn publish_availability(worker: &Worker, replica: &Replica, dirty: &AvailabilityChanges) {
     let spread = Arc::clone(&replica.context().spread);
     loop {
-        tokio::time::sleep(TELL_FREE).await;
+        tokio::time::sleep(AVAILABILITY_INTERVAL).await;
         let changed = std::mem::take(&mut *dirty.0.lock());
-        let view = *replica.watch().borrow();
-        let tells = view.is_home || replica.context().views.now().office_of(replica.id()).is_some();
+        let view = *replica.watch_leader().borrow();
+        let tells = view.is_home || replica.context().views.current().office_of(replica.id()).is_some();
         if changed.is_empty() || !tells {
             continue;
         }
@@ -543,31 +560,31 @@ async fn publish_availability(worker: &Worker, replica: &Replica, dirty: &Dirty)
         let Ok(ledger) = snapshot.ledger() else { continue };
         for performance in changed {
             if let Ok(Some(sold)) = ledger.performance(performance) {
-                let free = marquee_services::selling::free_of(&sold);
+                let free = marquee_services::selling::availability_of(&sold);
                 // Include the epoch, so that updates from the venue's previous group are older regardless of
                 // their term.
-                let standing = ledger.standing(performance.partition()).ok();
-                let epoch = standing.and_then(Standing::owned_at).unwrap_or(0);
+                let standing = ledger.migration_state(performance.partition()).ok();
+                let epoch = standing.and_then(MigrationState::ownership_epoch).unwrap_or(0);
                 let term = (epoch << EPOCH_SHIFT) | view.term;
-                spread.tell_free(replica.id(), performance, term, sold.seq, free);
+                spread.publish_availability(replica.id(), performance, term, sold.seq, free);
             }
         }
-        worker.succeeded();
+        worker.record_success();
     }
 }
 
 /// Publishes a replica's public state to the feed, on a blocking thread.
-async fn publish_aside(replica: Replica) -> Result<(), Failure> {
+async fn publish_on_blocking_thread(replica: Replica) -> Result<(), Failure> {
     tokio::task::spawn_blocking(move || replica.publish_all()).await.unwrap_or(Err(Failure::Stopping))
 }
 
 /// Calls `publish` to republish a replica's public state whenever the state is opened or replaced, or the
 /// feed loses its data.
-pub async fn keep_published<P>(replica: Replica, feed: Feed, publish: impl Fn(Replica) -> P)
+pub async fn run_state_feed<P>(replica: Replica, feed: Feed, publish: impl Fn(Replica) -> P)
 where
     P: Future<Output = Result<(), Failure>>,
 {
-    let worker = replica.worker("state-feed");
+    let worker = replica.register_worker("state-feed");
     worker.run(|| publish_state(&worker, &replica, &feed, &publish)).await;
 }
 
@@ -575,7 +592,7 @@ async fn publish_state<P>(worker: &Worker, replica: &Replica, feed: &Feed, publi
 where
     P: Future<Output = Result<(), Failure>>,
 {
-    let (mut openings, mut lost) = (replica.context().spread.openings(), feed.rebuild());
+    let (mut openings, mut lost) = (replica.context().spread.watch_replica_opens(), feed.watch_rebuilds());
     let mut published = None;
     loop {
         let opening = openings.borrow_and_update().get(&replica.id()).copied();
@@ -585,7 +602,7 @@ where
         {
             // A newly installed state is announced before it can be read, so wait until its log index has
             // been applied.
-            let mut applied = replica.group().applied();
+            let mut applied = replica.group().watch_applied_index();
             if applied.wait_for(|applied| *applied >= opening.index).await.is_err() {
                 return;
             }
@@ -606,15 +623,18 @@ where
 
 #[cfg(test)]
 mod tests {
-    use marquee_state::directory::DIRECTORY;
+    use marquee_state::directory::DIRECTORY_GROUP;
 
     use super::*;
 
     #[tokio::test]
     async fn voter_opens_its_replica_without_a_directory() {
         let (_home, store) = Replica::in_memory().await;
-        let votes = votes(&store, NodeId(1));
-        assert_eq!(held(&View::default(), &votes, NodeId(1)), BTreeSet::from([DIRECTORY]));
-        assert_eq!(super::votes(&store, NodeId(2)), BTreeSet::new(), "node 2 is not a voter");
+        let votes = voter_groups(&store, NodeId(1));
+        assert_eq!(
+            groups_to_open(&DirectoryView::default(), &votes, NodeId(1)),
+            BTreeSet::from([DIRECTORY_GROUP])
+        );
+        assert_eq!(super::voter_groups(&store, NodeId(2)), BTreeSet::new(), "node 2 is not a voter");
     }
 }

@@ -9,7 +9,7 @@
 //! | [`payments`] | payment gateways: charges and refunds |
 //! | `marquee-state` | a group's replicated state: [`machine`], [`catalog`], [`accounts`], [`directory`], [`reviews`] |
 //! | [`cluster`] | membership, RPC and venue moves; services reach a group through a [`replica`] |
-//! | `marquee-services` | [`selling`], search ([`finding`]), the [`outbox`] |
+//! | `marquee-services` | [`selling`], search ([`search`]), the [`outbox`] |
 //! | [`formats`] | organizers' input: [`forms`], seat map [`drawing`]s, documents to [`import`] |
 //! | [`http`] | request routing and the API; lower layers know no paths or status codes |
 //! | `marquee-pages` | the web pages |
@@ -19,21 +19,28 @@
 
 pub mod backup;
 pub mod cli;
+mod compat;
 pub mod control;
 pub mod dns;
 pub mod groups;
 pub mod node;
 mod secrets;
 
+#[doc(hidden)]
+pub use crate::compat::*;
 pub use marquee_cluster::{geo, replica};
 pub use marquee_formats::{drawing, forms, import};
-pub use marquee_services::{finding, news, outbox, reminding, selling};
+pub use marquee_services::{
+    messaging::follower_notifications, messaging::reminders, outbox, search, selling,
+};
 pub use marquee_state::{directory, keys, levels, machine, messages};
 pub use {marquee_formats as formats, marquee_payments as payments, marquee_print as print};
 
 /// Account state and services.
 pub mod accounts {
-    pub use marquee_services::accounts::{self as service, Service, create_account, finish_deletions};
+    #[doc(hidden)]
+    pub use crate::compat::accounts::*;
+    pub use marquee_services::accounts::{self as service, AccountService, create_account, finish_deletions};
     pub use marquee_state::accounts::*;
 }
 
@@ -61,6 +68,6 @@ pub mod http {
 
 /// Review state and services.
 pub mod reviews {
-    pub use marquee_services::reviews as service;
+    pub use marquee_services::catalog::reviews as service;
     pub use marquee_state::reviews::*;
 }

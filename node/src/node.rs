@@ -15,66 +15,68 @@ use std::{fs, io};
 
 use marquee_cluster::context::NodeContext;
 pub use marquee_cluster::geo::public_url;
-use marquee_cluster::geo::{Alone, Candidates, Geo, Geography, own_candidate};
-use marquee_cluster::home_client::HomeClient;
-use marquee_cluster::identity::{Barring, Belonging, BelongingError};
-use marquee_cluster::net::{Net, NetError};
-use marquee_cluster::peers::Peers;
-use marquee_cluster::pictures::PictureStore;
+use marquee_cluster::geo::{CandidateSource, GeoRouter, Geography, StandaloneNode, local_candidate};
+use marquee_cluster::identity::{BanReason, ClusterMembership, MembershipFileError};
+use marquee_cluster::images::ImageStore;
+use marquee_cluster::leader_client::LeaderClient;
+use marquee_cluster::net::{ClusterNetwork, NetError};
+use marquee_cluster::peers::RoutablePeers;
+use marquee_cluster::public_cache::PublicCache;
 use marquee_cluster::replica::{Clock, Failure, Replica};
-use marquee_cluster::spread::Spread;
 use marquee_cluster::timekeeper::{self, Timekeeper};
-use marquee_cluster::{confinement, joining, serving};
+use marquee_cluster::{confinement, join_protocol, rpc_server};
 use marquee_config::{
-    Encryption, GatewayKind, ListenAddress, Mail, NodeGroup, Payments, SecretError, SecretSource, Settings,
+    Encryption, FailoverMode, GatewayKind, ListenAddress, Mail, Payments, SecretError, SecretSource, Settings,
 };
-use marquee_http::cluster::CLOCK_KEY;
-use marquee_http::distant_maps::DistantMaps;
-use marquee_http::drawn_halls::DrawnHalls;
-use marquee_http::group_servers::GroupServer;
-use marquee_http::limits::Limits;
-use marquee_http::monitor::{self, Answered};
-use marquee_http::siblings::Siblings;
-use marquee_http::staleness::Staleness;
-use marquee_http::tls::{self, TlsError};
-use marquee_http::webhook_endpoints::reach;
-use marquee_http::{App, Shared, server};
-use marquee_mail::{InvalidMailbox, Post, PostOptions, ServerOptions};
+use marquee_http::catalog::layout_cache::HallLayoutCache;
+use marquee_http::cluster::CLOCK_OFFSET_GOSSIP_KEY;
+use marquee_http::monitor::{self, ResponseCounters};
+use marquee_http::selling::remote_seat_maps::RemoteSeatMapCache;
+use marquee_http::web::group_servers::GroupServer;
+use marquee_http::web::rate_limits::RateLimiter;
+use marquee_http::web::siblings::PeerOrigins;
+use marquee_http::web::staleness::StalenessTracker;
+use marquee_http::web::tls::{self, TlsError};
+use marquee_http::webhooks::endpoints::allowed_destinations;
+use marquee_http::{App, NodeState, web::server};
+use marquee_mail::{Mailer, MailerConfigError, MailerOptions, ServerOptions};
 use marquee_payments::sandbox::{self, Client, ClientOptions};
 use marquee_payments::stripe::{self, Stripe, StripeOptions};
-use marquee_payments::{GuardOptions, Guarded, InvalidOptions, PaymentGateway, Secret};
+use marquee_payments::{GuardOptions, GuardedGateway, InvalidOptions, PaymentGateway, Secret};
 use marquee_replication::gossip::Gossip;
-use marquee_replication::transport::{Barred, Refusal};
+use marquee_replication::transport::{BanNotice, RejectionReason};
 use marquee_replication::{
-    GroupId, GroupNetwork, NodeId, StorageKey, Store, StoreError, StoreFailure, StoreOptions, WeakKey,
+    GroupId, GroupNetwork, NodeId, StorageKey, Store, StoreError, StoreFailure, StoreOptions, WeakKeyError,
 };
 use marquee_retry::Backoff;
 use marquee_search::index::IndexError;
-use marquee_services::finding::{Finder, indexer};
+use marquee_services::catalog::images::ImageService;
 use marquee_services::outbox::Gateways;
-use marquee_services::pictures::Pictures;
-use marquee_services::selling::mirror::Mirror;
+use marquee_services::search::{SearchService, indexer};
+use marquee_services::selling::mirror::SeatMirror;
 use marquee_state::accounts::passwords::HashingFailed;
-use marquee_state::accounts::{Passwords, Revocations};
-use marquee_state::catalog::CatalogCopy;
-use marquee_state::directory::{Command, NodeFacts, NodeStatus, Point, Views};
+use marquee_state::accounts::{PasswordHasher, Revocations};
+use marquee_state::catalog::CatalogCache;
+use marquee_state::directory::{Command, NodeDescription, NodeStatus, Point, SharedDirectoryView};
 use marquee_state::keys::{KeyError, KeyFolder};
-use marquee_webhooks::{Downloader, InvalidRelay, Relay, Sender};
+use marquee_webhooks::{Downloader, RelayConfigError, SmsPushRelay, WebhookClient};
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use zeroize::Zeroizing;
 
-use crate::backup::Source;
-use crate::groups::{BuildError, GroupManager, Resources};
+use crate::backup::BackupSource;
+#[doc(hidden)]
+pub use crate::compat::node::*;
+use crate::groups::{BuildError, GroupManager, GroupResources};
 use crate::secrets::Secrets;
 use crate::{control, dns};
 
 /// Backoff between retries of a write to the cluster directory.
-const RETRY: Backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(5));
+const DIRECTORY_BACKOFF: Backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(5));
 /// Interval at which a node gossips its clock offset.
-const TELL_CLOCK: Duration = Duration::from_secs(1);
+const CLOCK_GOSSIP_INTERVAL: Duration = Duration::from_secs(1);
 /// Default URL of the sandbox gateway.
 const SANDBOX_URL: &str = "http://127.0.0.1:8081";
 
@@ -83,7 +85,7 @@ const SANDBOX_URL: &str = "http://127.0.0.1:8081";
 pub struct Node {
     front: GroupServer,
     groups: Arc<GroupManager>,
-    net: Option<Arc<Net>>,
+    net: Option<Arc<ClusterNetwork>>,
     keeper: Arc<Timekeeper>,
     /// The task that keeps the search index in sync with the catalog.
     indexing: JoinHandle<()>,
@@ -105,7 +107,7 @@ pub enum OpenError {
     StorageKey(#[from] marquee_config::KeyError),
     /// The storage key is too weak.
     #[error(transparent)]
-    WeakKey(#[from] WeakKey),
+    WeakKey(#[from] WeakKeyError),
     /// The storage failed to open.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -114,7 +116,7 @@ pub enum OpenError {
     Build(#[from] BuildError),
     /// The cluster membership files are unusable.
     #[error(transparent)]
-    Belonging(#[from] BelongingError),
+    Belonging(#[from] MembershipFileError),
     /// Cluster networking failed to start.
     #[error(transparent)]
     Net(#[from] NetError),
@@ -143,10 +145,10 @@ pub enum OpenError {
     Secret(#[from] SecretError),
     /// The e-mail settings are invalid.
     #[error("invalid settings in cluster.mail")]
-    Mail(#[from] InvalidMailbox),
+    Mail(#[from] MailerConfigError),
     /// The relay settings are invalid.
     #[error("invalid settings in cluster.relay")]
-    Relay(#[from] InvalidRelay),
+    Relay(#[from] RelayConfigError),
     /// The wallet settings are invalid.
     #[error("invalid settings in cluster.wallets")]
     Wallets(#[from] marquee_wallets::SetupError),
@@ -180,7 +182,7 @@ pub enum ServeError {
     },
     /// The other nodes permanently reject this one.
     #[error(transparent)]
-    Barred(BelongingError),
+    Barred(MembershipFileError),
     /// The same node is already running elsewhere.
     #[error(
         "{by} rejected this node: it is already running from another copy of its data directory. Stop \
@@ -203,44 +205,46 @@ impl Node {
     /// If the keys or the storage are unusable. Nothing is left running.
     pub async fn open(settings: Settings, address: SocketAddr) -> Result<Self, OpenError> {
         let options = store_options(&settings)?;
-        Self::open_over(settings, address, options).await
+        Self::open_with_options(settings, address, options).await
     }
 
     /// Like [`open`](Self::open), but with explicit store options. The caller can keep a clone of them to
     /// check later whether the store detected corruption.
-    pub(crate) async fn open_over(
+    pub(crate) async fn open_with_options(
         settings: Settings,
         address: SocketAddr,
         options: StoreOptions,
     ) -> Result<Self, OpenError> {
         let folder = &settings.storage.data_dir;
-        let belonging = belonging(&settings)?;
+        let belonging = load_membership(&settings)?;
         let node = belonging.as_ref().map_or(NodeId(1), |belonging| belonging.node());
         let keys = KeyFolder::open(folder)?;
         if ["log.redb", "state.redb"].iter().any(|file| folder.join(file).exists()) {
-            keys.must_have("ticket")?;
+            keys.require_key("ticket")?;
         }
         let accounts = &settings.cluster.accounts;
         let revocations = Arc::new(Revocations::default());
-        let (copy, views) = (Arc::<CatalogCopy>::default(), Arc::<Views>::default());
+        let (copy, views) = (Arc::<CatalogCache>::default(), Arc::<SharedDirectoryView>::default());
         let Secrets { tokens, request_secret, form_secret, ticket_keys, office_key } =
             Secrets::open(&settings, &keys, belonging.as_deref(), &revocations, &views)?;
-        let passwords = Passwords::new(&accounts.password, settings.limits.passwords_waiting)?;
-        let gateways = gateways(&settings.cluster.payments)?;
-        let post = post(&settings.cluster.mail)?;
-        let relay = relay(&settings.cluster.relay)?;
+        let passwords = PasswordHasher::new(&accounts.password, settings.limits.passwords_waiting)?;
+        let gateways = build_gateways(&settings.cluster.payments)?;
+        let post = build_email_sender(&settings.cluster.mail)?;
+        let relay = build_sms_relay(&settings.cluster.relay)?;
         let wallets = Arc::new(marquee_wallets::Providers::new(&settings.cluster.wallets)?);
         let mail_secret =
             settings.cluster.mail.webhook_secret.as_ref().map(SecretSource::read).transpose()?;
         let webhooks = &settings.cluster.webhooks;
-        let sender = reach(webhooks.receivers).map(|reach| Arc::new(Sender::new(reach, webhooks.timeout)));
-        let downloader = reach(webhooks.receivers).map(|reach| Downloader::new(reach, webhooks.timeout));
+        let sender = allowed_destinations(webhooks.receivers)
+            .map(|reach| Arc::new(WebhookClient::new(reach, webhooks.timeout)));
+        let downloader =
+            allowed_destinations(webhooks.receivers).map(|reach| Downloader::new(reach, webhooks.timeout));
         let key = options.key.clone();
         let has_peers = belonging.as_ref().is_some_and(|belonging| !belonging.peers().is_empty());
-        let has_parity = !is_kept_elsewhere(&settings, belonging.as_deref());
+        let has_parity = !is_replicated_elsewhere(&settings, belonging.as_deref());
         let store = Store::open(StoreOptions { has_parity, ..options.clone() })?;
         if let Some(belonging) = &belonging
-            && let Err(error) = check_files(belonging, &store)
+            && let Err(error) = check_storage_files(belonging, &store)
         {
             // Release the files so that a retry can open them. The original error is the one to report.
             let _ = store.close().await;
@@ -249,28 +253,35 @@ impl Node {
 
         let keeper = Timekeeper::new(system_clock(), has_peers);
         let clock = keeper.clock();
-        let spread =
-            Spread::new(Arc::clone(&copy), Arc::clone(&views), Arc::clone(&revocations), Arc::clone(&clock));
+        let spread = PublicCache::new(
+            Arc::clone(&copy),
+            Arc::clone(&views),
+            Arc::clone(&revocations),
+            Arc::clone(&clock),
+        );
         if let Err(error) = marquee_search::places::geonames::load(&settings.storage.data_dir) {
             tracing::warn!(?error, "failed to load the imported place names; continuing without them");
         }
-        let finder =
-            Finder::open(&settings.storage.data_dir.join("search"), Arc::clone(&copy), Arc::clone(&spread))?;
+        let finder = SearchService::open(
+            &settings.storage.data_dir.join("search"),
+            Arc::clone(&copy),
+            Arc::clone(&spread),
+        )?;
         let net = match belonging.zip(settings.network.as_ref()) {
             Some((belonging, network)) => {
-                let net = Net::start(&settings, network, belonging, key, &views)?;
-                spread.connect(net.feed.clone());
+                let net = ClusterNetwork::start(&settings, network, belonging, key, &views)?;
+                spread.connect_feed(net.feed.clone());
                 Some(Arc::new(net))
             }
             None => None,
         };
         let transport = net.as_ref().map(|net| Arc::clone(&net.transport) as _);
-        let home_client = HomeClient::new(node, transport, Arc::clone(&views));
+        let home_client = LeaderClient::new(node, transport, Arc::clone(&views));
         let context =
             NodeContext::new(copy, Arc::clone(&views), revocations, spread, Arc::clone(&home_client));
         if settings.cluster.payments.gateway == GatewayKind::Stripe {
-            context.set_price_rule(stripe::check_price);
-            let missing = marquee_pages::seller::missing(&settings.cluster.seller);
+            context.set_price_validator(stripe::check_price);
+            let missing = marquee_pages::selling::legal::missing_settings(&settings.cluster.seller);
             if !missing.is_empty() {
                 let missing = missing.join(", ");
                 tracing::warn!(
@@ -279,21 +290,21 @@ impl Node {
                 );
             }
         }
-        let candidates: Arc<dyn Candidates> = match &net {
-            Some(net) => Arc::new(Peers::new(
+        let candidates: Arc<dyn CandidateSource> = match &net {
+            Some(net) => Arc::new(RoutablePeers::new(
                 Arc::clone(net),
                 Arc::clone(&views),
-                own_candidate(node, &settings, address),
+                local_candidate(node, &settings, address),
             )),
-            None => Arc::new(Alone::new(node, &settings, address)),
+            None => Arc::new(StandaloneNode::new(node, &settings, address)),
         };
-        let pictures = PictureStore::open(&options, Arc::clone(&context), net.clone());
+        let pictures = ImageStore::open(&options, Arc::clone(&context), net.clone());
         let stopping = CancellationToken::new();
-        let shared = Arc::new(Shared {
-            mirror: Mirror::new(Arc::clone(&context), GroupId(node.0), stopping.clone()),
-            distant_maps: DistantMaps::default(),
-            drawn_halls: DrawnHalls::default(),
-            pictures: Pictures::new(Arc::clone(&pictures), downloader),
+        let shared = Arc::new(NodeState {
+            mirror: SeatMirror::new(Arc::clone(&context), GroupId(node.0), stopping.clone()),
+            distant_maps: RemoteSeatMapCache::default(),
+            drawn_halls: HallLayoutCache::default(),
+            pictures: ImageService::new(Arc::clone(&pictures), downloader),
             finder: Arc::clone(&finder),
             tokens,
             passwords,
@@ -302,21 +313,21 @@ impl Node {
             mail_secret,
             wallets,
             stopping,
-            limits: Limits::new(&settings.limits, &settings.http.trusted_proxies),
-            geo: Arc::new(Geo::new(Geography::new(&settings), candidates)),
-            siblings: Siblings::new(marquee_pages::sheets::sources()),
+            limits: RateLimiter::new(&settings.limits, &settings.http.trusted_proxies),
+            geo: Arc::new(GeoRouter::new(Geography::new(&settings), candidates)),
+            siblings: PeerOrigins::new(marquee_pages::web::style_sheets::csp_style_sources()),
             net: net.clone(),
-            answered: Answered::default(),
+            answered: ResponseCounters::default(),
             keeper: Arc::clone(&keeper),
             violations: Arc::default(),
-            staleness: Staleness::default(),
+            staleness: StalenessTracker::default(),
             public_url: public_url(&settings, address),
             settings,
         });
-        let groups = GroupManager::new(Resources {
+        let groups = GroupManager::new(GroupResources {
             node,
             store,
-            network: net.as_ref().map_or_else(GroupNetwork::alone, |net| Arc::clone(&net.network)),
+            network: net.as_ref().map_or_else(GroupNetwork::standalone, |net| Arc::clone(&net.network)),
             context,
             keeper: Arc::clone(&keeper),
             gateways,
@@ -326,35 +337,37 @@ impl Node {
             ticket_keys,
             shared: Arc::clone(&shared),
         });
-        home_client.employ(Arc::clone(groups.servers()) as _);
-        let front = groups.build(GroupId(node.0), true, net.as_ref()).await?;
+        home_client.set_local_handler(Arc::clone(groups.servers()) as _);
+        let front = groups.open_group(GroupId(node.0), true, net.as_ref()).await?;
         if !has_peers {
-            keeper.go_alone();
+            keeper.check_without_peers();
         }
         if let Some(net) = &net {
             let (servers, transport) = (Arc::clone(groups.servers()), Arc::clone(&net.transport));
-            serving::serve_admitted(&net.switch, servers, transport, Arc::clone(&views));
+            rpc_server::serve_with_admission(&net.switch, servers, transport, Arc::clone(&views));
             let lifetime = shared.settings.cluster.trust.certificate_lifetime;
-            joining::welcome_newcomers(net, front.app.replica.clone(), keys, lifetime);
+            join_protocol::serve_join_requests(net, front.app.replica.clone(), keys, lifetime);
             let (context, gossip) = (Arc::clone(front.app.replica.context()), net.gossip.clone());
             net.spawn(async move { context.workers.gossip_failing(&gossip).await });
             let gossip = net.gossip.clone();
-            net.spawn(supervised(&front.app, "leader-hints", move || {
-                follow_hints(gossip.clone(), Arc::clone(&home_client))
+            net.spawn(run_supervised(&front.app, "leader-hints", move || {
+                follow_leader_hints(gossip.clone(), Arc::clone(&home_client))
             }));
-            timekeeper::tell_time(&net.switch, system_clock());
+            timekeeper::serve_time(&net.switch, system_clock());
             let (synced, peers) = (Arc::clone(&keeper), Arc::clone(net));
-            net.spawn(supervised(&front.app, "clock-sync", move || {
+            net.spawn(run_supervised(&front.app, "clock-sync", move || {
                 let peers = Arc::clone(&peers);
-                timekeeper::keep(Arc::clone(&synced), Arc::clone(&peers.transport), move || peers.others())
+                timekeeper::run_clock_sync(Arc::clone(&synced), Arc::clone(&peers.transport), move || {
+                    peers.live_peers()
+                })
             }));
             let (reported, gossip) = (Arc::clone(&keeper), net.gossip.clone());
-            net.spawn(supervised(&front.app, "clock-report", move || {
-                tell_clock(Arc::clone(&reported), gossip.clone())
+            net.spawn(run_supervised(&front.app, "clock-report", move || {
+                gossip_clock_offset(Arc::clone(&reported), gossip.clone())
             }));
-            groups.follow(net);
-            let facts = facts(&shared.settings, address, net.address);
-            net.spawn(introduce(front.app.replica.clone(), node, facts));
+            groups.watch_assignments(net);
+            let facts = describe_node(&shared.settings, address, net.address);
+            net.spawn(register_node(front.app.replica.clone(), node, facts));
             match office_key {
                 Some(own) => {
                     let (worker, peers) = (
@@ -365,14 +378,15 @@ impl Node {
                         worker.run(|| confinement::renew_certificate(&peers, &views, &own)).await
                     });
                 }
-                None => net.spawn(write_off(front.app.replica.clone(), net.belonging.lost())),
+                None => net.spawn(remove_lost_nodes(front.app.replica.clone(), net.belonging.lost_nodes())),
             }
         }
         let (context, stopping) = (Arc::clone(front.app.replica.context()), shared.stopping.clone());
         let indexing = tokio::spawn(async move {
-            indexer::follow_supervised(&context.workers, finder, clock, stopping).await
+            indexer::run_supervised_indexer(&context.workers, finder, clock, stopping).await
         });
-        let upkeep = supervised(&front.app, "image-upkeep", move || Arc::clone(&pictures).keep_up());
+        let upkeep =
+            run_supervised(&front.app, "image-upkeep", move || Arc::clone(&pictures).run_maintenance());
         let upkeep = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(upkeep));
         Ok(Self { front, groups, net, keeper, indexing, upkeep })
     }
@@ -385,13 +399,13 @@ impl Node {
 
     /// Returns the node's clock.
     #[must_use]
-    pub const fn keeper(&self) -> &Arc<Timekeeper> {
+    pub const fn timekeeper(&self) -> &Arc<Timekeeper> {
         &self.keeper
     }
 
     /// Returns the cluster networking, or `None` on a standalone node.
     #[must_use]
-    pub const fn net(&self) -> Option<&Arc<Net>> {
+    pub const fn net(&self) -> Option<&Arc<ClusterNetwork>> {
         self.net.as_ref()
     }
 
@@ -424,13 +438,13 @@ impl Node {
         let mut serving = std::pin::pin!(server::serve(listener, tls, self.front.clone(), servers));
         tokio::select! {
             () = serving.as_mut() => Ok(()),
-            failure = self.groups.store().failed() => {
+            failure = self.groups.store().wait_for_failure() => {
                 // Waiting requests get a "node is stopping" error.
                 app.stopping.cancel();
                 serving.await;
                 Err(failure.into())
             }
-            error = barred(self.net.as_deref()) => {
+            error = wait_for_rejection(self.net.as_deref()) => {
                 app.stopping.cancel();
                 serving.await;
                 Err(error)
@@ -461,7 +475,7 @@ impl Node {
 
 /// Returns a future that runs the loop created by `start` as a supervised worker, which restarts the loop if
 /// it fails.
-fn supervised<S, F>(app: &App, name: &'static str, start: S) -> impl Future<Output = ()> + use<S, F>
+fn run_supervised<S, F>(app: &App, name: &'static str, start: S) -> impl Future<Output = ()> + use<S, F>
 where
     S: FnMut() -> F,
     F: Future<Output = ()>,
@@ -471,30 +485,30 @@ where
 }
 
 /// Resolves when the other nodes reject this one.
-async fn barred(net: Option<&Net>) -> ServeError {
+async fn wait_for_rejection(net: Option<&ClusterNetwork>) -> ServeError {
     let Some(net) = net else { return std::future::pending().await };
-    let mut barred = net.quic.barred();
-    let Ok(Some(Barred { by, why })) = barred.wait_for(Option::is_some).await.map(|barred| *barred) else {
+    let mut barred = net.quic.watch_ban();
+    let Ok(Some(BanNotice { by, why })) = barred.wait_for(Option::is_some).await.map(|barred| *barred) else {
         // The transport has closed, so the node is already shutting down.
         return std::future::pending().await;
     };
-    if why == Refusal::Twin {
+    if why == RejectionReason::Twin {
         return ServeError::Twin { by };
     }
-    let why = if why == Refusal::Outdated { Barring::Outdated } else { Barring::Removed };
-    if let Err(error) = net.belonging.bar(why) {
+    let why = if why == RejectionReason::Outdated { BanReason::Outdated } else { BanReason::Removed };
+    if let Err(error) = net.belonging.record_ban(why) {
         tracing::error!(%error, "failed to record that the cluster rejects this node");
     }
-    ServeError::Barred(net.belonging.barred(why))
+    ServeError::Barred(net.belonging.ban_error(why))
 }
 
 /// Marks the `lost` nodes as removed, as soon as the directory has a leader.
-async fn write_off(replica: Replica, lost: BTreeSet<NodeId>) {
+async fn remove_lost_nodes(replica: Replica, lost: BTreeSet<NodeId>) {
     for node in lost {
-        let mut delays = RETRY.delays();
+        let mut delays = DIRECTORY_BACKOFF.delays();
         loop {
             let command = Command::SetStatus { node, status: NodeStatus::Removed };
-            match replica.directory(None, command).await {
+            match replica.submit_directory(None, command).await {
                 Ok(_written_or_unknown) => break,
                 Err(failure) => {
                     tracing::debug!(%node, %failure, "failed to mark a lost node as removed; will retry")
@@ -506,12 +520,12 @@ async fn write_off(replica: Replica, lost: BTreeSet<NodeId>) {
 }
 
 /// Loads the cluster membership from the data directory, and checks that it matches the configuration.
-fn belonging(settings: &Settings) -> Result<Option<Arc<Belonging>>, OpenError> {
+fn load_membership(settings: &Settings) -> Result<Option<Arc<ClusterMembership>>, OpenError> {
     let folder = settings.storage.data_dir.clone();
-    match (Belonging::read(&folder)?, &settings.network) {
+    match (ClusterMembership::read(&folder)?, &settings.network) {
         (None, None) => Ok(None),
         (Some(belonging), Some(_network)) => {
-            belonging.check_barred()?;
+            belonging.check_not_banned()?;
             Ok(Some(Arc::new(belonging)))
         }
         (None, Some(_network)) => Err(OpenError::NotJoined { folder }),
@@ -520,22 +534,22 @@ fn belonging(settings: &Settings) -> Result<Option<Arc<Belonging>>, OpenError> {
 }
 
 /// Returns whether other nodes have all of this node's state and can restore it after corruption.
-pub(crate) fn is_kept_elsewhere(settings: &Settings, belonging: Option<&Belonging>) -> bool {
-    settings.node.group != NodeGroup::Solo
+pub(crate) fn is_replicated_elsewhere(settings: &Settings, belonging: Option<&ClusterMembership>) -> bool {
+    settings.node.group != FailoverMode::Solo
         && settings.cluster.replication.replicas >= 2
         && belonging.is_some_and(|belonging| !belonging.is_confined() && !belonging.peers().is_empty())
 }
 
 /// Checks that a cluster member's database files are the ones that it created at its first start, and were
 /// not deleted or replaced.
-fn check_files(belonging: &Belonging, store: &Store) -> Result<(), OpenError> {
-    let files = store.files_id(u64::from_be_bytes(marquee_state::keys::random()))?;
-    Ok(belonging.check_files(files)?)
+fn check_storage_files(belonging: &ClusterMembership, store: &Store) -> Result<(), OpenError> {
+    let files = store.files_id(u64::from_be_bytes(marquee_state::keys::random_bytes()))?;
+    Ok(belonging.check_storage_id(files)?)
 }
 
 /// The effect of a clock confirmation on one group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TimeSet {
+pub struct ClockCorrection {
     /// The group's id.
     pub group: String,
     /// How far the group's time was ahead of the clock, in milliseconds.
@@ -547,18 +561,18 @@ pub struct TimeSet {
 ///
 /// # Errors
 /// If a group does not respond.
-pub async fn confirm_clock(app: &App, keeper: &Timekeeper) -> Result<Vec<TimeSet>, Failure> {
+pub async fn confirm_clock(app: &App, keeper: &Timekeeper) -> Result<Vec<ClockCorrection>, Failure> {
     keeper.confirm();
     let mut set = Vec::new();
     // A standalone node that was just opened is about to become the leader.
-    let is_home = |replica: &Replica| app.net.is_none() || replica.is_home();
+    let is_home = |replica: &Replica| app.net.is_none() || replica.is_leader();
     for replica in app.replica.context().replicas().into_iter().filter(is_home) {
         if app.net.is_none() {
-            replica.raise(replica.first_limits()).await?;
+            replica.raise_feature_level(replica.initial_limits()).await?;
         }
-        let was_ahead_ms = replica.set_time().await?;
+        let was_ahead_ms = replica.reset_time_to_clock().await?;
         tracing::info!(group = %replica.id(), was_ahead_ms, "operator confirmed the clock");
-        set.push(TimeSet { group: replica.id().to_string(), was_ahead_ms });
+        set.push(ClockCorrection { group: replica.id().to_string(), was_ahead_ms });
     }
     Ok(set)
 }
@@ -567,15 +581,15 @@ pub async fn confirm_clock(app: &App, keeper: &Timekeeper) -> Result<Vec<TimeSet
 ///
 /// # Errors
 /// If the node's keys cannot be read.
-pub fn backup_source(app: &App) -> Result<Source, KeyError> {
+pub fn backup_source(app: &App) -> Result<BackupSource, KeyError> {
     let context = app.replica.context();
-    let view = context.views.now();
-    let cluster = |net: &Arc<Net>| {
+    let view = context.views.current();
+    let cluster = |net: &Arc<ClusterNetwork>| {
         let members = view.members().map(|node| node.id).collect();
-        (net.belonging.cluster().to_owned(), members, view.groups().keys().copied().collect())
+        (net.belonging.cluster_name().to_owned(), members, view.groups().keys().copied().collect())
     };
-    Ok(Source {
-        node: app.geo.own(),
+    Ok(BackupSource {
+        node: app.geo.local_node_id(),
         cluster: app.net.as_ref().map(cluster),
         replicas: context.replicas(),
         pictures: Arc::clone(&app.pictures.store),
@@ -586,11 +600,11 @@ pub fn backup_source(app: &App) -> Result<Source, KeyError> {
 
 /// Builds the node's entry for the cluster directory: its name, location and network addresses.
 #[must_use]
-pub fn facts(settings: &Settings, http: SocketAddr, quic: SocketAddr) -> NodeFacts {
+pub fn describe_node(settings: &Settings, http: SocketAddr, quic: SocketAddr) -> NodeDescription {
     let own = &settings.node;
     let region = settings.cluster.regions.get(&own.region);
     let location = own.location.or_else(|| region.map(|region| region.location));
-    NodeFacts {
+    NodeDescription {
         name: own.name.to_string(),
         region: own.region.to_string(),
         zone: own.zone.to_string(),
@@ -602,14 +616,16 @@ pub fn facts(settings: &Settings, http: SocketAddr, quic: SocketAddr) -> NodeFac
 
 /// Registers this node in the cluster directory, retrying until it succeeds. The first node creates the
 /// directory. Other nodes update their entry, because their network addresses may have changed.
-pub async fn introduce(replica: Replica, node: NodeId, facts: NodeFacts) {
-    let mut delays = RETRY.delays();
+pub async fn register_node(replica: Replica, node: NodeId, facts: NodeDescription) {
+    let mut delays = DIRECTORY_BACKOFF.delays();
     loop {
         let command = match node {
-            NodeId(1) if replica.context().views.now().nodes().is_empty() => Command::Found(facts.clone()),
+            NodeId(1) if replica.context().views.current().nodes().is_empty() => {
+                Command::Found(facts.clone())
+            }
             node => Command::Describe { node, facts: facts.clone() },
         };
-        match replica.directory(None, command).await {
+        match replica.submit_directory(None, command).await {
             Ok(Ok(_known)) => return,
             Ok(Err(refusal)) => {
                 tracing::error!(%refusal, "the directory rejected this node's registration; will retry")
@@ -623,20 +639,20 @@ pub async fn introduce(replica: Replica, node: NodeId, facts: NodeFacts) {
 }
 
 /// Gossips this machine's clock offset while it differs from the other nodes.
-async fn tell_clock(keeper: Arc<Timekeeper>, gossip: Gossip) {
+async fn gossip_clock_offset(keeper: Arc<Timekeeper>, gossip: Gossip) {
     loop {
         match keeper.correction_ms() {
-            0 => gossip.remove(CLOCK_KEY),
-            correction_ms => gossip.set(CLOCK_KEY, (-correction_ms / 1_000).to_string()),
+            0 => gossip.remove(CLOCK_OFFSET_GOSSIP_KEY),
+            correction_ms => gossip.set(CLOCK_OFFSET_GOSSIP_KEY, (-correction_ms / 1_000).to_string()),
         }
-        tokio::time::sleep(TELL_CLOCK).await;
+        tokio::time::sleep(CLOCK_GOSSIP_INTERVAL).await;
     }
 }
 
 /// Watches gossip for nodes that claim to lead a group, and passes each claim to `home_client` as a routing
 /// hint.
-pub async fn follow_hints(gossip: Gossip, home_client: Arc<HomeClient>) {
-    let mut told = gossip.nodes();
+pub async fn follow_leader_hints(gossip: Gossip, home_client: Arc<LeaderClient>) {
+    let mut told = gossip.watch_values();
     loop {
         let nodes = told.borrow_and_update().clone();
         for (node, said) in nodes.iter() {
@@ -644,7 +660,7 @@ pub async fn follow_hints(gossip: Gossip, home_client: Arc<HomeClient>) {
                 let group = key.strip_prefix("home/g").and_then(|group| group.parse().ok());
                 let term = value.split('.').next().and_then(|term| term.parse().ok());
                 if let (Some(group), Some(term)) = (group, term) {
-                    home_client.hint(GroupId(group), *node, term);
+                    home_client.record_hint(GroupId(group), *node, term);
                 }
             }
         }
@@ -678,8 +694,8 @@ pub fn store_options(settings: &Settings) -> Result<StoreOptions, OpenError> {
 }
 
 /// Builds the e-mail sender, if e-mail is configured.
-pub(crate) fn post(settings: &Mail) -> Result<Option<Arc<Post>>, OpenError> {
-    if !settings.is_sent() {
+pub(crate) fn build_email_sender(settings: &Mail) -> Result<Option<Arc<Mailer>>, OpenError> {
+    if !settings.is_enabled() {
         return Ok(None);
     }
     let mut servers = Vec::with_capacity(settings.servers.len());
@@ -694,13 +710,13 @@ pub(crate) fn post(settings: &Mail) -> Result<Option<Arc<Post>>, OpenError> {
     });
     let dkim = dkim.transpose()?;
     let (from, timeout, connections) = (settings.from.clone(), settings.timeout, settings.connections);
-    Ok(Some(Arc::new(Post::new(&PostOptions { from, servers, timeout, connections, dkim })?)))
+    Ok(Some(Arc::new(Mailer::new(&MailerOptions { from, servers, timeout, connections, dkim })?)))
 }
 
 /// Builds the SMS and push relay, if one is configured.
-fn relay(settings: &marquee_config::Relay) -> Result<Option<Arc<Relay>>, OpenError> {
+fn build_sms_relay(settings: &marquee_config::RelaySettings) -> Result<Option<Arc<SmsPushRelay>>, OpenError> {
     let Some((url, secret)) = settings.url.as_ref().zip(settings.secret.as_ref()) else { return Ok(None) };
-    Ok(Some(Arc::new(Relay::new(url, &Secret::new(secret.read()?.expose()), settings.timeout)?)))
+    Ok(Some(Arc::new(SmsPushRelay::new(url, &Secret::new(secret.read()?.expose()), settings.timeout)?)))
 }
 
 fn system_clock() -> Clock {
@@ -712,7 +728,7 @@ fn system_clock() -> Clock {
 
 /// Builds the configured payment gateway, wraps it with rate limits and a circuit breaker, and registers it
 /// under its name.
-fn gateways(payments: &Payments) -> Result<Gateways, OpenError> {
+fn build_gateways(payments: &Payments) -> Result<Gateways, OpenError> {
     let read = |source: &Option<SecretSource>, usual: &str| -> Result<Secret, SecretError> {
         source
             .as_ref()
@@ -724,8 +740,8 @@ fn gateways(payments: &Payments) -> Result<Gateways, OpenError> {
             let client = Client::new(&ClientOptions {
                 base_url: url.unwrap_or_else(|| SANDBOX_URL.to_owned()),
                 public_url: payments.public_url.as_ref().map(|url| url.as_str().to_owned()),
-                api_key: read(&payments.api_key, sandbox::USUAL_API_KEY)?,
-                webhook_secret: read(&payments.webhook_secret, sandbox::USUAL_WEBHOOK_SECRET)?,
+                api_key: read(&payments.api_key, sandbox::DEFAULT_API_KEY)?,
+                webhook_secret: read(&payments.webhook_secret, sandbox::DEFAULT_WEBHOOK_SECRET)?,
                 deadline: payments.timeout,
             })?;
             ("sandbox", Arc::new(client))
@@ -741,6 +757,6 @@ fn gateways(payments: &Payments) -> Result<Gateways, OpenError> {
         }
     };
     let guard = GuardOptions { in_flight_max: payments.calls_in_flight as usize, ..GuardOptions::default() };
-    let guarded: Arc<dyn PaymentGateway> = Arc::new(Guarded::new(gateway, guard));
+    let guarded: Arc<dyn PaymentGateway> = Arc::new(GuardedGateway::new(gateway, guard));
     Ok(Gateways::from([(name.to_owned(), guarded)]))
 }

@@ -3,51 +3,51 @@
 
 use std::sync::Arc;
 
-use marquee_cluster::confinement::FORM_KEY;
-use marquee_cluster::identity::Belonging;
-use marquee_cluster::newcomer::Newcomer;
+use marquee_cluster::confinement::FORM_KEY_NAME;
+use marquee_cluster::identity::ClusterMembership;
+use marquee_cluster::join_key::JoinKey;
 use marquee_config::Settings;
 use marquee_services::selling::codes::TicketKeys;
-use marquee_state::accounts::{Revocations, Tokens};
-use marquee_state::directory::Views;
+use marquee_state::accounts::{AccessTokens, Revocations};
+use marquee_state::directory::SharedDirectoryView;
 use marquee_state::keys::{KeyError, KeyFolder, PublicKeys, SecretKey, form_key};
 
 pub(crate) struct Secrets {
-    pub(crate) tokens: Tokens,
+    pub(crate) tokens: AccessTokens,
     /// The key for signed links. A confined box office generates its own, so links that it signs are not
     /// valid on other nodes.
     pub(crate) request_secret: SecretKey,
     pub(crate) form_secret: SecretKey,
     pub(crate) ticket_keys: Arc<TicketKeys>,
     /// The key with which a confined box office signs its certificate renewals.
-    pub(crate) office_key: Option<Newcomer>,
+    pub(crate) office_key: Option<JoinKey>,
 }
 
 impl Secrets {
     pub(crate) fn open(
         settings: &Settings,
         keys: &KeyFolder,
-        belonging: Option<&Belonging>,
+        belonging: Option<&ClusterMembership>,
         revocations: &Arc<Revocations>,
-        views: &Arc<Views>,
+        views: &Arc<SharedDirectoryView>,
     ) -> Result<Self, KeyError> {
         let (lifetime, revocations) =
             (settings.cluster.accounts.access_token_lifetime, Arc::clone(revocations));
         let (request_secret, tickets) = (keys.secret("requests")?, TicketKeys::open(keys)?);
-        Ok(match belonging.and_then(Belonging::cluster_keys) {
+        Ok(match belonging.and_then(ClusterMembership::cluster_keys) {
             None => Self {
-                tokens: Tokens::open(keys, lifetime, revocations)?,
+                tokens: AccessTokens::open(keys, lifetime, revocations)?,
                 form_secret: form_key(&request_secret),
                 request_secret,
-                ticket_keys: Arc::new(tickets.in_cluster(Arc::clone(views), &PublicKeys::new())),
+                ticket_keys: Arc::new(tickets.with_cluster_keys(Arc::clone(views), &PublicKeys::new())),
                 office_key: None,
             },
             Some(public) => Self {
-                tokens: Tokens::checking(&public.access, lifetime, revocations),
-                form_secret: keys.secret(FORM_KEY)?,
+                tokens: AccessTokens::verify_only(&public.access, lifetime, revocations),
+                form_secret: keys.secret(FORM_KEY_NAME)?,
                 request_secret,
-                ticket_keys: Arc::new(tickets.in_cluster(Arc::clone(views), &public.ticket)),
-                office_key: Some(Newcomer::open(&settings.storage.data_dir)?),
+                ticket_keys: Arc::new(tickets.with_cluster_keys(Arc::clone(views), &public.ticket)),
+                office_key: Some(JoinKey::open(&settings.storage.data_dir)?),
             },
         })
     }

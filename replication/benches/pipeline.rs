@@ -17,7 +17,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use bytes::Bytes;
 use divan::Bencher;
 use divan::counter::ItemsCount;
-use marquee_replication::testing::Recorder;
+use marquee_replication::testing::RecordingMachine;
 use marquee_replication::{
     Group, GroupId, GroupNetwork, GroupOptions, NodeId, StorageKey, Store, StoreOptions,
 };
@@ -26,20 +26,20 @@ use tokio::runtime::Runtime;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-const COMMAND: &[u8] = &[7; 64];
+const SAMPLE_COMMAND: &[u8] = &[7; 64];
 
 fn main() {
     divan::main();
 }
 
-struct Node {
+struct BenchNode {
     runtime: Runtime,
     store: Option<Store>,
-    group: Option<Group<Recorder>>,
+    group: Option<Group<RecordingMachine>>,
     folder: PathBuf,
 }
 
-impl Node {
+impl BenchNode {
     fn open(name: &str, key: Option<StorageKey>) -> Self {
         let target = std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| "target".into(), PathBuf::from);
         let folder = target.join("bench-pipeline").join(format!("{name}-{}", std::process::id()));
@@ -49,13 +49,18 @@ impl Node {
         let clock = || SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis() as u64;
         let options = GroupOptions::new(GroupId(1), NodeId(1), Arc::new(clock));
         let group = runtime
-            .block_on(Group::found(&store, &GroupNetwork::alone(), options, Recorder::default()))
+            .block_on(Group::open_or_create(
+                &store,
+                &GroupNetwork::standalone(),
+                options,
+                RecordingMachine::default(),
+            ))
             .unwrap();
         Self { runtime, store: Some(store), group: Some(group), folder }
     }
 
     /// Splits the commands among concurrent callers, each of which proposes its share sequentially.
-    fn rush(&self, callers: u64, commands: u64) {
+    fn propose_concurrently(&self, callers: u64, commands: u64) {
         let group = self.group.as_ref().unwrap();
         self.runtime.block_on(async {
             let callers: Vec<_> = (0..callers)
@@ -63,7 +68,7 @@ impl Node {
                     let group = group.clone();
                     tokio::spawn(async move {
                         for _ in 0..commands / callers {
-                            group.propose(Bytes::from_static(COMMAND)).await.unwrap();
+                            group.propose(Bytes::from_static(SAMPLE_COMMAND)).await.unwrap();
                         }
                     })
                 })
@@ -75,7 +80,7 @@ impl Node {
     }
 }
 
-impl Drop for Node {
+impl Drop for BenchNode {
     fn drop(&mut self) {
         let (group, store) = (self.group.take().unwrap(), self.store.take().unwrap());
         let metrics = (group.metrics(), store.metrics());
@@ -91,7 +96,7 @@ impl Drop for Node {
 }
 
 /// Returns the number of commands per sample, chosen so that a sample takes a few tenths of a second.
-fn commands(callers: u64) -> u64 {
+fn commands_per_sample(callers: u64) -> u64 {
     match callers {
         1 => 1_000,
         64 => 32 * 1024,
@@ -101,15 +106,19 @@ fn commands(callers: u64) -> u64 {
 
 #[divan::bench(args = [1, 64, 1024, 4096], sample_count = 10, sample_size = 1)]
 fn callers(bencher: Bencher<'_, '_>, callers: u64) {
-    let node = Node::open("plain", None);
-    node.rush(callers, commands(callers));
-    bencher.counter(ItemsCount::new(commands(callers))).bench_local(|| node.rush(callers, commands(callers)));
+    let node = BenchNode::open("plain", None);
+    node.propose_concurrently(callers, commands_per_sample(callers));
+    bencher
+        .counter(ItemsCount::new(commands_per_sample(callers)))
+        .bench_local(|| node.propose_concurrently(callers, commands_per_sample(callers)));
 }
 
 #[divan::bench(args = [1, 64, 1024], sample_count = 10, sample_size = 1)]
 fn callers_of_an_encrypted_store(bencher: Bencher<'_, '_>, callers: u64) {
     let key = StorageKey::new(std::array::from_fn(|place| place as u8)).unwrap();
-    let node = Node::open("encrypted", Some(key));
-    node.rush(callers, commands(callers));
-    bencher.counter(ItemsCount::new(commands(callers))).bench_local(|| node.rush(callers, commands(callers)));
+    let node = BenchNode::open("encrypted", Some(key));
+    node.propose_concurrently(callers, commands_per_sample(callers));
+    bencher
+        .counter(ItemsCount::new(commands_per_sample(callers)))
+        .bench_local(|| node.propose_concurrently(callers, commands_per_sample(callers)));
 }

@@ -14,7 +14,7 @@ use divan::Bencher;
 use divan::counter::{BytesCount, ItemsCount};
 use marquee_replication::NodeId;
 use marquee_replication::transport::{
-    Kind, QuicOptions, QuicTransport, Switch, Transport, answer_call, call,
+    Dispatcher, QuicOptions, QuicTransport, TrafficKind, Transport, call, serve_call,
 };
 use marquee_replication::trust::{ClusterAuthority, IdentityStore, Validity};
 use tokio::runtime::Runtime;
@@ -22,22 +22,22 @@ use tokio::runtime::Runtime;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-const DEADLINE: Duration = Duration::from_secs(30);
+const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 
 fn main() {
     divan::main();
 }
 
-struct Pair {
+struct NodePair {
     caller: (Runtime, Arc<QuicTransport>),
     _answerer: (Runtime, Arc<QuicTransport>),
 }
 
-impl Pair {
+impl NodePair {
     fn start() -> Self {
         let authority = ClusterAuthority::create("bench", SystemTime::now()).unwrap();
-        let node = |node: u64, switch: Arc<Switch>| {
-            let validity = Validity::starting(SystemTime::now(), Validity::NODE_LIFETIME);
+        let node = |node: u64, switch: Arc<Dispatcher>| {
+            let validity = Validity::starting_at(SystemTime::now(), Validity::NODE_LIFETIME);
             let identity = IdentityStore::new(authority.issue(NodeId(node), validity).unwrap()).unwrap();
             let runtime =
                 tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
@@ -48,21 +48,21 @@ impl Pair {
             };
             (runtime, transport)
         };
-        let switch = Switch::new();
-        switch.on_stream(Kind::Consensus, |from, stream| {
+        let switch = Dispatcher::new();
+        switch.on_stream(TrafficKind::Consensus, |from, stream| {
             tokio::spawn(async move {
-                answer_call(stream, from, |_question| async { Bytes::from_static(&[7; 40]) }).await.unwrap();
+                serve_call(stream, from, |_question| async { Bytes::from_static(&[7; 40]) }).await.unwrap();
             });
         });
-        let (caller, answerer) = (node(1, Switch::new()), node(2, switch));
+        let (caller, answerer) = (node(1, Dispatcher::new()), node(2, switch));
         caller.1.set_address(NodeId(2), answerer.1.local_addr());
         let pair = Self { caller, _answerer: answerer };
-        pair.rush(1, 10, 100);
+        pair.call_concurrently(1, 10, 100);
         pair
     }
 
     /// Splits the calls among concurrent callers, each of which makes its share sequentially.
-    fn rush(&self, callers: u64, calls: u64, question_bytes: usize) {
+    fn call_concurrently(&self, callers: u64, calls: u64, question_bytes: usize) {
         let (runtime, transport) = &self.caller;
         let question = Bytes::from(vec![7; question_bytes]);
         runtime.block_on(async {
@@ -72,7 +72,9 @@ impl Pair {
                     tokio::spawn(async move {
                         for _ in 0..calls / callers {
                             let question = question.clone();
-                            call(&*transport, NodeId(2), Kind::Consensus, question, DEADLINE).await.unwrap();
+                            call(&*transport, NodeId(2), TrafficKind::Consensus, question, CALL_TIMEOUT)
+                                .await
+                                .unwrap();
                         }
                     })
                 })
@@ -87,8 +89,8 @@ impl Pair {
 #[divan::bench(args = [1, 4, 64, 512], sample_count = 10, sample_size = 1)]
 fn small_calls(bencher: Bencher<'_, '_>, callers: u64) {
     let calls = if callers == 1 { 2_000 } else { 16 * 1024 };
-    let pair = Pair::start();
-    bencher.counter(ItemsCount::new(calls)).bench_local(|| pair.rush(callers, calls, 100));
+    let pair = NodePair::start();
+    bencher.counter(ItemsCount::new(calls)).bench_local(|| pair.call_concurrently(callers, calls, 100));
 }
 
 /// Benchmarks calls that are as large as a log entry under peak load, which holds a few thousand commands.
@@ -96,6 +98,8 @@ fn small_calls(bencher: Bencher<'_, '_>, callers: u64) {
 fn large_calls(bencher: Bencher<'_, '_>, callers: u64) {
     const LENGTH: usize = 256 << 10;
     let calls = 256;
-    let pair = Pair::start();
-    bencher.counter(BytesCount::new(calls * LENGTH as u64)).bench_local(|| pair.rush(callers, calls, LENGTH));
+    let pair = NodePair::start();
+    bencher
+        .counter(BytesCount::new(calls * LENGTH as u64))
+        .bench_local(|| pair.call_concurrently(callers, calls, LENGTH));
 }

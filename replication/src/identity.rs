@@ -12,7 +12,7 @@ pub struct GroupId(pub u64);
 impl GroupId {
     /// Returns the prefix of the group's table names in `state.redb`: `g1` for group 1.
     #[must_use]
-    pub fn namespace(self) -> String {
+    pub fn table_prefix(self) -> String {
         format!("g{}", self.0)
     }
 }
@@ -39,7 +39,7 @@ impl fmt::Display for NodeId {
 /// Identifies one run of a node's process. The nonce is regenerated on every start, so two copies of the same
 /// node can be distinguished.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Start {
+pub struct NodeStart {
     /// A counter that increases with each restart. It is higher than in any earlier run that connected to a
     /// peer.
     pub number: u64,
@@ -47,13 +47,13 @@ pub struct Start {
     pub nonce: u64,
 }
 
-impl fmt::Display for Start {
+impl fmt::Display for NodeStart {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "start {} {:016x}", self.number, self.nonce)
     }
 }
 
-impl std::str::FromStr for Start {
+impl std::str::FromStr for NodeStart {
     type Err = std::num::ParseIntError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {

@@ -35,7 +35,7 @@
 //! 4. A state machine sees entries in log order, with timestamps that never decrease, and responds to each
 //!    command exactly once.
 //! 5. A corrupt record in either file is detected by its checksum and never applied.
-//! 6. After a failure nothing more is written: [`Store::failed`] resolves and the node stops.
+//! 6. After a failure nothing more is written: [`Store::wait_for_failure`] resolves and the node stops.
 //! 7. A state machine applies an entry by the rules of the group's feature level ([`Level`]), which only log
 //!    entries can raise. A replica that does not support the level stops; it never guesses or skips an entry.
 //! 8. A replica serves only if its state matched a majority of the voters in the last comparison. A new
@@ -47,7 +47,7 @@
 //! A [`GroupNetwork`] routes messages between the node's groups and their peers, over any [`transport`]. A
 //! group's leader (`home` in field names) sends its entries to the other replicas, which acknowledge them
 //! once they are durable. An entry is committed when a majority of the voters has it. A leader that is silent
-//! for longer than its lease is replaced ([`timeouts`]); [`Group::home`] watches the current leader. A
+//! for longer than its lease is replaced ([`timeouts_for_round_trip`]); [`Group::watch_leader`] watches the current leader. A
 //! replica that needs entries that were already purged receives a snapshot: the rows of the state machine's
 //! tables, read from one transaction, which replace its own in one small transaction. A new node joins as a
 //! learner, catches up, and then becomes a voter ([`Group::set_members`]).
@@ -55,7 +55,7 @@
 //! The log keeps replicas identical only if their state machines behave identically. Replicas therefore
 //! compare the [`Digest`]s of their states after applying, outside the commit path. A replica that differs
 //! from the majority stops serving and replaces its state. If no state has a majority, no replica serves
-//! ([`Standing`], [`Leftover`]).
+//! ([`DivergenceStatus`], [`DivergedState`]).
 //!
 //! # Non-goals
 //!
@@ -63,10 +63,11 @@
 //! separate snapshot: the durable state *is* the snapshot that is reported to Raft so that Raft can purge the
 //! log.
 
-mod buckets;
+mod compat;
 pub mod feed;
 pub mod gossip;
 mod group;
+mod hash_buckets;
 mod identity;
 mod machine;
 pub mod membership;
@@ -77,15 +78,18 @@ pub mod transport;
 pub mod trust;
 
 pub use self::group::{
-    BackupHead, BackupReader, Group, GroupError, GroupMetrics, GroupNetwork, GroupNetworkMetrics,
-    GroupOptions, GroupRestoration, HandOverError, HomeView, Leftover, Logged, LoggedEntry, Members,
-    MembersError, ProposeError, Restoration, RestoreError, Standing, Survivor, Timeouts, Timing, Widowed,
-    applied_index, timeouts, votes_of,
+    BackupHeader, BackupReader, ClockStatus, DivergedState, DivergenceStatus, Group, GroupError,
+    GroupMetrics, GroupNetwork, GroupNetworkMetrics, GroupOptions, GroupRestoration, LeaderTransferError,
+    LeaderView, LogContents, LoggedEntry, Members, MembershipChangeError, ProposeError, Restoration,
+    RestoreError, StrandedGroup, SurvivingNode, Timeouts, applied_index, groups_with_voter,
+    timeouts_for_round_trip,
 };
-pub use self::identity::{GroupId, Level, NodeId, Start};
-pub use self::machine::{Digest, DigestAt, Machine, MachineError, Position, TableVisitor};
+pub use self::identity::{GroupId, Level, NodeId, NodeStart};
+pub use self::machine::{Digest, DigestLookup, EntryPosition, Machine, MachineError, TableVisitor};
 pub use self::store::{
-    FileRefusal, Inspection, LogInspection, Pace, PutAside, RotFound, Sabotage, Step, StorageKey, Store,
-    StoreError, StoreFailure, StoreMetrics, StoreOptions, Tasks, Volume, WeakKey, inspect, inspect_log,
-    put_rotten_state_aside,
+    CorruptionFlag, DatabaseFile, FileMismatch, InjectedBugs, LogInspection, PipelinePacer, PipelineStep,
+    QuarantinedFile, SimulationOptions, StateInspection, StorageKey, Store, StoreError, StoreFailure,
+    StoreMetrics, StoreOptions, WeakKeyError, inspect_log, inspect_state, quarantine_corrupt_state,
 };
+#[doc(hidden)]
+pub use crate::compat::*;

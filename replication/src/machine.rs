@@ -13,7 +13,7 @@ use crate::identity::Level;
 
 /// An entry's position in its group's log, with the time and feature level that the leader stamped on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Position {
+pub struct EntryPosition {
     /// The log index. It increases by at least one from entry to entry; Raft's internal entries leave gaps.
     pub index: u64,
     /// Milliseconds since the Unix epoch. It never decreases, even across leader changes.
@@ -40,11 +40,11 @@ impl fmt::Debug for Digest {
 }
 
 /// Returns the digest at a log index, from a transaction that includes that entry and possibly later ones.
-pub type DigestAt = Arc<dyn Fn(&ReadTransaction, u64) -> Result<Digest, MachineError> + Send + Sync>;
+pub type DigestLookup = Arc<dyn Fn(&ReadTransaction, u64) -> Result<Digest, MachineError> + Send + Sync>;
 
 /// A deterministic state machine over the group's tables in `state.redb`.
 ///
-/// It is called only on the state thread, in log order. Its only clock is [`Position::now_ms`]. Its decisions
+/// It is called only on the state thread, in log order. Its only clock is [`EntryPosition::now_ms`]. Its decisions
 /// must depend only on its tables, the commands and their position, and it must not touch other groups'
 /// tables. After an error the transaction is aborted, the store fails and the node must stop, because the
 /// machine's in-memory state may be ahead of its tables.
@@ -78,7 +78,7 @@ pub trait Machine: Send + 'static {
     /// Returns the function that reads the digests used to compare this state with other replicas, which must
     /// have the same digest at the same entry. Called once, after [`open`](Self::open). The returned function
     /// may be called at any time, concurrently with everything else.
-    fn digests(&self) -> DigestAt;
+    fn digests(&self) -> DigestLookup;
 
     /// Applies one entry and pushes exactly one response per command, in order. A rejection is a response,
     /// not an error.
@@ -88,7 +88,7 @@ pub trait Machine: Send + 'static {
     fn apply(
         &mut self,
         state: &WriteTransaction,
-        at: Position,
+        at: EntryPosition,
         commands: &[Bytes],
         answers: &mut Vec<Self::Answer>,
     ) -> Result<(), MachineError>;
@@ -126,7 +126,7 @@ where
 impl MachineError {
     /// Formats the error and all its causes on one line.
     #[must_use]
-    pub fn chain(&self) -> String {
+    pub fn format_chain(&self) -> String {
         let mut line = self.0.to_string();
         let mut cause = self.0.source();
         while let Some(error) = cause {

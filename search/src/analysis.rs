@@ -11,18 +11,18 @@ use unicode_normalization::UnicodeNormalization;
 use crate::fold::fold;
 
 /// Analyzer for names: stemmed words.
-pub(crate) const STEMMED: &str = "stemmed";
+pub(crate) const STEMMED_ANALYZER: &str = "stemmed";
 /// Analyzer for prose: stemmed words without stop words.
-pub(crate) const PROSE: &str = "prose";
+pub(crate) const PROSE_ANALYZER: &str = "prose";
 /// Analyzer for unstemmed words, plus joined forms of words split by punctuation.
-pub(crate) const PLAIN: &str = "plain";
+pub(crate) const PLAIN_ANALYZER: &str = "plain";
 /// Analyzer for word prefixes.
-pub(crate) const BEGINNINGS: &str = "beginnings";
+pub(crate) const PREFIX_ANALYZER: &str = "beginnings";
 
 /// Longer words are truncated: nobody types them, and the index rejects terms of about 64 kB.
 const WORD_CHARS_MAX: usize = 40;
 /// Lengths of the indexed word prefixes, in characters.
-pub(crate) const BEGINNING_CHARS: std::ops::RangeInclusive<usize> = 1..=12;
+pub(crate) const PREFIX_LENGTHS: std::ops::RangeInclusive<usize> = 1..=12;
 
 /// Stop words in lowercase, sorted for binary search.
 const STOP_WORDS: &[&str] = &[
@@ -33,7 +33,7 @@ const STOP_WORDS: &[&str] = &[
 ];
 
 /// Words that are common in ticket searches but do not narrow them down.
-const FILLERS: &[&str] = &[
+const FILLER_WORDS: &[&str] = &[
     "best",
     "buy",
     "cheap",
@@ -64,25 +64,26 @@ pub(crate) fn is_stop_word(word: &str) -> bool {
 
 /// Returns whether a folded query word need not match, because it is a stop word or a filler such as
 /// "tickets".
-pub(crate) fn is_optional(word: &str) -> bool {
-    is_stop_word(word) || FILLERS.binary_search(&word).is_ok()
+pub(crate) fn is_optional_word(word: &str) -> bool {
+    is_stop_word(word) || FILLER_WORDS.binary_search(&word).is_ok()
 }
 
 /// Splits `text` into folded, truncated words. Text without any words yields its symbols as one word.
-pub(crate) fn words(text: &str) -> Vec<String> {
-    let words: Vec<String> = fold(text).split(' ').flat_map(parted).map(cut).collect();
-    if words.is_empty() { signs(text).into_iter().collect() } else { words }
+pub(crate) fn split_words(text: &str) -> Vec<String> {
+    let words: Vec<String> =
+        fold(text).split(' ').flat_map(split_unspaced_script).map(truncate_word).collect();
+    if words.is_empty() { symbol_token(text).into_iter().collect() } else { words }
 }
 
 /// Splits a folded word into tokens: single characters of scripts without spaces, and the runs between them.
-pub(crate) fn parted(word: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn split_unspaced_script(word: &str) -> impl Iterator<Item = &str> {
     let mut rest = word;
     std::iter::from_fn(move || {
         let first = rest.chars().next()?;
-        let end = if is_word_by_itself(first) {
+        let end = if is_unspaced_script(first) {
             first.len_utf8()
         } else {
-            rest.find(is_word_by_itself).unwrap_or(rest.len())
+            rest.find(is_unspaced_script).unwrap_or(rest.len())
         };
         let (part, behind) = rest.split_at(end);
         rest = behind;
@@ -91,7 +92,7 @@ pub(crate) fn parted(word: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Returns whether a character belongs to a script that has no spaces between words.
-pub(crate) fn is_word_by_itself(letter: char) -> bool {
+pub(crate) fn is_unspaced_script(letter: char) -> bool {
     matches!(
         letter,
         '\u{e00}'..='\u{eff}' // Thai, Lao
@@ -106,19 +107,20 @@ pub(crate) fn is_word_by_itself(letter: char) -> bool {
 }
 
 /// Returns the token for a text without letters or digits: its symbols without whitespace.
-fn signs(text: &str) -> Option<String> {
+fn symbol_token(text: &str) -> Option<String> {
     let signs: String = text.nfkd().filter(|sign| !sign.is_whitespace()).take(WORD_CHARS_MAX).collect();
     Some(signs).filter(|signs| !signs.is_empty())
 }
 
-fn cut(word: &str) -> String {
+fn truncate_word(word: &str) -> String {
     word.chars().take(WORD_CHARS_MAX).collect()
 }
 
 /// Returns the stem of a folded word.
 pub(crate) fn stem(word: &str) -> String {
-    let mut analyzer =
-        TextAnalyzer::builder(Words { form: Form::All }).filter(Stemmer::new(Language::English)).build();
+    let mut analyzer = TextAnalyzer::builder(WordTokenizer { form: TokenizerMode::All })
+        .filter(Stemmer::new(Language::English))
+        .build();
     let mut stream = analyzer.token_stream(word);
     match stream.next() {
         Some(token) => token.text.clone(),
@@ -130,24 +132,29 @@ pub(crate) fn stem(word: &str) -> String {
 pub(crate) fn tokenizers() -> TokenizerManager {
     let english = || Stemmer::new(Language::English);
     let manager = TokenizerManager::default();
-    manager.register(STEMMED, TextAnalyzer::builder(Words { form: Form::All }).filter(english()).build());
     manager.register(
-        PROSE,
-        TextAnalyzer::builder(Words { form: Form::WithoutStopWords }).filter(english()).build(),
+        STEMMED_ANALYZER,
+        TextAnalyzer::builder(WordTokenizer { form: TokenizerMode::All }).filter(english()).build(),
     );
-    manager.register(PLAIN, TextAnalyzer::from(Words { form: Form::WithJoined }));
-    manager.register(BEGINNINGS, TextAnalyzer::from(Words { form: Form::Beginnings }));
+    manager.register(
+        PROSE_ANALYZER,
+        TextAnalyzer::builder(WordTokenizer { form: TokenizerMode::WithoutStopWords })
+            .filter(english())
+            .build(),
+    );
+    manager.register(PLAIN_ANALYZER, TextAnalyzer::from(WordTokenizer { form: TokenizerMode::WithJoined }));
+    manager.register(PREFIX_ANALYZER, TextAnalyzer::from(WordTokenizer { form: TokenizerMode::Beginnings }));
     manager
 }
 
 /// Tokenizer that splits text into folded words.
 #[derive(Debug, Clone)]
-struct Words {
-    form: Form,
+struct WordTokenizer {
+    form: TokenizerMode,
 }
 
 #[derive(Debug, Clone, Copy)]
-enum Form {
+enum TokenizerMode {
     All,
     /// Drops stop words. The remaining words keep their positions, so phrase queries still match.
     WithoutStopWords,
@@ -157,20 +164,20 @@ enum Form {
     Beginnings,
 }
 
-impl Tokenizer for Words {
+impl Tokenizer for WordTokenizer {
     type TokenStream<'a> = WordStream;
 
     fn token_stream<'a>(&'a mut self, text: &'a str) -> WordStream {
-        let mut words: Vec<(usize, String)> = words(text).into_iter().enumerate().collect();
+        let mut words: Vec<(usize, String)> = split_words(text).into_iter().enumerate().collect();
         match self.form {
-            Form::All => {}
-            Form::WithoutStopWords => words.retain(|(_, word)| !is_stop_word(word)),
-            Form::WithJoined => {
+            TokenizerMode::All => {}
+            TokenizerMode::WithoutStopWords => words.retain(|(_, word)| !is_stop_word(word)),
+            TokenizerMode::WithJoined => {
                 let last = words.len();
                 words.extend(joined_words(text).map(|word| (last, word)));
             }
-            Form::Beginnings => {
-                words = words.iter().flat_map(|(at, word)| beginnings(word).map(|b| (*at, b))).collect();
+            TokenizerMode::Beginnings => {
+                words = words.iter().flat_map(|(at, word)| word_prefixes(word).map(|b| (*at, b))).collect();
             }
         }
         WordStream { words: words.into_iter(), token: Token::default() }
@@ -181,14 +188,14 @@ impl Tokenizer for Words {
 fn joined_words(text: &str) -> impl Iterator<Item = String> + '_ {
     text.split_whitespace().filter_map(|chunk| {
         let folded = fold(chunk);
-        folded.contains(' ').then(|| cut(&folded.replace(' ', "")))
+        folded.contains(' ').then(|| truncate_word(&folded.replace(' ', "")))
     })
 }
 
-fn beginnings(word: &str) -> impl Iterator<Item = String> + '_ {
+fn word_prefixes(word: &str) -> impl Iterator<Item = String> + '_ {
     let ends = word.char_indices().map(|(at, _)| at).skip(1).chain([word.len()]);
-    ends.skip(BEGINNING_CHARS.start() - 1)
-        .take(BEGINNING_CHARS.end() - BEGINNING_CHARS.start() + 1)
+    ends.skip(PREFIX_LENGTHS.start() - 1)
+        .take(PREFIX_LENGTHS.end() - PREFIX_LENGTHS.start() + 1)
         .map(|end| word[..end].to_owned())
 }
 
@@ -219,7 +226,7 @@ impl TokenStream for WordStream {
 mod tests {
     use super::*;
 
-    fn analyzed(analyzer: &str, text: &str) -> String {
+    fn analyze(analyzer: &str, text: &str) -> String {
         let mut analyzer = tokenizers().get(analyzer).unwrap();
         let mut stream = analyzer.token_stream(text);
         let mut all = Vec::new();
@@ -232,40 +239,40 @@ mod tests {
     #[test]
     fn analyzers_tokenize_text() {
         let cases = [
-            (STEMMED, "The Dancers’ Dances", "the dancer danc"),
-            (STEMMED, "Björk: Cornucopia", "bjork cornucopia"),
-            (STEMMED, "It", "it"),
-            (PROSE, "It is the story of the singers in Paris.", "stori singer pari"),
-            (PLAIN, "AC/DC", "ac dc acdc"),
-            (PLAIN, "Spider-Man: Homecoming", "spider man homecoming spiderman"),
-            (PLAIN, "R&B night", "r b night rb"),
-            (PLAIN, "Beyoncé", "beyonce"),
-            (BEGINNINGS, "Jazz", "j ja jaz jazz"),
+            (STEMMED_ANALYZER, "The Dancers’ Dances", "the dancer danc"),
+            (STEMMED_ANALYZER, "Björk: Cornucopia", "bjork cornucopia"),
+            (STEMMED_ANALYZER, "It", "it"),
+            (PROSE_ANALYZER, "It is the story of the singers in Paris.", "stori singer pari"),
+            (PLAIN_ANALYZER, "AC/DC", "ac dc acdc"),
+            (PLAIN_ANALYZER, "Spider-Man: Homecoming", "spider man homecoming spiderman"),
+            (PLAIN_ANALYZER, "R&B night", "r b night rb"),
+            (PLAIN_ANALYZER, "Beyoncé", "beyonce"),
+            (PREFIX_ANALYZER, "Jazz", "j ja jaz jazz"),
             (
-                BEGINNINGS,
+                PREFIX_ANALYZER,
                 "Internationally",
                 "i in int inte inter intern interna internat internati internatio \
              internation internationa",
             ),
-            (BEGINNINGS, "Ärzte", "a ar arz arzt arzte"),
-            (STEMMED, "", ""),
-            (PLAIN, "?! …", "?!..."),
-            (PLAIN, "! 2 !", "2"),
-            (STEMMED, "千と千尋 Live2", "千 と 千 尋 live2"),
-            (STEMMED, "東京Jazz祭", "東 京 jazz 祭"),
+            (PREFIX_ANALYZER, "Ärzte", "a ar arz arzt arzte"),
+            (STEMMED_ANALYZER, "", ""),
+            (PLAIN_ANALYZER, "?! …", "?!..."),
+            (PLAIN_ANALYZER, "! 2 !", "2"),
+            (STEMMED_ANALYZER, "千と千尋 Live2", "千 と 千 尋 live2"),
+            (STEMMED_ANALYZER, "東京Jazz祭", "東 京 jazz 祭"),
         ];
         for (analyzer, text, expected) in cases {
-            assert_eq!(analyzed(analyzer, text), expected, "for {text:?} as {analyzer}");
+            assert_eq!(analyze(analyzer, text), expected, "for {text:?} as {analyzer}");
         }
         assert_eq!(stem("musicals"), "music");
         assert_eq!(stem(""), "");
-        assert_eq!(words(&"x".repeat(1_000))[0].len(), WORD_CHARS_MAX);
+        assert_eq!(split_words(&"x".repeat(1_000))[0].len(), WORD_CHARS_MAX);
     }
 
     #[test]
     fn word_lists_are_sorted_for_binary_search() {
         assert!(STOP_WORDS.is_sorted());
-        assert!(FILLERS.is_sorted());
-        assert!(is_optional("the") && is_optional("tickets") && !is_optional("jazz"));
+        assert!(FILLER_WORDS.is_sorted());
+        assert!(is_optional_word("the") && is_optional_word("tickets") && !is_optional_word("jazz"));
     }
 }

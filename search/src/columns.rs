@@ -3,19 +3,19 @@
 use tantivy::columnar::{Column, StrColumn};
 use tantivy::{DocId, SegmentReader, TantivyError};
 
-use crate::document::{Accessibility, Class, Key, Kind, Prices};
+use crate::document::{Accessibility, DocumentKey, EntityClass, Kind, PriceRange};
 use crate::places::Point;
-use crate::schema::{COORDINATE_UNIT_DEG, currency, fast};
+use crate::schema::{COORDINATE_UNIT_DEG, decode_currency, fast};
 
 /// Identifies a result. Documents with the same class and id form one result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct Group {
+pub(crate) struct ResultId {
     pub(crate) id: u128,
-    pub(crate) class: Class,
+    pub(crate) class: EntityClass,
 }
 
 /// One segment's columns.
-pub(crate) struct Columns {
+pub(crate) struct SegmentColumns {
     group_high: Column<u64>,
     group_low: Column<u64>,
     at_high: Column<u64>,
@@ -37,16 +37,16 @@ pub(crate) struct Columns {
     pub(crate) cities: Option<StrColumn>,
 }
 
-impl Columns {
+impl SegmentColumns {
     pub(crate) fn open(segment: &SegmentReader) -> Result<Self, TantivyError> {
         let fields = segment.fast_fields();
         Ok(Self {
-            group_high: fields.u64(fast::GROUP_HIGH)?,
-            group_low: fields.u64(fast::GROUP_LOW)?,
-            at_high: fields.u64(fast::AT_HIGH)?,
-            at_low: fields.u64(fast::AT_LOW)?,
+            group_high: fields.u64(fast::RESULT_ID_HIGH)?,
+            group_low: fields.u64(fast::RESULT_ID_LOW)?,
+            at_high: fields.u64(fast::VENUE_ID_HIGH)?,
+            at_low: fields.u64(fast::VENUE_ID_LOW)?,
             kind: fields.u64(fast::KIND)?,
-            starts: fields.i64(fast::STARTS)?,
+            starts: fields.i64(fast::START_TIMES)?,
             lat: fields.i64(fast::LAT)?,
             lon: fields.i64(fast::LON)?,
             price_min: fields.u64(fast::PRICE_MIN)?,
@@ -66,12 +66,12 @@ impl Columns {
         self.kind.first(doc).and_then(Kind::from_code).unwrap_or(Kind::Other)
     }
 
-    pub(crate) fn group(&self, doc: DocId, kind: Kind) -> Group {
-        Group { id: joined(&self.group_high, &self.group_low, doc), class: kind.class() }
+    pub(crate) fn result_id(&self, doc: DocId, kind: Kind) -> ResultId {
+        ResultId { id: read_u128(&self.group_high, &self.group_low, doc), class: kind.class() }
     }
 
-    pub(crate) fn key(&self, doc: DocId, group: Group) -> Key {
-        Key { class: group.class, id: group.id, at: joined(&self.at_high, &self.at_low, doc) }
+    pub(crate) fn key(&self, doc: DocId, group: ResultId) -> DocumentKey {
+        DocumentKey { class: group.class, id: group.id, at: read_u128(&self.at_high, &self.at_low, doc) }
     }
 
     pub(crate) fn has_starts(&self, doc: DocId) -> bool {
@@ -84,7 +84,7 @@ impl Columns {
     }
 
     /// Returns all start times, in Unix seconds.
-    pub(crate) fn starts(&self, doc: DocId) -> impl Iterator<Item = i64> + '_ {
+    pub(crate) fn start_times(&self, doc: DocId) -> impl Iterator<Item = i64> + '_ {
         self.starts.values_for_doc(doc)
     }
 
@@ -95,13 +95,13 @@ impl Columns {
     }
 
     /// Returns the lowest price in minor units, and its numerically encoded currency.
-    pub(crate) fn cheapest(&self, doc: DocId) -> Option<(u64, u64)> {
+    pub(crate) fn min_price(&self, doc: DocId) -> Option<(u64, u64)> {
         Some((self.price_min.first(doc)?, self.currency.first(doc)?))
     }
 
-    pub(crate) fn prices(&self, doc: DocId) -> Option<Prices> {
-        Some(Prices {
-            currency: currency(self.currency.first(doc)?)?,
+    pub(crate) fn prices(&self, doc: DocId) -> Option<PriceRange> {
+        Some(PriceRange {
+            currency: decode_currency(self.currency.first(doc)?)?,
             min_minor: self.price_min.first(doc)?,
             max_minor: self.price_max.first(doc)?,
         })
@@ -130,6 +130,6 @@ impl Columns {
 }
 
 /// Reads a 128-bit number that is stored in two columns.
-fn joined(high: &Column<u64>, low: &Column<u64>, doc: DocId) -> u128 {
+fn read_u128(high: &Column<u64>, low: &Column<u64>, doc: DocId) -> u128 {
     u128::from(high.first(doc).unwrap_or_default()) << 64 | u128::from(low.first(doc).unwrap_or_default())
 }

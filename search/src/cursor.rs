@@ -6,12 +6,12 @@
 
 use data_encoding::BASE64URL_NOPAD;
 
-use crate::columns::Group;
-use crate::document::Class;
+use crate::columns::ResultId;
+use crate::document::EntityClass;
 
 /// Increment this whenever the layout changes.
 const VERSION: u8 = 1;
-const LENGTH: usize = 1 + 4 + 8 + 8 + 4 + 1 + 16 + 4;
+const CURSOR_BYTES: usize = 1 + 4 + 8 + 8 + 4 + 1 + 16 + 4;
 
 /// Sort key of a result. Greater ranks come first, and ties are ordered by ascending result id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,17 +25,17 @@ pub(crate) struct Rank {
 /// Position of the last result on a page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Cursor {
-    /// The query's [`fingerprint`].
+    /// The query's [`query_fingerprint`].
     pub(crate) query: u32,
     /// Time of the first page's request, in Unix seconds. Ranks depend on it.
     pub(crate) now: i64,
     pub(crate) rank: Rank,
-    pub(crate) group: Group,
+    pub(crate) group: ResultId,
 }
 
 impl Cursor {
     pub(crate) fn encode(self) -> String {
-        let mut bytes = Vec::with_capacity(LENGTH);
+        let mut bytes = Vec::with_capacity(CURSOR_BYTES);
         bytes.push(VERSION);
         bytes.extend(self.query.to_be_bytes());
         bytes.extend(self.now.to_be_bytes());
@@ -50,36 +50,37 @@ impl Cursor {
     /// Decodes the output of [`encode`](Self::encode). Returns `None` for any other text.
     pub(crate) fn decode(text: &str) -> Option<Self> {
         // Reject oversized input before decoding it.
-        if text.len() > 2 * LENGTH {
+        if text.len() > 2 * CURSOR_BYTES {
             return None;
         }
-        let bytes = BASE64URL_NOPAD.decode(text.as_bytes()).ok().filter(|bytes| bytes.len() == LENGTH)?;
-        let (checked, checksum) = bytes.split_at(LENGTH - 4);
+        let bytes =
+            BASE64URL_NOPAD.decode(text.as_bytes()).ok().filter(|bytes| bytes.len() == CURSOR_BYTES)?;
+        let (checked, checksum) = bytes.split_at(CURSOR_BYTES - 4);
         if crc32c::crc32c(checked).to_be_bytes() != *checksum || checked[0] != VERSION {
             return None;
         }
         let mut rest = &checked[1..];
-        let query = u32::from_be_bytes(take(&mut rest)?);
-        let now = i64::from_be_bytes(take(&mut rest)?);
-        let sort = u64::from_be_bytes(take(&mut rest)?);
-        let relevance = u32::from_be_bytes(take(&mut rest)?);
-        let [class] = take(&mut rest)?;
-        let class = [Class::Event, Class::Venue, Class::Person, Class::Help]
+        let query = u32::from_be_bytes(take_bytes(&mut rest)?);
+        let now = i64::from_be_bytes(take_bytes(&mut rest)?);
+        let sort = u64::from_be_bytes(take_bytes(&mut rest)?);
+        let relevance = u32::from_be_bytes(take_bytes(&mut rest)?);
+        let [class] = take_bytes(&mut rest)?;
+        let class = [EntityClass::Event, EntityClass::Venue, EntityClass::Person, EntityClass::Help]
             .into_iter()
             .find(|known| *known as u8 == class)?;
-        let id = u128::from_be_bytes(take(&mut rest)?);
-        Some(Self { query, now, rank: Rank { sort, relevance }, group: Group { id, class } })
+        let id = u128::from_be_bytes(take_bytes(&mut rest)?);
+        Some(Self { query, now, rank: Rank { sort, relevance }, group: ResultId { id, class } })
     }
 }
 
-fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
+fn take_bytes<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
     let (taken, left) = rest.split_first_chunk()?;
     *rest = left;
     Some(*taken)
 }
 
 /// Hashes the text form of everything that a query's results depend on.
-pub(crate) fn fingerprint(query: &str) -> u32 {
+pub(crate) fn query_fingerprint(query: &str) -> u32 {
     crc32c::crc32c(query.as_bytes())
 }
 
@@ -93,7 +94,7 @@ mod tests {
             query: 7,
             now: 1_795_000_000,
             rank: Rank { sort: u64::MAX - 3, relevance: 4.5_f32.to_bits() },
-            group: Group { id: u128::MAX / 3, class: Class::Venue },
+            group: ResultId { id: u128::MAX / 3, class: EntityClass::Venue },
         };
         let text = cursor.encode();
         assert_eq!(Cursor::decode(&text), Some(cursor));

@@ -8,10 +8,12 @@ use std::fmt;
 
 use jiff::Timestamp;
 
+#[doc(hidden)]
+pub use crate::compat::document::*;
 use crate::places::{Address, Point};
 
 /// Maximum number of start times per document. The earliest are kept.
-pub const STARTS_MAX: usize = 4_096;
+pub const START_TIMES_MAX: usize = 4_096;
 
 /// Maximum length of a title or name, in characters.
 pub(crate) const NAME_CHARS_MAX: usize = 300;
@@ -20,7 +22,7 @@ pub(crate) const NAME_CHARS_MAX: usize = 300;
 pub(crate) const DESCRIPTION_CHARS_MAX: usize = 10_000;
 
 /// Maximum number of people, and of genres, per document.
-pub(crate) const LIST_MAX: usize = 64;
+pub(crate) const LIST_ITEMS_MAX: usize = 64;
 
 macro_rules! kinds {
     ($($(#[$variant_doc:meta])* $variant:ident = $word:literal $class:ident),+ $(,)?) => {
@@ -44,9 +46,9 @@ macro_rules! kinds {
 
             /// Returns the class of this kind.
             #[must_use]
-            pub const fn class(self) -> Class {
+            pub const fn class(self) -> EntityClass {
                 match self {
-                    $(Self::$variant => Class::$class),+
+                    $(Self::$variant => EntityClass::$class),+
                 }
             }
 
@@ -94,7 +96,7 @@ kinds! {
 
 impl Kind {
     /// Iterates over the kinds that belong to a class, such as all event kinds.
-    pub fn of(class: Class) -> impl Iterator<Item = Self> + Clone {
+    pub fn all_in_class(class: EntityClass) -> impl Iterator<Item = Self> + Clone {
         Self::ALL.iter().copied().filter(move |kind| kind.class() == class)
     }
 
@@ -118,7 +120,7 @@ impl fmt::Display for Kind {
 /// The type of object that an id refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
-pub enum Class {
+pub enum EntityClass {
     /// An event of any kind.
     Event = 1,
     /// A venue.
@@ -131,25 +133,25 @@ pub enum Class {
 
 /// Unique key of a document. Indexing a document replaces any with the same key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Key {
+pub struct DocumentKey {
     /// The type of object that `id` refers to.
-    pub class: Class,
+    pub class: EntityClass,
     /// Id of the event, venue, person or article. Documents with the same class and id form one result.
     pub id: u128,
     /// Id of the venue if the document describes an event at a venue, otherwise 0.
     pub at: u128,
 }
 
-impl Key {
+impl DocumentKey {
     /// Returns the key of an event at a venue.
     #[must_use]
-    pub fn engagement(event: u128, venue: u128) -> Self {
-        Self { class: Class::Event, id: event, at: venue }
+    pub fn event_at_venue(event: u128, venue: u128) -> Self {
+        Self { class: EntityClass::Event, id: event, at: venue }
     }
 
     /// Returns the key of an object that has only one document.
     #[must_use]
-    pub fn single(class: Class, id: u128) -> Self {
+    pub fn standalone(class: EntityClass, id: u128) -> Self {
         Self { class, id, at: 0 }
     }
 
@@ -164,10 +166,10 @@ impl Key {
         let (class, ids) = bytes.split_first()?;
         let (id, at) = ids.split_at_checked(16)?;
         let class = match class {
-            1 => Class::Event,
-            2 => Class::Venue,
-            3 => Class::Person,
-            4 => Class::Help,
+            1 => EntityClass::Event,
+            2 => EntityClass::Venue,
+            3 => EntityClass::Person,
+            4 => EntityClass::Help,
             0 | 5.. => return None,
         };
         let number = |bytes: &[u8]| bytes.try_into().map(u128::from_be_bytes).ok();
@@ -177,7 +179,7 @@ impl Key {
 
 /// Location of a venue, or of an event at a venue.
 #[derive(Debug, Clone, PartialEq, Default)]
-pub struct Place {
+pub struct VenueLocation {
     /// The venue's name.
     pub venue: String,
     /// City name in its original spelling.
@@ -192,7 +194,7 @@ pub struct Place {
     pub point: Option<Point>,
 }
 
-impl Place {
+impl VenueLocation {
     pub(crate) fn address(&self) -> Address<'_> {
         Address { city: &self.city, region: &self.region, country: &self.country, zip: &self.zip }
     }
@@ -253,7 +255,7 @@ impl fmt::Debug for Currency {
 
 /// Range of ticket prices, in minor units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Prices {
+pub struct PriceRange {
     /// Currency of both prices.
     pub currency: Currency,
     /// The lowest price.
@@ -338,7 +340,7 @@ impl Rating {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Document {
     /// Unique key.
-    pub key: Key,
+    pub key: DocumentKey,
     /// Type of the document. Its class must match the key's.
     pub kind: Kind,
     /// The event's title, the venue's or the person's name, the article's heading.
@@ -350,11 +352,11 @@ pub struct Document {
     /// Description as plain text.
     pub description: String,
     /// Location, if any.
-    pub place: Option<Place>,
+    pub place: Option<VenueLocation>,
     /// Start times, in any order.
     pub starts: Vec<Timestamp>,
     /// Range of ticket prices.
-    pub prices: Option<Prices>,
+    pub prices: Option<PriceRange>,
     /// A BCP 47 tag such as `en` or `pt-BR`, or empty if not applicable.
     pub language: String,
     /// Accessibility features.
@@ -368,7 +370,7 @@ pub struct Document {
 impl Document {
     /// Creates a document that has only a title.
     #[must_use]
-    pub fn new(key: Key, kind: Kind, title: impl Into<String>) -> Self {
+    pub fn new(key: DocumentKey, kind: Kind, title: impl Into<String>) -> Self {
         Self {
             key,
             kind,
@@ -393,10 +395,10 @@ mod tests {
 
     #[test]
     fn keys_kinds_and_currencies_round_trip() {
-        let key = Key::engagement(u128::MAX - 1, 7);
-        assert_eq!(Key::from_bytes(&key.to_bytes()), Some(key));
-        assert_eq!(Key::from_bytes(&key.to_bytes()[1..]), None);
-        assert_eq!(Key::from_bytes(&[]), None);
+        let key = DocumentKey::event_at_venue(u128::MAX - 1, 7);
+        assert_eq!(DocumentKey::from_bytes(&key.to_bytes()), Some(key));
+        assert_eq!(DocumentKey::from_bytes(&key.to_bytes()[1..]), None);
+        assert_eq!(DocumentKey::from_bytes(&[]), None);
         for kind in Kind::ALL {
             assert_eq!(Kind::from_code(kind.code()), Some(*kind));
             assert_eq!(Kind::from_word(kind.word()), Some(*kind));

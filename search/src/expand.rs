@@ -12,10 +12,10 @@ use crate::index::Snapshot;
 const EXPANSIONS_MAX: usize = 16;
 
 /// Maximum number of terms scanned per segment for one prefix.
-const BEGINNING_TERMS_MAX: usize = 4_000;
+const PREFIX_TERMS_MAX: usize = 4_000;
 
 /// Minimum prefix length. Shorter prefixes match too many words.
-const BEGINNING_CHARS_MIN: usize = 2;
+const PREFIX_CHARS_MIN: usize = 2;
 
 /// An indexed word that the user may have meant.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -40,7 +40,7 @@ pub(crate) fn typos_max(word: &str) -> u8 {
 }
 
 /// Returns the document frequency of a folded word in names or descriptions, whichever is higher.
-pub(crate) fn documents_with(snapshot: &Snapshot, word: &str) -> Result<u64, TantivyError> {
+pub(crate) fn document_frequency(snapshot: &Snapshot, word: &str) -> Result<u64, TantivyError> {
     let fields = &snapshot.fields;
     let plain = snapshot.searcher.doc_freq(&Term::from_field_text(fields.words, word))?;
     let prose = snapshot.searcher.doc_freq(&Term::from_field_text(fields.description, &stem(word)))?;
@@ -49,20 +49,20 @@ pub(crate) fn documents_with(snapshot: &Snapshot, word: &str) -> Result<u64, Tan
 
 /// Returns words from names that are within the allowed typos of `word` or, if `is_unfinished`, begin with
 /// it. The most likely come first.
-pub(crate) fn expand(
+pub(crate) fn expand_word(
     snapshot: &Snapshot,
     word: &str,
     is_unfinished: bool,
 ) -> Result<Vec<Expansion>, TantivyError> {
     let mut found: BTreeMap<String, Expansion> = BTreeMap::new();
-    if is_unfinished && word.chars().count() >= BEGINNING_CHARS_MIN {
-        for (longer, documents) in longer_words(snapshot, word)? {
+    if is_unfinished && word.chars().count() >= PREFIX_CHARS_MIN {
+        for (longer, documents) in prefix_completions(snapshot, word)? {
             let expansion = Expansion { word: longer.clone(), typos: 0, is_longer: true, documents };
             found.insert(longer, expansion);
         }
     }
     for typos in 1..=typos_max(word) {
-        for (near, documents) in near_words(snapshot, word, typos)? {
+        for (near, documents) in fuzzy_matches(snapshot, word, typos)? {
             let expansion = Expansion { word: near.clone(), typos, is_longer: false, documents };
             found.entry(near).or_insert(expansion);
         }
@@ -76,7 +76,7 @@ pub(crate) fn expand(
 }
 
 /// Returns the most frequent words with the prefix `beginning`, with their document counts.
-fn longer_words(snapshot: &Snapshot, beginning: &str) -> Result<Vec<(String, u64)>, TantivyError> {
+fn prefix_completions(snapshot: &Snapshot, beginning: &str) -> Result<Vec<(String, u64)>, TantivyError> {
     let mut found: BTreeMap<String, u64> = BTreeMap::new();
     for segment in snapshot.searcher.segment_readers() {
         let index = segment.inverted_index(snapshot.fields.words)?;
@@ -84,7 +84,7 @@ fn longer_words(snapshot: &Snapshot, beginning: &str) -> Result<Vec<(String, u64
         let mut looked_at = 0;
         while stream.advance()
             && stream.key().starts_with(beginning.as_bytes())
-            && looked_at < BEGINNING_TERMS_MAX
+            && looked_at < PREFIX_TERMS_MAX
         {
             looked_at += 1;
             if let Ok(word) = std::str::from_utf8(stream.key()) {
@@ -99,7 +99,7 @@ fn longer_words(snapshot: &Snapshot, beginning: &str) -> Result<Vec<(String, u64
 }
 
 /// Returns the words within edit distance `typos` of `word`. A transposition counts as one edit.
-fn near_words(snapshot: &Snapshot, word: &str, typos: u8) -> Result<BTreeMap<String, u64>, TantivyError> {
+fn fuzzy_matches(snapshot: &Snapshot, word: &str, typos: u8) -> Result<BTreeMap<String, u64>, TantivyError> {
     let field = snapshot.fields.words;
     let query = FuzzyTermQuery::new(Term::from_field_text(field, word), typos, true);
     let mut found: BTreeMap<String, u64> = BTreeMap::new();

@@ -11,23 +11,25 @@ use tantivy::query::{BooleanQuery, ConstScoreQuery, Occur, Query as TantivyQuery
 use tantivy::schema::IndexRecordOption;
 use tantivy::{TantivyError, Term};
 
-use crate::collect::{Area, Exact, IsAvailable, Kept, Order, collect};
-use crate::document::{Accessibility, Class, Key, Kind};
+use crate::collector::{
+    AvailabilityCheck, ExactFilters, GeoCircle, RankingParams, ResultCollector, collect_matches,
+};
+use crate::document::{Accessibility, DocumentKey, EntityClass, Kind};
 use crate::index::Index;
 use crate::places::Point;
-use crate::plan::{any_tag, filtered};
+use crate::plan::{any_tag_query, with_tag_filters};
 use crate::query::{RADIUS_KM_MAX, Sort};
 use crate::schema::tag;
-use crate::whereabouts::cells;
+use crate::venue_locations::grid_cell_tags;
 
 /// Amounts that a matching interest adds to the base score of 1.
-const KIND_LIKE: f32 = 0.3;
-const GENRE_LIKE: f32 = 0.6;
-const VENUE_LIKE: f32 = 0.6;
-const PERSON_LIKE: f32 = 1.5;
+const KIND_BOOST: f32 = 0.3;
+const GENRE_BOOST: f32 = 0.6;
+const VENUE_BOOST: f32 = 0.6;
+const PERFORMER_BOOST: f32 = 1.5;
 
 /// Maximum number of interests considered per type.
-const LIKES_MAX: usize = 100;
+const INTERESTS_PER_TYPE_MAX: usize = 100;
 
 /// A user's interests, location and time range.
 #[derive(Debug, Clone, PartialEq)]
@@ -53,7 +55,7 @@ pub struct Interests {
 impl Interests {
     /// Returns whether the user has no preferred kinds or genres and follows nothing.
     #[must_use]
-    pub fn has_no_likes(&self) -> bool {
+    pub fn has_no_preferences(&self) -> bool {
         self.kinds.is_empty() && self.genres.is_empty() && self.people.is_empty() && self.venues.is_empty()
     }
 }
@@ -62,7 +64,7 @@ impl Interests {
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Candidate {
     /// Key of the event's document at the best matching venue.
-    pub key: Key,
+    pub key: DocumentKey,
     /// Kind of the event.
     pub kind: Kind,
     /// First matching start time.
@@ -78,10 +80,10 @@ impl Index {
     ///
     /// # Errors
     /// Fails on an index error, after which the index should be rebuilt.
-    pub fn candidates(
+    pub fn feed_candidates(
         &self,
         interests: &Interests,
-        is_available: Option<IsAvailable<'_>>,
+        is_available: Option<AvailabilityCheck<'_>>,
     ) -> Result<Vec<Candidate>, TantivyError> {
         let snapshot = self.snapshot();
         let fields = &snapshot.fields;
@@ -89,8 +91,8 @@ impl Index {
             let term = TermQuery::new(Term::from_field_text(fields.tags, &tag), IndexRecordOption::Basic);
             (Occur::Should, Box::new(ConstScoreQuery::new(Box::new(term), score)))
         };
-        let events = Kind::of(Class::Event);
-        let area = interests.near.map(|middle| Area {
+        let events = Kind::all_in_class(EntityClass::Event);
+        let area = interests.near.map(|middle| GeoCircle {
             middle,
             radius_km: if interests.radius_km > 0.0 {
                 interests.radius_km.min(RADIUS_KM_MAX)
@@ -100,18 +102,18 @@ impl Index {
         });
         // The exact filter also checks the kind, and is faster than kind tags when the area leaves few
         // documents.
-        let places = area.and_then(cells).map(|cells| any_tag(fields, cells));
-        let tags = vec![places.unwrap_or_else(|| any_tag(fields, events.clone().map(tag::kind)))];
-        let mut clauses = vec![(Occur::Must, filtered(None, tags))];
-        clauses.extend(interests.kinds.iter().map(|kind| like(tag::kind(*kind), KIND_LIKE)));
-        let genres = interests.genres.iter().take(LIKES_MAX);
-        clauses.extend(genres.map(|genre| like(tag::genre(genre), GENRE_LIKE)));
-        let venues = interests.venues.iter().take(LIKES_MAX);
-        clauses.extend(venues.map(|venue| like(tag::venue(*venue), VENUE_LIKE)));
-        let people = interests.people.iter().take(LIKES_MAX);
-        clauses.extend(people.map(|person| like(tag::person(person), PERSON_LIKE)));
+        let places = area.and_then(grid_cell_tags).map(|cells| any_tag_query(fields, cells));
+        let tags = vec![places.unwrap_or_else(|| any_tag_query(fields, events.clone().map(tag::kind)))];
+        let mut clauses = vec![(Occur::Must, with_tag_filters(None, tags))];
+        clauses.extend(interests.kinds.iter().map(|kind| like(tag::kind(*kind), KIND_BOOST)));
+        let genres = interests.genres.iter().take(INTERESTS_PER_TYPE_MAX);
+        clauses.extend(genres.map(|genre| like(tag::genre(genre), GENRE_BOOST)));
+        let venues = interests.venues.iter().take(INTERESTS_PER_TYPE_MAX);
+        clauses.extend(venues.map(|venue| like(tag::venue(*venue), VENUE_BOOST)));
+        let people = interests.people.iter().take(INTERESTS_PER_TYPE_MAX);
+        clauses.extend(people.map(|person| like(tag::person(person), PERFORMER_BOOST)));
 
-        let exact = Exact {
+        let exact = ExactFilters {
             kinds: events.fold(0, |bits, kind| bits | 1 << kind.code()),
             from: interests.from.as_second(),
             to: i64::MAX,
@@ -122,17 +124,17 @@ impl Index {
             accessibility: Accessibility::NONE,
             origin: interests.near,
         };
-        let order = Order {
+        let order = RankingParams {
             sort: Sort::Relevance,
             has_text: clauses.len() > 1,
             base: 1.0,
-            by_popularity: Order::WITHOUT_WORDS,
+            by_popularity: RankingParams::POPULARITY_WEIGHT_NO_TEXT,
             now: interests.from.as_second(),
             has_origin: interests.near.is_some(),
         };
         let query = BooleanQuery::new(clauses);
-        let kept = Kept::best(interests.limit);
-        let groups = collect(&snapshot, &query, &exact, order, is_available, kept, |_, _, _| {})?;
+        let kept = ResultCollector::top_n(interests.limit);
+        let groups = collect_matches(&snapshot, &query, &exact, order, is_available, kept, |_, _, _| {})?;
         let mut best: Vec<_> =
             groups.into_iter().map(|(group, best)| (Reverse(best.rank), group, best)).collect();
         let limit = interests.limit.min(best.len());

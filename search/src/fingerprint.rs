@@ -5,7 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use tantivy::TantivyError;
 
-use crate::document::{Document, Key};
+use crate::document::{Document, DocumentKey};
 use crate::index::Index;
 
 impl Document {
@@ -48,13 +48,13 @@ impl Index {
     ///
     /// # Errors
     /// Fails on an index error, after which the index should be rebuilt.
-    pub fn fingerprints(&self) -> Result<HashMap<Key, u64>, TantivyError> {
+    pub fn fingerprints(&self) -> Result<HashMap<DocumentKey, u64>, TantivyError> {
         let snapshot = self.snapshot();
         let mut all = HashMap::new();
         for (segment, columns) in snapshot.searcher.segment_readers().iter().zip(&snapshot.columns) {
             for doc in segment.doc_ids_alive() {
                 let kind = columns.kind(doc);
-                all.insert(columns.key(doc, columns.group(doc, kind)), columns.fingerprint(doc));
+                all.insert(columns.key(doc, columns.result_id(doc, kind)), columns.fingerprint(doc));
             }
         }
         Ok(all)
@@ -64,14 +64,16 @@ impl Index {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::document::{Class, Kind};
+    use crate::document::{EntityClass, Kind};
     use crate::index::Options;
 
     #[test]
     fn fingerprints_reflect_the_last_commit() {
         let index = Index::in_memory(Options::default()).unwrap();
         let mut writer = index.writer().unwrap();
-        let document = |id, title: &str| Document::new(Key::single(Class::Venue, id), Kind::Venue, title);
+        let document = |id, title: &str| {
+            Document::new(DocumentKey::standalone(EntityClass::Venue, id), Kind::Venue, title)
+        };
         let (fox, globe) = (document(1, "Fox"), document(2, "Globe"));
         writer.put(&fox).unwrap();
         writer.put(&globe).unwrap();

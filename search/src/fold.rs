@@ -18,7 +18,7 @@ pub fn fold(text: &str) -> String {
         }
         if c.is_alphanumeric() {
             between_words = false;
-            match plain_letters(c) {
+            match ascii_spelling(c) {
                 Some(letters) => folded.push_str(letters),
                 None => folded.push(c),
             }
@@ -32,7 +32,7 @@ pub fn fold(text: &str) -> String {
 }
 
 /// Returns the ASCII spelling of a letter that has no canonical decomposition.
-fn plain_letters(c: char) -> Option<&'static str> {
+fn ascii_spelling(c: char) -> Option<&'static str> {
     Some(match c {
         'ß' => "ss",
         'æ' => "ae",

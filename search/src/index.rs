@@ -18,12 +18,14 @@ use tantivy::index::SegmentId;
 use tantivy::{IndexReader, ReloadPolicy, Searcher, TantivyError};
 
 use crate::analysis::tokenizers;
-use crate::columns::Columns;
-use crate::schema::{Fields, SCHEMA_VERSION, schema};
-use crate::writer::{Rebuild, Writer};
+use crate::columns::SegmentColumns;
+#[doc(hidden)]
+pub use crate::compat::index::*;
+use crate::schema::{Fields, SCHEMA_VERSION, build_schema};
+use crate::writer::{IndexRebuild, Writer};
 
 /// Name of the file that holds the number of the active generation.
-const CURRENT: &str = "current";
+const CURRENT_GENERATION_FILE: &str = "current";
 
 /// Resource limits of an index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +42,7 @@ impl Default for Options {
 
 /// State of an index after opening it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Opened {
+pub enum OpenOutcome {
     /// The index is intact.
     Whole {
         /// The bytes that the caller passed to the last commit. They hold the position from which to resume
@@ -50,13 +52,13 @@ pub enum Opened {
     /// No usable index was found. The index is empty and must be filled.
     Empty {
         /// The reason why the index is empty.
-        why: Emptied,
+        why: EmptyReason,
     },
 }
 
 /// The reason why an opened index is empty.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum Emptied {
+pub enum EmptyReason {
     /// No index existed.
     #[error("there was no index")]
     Missing,
@@ -97,11 +99,11 @@ pub enum IndexError {
 /// A search index. Clones are cheap and share the same index.
 #[derive(Clone)]
 pub struct Index {
-    house: Arc<House>,
+    house: Arc<SharedIndexState>,
 }
 
 /// State shared by all handles: the storage location and the active generation.
-pub(crate) struct House {
+pub(crate) struct SharedIndexState {
     /// `None` for an in-memory index.
     folder: Option<PathBuf>,
     options: Options,
@@ -123,7 +125,7 @@ pub(crate) struct Generation {
 pub(crate) struct Snapshot {
     pub(crate) searcher: Searcher,
     /// Columns of each segment, in the searcher's segment order.
-    pub(crate) columns: Vec<Arc<Columns>>,
+    pub(crate) columns: Vec<Arc<SegmentColumns>>,
     pub(crate) fields: Fields,
 }
 
@@ -132,27 +134,27 @@ impl Index {
     ///
     /// # Errors
     /// Returns [`IndexError::Folder`] if the folder is unusable.
-    pub fn open(folder: &Path, options: Options) -> Result<(Self, Opened), IndexError> {
+    pub fn open(folder: &Path, options: Options) -> Result<(Self, OpenOutcome), IndexError> {
         let at = |path: &Path, source| IndexError::Folder { path: path.to_owned(), source };
         fs::create_dir_all(folder).map_err(|e| at(folder, e))?;
-        let found = match read_current(folder) {
+        let found = match read_current_generation(folder) {
             Ok(Some(number)) => {
                 Generation::open(folder, number).map(|(generation, why)| (number, generation, why))
             }
-            Ok(None) => Err(Emptied::Missing),
-            Err(error) => Err(Emptied::Damaged(error.to_string())),
+            Ok(None) => Err(EmptyReason::Missing),
+            Err(error) => Err(EmptyReason::Damaged(error.to_string())),
         };
         let (number, generation, opened) = match found {
             Ok((number, generation, opened)) => (number, generation, opened),
             Err(why) => {
                 let number =
-                    generations(folder).map_err(|e| at(folder, e))?.last().map_or(1, |last| last + 1);
+                    list_generations(folder).map_err(|e| at(folder, e))?.last().map_or(1, |last| last + 1);
                 let generation = Generation::create(Some(folder), number)?;
-                write_current(folder, number)?;
-                (number, generation, Opened::Empty { why })
+                write_current_generation(folder, number)?;
+                (number, generation, OpenOutcome::Empty { why })
             }
         };
-        for other in generations(folder).map_err(|e| at(folder, e))? {
+        for other in list_generations(folder).map_err(|e| at(folder, e))? {
             if other != number {
                 // A leftover generation only wastes space. Removal is retried at the next open.
                 let _removed = fs::remove_dir_all(generation_folder(folder, other));
@@ -172,7 +174,7 @@ impl Index {
     fn new(folder: Option<PathBuf>, options: Options, generation: Generation) -> Self {
         let youngest = Mutex::new(generation.number);
         let current = ArcSwap::from_pointee(generation);
-        Self { house: Arc::new(House { folder, options, current, youngest }) }
+        Self { house: Arc::new(SharedIndexState { folder, options, current, youngest }) }
     }
 
     /// Opens the index's only writer.
@@ -188,19 +190,19 @@ impl Index {
     ///
     /// # Errors
     /// Returns [`IndexError::Folder`] or [`IndexError::Index`] if the generation cannot be created.
-    pub fn rebuild(&self, progress: impl FnMut(u64) + Send + 'static) -> Result<Rebuild, IndexError> {
+    pub fn rebuild(&self, progress: impl FnMut(u64) + Send + 'static) -> Result<IndexRebuild, IndexError> {
         let number = {
             let mut youngest = self.house.youngest.lock();
             *youngest += 1;
             *youngest
         };
         let generation = Arc::new(Generation::create(self.house.folder.as_deref(), number)?);
-        Rebuild::new(Arc::clone(&self.house), generation, Box::new(progress))
+        IndexRebuild::new(Arc::clone(&self.house), generation, Box::new(progress))
     }
 
     /// Returns the number of documents.
     #[must_use]
-    pub fn documents(&self) -> u64 {
+    pub fn document_count(&self) -> u64 {
         self.snapshot().searcher.num_docs()
     }
 
@@ -208,7 +210,7 @@ impl Index {
     ///
     /// # Errors
     /// Returns [`IndexError::Index`] if they cannot be read.
-    pub fn bytes(&self) -> Result<u64, IndexError> {
+    pub fn size_bytes(&self) -> Result<u64, IndexError> {
         Ok(self.snapshot().searcher.space_usage().map_err(TantivyError::from)?.total().get_bytes())
     }
 
@@ -221,29 +223,29 @@ impl std::fmt::Debug for Index {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Index")
             .field("folder", &self.house.folder)
-            .field("documents", &self.documents())
+            .field("documents", &self.document_count())
             .finish()
     }
 }
 
-impl House {
+impl SharedIndexState {
     pub(crate) fn writer_heap_bytes(&self) -> usize {
         self.options.writer_heap_bytes
     }
 
     /// Durably makes `generation` the active one and removes its predecessor.
-    pub(crate) fn install(&self, generation: &Arc<Generation>) -> Result<(), IndexError> {
+    pub(crate) fn activate_generation(&self, generation: &Arc<Generation>) -> Result<(), IndexError> {
         if let Some(folder) = &self.folder {
-            write_current(folder, generation.number)?;
+            write_current_generation(folder, generation.number)?;
         }
         // Nothing below can fail.
         let before = self.current.swap(Arc::clone(generation));
-        self.discard(before.number);
+        self.delete_generation(before.number);
         Ok(())
     }
 
     /// Removes a generation's files. Current readers are unaffected because they have the files open.
-    pub(crate) fn discard(&self, number: u64) {
+    pub(crate) fn delete_generation(&self, number: u64) {
         if let Some(folder) = &self.folder {
             // A leftover generation only wastes space. Removal is retried at the next open.
             let _removed = fs::remove_dir_all(generation_folder(folder, number));
@@ -253,25 +255,25 @@ impl House {
 
 impl Generation {
     /// Opens a generation and verifies the checksum of every file.
-    fn open(folder: &Path, number: u64) -> Result<(Self, Opened), Emptied> {
-        let damaged = |error: TantivyError| Emptied::Damaged(error.to_string());
+    fn open(folder: &Path, number: u64) -> Result<(Self, OpenOutcome), EmptyReason> {
+        let damaged = |error: TantivyError| EmptyReason::Damaged(error.to_string());
         let index = tantivy::Index::open_in_dir(generation_folder(folder, number)).map_err(damaged)?;
-        if index.schema() != schema().0 {
-            return Err(Emptied::OtherVersion);
+        if index.schema() != build_schema().0 {
+            return Err(EmptyReason::OtherVersion);
         }
         let broken = index.validate_checksum().map_err(damaged)?;
         if let Some(file) = broken.iter().next() {
-            return Err(Emptied::Damaged(format!("checksum mismatch in {}", file.display())));
+            return Err(EmptyReason::Damaged(format!("checksum mismatch in {}", file.display())));
         }
         let opened = match index.load_metas().map_err(damaged)?.payload {
-            None => Opened::Empty { why: Emptied::NeverFilled },
-            Some(payload) => Opened::Whole { catalog: read_payload(&payload)? },
+            None => OpenOutcome::Empty { why: EmptyReason::NeverFilled },
+            Some(payload) => OpenOutcome::Whole { catalog: decode_commit_payload(&payload)? },
         };
         Ok((Self::new(index, number).map_err(damaged)?, opened))
     }
 
     fn create(folder: Option<&Path>, number: u64) -> Result<Self, IndexError> {
-        let (schema, _) = schema();
+        let (schema, _) = build_schema();
         let index = match folder {
             None => tantivy::Index::create_in_ram(schema),
             Some(folder) => {
@@ -286,35 +288,39 @@ impl Generation {
 
     fn new(mut index: tantivy::Index, number: u64) -> Result<Self, TantivyError> {
         index.set_tokenizers(tokenizers());
-        let (_, fields) = schema();
+        let (_, fields) = build_schema();
         let reader = index.reader_builder().reload_policy(ReloadPolicy::Manual).try_into()?;
-        let snapshot = Snapshot::of(&reader, fields, None)?;
+        let snapshot = Snapshot::from_reader(&reader, fields, None)?;
         Ok(Self { number, index, fields, reader, snapshot: ArcSwap::from_pointee(snapshot) })
     }
 
     /// Makes the last commit visible to readers.
     pub(crate) fn reload(&self) -> Result<(), TantivyError> {
         self.reader.reload()?;
-        let snapshot = Snapshot::of(&self.reader, self.fields, Some(&self.snapshot.load()))?;
+        let snapshot = Snapshot::from_reader(&self.reader, self.fields, Some(&self.snapshot.load()))?;
         self.snapshot.store(Arc::new(snapshot));
         Ok(())
     }
 }
 
 impl Snapshot {
-    fn of(reader: &IndexReader, fields: Fields, before: Option<&Self>) -> Result<Self, TantivyError> {
+    fn from_reader(
+        reader: &IndexReader,
+        fields: Fields,
+        before: Option<&Self>,
+    ) -> Result<Self, TantivyError> {
         let searcher = reader.searcher();
-        let known: BTreeMap<SegmentId, &Arc<Columns>> = before
+        let known: BTreeMap<SegmentId, &Arc<SegmentColumns>> = before
             .iter()
             .flat_map(|before| before.searcher.segment_readers().iter().zip(&before.columns))
             .map(|(segment, columns)| (segment.segment_id(), columns))
             .collect();
-        let columns: Result<Vec<Arc<Columns>>, TantivyError> = searcher
+        let columns: Result<Vec<Arc<SegmentColumns>>, TantivyError> = searcher
             .segment_readers()
             .iter()
             .map(|segment| match known.get(&segment.segment_id()) {
                 Some(columns) => Ok(Arc::clone(columns)),
-                None => Columns::open(segment).map(Arc::new),
+                None => SegmentColumns::open(segment).map(Arc::new),
             })
             .collect();
         Ok(Self { columns: columns?, searcher, fields })
@@ -322,16 +328,16 @@ impl Snapshot {
 }
 
 /// Encodes the commit payload: the schema version and the caller's bytes.
-pub(crate) fn payload(catalog: &[u8]) -> String {
+pub(crate) fn encode_commit_payload(catalog: &[u8]) -> String {
     format!("{SCHEMA_VERSION} {}", HEXLOWER.encode(catalog))
 }
 
-fn read_payload(payload: &str) -> Result<Vec<u8>, Emptied> {
+fn decode_commit_payload(payload: &str) -> Result<Vec<u8>, EmptyReason> {
     let (version, catalog) = payload.split_once(' ').unwrap_or((payload, ""));
     if version != SCHEMA_VERSION.to_string() {
-        return Err(Emptied::OtherVersion);
+        return Err(EmptyReason::OtherVersion);
     }
-    HEXLOWER.decode(catalog.as_bytes()).map_err(|error| Emptied::Damaged(error.to_string()))
+    HEXLOWER.decode(catalog.as_bytes()).map_err(|error| EmptyReason::Damaged(error.to_string()))
 }
 
 fn generation_folder(folder: &Path, number: u64) -> PathBuf {
@@ -339,7 +345,7 @@ fn generation_folder(folder: &Path, number: u64) -> PathBuf {
 }
 
 /// Returns the numbers of all generations in the folder, sorted.
-fn generations(folder: &Path) -> io::Result<Vec<u64>> {
+fn list_generations(folder: &Path) -> io::Result<Vec<u64>> {
     let mut numbers = Vec::new();
     for entry in fs::read_dir(folder)? {
         let name = entry?.file_name();
@@ -351,8 +357,8 @@ fn generations(folder: &Path) -> io::Result<Vec<u64>> {
     Ok(numbers)
 }
 
-fn read_current(folder: &Path) -> io::Result<Option<u64>> {
-    match fs::read_to_string(folder.join(CURRENT)) {
+fn read_current_generation(folder: &Path) -> io::Result<Option<u64>> {
+    match fs::read_to_string(folder.join(CURRENT_GENERATION_FILE)) {
         Ok(text) => text.trim().parse().map(Some).map_err(io::Error::other),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(error),
@@ -360,8 +366,8 @@ fn read_current(folder: &Path) -> io::Result<Option<u64>> {
 }
 
 /// Replaces the `current` file atomically by writing a temporary file and renaming it.
-fn write_current(folder: &Path, number: u64) -> Result<(), IndexError> {
-    let path = folder.join(CURRENT);
+fn write_current_generation(folder: &Path, number: u64) -> Result<(), IndexError> {
+    let path = folder.join(CURRENT_GENERATION_FILE);
     let write = || {
         let beside = folder.join("current.next");
         let mut file = fs::File::create(&beside)?;

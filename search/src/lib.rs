@@ -3,7 +3,7 @@
 //! An [`Index`](index::Index) holds [`Document`](document::Document)s, on disk or in memory. An event has one
 //! document per venue, so text, location and date are matched within a single document. Results are grouped
 //! by event. The caller applies catalog changes through a [`Writer`](writer::Writer). A
-//! [`Rebuild`](writer::Rebuild) builds a replacement while the current index keeps serving. A corrupt index
+//! [`IndexRebuild`](writer::IndexRebuild) builds a replacement while the current index keeps serving. A corrupt index
 //! is replaced by an empty one, which the caller must refill.
 //!
 //! A [`Query`](query::Query) has text and filters. These steps produce its [`Results`](query::Results):
@@ -30,6 +30,7 @@
 //! **Architecture invariant:** user input is never parsed as a query language. It is only split into words,
 //! so there are no syntax errors.
 
+mod compat;
 pub mod fold;
 pub mod matching;
 pub mod places;
@@ -45,22 +46,24 @@ mod columns;
 pub mod index;
 pub mod writer;
 
+mod constraints;
 pub mod query;
 pub mod text;
-mod understand;
 
-mod ask;
-mod collect;
+mod collector;
 mod cursor;
 mod expand;
 mod facets;
+mod interpret;
 mod plan;
 mod search;
 mod snippet;
-mod whereabouts;
+mod venue_locations;
 
 pub mod feed;
 pub mod suggest;
 
-pub use collect::IsAvailable;
+#[doc(hidden)]
+pub use crate::compat::*;
+pub use collector::AvailabilityCheck;
 pub use tantivy::TantivyError;

@@ -3,7 +3,7 @@
 //! `"phil ny"` finds the Philharmonic in New York only if a word begins with `ny`. There are no synonyms,
 //! ranking or typo tolerance. Documents are built once and reused, and matching does not allocate.
 
-use crate::analysis::parted;
+use crate::analysis::split_unspaced_script;
 use crate::fold::fold;
 
 /// Maximum number of query words. Further words are ignored to bound the cost of a query.
@@ -22,7 +22,7 @@ impl Document {
     pub fn new<'a>(fields: impl IntoIterator<Item = &'a str>) -> Self {
         let mut words = String::new();
         for field in fields {
-            for word in fold(field).split(' ').flat_map(parted) {
+            for word in fold(field).split(' ').flat_map(split_unspaced_script) {
                 words.push(' ');
                 words.push_str(word);
             }
@@ -48,7 +48,7 @@ impl Query {
                 .split(' ')
                 .filter(|w| !w.is_empty())
                 .take(QUERY_WORDS_MAX)
-                .map(|w| parted(w).flat_map(|part| [" ", part]).collect())
+                .map(|w| split_unspaced_script(w).flat_map(|part| [" ", part]).collect())
                 .collect(),
         }
     }
@@ -66,16 +66,16 @@ impl Query {
     }
 
     /// Returns a bitmask of the words that `document` matches. Several documents match jointly if the union
-    /// of their masks equals [`all_bits`](Self::all_bits).
+    /// of their masks equals [`full_word_mask`](Self::full_word_mask).
     #[must_use]
-    pub fn bits_in(&self, document: &Document) -> u32 {
+    pub fn matched_word_mask(&self, document: &Document) -> u32 {
         let words = self.words.iter().enumerate();
         words.fold(0, |bits, (nth, word)| bits | (u32::from(document.words.contains(word.as_str())) << nth))
     }
 
     /// Returns the bitmask of all words.
     #[must_use]
-    pub fn all_bits(&self) -> u32 {
+    pub fn full_word_mask(&self) -> u32 {
         // Cannot overflow: `QUERY_WORDS_MAX` is less than 32.
         (1 << self.words.len()) - 1
     }
@@ -118,9 +118,9 @@ mod tests {
         let (event, venue) = (Document::new(["Cherry Orchard"]), Document::new(["Fox Theatre", "Oakland"]));
         let query = Query::new("cherry oak");
         assert!(!query.matches(&event) && !query.matches(&venue));
-        assert_eq!((query.bits_in(&event), query.bits_in(&venue)), (0b01, 0b10));
-        assert_eq!(query.all_bits(), 0b11);
-        assert_eq!(Query::new("").all_bits(), 0);
+        assert_eq!((query.matched_word_mask(&event), query.matched_word_mask(&venue)), (0b01, 0b10));
+        assert_eq!(query.full_word_mask(), 0b11);
+        assert_eq!(Query::new("").full_word_mask(), 0);
     }
 
     #[test]

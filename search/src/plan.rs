@@ -12,15 +12,15 @@ use tantivy::query::{
 use tantivy::schema::{Field, IndexRecordOption};
 use tantivy::{TantivyError, Term};
 
-use crate::analysis::{is_optional, is_stop_word, is_word_by_itself, stem};
+use crate::analysis::{is_optional_word, is_stop_word, is_unspaced_script, stem};
 use crate::document::Kind;
-use crate::expand::{Expansion, documents_with, expand};
+use crate::expand::{Expansion, document_frequency, expand_word};
 use crate::index::Snapshot;
-use crate::query::Effort;
+use crate::query::MatchStrictness;
 use crate::schema::{Fields, tag};
-use crate::snippet::Wanted;
+use crate::snippet::Highlighter;
 use crate::synonyms;
-use crate::text::Chunk;
+use crate::text::QueryChunk;
 
 /// Weights of a match in each field.
 const TITLE_WEIGHT: f32 = 4.0;
@@ -41,7 +41,7 @@ const NAME_WEIGHT: f32 = 4.0;
 const PHRASE_WEIGHT: f32 = 0.6;
 /// Weights of synonyms, prefix completions and spelling corrections.
 const SYNONYM_WEIGHT: f32 = 0.5;
-const LONGER_WEIGHT: f32 = 0.6;
+const COMPLETION_WEIGHT: f32 = 0.6;
 const TYPO_WEIGHT: f32 = 0.4;
 /// Base score of a match on a completed or corrected word. It is constant, because with frequency-based
 /// scoring the rarest such word would always win.
@@ -55,9 +55,9 @@ type Clause = (Occur, Box<dyn TantivyQuery>);
 
 /// The words of a query, classified by role.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Words {
+pub(crate) struct QueryWords {
     /// Words and phrases that must match, either as typed or through a completion or spelling correction.
-    pub(crate) required: Vec<Unit>,
+    pub(crate) required: Vec<RequiredTerm>,
     /// Words that only raise the score.
     optional: Vec<String>,
     /// Kinds that raise the score.
@@ -70,7 +70,7 @@ pub(crate) struct Words {
 
 /// A required part of a query.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Unit {
+pub(crate) enum RequiredTerm {
     Word(String),
     /// Words separated only by punctuation. Matches `ac dc` or `acdc`.
     Compound(Vec<String>),
@@ -79,41 +79,41 @@ pub(crate) enum Unit {
 }
 
 /// Returns whether a chunk is in a script without spaces.
-fn is_without_blanks(words: &[String]) -> bool {
-    words.iter().any(|word| word.starts_with(is_word_by_itself))
+fn has_unspaced_script(words: &[String]) -> bool {
+    words.iter().any(|word| word.starts_with(is_unspaced_script))
 }
 
-impl Words {
+impl QueryWords {
     /// Classifies the words of chunks, some of which name an event kind.
-    pub(crate) fn new(chunks: &[(Chunk, Option<Kind>)]) -> Self {
+    pub(crate) fn new(chunks: &[(QueryChunk, Option<Kind>)]) -> Self {
         let mut words = Self::default();
         let mut phrase: Option<usize> = None;
         for (chunk, kind) in chunks {
             words.all.extend(chunk.words.iter().cloned());
             words.kinds.extend(kind);
             match (chunk.phrase, words.required.last_mut()) {
-                (Some(number), Some(Unit::Phrase(quoted))) if phrase == Some(number) => {
+                (Some(number), Some(RequiredTerm::Phrase(quoted))) if phrase == Some(number) => {
                     quoted.extend(chunk.words.iter().cloned());
                 }
-                (Some(_), _) => words.required.push(Unit::Phrase(chunk.words.clone())),
+                (Some(_), _) => words.required.push(RequiredTerm::Phrase(chunk.words.clone())),
                 (None, _) => match &chunk.words[..] {
-                    [word] if kind.is_some() || is_optional(word) => words.optional.push(word.clone()),
-                    [word] => words.required.push(Unit::Word(word.clone())),
-                    [..] if is_without_blanks(&chunk.words) => {
-                        words.required.push(Unit::Phrase(chunk.words.clone()));
+                    [word] if kind.is_some() || is_optional_word(word) => words.optional.push(word.clone()),
+                    [word] => words.required.push(RequiredTerm::Word(word.clone())),
+                    [..] if has_unspaced_script(&chunk.words) => {
+                        words.required.push(RequiredTerm::Phrase(chunk.words.clone()));
                     }
-                    [..] => words.required.push(Unit::Compound(chunk.words.clone())),
+                    [..] => words.required.push(RequiredTerm::Compound(chunk.words.clone())),
                 },
             }
             phrase = chunk.phrase;
         }
         words.is_last_open = matches!(
             (chunks.last(), words.required.last()),
-            (Some((chunk, None)), Some(Unit::Word(word))) if chunk.words.last() == Some(word)
+            (Some((chunk, None)), Some(RequiredTerm::Word(word))) if chunk.words.last() == Some(word)
         );
         if words.required.is_empty() && words.kinds.is_empty() {
             // A query such as "The Who" has only optional words, so require them.
-            words.required.extend(words.optional.drain(..).map(Unit::Word));
+            words.required.extend(words.optional.drain(..).map(RequiredTerm::Word));
         }
         words
     }
@@ -124,18 +124,18 @@ impl Words {
     }
 }
 
-/// The tantivy query for one level of relaxation ([`Effort`]).
+/// The tantivy query for one level of relaxation ([`MatchStrictness`]).
 pub(crate) struct Plan {
     pub(crate) query: Box<dyn TantivyQuery>,
     /// The terms to highlight in results.
-    pub(crate) wanted: Wanted,
+    pub(crate) wanted: Highlighter,
 }
 
 /// Plans queries over one snapshot.
 pub(crate) struct Planner<'a> {
     snapshot: &'a Snapshot,
     fields: Fields,
-    words: &'a Words,
+    words: &'a QueryWords,
     /// Whether each required word occurs in the index.
     known: BTreeMap<String, bool>,
     /// Cache of each word's completions and spelling corrections.
@@ -143,62 +143,62 @@ pub(crate) struct Planner<'a> {
 }
 
 impl<'a> Planner<'a> {
-    pub(crate) fn new(snapshot: &'a Snapshot, words: &'a Words) -> Result<Self, TantivyError> {
+    pub(crate) fn new(snapshot: &'a Snapshot, words: &'a QueryWords) -> Result<Self, TantivyError> {
         let mut known = BTreeMap::new();
         for unit in &words.required {
-            if let Unit::Word(word) = unit {
-                known.insert(word.clone(), documents_with(snapshot, word)? > 0);
+            if let RequiredTerm::Word(word) = unit {
+                known.insert(word.clone(), document_frequency(snapshot, word)? > 0);
             }
         }
         Ok(Self { snapshot, fields: snapshot.fields, words, known, expansions: BTreeMap::new() })
     }
 
     /// Returns whether any required word is missing from the index.
-    pub(crate) fn has_unknown(&self) -> bool {
+    pub(crate) fn has_unknown_word(&self) -> bool {
         self.known.values().any(|known| !known)
     }
 
     /// Builds the query for one level of relaxation. Returns `None` if that level cannot match more documents
     /// than a stricter one.
-    pub(crate) fn plan(&mut self, effort: Effort) -> Result<Option<Plan>, TantivyError> {
-        let mut wanted = Wanted::default();
+    pub(crate) fn plan(&mut self, effort: MatchStrictness) -> Result<Option<Plan>, TantivyError> {
+        let mut wanted = Highlighter::default();
         let mut alone = self.words.all.clone();
         for unit in &self.words.required {
-            if let Unit::Phrase(words) = unit
-                && is_without_blanks(words)
+            if let RequiredTerm::Phrase(words) = unit
+                && has_unspaced_script(words)
             {
                 alone.retain(|word| !words.contains(word));
                 wanted.add_phrase(words);
             }
         }
-        alone.iter().filter(|word| !is_stop_word(word)).for_each(|word| wanted.add(word));
+        alone.iter().filter(|word| !is_stop_word(word)).for_each(|word| wanted.add_word(word));
         if self.words.all.iter().all(|word| is_stop_word(word)) {
-            self.words.all.iter().for_each(|word| wanted.add(word));
+            self.words.all.iter().for_each(|word| wanted.add_word(word));
         }
         let mut units = Vec::new();
         let last = self.words.required.len().saturating_sub(1);
         for (nth, unit) in self.words.required.iter().enumerate() {
             let is_open = self.words.is_last_open && nth == last;
-            if let Some(query) = self.unit(unit, effort, is_open, &mut wanted)? {
+            if let Some(query) = self.required_term_query(unit, effort, is_open, &mut wanted)? {
                 units.push(query);
             }
         }
         let required = self.words.required.len();
         let can_grow = match effort {
-            Effort::Strict => true,
-            Effort::Tolerant => self.has_unknown() || self.words.is_last_open,
-            Effort::Fuzzy => required > 0,
-            Effort::Partial => required > 1,
+            MatchStrictness::Strict => true,
+            MatchStrictness::Tolerant => self.has_unknown_word() || self.words.is_last_open,
+            MatchStrictness::Fuzzy => required > 0,
+            MatchStrictness::Partial => required > 1,
         };
         if !can_grow {
             return Ok(None);
         }
         let mut clauses: Vec<Clause> = Vec::new();
         match effort {
-            Effort::Strict | Effort::Tolerant | Effort::Fuzzy => {
+            MatchStrictness::Strict | MatchStrictness::Tolerant | MatchStrictness::Fuzzy => {
                 clauses.extend(units.into_iter().map(|unit| (Occur::Must, unit)));
             }
-            Effort::Partial => {
+            MatchStrictness::Partial => {
                 let least = (2 * required).div_ceil(3).min(required - 1);
                 if units.len() < least {
                     return Ok(None);
@@ -209,9 +209,9 @@ impl<'a> Planner<'a> {
             }
         }
         if required == 0 {
-            clauses.push((Occur::Must, self.optional_alone()));
+            clauses.push((Occur::Must, self.optional_words_query()));
         }
-        clauses.extend(self.shoulds());
+        clauses.extend(self.should_clauses());
         Ok(Some(Plan { query: Box::new(BooleanQuery::new(clauses)), wanted }))
     }
 
@@ -232,108 +232,108 @@ impl<'a> Planner<'a> {
         Some(self.words.all.iter().map(corrected).collect::<Vec<_>>().join(" "))
     }
 
-    /// Builds the query for one required word or phrase. With [`Effort::Partial`], returns `None` for a word
+    /// Builds the query for one required word or phrase. With [`MatchStrictness::Partial`], returns `None` for a word
     /// that resembles nothing in the index.
-    fn unit(
+    fn required_term_query(
         &mut self,
-        unit: &Unit,
-        effort: Effort,
+        unit: &RequiredTerm,
+        effort: MatchStrictness,
         is_open: bool,
-        wanted: &mut Wanted,
+        wanted: &mut Highlighter,
     ) -> Result<Option<Box<dyn TantivyQuery>>, TantivyError> {
         let word = match unit {
-            Unit::Word(word) => word,
-            Unit::Compound(words) => {
-                let all = words.iter().map(|word| self.word(word)).collect();
-                let joined = self.term(self.fields.words, &words.concat(), TITLE_WEIGHT);
+            RequiredTerm::Word(word) => word,
+            RequiredTerm::Compound(words) => {
+                let all = words.iter().map(|word| self.word_query(word)).collect();
+                let joined = self.term_query(self.fields.words, &words.concat(), TITLE_WEIGHT);
                 let mut queries: Vec<Box<dyn TantivyQuery>> =
                     vec![Box::new(BooleanQuery::intersection(all)), joined];
-                queries.extend(self.synonyms(&words.join(" ")));
-                return Ok(Some(any(queries)));
+                queries.extend(self.synonym_queries(&words.join(" ")));
+                return Ok(Some(disjunction_max(queries)));
             }
-            Unit::Phrase(words) => return Ok(Some(self.quoted(words))),
+            RequiredTerm::Phrase(words) => return Ok(Some(self.quoted_phrase_query(words))),
         };
         let is_known = self.known.get(word).copied().unwrap_or(true);
         let is_stretched = match effort {
-            Effort::Strict => false,
-            Effort::Tolerant => !is_known || is_open,
-            Effort::Fuzzy | Effort::Partial => true,
+            MatchStrictness::Strict => false,
+            MatchStrictness::Tolerant => !is_known || is_open,
+            MatchStrictness::Fuzzy | MatchStrictness::Partial => true,
         };
-        let mut queries = vec![self.word(word)];
+        let mut queries = vec![self.word_query(word)];
         if is_stretched {
             if !self.expansions.contains_key(word) {
-                self.expansions.insert(word.clone(), expand(self.snapshot, word, is_open)?);
+                self.expansions.insert(word.clone(), expand_word(self.snapshot, word, is_open)?);
             }
             for expansion in self.expansions.get(word).into_iter().flatten() {
                 // `Tolerant` only completes a known word and does not correct it. `Partial` only corrects
                 // words and does not complete them.
                 let is_left_out = match effort {
-                    Effort::Tolerant => is_known && !expansion.is_longer,
-                    Effort::Partial => expansion.is_longer,
-                    Effort::Strict | Effort::Fuzzy => false,
+                    MatchStrictness::Tolerant => is_known && !expansion.is_longer,
+                    MatchStrictness::Partial => expansion.is_longer,
+                    MatchStrictness::Strict | MatchStrictness::Fuzzy => false,
                 };
                 if is_left_out {
                     continue;
                 }
                 let weight = if expansion.is_longer {
-                    LONGER_WEIGHT
+                    COMPLETION_WEIGHT
                 } else {
                     TYPO_WEIGHT / f32::from(expansion.typos.max(1))
                 };
-                let term = self.term(self.fields.words, &expansion.word, 1.0);
+                let term = self.term_query(self.fields.words, &expansion.word, 1.0);
                 queries.push(Box::new(ConstScoreQuery::new(term, EXPANSION_SCORE * weight)));
-                wanted.add(&expansion.word);
+                wanted.add_word(&expansion.word);
             }
         }
-        if effort == Effort::Partial && !is_known && queries.len() == 1 {
+        if effort == MatchStrictness::Partial && !is_known && queries.len() == 1 {
             return Ok(None);
         }
-        Ok(Some(any(queries)))
+        Ok(Some(disjunction_max(queries)))
     }
 
     /// Matches a word or its synonyms in any field.
-    fn word(&self, word: &str) -> Box<dyn TantivyQuery> {
-        let mut queries = self.in_all_fields(word, 1.0);
-        queries.push(self.term(self.fields.words, word, EXACT_WEIGHT));
-        queries.extend(self.synonyms(word));
-        any(queries)
+    fn word_query(&self, word: &str) -> Box<dyn TantivyQuery> {
+        let mut queries = self.per_field_queries(word, 1.0);
+        queries.push(self.term_query(self.fields.words, word, EXACT_WEIGHT));
+        queries.extend(self.synonym_queries(word));
+        disjunction_max(queries)
     }
 
-    fn synonyms(&self, word: &str) -> Vec<Box<dyn TantivyQuery>> {
+    fn synonym_queries(&self, word: &str) -> Vec<Box<dyn TantivyQuery>> {
         let mut queries = Vec::new();
-        for synonym in synonyms::of(word) {
+        for synonym in synonyms::lookup(word) {
             let parts: Vec<String> = synonym.split(' ').map(str::to_owned).collect();
             match &parts[..] {
-                [one] => queries.extend(self.in_all_fields(one, SYNONYM_WEIGHT)),
-                [..] => queries.extend(self.phrases(&parts, SYNONYM_WEIGHT)),
+                [one] => queries.extend(self.per_field_queries(one, SYNONYM_WEIGHT)),
+                [..] => queries.extend(self.phrase_queries(&parts, SYNONYM_WEIGHT)),
             }
         }
         queries
     }
 
-    fn in_all_fields(&self, word: &str, weight: f32) -> Vec<Box<dyn TantivyQuery>> {
+    fn per_field_queries(&self, word: &str, weight: f32) -> Vec<Box<dyn TantivyQuery>> {
         let stem = stem(word);
-        self.weights()
+        self.field_weights()
             .into_iter()
-            .map(|(field, by_field)| self.term(field, &stem, by_field * weight))
+            .map(|(field, by_field)| self.term_query(field, &stem, by_field * weight))
             .collect()
     }
 
     /// Matches a quoted phrase in any field.
-    fn quoted(&self, words: &[String]) -> Box<dyn TantivyQuery> {
+    fn quoted_phrase_query(&self, words: &[String]) -> Box<dyn TantivyQuery> {
         match words {
-            [word] => any(vec![
-                self.term(self.fields.words, word, TITLE_WEIGHT),
-                self.term(self.fields.description, &stem(word), DESCRIPTION_WEIGHT),
+            [word] => disjunction_max(vec![
+                self.term_query(self.fields.words, word, TITLE_WEIGHT),
+                self.term_query(self.fields.description, &stem(word), DESCRIPTION_WEIGHT),
             ]),
-            [..] => any(self.phrases(words, 1.0)),
+            [..] => disjunction_max(self.phrase_queries(words, 1.0)),
         }
     }
 
     /// Returns one phrase query per field.
-    fn phrases(&self, words: &[String], weight: f32) -> Vec<Box<dyn TantivyQuery>> {
+    fn phrase_queries(&self, words: &[String], weight: f32) -> Vec<Box<dyn TantivyQuery>> {
         let mut queries: Vec<Box<dyn TantivyQuery>> = Vec::new();
-        for (field, by_field) in self.weights() {
+        for (field, by_field) in self.field_weights() {
             let is_prose = field == self.fields.description;
             let terms: Vec<(usize, Term)> = (0..)
                 .zip(words)
@@ -343,11 +343,11 @@ impl<'a> Planner<'a> {
             match &terms[..] {
                 // A phrase of only stop words cannot match a description.
                 [] => {}
-                [(_, term)] => queries.push(boosted(
+                [(_, term)] => queries.push(with_boost(
                     Box::new(TermQuery::new(term.clone(), IndexRecordOption::WithFreqs)),
                     by_field * weight,
                 )),
-                [..] => queries.push(boosted(
+                [..] => queries.push(with_boost(
                     Box::new(PhraseQuery::new_with_offset_and_slop(terms, 0)),
                     by_field * weight,
                 )),
@@ -357,37 +357,38 @@ impl<'a> Planner<'a> {
     }
 
     /// Returns the optional clauses, which only raise the score.
-    fn shoulds(&self) -> Vec<Clause> {
+    fn should_clauses(&self) -> Vec<Clause> {
         let mut clauses: Vec<Clause> = Vec::new();
         let name = self.words.all.join(" ");
-        clauses.push((Occur::Should, self.term(self.fields.name, &name, NAME_WEIGHT)));
+        clauses.push((Occur::Should, self.term_query(self.fields.name, &name, NAME_WEIGHT)));
         if self.words.all.len() > 1 {
-            clauses.push((Occur::Should, any(self.phrases(&self.words.all, PHRASE_WEIGHT))));
+            clauses
+                .push((Occur::Should, disjunction_max(self.phrase_queries(&self.words.all, PHRASE_WEIGHT))));
         }
         for word in &self.words.optional {
-            clauses.push((Occur::Should, any(self.in_all_fields(word, OPTIONAL_WEIGHT))));
+            clauses.push((Occur::Should, disjunction_max(self.per_field_queries(word, OPTIONAL_WEIGHT))));
         }
         for kind in &self.words.kinds {
-            clauses.push((Occur::Should, self.of_kind(*kind)));
+            clauses.push((Occur::Should, self.kind_query(*kind)));
         }
         clauses
     }
 
     /// Builds the query for text without required words, such as "movie tickets". It matches documents of the
     /// named kinds, and documents that contain all the words.
-    fn optional_alone(&self) -> Box<dyn TantivyQuery> {
+    fn optional_words_query(&self) -> Box<dyn TantivyQuery> {
         let mut queries: Vec<Box<dyn TantivyQuery>> =
-            self.words.kinds.iter().map(|kind| self.of_kind(*kind)).collect();
-        let words = self.words.optional.iter().map(|word| self.word(word)).collect();
+            self.words.kinds.iter().map(|kind| self.kind_query(*kind)).collect();
+        let words = self.words.optional.iter().map(|word| self.word_query(word)).collect();
         queries.push(Box::new(BooleanQuery::intersection(words)));
-        any(queries)
+        disjunction_max(queries)
     }
 
-    fn of_kind(&self, kind: Kind) -> Box<dyn TantivyQuery> {
-        Box::new(ConstScoreQuery::new(self.term(self.fields.tags, &tag::kind(kind), 1.0), KIND_SCORE))
+    fn kind_query(&self, kind: Kind) -> Box<dyn TantivyQuery> {
+        Box::new(ConstScoreQuery::new(self.term_query(self.fields.tags, &tag::kind(kind), 1.0), KIND_SCORE))
     }
 
-    fn weights(&self) -> [(Field, f32); 6] {
+    fn field_weights(&self) -> [(Field, f32); 6] {
         [
             (self.fields.title, TITLE_WEIGHT),
             (self.fields.people, PEOPLE_WEIGHT),
@@ -398,14 +399,17 @@ impl<'a> Planner<'a> {
         ]
     }
 
-    fn term(&self, field: Field, text: &str, weight: f32) -> Box<dyn TantivyQuery> {
+    fn term_query(&self, field: Field, text: &str, weight: f32) -> Box<dyn TantivyQuery> {
         let term = Term::from_field_text(field, text);
-        boosted(Box::new(TermQuery::new(term, IndexRecordOption::WithFreqs)), weight)
+        with_boost(Box::new(TermQuery::new(term, IndexRecordOption::WithFreqs)), weight)
     }
 }
 
 /// Matches documents with any of these tags, without affecting the score.
-pub(crate) fn any_tag(fields: &Fields, tags: impl IntoIterator<Item = String>) -> Box<dyn TantivyQuery> {
+pub(crate) fn any_tag_query(
+    fields: &Fields,
+    tags: impl IntoIterator<Item = String>,
+) -> Box<dyn TantivyQuery> {
     let terms = tags.into_iter().map(|tag| Term::from_field_text(fields.tags, &tag));
     let queries: Vec<Box<dyn TantivyQuery>> = terms
         .map(|term| Box::new(TermQuery::new(term, IndexRecordOption::Basic)) as Box<dyn TantivyQuery>)
@@ -417,7 +421,7 @@ pub(crate) fn any_tag(fields: &Fields, tags: impl IntoIterator<Item = String>) -
 }
 
 /// Matches documents that match all of `tags`, and `text` if given.
-pub(crate) fn filtered(
+pub(crate) fn with_tag_filters(
     text: Option<Box<dyn TantivyQuery>>,
     tags: Vec<Box<dyn TantivyQuery>>,
 ) -> Box<dyn TantivyQuery> {
@@ -430,7 +434,7 @@ pub(crate) fn filtered(
 }
 
 /// Matches any of the queries and scores by the best one.
-fn any(mut queries: Vec<Box<dyn TantivyQuery>>) -> Box<dyn TantivyQuery> {
+fn disjunction_max(mut queries: Vec<Box<dyn TantivyQuery>>) -> Box<dyn TantivyQuery> {
     match queries.len() {
         0 => Box::new(EmptyQuery),
         1 => queries.swap_remove(0),
@@ -438,6 +442,6 @@ fn any(mut queries: Vec<Box<dyn TantivyQuery>>) -> Box<dyn TantivyQuery> {
     }
 }
 
-fn boosted(query: Box<dyn TantivyQuery>, weight: f32) -> Box<dyn TantivyQuery> {
+fn with_boost(query: Box<dyn TantivyQuery>, weight: f32) -> Box<dyn TantivyQuery> {
     Box::new(BoostQuery::new(query, weight))
 }

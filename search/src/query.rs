@@ -6,13 +6,15 @@ use std::ops::Range;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
-use crate::document::{Accessibility, Currency, Key, Kind, Place, Prices};
-use crate::places::{Country, Locality, Located, Point, Source, UnknownZip, Zip};
-use crate::text::TextRefused;
-pub use crate::understand::{Money, read_amount};
+#[doc(hidden)]
+pub use crate::compat::query::*;
+pub use crate::constraints::{Money, parse_amount};
+use crate::document::{Accessibility, Currency, DocumentKey, Kind, PriceRange, VenueLocation};
+use crate::places::{Country, Locality, LocalitySource, Point, ResolvedPlace, UnknownZip, Zip};
+use crate::text::QueryTooLong;
 
 /// Maximum number of results per page.
-pub const LIMIT_MAX: usize = 100;
+pub const PAGE_SIZE_MAX: usize = 100;
 
 /// Default search radius, about 25 miles.
 pub const RADIUS_KM_DEFAULT: f64 = 40.0;
@@ -48,7 +50,7 @@ pub struct Query {
     pub sort: Sort,
     /// Whether to compute facet counts.
     pub facets: bool,
-    /// Page size, up to [`LIMIT_MAX`].
+    /// Page size, up to [`PAGE_SIZE_MAX`].
     pub limit: usize,
     /// Pagination cursor: [`Results::next`] from the same query.
     pub cursor: Option<String>,
@@ -95,14 +97,14 @@ pub struct Filters {
     /// Accessibility features, all of which are required.
     pub accessibility: Accessibility,
     /// Location of the venue.
-    pub place: Option<Where>,
+    pub place: Option<LocationConstraint>,
     /// Id of the venue.
     pub venue: Option<u128>,
 }
 
 /// A location filter.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Where {
+pub enum LocationConstraint {
     /// Within a radius of a ZIP code.
     Zip {
         /// The ZIP code.
@@ -143,7 +145,7 @@ pub enum Sort {
 pub enum Refusal {
     /// The text is too long.
     #[error(transparent)]
-    Text(#[from] TextRefused),
+    Text(#[from] QueryTooLong),
     /// The filter's ZIP code does not exist.
     #[error(transparent)]
     UnknownZip(#[from] UnknownZip),
@@ -185,9 +187,9 @@ pub struct Results {
     /// Facet counts, if requested.
     pub facets: Option<Facets>,
     /// The interpretation of the query text.
-    pub understood: Understood,
+    pub understood: QueryInterpretation,
     /// How much the query was relaxed to find results.
-    pub effort: Effort,
+    pub effort: MatchStrictness,
     /// The query text with unknown words corrected.
     pub did_you_mean: Option<String>,
     /// The cursor of the next page, if there is one.
@@ -198,34 +200,34 @@ pub struct Results {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Hit {
     /// Key of the matching document.
-    pub key: Key,
+    pub key: DocumentKey,
     /// Type of the result.
     pub kind: Kind,
     /// The title or name, with matches highlighted.
-    pub title: Marked,
+    pub title: TextWithHighlights,
     /// Names of the performers.
     pub people: Vec<String>,
     /// Genres of the event.
     pub genres: Vec<String>,
     /// Location, if any.
-    pub place: Option<Place>,
+    pub place: Option<VenueLocation>,
     /// First matching start time.
     pub next_start: Option<Timestamp>,
     /// Distance from the searched location, or else from the user.
     pub distance_km: Option<f64>,
     /// Range of ticket prices.
-    pub prices: Option<Prices>,
+    pub prices: Option<PriceRange>,
     /// The Bayesian mean of the user ratings, from 1 to 5.
     pub rating: f64,
     /// Relevance score. Comparable only within one response.
     pub score: f32,
     /// The excerpt of the description that matches the most query words.
-    pub snippet: Option<Marked>,
+    pub snippet: Option<TextWithHighlights>,
 }
 
 /// Text with highlighted ranges. It is plain text and must be escaped in HTML.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Marked {
+pub struct TextWithHighlights {
     /// The text.
     pub text: String,
     /// Byte ranges to highlight, sorted and non-overlapping.
@@ -264,7 +266,7 @@ pub enum PriceBand {
 
 /// How much a query was relaxed to find results.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Effort {
+pub enum MatchStrictness {
     /// All words match.
     Strict,
     /// Unknown words were treated as misspelled, and the last word as a prefix.
@@ -277,11 +279,11 @@ pub enum Effort {
 
 /// The interpretation of a query's text.
 #[derive(Debug, Clone, PartialEq, Default)]
-pub struct Understood {
+pub struct QueryInterpretation {
     /// The words that remained for the full-text search.
     pub text: String,
     /// The extracted location.
-    pub place: Option<UnderstoodPlace>,
+    pub place: Option<ExtractedPlace>,
     /// The extracted time range. The end is exclusive.
     pub dates: Option<(Timestamp, Timestamp)>,
     /// The location's time zone, if it replaced the query's for interpreting dates.
@@ -297,7 +299,7 @@ pub struct Understood {
 
 /// A location extracted from the query text.
 #[derive(Debug, Clone, PartialEq)]
-pub struct UnderstoodPlace {
+pub struct ExtractedPlace {
     /// A label such as `Chicago, IL`. Empty for the user's own location.
     pub label: String,
     /// The center.
@@ -312,16 +314,16 @@ pub struct UnderstoodPlace {
     pub others: Vec<String>,
 }
 
-impl UnderstoodPlace {
+impl ExtractedPlace {
     /// Converts a resolved place. Returns `None` if it has no coordinates.
     #[must_use]
-    pub fn new(Located { place, others }: &Located, radius_km: f64) -> Option<Self> {
+    pub fn new(ResolvedPlace { place, others }: &ResolvedPlace, radius_km: f64) -> Option<Self> {
         Some(Self {
             label: place.label(),
             point: place.point?,
             radius_km,
             country: Some(place.country),
-            is_approximate: place.source == Source::Prefix,
+            is_approximate: place.source == LocalitySource::Prefix,
             others: others.iter().map(Locality::label).collect(),
         })
     }

@@ -15,10 +15,10 @@ use tantivy::schema::{
 };
 use tantivy::tokenizer::RAW_TOKENIZER_NAME;
 
-use crate::analysis::{BEGINNINGS, PLAIN, PROSE, STEMMED, words};
+use crate::analysis::{PLAIN_ANALYZER, PREFIX_ANALYZER, PROSE_ANALYZER, STEMMED_ANALYZER, split_words};
 use crate::document::{
-    Accessibility, Currency, DESCRIPTION_CHARS_MAX, Document, Key, Kind, LIST_MAX, NAME_CHARS_MAX, Place,
-    STARTS_MAX,
+    Accessibility, Currency, DESCRIPTION_CHARS_MAX, Document, DocumentKey, Kind, LIST_ITEMS_MAX,
+    NAME_CHARS_MAX, START_TIMES_MAX, VenueLocation,
 };
 use crate::fold::fold;
 use crate::places::{Point, PostalCode, state_name};
@@ -69,12 +69,12 @@ pub(crate) struct Fields {
 
 /// Names of the fast fields, used to open their columns.
 pub(crate) mod fast {
-    pub(crate) const GROUP_HIGH: &str = "group_high";
-    pub(crate) const GROUP_LOW: &str = "group_low";
-    pub(crate) const AT_HIGH: &str = "at_high";
-    pub(crate) const AT_LOW: &str = "at_low";
+    pub(crate) const RESULT_ID_HIGH: &str = "group_high";
+    pub(crate) const RESULT_ID_LOW: &str = "group_low";
+    pub(crate) const VENUE_ID_HIGH: &str = "at_high";
+    pub(crate) const VENUE_ID_LOW: &str = "at_low";
     pub(crate) const KIND: &str = "kind";
-    pub(crate) const STARTS: &str = "starts";
+    pub(crate) const START_TIMES: &str = "starts";
     pub(crate) const LAT: &str = "lat";
     pub(crate) const LON: &str = "lon";
     pub(crate) const PRICE_MIN: &str = "price_min";
@@ -90,30 +90,31 @@ pub(crate) mod fast {
 }
 
 /// Builds the schema and its field handles.
-pub(crate) fn schema() -> (Schema, Fields) {
+pub(crate) fn build_schema() -> (Schema, Fields) {
     let mut s = SchemaBuilder::new();
     let fields = Fields {
         key: s.add_bytes_field("key", INDEXED | STORED),
         group: s.add_bytes_field("group", INDEXED),
-        title: s.add_text_field("title", text(STEMMED).set_stored()),
-        people: s.add_text_field("people", text(STEMMED).set_stored()),
-        venue: s.add_text_field("venue", text(STEMMED).set_stored()),
-        city: s.add_text_field("city", text(STEMMED)),
-        genres: s.add_text_field("genres", text(STEMMED).set_stored()),
-        description: s.add_text_field("description", text(PROSE).set_stored()),
-        words: s.add_text_field("words", terms(PLAIN, IndexRecordOption::WithFreqs)),
+        title: s.add_text_field("title", full_text_options(STEMMED_ANALYZER).set_stored()),
+        people: s.add_text_field("people", full_text_options(STEMMED_ANALYZER).set_stored()),
+        venue: s.add_text_field("venue", full_text_options(STEMMED_ANALYZER).set_stored()),
+        city: s.add_text_field("city", full_text_options(STEMMED_ANALYZER)),
+        genres: s.add_text_field("genres", full_text_options(STEMMED_ANALYZER).set_stored()),
+        description: s.add_text_field("description", full_text_options(PROSE_ANALYZER).set_stored()),
+        words: s.add_text_field("words", indexed_text_options(PLAIN_ANALYZER, IndexRecordOption::WithFreqs)),
         name: s.add_text_field("name", STRING),
-        beginnings: s.add_text_field("beginnings", terms(BEGINNINGS, IndexRecordOption::Basic)),
+        beginnings: s
+            .add_text_field("beginnings", indexed_text_options(PREFIX_ANALYZER, IndexRecordOption::Basic)),
         tags: s.add_text_field("tags", STRING),
         region: s.add_text_field("region", STORED),
         country: s.add_text_field("country", STORED),
         zip: s.add_text_field("zip", STORED),
-        group_high: s.add_u64_field(fast::GROUP_HIGH, FAST),
-        group_low: s.add_u64_field(fast::GROUP_LOW, FAST),
-        at_high: s.add_u64_field(fast::AT_HIGH, FAST),
-        at_low: s.add_u64_field(fast::AT_LOW, FAST),
+        group_high: s.add_u64_field(fast::RESULT_ID_HIGH, FAST),
+        group_low: s.add_u64_field(fast::RESULT_ID_LOW, FAST),
+        at_high: s.add_u64_field(fast::VENUE_ID_HIGH, FAST),
+        at_low: s.add_u64_field(fast::VENUE_ID_LOW, FAST),
         kind: s.add_u64_field(fast::KIND, FAST),
-        starts: s.add_i64_field(fast::STARTS, FAST),
+        starts: s.add_i64_field(fast::START_TIMES, FAST),
         lat: s.add_i64_field(fast::LAT, FAST),
         lon: s.add_i64_field(fast::LON, FAST),
         price_min: s.add_u64_field(fast::PRICE_MIN, FAST),
@@ -124,33 +125,33 @@ pub(crate) fn schema() -> (Schema, Fields) {
         popularity: s.add_u64_field(fast::POPULARITY, FAST),
         rating: s.add_u64_field(fast::RATING, FAST),
         fingerprint: s.add_u64_field(fast::FINGERPRINT, FAST),
-        genre_facet: s.add_text_field(fast::GENRE_FACET, facet()),
-        city_facet: s.add_text_field(fast::CITY_FACET, facet().set_stored()),
+        genre_facet: s.add_text_field(fast::GENRE_FACET, facet_options()),
+        city_facet: s.add_text_field(fast::CITY_FACET, facet_options().set_stored()),
     };
     (s.build(), fields)
 }
 
-fn text(analyzer: &str) -> TextOptions {
-    terms(analyzer, IndexRecordOption::WithFreqsAndPositions)
+fn full_text_options(analyzer: &str) -> TextOptions {
+    indexed_text_options(analyzer, IndexRecordOption::WithFreqsAndPositions)
 }
 
-fn terms(analyzer: &str, option: IndexRecordOption) -> TextOptions {
+fn indexed_text_options(analyzer: &str, option: IndexRecordOption) -> TextOptions {
     let indexing = TextFieldIndexing::default().set_tokenizer(analyzer).set_index_option(option);
     let with_lengths = !matches!(option, IndexRecordOption::Basic);
     TextOptions::default().set_indexing_options(indexing.set_fieldnorms(with_lengths))
 }
 
-fn facet() -> TextOptions {
+fn facet_options() -> TextOptions {
     TextOptions::default().set_fast(RAW_TOKENIZER_NAME)
 }
 
 /// Builders for the terms of the `tags` field.
 pub(crate) mod tag {
-    use super::{Accessibility, Kind, Place, Point, PostalCode, fold};
+    use super::{Accessibility, Kind, Point, PostalCode, VenueLocation, fold};
 
     /// Size of a geographic grid cell, in degrees of latitude and longitude.
-    pub(crate) const CELL_DEG: f64 = 0.5;
-    const DAY_S: i64 = 86_400;
+    pub(crate) const GRID_CELL_DEG: f64 = 0.5;
+    const SECONDS_PER_DAY: i64 = 86_400;
 
     pub(crate) fn kind(kind: Kind) -> String {
         format!("k:{kind}")
@@ -193,34 +194,34 @@ pub(crate) mod tag {
     }
 
     pub(crate) fn day_number(second: i64) -> i64 {
-        second.div_euclid(DAY_S)
+        second.div_euclid(SECONDS_PER_DAY)
     }
 
     /// Returns the tag for a grid cell. Columns wrap around at the antimeridian.
-    pub(crate) fn cell(row: i64, column: i64) -> String {
-        let around = (360.0 / CELL_DEG) as i64;
+    pub(crate) fn grid_cell(row: i64, column: i64) -> String {
+        let around = (360.0 / GRID_CELL_DEG) as i64;
         let column = (column + around / 2).rem_euclid(around) - around / 2;
         format!("c:{row}:{column}")
     }
 
     /// Returns the row and column of the cell that contains a point.
-    pub(crate) fn cell_of(point: Point) -> (i64, i64) {
+    pub(crate) fn grid_position(point: Point) -> (i64, i64) {
         // The casts are safe: both values are within ±360.
-        ((point.lat_deg() / CELL_DEG).floor() as i64, (point.lon_deg() / CELL_DEG).floor() as i64)
+        ((point.lat_deg() / GRID_CELL_DEG).floor() as i64, (point.lon_deg() / GRID_CELL_DEG).floor() as i64)
     }
 
-    /// Returns the tag for a city: the [`cities_named`] prefix of its name, followed by its region and
+    /// Returns the tag for a city: the [`city_name_prefix`] prefix of its name, followed by its region and
     /// country.
-    pub(crate) fn city(place: &Place) -> String {
-        format!("{}{}|{}", cities_named(&fold(&place.city)), fold(&place.region), fold(&place.country))
+    pub(crate) fn city(place: &VenueLocation) -> String {
+        format!("{}{}|{}", city_name_prefix(&fold(&place.city)), fold(&place.region), fold(&place.country))
     }
 
     /// Returns the tag for a city's primary name, used if the venue spells it differently.
-    pub(crate) fn city_known_as(first_name: &str, place: &Place) -> String {
-        format!("{}{}|{}", cities_known_as(first_name), fold(&place.region), fold(&place.country))
+    pub(crate) fn city_primary_name(first_name: &str, place: &VenueLocation) -> String {
+        format!("{}{}|{}", primary_name_prefix(first_name), fold(&place.region), fold(&place.country))
     }
 
-    pub(crate) fn cities_known_as(first_name: &str) -> String {
+    pub(crate) fn primary_name_prefix(first_name: &str) -> String {
         format!("x:{first_name}|")
     }
 
@@ -233,13 +234,13 @@ pub(crate) mod tag {
         format!("n:{code}")
     }
 
-    pub(crate) fn cities_named(folded: &str) -> String {
+    pub(crate) fn city_name_prefix(folded: &str) -> String {
         format!("w:{folded}|")
     }
 }
 
 /// Packs a primary language subtag of up to eight letters into a number, which avoids a term dictionary.
-pub(crate) fn language_number(tag: &str) -> u64 {
+pub(crate) fn encode_language(tag: &str) -> u64 {
     let mut bytes = [0; 8];
     for (to, from) in bytes.iter_mut().zip(tag::primary_language(tag).bytes()) {
         *to = from;
@@ -247,21 +248,21 @@ pub(crate) fn language_number(tag: &str) -> u64 {
     u64::from_be_bytes(bytes)
 }
 
-/// Reverses `language_number`.
-pub(crate) fn language_of_number(number: u64) -> String {
+/// Reverses `encode_language`.
+pub(crate) fn decode_language(number: u64) -> String {
     let bytes = number.to_be_bytes();
     String::from_utf8_lossy(&bytes).trim_end_matches('\0').to_owned()
 }
 
 /// Returns a city's facet label: `Chicago, IL`.
-pub(crate) fn city_label(place: &Place) -> String {
+pub(crate) fn city_label(place: &VenueLocation) -> String {
     let region = if place.region.is_empty() { &place.country } else { &place.region };
     if region.is_empty() { place.city.clone() } else { format!("{}, {region}", place.city) }
 }
 
 impl Fields {
     /// Converts `document` to a tantivy document, truncating long texts and lists.
-    pub(crate) fn lay_out(&self, document: &Document) -> TantivyDocument {
+    pub(crate) fn build_document(&self, document: &Document) -> TantivyDocument {
         let mut d = TantivyDocument::new();
         d.add_bytes(self.key, &document.key.to_bytes());
         d.add_bytes(self.group, &document.key.to_bytes()[..17]);
@@ -272,46 +273,47 @@ impl Fields {
             d.add_u64(self.at_high, (document.key.at >> 64) as u64);
             d.add_u64(self.at_low, document.key.at as u64);
         }
-        self.lay_out_texts(document, &mut d);
-        self.lay_out_tags(document, &mut d);
-        self.lay_out_numbers(document, &mut d);
+        self.add_text_fields(document, &mut d);
+        self.add_tags(document, &mut d);
+        self.add_numeric_fields(document, &mut d);
         d
     }
 
-    fn lay_out_texts(&self, document: &Document, d: &mut TantivyDocument) {
-        let title = cut(&document.title, NAME_CHARS_MAX);
+    fn add_text_fields(&self, document: &Document, d: &mut TantivyDocument) {
+        let title = truncate_chars(&document.title, NAME_CHARS_MAX);
         d.add_text(self.title, title);
         d.add_text(self.words, title);
         d.add_text(self.beginnings, title);
-        d.add_text(self.name, words(title).join(" "));
-        for person in document.people.iter().take(LIST_MAX) {
-            let person = cut(person, NAME_CHARS_MAX);
+        d.add_text(self.name, split_words(title).join(" "));
+        for person in document.people.iter().take(LIST_ITEMS_MAX) {
+            let person = truncate_chars(person, NAME_CHARS_MAX);
             d.add_text(self.people, person);
             d.add_text(self.words, person);
-            d.add_text(self.name, words(person).join(" "));
+            d.add_text(self.name, split_words(person).join(" "));
         }
-        for genre in document.genres.iter().take(LIST_MAX) {
-            let genre = cut(genre, NAME_CHARS_MAX);
+        for genre in document.genres.iter().take(LIST_ITEMS_MAX) {
+            let genre = truncate_chars(genre, NAME_CHARS_MAX);
             d.add_text(self.genres, genre);
             d.add_text(self.words, genre);
             d.add_text(self.genre_facet, genre);
         }
-        d.add_text(self.description, cut(&document.description, DESCRIPTION_CHARS_MAX));
+        d.add_text(self.description, truncate_chars(&document.description, DESCRIPTION_CHARS_MAX));
         if let Some(place) = &document.place {
-            let venue = cut(&place.venue, NAME_CHARS_MAX);
+            let venue = truncate_chars(&place.venue, NAME_CHARS_MAX);
             d.add_text(self.venue, venue);
             d.add_text(self.words, venue);
-            let (city, region) = (cut(&place.city, NAME_CHARS_MAX), cut(&place.region, NAME_CHARS_MAX));
+            let (city, region) =
+                (truncate_chars(&place.city, NAME_CHARS_MAX), truncate_chars(&place.region, NAME_CHARS_MAX));
             d.add_text(self.city, city);
             d.add_text(self.words, city);
             d.add_text(self.city, region);
-            let country = cut(&place.country, NAME_CHARS_MAX);
+            let country = truncate_chars(&place.country, NAME_CHARS_MAX);
             if let Some(name) = state_name(region).filter(|_| country.is_empty() || country == "US") {
                 d.add_text(self.city, name);
             }
             d.add_text(self.region, region);
             d.add_text(self.country, country);
-            let zip = cut(&place.zip, NAME_CHARS_MAX);
+            let zip = truncate_chars(&place.zip, NAME_CHARS_MAX);
             d.add_text(self.zip, zip);
             // Make postal codes searchable as plain words, which non-US codes rely on.
             d.add_text(self.city, zip);
@@ -321,54 +323,57 @@ impl Fields {
         }
     }
 
-    fn lay_out_tags(&self, document: &Document, d: &mut TantivyDocument) {
+    fn add_tags(&self, document: &Document, d: &mut TantivyDocument) {
         d.add_text(self.tags, tag::kind(document.kind));
-        for genre in document.genres.iter().take(LIST_MAX) {
-            d.add_text(self.tags, tag::genre(cut(genre, NAME_CHARS_MAX)));
+        for genre in document.genres.iter().take(LIST_ITEMS_MAX) {
+            d.add_text(self.tags, tag::genre(truncate_chars(genre, NAME_CHARS_MAX)));
         }
-        for person in document.people.iter().take(LIST_MAX) {
-            d.add_text(self.tags, tag::person(cut(person, NAME_CHARS_MAX)));
+        for person in document.people.iter().take(LIST_ITEMS_MAX) {
+            d.add_text(self.tags, tag::person(truncate_chars(person, NAME_CHARS_MAX)));
         }
         if document.key.at != 0 {
             d.add_text(self.tags, tag::venue(document.key.at));
         }
         if !document.language.is_empty() {
-            d.add_text(self.tags, tag::language(cut(&document.language, NAME_CHARS_MAX)));
+            d.add_text(self.tags, tag::language(truncate_chars(&document.language, NAME_CHARS_MAX)));
         }
         for bit in tag::accessibility_bits(document.accessibility) {
             d.add_text(self.tags, tag::accessibility(bit));
         }
         if let Some(place) = &document.place {
-            d.add_text(self.tags, cut(&tag::city(place), NAME_CHARS_MAX));
-            let first_name = place.address().first_name();
+            d.add_text(self.tags, truncate_chars(&tag::city(place), NAME_CHARS_MAX));
+            let first_name = place.address().primary_city_name();
             if first_name != fold(&place.city) {
-                d.add_text(self.tags, cut(&tag::city_known_as(&first_name, place), NAME_CHARS_MAX));
+                d.add_text(
+                    self.tags,
+                    truncate_chars(&tag::city_primary_name(&first_name, place), NAME_CHARS_MAX),
+                );
             }
-            let country = cut(&place.country, NAME_CHARS_MAX);
+            let country = truncate_chars(&place.country, NAME_CHARS_MAX);
             d.add_text(self.tags, tag::country(country));
             if let Some(code) = PostalCode::new(&place.zip) {
                 d.add_text(self.tags, tag::postal_code(&code, country));
             }
             if let Some(point) = place.point {
-                let (row, column) = tag::cell_of(point);
-                d.add_text(self.tags, tag::cell(row, column));
+                let (row, column) = tag::grid_position(point);
+                d.add_text(self.tags, tag::grid_cell(row, column));
             }
         }
-        let mut days: Vec<i64> = starts(document).into_iter().map(tag::day_number).collect();
+        let mut days: Vec<i64> = sorted_start_times(document).into_iter().map(tag::day_number).collect();
         days.dedup();
         for day in days {
             d.add_text(self.tags, tag::day(day));
         }
     }
 
-    fn lay_out_numbers(&self, document: &Document, d: &mut TantivyDocument) {
+    fn add_numeric_fields(&self, document: &Document, d: &mut TantivyDocument) {
         d.add_u64(self.kind, document.kind.code());
-        for start in starts(document) {
+        for start in sorted_start_times(document) {
             d.add_i64(self.starts, start);
         }
         if let Some(point) = document.place.as_ref().and_then(|place| place.point) {
-            d.add_i64(self.lat, to_units(point.lat_deg()));
-            d.add_i64(self.lon, to_units(point.lon_deg()));
+            d.add_i64(self.lat, encode_coordinate(point.lat_deg()));
+            d.add_i64(self.lon, encode_coordinate(point.lon_deg()));
         }
         if let Some(prices) = document.prices {
             d.add_u64(self.price_min, prices.min_minor);
@@ -376,7 +381,7 @@ impl Fields {
             d.add_u64(self.currency, prices.currency.to_number());
         }
         if !document.language.is_empty() {
-            d.add_u64(self.language, language_number(&document.language));
+            d.add_u64(self.language, encode_language(&document.language));
         }
         d.add_u64(self.accessibility, document.accessibility.bits());
         d.add_u64(self.popularity, document.popularity);
@@ -385,11 +390,11 @@ impl Fields {
     }
 
     /// Reads the stored fields of a document.
-    pub(crate) fn read(&self, d: &TantivyDocument) -> Stored {
+    pub(crate) fn read_stored(&self, d: &TantivyDocument) -> StoredFields {
         let text = |field| d.get_first(field).and_then(|value| value.as_str()).unwrap_or_default().to_owned();
         let texts = |field| d.get_all(field).filter_map(|value| value.as_str()).map(str::to_owned).collect();
-        Stored {
-            key: d.get_first(self.key).and_then(|value| value.as_bytes()).and_then(Key::from_bytes),
+        StoredFields {
+            key: d.get_first(self.key).and_then(|value| value.as_bytes()).and_then(DocumentKey::from_bytes),
             title: text(self.title),
             people: texts(self.people),
             genres: texts(self.genres),
@@ -398,47 +403,47 @@ impl Fields {
         }
     }
 
-    fn read_place(&self, d: &TantivyDocument) -> Place {
+    fn read_place(&self, d: &TantivyDocument) -> VenueLocation {
         let text = |field| d.get_first(field).and_then(|value| value.as_str()).unwrap_or_default().to_owned();
         let (label, region, country) = (text(self.city_facet), text(self.region), text(self.country));
         let ends = [&region, &country].map(|part| format!(", {part}"));
         let city = ends.iter().find_map(|end| label.strip_suffix(end.as_str())).unwrap_or(&label).to_owned();
-        Place { venue: text(self.venue), city, region, country, zip: text(self.zip), point: None }
+        VenueLocation { venue: text(self.venue), city, region, country, zip: text(self.zip), point: None }
     }
 }
 
 /// The stored fields of a document.
-pub(crate) struct Stored {
-    pub(crate) key: Option<Key>,
+pub(crate) struct StoredFields {
+    pub(crate) key: Option<DocumentKey>,
     pub(crate) title: String,
     pub(crate) people: Vec<String>,
     pub(crate) genres: Vec<String>,
     pub(crate) description: String,
     /// The location without coordinates, which are in the fast fields.
-    pub(crate) place: Option<Place>,
+    pub(crate) place: Option<VenueLocation>,
 }
 
 /// Returns the earliest start times in Unix seconds, sorted.
-fn starts(document: &Document) -> Vec<i64> {
+fn sorted_start_times(document: &Document) -> Vec<i64> {
     let mut starts: Vec<i64> = document.starts.iter().copied().map(Timestamp::as_second).collect();
     starts.sort_unstable();
     starts.dedup();
-    starts.truncate(STARTS_MAX);
+    starts.truncate(START_TIMES_MAX);
     starts
 }
 
 /// Converts degrees to the stored coordinate unit.
-pub(crate) fn to_units(deg: f64) -> i64 {
+pub(crate) fn encode_coordinate(deg: f64) -> i64 {
     (deg / COORDINATE_UNIT_DEG).round() as i64
 }
 
 /// Decodes a currency from its fast-field value.
-pub(crate) fn currency(number: u64) -> Option<Currency> {
+pub(crate) fn decode_currency(number: u64) -> Option<Currency> {
     Currency::from_number(number)
 }
 
 /// Returns the first `chars_max` characters of `text`.
-pub(crate) fn cut(text: &str, chars_max: usize) -> &str {
+pub(crate) fn truncate_chars(text: &str, chars_max: usize) -> &str {
     match text.char_indices().nth(chars_max) {
         Some((end, _)) => &text[..end],
         None => text,

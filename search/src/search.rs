@@ -7,20 +7,20 @@ use jiff::Timestamp;
 use tantivy::query::Query as TantivyQuery;
 use tantivy::{DocAddress, TantivyDocument, TantivyError};
 
-use crate::ask::{Asked, ask};
-use crate::collect::{Best, Groups, IsAvailable, Kept, collect};
-use crate::columns::Group;
-use crate::cursor::{Cursor, Rank, fingerprint};
-use crate::document::Key;
-use crate::facets::{self, Cities};
+use crate::collector::{AvailabilityCheck, GroupedResults, RankedDocument, ResultCollector, collect_matches};
+use crate::columns::ResultId;
+use crate::cursor::{Cursor, Rank, query_fingerprint};
+use crate::document::DocumentKey;
+use crate::facets::{self, CityFacetCollector};
 use crate::index::{Index, Snapshot};
-use crate::plan::{Planner, filtered};
-use crate::query::{Effort, Hit, LIMIT_MAX, Query, Refusal, Results, SearchError};
-use crate::snippet::Wanted;
+use crate::interpret::{InterpretedQuery, interpret_query};
+use crate::plan::{Planner, with_tag_filters};
+use crate::query::{Hit, MatchStrictness, PAGE_SIZE_MAX, Query, Refusal, Results, SearchError};
+use crate::snippet::Highlighter;
 
 /// If a strict search finds fewer results than this, it is repeated with spelling corrections for words that
 /// are not in the index.
-const FEW: usize = 3;
+const STRICT_RESULTS_MIN: usize = 3;
 
 impl Index {
     /// Runs `query` against the last commit. `is_available` is called for the starts of every matching event,
@@ -31,10 +31,10 @@ impl Index {
     pub fn search(
         &self,
         query: &Query,
-        is_available: Option<IsAvailable<'_>>,
+        is_available: Option<AvailabilityCheck<'_>>,
     ) -> Result<Results, SearchError> {
         let snapshot = self.snapshot();
-        let print = fingerprint(&recognised_by(query));
+        let print = query_fingerprint(&cursor_fingerprint_input(query));
         let cursor = match &query.cursor {
             None => None,
             Some(text) => {
@@ -46,23 +46,23 @@ impl Index {
             Some(cursor) => Timestamp::from_second(cursor.now).map_err(|_range| Refusal::Cursor)?,
             None => query.now,
         };
-        let mut asked = ask(&snapshot, query, now, query.understand)?;
-        let mut found = find(&snapshot, query, &asked, is_available)?;
+        let mut asked = interpret_query(&snapshot, query, now, query.understand)?;
+        let mut found = find_matches(&snapshot, query, &asked, is_available)?;
         if found.groups.is_empty() && asked.has_understood && query.text.contains(char::is_whitespace) {
             // An extracted location or date may have been meant literally, so retry with plain words.
-            let literally = ask(&snapshot, query, now, false)?;
-            let other = find(&snapshot, query, &literally, is_available)?;
-            if !other.groups.is_empty() && other.effort == Effort::Strict {
+            let literally = interpret_query(&snapshot, query, now, false)?;
+            let other = find_matches(&snapshot, query, &literally, is_available)?;
+            if !other.groups.is_empty() && other.effort == MatchStrictness::Strict {
                 (asked, found) = (literally, other);
             }
         }
         let facets = match found.cities {
-            Some(cities) => Some(facets::count(&snapshot, &found.groups, cities)?),
+            Some(cities) => Some(facets::count_facets(&snapshot, &found.groups, cities)?),
             None => None,
         };
-        let page = Page::of(&found.groups, cursor, query.limit.clamp(1, LIMIT_MAX));
+        let page = Page::select(&found.groups, cursor, query.limit.clamp(1, PAGE_SIZE_MAX));
         let hits: Result<Vec<Hit>, TantivyError> =
-            page.best.iter().map(|(group, best)| hit(&snapshot, *group, best, &found.wanted)).collect();
+            page.best.iter().map(|(group, best)| build_hit(&snapshot, *group, best, &found.wanted)).collect();
         let next = page.best.last().filter(|_| page.has_more).map(|(group, best)| {
             Cursor { query: print, now: now.as_second(), rank: best.rank, group: *group }.encode()
         });
@@ -79,7 +79,7 @@ impl Index {
 }
 
 /// Serializes everything that a query's results depend on, except its time and cursor.
-fn recognised_by(query: &Query) -> String {
+fn cursor_fingerprint_input(query: &Query) -> String {
     let Query {
         text,
         understand,
@@ -102,35 +102,35 @@ fn recognised_by(query: &Query) -> String {
 }
 
 /// All results of a query, before pagination.
-struct Found {
-    groups: Groups,
-    effort: Effort,
+struct QueryMatches {
+    groups: GroupedResults,
+    effort: MatchStrictness,
     did_you_mean: Option<String>,
-    wanted: Wanted,
+    wanted: Highlighter,
     /// Present only if facets were requested.
-    cities: Option<Cities>,
+    cities: Option<CityFacetCollector>,
 }
 
-/// Runs the query, relaxing it step by step (see [`Effort`]) until it finds enough results.
-fn find(
+/// Runs the query, relaxing it step by step (see [`MatchStrictness`]) until it finds enough results.
+fn find_matches(
     snapshot: &Snapshot,
     query: &Query,
-    asked: &Asked,
-    is_available: Option<IsAvailable<'_>>,
-) -> Result<Found, TantivyError> {
+    asked: &InterpretedQuery,
+    is_available: Option<AvailabilityCheck<'_>>,
+) -> Result<QueryMatches, TantivyError> {
     let run = |text: Option<Box<dyn TantivyQuery>>| {
-        let mut cities = query.facets.then(Cities::default);
+        let mut cities = query.facets.then(CityFacetCollector::default);
         let tags = asked.tags.iter().map(|tag| tag.box_clone()).collect();
-        let groups = collect(
+        let groups = collect_matches(
             snapshot,
-            &*filtered(text, tags),
+            &*with_tag_filters(text, tags),
             &asked.exact,
             asked.order,
             is_available,
-            Kept::all(),
+            ResultCollector::unbounded(),
             |segment, doc, group| {
                 if let Some(cities) = &mut cities {
-                    cities.see(snapshot, segment, doc, group);
+                    cities.record_match(snapshot, segment, doc, group);
                 }
             },
         )?;
@@ -138,16 +138,18 @@ fn find(
     };
     if asked.words.is_empty() {
         let (groups, cities) = run(None)?;
-        let (effort, did_you_mean, wanted) = (Effort::Strict, None, Wanted::default());
-        return Ok(Found { groups, effort, did_you_mean, wanted, cities });
+        let (effort, did_you_mean, wanted) = (MatchStrictness::Strict, None, Highlighter::default());
+        return Ok(QueryMatches { groups, effort, did_you_mean, wanted, cities });
     }
     let mut planner = Planner::new(snapshot, &asked.words)?;
-    let mut found: Option<Found> = None;
-    for effort in [Effort::Strict, Effort::Tolerant, Effort::Fuzzy, Effort::Partial] {
+    let mut found: Option<QueryMatches> = None;
+    for effort in
+        [MatchStrictness::Strict, MatchStrictness::Tolerant, MatchStrictness::Fuzzy, MatchStrictness::Partial]
+    {
         let enough = match &found {
             None => false,
-            Some(found) if found.effort == Effort::Strict && planner.has_unknown() => {
-                found.groups.len() >= FEW
+            Some(found) if found.effort == MatchStrictness::Strict && planner.has_unknown_word() => {
+                found.groups.len() >= STRICT_RESULTS_MIN
             }
             Some(found) => !found.groups.is_empty(),
         };
@@ -156,17 +158,17 @@ fn find(
         }
         if let Some(plan) = planner.plan(effort)? {
             let (groups, cities) = run(Some(plan.query))?;
-            found = Some(Found { groups, effort, did_you_mean: None, wanted: plan.wanted, cities });
+            found = Some(QueryMatches { groups, effort, did_you_mean: None, wanted: plan.wanted, cities });
         }
     }
-    let mut found = found.unwrap_or_else(|| Found {
-        groups: Groups::default(),
-        effort: Effort::Strict,
+    let mut found = found.unwrap_or_else(|| QueryMatches {
+        groups: GroupedResults::default(),
+        effort: MatchStrictness::Strict,
         did_you_mean: None,
-        wanted: Wanted::default(),
-        cities: query.facets.then(Cities::default),
+        wanted: Highlighter::default(),
+        cities: query.facets.then(CityFacetCollector::default),
     });
-    if found.effort != Effort::Strict {
+    if found.effort != MatchStrictness::Strict {
         found.did_you_mean = planner.did_you_mean();
     }
     Ok(found)
@@ -174,16 +176,16 @@ fn find(
 
 /// The results of one page, in order.
 struct Page {
-    best: Vec<(Group, Best)>,
+    best: Vec<(ResultId, RankedDocument)>,
     has_more: bool,
 }
 
 impl Page {
-    fn of(groups: &Groups, after: Option<Cursor>, limit: usize) -> Self {
+    fn select(groups: &GroupedResults, after: Option<Cursor>, limit: usize) -> Self {
         // The smallest position is the first result.
-        let position = |group: &Group, rank: Rank| (Reverse(rank), *group);
+        let position = |group: &ResultId, rank: Rank| (Reverse(rank), *group);
         let after = after.map(|cursor| position(&cursor.group, cursor.rank));
-        let mut first: BinaryHeap<(Reverse<Rank>, Group)> = BinaryHeap::with_capacity(limit + 2);
+        let mut first: BinaryHeap<(Reverse<Rank>, ResultId)> = BinaryHeap::with_capacity(limit + 2);
         for (group, best) in groups {
             let at = position(group, best.rank);
             let is_wanted = after.is_none_or(|after| at > after)
@@ -203,18 +205,23 @@ impl Page {
 }
 
 /// Builds a hit from the document's stored fields and columns.
-fn hit(snapshot: &Snapshot, group: Group, best: &Best, wanted: &Wanted) -> Result<Hit, TantivyError> {
+fn build_hit(
+    snapshot: &Snapshot,
+    group: ResultId,
+    best: &RankedDocument,
+    wanted: &Highlighter,
+) -> Result<Hit, TantivyError> {
     let stored: TantivyDocument = snapshot.searcher.doc(DocAddress::new(best.segment, best.doc))?;
-    let stored = snapshot.fields.read(&stored);
+    let stored = snapshot.fields.read_stored(&stored);
     let columns = &snapshot.columns[best.segment as usize];
     let mut place = stored.place;
     if let Some(place) = &mut place {
         place.point = columns.point(best.doc);
     }
     Ok(Hit {
-        key: stored.key.unwrap_or(Key { class: group.class, id: group.id, at: 0 }),
+        key: stored.key.unwrap_or(DocumentKey { class: group.class, id: group.id, at: 0 }),
         kind: best.kind,
-        title: wanted.mark(&stored.title),
+        title: wanted.highlight(&stored.title),
         people: stored.people,
         genres: stored.genres,
         place,

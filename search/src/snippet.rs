@@ -3,22 +3,22 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use crate::analysis::{is_word_by_itself, stem, words};
-use crate::query::Marked;
+use crate::analysis::{is_unspaced_script, split_words, stem};
+use crate::query::TextWithHighlights;
 
 /// Approximate length of a snippet, in bytes.
 const SNIPPET_BYTES: usize = 200;
 
 /// The stems to highlight.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Wanted {
+pub(crate) struct Highlighter {
     pub(crate) stems: BTreeSet<String>,
     /// Sequences of stems that match only consecutively.
     phrases: Vec<Vec<String>>,
 }
 
-impl Wanted {
-    pub(crate) fn add(&mut self, word: &str) {
+impl Highlighter {
+    pub(crate) fn add_word(&mut self, word: &str) {
         self.stems.insert(stem(word));
     }
 
@@ -27,13 +27,13 @@ impl Wanted {
     }
 
     /// Returns all of `text` with matches highlighted.
-    pub(crate) fn mark(&self, text: &str) -> Marked {
-        Marked { text: text.to_owned(), marks: self.marks(text) }
+    pub(crate) fn highlight(&self, text: &str) -> TextWithHighlights {
+        TextWithHighlights { text: text.to_owned(), marks: self.match_ranges(text) }
     }
 
     /// Returns the excerpt of `text` with the most distinct matching words, or `None` if nothing matches.
-    pub(crate) fn snippet(&self, text: &str) -> Option<Marked> {
-        let marks = self.marks(text);
+    pub(crate) fn snippet(&self, text: &str) -> Option<TextWithHighlights> {
+        let marks = self.match_ranges(text);
         let best = (0..marks.len()).max_by_key(|first| {
             let until = marks[*first].start + SNIPPET_BYTES;
             let within = marks[*first..].iter().take_while(|mark| mark.end <= until);
@@ -41,14 +41,14 @@ impl Wanted {
             // In a tie, prefer the earliest excerpt.
             (different.len(), std::cmp::Reverse(*first))
         })?;
-        let start = stretch_start(text, marks[best].start);
-        let end = stretch_end(text, (start + SNIPPET_BYTES).max(marks[best].end));
+        let start = snippet_start(text, marks[best].start);
+        let end = snippet_end(text, (start + SNIPPET_BYTES).max(marks[best].end));
         let inside = marks.into_iter().filter(|mark| mark.start >= start && mark.end <= end);
         let marks = inside.map(|mark| mark.start - start..mark.end - start).collect();
-        Some(Marked { text: text[start..end].to_owned(), marks })
+        Some(TextWithHighlights { text: text[start..end].to_owned(), marks })
     }
 
-    fn marks(&self, text: &str) -> Vec<Range<usize>> {
+    fn match_ranges(&self, text: &str) -> Vec<Range<usize>> {
         if self.stems.is_empty() && self.phrases.is_empty() {
             return Vec::new();
         }
@@ -74,7 +74,7 @@ impl Wanted {
 
 /// Returns the stem of a word, or an empty string if folding splits it into several words.
 fn stem_of(word: &str) -> String {
-    match &words(word)[..] {
+    match &split_words(word)[..] {
         [word] => stem(word),
         [..] => String::new(),
     }
@@ -89,9 +89,9 @@ fn word_ranges(text: &str) -> impl Iterator<Item = Range<usize>> + '_ {
         let start = rest + text[rest..].find(char::is_alphanumeric)?;
         let first = text[start..].chars().next()?;
         let behind = start + first.len_utf8();
-        let is_end = |c| !is_inside(c) || is_word_by_itself(c);
+        let is_end = |c| !is_inside(c) || is_unspaced_script(c);
         let is_mark = |c| matches!(c, '\u{300}'..='\u{36f}' | '\u{3099}' | '\u{309a}');
-        let end = if is_word_by_itself(first) {
+        let end = if is_unspaced_script(first) {
             text[behind..].find(|c| !is_mark(c)).map_or(text.len(), |length| behind + length)
         } else {
             text[behind..].find(is_end).map_or(text.len(), |length| behind + length)
@@ -102,7 +102,7 @@ fn word_ranges(text: &str) -> impl Iterator<Item = Range<usize>> + '_ {
 }
 
 /// Returns a snippet start shortly before `at`: a sentence boundary if possible, otherwise a word boundary.
-fn stretch_start(text: &str, at: usize) -> usize {
+fn snippet_start(text: &str, at: usize) -> usize {
     let earliest = text.floor_char_boundary(at.saturating_sub(SNIPPET_BYTES / 3));
     let before = &text[earliest..at];
     if earliest == 0 {
@@ -120,7 +120,7 @@ fn stretch_start(text: &str, at: usize) -> usize {
 }
 
 /// Returns the end of the word that contains `at`.
-fn stretch_end(text: &str, at: usize) -> usize {
+fn snippet_end(text: &str, at: usize) -> usize {
     let at = text.floor_char_boundary(at.min(text.len()));
     text[at..].find(char::is_whitespace).map_or(text.len(), |length| at + length)
 }
@@ -129,7 +129,7 @@ fn stretch_end(text: &str, at: usize) -> usize {
 mod tests {
     use super::*;
 
-    fn shown(marked: &Marked) -> String {
+    fn bracket_highlights(marked: &TextWithHighlights) -> String {
         let mut shown = String::new();
         let mut rest = 0;
         for mark in &marked.marks {
@@ -139,9 +139,9 @@ mod tests {
         shown + &marked.text[rest..]
     }
 
-    fn wanted(text: &str) -> Wanted {
-        let mut wanted = Wanted::default();
-        words(text).iter().for_each(|word| wanted.add(word));
+    fn highlighter_for(text: &str) -> Highlighter {
+        let mut wanted = Highlighter::default();
+        split_words(text).iter().for_each(|word| wanted.add_word(word));
         wanted
     }
 
@@ -156,32 +156,39 @@ mod tests {
             ("", "as it is", "as it is"),
         ];
         for (query, text, expected) in cases {
-            assert_eq!(shown(&wanted(query).mark(text)), expected, "for {query:?} in {text:?}");
+            assert_eq!(
+                bracket_highlights(&highlighter_for(query).highlight(text)),
+                expected,
+                "for {query:?} in {text:?}"
+            );
         }
     }
 
     #[test]
     fn phrases_without_spaces_are_highlighted_as_a_whole() {
-        let mut wanted = Wanted::default();
-        wanted.add_phrase(&words("神隠し"));
-        wanted.add_phrase(&words("ドーム"));
-        assert_eq!(shown(&wanted.mark("千と千尋の神隠し, 神し")), "千と千尋の[神隠し], 神し");
-        assert_eq!(shown(&wanted.mark("東京ドーム Live")), "東京[ドーム] Live");
+        let mut wanted = Highlighter::default();
+        wanted.add_phrase(&split_words("神隠し"));
+        wanted.add_phrase(&split_words("ドーム"));
+        assert_eq!(
+            bracket_highlights(&wanted.highlight("千と千尋の神隠し, 神し")),
+            "千と千尋の[神隠し], 神し"
+        );
+        assert_eq!(bracket_highlights(&wanted.highlight("東京ドーム Live")), "東京[ドーム] Live");
     }
 
     #[test]
     fn snippet_is_the_excerpt_with_most_matches() {
         let filler = "Nothing of interest is said in this sentence, which goes on and on. ".repeat(6);
         let text = format!("{filler}A jazz singer meets a sailor in Paris. {filler}Jazz again.");
-        let snippet = wanted("paris jazz").snippet(&text).unwrap();
+        let snippet = highlighter_for("paris jazz").snippet(&text).unwrap();
         assert!(
-            shown(&snippet).starts_with("A [jazz] singer meets a sailor in [Paris]."),
+            bracket_highlights(&snippet).starts_with("A [jazz] singer meets a sailor in [Paris]."),
             "{}",
-            shown(&snippet)
+            bracket_highlights(&snippet)
         );
         assert!(snippet.text.len() < SNIPPET_BYTES + 80);
-        assert_eq!(wanted("opera").snippet(&text), None);
+        assert_eq!(highlighter_for("opera").snippet(&text), None);
         let accented = "éé ".repeat(1_000);
-        assert!(wanted("ee").snippet(&accented).unwrap().text.len() <= SNIPPET_BYTES + 5);
+        assert!(highlighter_for("ee").snippet(&accented).unwrap().text.len() <= SNIPPET_BYTES + 5);
     }
 }

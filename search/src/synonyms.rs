@@ -6,7 +6,7 @@
 use crate::document::Kind;
 
 /// Groups of folded synonyms. An entry with spaces is a phrase.
-const GROUPS: &[&[&str]] = &[
+const SYNONYM_GROUPS: &[&[&str]] = &[
     &["theatre", "theater", "theatres", "theaters", "playhouse", "cinema", "cinemas", "multiplex"],
     &["movie", "film", "movies", "films"],
     &["concert", "gig", "concerts", "gigs"],
@@ -99,15 +99,15 @@ const KIND_WORDS: &[(&str, Kind)] = &[
 ];
 
 /// Returns the synonyms of a folded word. Phrases contain spaces.
-pub(crate) fn of(word: &str) -> impl Iterator<Item = &'static str> + '_ {
-    GROUPS
+pub(crate) fn lookup(word: &str) -> impl Iterator<Item = &'static str> + '_ {
+    SYNONYM_GROUPS
         .iter()
         .filter(move |group| group.contains(&word))
         .flat_map(move |group| group.iter().copied().filter(move |other| *other != word))
 }
 
 /// Returns the event kind that a folded word names.
-pub(crate) fn kind(word: &str) -> Option<Kind> {
+pub(crate) fn kind_for_word(word: &str) -> Option<Kind> {
     KIND_WORDS.iter().find(|(name, _)| *name == word).map(|(_, kind)| *kind)
 }
 
@@ -118,19 +118,21 @@ mod tests {
 
     #[test]
     fn synonyms_and_kinds_are_looked_up() {
-        assert!(of("theater").any(|word| word == "theatre"));
-        assert!(of("theater").any(|word| word == "cinema"));
-        assert!(of("film").any(|word| word == "movie"));
-        assert!(of("rap").any(|word| word == "hip hop"));
-        assert_eq!(of("jazz").count(), 0);
-        assert_eq!(kind("films"), Some(Kind::Movie));
-        assert_eq!(kind("jazz"), None);
+        assert!(lookup("theater").any(|word| word == "theatre"));
+        assert!(lookup("theater").any(|word| word == "cinema"));
+        assert!(lookup("film").any(|word| word == "movie"));
+        assert!(lookup("rap").any(|word| word == "hip hop"));
+        assert_eq!(lookup("jazz").count(), 0);
+        assert_eq!(kind_for_word("films"), Some(Kind::Movie));
+        assert_eq!(kind_for_word("jazz"), None);
     }
 
     #[test]
     fn the_tables_are_folded() {
-        for word in
-            GROUPS.iter().flat_map(|group| group.iter()).chain(KIND_WORDS.iter().map(|(word, _)| word))
+        for word in SYNONYM_GROUPS
+            .iter()
+            .flat_map(|group| group.iter())
+            .chain(KIND_WORDS.iter().map(|(word, _)| word))
         {
             assert_eq!(fold(word), *word);
         }

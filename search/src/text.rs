@@ -3,7 +3,9 @@
 //! Any text is a valid query, subject only to length limits. Quotes form a phrase, an unmatched quote counts
 //! as a space, and no other character has special meaning.
 
-use crate::analysis::words;
+use crate::analysis::split_words;
+#[doc(hidden)]
+pub use crate::compat::text::*;
 use crate::fold::fold;
 
 /// Maximum length of a query, in characters.
@@ -14,7 +16,7 @@ pub const TEXT_WORDS_MAX: usize = 16;
 
 /// Error for a query that is too long.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum TextRefused {
+pub enum QueryTooLong {
     /// The query has more than [`TEXT_CHARS_MAX`] characters.
     #[error("the query has {chars} characters; use at most {TEXT_CHARS_MAX}")]
     TooManyLetters {
@@ -31,7 +33,7 @@ pub enum TextRefused {
 
 /// A whitespace-delimited piece of the query.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Chunk {
+pub(crate) struct QueryChunk {
     /// The text as typed.
     pub(crate) raw: String,
     /// The folded words. `AC/DC` has two.
@@ -40,10 +42,10 @@ pub(crate) struct Chunk {
     pub(crate) phrase: Option<usize>,
 }
 
-impl Chunk {
+impl QueryChunk {
     /// Returns the words joined by spaces. Returns an empty string for a quoted chunk, so that quoted text is
     /// never parsed as a location, date or price.
-    pub(crate) fn plain(&self) -> String {
+    pub(crate) fn unquoted_text(&self) -> String {
         if self.phrase.is_some() { String::new() } else { self.words.join(" ") }
     }
 }
@@ -51,23 +53,23 @@ impl Chunk {
 /// Splits text into chunks. Chunks without a letter or digit are dropped unless there are no others.
 ///
 /// # Errors
-/// Returns [`TextRefused`] if the text is too long.
-pub(crate) fn parse(text: &str) -> Result<Vec<Chunk>, TextRefused> {
-    parse_with_signs(text, |_signs| false)
+/// Returns [`QueryTooLong`] if the text is too long.
+pub(crate) fn parse(text: &str) -> Result<Vec<QueryChunk>, QueryTooLong> {
+    parse_keeping_symbols(text, |_signs| false)
 }
 
 /// Like [`parse`], but keeps a chunk made only of symbols if `is_name` accepts it, such as the band name in
 /// "!!! tomorrow".
-pub(crate) fn parse_with_signs(
+pub(crate) fn parse_keeping_symbols(
     text: &str,
     is_name: impl Fn(&str) -> bool,
-) -> Result<Vec<Chunk>, TextRefused> {
+) -> Result<Vec<QueryChunk>, QueryTooLong> {
     let chars = text.chars().count();
     if chars > TEXT_CHARS_MAX {
-        return Err(TextRefused::TooManyLetters { chars });
+        return Err(QueryTooLong::TooManyLetters { chars });
     }
     let parts: Vec<&str> = text.split(is_quote).collect();
-    let mut chunks: Vec<Chunk> = Vec::new();
+    let mut chunks: Vec<QueryChunk> = Vec::new();
     let mut words_typed = 0;
     for (nth, part) in parts.iter().enumerate() {
         // Text after an unmatched quote is the last part and is not a phrase.
@@ -81,18 +83,18 @@ pub(crate) fn parse_with_signs(
             }
             let typed = fold(raw).split(' ').filter(|word| !word.is_empty()).count();
             // A single symbol is always punctuation, even if it is also a name.
-            if typed > 0 || raw.chars().count() > 1 && is_name(&words(raw).concat()) {
+            if typed > 0 || raw.chars().count() > 1 && is_name(&split_words(raw).concat()) {
                 words_typed += typed.max(1);
-                chunks.push(Chunk { raw: raw.to_owned(), words: words(raw), phrase });
+                chunks.push(QueryChunk { raw: raw.to_owned(), words: split_words(raw), phrase });
             }
         }
     }
     if words_typed > TEXT_WORDS_MAX {
-        return Err(TextRefused::TooManyWords { words: words_typed });
+        return Err(QueryTooLong::TooManyWords { words: words_typed });
     }
     let signs = parts.concat();
     if chunks.is_empty() && !signs.trim().is_empty() {
-        chunks.push(Chunk { words: words(&signs), raw: signs, phrase: None });
+        chunks.push(QueryChunk { words: split_words(&signs), raw: signs, phrase: None });
     }
     Ok(chunks)
 }
@@ -106,11 +108,11 @@ mod tests {
     use super::*;
 
     /// Renders phrases in brackets, with chunks separated by spaces and a chunk's words by `+`.
-    fn shape(text: &str) -> String {
+    fn render_chunks(text: &str) -> String {
         let chunks = parse(text).unwrap();
         let mut shape = Vec::new();
         for (at, chunk) in chunks.iter().enumerate() {
-            let same = |other: Option<&Chunk>| {
+            let same = |other: Option<&QueryChunk>| {
                 chunk.phrase.is_some() && other.map(|o| o.phrase) == Some(chunk.phrase)
             };
             let before = if chunk.phrase.is_none() || at > 0 && same(chunks.get(at - 1)) { "" } else { "[" };
@@ -144,7 +146,7 @@ mod tests {
             ("神隠し 2001", "神+隠+し 2001"),
         ];
         for (text, expected) in cases {
-            assert_eq!(shape(text), expected, "for {text:?}");
+            assert_eq!(render_chunks(text), expected, "for {text:?}");
         }
     }
 
@@ -156,6 +158,6 @@ mod tests {
         assert!(parse(&"a ".repeat(TEXT_WORDS_MAX)).is_ok());
         assert!(parse(&"千".repeat(TEXT_CHARS_MAX)).is_ok(), "text without spaces counts as one word");
         let refused = parse(&"a ".repeat(TEXT_WORDS_MAX + 1)).unwrap_err();
-        assert_eq!(refused, TextRefused::TooManyWords { words: 17 });
+        assert_eq!(refused, QueryTooLong::TooManyWords { words: 17 });
     }
 }

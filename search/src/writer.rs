@@ -6,14 +6,16 @@ use tantivy::directory::error::LockError;
 use tantivy::indexer::{IndexWriterOptions, LogMergePolicy, NoMergePolicy};
 use tantivy::{IndexWriter, TantivyError, Term};
 
-use crate::document::{Class, Document, Key};
-use crate::index::{Generation, House, IndexError, payload};
+#[doc(hidden)]
+pub use crate::compat::writer::*;
+use crate::document::{Document, DocumentKey, EntityClass};
+use crate::index::{Generation, IndexError, SharedIndexState, encode_commit_payload};
 
 /// A rebuild reports progress at this interval, in documents.
-const PROGRESS_EVERY: u64 = 1_000;
+const PROGRESS_INTERVAL_DOCS: u64 = 1_000;
 
 /// Share of deleted documents at which a segment is rewritten.
-const REMOVED_SHARE_MAX: f32 = 0.3;
+const DELETED_DOCS_RATIO_MAX: f32 = 0.3;
 
 /// Applies incremental changes to an index. Only one writer can be open. It uses one indexing thread and one
 /// merge thread.
@@ -21,13 +23,13 @@ const REMOVED_SHARE_MAX: f32 = 0.3;
 /// Changes become visible after the next [`commit`](Self::commit). A commit takes several milliseconds, so a
 /// caller that follows a log should commit a few times per second rather than after every change.
 pub struct Writer {
-    house: Arc<House>,
+    house: Arc<SharedIndexState>,
     generation: Arc<Generation>,
     inner: IndexWriter,
 }
 
 impl Writer {
-    pub(crate) fn new(house: Arc<House>, generation: Arc<Generation>) -> Result<Self, IndexError> {
+    pub(crate) fn new(house: Arc<SharedIndexState>, generation: Arc<Generation>) -> Result<Self, IndexError> {
         let options = IndexWriterOptions::builder()
             .num_worker_threads(1)
             .num_merge_threads(1)
@@ -39,7 +41,7 @@ impl Writer {
         }
         let inner = opened?;
         let mut policy = LogMergePolicy::default();
-        policy.set_del_docs_ratio_before_merge(REMOVED_SHARE_MAX);
+        policy.set_del_docs_ratio_before_merge(DELETED_DOCS_RATIO_MAX);
         inner.set_merge_policy(Box::new(policy));
         Ok(Self { house, generation, inner })
     }
@@ -50,7 +52,7 @@ impl Writer {
     /// Returns [`IndexError::Superseded`] after a rebuild, and [`IndexError::Index`] if the index fails.
     pub fn put(&mut self, document: &Document) -> Result<(), IndexError> {
         self.remove(document.key)?;
-        self.inner.add_document(self.generation.fields.lay_out(document))?;
+        self.inner.add_document(self.generation.fields.build_document(document))?;
         Ok(())
     }
 
@@ -58,8 +60,8 @@ impl Writer {
     ///
     /// # Errors
     /// Returns [`IndexError::Superseded`] after a rebuild.
-    pub fn remove(&mut self, key: Key) -> Result<(), IndexError> {
-        self.check_serves()?;
+    pub fn remove(&mut self, key: DocumentKey) -> Result<(), IndexError> {
+        self.check_not_superseded()?;
         self.inner.delete_term(Term::from_field_bytes(self.generation.fields.key, &key.to_bytes()));
         Ok(())
     }
@@ -68,9 +70,9 @@ impl Writer {
     ///
     /// # Errors
     /// Returns [`IndexError::Superseded`] after a rebuild.
-    pub fn remove_all_of(&mut self, class: Class, id: u128) -> Result<(), IndexError> {
-        self.check_serves()?;
-        let group = Key::single(class, id).to_bytes();
+    pub fn remove_all_of(&mut self, class: EntityClass, id: u128) -> Result<(), IndexError> {
+        self.check_not_superseded()?;
+        let group = DocumentKey::standalone(class, id).to_bytes();
         self.inner.delete_term(Term::from_field_bytes(self.generation.fields.group, &group[..17]));
         Ok(())
     }
@@ -82,13 +84,13 @@ impl Writer {
     /// Returns [`IndexError::Superseded`] after a rebuild. Returns [`IndexError::Index`] if the index fails,
     /// in which case it keeps the contents of the last commit.
     pub fn commit(&mut self, catalog: &[u8]) -> Result<(), IndexError> {
-        self.check_serves()?;
-        commit(&mut self.inner, catalog)?;
+        self.check_not_superseded()?;
+        commit_with_payload(&mut self.inner, catalog)?;
         self.generation.reload()?;
         Ok(())
     }
 
-    fn check_serves(&self) -> Result<(), IndexError> {
+    fn check_not_superseded(&self) -> Result<(), IndexError> {
         let serves = self.house.current.load().number == self.generation.number;
         if serves { Ok(()) } else { Err(IndexError::Superseded) }
     }
@@ -102,8 +104,8 @@ impl std::fmt::Debug for Writer {
 
 /// Fills a new generation while the active one keeps serving. Dropping it before it is finished deletes the
 /// new generation.
-pub struct Rebuild {
-    house: Arc<House>,
+pub struct IndexRebuild {
+    house: Arc<SharedIndexState>,
     generation: Arc<Generation>,
     /// `None` once `finish` has taken it.
     inner: Option<IndexWriter>,
@@ -111,9 +113,9 @@ pub struct Rebuild {
     documents: u64,
 }
 
-impl Rebuild {
+impl IndexRebuild {
     pub(crate) fn new(
-        house: Arc<House>,
+        house: Arc<SharedIndexState>,
         generation: Arc<Generation>,
         progress: Box<dyn FnMut(u64) + Send>,
     ) -> Result<Self, IndexError> {
@@ -129,9 +131,9 @@ impl Rebuild {
     /// Returns [`IndexError::Index`] if the index fails.
     pub fn put(&mut self, document: &Document) -> Result<(), IndexError> {
         let inner = self.inner.as_mut().ok_or(IndexError::Superseded)?;
-        inner.add_document(self.generation.fields.lay_out(document))?;
+        inner.add_document(self.generation.fields.build_document(document))?;
         self.documents += 1;
-        if self.documents.is_multiple_of(PROGRESS_EVERY) {
+        if self.documents.is_multiple_of(PROGRESS_INTERVAL_DOCS) {
             (self.progress)(self.documents);
         }
         Ok(())
@@ -144,7 +146,7 @@ impl Rebuild {
     /// Returns [`IndexError::Folder`] or [`IndexError::Index`]. The previous generation then stays active.
     pub fn finish(mut self, catalog: &[u8]) -> Result<Writer, IndexError> {
         let mut inner = self.inner.take().ok_or(IndexError::Superseded)?;
-        commit(&mut inner, catalog)?;
+        commit_with_payload(&mut inner, catalog)?;
         // A query looks up each word in every segment, so a single segment is fastest.
         let segments = self.generation.index.searchable_segment_ids()?;
         if segments.len() > 1 {
@@ -154,30 +156,30 @@ impl Rebuild {
         self.generation.reload()?;
         (self.progress)(self.documents);
         let writer = Writer::new(Arc::clone(&self.house), Arc::clone(&self.generation))?;
-        self.house.install(&self.generation)?;
+        self.house.activate_generation(&self.generation)?;
         Ok(writer)
     }
 }
 
-impl Drop for Rebuild {
+impl Drop for IndexRebuild {
     fn drop(&mut self) {
         if self.house.current.load().number != self.generation.number {
             // Close the files before deleting them.
             drop(self.inner.take());
-            self.house.discard(self.generation.number);
+            self.house.delete_generation(self.generation.number);
         }
     }
 }
 
-impl std::fmt::Debug for Rebuild {
+impl std::fmt::Debug for IndexRebuild {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Rebuild").field("documents", &self.documents).finish_non_exhaustive()
     }
 }
 
-fn commit(inner: &mut IndexWriter, catalog: &[u8]) -> Result<(), TantivyError> {
+fn commit_with_payload(inner: &mut IndexWriter, catalog: &[u8]) -> Result<(), TantivyError> {
     let mut prepared = inner.prepare_commit()?;
-    prepared.set_payload(&payload(catalog));
+    prepared.set_payload(&encode_commit_payload(catalog));
     prepared.commit()?;
     Ok(())
 }

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use divan::Bencher;
 use divan::counter::ItemsCount;
-use marquee_simulations::pipeline::{KeySource, Pipeline, STADIUM_SEATS, Stadium, ask};
+use marquee_simulations::pipeline::{KeySource, Pipeline, STADIUM_SEATS, Stadium, propose};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 
@@ -42,18 +42,18 @@ impl Bench {
         Self { runtime, pipeline, keys, stadiums: AtomicU64::new(0), _folder: folder }
     }
 
-    fn stadium(&self) -> Stadium {
+    fn open_stadium(&self) -> Stadium {
         let nth = self.stadiums.fetch_add(1, Ordering::Relaxed);
-        self.runtime.block_on(Stadium::open(&self.pipeline.home(), nth)).expect("a stadium opens")
+        self.runtime.block_on(Stadium::open(&self.pipeline.replica(), nth)).expect("a stadium opens")
     }
 
     /// Places `count` holds from `callers` concurrent callers.
-    fn hold(&self, stadium: Stadium, callers: u32, count: u32, best: bool) {
+    fn place_holds(&self, stadium: Stadium, callers: u32, count: u32, best: bool) {
         self.runtime.block_on(async {
             let next = Arc::new(AtomicU32::new(0));
             let mut lanes = tokio::task::JoinSet::new();
             for _caller in 0..callers {
-                let (home, next, keys) = (self.pipeline.home(), next.clone(), self.keys.clone());
+                let (home, next, keys) = (self.pipeline.replica(), next.clone(), self.keys.clone());
                 lanes.spawn(async move {
                     loop {
                         let nth = next.fetch_add(1, Ordering::Relaxed);
@@ -61,7 +61,7 @@ impl Bench {
                             return;
                         }
                         let command = if best { stadium.hold_best() } else { stadium.hold_chosen(nth) };
-                        ask(&home, Some(keys.next()), command).await.expect("the seat is free");
+                        propose(&home, Some(keys.next()), command).await.expect("the seat is free");
                     }
                 });
             }
@@ -74,25 +74,25 @@ impl Bench {
 #[divan::bench(args = [1, 64, 1_024], sample_count = 10, sample_size = 1)]
 fn hold_one_chosen_seat(bencher: Bencher<'_, '_>, callers: u32) {
     let bench = Bench::new();
-    let count = count(callers);
+    let count = holds_per_sample(callers);
     bencher
         .counter(ItemsCount::new(count))
-        .with_inputs(|| bench.stadium())
-        .bench_local_values(|stadium| bench.hold(stadium, callers, count, false));
+        .with_inputs(|| bench.open_stadium())
+        .bench_local_values(|stadium| bench.place_holds(stadium, callers, count, false));
 }
 
 /// Holds the best available seat of one contended performance.
 #[divan::bench(args = [1, 64, 1_024], sample_count = 10, sample_size = 1)]
 fn hold_best_seat(bencher: Bencher<'_, '_>, callers: u32) {
     let bench = Bench::new();
-    let count = count(callers);
+    let count = holds_per_sample(callers);
     bencher
         .counter(ItemsCount::new(count))
-        .with_inputs(|| bench.stadium())
-        .bench_local_values(|stadium| bench.hold(stadium, callers, count, true));
+        .with_inputs(|| bench.open_stadium())
+        .bench_local_values(|stadium| bench.place_holds(stadium, callers, count, true));
 }
 
 /// Returns a number of holds that takes about a second.
-fn count(callers: u32) -> u32 {
+fn holds_per_sample(callers: u32) -> u32 {
     STADIUM_SEATS.min(callers * 1_000)
 }

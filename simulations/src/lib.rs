@@ -8,25 +8,28 @@
 //! | `scale` | Measures change propagation in simulated clusters of up to a thousand nodes. See [`scale`]. |
 //! | `search` | Benchmarks the search index against Postgres on a generated catalog. See [`search`]. |
 //! | `boxoffice` | Disconnects a real box office during sales and scans, and measures it. See [`fleet::office`]. |
-//! | `failover` | Measures outages when the leader of a real cluster fails. See [`fleet::sale`]. |
+//! | `failover` | Measures outages when the leader of a real cluster fails. See [`fleet::failover`]. |
 //! | `consensus` | Compares the replicated commit rate with etcd's. See [`consensus`]. |
 //!
 //! [`load`] is the load generator. It shares the machine with the node that it measures, so its
 //! [`connection`](load::connection) is a plain socket with minimal HTTP/1.1 parsing. A
-//! [`Crowd`](load::crowd::Crowd) of [`Customer`](load::customer::Customer)s sends requests either as fast as
+//! [`LoadGenerator`](load::generator::LoadGenerator) of [`Customer`](load::customer::Customer)s sends requests either as fast as
 //! the node responds or at a fixed rate. The [`Meter`](load::meter::Meter) records results over time, and the
 //! [`report`](load::report) prints them. The [`audit`](load::audit) reads everything back, because a
 //! throughput figure is worthless if a seat was sold twice.
 //!
-//! [`node`] manages the node under test, and [`stage`] creates the venue that it sells.
+//! [`node`] manages the node under test, and [`venue_setup`] creates the venue that it sells.
 
 pub mod cluster;
+mod compat;
 pub mod consensus;
+pub mod cpu;
 pub mod fleet;
 pub mod load;
 pub mod node;
 pub mod pipeline;
-pub mod processor;
 pub mod scale;
 pub mod search;
-pub mod stage;
+pub mod venue_setup;
+#[doc(hidden)]
+pub use crate::compat::*;

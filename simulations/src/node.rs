@@ -5,6 +5,8 @@ use std::net::{SocketAddr, ToSocketAddrs as _};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
+#[doc(hidden)]
+pub use crate::compat::node::*;
 use anyhow::{Context as _, bail};
 use serde::Deserialize;
 
@@ -34,7 +36,7 @@ impl std::str::FromStr for Login {
 
 /// The line that `marquee demo --json` prints when it is ready.
 #[derive(Debug, Deserialize)]
-pub struct Ready {
+pub struct StartupInfo {
     /// The started nodes. A single-node demo has one.
     pub nodes: Vec<ReadyNode>,
     /// The demo accounts.
@@ -52,13 +54,13 @@ pub struct ReadyNode {
 
 /// A node running in a child process. It is killed on drop.
 #[derive(Debug)]
-pub struct OwnNode {
+pub struct ChildNode {
     child: Child,
     /// The information that the node printed when it became ready.
-    pub ready: Ready,
+    pub ready: StartupInfo,
 }
 
-impl OwnNode {
+impl ChildNode {
     /// Starts a demo node by running the current executable with [`SUBCOMMAND`], and waits until it is ready.
     ///
     /// # Errors
@@ -79,7 +81,7 @@ impl OwnNode {
         let output = child.stdout.take().context("the node has no standard output")?;
         let mut line = String::new();
         let read = BufReader::new(output).read_line(&mut line);
-        let ready = match (read, serde_json::from_str::<Ready>(&line)) {
+        let ready = match (read, serde_json::from_str::<StartupInfo>(&line)) {
             (Ok(_bytes), Ok(ready)) if !ready.nodes.is_empty() => ready,
             _otherwise => {
                 // The process may still be running if its output could not be parsed.
@@ -102,7 +104,7 @@ impl OwnNode {
     }
 }
 
-impl Drop for OwnNode {
+impl Drop for ChildNode {
     fn drop(&mut self) {
         // Ignore errors: the process has either exited or cannot be killed.
         if matches!(self.child.try_wait(), Ok(None)) {
@@ -129,7 +131,7 @@ fn last_lines(log: &Path) -> String {
 /// # Errors
 /// Fails unless the URL is a resolvable `http://HOST:PORT`. TLS is unsupported because it would dominate the
 /// load generator's CPU time.
-pub fn address(url: &str) -> anyhow::Result<SocketAddr> {
+pub fn resolve_url(url: &str) -> anyhow::Result<SocketAddr> {
     let host = url.strip_prefix("http://").context("the URL must begin with http://")?;
     let host = host.split('/').next().unwrap_or_default();
     let with_port = if host.contains(':') { host.to_owned() } else { format!("{host}:80") };
@@ -155,9 +157,9 @@ mod tests {
 
     #[test]
     fn urls_must_be_plain_http_and_default_to_port_80() {
-        assert_eq!(address("http://127.0.0.1:8080/").unwrap(), "127.0.0.1:8080".parse().unwrap());
-        assert_eq!(address("http://127.0.0.1").unwrap(), "127.0.0.1:80".parse().unwrap());
-        assert!(address("https://127.0.0.1:8443").is_err());
+        assert_eq!(resolve_url("http://127.0.0.1:8080/").unwrap(), "127.0.0.1:8080".parse().unwrap());
+        assert_eq!(resolve_url("http://127.0.0.1").unwrap(), "127.0.0.1:80".parse().unwrap());
+        assert!(resolve_url("https://127.0.0.1:8443").is_err());
     }
 
     #[test]

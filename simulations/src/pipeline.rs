@@ -4,6 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+#[doc(hidden)]
+pub use crate::compat::pipeline::*;
 use anyhow::{Context as _, bail};
 use marquee_ledger::command::{
     BestAvailable, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
@@ -11,17 +13,17 @@ use marquee_ledger::command::{
 use marquee_ledger::layout::{Layout, Row, Seat, SeatIndex, SeatKind};
 use marquee_ledger::order::{Buyer, OrderStatus};
 use marquee_ledger::terms::{Price, RefundPolicy, Terms};
-use marquee_ledger::{Command, EventId, HallId, Key, Options, Outcome, PerformanceId, Request};
+use marquee_ledger::{Command, EventId, HallId, Options, Outcome, PerformanceId, Request, RequestKey};
 use marquee_node::cluster::context::NodeContext;
 use marquee_node::replica::{Clock, Replica, ReplicaOptions};
 use marquee_replication::{GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
 
 /// Seats in a row.
-const ROW_SEATS: u32 = 50;
+const SEATS_PER_ROW: u32 = 50;
 /// Rows in a stadium.
-const ROWS: u32 = 1_000;
+const STADIUM_ROWS: u32 = 1_000;
 /// Seats in a stadium.
-pub const STADIUM_SEATS: u32 = ROW_SEATS * ROWS;
+pub const STADIUM_SEATS: u32 = SEATS_PER_ROW * STADIUM_ROWS;
 
 const HALL: HallId = HallId::from_parts(1, 1, 1);
 const PRICE: i64 = 4_500;
@@ -43,7 +45,7 @@ impl Pipeline {
             sync_interval: Duration::from_secs(1),
             ..StoreOptions::new(folder)
         })?;
-        Self::over(store, NodeId(1), GroupNetwork::alone(), true).await
+        Self::with_store(store, NodeId(1), GroupNetwork::standalone(), true).await
     }
 
     /// Opens a replica on `store`. If `founds` is set, it creates the group. Otherwise it waits to be added
@@ -51,7 +53,7 @@ impl Pipeline {
     ///
     /// # Errors
     /// Fails if the storage cannot be opened.
-    pub async fn over(
+    pub async fn with_store(
         store: Store,
         node: NodeId,
         network: Arc<GroupNetwork>,
@@ -66,7 +68,7 @@ impl Pipeline {
             founds,
             ledger: Options::default(),
             level_max: marquee_node::levels::LATEST,
-            context: NodeContext::alone(Arc::clone(&clock)),
+            context: NodeContext::standalone(Arc::clone(&clock)),
             clock,
         };
         let replica = Replica::open(&store, options, Vec::new()).await?;
@@ -75,7 +77,7 @@ impl Pipeline {
 
     /// Returns the replica that commands are proposed to. It is cheap to clone.
     #[must_use]
-    pub fn home(&self) -> Replica {
+    pub fn replica(&self) -> Replica {
         self.replica.clone()
     }
 
@@ -101,8 +103,12 @@ fn system_clock() -> Clock {
 ///
 /// # Errors
 /// Fails if there is no response or the ledger rejects the command.
-pub async fn ask(replica: &Replica, key: Option<Key>, command: Command) -> anyhow::Result<Outcome> {
-    match replica.ledger(Request { key, command }).await?.result {
+pub async fn propose(
+    replica: &Replica,
+    key: Option<RequestKey>,
+    command: Command,
+) -> anyhow::Result<Outcome> {
+    match replica.submit_ledger(Request { key, command }).await?.result {
         Ok(outcome) => Ok(outcome),
         Err(refusal) => bail!("the ledger rejected the command: {refusal}"),
     }
@@ -120,10 +126,11 @@ impl Stadium {
     /// # Errors
     /// Fails if the ledger rejects a command.
     pub async fn open(replica: &Replica, nth: u64) -> anyhow::Result<Self> {
-        ask(replica, None, Command::DefineLayout { hall: HALL, version: 1, layout: layout() }).await?;
+        propose(replica, None, Command::DefineLayout { hall: HALL, version: 1, layout: stadium_layout() })
+            .await?;
         let stadium = Self::nth(nth);
-        let open = Command::OpenPerformance { performance: stadium.performance, terms: terms()? };
-        ask(replica, None, open).await?;
+        let open = Command::OpenPerformance { performance: stadium.performance, terms: sale_terms()? };
+        propose(replica, None, open).await?;
         Ok(stadium)
     }
 
@@ -176,11 +183,11 @@ impl Stadium {
                 seller: String::new(),
             },
         };
-        let Outcome::Ordered { order, total, .. } = ask(replica, Some(keys.next()), buy).await? else {
+        let Outcome::Ordered { order, total, .. } = propose(replica, Some(keys.next()), buy).await? else {
             bail!("the ledger returned an unexpected result for a purchase");
         };
         let result = PaymentResult::Captured { intent: format!("pi_{order}"), amount: total.amount };
-        let settled = ask(replica, None, Command::SettlePayment { order, result }).await?;
+        let settled = propose(replica, None, Command::SettlePayment { order, result }).await?;
         let is_booked = settled == Outcome::Settled { status: OrderStatus::Booked };
         anyhow::ensure!(is_booked, "a captured payment did not book its order: {settled:?}");
         Ok(())
@@ -210,36 +217,36 @@ impl KeySource {
     }
 
     /// Returns the next key.
-    pub fn next(&self) -> Key {
+    pub fn next(&self) -> RequestKey {
         let nth = self.next.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         let id = self.base ^ u128::from(nth).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
-        Key { id, body: id }
+        RequestKey { id, body: id }
     }
 }
 
-fn layout() -> Layout {
+fn stadium_layout() -> Layout {
     let seat = |number: u32| Seat {
         label: number.to_string(),
         category: 0,
         kind: SeatKind::Standard,
-        apart: number == ROW_SEATS / 2,
+        apart: number == SEATS_PER_ROW / 2,
     };
     let row = |rank: u32| Row {
         section: 0,
         label: rank.to_string(),
         rank,
-        seats: (1..=ROW_SEATS).map(seat).collect(),
+        seats: (1..=SEATS_PER_ROW).map(seat).collect(),
     };
     Layout {
         sections: vec!["Stands".to_owned()],
         categories: vec!["A".to_owned()],
-        rows: (0..ROWS).map(row).collect(),
+        rows: (0..STADIUM_ROWS).map(row).collect(),
         areas: Vec::new(),
         sight: None,
     }
 }
 
-fn terms() -> anyhow::Result<Terms> {
+fn sale_terms() -> anyhow::Result<Terms> {
     const YEAR_2100_MS: u64 = 4_102_444_800_000;
     Ok(Terms {
         event: EventId::from_parts(3, 1, 3),

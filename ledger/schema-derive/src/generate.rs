@@ -4,16 +4,16 @@ use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
 use syn::Ident;
 
-use crate::parse::{Record, Style, Type};
+use crate::parse::{FieldStyle, ParsedRecord, ParsedType};
 
-pub(crate) fn all(parsed: &Type) -> TokenStream {
+pub(crate) fn expand_derive(parsed: &ParsedType) -> TokenStream {
     let ident = &parsed.ident;
-    let patterns: Vec<_> = parsed.records.iter().map(pattern).collect();
+    let patterns: Vec<_> = parsed.records.iter().map(match_pattern).collect();
     let levels = parsed.records.iter().map(required_level);
     let serialize = if let Some(into) = &parsed.into {
         quote!(::serde::Serialize::serialize(&Into::<#into>::into(Clone::clone(self)), serializer))
     } else {
-        let arms = (0..).zip(&parsed.records).map(|(index, record)| serialize(parsed, index, record));
+        let arms = (0..).zip(&parsed.records).map(|(index, record)| serialize_body(parsed, index, record));
         quote!(match self { #(#patterns => { #arms })* })
     };
     let test = format_ident!("golden_bytes_of_{ident}");
@@ -41,20 +41,20 @@ pub(crate) fn all(parsed: &Type) -> TokenStream {
     }
 }
 
-/// The variables that [`pattern`] binds to the fields.
-fn bindings(record: &Record) -> Vec<Ident> {
+/// The variables that [`match_pattern`] binds to the fields.
+fn field_bindings(record: &ParsedRecord) -> Vec<Ident> {
     (0..record.fields.len()).map(|index| format_ident!("field{index}")).collect()
 }
 
-fn pattern(record: &Record) -> TokenStream {
-    let (variant, bindings) = (record.variant.iter(), bindings(record));
+fn match_pattern(record: &ParsedRecord) -> TokenStream {
+    let (variant, bindings) = (record.variant.iter(), field_bindings(record));
     let members = record.fields.iter().map(|field| &field.member);
     quote!(Self #(::#variant)* { #(#members: #bindings),* })
 }
 
-fn required_level(record: &Record) -> TokenStream {
+fn required_level(record: &ParsedRecord) -> TokenStream {
     let since = record.since;
-    let fields = record.fields.iter().zip(bindings(record)).map(|(field, value)| {
+    let fields = record.fields.iter().zip(field_bindings(record)).map(|(field, value)| {
         let function = field.level.iter();
         let level = quote!(::marquee_schema::Stored::required_level(#value) #(.max(#function(#value)))*);
         match field.since {
@@ -72,22 +72,26 @@ fn required_level(record: &Record) -> TokenStream {
 }
 
 /// Makes the same calls to the serializer as serde's own derive, except for added fields.
-fn serialize(parsed: &Type, index: u32, record: &Record) -> TokenStream {
-    let (type_name, name, values) = (&parsed.name, &record.name, bindings(record));
+fn serialize_body(parsed: &ParsedType, index: u32, record: &ParsedRecord) -> TokenStream {
+    let (type_name, name, values) = (&parsed.name, &record.name, field_bindings(record));
     if parsed.is_transparent {
         return quote!(::serde::Serialize::serialize(#(#values),*, serializer));
     }
     let is_variant = record.variant.is_some();
     let names = if is_variant { quote!(#type_name, #index, #name) } else { quote!(#type_name) };
     let (method, compound) = match (record.style, is_variant) {
-        (Style::Unit, false) => return quote!(serializer.serialize_unit_struct(#names)),
-        (Style::Unit, true) => return quote!(serializer.serialize_unit_variant(#names)),
-        (Style::Newtype, false) => return quote!(serializer.serialize_newtype_struct(#names, #(#values)*)),
-        (Style::Newtype, true) => return quote!(serializer.serialize_newtype_variant(#names, #(#values)*)),
-        (Style::Tuple, false) => (quote!(serialize_tuple_struct), quote!(SerializeTupleStruct)),
-        (Style::Tuple, true) => (quote!(serialize_tuple_variant), quote!(SerializeTupleVariant)),
-        (Style::Named, false) => (quote!(serialize_struct), quote!(SerializeStruct)),
-        (Style::Named, true) => (quote!(serialize_struct_variant), quote!(SerializeStructVariant)),
+        (FieldStyle::Unit, false) => return quote!(serializer.serialize_unit_struct(#names)),
+        (FieldStyle::Unit, true) => return quote!(serializer.serialize_unit_variant(#names)),
+        (FieldStyle::Newtype, false) => {
+            return quote!(serializer.serialize_newtype_struct(#names, #(#values)*));
+        }
+        (FieldStyle::Newtype, true) => {
+            return quote!(serializer.serialize_newtype_variant(#names, #(#values)*));
+        }
+        (FieldStyle::Tuple, false) => (quote!(serialize_tuple_struct), quote!(SerializeTupleStruct)),
+        (FieldStyle::Tuple, true) => (quote!(serialize_tuple_variant), quote!(SerializeTupleVariant)),
+        (FieldStyle::Named, false) => (quote!(serialize_struct), quote!(SerializeStruct)),
+        (FieldStyle::Named, true) => (quote!(serialize_struct_variant), quote!(SerializeStructVariant)),
     };
     // The record ends at the last added field that is set. Earlier fields are written even if they are unset,
     // because the encoding is positional.
@@ -95,7 +99,7 @@ fn serialize(parsed: &Type, index: u32, record: &Record) -> TokenStream {
     let mut length = quote!(#original);
     let mut writes = Vec::new();
     for (position, (field, value)) in record.fields.iter().zip(&values).enumerate() {
-        let name = (record.style == Style::Named).then_some(&field.name).into_iter();
+        let name = (record.style == FieldStyle::Named).then_some(&field.name).into_iter();
         let mut write = quote!(::serde::ser::#compound::serialize_field(&mut record, #(#name,)* #value)?;);
         if field.since.is_some() {
             length = quote!(if ::marquee_schema::is_set(#value) { #position + 1 } else { #length });

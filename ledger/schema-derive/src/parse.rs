@@ -4,7 +4,7 @@ use syn::ext::IdentExt as _;
 use syn::{Attribute, Data, DeriveInput, Error, Fields, Ident, LitInt, LitStr, Member, Path, Result, Token};
 
 /// The struct or enum that the derive is applied to.
-pub(crate) struct Type {
+pub(crate) struct ParsedType {
     pub(crate) ident: Ident,
     /// The name passed to the serializer.
     pub(crate) name: String,
@@ -12,22 +12,22 @@ pub(crate) struct Type {
     /// The type that values are converted to for serialization.
     pub(crate) into: Option<syn::Type>,
     /// One record for a struct; one per variant for an enum.
-    pub(crate) records: Vec<Record>,
+    pub(crate) records: Vec<ParsedRecord>,
 }
 
 /// The fields of a struct or of an enum variant.
-pub(crate) struct Record {
+pub(crate) struct ParsedRecord {
     /// `None` for a struct.
     pub(crate) variant: Option<Ident>,
     /// The serialized name.
     pub(crate) name: String,
     pub(crate) since: u16,
-    pub(crate) style: Style,
+    pub(crate) style: FieldStyle,
     pub(crate) fields: Vec<Field>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Style {
+pub(crate) enum FieldStyle {
     Unit,
     Newtype,
     Tuple,
@@ -55,15 +55,15 @@ struct Attributes {
     into: Option<syn::Type>,
 }
 
-impl Type {
+impl ParsedType {
     pub(crate) fn parse(input: &DeriveInput) -> Result<Self> {
         let ident = input.ident.clone();
         let records = match &input.data {
-            Data::Struct(data) => vec![Record::parse(&ident, false, &input.attrs, &data.fields)?],
+            Data::Struct(data) => vec![ParsedRecord::parse(&ident, false, &input.attrs, &data.fields)?],
             Data::Enum(data) => data
                 .variants
                 .iter()
-                .map(|variant| Record::parse(&variant.ident, true, &variant.attrs, &variant.fields))
+                .map(|variant| ParsedRecord::parse(&variant.ident, true, &variant.attrs, &variant.fields))
                 .collect::<Result<_>>()?,
             Data::Union(_) => return Err(Error::new(ident.span(), "a union cannot be stored")),
         };
@@ -74,28 +74,28 @@ impl Type {
     }
 }
 
-impl Record {
+impl ParsedRecord {
     fn parse(ident: &Ident, is_variant: bool, attributes: &[Attribute], fields: &Fields) -> Result<Self> {
         let error = |problem: &str| Error::new(ident.span(), format!("`{ident}` {problem}"));
         let attributes = Attributes::parse(attributes, &["since", "fields"])?;
         let since = attributes.since.ok_or_else(|| error("needs a feature level: `#[stored(since = N)]`"))?;
         let style = match fields {
-            Fields::Unit => Style::Unit,
-            Fields::Unnamed(_) if fields.len() == 1 => Style::Newtype,
-            Fields::Unnamed(_) => Style::Tuple,
-            Fields::Named(_) => Style::Named,
+            Fields::Unit => FieldStyle::Unit,
+            Fields::Unnamed(_) if fields.len() == 1 => FieldStyle::Newtype,
+            Fields::Unnamed(_) => FieldStyle::Tuple,
+            Fields::Named(_) => FieldStyle::Named,
         };
         let original = match (attributes.fields, style) {
             (Some(original), _) => original,
-            (None, Style::Unit | Style::Newtype) => fields.len(),
-            (None, Style::Tuple | Style::Named) => {
+            (None, FieldStyle::Unit | FieldStyle::Newtype) => fields.len(),
+            (None, FieldStyle::Tuple | FieldStyle::Named) => {
                 return Err(error("needs the number of its original fields: `#[stored(fields = N)]`"));
             }
         };
         if fields.len() < original {
             return Err(error("has lost an original field; existing data could not be read"));
         }
-        if fields.len() > original && style != Style::Named {
+        if fields.len() > original && style != FieldStyle::Named {
             return Err(error("has no named fields, so a field cannot be added to it"));
         }
         let mut parsed = Vec::new();
@@ -175,7 +175,8 @@ mod tests {
 
     #[track_caller]
     fn assert_rejected(source: &str, expected: &str) {
-        let error = Type::parse(&syn::parse_str(source).unwrap()).err().expect("it is rejected").to_string();
+        let error =
+            ParsedType::parse(&syn::parse_str(source).unwrap()).err().expect("it is rejected").to_string();
         assert!(error.contains(expected), "{source}: {error}");
     }
 

@@ -18,6 +18,7 @@
 #[cfg(test)]
 extern crate self as marquee_schema_test;
 
+mod compat;
 mod sample;
 #[cfg(test)]
 mod tests;
@@ -30,14 +31,16 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub use self::sample::random;
-use self::sample::{Choice, Sampler};
+use self::sample::{SampleSelector, Sampler};
+#[doc(hidden)]
+pub use crate::compat::*;
 
 /// Compares the bytes and feature levels of `T` with its lines in the file at `path`.
 ///
 /// # Panics
 /// If they differ, or if a sample does not survive a round trip.
 pub fn assert_golden<T: Stored + Serialize + DeserializeOwned>(path: &str) {
-    compare(path, std::any::type_name::<T>(), &|sampler| {
+    compare_with_golden(path, std::any::type_name::<T>(), &|sampler| {
         let value = T::deserialize(sampler)?;
         let bytes = rmp_serde::to_vec(&value).map_err(sample::Error::other)?;
         let decoded: T = rmp_serde::from_slice(&bytes).map_err(sample::Error::other)?;
@@ -49,7 +52,7 @@ pub fn assert_golden<T: Stored + Serialize + DeserializeOwned>(path: &str) {
         );
         // JSON cannot represent a map whose keys are tuples.
         let json = serde_json::to_vec(&value).unwrap_or_default();
-        Ok(Encoded { level: value.required_level().0, bytes: [bytes, named, json].concat() })
+        Ok(EncodedSample { level: value.required_level().0, bytes: [bytes, named, json].concat() })
     });
 }
 
@@ -59,12 +62,12 @@ pub fn assert_golden<T: Stored + Serialize + DeserializeOwned>(path: &str) {
 /// If a file cannot be read.
 #[must_use]
 #[expect(clippy::expect_used, reason = "only tests call this")]
-pub fn sources(folder: &Path) -> Vec<(PathBuf, String)> {
+pub fn read_rust_sources(folder: &Path) -> Vec<(PathBuf, String)> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder).expect("the folder exists") {
         let path = entry.expect("the folder is readable").path();
         if path.is_dir() {
-            found.extend(sources(&path));
+            found.extend(read_rust_sources(&path));
         } else if path.extension().is_some_and(|extension| extension == "rs") && !path.ends_with("tests.rs") {
             let mut source = fs::read_to_string(&path).expect("the file is readable");
             source.truncate(source.find("#[cfg(test)]\nmod tests {").unwrap_or(source.len()));
@@ -75,20 +78,20 @@ pub fn sources(folder: &Path) -> Vec<(PathBuf, String)> {
 }
 
 /// One sample's feature level and its concatenated encodings in all formats.
-struct Encoded {
+struct EncodedSample {
     level: u16,
     bytes: Vec<u8>,
 }
 
-type Encode<'a> = &'a dyn Fn(&mut Sampler) -> Result<Encoded, sample::Error>;
+type EncodeFn<'a> = &'a dyn Fn(&mut Sampler) -> Result<EncodedSample, sample::Error>;
 
 /// The part of [`assert_golden`] that is not generic, and so is compiled only once.
-fn compare(path: &str, type_name: &str, encode: Encode<'_>) {
+fn compare_with_golden(path: &str, type_name: &str, encode: EncodeFn<'_>) {
     let name = type_name.split_once("::").map_or(type_name, |(_crate, name)| name);
     let file = fs::read_to_string(path).unwrap_or_default();
     let mut golden: Vec<_> =
         file.lines().filter(|line| line.split(['.', '/']).next() == Some(name)).collect();
-    let mut actual = lines(name, encode);
+    let mut actual = golden_lines(name, encode);
     golden.sort_unstable();
     actual.sort_unstable();
     let missing = golden.iter().filter(|line| !actual.iter().any(|actual| actual == *line));
@@ -103,17 +106,17 @@ fn compare(path: &str, type_name: &str, encode: Encode<'_>) {
     );
 }
 
-fn lines(name: &str, encode: Encode<'_>) -> Vec<String> {
+fn golden_lines(name: &str, encode: EncodeFn<'_>) -> Vec<String> {
     let mut sampler = Sampler::default();
     let mut lines = Vec::new();
     for variant in 0.. {
-        sampler.run(Choice { variant, optional: 0, unset: 0 }, encode);
+        sampler.build_sample(SampleSelector { variant, optional: 0, unset: 0 }, encode);
         let shape = sampler.shape();
         let label = shape.variants.get(variant).map(|variant| format!(".{variant}")).unwrap_or_default();
         for optional in 0..=shape.fields - shape.required {
             let (mut hasher, mut level) = (blake3::Hasher::new(), 0);
             for unset in 0..1 << optional {
-                let encoded = sampler.run(Choice { variant, optional, unset }, encode);
+                let encoded = sampler.build_sample(SampleSelector { variant, optional, unset }, encode);
                 hasher.update(&encoded.bytes);
                 level = level.max(encoded.level);
             }

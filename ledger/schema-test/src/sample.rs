@@ -19,14 +19,15 @@ pub fn random<T: DeserializeOwned>(seed: u64, words: &'static [&'static str]) ->
     // Leave many fields unset. If all were set, the newest field would determine the required feature level
     // and hide mistakes in the levels of the others.
     let unset_percent = rng.u8(..90);
-    let mut sampler = Sampler { random: Some(Random { rng, unset_percent, words }), ..Sampler::default() };
+    let mut sampler =
+        Sampler { random: Some(RandomSource { rng, unset_percent, words }), ..Sampler::default() };
     let value = (0..10_000).find_map(|_attempt| T::deserialize(&mut sampler).ok());
     value.unwrap_or_else(|| panic!("seed {seed} produced no valid {}", std::any::type_name::<T>()))
 }
 
 /// Selects one sample of the outermost type.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Choice {
+pub(crate) struct SampleSelector {
     pub(crate) variant: usize,
     /// The number of optional fields that are present.
     pub(crate) optional: usize,
@@ -36,33 +37,33 @@ pub(crate) struct Choice {
 
 /// The outermost type, as observed while the last sample was built.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Shape {
-    pub(crate) variants: Names,
+pub(crate) struct TypeShape {
+    pub(crate) variants: NameList,
     /// The number of named fields.
     pub(crate) fields: usize,
     /// The number of named fields that have no default.
     pub(crate) required: usize,
 }
 
-type Names = &'static [&'static str];
+type NameList = &'static [&'static str];
 
 #[derive(Default)]
 pub(crate) struct Sampler {
-    choice: Choice,
-    shape: Shape,
+    choice: SampleSelector,
+    shape: TypeShape,
     /// The number of required fields per record, learned from rejected attempts.
-    required: BTreeMap<(&'static str, Names), usize>,
+    required: BTreeMap<(&'static str, NameList), usize>,
     is_nested: bool,
     is_unset: bool,
     /// Gives each scalar a different value, so that misplaced fields are detected.
     counter: u8,
-    random: Option<Random>,
+    random: Option<RandomSource>,
 }
 
-struct Random {
+struct RandomSource {
     rng: fastrand::Rng,
     unset_percent: u8,
-    words: Names,
+    words: NameList,
 }
 
 #[derive(Debug)]
@@ -76,7 +77,11 @@ pub(crate) enum Error {
 
 impl Sampler {
     /// Builds the chosen sample with `build`.
-    pub(crate) fn run<T>(&mut self, choice: Choice, build: &dyn Fn(&mut Self) -> Result<T, Error>) -> T {
+    pub(crate) fn build_sample<T>(
+        &mut self,
+        choice: SampleSelector,
+        build: &dyn Fn(&mut Self) -> Result<T, Error>,
+    ) -> T {
         loop {
             *self = Self { choice, required: std::mem::take(&mut self.required), ..Self::default() };
             match build(self) {
@@ -87,37 +92,37 @@ impl Sampler {
         }
     }
 
-    pub(crate) const fn shape(&self) -> Shape {
+    pub(crate) const fn shape(&self) -> TypeShape {
         self.shape
     }
 
-    fn is_set(&mut self) -> bool {
+    fn should_set_value(&mut self) -> bool {
         self.random.as_mut().map_or(!self.is_unset, |random| random.rng.u8(..100) >= random.unset_percent)
     }
 
-    fn number(&mut self) -> u8 {
+    fn next_number(&mut self) -> u8 {
         self.counter = self.random.as_mut().map_or(self.counter % 250 + 1, |random| random.rng.u8(1..));
-        if self.is_set() { self.counter } else { 0 }
+        if self.should_set_value() { self.counter } else { 0 }
     }
 
     /// Returns the next `u8`. Unless the sample is random, it is at most 5, so that it is also a valid review
     /// rating.
-    fn byte(&mut self) -> u8 {
-        let number = self.number();
+    fn next_byte(&mut self) -> u8 {
+        let number = self.next_number();
         if number == 0 || self.random.is_some() { number } else { number % 5 + 1 }
     }
 
     /// Returns the next string. Unless the sample is random, it is empty or three capital letters, which are
     /// also a valid currency code.
-    fn text(&mut self) -> String {
-        match (self.number(), &self.random) {
+    fn next_string(&mut self) -> String {
+        match (self.next_number(), &self.random) {
             (0, _) => String::new(),
             (number, Some(random)) => random.words[usize::from(number) % random.words.len()].to_owned(),
             (number, None) => [b'A', b'A' + number / 26, b'A' + number % 26].map(char::from).iter().collect(),
         }
     }
 
-    fn variant(&mut self, variants: Names) -> usize {
+    fn pick_variant(&mut self, variants: NameList) -> usize {
         if let Some(random) = &mut self.random {
             random.rng.usize(..variants.len())
         } else if self.is_nested {
@@ -130,30 +135,30 @@ impl Sampler {
         }
     }
 
-    fn items(&mut self, count: usize) -> Items<'_> {
+    fn item_access(&mut self, count: usize) -> ItemAccess<'_> {
         self.is_nested = true;
-        Items { sampler: self, count, unset: 0 }
+        ItemAccess { sampler: self, count, unset: 0 }
     }
 
-    fn collection(&mut self) -> Items<'_> {
-        let count = if self.is_set() { 2 } else { 0 };
-        self.items(count)
+    fn collection_access(&mut self) -> ItemAccess<'_> {
+        let count = if self.should_set_value() { 2 } else { 0 };
+        self.item_access(count)
     }
 
-    fn fields(&mut self, name: &'static str, fields: Names) -> Items<'_> {
+    fn field_access(&mut self, name: &'static str, fields: NameList) -> ItemAccess<'_> {
         let required = self.required.get(&(name, fields)).copied().unwrap_or(0);
         if self.random.is_some() {
-            return self.items(fields.len());
+            return self.item_access(fields.len());
         }
         if self.is_nested {
-            return self.items(required);
+            return self.item_access(required);
         }
-        self.shape = Shape { fields: fields.len(), required, ..self.shape };
-        let Choice { optional, unset, .. } = self.choice;
-        Items { unset: u128::from(unset) << required, ..self.items(required + optional) }
+        self.shape = TypeShape { fields: fields.len(), required, ..self.shape };
+        let SampleSelector { optional, unset, .. } = self.choice;
+        ItemAccess { unset: u128::from(unset) << required, ..self.item_access(required + optional) }
     }
 
-    fn learn(&mut self, name: &'static str, fields: Names, error: Error) -> Error {
+    fn learn_required_field(&mut self, name: &'static str, fields: NameList, error: Error) -> Error {
         let Error::TooShort = error else { return error };
         *self.required.entry((name, fields)).or_default() += 1;
         Error::Retry
@@ -163,7 +168,7 @@ impl Sampler {
 macro_rules! numbers {
     ($($method:ident $visit:ident),+) => {$(
         fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-            visitor.$visit(self.number().into())
+            visitor.$visit(self.next_number().into())
         }
     )+};
 }
@@ -187,15 +192,15 @@ impl<'de> de::Deserializer<'de> for &mut Sampler {
     }
 
     fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        visitor.visit_bool(self.is_set())
+        visitor.visit_bool(self.should_set_value())
     }
 
     fn deserialize_u8<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        visitor.visit_u8(self.byte())
+        visitor.visit_u8(self.next_byte())
     }
 
     fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        visitor.visit_str(&self.text())
+        visitor.visit_str(&self.next_string())
     }
 
     fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
@@ -204,7 +209,7 @@ impl<'de> de::Deserializer<'de> for &mut Sampler {
 
     /// Produces 16 bytes, so that the value is also a valid id.
     fn deserialize_bytes<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        visitor.visit_bytes(&u128::from(self.number()).to_be_bytes())
+        visitor.visit_bytes(&u128::from(self.next_number()).to_be_bytes())
     }
 
     fn deserialize_byte_buf<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
@@ -213,7 +218,7 @@ impl<'de> de::Deserializer<'de> for &mut Sampler {
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         self.is_nested = true;
-        if self.is_set() { visitor.visit_some(self) } else { visitor.visit_none() }
+        if self.should_set_value() { visitor.visit_some(self) } else { visitor.visit_none() }
     }
 
     fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
@@ -225,19 +230,19 @@ impl<'de> de::Deserializer<'de> for &mut Sampler {
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(self, _name: &str, visitor: V) -> Result<V::Value, Error> {
-        visitor.visit_seq(self.items(1))
+        visitor.visit_seq(self.item_access(1))
     }
 
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        visitor.visit_seq(self.collection())
+        visitor.visit_seq(self.collection_access())
     }
 
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        visitor.visit_map(self.collection())
+        visitor.visit_map(self.collection_access())
     }
 
     fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, Error> {
-        visitor.visit_seq(self.items(length))
+        visitor.visit_seq(self.item_access(length))
     }
 
     fn deserialize_tuple_struct<V: Visitor<'de>>(
@@ -246,17 +251,17 @@ impl<'de> de::Deserializer<'de> for &mut Sampler {
         length: usize,
         visitor: V,
     ) -> Result<V::Value, Error> {
-        visitor.visit_seq(self.items(length))
+        visitor.visit_seq(self.item_access(length))
     }
 
     fn deserialize_struct<V: Visitor<'de>>(
         self,
         name: &'static str,
-        fields: Names,
+        fields: NameList,
         visitor: V,
     ) -> Result<V::Value, Error> {
-        match visitor.visit_seq(self.fields(name, fields)) {
-            Err(error) => Err(self.learn(name, fields, error)),
+        match visitor.visit_seq(self.field_access(name, fields)) {
+            Err(error) => Err(self.learn_required_field(name, fields, error)),
             value => value,
         }
     }
@@ -264,23 +269,23 @@ impl<'de> de::Deserializer<'de> for &mut Sampler {
     fn deserialize_enum<V: Visitor<'de>>(
         self,
         _name: &str,
-        variants: Names,
+        variants: NameList,
         visitor: V,
     ) -> Result<V::Value, Error> {
-        let index = self.variant(variants);
-        visitor.visit_enum(Variant { sampler: self, index: index as u32, name: variants[index] })
+        let index = self.pick_variant(variants);
+        visitor.visit_enum(SampledVariant { sampler: self, index: index as u32, name: variants[index] })
     }
 }
 
 /// The fields of a record, or the elements of a collection.
-struct Items<'s> {
+struct ItemAccess<'s> {
     sampler: &'s mut Sampler,
     count: usize,
     /// A bit for each remaining item that is unset, lowest first.
     unset: u128,
 }
 
-impl<'de> de::SeqAccess<'de> for Items<'_> {
+impl<'de> de::SeqAccess<'de> for ItemAccess<'_> {
     type Error = Error;
 
     fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>, Error> {
@@ -296,7 +301,7 @@ impl<'de> de::SeqAccess<'de> for Items<'_> {
     }
 }
 
-impl<'de> de::MapAccess<'de> for Items<'_> {
+impl<'de> de::MapAccess<'de> for ItemAccess<'_> {
     type Error = Error;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, Error> {
@@ -308,13 +313,13 @@ impl<'de> de::MapAccess<'de> for Items<'_> {
     }
 }
 
-struct Variant<'s> {
+struct SampledVariant<'s> {
     sampler: &'s mut Sampler,
     index: u32,
     name: &'static str,
 }
 
-impl<'de> de::EnumAccess<'de> for Variant<'_> {
+impl<'de> de::EnumAccess<'de> for SampledVariant<'_> {
     type Error = Error;
     type Variant = Self;
 
@@ -323,7 +328,7 @@ impl<'de> de::EnumAccess<'de> for Variant<'_> {
     }
 }
 
-impl<'de> de::VariantAccess<'de> for Variant<'_> {
+impl<'de> de::VariantAccess<'de> for SampledVariant<'_> {
     type Error = Error;
 
     fn unit_variant(self) -> Result<(), Error> {
@@ -336,10 +341,10 @@ impl<'de> de::VariantAccess<'de> for Variant<'_> {
     }
 
     fn tuple_variant<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, Error> {
-        visitor.visit_seq(self.sampler.items(length))
+        visitor.visit_seq(self.sampler.item_access(length))
     }
 
-    fn struct_variant<V: Visitor<'de>>(self, fields: Names, visitor: V) -> Result<V::Value, Error> {
+    fn struct_variant<V: Visitor<'de>>(self, fields: NameList, visitor: V) -> Result<V::Value, Error> {
         de::Deserializer::deserialize_struct(self.sampler, self.name, fields, visitor)
     }
 }

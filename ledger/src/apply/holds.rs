@@ -1,10 +1,10 @@
 //! Placing, extending, releasing and expiring holds.
 
-use super::effects::{FREE, held, places_of};
-use super::office::RESERVED;
-use super::{Decided, LedgerEntry, Stop, selection};
-use crate::broken::Broken;
-use crate::command::{Held, HoldRequest, Outcome, PricedPlace, Secret};
+use super::office::RESERVATION_HOLDER;
+use super::state_updates::{FREE_SEAT, held_by, without_prices};
+use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
+use crate::command::{HoldRequest, Outcome, PlacedHold, PricedSeat, Secret};
+use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::money::{Currency, Money};
@@ -13,8 +13,8 @@ use crate::refusal::Refusal;
 use crate::tables;
 
 /// A validated hold request with its selected seats.
-pub(super) struct Granted {
-    pub(super) places: Vec<PricedPlace>,
+pub(super) struct ValidatedHold {
+    pub(super) places: Vec<PricedSeat>,
     /// Customers whose ticket limit the seats will count toward. Empty if there is no limit.
     pub(super) customers: Vec<CustomerKey>,
     pub(super) ticket_limit: u16,
@@ -23,28 +23,33 @@ pub(super) struct Granted {
 }
 
 impl LedgerEntry<'_> {
-    pub(super) fn hold(&mut self, request: &HoldRequest) -> Decided {
-        let granted = self.grant(request)?;
+    pub(super) fn place_hold(&mut self, request: &HoldRequest) -> CommandResult {
+        let granted = self.validate_hold(request)?;
         // All checks passed; no rejection past this point.
         let currency = granted.currency;
         let (id, hold) = self.make_hold(request, granted)?;
         self.save_hold(id, &hold)?;
         let total = Money { amount: hold.total(), currency };
-        Ok(Outcome::Held(Held { hold: id, expires_at_ms: hold.expires_at_ms, places: hold.places, total }))
+        Ok(Outcome::Held(PlacedHold {
+            hold: id,
+            expires_at_ms: hold.expires_at_ms,
+            places: hold.places,
+            total,
+        }))
     }
 
     /// Validates a hold request and selects its seats.
-    pub(super) fn grant(&mut self, request: &HoldRequest) -> Result<Granted, Stop> {
-        let (now_ms, places_max) = (self.at.now_ms, self.limits.places_max());
+    pub(super) fn validate_hold(&mut self, request: &HoldRequest) -> Result<ValidatedHold, ApplyError> {
+        let (now_ms, places_max) = (self.at.now_ms, self.limits.max_seats_per_hold());
         let holds_max = self.limits.holds_per_holder_max;
-        if holds_max > 0 && self.memory.holds_of(request.holder) >= holds_max {
+        if holds_max > 0 && self.memory.open_hold_count(request.holder) >= holds_max {
             return Err(Refusal::TooManyHolds { max: holds_max }.into());
         }
         let inventory = self.inventory(request.performance)?;
-        selection::check_on_sale(&inventory.offer, now_ms)?;
-        let places = selection::choose(inventory, &request.selection, places_max)?;
+        seat_selection::check_on_sale(&inventory.offer, now_ms)?;
+        let places = seat_selection::select_seats(inventory, &request.selection, places_max)?;
         let terms = &inventory.offer.terms;
-        let mut granted = Granted {
+        let mut granted = ValidatedHold {
             places,
             customers: Vec::new(),
             ticket_limit: terms.ticket_limit,
@@ -52,22 +57,27 @@ impl LedgerEntry<'_> {
             expires_at_ms: now_ms.saturating_add(terms.hold_ms),
         };
         if granted.ticket_limit > 0 {
-            let customer = CustomerKey::of_holder(request.holder);
-            self.check_limit(request.performance, granted.ticket_limit, customer, granted.places.len())?;
+            let customer = CustomerKey::from_holder(request.holder);
+            self.check_ticket_limit(
+                request.performance,
+                granted.ticket_limit,
+                customer,
+                granted.places.len(),
+            )?;
             granted.customers.push(customer);
         }
         Ok(granted)
     }
 
     /// Rejects the request if `tickets` more would exceed the customer's limit. A limit of 0 means unlimited.
-    pub(super) fn check_limit(
+    pub(super) fn check_ticket_limit(
         &self,
         performance: PerformanceId,
         limit: u16,
         customer: CustomerKey,
         tickets: usize,
-    ) -> Result<(), Stop> {
-        let live = self.live_tickets(performance, customer)?;
+    ) -> Result<(), ApplyError> {
+        let live = self.live_ticket_count(performance, customer)?;
         if limit > 0 && live as usize + tickets > usize::from(limit) {
             return Err(Refusal::TicketLimit { limit }.into());
         }
@@ -78,8 +88,8 @@ impl LedgerEntry<'_> {
     pub(super) fn make_hold(
         &mut self,
         request: &HoldRequest,
-        granted: Granted,
-    ) -> Result<(HoldId, Hold), Broken> {
+        granted: ValidatedHold,
+    ) -> Result<(HoldId, Hold), FatalError> {
         let id = HoldId(self.next_id(request.performance));
         let hold = Hold {
             performance: request.performance,
@@ -91,25 +101,29 @@ impl LedgerEntry<'_> {
             order: None,
             customers: granted.customers,
         };
-        self.inventory_mut(hold.performance)?.pass(places_of(&hold.places), FREE, held(id))?;
-        self.memory.know_hold(id, &hold);
+        self.inventory_mut(hold.performance)?.transition_seats(
+            without_prices(&hold.places),
+            FREE_SEAT,
+            held_by(id),
+        )?;
+        self.memory.index_hold(id, &hold);
         self.count_hold(hold.performance, id)?;
         self.add_live_tickets(hold.performance, &hold.customers, hold.places.len())?;
         Ok((id, hold))
     }
 
-    pub(super) fn release_hold(&mut self, id: HoldId, secret: Secret) -> Decided {
-        let hold = self.hold_by(id, secret)?;
+    pub(super) fn release_hold(&mut self, id: HoldId, secret: Secret) -> CommandResult {
+        let hold = self.load_hold_with_secret(id, secret)?;
         if let Some(order) = hold.order {
             return Err(Refusal::HoldOrdered { order }.into());
         }
         // All checks passed; no rejection past this point.
-        self.let_go(id, &hold)?;
+        self.free_hold(id, &hold)?;
         Ok(Outcome::Done)
     }
 
-    pub(super) fn extend_hold(&mut self, id: HoldId, secret: Secret) -> Decided {
-        let mut hold = self.open_hold(id, secret)?;
+    pub(super) fn extend_hold(&mut self, id: HoldId, secret: Secret) -> CommandResult {
+        let mut hold = self.load_unexpired_hold(id, secret)?;
         if let Some(order) = hold.order {
             return Err(Refusal::HoldOrdered { order }.into());
         }
@@ -125,14 +139,14 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Extended { expires_at_ms })
     }
 
-    pub(super) fn await_turn(&mut self, id: OrderId) -> Decided {
+    pub(super) fn extend_hold_for_payment(&mut self, id: OrderId) -> CommandResult {
         /// Each call extends the hold to this long from now, but never beyond `WAITED_MS_MAX` after the order
         /// was placed.
         const TURN_MS: u64 = 2 * 60_000;
         const WAITED_MS_MAX: u64 = 30 * 60_000;
 
-        let (order, now_ms) = (self.order(id)?, self.at.now_ms);
-        let hold = tables::hold_of(&*self.tables.holds, order.hold.0)?;
+        let (order, now_ms) = (self.load_order(id)?, self.at.now_ms);
+        let hold = tables::read_hold(&*self.tables.holds, order.hold.0)?;
         let until_ms = now_ms.saturating_add(TURN_MS).min(order.placed_at_ms.saturating_add(WAITED_MS_MAX));
         let gains = |hold: &Hold| {
             hold.order == Some(id) && now_ms < hold.expires_at_ms && hold.expires_at_ms < until_ms
@@ -144,16 +158,16 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Extended { expires_at_ms: until_ms })
     }
 
-    pub(super) fn expire_holds(&mut self, limit: u32) -> Decided {
+    pub(super) fn expire_holds(&mut self, limit: u32) -> CommandResult {
         let mut count = 0;
         while count < limit {
             let Some(&(at_ms, id)) = self.memory.expiries.first() else { break };
             if at_ms > self.at.now_ms {
                 break;
             }
-            let hold = tables::hold_of(&*self.tables.holds, id.0)?
-                .ok_or_else(|| Broken::contradiction(format!("{id} is to lapse but is gone")))?;
-            self.let_go(id, &hold)?;
+            let hold = tables::read_hold(&*self.tables.holds, id.0)?
+                .ok_or_else(|| FatalError::contradiction(format!("{id} is to lapse but is gone")))?;
+            self.free_hold(id, &hold)?;
             count += 1;
         }
         Ok(Outcome::Treated { count })
@@ -162,7 +176,7 @@ impl LedgerEntry<'_> {
     /// Applies a new clock correction: log time is `ahead_ms` ahead of real time. Open holds are shifted so
     /// that they keep their remaining lifetime. Reservations are not shifted if `guards_counter_sales` is
     /// set, because they expire relative to the performance's start, which the wrong clock did not affect.
-    pub(super) fn set_back(&mut self, ahead_ms: u64) -> Result<(), Broken> {
+    pub(super) fn apply_clock_correction(&mut self, ahead_ms: u64) -> Result<(), FatalError> {
         let before_ms = self.next_limits.map_or(self.limits.ahead_ms, |next| next.ahead_ms);
         if before_ms == ahead_ms {
             return Ok(());
@@ -171,9 +185,9 @@ impl LedgerEntry<'_> {
         self.at.now_ms = self.at.now_ms.saturating_add(before_ms).saturating_sub(ahead_ms);
         let open: Vec<_> = self.memory.expiries.iter().copied().collect();
         for (at_ms, id) in open {
-            let mut hold = tables::hold_of(&*self.tables.holds, id.0)?
-                .ok_or_else(|| Broken::contradiction(format!("{id} is to lapse but is gone")))?;
-            if self.guards_counter_sales && hold.holder == RESERVED {
+            let mut hold = tables::read_hold(&*self.tables.holds, id.0)?
+                .ok_or_else(|| FatalError::contradiction(format!("{id} is to lapse but is gone")))?;
+            if self.guards_counter_sales && hold.holder == RESERVATION_HOLDER {
                 continue;
             }
             self.set_expiry(id, &mut hold, at_ms.saturating_add(before_ms).saturating_sub(ahead_ms));
@@ -183,28 +197,33 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns the hold if `secret` matches and the hold has not expired.
-    pub(super) fn open_hold(&self, id: HoldId, secret: Secret) -> Result<Hold, Stop> {
-        let hold = self.hold_by(id, secret)?;
+    pub(super) fn load_unexpired_hold(&self, id: HoldId, secret: Secret) -> Result<Hold, ApplyError> {
+        let hold = self.load_hold_with_secret(id, secret)?;
         if hold.expires_at_ms <= self.at.now_ms { Err(Refusal::UnknownHold.into()) } else { Ok(hold) }
     }
 
     /// Frees a hold's seats and deletes it. If it has an order, marks that order as expired.
-    pub(super) fn let_go(&mut self, id: HoldId, hold: &Hold) -> Result<(), Broken> {
-        self.inventory_mut(hold.performance)?.pass(places_of(&hold.places), held(id), FREE)?;
+    pub(super) fn free_hold(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
+        self.inventory_mut(hold.performance)?.transition_seats(
+            without_prices(&hold.places),
+            held_by(id),
+            FREE_SEAT,
+        )?;
         self.remove_hold(id, hold)?;
         let Some(order_id) = hold.order else {
-            return self.take_live_tickets(hold.performance, &hold.customers, hold.places.len());
+            return self.subtract_live_tickets(hold.performance, &hold.customers, hold.places.len());
         };
-        let mut order = tables::order_of(&*self.tables.orders, order_id)?
-            .ok_or_else(|| Broken::contradiction(format!("{id} names {order_id}, which does not exist")))?;
+        let mut order = tables::read_order(&*self.tables.orders, order_id)?.ok_or_else(|| {
+            FatalError::contradiction(format!("{id} names {order_id}, which does not exist"))
+        })?;
         order.status = OrderStatus::Lapsed;
-        self.take_live_tickets(order.performance, &order.customers, order.tickets.len())?;
+        self.subtract_live_tickets(order.performance, &order.customers, order.tickets.len())?;
         self.save_order(&mut order)
     }
 
     /// Returns the hold if `secret` matches, even if it is past its expiry time.
-    fn hold_by(&self, id: HoldId, secret: Secret) -> Result<Hold, Stop> {
-        let hold = tables::hold_of(&*self.tables.holds, id.0)?;
+    fn load_hold_with_secret(&self, id: HoldId, secret: Secret) -> Result<Hold, ApplyError> {
+        let hold = tables::read_hold(&*self.tables.holds, id.0)?;
         hold.filter(|hold| hold.secret == secret).ok_or_else(|| Refusal::UnknownHold.into())
     }
 }

@@ -12,7 +12,7 @@
 //! | `performances` | layouts, performances, terms and kills |
 //! | `selection` | choosing and pricing seats |
 //! | `holds`, `orders`, `payments`, `refunds` | the purchase lifecycle |
-//! | `at_gateway`, `calls` | gateway-initiated refunds and disputes; the gateway call log |
+//! | `gateway_updates`, `calls` | gateway-initiated refunds and disputes; the gateway call log |
 //! | `gifts` | ticket transfers |
 //! | `buyers`, `joining` | changing an order's buyer; linking guest orders to an account |
 //! | `coming` | attendance confirmations after a rescheduling |
@@ -23,48 +23,48 @@
 //! | `migration` | moving venues between groups |
 //! | `effects` | state updates shared by several commands |
 //!
-//! **Invariant**: the in-memory state matches the tables after `finish`. If any call returns [`Broken`],
+//! **Invariant**: the in-memory state matches the tables after `finish`. If any call returns [`FatalError`],
 //! memory may be ahead of the tables. The caller must then abort the transaction and reopen the ledger before
 //! using it again.
 
-mod anonymising;
-mod at_gateway;
-mod buyers;
-mod calls;
-mod coming;
-mod effects;
-mod gifts;
+mod account_linking;
+mod anonymization;
+mod attendance_confirmations;
+mod buyer_changes;
+mod gateway_calls;
+mod gateway_updates;
 mod holds;
-mod joining;
 mod migration;
 mod office;
+mod order_recovery;
 mod orders;
 mod payments;
 mod performances;
 mod refunds;
-mod restoring;
-mod selection;
-mod turnovers;
+mod sales_totals;
+mod seat_selection;
+mod state_updates;
+mod ticket_transfers;
 
 use std::rc::Rc;
 
 use marquee_schema::Level;
 use redb::WriteTransaction;
-use refunds::Why;
+use refunds::RefundReason;
 
-use self::at_gateway::Told;
-use crate::broken::Broken;
+use self::gateway_updates::GatewayUpdate;
+use crate::cache::LedgerCache;
 use crate::change::Change;
 use crate::command::{Answer, Cancellation, Command, Outcome, Request};
-use crate::journal::{ChainLink, Found, Journal};
+use crate::error::FatalError;
+use crate::journal::{ChainLink, Journal, KeyLookup};
 use crate::levels;
 use crate::limits::{self, Limits};
-use crate::memory::Memory;
-use crate::migration::{Act, Notebook, Standing};
-use crate::position::Position;
+use crate::log_position::LogPosition;
+use crate::migration::{ChangeTracker, MigrationAction, MigrationState};
 use crate::record;
 use crate::refusal::Refusal;
-use crate::tables::{Names, Tables};
+use crate::tables::{TableNames, Tables};
 use crate::visitor::TableVisitor;
 
 /// Cache size, and the default [`Limits`] that apply until a command sets them.
@@ -101,29 +101,29 @@ impl Default for Options {
 
 /// The ledger of one Raft group, with its in-memory caches and indexes.
 pub struct Ledger {
-    names: Names,
+    names: TableNames,
     options: Options,
     limits: Limits,
     journal: Journal,
-    memory: Memory,
-    numbers: Numbers,
+    memory: LedgerCache,
+    numbers: IdCounters,
 }
 
 /// A log entry that is being applied.
 pub struct LedgerEntry<'a> {
     state: &'a WriteTransaction,
     tables: Tables<'a>,
-    at: Position,
+    at: LogPosition,
     level: Level,
     options: Options,
-    names: &'a Names,
+    names: &'a TableNames,
     limits: &'a mut Limits,
     /// Limits set by this entry. They take effect with the next entry.
     next_limits: Option<Limits>,
     journal: &'a mut Journal,
-    memory: &'a mut Memory,
-    numbers: &'a mut Numbers,
-    notebook: Rc<Notebook>,
+    memory: &'a mut LedgerCache,
+    numbers: &'a mut IdCounters,
+    notebook: Rc<ChangeTracker>,
     next_expiry_ms: u64,
     changes: Vec<Change>,
     tells_programs: bool,
@@ -133,7 +133,7 @@ pub struct LedgerEntry<'a> {
 
 /// The ledger's id and task counters. They are stored with each journal entry, in its `memo` bytes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-struct Numbers {
+struct IdCounters {
     /// Counter of the last id issued.
     id: u64,
     /// Number of the last outbox task.
@@ -141,21 +141,21 @@ struct Numbers {
 }
 
 /// Reason for an early return from a command: a rejection or a fatal error.
-enum Stop {
+enum ApplyError {
     Refused(Refusal),
-    Broken(Broken),
+    Broken(FatalError),
 }
 
 /// Result of a command handler.
-type Decided = Result<Outcome, Stop>;
+type CommandResult = Result<Outcome, ApplyError>;
 
 impl Ledger {
     /// Creates a ledger whose tables are in `namespace`. Call [`open`](Self::open) before use.
     #[must_use]
     pub fn new(namespace: &str, options: Options) -> Self {
-        let names = Names::new(namespace);
+        let names = TableNames::new(namespace);
         let journal = Journal::new(&names.journal, options.keys_max);
-        let (memory, numbers, limits) = (Memory::default(), Numbers::default(), options.into());
+        let (memory, numbers, limits) = (LedgerCache::default(), IdCounters::default(), options.into());
         Self { names, options, limits, journal, memory, numbers }
     }
 
@@ -164,14 +164,15 @@ impl Ledger {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn open(&mut self, state: &WriteTransaction) -> Result<(), Broken> {
+    pub fn open(&mut self, state: &WriteTransaction) -> Result<(), FatalError> {
         // Open the tables last: redb aborts the process if it finds a corrupt table list while tables are
         // open.
-        self.limits = limits::set_in(state, &self.names.limits)?.unwrap_or_else(|| self.options.into());
-        self.journal.remember(self.limits.keys_max);
+        self.limits =
+            limits::read_in_transaction(state, &self.names.limits)?.unwrap_or_else(|| self.options.into());
+        self.journal.set_key_capacity(self.limits.keys_max);
         self.journal.open(state)?;
-        self.numbers = Numbers::from_memo(self.journal.memo())?;
-        self.memory.open(&Tables::open(state, &self.names, &Rc::default())?)
+        self.numbers = IdCounters::from_memo(self.journal.memo())?;
+        self.memory.reload(&Tables::open(state, &self.names, &Rc::default())?)
     }
 
     /// Passes every table to `visitor`, in a fixed order.
@@ -189,8 +190,8 @@ impl Ledger {
     pub fn begin<'a>(
         &'a mut self,
         state: &'a WriteTransaction,
-        at: Position,
-    ) -> Result<LedgerEntry<'a>, Broken> {
+        at: LogPosition,
+    ) -> Result<LedgerEntry<'a>, FatalError> {
         self.begin_at_level(state, at, Level::FIRST)
     }
 
@@ -202,12 +203,12 @@ impl Ledger {
     pub fn begin_at_level<'a>(
         &'a mut self,
         state: &'a WriteTransaction,
-        at: Position,
+        at: LogPosition,
         level: Level,
-    ) -> Result<LedgerEntry<'a>, Broken> {
+    ) -> Result<LedgerEntry<'a>, FatalError> {
         let at = self.journal.begin(at)?;
-        let at = Position { now_ms: at.now_ms.saturating_sub(self.limits.ahead_ms), ..at };
-        let notebook = Notebook::new(self.memory.noted());
+        let at = LogPosition { now_ms: at.now_ms.saturating_sub(self.limits.ahead_ms), ..at };
+        let notebook = ChangeTracker::new(self.memory.tracked_venues());
         Ok(LedgerEntry {
             state,
             tables: Tables::open(state, &self.names, &notebook)?,
@@ -224,14 +225,14 @@ impl Ledger {
             numbers: &mut self.numbers,
             changes: Vec::new(),
             tells_programs: level >= levels::WEBHOOKS,
-            writes_to_all: level >= levels::HOLDERS,
+            writes_to_all: level >= levels::HOLDER_NOTIFICATIONS,
             guards_counter_sales: level >= levels::COUNTER_SALES,
         })
     }
 
     /// Returns the clock correction: how far log time is ahead of real time, in milliseconds.
     #[must_use]
-    pub const fn ahead_ms(&self) -> u64 {
+    pub const fn clock_correction_ms(&self) -> u64 {
         self.limits.ahead_ms
     }
 
@@ -243,8 +244,8 @@ impl Ledger {
 
     /// Returns the venue's migration state in this group.
     #[must_use]
-    pub fn standing(&self, venue: u32) -> Standing {
-        self.memory.standing(venue).unwrap_or(Standing::FIRST)
+    pub fn migration_state(&self, venue: u32) -> MigrationState {
+        self.memory.migration_state(venue).unwrap_or(MigrationState::NEVER_MIGRATED)
     }
 }
 
@@ -257,13 +258,13 @@ impl LedgerEntry<'_> {
     }
 
     /// Turns webhook events ([`levels::WEBHOOKS`]) on or off for this entry, regardless of its feature level.
-    pub const fn tell_programs(&mut self, tells: bool) {
+    pub const fn set_webhook_events(&mut self, tells: bool) {
         self.tells_programs = tells;
     }
 
-    /// Turns notifications about ticket transfers and late payment declines ([`levels::HOLDERS`]) on or off
+    /// Turns notifications about ticket transfers and late payment declines ([`levels::HOLDER_NOTIFICATIONS`]) on or off
     /// for this entry, regardless of its feature level.
-    pub const fn write_to_all(&mut self, writes: bool) {
+    pub const fn set_holder_notifications(&mut self, writes: bool) {
         self.writes_to_all = writes;
     }
 
@@ -277,34 +278,36 @@ impl LedgerEntry<'_> {
     ///
     /// # Errors
     /// Fails on a storage error or inconsistent records. See the module's invariant for how to recover.
-    pub fn apply(&mut self, request: &Request) -> Result<Answer, Broken> {
+    pub fn apply(&mut self, request: &Request) -> Result<Answer, FatalError> {
         let index = self.at.index;
         if let Some(key) = request.key {
             match self.journal.find(self.state, key)? {
-                Found::Nothing => {}
-                Found::Answered { index, answer } => {
-                    return Ok(Answer { index, result: record::decode_bare(&answer)? });
+                KeyLookup::Nothing => {}
+                KeyLookup::Answered { index, answer } => {
+                    return Ok(Answer { index, result: record::decode_without_checksum(&answer)? });
                 }
-                Found::Reused => return Ok(Answer { index, result: Err(Refusal::KeyReused) }),
+                KeyLookup::Reused => return Ok(Answer { index, result: Err(Refusal::KeyReused) }),
             }
         }
-        if !self.may_write(&request.command) {
+        if !self.owns_command_venues(&request.command) {
             return Ok(Answer { index, result: Err(Refusal::Moved) });
         }
-        let result = match self.decide(&request.command) {
+        let result = match self.dispatch_command(&request.command) {
             Ok(outcome) => Ok(outcome),
-            Err(Stop::Refused(refusal)) => Err(refusal),
-            Err(Stop::Broken(broken)) => return Err(broken),
+            Err(ApplyError::Refused(refusal)) => Err(refusal),
+            Err(ApplyError::Broken(broken)) => return Err(broken),
         };
         match request.key {
             Some(key) => {
                 let owner = request.command.partition().unwrap_or(0);
-                self.journal.record(key, owner, &record::encode_bare(&result));
+                self.journal.record(key, owner, &record::encode_without_checksum(&result));
             }
             // A rejected command without a key changed nothing and cannot be looked up, so it is not
             // journaled.
             None if result.is_err() => {}
-            None => self.journal.note(hash_of(&request.command), &record::encode_bare(&result)),
+            None => self
+                .journal
+                .record_unkeyed(hash_command(&request.command), &record::encode_without_checksum(&result)),
         }
         Ok(Answer { index, result })
     }
@@ -313,26 +316,26 @@ impl LedgerEntry<'_> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn finish(mut self, changes: &mut Vec<Change>) -> Result<(), Broken> {
-        for performance in self.memory.take_touched() {
-            if let Some(inventory) = self.memory.loaded(performance) {
-                changes.extend(inventory.store(&mut self.tables, performance)?.map(Change::Seats));
+    pub fn finish(mut self, changes: &mut Vec<Change>) -> Result<(), FatalError> {
+        for performance in self.memory.take_changed_performances() {
+            if let Some(inventory) = self.memory.cached_inventory(performance) {
+                changes.extend(inventory.write_changes(&mut self.tables, performance)?.map(Change::Seats));
             }
         }
-        self.write_turnovers()?;
+        self.write_sales_totals()?;
         changes.append(&mut self.changes);
         let next_expiry_ms = self.memory.next_expiry_ms();
         if next_expiry_ms != self.next_expiry_ms {
             changes.push(Change::NextExpiry(next_expiry_ms));
         }
-        self.tables.write_notes(&self.notebook, self.at.index)?;
-        self.memory.shrink(self.options.seats_cached_max);
+        self.tables.write_tracked_changes(&self.notebook, self.at.index)?;
+        self.memory.evict_to_limit(self.options.seats_cached_max);
         self.journal.finish(self.state, &self.numbers.to_memo())?;
         if let Some(limits) = self.next_limits {
             limits::write(self.state, &self.names.limits, limits)?;
             if limits.keys_max != self.limits.keys_max {
                 // Rebuild the key index, so that its contents depend only on the journal and `keys_max`.
-                self.journal.remember(limits.keys_max);
+                self.journal.set_key_capacity(limits.keys_max);
                 self.journal.open(self.state)?;
             }
             *self.limits = limits;
@@ -340,7 +343,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    fn decide(&mut self, command: &Command) -> Decided {
+    fn dispatch_command(&mut self, command: &Command) -> CommandResult {
         match command {
             Command::DefineLayout { hall, version, layout } => self.define_layout(*hall, *version, layout),
             Command::OpenPerformance { performance, terms } => self.open_performance(*performance, terms),
@@ -352,83 +355,85 @@ impl LedgerEntry<'_> {
                 self.cancel_performance(*performance, reason)
             }
             Command::CancelOrders { performance, limit } => self.cancel_orders(*performance, *limit),
-            Command::Announce { performance, from_ms } => self.announce(*performance, *from_ms),
-            Command::Kill { performance, seats, reason } => self.kill(*performance, seats, reason),
-            Command::Revive { performance, seats } => self.revive(*performance, seats),
-            Command::Hold(request) => self.hold(request),
+            Command::Announce { performance, from_ms } => self.announce_rescheduling(*performance, *from_ms),
+            Command::Kill { performance, seats, reason } => self.kill_seats(*performance, seats, reason),
+            Command::Revive { performance, seats } => self.revive_seats(*performance, seats),
+            Command::Hold(request) => self.place_hold(request),
             Command::ReleaseHold { hold, secret } => self.release_hold(*hold, *secret),
             Command::ExtendHold { hold, secret } => self.extend_hold(*hold, *secret),
             Command::ExpireHolds { limit } => self.expire_holds(*limit),
             Command::PlaceOrder(request) => self.place_order(request),
-            Command::Buy { hold, buyer, payment } => self.buy(hold, buyer, payment),
+            Command::Buy { hold, buyer, payment } => self.hold_and_order(hold, buyer, payment),
             Command::SettlePayment { order, result } => self.settle_payment(*order, result),
             Command::CancelTickets { order, tickets, ground, reason, by } => {
-                self.cancel_tickets(*order, tickets, *ground, &Why { reason, by: *by }, false)
+                self.cancel_tickets(*order, tickets, *ground, &RefundReason { reason, by: *by }, false)
             }
             Command::Cancel(Cancellation { order, tickets, ground, reason, by }) => {
-                self.cancel_tickets(*order, tickets, *ground, &Why { reason, by: *by }, true)
+                self.cancel_tickets(*order, tickets, *ground, &RefundReason { reason, by: *by }, true)
             }
             Command::ChangeBuyer(change) => self.change_buyer(change),
             Command::RefundOrder { order, amount, reason, by } => {
-                self.refund_order(*order, *amount, &Why { reason, by: *by })
+                self.refund_order(*order, *amount, &RefundReason { reason, by: *by })
             }
             Command::SettleRefund { order, refund, result } => self.settle_refund(*order, *refund, result),
             Command::NoteAtGateway { order, intent, name, amount, act } => {
-                self.note_at_gateway(*order, Told { intent, name, amount: *amount, act: *act })
+                self.record_gateway_update(*order, GatewayUpdate { intent, name, amount: *amount, act: *act })
             }
-            Command::NoteCall { order, call } => self.note_call(*order, call),
+            Command::NoteCall { order, call } => self.log_gateway_call(*order, call),
             Command::TransferTicket { ticket, to } => self.transfer_ticket(*ticket, to),
             Command::AcceptTicket { ticket, serial, holder, secret } => {
                 self.accept_ticket(*ticket, *serial, holder, *secret)
             }
-            Command::CallBackTicket { ticket } => self.call_back_ticket(*ticket),
-            Command::Anonymise { orders, account } => self.anonymise(orders, *account),
-            Command::JoinAccount { orders, email, account } => self.join_account(orders, email, *account),
-            Command::FinishTasks { tasks } => self.finish_tasks(tasks),
-            Command::Transfer(step) => self.transfer(step),
-            Command::SetLimits(limits) => self.set_limits(*limits),
-            Command::Restore(lost) => self.restore(lost),
-            Command::CountTurnover { performance, clock, limit } => {
-                self.count_turnover(*performance, clock, *limit)
+            Command::CallBackTicket { ticket } => self.cancel_ticket_transfer(*ticket),
+            Command::Anonymise { orders, account } => self.anonymize_orders(orders, *account),
+            Command::JoinAccount { orders, email, account } => {
+                self.link_guest_orders(orders, email, *account)
             }
-            Command::CountViews { performance, views } => self.count_views(*performance, *views),
-            Command::Office(office, act) => self.office(*office, act),
-            Command::AwaitTurn { order } => self.await_turn(*order),
-            Command::NoteComing { order } => self.note_coming(*order),
+            Command::FinishTasks { tasks } => self.finish_tasks(tasks),
+            Command::Transfer(step) => self.apply_migration_step(step),
+            Command::SetLimits(limits) => self.set_limits(*limits),
+            Command::Restore(lost) => self.restore_order(lost),
+            Command::CountTurnover { performance, clock, limit } => {
+                self.backfill_sales_totals(*performance, clock, *limit)
+            }
+            Command::CountViews { performance, views } => self.add_seat_map_views(*performance, *views),
+            Command::Office(office, act) => self.apply_office_command(*office, act),
+            Command::AwaitTurn { order } => self.extend_hold_for_payment(*order),
+            Command::NoteComing { order } => self.confirm_attendance(*order),
         }
     }
 
     /// Returns whether this group sells every venue that the command concerns.
-    fn may_write(&self, command: &Command) -> bool {
+    fn owns_command_venues(&self, command: &Command) -> bool {
         if let Command::Anonymise { orders, .. } | Command::JoinAccount { orders, .. } = command {
-            return orders.iter().all(|order| self.memory.sells(order.partition()));
+            return orders.iter().all(|order| self.memory.sells_venue(order.partition()));
         }
         if let Command::Transfer(step) = command
-            && matches!(step.act, Act::Adopt(_))
+            && matches!(step.act, MigrationAction::Adopt(_))
         {
-            return self.memory.sells(step.venue);
+            return self.memory.sells_venue(step.venue);
         }
-        command.partition().is_none_or(|venue| self.memory.sells(venue))
+        command.partition().is_none_or(|venue| self.memory.sells_venue(venue))
     }
 
     /// Returns the venue's migration state in this group.
     #[must_use]
-    pub fn standing(&self, venue: u32) -> Standing {
-        self.memory.standing(venue).unwrap_or(Standing::FIRST)
+    pub fn migration_state(&self, venue: u32) -> MigrationState {
+        self.memory.migration_state(venue).unwrap_or(MigrationState::NEVER_MIGRATED)
     }
 
-    fn set_limits(&mut self, limits: Limits) -> Decided {
-        if let Some(mistake) = limits.mistake() {
+    fn set_limits(&mut self, limits: Limits) -> CommandResult {
+        if let Some(mistake) = limits.validation_error() {
             return Err(Refusal::Invalid(mistake).into());
         }
         // All checks passed; no rejection past this point.
-        self.set_back(limits.ahead_ms)?;
+        self.apply_clock_correction(limits.ahead_ms)?;
         self.next_limits = Some(limits);
         Ok(Outcome::Done)
     }
 }
 
-impl Numbers {
+impl IdCounters {
     fn to_memo(self) -> [u8; 16] {
         let mut memo = [0; 16];
         memo[..8].copy_from_slice(&self.id.to_le_bytes());
@@ -436,37 +441,37 @@ impl Numbers {
         memo
     }
 
-    fn from_memo(memo: &[u8]) -> Result<Self, Broken> {
+    fn from_memo(memo: &[u8]) -> Result<Self, FatalError> {
         if memo.is_empty() {
             return Ok(Self::default());
         }
         let ([id, task], []) = memo.as_chunks::<8>() else {
-            return Err(Broken::damaged("the counters in the journal are not two"));
+            return Err(FatalError::damaged("the counters in the journal are not two"));
         };
         Ok(Self { id: u64::from_le_bytes(*id), task: u64::from_le_bytes(*task) })
     }
 }
 
 /// Extracts the id counter from the `memo` bytes of a journal entry.
-pub(crate) fn id_counter(memo: &[u8]) -> Result<u64, Broken> {
-    Ok(Numbers::from_memo(memo)?.id)
+pub(crate) fn id_counter_from_memo(memo: &[u8]) -> Result<u64, FatalError> {
+    Ok(IdCounters::from_memo(memo)?.id)
 }
 
-impl From<Refusal> for Stop {
+impl From<Refusal> for ApplyError {
     fn from(refusal: Refusal) -> Self {
         Self::Refused(refusal)
     }
 }
 
-impl<E: Into<Broken>> From<E> for Stop {
+impl<E: Into<FatalError>> From<E> for ApplyError {
     fn from(error: E) -> Self {
         Self::Broken(error.into())
     }
 }
 
 /// Returns the hash that represents a command without an idempotency key in the journal.
-fn hash_of(command: &Command) -> u128 {
+fn hash_command(command: &Command) -> u128 {
     let mut hash = [0; 16];
-    blake3::Hasher::new().update(&record::encode_bare(command)).finalize_xof().fill(&mut hash);
+    blake3::Hasher::new().update(&record::encode_without_checksum(command)).finalize_xof().fill(&mut hash);
     u128::from_le_bytes(hash)
 }

@@ -2,11 +2,11 @@
 
 use redb::ReadableTable;
 
-use super::effects::{booked, held, places_of};
-use super::{Decided, LedgerEntry, Stop};
-use crate::broken::Broken;
-use crate::change::{Notice, Task};
+use super::state_updates::{booked_by, held_by, without_prices};
+use super::{ApplyError, CommandResult, LedgerEntry};
+use crate::change::{OrderNotice, OutboxTask};
 use crate::command::{HoldRequest, Holder, OrderRequest, Outcome, PaymentChoice};
+use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OrderId};
 use crate::money::Money;
@@ -17,8 +17,8 @@ use crate::tables::order_key;
 use crate::terms::{PerformanceStatus, RefundPolicy, Terms};
 
 impl LedgerEntry<'_> {
-    pub(super) fn place_order(&mut self, request: &OrderRequest) -> Decided {
-        let hold = self.open_hold(request.hold, request.secret)?;
+    pub(super) fn place_order(&mut self, request: &OrderRequest) -> CommandResult {
+        let hold = self.load_unexpired_hold(request.hold, request.secret)?;
         if let Some(order) = hold.order {
             return Err(Refusal::HoldOrdered { order }.into());
         }
@@ -29,22 +29,27 @@ impl LedgerEntry<'_> {
             PerformanceStatus::Cancelled => return Err(Refusal::PerformanceCancelled.into()),
             PerformanceStatus::Scheduled => {}
         }
-        if offer.terms.is_over(now_ms) {
+        if offer.terms.has_ended(now_ms) {
             return Err(Refusal::SaleOver.into());
         }
-        let limit = Limit::of(&offer.terms);
-        let more = self.more_customers(&hold, limit, &request.buyer)?;
+        let limit = TicketLimitRule::from_terms(&offer.terms);
+        let more = self.check_buyer_limit(&hold, limit, &request.buyer)?;
         // All checks passed; no rejection past this point.
         Ok(self.make_order(request.hold, hold, &more, &request.buyer, &request.payment)?)
     }
 
-    pub(super) fn buy(&mut self, request: &HoldRequest, buyer: &Buyer, payment: &PaymentChoice) -> Decided {
+    pub(super) fn hold_and_order(
+        &mut self,
+        request: &HoldRequest,
+        buyer: &Buyer,
+        payment: &PaymentChoice,
+    ) -> CommandResult {
         check_buyer(buyer)?;
-        let granted = self.grant(request)?;
-        let limit = Limit::of(&self.inventory(request.performance)?.offer.terms);
-        let more = buyer_keys(buyer, limit, &granted.customers);
-        for customer in limit.checked(buyer, &more) {
-            self.check_limit(request.performance, limit.tickets, *customer, granted.places.len())?;
+        let granted = self.validate_hold(request)?;
+        let limit = TicketLimitRule::from_terms(&self.inventory(request.performance)?.offer.terms);
+        let more = uncounted_buyer_keys(buyer, limit, &granted.customers);
+        for customer in limit.keys_to_check(buyer, &more) {
+            self.check_ticket_limit(request.performance, limit.tickets, *customer, granted.places.len())?;
         }
         // All checks passed; no rejection past this point.
         let (id, hold) = self.make_hold(request, granted)?;
@@ -53,10 +58,15 @@ impl LedgerEntry<'_> {
 
     /// Returns the buyer's identities (account and e-mail address) that the hold does not yet count toward.
     /// Rejects the order if one of them would exceed the ticket limit.
-    fn more_customers(&self, hold: &Hold, limit: Limit, buyer: &Buyer) -> Result<Vec<CustomerKey>, Stop> {
-        let more = buyer_keys(buyer, limit, &hold.customers);
-        for customer in limit.checked(buyer, &more) {
-            self.check_limit(hold.performance, limit.tickets, *customer, hold.places.len())?;
+    fn check_buyer_limit(
+        &self,
+        hold: &Hold,
+        limit: TicketLimitRule,
+        buyer: &Buyer,
+    ) -> Result<Vec<CustomerKey>, ApplyError> {
+        let more = uncounted_buyer_keys(buyer, limit, &hold.customers);
+        for customer in limit.keys_to_check(buyer, &more) {
+            self.check_ticket_limit(hold.performance, limit.tickets, *customer, hold.places.len())?;
         }
         Ok(more)
     }
@@ -68,7 +78,7 @@ impl LedgerEntry<'_> {
         more_customers: &[CustomerKey],
         buyer: &Buyer,
         payment: &PaymentChoice,
-    ) -> Result<Outcome, Broken> {
+    ) -> Result<Outcome, FatalError> {
         let id = OrderId(self.next_id(hold.performance));
         let now_ms = self.at.now_ms;
         let terms = &self.inventory_mut(hold.performance)?.offer.terms;
@@ -79,20 +89,25 @@ impl LedgerEntry<'_> {
         self.add_live_tickets(hold.performance, more_customers, order.tickets.len())?;
         if order.total == 0 {
             order.payment = PaymentStatus::Free;
-            self.inventory_mut(hold.performance)?.pass(places_of(&hold.places), held(hold_id), booked(id))?;
+            self.inventory_mut(hold.performance)?.transition_seats(
+                without_prices(&hold.places),
+                held_by(hold_id),
+                booked_by(id),
+            )?;
             self.remove_hold(hold_id, &hold)?;
             set_booked(&mut order);
-            self.notify(&order, Notice::Booked)?;
+            self.notify_buyer(&order, OrderNotice::Booked)?;
         } else {
             let (choice, email) = (payment.clone(), buyer.email.clone());
-            order.charge_task = Some(self.add_task(Task::Charge { order: id, total, choice, email })?);
+            order.charge_task =
+                Some(self.add_task(OutboxTask::Charge { order: id, total, choice, email })?);
             let expires_at_ms = hold.expires_at_ms.max(now_ms.saturating_add(payment_ms));
             self.set_expiry(hold_id, &mut hold, expires_at_ms);
             hold.order = Some(id);
             self.save_hold(hold_id, &hold)?;
         }
         if let Some(account) = buyer.account {
-            self.add_task(Task::IndexOrder { account, order: id })?;
+            self.add_task(OutboxTask::IndexOrder { account, order: id })?;
         }
         self.tables.performance_orders.insert(&order_key(hold.performance, id), ())?;
         self.save_order(&mut order)?;
@@ -101,20 +116,20 @@ impl LedgerEntry<'_> {
 
     /// Removes completed tasks. Skips tasks of venues that this group does not sell, because the group that
     /// owns the venue completes them.
-    pub(super) fn finish_tasks(&mut self, tasks: &[u64]) -> Decided {
+    pub(super) fn finish_tasks(&mut self, tasks: &[u64]) -> CommandResult {
         let mut finished = Vec::with_capacity(tasks.len());
         for number in tasks {
             let Some(bytes) = self.tables.outbox.get(*number)? else { continue };
             match record::decode(bytes.value())? {
-                task @ (Task::IndexOrder { .. }
-                | Task::Notify { .. }
-                | Task::Announce { .. }
-                | Task::Report { .. }) => {
-                    if self.memory.sells(task.partition()) {
+                task @ (OutboxTask::IndexOrder { .. }
+                | OutboxTask::Notify { .. }
+                | OutboxTask::Announce { .. }
+                | OutboxTask::Report { .. }) => {
+                    if self.memory.sells_venue(task.partition()) {
                         finished.push(*number);
                     }
                 }
-                Task::Charge { .. } | Task::Refund { .. } | Task::CancelOrders { .. } => {
+                OutboxTask::Charge { .. } | OutboxTask::Refund { .. } | OutboxTask::CancelOrders { .. } => {
                     return Err(Refusal::Invalid(format!("task {number} ends with its own command")).into());
                 }
             }
@@ -178,7 +193,7 @@ fn new_order(
 
 /// The per-customer ticket limit and how it identifies customers.
 #[derive(Clone, Copy)]
-struct Limit {
+struct TicketLimitRule {
     /// 0 for no limit.
     tickets: u16,
     /// Whether a signed-in buyer is checked by account only. Anyone can enter the account's e-mail address,
@@ -186,17 +201,17 @@ struct Limit {
     is_accounts_own: bool,
 }
 
-impl Limit {
-    const fn of(terms: &Terms) -> Self {
+impl TicketLimitRule {
+    const fn from_terms(terms: &Terms) -> Self {
         Self { tickets: terms.ticket_limit, is_accounts_own: terms.occupancy.is_some() }
     }
 
     /// Returns the subset of `keys` to check against the limit. Tickets are still counted under all keys.
-    fn checked<'k>(self, buyer: &Buyer, keys: &'k [CustomerKey]) -> &'k [CustomerKey] {
+    fn keys_to_check<'k>(self, buyer: &Buyer, keys: &'k [CustomerKey]) -> &'k [CustomerKey] {
         match buyer.account {
             // Check only the account key, which comes before the e-mail key.
             Some(account) if self.is_accounts_own => {
-                let of_account = CustomerKey::of_holder(Holder::Account(account));
+                let of_account = CustomerKey::from_holder(Holder::Account(account));
                 &keys[..usize::from(keys.first() == Some(&of_account))]
             }
             _ => keys,
@@ -205,17 +220,17 @@ impl Limit {
 }
 
 /// Returns the buyer's customer keys that are not in `counted`. Empty if there is no ticket limit.
-fn buyer_keys(buyer: &Buyer, limit: Limit, counted: &[CustomerKey]) -> Vec<CustomerKey> {
+fn uncounted_buyer_keys(buyer: &Buyer, limit: TicketLimitRule, counted: &[CustomerKey]) -> Vec<CustomerKey> {
     if limit.tickets == 0 {
         return Vec::new();
     }
-    keys_of(buyer).into_iter().filter(|key| !counted.contains(key)).collect()
+    customer_keys(buyer).into_iter().filter(|key| !counted.contains(key)).collect()
 }
 
 /// Returns the buyer's customer keys: the account first, then the e-mail address.
-pub(super) fn keys_of(buyer: &Buyer) -> Vec<CustomerKey> {
-    let account = buyer.account.map(|account| CustomerKey::of_holder(Holder::Account(account)));
-    let email = (!buyer.email.is_empty()).then(|| CustomerKey::of_email(&buyer.email));
+pub(super) fn customer_keys(buyer: &Buyer) -> Vec<CustomerKey> {
+    let account = buyer.account.map(|account| CustomerKey::from_holder(Holder::Account(account)));
+    let email = (!buyer.email.is_empty()).then(|| CustomerKey::from_email(&buyer.email));
     account.into_iter().chain(email).collect()
 }
 

@@ -5,17 +5,17 @@
 //! charged with a single idempotency key, so it is paid at most once and a second capture is a duplicate of
 //! the first.
 
-use super::effects::{FREE, booked, held, places_of};
 use super::orders::set_booked;
-use super::refunds::Why;
-use super::{Decided, LedgerEntry, Stop};
-use crate::broken::Broken;
-use crate::change::Notice;
-use crate::command::{Outcome, PaymentResult, PricedPlace};
+use super::refunds::RefundReason;
+use super::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
+use super::{ApplyError, CommandResult, LedgerEntry};
+use crate::change::OrderNotice;
+use crate::command::{Outcome, PaymentResult, PricedSeat};
+use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::OrderId;
-use crate::inventory::Owner;
-use crate::money::Account;
+use crate::inventory::SeatOwner;
+use crate::money::PostingAccount;
 use crate::order::{Order, OrderStatus, PaymentStatus, TicketStatus};
 use crate::refusal::Refusal;
 use crate::tables;
@@ -23,11 +23,11 @@ use crate::terms::PerformanceStatus;
 
 /// Time for which a buyer is assumed to be watching the checkout page. A later decline triggers a
 /// notification.
-const LOOKS_MS: u64 = 60_000;
+const LATE_DECLINE_THRESHOLD_MS: u64 = 60_000;
 
 /// Timing of a reported capture.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Came {
+pub(super) enum CaptureTiming {
     /// The capture is current and is recorded at the time of this entry.
     Now,
     /// The capture belongs to a restored order that was already confirmed to the buyer. The value is the
@@ -36,7 +36,7 @@ pub(super) enum Came {
 }
 
 /// Availability of an order's seats when its payment is captured.
-enum Whereabouts {
+enum SeatAvailability {
     /// The order's hold still has the seats.
     Held(Hold),
     /// The hold is gone, but the seats are free.
@@ -46,34 +46,43 @@ enum Whereabouts {
 }
 
 impl LedgerEntry<'_> {
-    pub(super) fn settle_payment(&mut self, id: OrderId, result: &PaymentResult) -> Decided {
-        self.settle_payment_of(id, result, Came::Now)
+    pub(super) fn settle_payment(&mut self, id: OrderId, result: &PaymentResult) -> CommandResult {
+        self.apply_payment_result(id, result, CaptureTiming::Now)
     }
 
     /// Applies a payment result that may predate this command.
-    pub(super) fn settle_payment_of(&mut self, id: OrderId, result: &PaymentResult, came: Came) -> Decided {
+    pub(super) fn apply_payment_result(
+        &mut self,
+        id: OrderId,
+        result: &PaymentResult,
+        came: CaptureTiming,
+    ) -> CommandResult {
         use OrderStatus::{AwaitingPayment, Booked, Cancelled, Declined, Lapsed, Unfulfilled};
-        let mut order = self.order(id)?;
+        let mut order = self.load_order(id)?;
         match (order.status, result) {
             (AwaitingPayment | Lapsed, PaymentResult::Processing { intent }) => {
-                self.note_payment(&mut order, intent, PaymentStatus::Pending)?;
+                self.update_pending_payment(&mut order, intent, PaymentStatus::Pending)?;
             }
             (AwaitingPayment | Lapsed, PaymentResult::ActionRequired { intent, url }) => {
-                self.note_payment(&mut order, intent, PaymentStatus::ActionRequired { url: url.clone() })?;
+                self.update_pending_payment(
+                    &mut order,
+                    intent,
+                    PaymentStatus::ActionRequired { url: url.clone() },
+                )?;
             }
             (AwaitingPayment | Lapsed | Declined, PaymentResult::Captured { intent, amount }) => {
-                self.capture(&mut order, (intent, *amount), came)?;
+                self.record_capture(&mut order, (intent, *amount), came)?;
             }
             (AwaitingPayment, PaymentResult::Declined { code, message }) => {
                 let payment = PaymentStatus::Declined { code: code.clone(), message: message.clone() };
-                self.decline(&mut order, payment)?;
+                self.decline_order(&mut order, payment)?;
             }
             (Lapsed, PaymentResult::Declined { code, message }) => {
                 let is_known = matches!(order.payment, PaymentStatus::Declined { .. });
                 order.payment = PaymentStatus::Declined { code: code.clone(), message: message.clone() };
                 self.remove_task(order.charge_task.take())?;
                 if !is_known {
-                    self.notify_unpaid(&order)?;
+                    self.notify_late_decline(&order)?;
                 }
                 self.save_order(&mut order)?;
             }
@@ -93,12 +102,12 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Settled { status: order.status })
     }
 
-    fn note_payment(
+    fn update_pending_payment(
         &mut self,
         order: &mut Order,
         intent: &str,
         payment: PaymentStatus,
-    ) -> Result<(), Broken> {
+    ) -> Result<(), FatalError> {
         if matches!(order.payment, PaymentStatus::Declined { .. })
             || (order.intent.as_deref() == Some(intent) && order.payment == payment)
         {
@@ -110,130 +119,144 @@ impl LedgerEntry<'_> {
     }
 
     /// Marks the order as declined. The buyer can place a new order for the same hold until it expires.
-    fn decline(&mut self, order: &mut Order, payment: PaymentStatus) -> Result<(), Broken> {
-        let mut hold = tables::hold_of(&*self.tables.holds, order.hold.0)?
-            .ok_or_else(|| Broken::contradiction(format!("{} awaits payment without a hold", order.id)))?;
-        let more = beside(&order.customers, &hold.customers);
-        self.take_live_tickets(order.performance, &more, order.tickets.len())?;
+    fn decline_order(&mut self, order: &mut Order, payment: PaymentStatus) -> Result<(), FatalError> {
+        let mut hold = tables::read_hold(&*self.tables.holds, order.hold.0)?.ok_or_else(|| {
+            FatalError::contradiction(format!("{} awaits payment without a hold", order.id))
+        })?;
+        let more = key_difference(&order.customers, &hold.customers);
+        self.subtract_live_tickets(order.performance, &more, order.tickets.len())?;
         hold.order = None;
         self.save_hold(order.hold, &hold)?;
         order.status = OrderStatus::Declined;
         order.payment = payment;
         self.remove_task(order.charge_task.take())?;
-        self.notify_unpaid(order)?;
+        self.notify_late_decline(order)?;
         self.save_order(order)
     }
 
     /// Notifies the buyer of a failed payment if it failed so late that they may have missed it.
-    fn notify_unpaid(&mut self, order: &Order) -> Result<(), Broken> {
-        if self.writes_to_all && self.at.now_ms.saturating_sub(order.placed_at_ms) > LOOKS_MS {
-            self.notify(order, Notice::Declined)?;
+    fn notify_late_decline(&mut self, order: &Order) -> Result<(), FatalError> {
+        if self.writes_to_all && self.at.now_ms.saturating_sub(order.placed_at_ms) > LATE_DECLINE_THRESHOLD_MS
+        {
+            self.notify_buyer(order, OrderNotice::Declined)?;
         }
         Ok(())
     }
 
     /// Records a capture. Books all of the order's seats if possible, and otherwise refunds the payment.
-    fn capture(&mut self, order: &mut Order, (intent, amount): (&str, i64), came: Came) -> Result<(), Stop> {
+    fn record_capture(
+        &mut self,
+        order: &mut Order,
+        (intent, amount): (&str, i64),
+        came: CaptureTiming,
+    ) -> Result<(), ApplyError> {
         if amount <= 0 {
             return Err(Refusal::AmountMismatch.into());
         }
-        let places: Vec<PricedPlace> = order.tickets.iter().map(|ticket| ticket.place).collect();
-        let whereabouts = self.whereabouts(order, &places, came)?;
+        let places: Vec<PricedSeat> = order.tickets.iter().map(|ticket| ticket.place).collect();
+        let whereabouts = self.seat_availability(order, &places, came)?;
         // All checks passed; no rejection past this point.
         self.remove_task(order.charge_task.take())?;
         order.intent = Some(intent.to_owned());
         let at_ms = match came {
-            Came::Now => self.at.now_ms,
-            Came::Earlier(at_ms) => at_ms,
+            CaptureTiming::Now => self.at.now_ms,
+            CaptureTiming::Earlier(at_ms) => at_ms,
         };
         order.payment = PaymentStatus::Captured { at_ms };
         let refund_reason = if amount == order.total {
             match whereabouts {
-                Whereabouts::Held(hold) => {
+                SeatAvailability::Held(hold) => {
                     // If an earlier decline detached the hold from this order, the tickets are counted under
                     // the hold's customer keys and must move to the order's. The two sets can differ: the
                     // order may add the buyer's keys, or have none after anonymization.
                     let counted = if hold.order.is_some() { &order.customers } else { &hold.customers };
-                    let (less, more) = (beside(counted, &order.customers), beside(&order.customers, counted));
-                    self.take_live_tickets(order.performance, &less, places.len())?;
+                    let (less, more) = (
+                        key_difference(counted, &order.customers),
+                        key_difference(&order.customers, counted),
+                    );
+                    self.subtract_live_tickets(order.performance, &less, places.len())?;
                     self.remove_hold(order.hold, &hold)?;
-                    self.book(order, &places, held(order.hold), &more)?;
+                    self.book_seats(order, &places, held_by(order.hold), &more)?;
                     None
                 }
-                Whereabouts::Free => {
+                SeatAvailability::Free => {
                     let customers = order.customers.clone();
-                    self.book(order, &places, FREE, &customers)?;
+                    self.book_seats(order, &places, FREE_SEAT, &customers)?;
                     None
                 }
-                Whereabouts::Gone(why) => Some(why),
+                SeatAvailability::Gone(why) => Some(why),
             }
         } else {
-            if let Whereabouts::Held(hold) = whereabouts
+            if let SeatAvailability::Held(hold) = whereabouts
                 && hold.order.is_some()
             {
-                self.let_go(order.hold, &hold)?;
+                self.free_hold(order.hold, &hold)?;
             }
             Some("another amount was paid than the order costs")
         };
         if let Some(reason) = refund_reason {
             order.status = OrderStatus::Unfulfilled;
             order.tickets.iter_mut().for_each(|ticket| ticket.status = TicketStatus::Cancelled);
-            self.post(order, &[(Account::Gateway, amount), (Account::Owed, -amount)]);
-            self.request_refund(order, amount, &Why { reason, by: None })?;
+            self.add_posting(order, &[(PostingAccount::Gateway, amount), (PostingAccount::Owed, -amount)]);
+            self.request_refund(order, amount, &RefundReason { reason, by: None })?;
         }
         match (refund_reason, came) {
             // Also notify the buyer of a restored order, who already received tickets from the diverged
             // replica.
-            (Some(_reason), Came::Now | Came::Earlier(_)) => self.notify(order, Notice::Unfulfilled)?,
-            (None, Came::Now) => self.notify(order, Notice::Booked)?,
-            (None, Came::Earlier(_)) => {}
+            (Some(_reason), CaptureTiming::Now | CaptureTiming::Earlier(_)) => {
+                self.notify_buyer(order, OrderNotice::Unfulfilled)?
+            }
+            (None, CaptureTiming::Now) => self.notify_buyer(order, OrderNotice::Booked)?,
+            (None, CaptureTiming::Earlier(_)) => {}
         }
         Ok(self.save_order(order)?)
     }
 
-    fn book(
+    fn book_seats(
         &mut self,
         order: &mut Order,
-        places: &[PricedPlace],
-        from: (crate::change::SeatStatus, Owner),
+        places: &[PricedSeat],
+        from: (crate::change::SeatStatus, SeatOwner),
         customers: &[CustomerKey],
-    ) -> Result<(), Broken> {
-        let to = booked(order.id);
-        self.inventory_mut(order.performance)?.pass(places_of(places), from, to)?;
+    ) -> Result<(), FatalError> {
+        let to = booked_by(order.id);
+        self.inventory_mut(order.performance)?.transition_seats(without_prices(places), from, to)?;
         self.add_live_tickets(order.performance, customers, places.len())?;
         set_booked(order);
         let total = order.total;
-        self.post(order, &[(Account::Gateway, total), (Account::Sales, -total)]);
+        self.add_posting(order, &[(PostingAccount::Gateway, total), (PostingAccount::Sales, -total)]);
         Ok(())
     }
 
-    fn whereabouts(
+    fn seat_availability(
         &mut self,
         order: &Order,
-        places: &[PricedPlace],
-        came: Came,
-    ) -> Result<Whereabouts, Stop> {
-        let hold = tables::hold_of(&*self.tables.holds, order.hold.0)?;
+        places: &[PricedSeat],
+        came: CaptureTiming,
+    ) -> Result<SeatAvailability, ApplyError> {
+        let hold = tables::read_hold(&*self.tables.holds, order.hold.0)?;
         let now_ms = self.at.now_ms;
         let inventory = self.inventory(order.performance)?;
         match inventory.offer.status {
-            PerformanceStatus::Cancelled => return Ok(Whereabouts::Gone("the performance was cancelled")),
+            PerformanceStatus::Cancelled => {
+                return Ok(SeatAvailability::Gone("the performance was cancelled"));
+            }
             PerformanceStatus::Scheduled => {}
         }
         Ok(match hold {
             // The hold belongs to this order, or was detached from it by an earlier decline.
-            Some(hold) if hold.order.is_none_or(|by| by == order.id) => Whereabouts::Held(hold),
-            Some(_) => Whereabouts::Gone("the places were ordered again"),
-            None if came == Came::Now && inventory.offer.terms.is_over(now_ms) => {
-                Whereabouts::Gone("the performance was over when the payment came")
+            Some(hold) if hold.order.is_none_or(|by| by == order.id) => SeatAvailability::Held(hold),
+            Some(_) => SeatAvailability::Gone("the places were ordered again"),
+            None if came == CaptureTiming::Now && inventory.offer.terms.has_ended(now_ms) => {
+                SeatAvailability::Gone("the performance was over when the payment came")
             }
-            None if inventory.are_free(places) => Whereabouts::Free,
-            None => Whereabouts::Gone("the places were gone when the payment came"),
+            None if inventory.are_free(places) => SeatAvailability::Free,
+            None => SeatAvailability::Gone("the places were gone when the payment came"),
         })
     }
 }
 
 /// Returns the keys in `customers` that are not in `others`.
-fn beside(customers: &[CustomerKey], others: &[CustomerKey]) -> Vec<CustomerKey> {
+fn key_difference(customers: &[CustomerKey], others: &[CustomerKey]) -> Vec<CustomerKey> {
     customers.iter().copied().filter(|key| !others.contains(key)).collect()
 }

@@ -5,37 +5,38 @@ use std::sync::Arc;
 
 use redb::ReadableTable;
 
-use super::effects::FREE;
-use super::{Decided, LedgerEntry, Stop};
-use crate::broken::Broken;
-use crate::change::{Change, Report, SeatStatus, Task};
-use crate::command::{Outcome, Place};
+use super::state_updates::FREE_SEAT;
+use super::{ApplyError, CommandResult, LedgerEntry};
+use crate::change::{Change, OutboxTask, SeatStatus, SellerEvent};
+use crate::command::{Outcome, SeatOrArea};
+use crate::compiled_layout::{self, CompiledLayout};
+use crate::error::FatalError;
 use crate::hold::Hold;
 use crate::ids::{HallId, HoldId, OrderId, PerformanceId};
-use crate::inventory::{Inventory, Owner};
+use crate::inventory::{Inventory, SeatOwner};
 use crate::layout::{Layout, SeatIndex};
 use crate::office::OfficeRefusal;
-use crate::plan::{self, Plan};
 use crate::record;
 use crate::refusal::Refusal;
 use crate::tables::{
-    self, CalledOff, Header, Kill, Offer, PairKey, block_key, customer_key, id_key, layout_key, order_key,
+    self, CancellationProgress, InventoryCounts, KillRecord, PairKey, PerformanceRecord, block_key,
+    customer_key, id_key, layout_key, order_key,
 };
 use crate::terms::{PerformanceStatus, Terms};
 
 impl LedgerEntry<'_> {
-    pub(super) fn define_layout(&mut self, hall: HallId, version: u32, layout: &Layout) -> Decided {
-        if let Some(known) = tables::layout_of(&*self.tables.layouts, hall, version)? {
+    pub(super) fn define_layout(&mut self, hall: HallId, version: u32, layout: &Layout) -> CommandResult {
+        if let Some(known) = tables::read_layout(&*self.tables.layouts, hall, version)? {
             return if known == *layout { Ok(Outcome::Done) } else { Err(Refusal::AlreadyExists.into()) };
         }
-        plan::check(layout)?;
+        compiled_layout::validate_layout(layout)?;
         // All checks passed; no rejection past this point.
         self.tables.layouts.insert(&layout_key(hall, version), record::encode(layout).as_slice())?;
         Ok(Outcome::Done)
     }
 
-    pub(super) fn open_performance(&mut self, performance: PerformanceId, terms: &Terms) -> Decided {
-        if let Some(known) = tables::record_of::<Offer>(&*self.tables.offers, performance.0)? {
+    pub(super) fn open_performance(&mut self, performance: PerformanceId, terms: &Terms) -> CommandResult {
+        if let Some(known) = tables::read_record::<PerformanceRecord>(&*self.tables.offers, performance.0)? {
             return if known.terms == *terms {
                 Ok(Outcome::Done)
             } else {
@@ -43,16 +44,16 @@ impl LedgerEntry<'_> {
             };
         }
         let plan = self.check_terms(terms)?;
-        self.check_hall(performance, terms)?;
+        self.check_hall_overlap(performance, terms)?;
         // All checks passed; no rejection past this point.
         let status = PerformanceStatus::Scheduled;
-        let offer = Offer { terms: terms.clone(), status, called_off: None, coming: 0 };
-        self.save_offer(performance, &offer)?;
-        let header = Header::of(&plan, &vec![SeatStatus::Free; plan.seats.len()]);
+        let offer = PerformanceRecord { terms: terms.clone(), status, called_off: None, coming: 0 };
+        self.save_performance(performance, &offer)?;
+        let header = InventoryCounts::from_statuses(&plan, &vec![SeatStatus::Free; plan.seats.len()]);
         self.tables.headers.insert(&id_key(performance.0), record::encode(&header).as_slice())?;
         // Advance the sequence number, as for any other change.
-        self.inventory_mut(performance)?.touch();
-        self.report(Report::Opened(performance))?;
+        self.inventory_mut(performance)?.mark_changed();
+        self.enqueue_webhook_event(SellerEvent::Opened(performance))?;
         Ok(Outcome::Done)
     }
 
@@ -61,8 +62,8 @@ impl LedgerEntry<'_> {
         performance: PerformanceId,
         terms: &Terms,
         keeps_kinds: bool,
-    ) -> Decided {
-        let offer = self.scheduled(performance)?.offer.clone();
+    ) -> CommandResult {
+        let offer = self.scheduled_inventory(performance)?.offer.clone();
         if offer.terms == *terms {
             return Ok(Outcome::Done);
         }
@@ -71,25 +72,26 @@ impl LedgerEntry<'_> {
         // Check for overlaps only if the hall or start changes. Performances that overlapped before this
         // check existed can still change their prices.
         if (terms.hall, terms.starts_at_ms) != (offer.terms.hall, offer.terms.starts_at_ms) {
-            self.check_hall(performance, terms)?;
+            self.check_hall_overlap(performance, terms)?;
         }
         let (hall, version) = (terms.hall, terms.layout_version);
         let replan = (hall, version) != (offer.terms.hall, offer.terms.layout_version);
-        let mut renumbered = check_kinds("concessions", &offer.terms.concessions, &terms.concessions).err();
+        let mut renumbered =
+            check_append_only("concessions", &offer.terms.concessions, &terms.concessions).err();
         let mut plan = None;
         if replan {
-            let before = self.layout(offer.terms.hall, offer.terms.layout_version)?;
-            let after = self.layout(hall, version)?;
-            check_in_use(self.inventory(performance)?, &before, &after)?;
-            let categories = check_kinds("price categories", &before.categories, &after.categories);
+            let before = self.load_layout(offer.terms.hall, offer.terms.layout_version)?;
+            let after = self.load_layout(hall, version)?;
+            check_taken_seats_kept(self.inventory(performance)?, &before, &after)?;
+            let categories = check_append_only("price categories", &before.categories, &after.categories);
             renumbered = renumbered.or(categories.err());
-            plan = self.memory.plan(&self.tables, hall, version)?;
+            plan = self.memory.compiled_layout(&self.tables, hall, version)?;
         }
         // Check holds last, because that scans all open holds.
         if let Some(refusal) = renumbered.filter(|_refusal| keeps_kinds)
             && (self.has_orders(performance)?
                 || self.is_allotted(performance)?
-                || !self.holds_of(performance)?.is_empty())
+                || !self.performance_holds(performance)?.is_empty())
         {
             return Err(refusal.into());
         }
@@ -98,21 +100,22 @@ impl LedgerEntry<'_> {
         }
         // All checks passed; no rejection past this point.
         if terms.starts_at_ms != offer.terms.starts_at_ms {
-            self.move_reservations(performance, terms.starts_at_ms)?;
+            self.reschedule_reservations(performance, terms.starts_at_ms)?;
         }
-        let coming = if terms.moved() == offer.terms.moved() { offer.coming } else { 0 };
-        let offer = Offer { terms: terms.clone(), coming, ..offer };
-        self.save_offer(performance, &offer)?;
+        let coming =
+            if terms.last_rescheduling() == offer.terms.last_rescheduling() { offer.coming } else { 0 };
+        let offer = PerformanceRecord { terms: terms.clone(), coming, ..offer };
+        self.save_performance(performance, &offer)?;
         let inventory = self.inventory_mut(performance)?;
         if let Some(plan) = plan {
-            inventory.set_plan(plan);
+            inventory.set_layout(plan);
         }
-        inventory.set_offer(offer);
-        self.report(Report::Amended(performance))?;
+        inventory.set_performance(offer);
+        self.enqueue_webhook_event(SellerEvent::Amended(performance))?;
         Ok(Outcome::Done)
     }
 
-    pub(super) fn withdraw_performance(&mut self, performance: PerformanceId) -> Decided {
+    pub(super) fn withdraw_performance(&mut self, performance: PerformanceId) -> CommandResult {
         self.inventory(performance)?;
         if self.has_orders(performance)? {
             return Err(Refusal::HasOrders.into());
@@ -121,11 +124,11 @@ impl LedgerEntry<'_> {
             return Err(OfficeRefusal::Allotted.into());
         }
         // All checks passed; no rejection past this point.
-        for (id, hold) in self.holds_of(performance)? {
+        for (id, hold) in self.performance_holds(performance)? {
             self.remove_hold(id, &hold)?;
         }
-        self.memory.forget(performance);
-        self.tables.offices.discard_scope(performance.0)?;
+        self.memory.evict_performance(performance);
+        self.tables.offices.delete_scope(performance.0)?;
         self.tables.offers.remove(&id_key(performance.0))?;
         self.tables.headers.remove(&id_key(performance.0))?;
         // Remove the sales totals only if they exist. During a migration, every removal is sent to the
@@ -138,48 +141,57 @@ impl LedgerEntry<'_> {
         let first = customer_key(performance, crate::hold::CustomerKey(0));
         let last = customer_key(performance, crate::hold::CustomerKey(u128::MAX));
         self.tables.customers.remove_range(&first, &last)?;
-        for (id, _kill) in self.kills_of(performance)? {
+        for (id, _kill) in self.performance_kills(performance)? {
             self.tables.kills.remove(&id_key(id))?;
         }
         self.changes.push(Change::Performance(performance));
         Ok(Outcome::Done)
     }
 
-    pub(super) fn cancel_performance(&mut self, performance: PerformanceId, reason: &str) -> Decided {
+    pub(super) fn cancel_performance(&mut self, performance: PerformanceId, reason: &str) -> CommandResult {
         let mut offer = self.inventory(performance)?.offer.clone();
         match offer.status {
             PerformanceStatus::Cancelled => return Ok(Outcome::Done),
             PerformanceStatus::Scheduled => {}
         }
         // All checks passed; no rejection past this point.
-        for (id, hold) in self.holds_of(performance)? {
-            self.let_go(id, &hold)?;
+        for (id, hold) in self.performance_holds(performance)? {
+            self.free_hold(id, &hold)?;
         }
-        let task = self.has_orders(performance)?.then(|| self.add_task(Task::CancelOrders { performance }));
+        let task =
+            self.has_orders(performance)?.then(|| self.add_task(OutboxTask::CancelOrders { performance }));
         offer.status = PerformanceStatus::Cancelled;
-        offer.called_off =
-            Some(CalledOff { reason: reason.to_owned(), through: OrderId(0), task: task.transpose()? });
-        self.save_offer(performance, &offer)?;
-        self.inventory_mut(performance)?.set_offer(offer);
-        self.report(Report::CalledOff(performance))?;
+        offer.called_off = Some(CancellationProgress {
+            reason: reason.to_owned(),
+            through: OrderId(0),
+            task: task.transpose()?,
+        });
+        self.save_performance(performance, &offer)?;
+        self.inventory_mut(performance)?.set_performance(offer);
+        self.enqueue_webhook_event(SellerEvent::CalledOff(performance))?;
         Ok(Outcome::Done)
     }
 
-    pub(super) fn kill(&mut self, performance: PerformanceId, seats: &[SeatIndex], reason: &str) -> Decided {
-        let seats = free_seats(self.scheduled(performance)?, seats)?;
+    pub(super) fn kill_seats(
+        &mut self,
+        performance: PerformanceId,
+        seats: &[SeatIndex],
+        reason: &str,
+    ) -> CommandResult {
+        let seats = require_free_seats(self.scheduled_inventory(performance)?, seats)?;
         // All checks passed; no rejection past this point.
         let id = self.next_id(performance);
-        let places = seats.iter().map(|seat| Place::Seat(*seat));
-        self.inventory_mut(performance)?.pass(places, FREE, killed(id))?;
-        let kill = Kill { performance, reason: reason.to_owned(), at_ms: self.at.now_ms, seats };
+        let places = seats.iter().map(|seat| SeatOrArea::Seat(*seat));
+        self.inventory_mut(performance)?.transition_seats(places, FREE_SEAT, killed_by(id))?;
+        let kill = KillRecord { performance, reason: reason.to_owned(), at_ms: self.at.now_ms, seats };
         self.save_kill(id, &kill)?;
         Ok(Outcome::Done)
     }
 
     /// Puts killed seats back on sale. Seats that are already free are skipped.
-    pub(super) fn revive(&mut self, performance: PerformanceId, seats: &[SeatIndex]) -> Decided {
-        let inventory = self.scheduled(performance)?;
-        let (mut taken, mut by_kill) = (Vec::new(), BTreeMap::<Owner, Vec<SeatIndex>>::new());
+    pub(super) fn revive_seats(&mut self, performance: PerformanceId, seats: &[SeatIndex]) -> CommandResult {
+        let inventory = self.scheduled_inventory(performance)?;
+        let (mut taken, mut by_kill) = (Vec::new(), BTreeMap::<SeatOwner, Vec<SeatIndex>>::new());
         for seat in distinct_seats(inventory, seats)? {
             match (inventory.status(seat), inventory.owner(seat)) {
                 (Some(SeatStatus::Killed), Some(kill)) => by_kill.entry(kill).or_default().push(seat),
@@ -195,27 +207,30 @@ impl LedgerEntry<'_> {
         }
         // All checks passed; no rejection past this point.
         for (id, revived) in by_kill {
-            let mut kill: Kill = tables::record_of(&*self.tables.kills, id)?.ok_or_else(|| {
-                Broken::contradiction(format!("seats of {performance} are killed by nobody"))
+            let mut kill: KillRecord = tables::read_record(&*self.tables.kills, id)?.ok_or_else(|| {
+                FatalError::contradiction(format!("seats of {performance} are killed by nobody"))
             })?;
             // `revived` is sorted. Binary search avoids quadratic time when a whole hall is revived.
             kill.seats.retain(|seat| revived.binary_search(seat).is_err());
             self.save_kill(id, &kill)?;
-            let places = revived.iter().map(|seat| Place::Seat(*seat));
-            self.inventory_mut(performance)?.pass(places, killed(id), FREE)?;
+            let places = revived.iter().map(|seat| SeatOrArea::Seat(*seat));
+            self.inventory_mut(performance)?.transition_seats(places, killed_by(id), FREE_SEAT)?;
         }
         Ok(Outcome::Done)
     }
 
     /// Stores a kill, or deletes it if it has no seats left.
-    pub(super) fn save_kill(&mut self, id: u128, kill: &Kill) -> Result<(), Broken> {
+    pub(super) fn save_kill(&mut self, id: u128, kill: &KillRecord) -> Result<(), FatalError> {
         match kill.seats.is_empty() {
             true => self.tables.kills.remove(&id_key(id)),
             false => self.tables.kills.insert(&id_key(id), record::encode(kill).as_slice()),
         }
     }
 
-    pub(super) fn scheduled(&mut self, performance: PerformanceId) -> Result<&Inventory, Stop> {
+    pub(super) fn scheduled_inventory(
+        &mut self,
+        performance: PerformanceId,
+    ) -> Result<&Inventory, ApplyError> {
         let inventory = self.inventory(performance)?;
         match inventory.offer.status {
             PerformanceStatus::Scheduled => Ok(inventory),
@@ -223,35 +238,35 @@ impl LedgerEntry<'_> {
         }
     }
 
-    pub(super) fn layout(&self, hall: HallId, version: u32) -> Result<Layout, Stop> {
-        let layout = tables::layout_of(&*self.tables.layouts, hall, version)?;
+    pub(super) fn load_layout(&self, hall: HallId, version: u32) -> Result<Layout, ApplyError> {
+        let layout = tables::read_layout(&*self.tables.layouts, hall, version)?;
         layout.ok_or_else(|| Refusal::UnknownLayout.into())
     }
 
     /// Validates the terms against their layout and returns the compiled plan.
-    fn check_terms(&mut self, terms: &Terms) -> Result<Arc<Plan>, Stop> {
-        let plan = self.memory.plan(&self.tables, terms.hall, terms.layout_version)?;
+    fn check_terms(&mut self, terms: &Terms) -> Result<Arc<CompiledLayout>, ApplyError> {
+        let plan = self.memory.compiled_layout(&self.tables, terms.hall, terms.layout_version)?;
         let plan = plan.ok_or(Refusal::UnknownLayout)?;
         terms.check(plan.categories)?;
         Ok(plan)
     }
 
     /// Rejects a performance that overlaps another in the same hall, since each seat would be sold twice.
-    fn check_hall(&mut self, performance: PerformanceId, terms: &Terms) -> Result<(), Stop> {
+    fn check_hall_overlap(&mut self, performance: PerformanceId, terms: &Terms) -> Result<(), ApplyError> {
         let Some(occupancy) = terms.occupancy.filter(|occupancy| !occupancy.is_shared) else { return Ok(()) };
-        let halls = self.memory.halls(&self.tables)?;
-        let other = halls.other(Some(performance), terms.hall, terms.starts_at_ms, occupancy.until_ms);
+        let halls = self.memory.hall_schedule(&self.tables)?;
+        let other = halls.find_overlap(Some(performance), terms.hall, terms.starts_at_ms, occupancy.until_ms);
         other.map_or(Ok(()), |by| Err(Refusal::HallTaken { by }.into()))
     }
 
-    pub(super) fn has_orders(&self, performance: PerformanceId) -> Result<bool, Broken> {
+    pub(super) fn has_orders(&self, performance: PerformanceId) -> Result<bool, FatalError> {
         let (first, last) = (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
         let first_order = self.tables.performance_orders.range::<&PairKey>(&first..=&last)?.next();
         Ok(first_order.transpose()?.is_some())
     }
 
     /// Returns all open holds of a performance. Scans every open hold, so use it only for rare operations.
-    fn holds_of(&self, performance: PerformanceId) -> Result<Vec<(HoldId, Hold)>, Broken> {
+    fn performance_holds(&self, performance: PerformanceId) -> Result<Vec<(HoldId, Hold)>, FatalError> {
         let rows = all_records::<Hold>(&*self.tables.holds)?.into_iter();
         Ok(rows
             .filter(|(_id, hold)| hold.performance == performance)
@@ -259,15 +274,18 @@ impl LedgerEntry<'_> {
             .collect())
     }
 
-    fn kills_of(&self, performance: PerformanceId) -> Result<Vec<(Owner, Kill)>, Broken> {
-        let rows = all_records::<Kill>(&*self.tables.kills)?.into_iter();
+    fn performance_kills(
+        &self,
+        performance: PerformanceId,
+    ) -> Result<Vec<(SeatOwner, KillRecord)>, FatalError> {
+        let rows = all_records::<KillRecord>(&*self.tables.kills)?.into_iter();
         Ok(rows.filter(|(_id, kill)| kill.performance == performance).collect())
     }
 }
 
 fn all_records<T: serde::de::DeserializeOwned>(
     table: &impl ReadableTable<&'static tables::IdKey, &'static [u8]>,
-) -> Result<Vec<(u128, T)>, Broken> {
+) -> Result<Vec<(u128, T)>, FatalError> {
     let rows = table.iter()?.map(|row| {
         let (id, bytes) = row?;
         Ok((u128::from_be_bytes(*id.value()), record::decode(bytes.value())?))
@@ -275,12 +293,15 @@ fn all_records<T: serde::de::DeserializeOwned>(
     rows.collect()
 }
 
-pub(super) const fn killed(kill: u128) -> (SeatStatus, Owner) {
+pub(super) const fn killed_by(kill: u128) -> (SeatStatus, SeatOwner) {
     (SeatStatus::Killed, kill)
 }
 
 /// Returns the seats sorted, or rejects them unless all are free.
-pub(super) fn free_seats(inventory: &Inventory, seats: &[SeatIndex]) -> Result<Vec<SeatIndex>, Refusal> {
+pub(super) fn require_free_seats(
+    inventory: &Inventory,
+    seats: &[SeatIndex],
+) -> Result<Vec<SeatIndex>, Refusal> {
     let seats = distinct_seats(inventory, seats)?;
     let taken: Vec<_> = seats.iter().copied().filter(|seat| !inventory.is_free(*seat)).collect();
     if taken.is_empty() { Ok(seats) } else { Err(Refusal::SeatsTaken { seats: taken }) }
@@ -301,11 +322,11 @@ fn distinct_seats(inventory: &Inventory, seats: &[SeatIndex]) -> Result<Vec<Seat
 
 /// Rejects a new layout that would remove or change a taken seat or an occupied area. A seat is unchanged if
 /// its index, section name, row label and seat label all match.
-fn check_in_use(inventory: &Inventory, before: &Layout, after: &Layout) -> Result<(), Refusal> {
+fn check_taken_seats_kept(inventory: &Inventory, before: &Layout, after: &Layout) -> Result<(), Refusal> {
     let (names_before, names_after) = (seat_names(before), seat_names(after));
     let name_of = |names: &[_], seat: SeatIndex| names.get(seat as usize).copied();
     let lost: Vec<SeatIndex> = inventory
-        .taken()
+        .taken_seats()
         .map(|(seat, _status, _owner)| seat)
         .filter(|seat| name_of(&names_before, *seat) != name_of(&names_after, *seat))
         .collect();
@@ -327,7 +348,7 @@ fn check_in_use(inventory: &Inventory, before: &Layout, after: &Layout) -> Resul
 
 /// Rejects any change to a category or concession list other than appending, because sold tickets refer to
 /// entries by index.
-fn check_kinds(what: &str, before: &[String], after: &[String]) -> Result<(), Refusal> {
+fn check_append_only(what: &str, before: &[String], after: &[String]) -> Result<(), Refusal> {
     if after.starts_with(before) {
         return Ok(());
     }

@@ -19,15 +19,16 @@
 
 use redb::ReadableTable;
 
-use super::effects::{FREE, booked, places_of};
-use super::{Decided, LedgerEntry};
-use crate::broken::Broken;
-use crate::change::{Notice, Task, TicketNotice};
-use crate::command::{CancelGround, Outcome, PricedPlace};
+use super::state_updates::{FREE_SEAT, booked_by, without_prices};
+use super::{CommandResult, LedgerEntry};
+use crate::change::{OrderNotice, OutboxTask, TicketNotice};
+use crate::command::{CancellingParty, Outcome, PricedSeat};
+use crate::error::FatalError;
 use crate::ids::{AccountId, OrderId, PerformanceId, TicketId};
-use crate::money::{Account, Money};
+use crate::money::{Money, PostingAccount};
 use crate::order::{
-    Deed, Order, OrderStatus, PaymentStatus, Posting, Refund, RefundId, RefundStatus, Remark, TicketStatus,
+    AuditRemark, Order, OrderAction, OrderStatus, PaymentStatus, Posting, Refund, RefundId, RefundStatus,
+    TicketStatus,
 };
 use crate::refusal::Refusal;
 use crate::tables::{PairKey, order_key, split_pair};
@@ -37,7 +38,7 @@ use crate::{record, tables};
 const REFUNDS_MAX: usize = 1_000;
 
 /// Reason and actor of a refund or cancellation.
-pub(super) struct Why<'r> {
+pub(super) struct RefundReason<'r> {
     /// Free-text reason.
     pub(super) reason: &'r str,
     /// The acting account, if it was a user other than the buyer.
@@ -51,52 +52,56 @@ impl LedgerEntry<'_> {
         &mut self,
         id: OrderId,
         tickets: &[TicketId],
-        ground: CancelGround,
-        why: &Why<'_>,
+        ground: CancellingParty,
+        why: &RefundReason<'_>,
         is_kept: bool,
-    ) -> Decided {
-        let mut order = self.order(id)?;
+    ) -> CommandResult {
+        let mut order = self.load_order(id)?;
         if order.status != OrderStatus::Booked {
             return Err(Refusal::NotBooked.into());
         }
-        let chosen = chosen_tickets(&order, tickets)?;
+        let chosen = resolve_ticket_indices(&order, tickets)?;
         let now_ms = self.at.now_ms;
         let ground = match ground {
-            CancelGround::Seller => CancelGround::Seller,
-            CancelGround::Buyer => {
+            CancellingParty::Seller => CancellingParty::Seller,
+            CancellingParty::Buyer => {
                 let terms = &self.inventory(order.performance)?.offer.terms;
-                let whole_until_ms = terms.whole_until_ms(order.placed_at_ms);
+                let whole_until_ms = terms.full_refund_deadline_ms(order.placed_at_ms);
                 let until_ms = order.cancel_until_ms.max(terms.cancel_until_ms(order.refund_policy));
                 let until_ms = until_ms.max(whole_until_ms);
                 if now_ms >= until_ms {
                     return Err(Refusal::TooLateToCancel { until_ms }.into());
                 }
-                self.check_unused(&order, &chosen)?;
+                self.check_tickets_unused(&order, &chosen)?;
                 // The seller rescheduled the performance, so refund in full.
-                if now_ms < whole_until_ms { CancelGround::Seller } else { CancelGround::Buyer }
+                if now_ms < whole_until_ms { CancellingParty::Seller } else { CancellingParty::Buyer }
             }
         };
         // All checks passed; no rejection past this point.
-        let (refund, amount) = self.cancel(&mut order, &chosen, ground, why)?;
+        let (refund, amount) = self.cancel_and_refund(&mut order, &chosen, ground, why)?;
         if is_kept && refund.is_none() {
             // The cast is safe: an order has at most 200 tickets.
-            self.remark(&mut order, Deed::Cancelled { tickets: chosen.len() as u16 }, why);
+            self.add_remark(&mut order, OrderAction::Cancelled { tickets: chosen.len() as u16 }, why);
         }
-        self.notify(&order, Notice::Cancelled { refund })?;
+        self.notify_buyer(&order, OrderNotice::Cancelled { refund })?;
         self.save_order(&mut order)?;
         Ok(Outcome::Refunding { refund, amount: Money { amount, currency: order.currency } })
     }
 
-    pub(super) fn announce(&mut self, performance: PerformanceId, from_ms: u64) -> Decided {
+    pub(super) fn announce_rescheduling(
+        &mut self,
+        performance: PerformanceId,
+        from_ms: u64,
+    ) -> CommandResult {
         self.inventory(performance)?;
         // All checks passed; no rejection past this point.
         if self.has_orders(performance)? {
-            self.add_task(Task::Announce { performance, from_ms, index: self.at.index })?;
+            self.add_task(OutboxTask::Announce { performance, from_ms, index: self.at.index })?;
         }
         Ok(Outcome::Done)
     }
 
-    pub(super) fn cancel_orders(&mut self, performance: PerformanceId, limit: u32) -> Decided {
+    pub(super) fn cancel_orders(&mut self, performance: PerformanceId, limit: u32) -> CommandResult {
         let mut offer = self.inventory(performance)?.offer.clone();
         let Some(mut called_off) = offer.called_off.take() else {
             return Err(Refusal::Invalid("the performance was not cancelled".to_owned()).into());
@@ -105,17 +110,18 @@ impl LedgerEntry<'_> {
         let after = order_key(performance, OrderId(called_off.through.0.saturating_add(1)));
         let end = order_key(performance, OrderId(u128::MAX));
         let rows = self.tables.performance_orders.range::<&PairKey>(&after..=&end)?.take(limit as usize);
-        let ids: Result<Vec<OrderId>, Broken> =
+        let ids: Result<Vec<OrderId>, FatalError> =
             rows.map(|row| Ok(OrderId(split_pair(row?.0.value()).1))).collect();
         let ids = ids?;
         for id in &ids {
-            let mut order = tables::order_of(&*self.tables.orders, *id)?
-                .ok_or_else(|| Broken::contradiction(format!("{performance} has no order {id}")))?;
+            let mut order = tables::read_order(&*self.tables.orders, *id)?
+                .ok_or_else(|| FatalError::contradiction(format!("{performance} has no order {id}")))?;
             let chosen: Vec<usize> = order.valid_tickets().map(|(index, _ticket)| index).collect();
             if !chosen.is_empty() {
-                let why = Why { reason: &called_off.reason, by: None };
-                let (refund, _amount) = self.cancel(&mut order, &chosen, CancelGround::Seller, &why)?;
-                self.notify(&order, Notice::Cancelled { refund })?;
+                let why = RefundReason { reason: &called_off.reason, by: None };
+                let (refund, _amount) =
+                    self.cancel_and_refund(&mut order, &chosen, CancellingParty::Seller, &why)?;
+                self.notify_buyer(&order, OrderNotice::Cancelled { refund })?;
                 self.save_order(&mut order)?;
             }
         }
@@ -126,12 +132,17 @@ impl LedgerEntry<'_> {
         }
         offer.called_off = Some(called_off);
         self.tables.offers.insert(&tables::id_key(performance.0), record::encode(&offer).as_slice())?;
-        self.inventory_mut(performance)?.set_offer(offer);
+        self.inventory_mut(performance)?.set_performance(offer);
         Ok(Outcome::Treated { count })
     }
 
-    pub(super) fn refund_order(&mut self, id: OrderId, amount: Option<i64>, why: &Why<'_>) -> Decided {
-        let mut order = self.order(id)?;
+    pub(super) fn refund_order(
+        &mut self,
+        id: OrderId,
+        amount: Option<i64>,
+        why: &RefundReason<'_>,
+    ) -> CommandResult {
+        let mut order = self.load_order(id)?;
         if !matches!(order.payment, PaymentStatus::Captured { .. }) {
             return Err(Refusal::NotBooked.into());
         }
@@ -147,10 +158,10 @@ impl LedgerEntry<'_> {
             return Err(Refusal::Invalid(format!("an order has at most {REFUNDS_MAX} refunds")).into());
         }
         // All checks passed; no rejection past this point.
-        self.post(&mut order, &[(Account::Goodwill, amount), (Account::Owed, -amount)]);
+        self.add_posting(&mut order, &[(PostingAccount::Goodwill, amount), (PostingAccount::Owed, -amount)]);
         let refund = self.request_refund(&mut order, amount, why)?;
         if let Some(refund) = refund {
-            self.notify(&order, Notice::Refunded { refund })?;
+            self.notify_buyer(&order, OrderNotice::Refunded { refund })?;
         }
         self.save_order(&mut order)?;
         Ok(Outcome::Refunding { refund, amount: Money { amount, currency: order.currency } })
@@ -161,17 +172,23 @@ impl LedgerEntry<'_> {
         id: OrderId,
         refund: RefundId,
         result: &Result<(), String>,
-    ) -> Decided {
-        let mut order = self.order(id)?;
+    ) -> CommandResult {
+        let mut order = self.load_order(id)?;
         let known = order.refunds.get_mut(usize::from(refund.0)).ok_or(Refusal::UnknownRefund)?;
         // All checks passed; no rejection past this point.
         let amount = known.amount;
         let lines = match (&known.status, result) {
-            (RefundStatus::Requested, Ok(())) => [(Account::Gateway, -amount), (Account::Owed, amount)],
-            (RefundStatus::Requested, Err(_)) => [(Account::Goodwill, -amount), (Account::Owed, amount)],
-            (RefundStatus::Settled, Err(_)) => [(Account::Gateway, amount), (Account::Goodwill, -amount)],
+            (RefundStatus::Requested, Ok(())) => {
+                [(PostingAccount::Gateway, -amount), (PostingAccount::Owed, amount)]
+            }
+            (RefundStatus::Requested, Err(_)) => {
+                [(PostingAccount::Goodwill, -amount), (PostingAccount::Owed, amount)]
+            }
+            (RefundStatus::Settled, Err(_)) => {
+                [(PostingAccount::Gateway, amount), (PostingAccount::Goodwill, -amount)]
+            }
             (RefundStatus::Failed { .. }, Ok(())) => {
-                [(Account::Gateway, -amount), (Account::Goodwill, amount)]
+                [(PostingAccount::Gateway, -amount), (PostingAccount::Goodwill, amount)]
             }
             (RefundStatus::Settled, Ok(()))
             | (RefundStatus::Failed { .. }, Err(_))
@@ -183,22 +200,22 @@ impl LedgerEntry<'_> {
         };
         let task = known.task.take();
         self.remove_task(task)?;
-        self.post(&mut order, &lines);
+        self.add_posting(&mut order, &lines);
         self.save_order(&mut order)?;
         Ok(Outcome::Done)
     }
 
     /// Cancels `tickets`, which must be valid, and requests the refund. Returns the refund's id and amount.
     /// The caller must save the order.
-    pub(super) fn cancel(
+    pub(super) fn cancel_and_refund(
         &mut self,
         order: &mut Order,
         tickets: &[usize],
-        ground: CancelGround,
-        why: &Why<'_>,
-    ) -> Result<(Option<RefundId>, i64), Broken> {
-        let mut places: Vec<PricedPlace> = Vec::with_capacity(tickets.len());
-        self.uncount_coming(order, tickets)?;
+        ground: CancellingParty,
+        why: &RefundReason<'_>,
+    ) -> Result<(Option<RefundId>, i64), FatalError> {
+        let mut places: Vec<PricedSeat> = Vec::with_capacity(tickets.len());
+        self.subtract_confirmations(order, tickets)?;
         for index in tickets {
             order.tickets[*index].status = TicketStatus::Cancelled;
             places.push(order.tickets[*index].place);
@@ -206,24 +223,30 @@ impl LedgerEntry<'_> {
                 self.notify_holder(order.id, *index, TicketNotice::Cancelled)?;
             }
         }
-        self.inventory_mut(order.performance)?.pass(places_of(&places), booked(order.id), FREE)?;
-        self.take_live_tickets(order.performance, &order.customers, tickets.len())?;
+        self.inventory_mut(order.performance)?.transition_seats(
+            without_prices(&places),
+            booked_by(order.id),
+            FREE_SEAT,
+        )?;
+        self.subtract_live_tickets(order.performance, &order.customers, tickets.len())?;
         if order.valid_tickets().next().is_none() {
             order.status = OrderStatus::Cancelled;
         }
         let price: i64 = places.iter().map(|place| place.price).sum();
         let due = match ground {
-            CancelGround::Seller => price,
-            CancelGround::Buyer => places.iter().map(|place| order.refund_policy.share_of(place.price)).sum(),
+            CancellingParty::Seller => price,
+            CancellingParty::Buyer => {
+                places.iter().map(|place| order.refund_policy.refunded_amount(place.price)).sum()
+            }
         };
         let back = due.min(order.refundable()).max(0);
-        self.post(
+        self.add_posting(
             order,
             &[
-                (Account::Sales, price),
-                (Account::Fees, due - price),
-                (Account::Goodwill, back - due),
-                (Account::Owed, -back),
+                (PostingAccount::Sales, price),
+                (PostingAccount::Fees, due - price),
+                (PostingAccount::Goodwill, back - due),
+                (PostingAccount::Owed, -back),
             ],
         );
         Ok((self.request_refund(order, back, why)?, back))
@@ -235,14 +258,14 @@ impl LedgerEntry<'_> {
         &mut self,
         order: &mut Order,
         amount: i64,
-        why: &Why<'_>,
-    ) -> Result<Option<RefundId>, Broken> {
+        why: &RefundReason<'_>,
+    ) -> Result<Option<RefundId>, FatalError> {
         if amount == 0 {
             return Ok(None);
         }
         // The cast is safe: an order has about `REFUNDS_MAX` refunds at most, plus one per ticket.
         let id = RefundId(order.refunds.len() as u16);
-        let task = Task::Refund {
+        let task = OutboxTask::Refund {
             order: order.id,
             refund: id,
             amount: Money { amount, currency: order.currency },
@@ -262,7 +285,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Appends a posting, omitting lines of zero.
-    pub(super) fn post(&self, order: &mut Order, lines: &[(Account, i64)]) {
+    pub(super) fn add_posting(&self, order: &mut Order, lines: &[(PostingAccount, i64)]) {
         debug_assert_eq!(lines.iter().map(|line| line.1).sum::<i64>(), 0);
         let lines: Vec<_> = lines.iter().copied().filter(|line| line.1 != 0).collect();
         if !lines.is_empty() {
@@ -271,14 +294,14 @@ impl LedgerEntry<'_> {
     }
 
     /// Appends an audit remark. The caller must save the order.
-    pub(super) fn remark(&self, order: &mut Order, deed: Deed, why: &Why<'_>) {
-        let remark = Remark { deed, reason: why.reason.to_owned(), by: why.by };
+    pub(super) fn add_remark(&self, order: &mut Order, deed: OrderAction, why: &RefundReason<'_>) {
+        let remark = AuditRemark { deed, reason: why.reason.to_owned(), by: why.by };
         order.postings.push(Posting { at_ms: self.at.now_ms, lines: Vec::new(), remark: Some(remark) });
     }
 }
 
 /// Returns the sorted indices of the tickets to cancel. An empty list selects all valid tickets.
-pub(super) fn chosen_tickets(order: &Order, tickets: &[TicketId]) -> Result<Vec<usize>, Refusal> {
+pub(super) fn resolve_ticket_indices(order: &Order, tickets: &[TicketId]) -> Result<Vec<usize>, Refusal> {
     if tickets.is_empty() {
         return Ok(order.valid_tickets().map(|(index, _ticket)| index).collect());
     }

@@ -11,28 +11,30 @@
 //! - `offices`: till receipts, attendance counts and allotments.
 //!
 //! It is read-only and runs on any snapshot, including one from a node that is selling. Violations are
-//! reported as readable text. A [`Patrol`] runs a subset of the checks incrementally.
+//! reported as readable text. A [`IncrementalCheck`] runs a subset of the checks incrementally.
 
-mod chain;
+mod hash_chain;
+mod incremental;
+mod migrations;
 mod money;
 mod offices;
-mod patrol;
-mod places;
-mod sold;
-mod transit;
+mod sales_totals;
+mod seat_ownership;
 
 use std::collections::BTreeMap;
 
-pub use patrol::Patrol;
+pub use incremental::IncrementalCheck;
 use redb::ReadTransaction;
 
-use crate::broken::Broken;
+#[doc(hidden)]
+pub use crate::compat::audit::*;
+use crate::error::FatalError;
 use crate::journal::ChainLink;
 use crate::record;
-use crate::tables::Names;
+use crate::tables::TableNames;
 
 /// Maximum number of violations described in a report. Further violations are only counted.
-pub const VIOLATIONS_TOLD_MAX: usize = 1_000;
+pub const MAX_REPORTED_VIOLATIONS: usize = 1_000;
 
 /// The result of an audit.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -55,7 +57,7 @@ pub struct Report {
     pub sold_here: BTreeMap<u32, u64>,
     /// The last link of the hash chain.
     pub head: Option<ChainLink>,
-    /// Descriptions of the first [`VIOLATIONS_TOLD_MAX`] violations.
+    /// Descriptions of the first [`MAX_REPORTED_VIOLATIONS`] violations.
     pub violations: Vec<String>,
     /// Total number of violations.
     pub violations_count: u64,
@@ -80,11 +82,11 @@ pub fn audit(
     state: &ReadTransaction,
     namespace: &str,
     progress: &mut dyn FnMut(Progress),
-) -> Result<Report, Broken> {
-    let names = Names::new(namespace);
+) -> Result<Report, FatalError> {
+    let names = TableNames::new(namespace);
     let mut findings = Findings { report: Report::default(), progress };
-    chain::check(state, &names, &mut findings)?;
-    places::check(state, &names, &mut findings)?;
+    hash_chain::check(state, &names, &mut findings)?;
+    seat_ownership::check(state, &names, &mut findings)?;
     offices::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
     Ok(findings.report)
 }
@@ -92,7 +94,7 @@ pub fn audit(
 /// Describes each venue that more than one group sells. The reports must be from the same point in time: a
 /// migration that completes between two of them causes a false positive.
 #[must_use]
-pub fn contested(reports: &[(String, &Report)]) -> Vec<String> {
+pub fn find_ownership_conflicts(reports: &[(String, &Report)]) -> Vec<String> {
     let mut sellers: BTreeMap<u32, Vec<String>> = BTreeMap::new();
     for (name, report) in reports {
         for (venue, epoch) in &report.sold_here {
@@ -108,7 +110,7 @@ pub fn contested(reports: &[(String, &Report)]) -> Vec<String> {
 impl Report {
     /// Returns whether the audit found no violations.
     #[must_use]
-    pub const fn is_whole(&self) -> bool {
+    pub const fn is_clean(&self) -> bool {
         self.violations_count == 0
     }
 }
@@ -122,33 +124,33 @@ struct Findings<'p> {
 impl Findings<'_> {
     const RECORDS_PER_PROGRESS: u64 = 4_096;
 
-    fn violated(&mut self, what: impl FnOnce() -> String) {
+    fn add_violation(&mut self, what: impl FnOnce() -> String) {
         self.report.violations_count += 1;
-        if self.report.violations.len() < VIOLATIONS_TOLD_MAX {
+        if self.report.violations.len() < MAX_REPORTED_VIOLATIONS {
             self.report.violations.push(what());
         }
     }
 
     fn check(&mut self, holds: bool, what: impl FnOnce() -> String) {
         if !holds {
-            self.violated(what);
+            self.add_violation(what);
         }
     }
 
     /// Decodes a record. If it is corrupt, reports a violation and returns `None`.
-    fn decoded<T: serde::de::DeserializeOwned>(
+    fn decode_or_report<T: serde::de::DeserializeOwned>(
         &mut self,
         bytes: &[u8],
         name: impl FnOnce() -> String,
     ) -> Option<T> {
-        self.sound(record::decode(bytes), name)
+        self.ok_or_report(record::decode(bytes), name)
     }
 
-    fn sound<T>(&mut self, read: Result<T, Broken>, name: impl FnOnce() -> String) -> Option<T> {
-        read.inspect_err(|error| self.violated(|| format!("{}: {error}", name()))).ok()
+    fn ok_or_report<T>(&mut self, read: Result<T, FatalError>, name: impl FnOnce() -> String) -> Option<T> {
+        read.inspect_err(|error| self.add_violation(|| format!("{}: {error}", name()))).ok()
     }
 
-    fn step(&mut self, table: &'static str, done: u64, total: u64) {
+    fn report_progress(&mut self, table: &'static str, done: u64, total: u64) {
         if done.is_multiple_of(Self::RECORDS_PER_PROGRESS) || done == total {
             (self.progress)(Progress { table, done, total });
         }

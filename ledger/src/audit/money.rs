@@ -1,10 +1,10 @@
 //! Verifies that each order's postings match its payment, tickets and refunds.
 
-use crate::money::Account;
+use crate::money::PostingAccount;
 use crate::order::{Order, OrderStatus, PaymentStatus, Refund, RefundStatus, TicketStatus};
 
 /// Describes each inconsistency in an order's balances and statuses.
-pub(super) fn faults(order: &Order) -> Vec<String> {
+pub(super) fn find_violations(order: &Order) -> Vec<String> {
     let mut faults = Vec::new();
     let mut check = |holds: bool, what: &str| {
         if !holds {
@@ -19,8 +19,8 @@ pub(super) fn faults(order: &Order) -> Vec<String> {
     check(tickets_total == order.total, "its tickets do not sum to its total");
 
     let captured = match order.payment {
-        PaymentStatus::Captured { .. } => order.capture().map_or(0, |posting| {
-            posting.lines.iter().filter(|line| line.0 == Account::Gateway).map(|line| line.1).sum()
+        PaymentStatus::Captured { .. } => order.capture_posting().map_or(0, |posting| {
+            posting.lines.iter().filter(|line| line.0 == PostingAccount::Gateway).map(|line| line.1).sum()
         }),
         PaymentStatus::Free
         | PaymentStatus::Pending
@@ -30,19 +30,19 @@ pub(super) fn faults(order: &Order) -> Vec<String> {
     let refunds = |status: fn(&RefundStatus) -> bool| -> i64 {
         order.refunds.iter().filter(|refund| status(&refund.status)).map(|refund| refund.amount).sum()
     };
-    let settled = refunds(RefundStatus::is_paid_back);
+    let settled = refunds(RefundStatus::is_refunded);
     let requested = refunds(|status| *status == RefundStatus::Requested);
     let valid: i64 = order.valid_tickets().map(|(_index, ticket)| ticket.place.price).sum();
     check(
-        order.balance(Account::Gateway) == captured - settled,
+        order.balance(PostingAccount::Gateway) == captured - settled,
         "the gateway's balance is not captured less settled",
     );
     check(
-        order.balance(Account::Owed) == -requested,
+        order.balance(PostingAccount::Owed) == -requested,
         "what is owed is not what was requested and not settled",
     );
-    check(order.balance(Account::Sales) == -valid, "the sales are not the price of its live tickets");
-    check(order.balance(Account::Fees) <= 0, "its fees are negative");
+    check(order.balance(PostingAccount::Sales) == -valid, "the sales are not the price of its live tickets");
+    check(order.balance(PostingAccount::Fees) <= 0, "its fees are negative");
     // A refund or dispute at the gateway can race with a refund requested here, which the gateway then
     // rejects. In that case, leave pending refunds out of the check that refunds do not exceed the payment.
     let is_there = |refund: &Refund| matches!(refund.status, RefundStatus::AtGateway { .. });
@@ -56,7 +56,7 @@ pub(super) fn faults(order: &Order) -> Vec<String> {
     match order.status {
         OrderStatus::AwaitingPayment | OrderStatus::Lapsed | OrderStatus::Declined => {
             check(all(TicketStatus::Pending), "it is not paid, but a ticket is not pending");
-            check(order.capture().is_none(), "it is not paid, but money moved");
+            check(order.capture_posting().is_none(), "it is not paid, but money moved");
         }
         OrderStatus::Booked => {
             check(is_paid, "it is booked but not paid");

@@ -15,26 +15,28 @@
 //! rules protect it then: for example, a hold can be ordered only once and a payment settled only once.
 //!
 //! For each entry, call [`begin`](Journal::begin). For each command, call [`find`](Journal::find) and, if the
-//! key is new, [`record`](Journal::record) or [`note`](Journal::note). Then call [`finish`](Journal::finish).
+//! key is new, [`record`](Journal::record) or [`record_unkeyed`](Journal::record_unkeyed). Then call [`finish`](Journal::finish).
 
 pub(crate) mod chunk;
-mod keys;
+mod key_index;
 
-use chunk::{CHUNK_LEN_MAX, Row, Seal};
-use keys::{Keys, Location};
+use chunk::{CHUNK_LEN_MAX, EntrySeal, JournalRow};
+use key_index::{KeyIndex, RowLocation};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, TableDefinition, WriteTransaction};
 use serde::Deserialize;
 
-use crate::broken::Broken;
-use crate::command::Key;
-use crate::migration::{Blob, KeptAnswer};
-use crate::position::Position;
+use crate::command::RequestKey;
+#[doc(hidden)]
+pub use crate::compat::journal::*;
+use crate::error::FatalError;
+use crate::log_position::LogPosition;
+use crate::migration::{Blob, StoredAnswer};
 use crate::visitor::TableVisitor;
 
 /// Result of looking up an idempotency key.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Found {
+pub enum KeyLookup {
     /// The key is unknown, so the command must be applied.
     Nothing,
     /// The same request was already applied.
@@ -61,7 +63,7 @@ pub struct ChainLink {
 }
 
 /// The hash before the first entry.
-pub const GENESIS: [u8; 32] = [0; 32];
+pub const GENESIS_HASH: [u8; 32] = [0; 32];
 
 // Log index and chunk number, big-endian.
 pub(crate) type ChunkKey = [u8; 12];
@@ -69,10 +71,10 @@ pub(crate) type ChunkKey = [u8; 12];
 /// A hash-chained journal of responses. See the module documentation.
 pub struct Journal {
     table: String,
-    keys: Keys,
+    keys: KeyIndex,
     head: ChainLink,
     memo: Vec<u8>,
-    at: Position,
+    at: LogPosition,
     /// Rows of the current entry, split into chunks.
     chunks: Vec<Vec<u8>>,
 }
@@ -84,32 +86,32 @@ impl Journal {
     pub fn new(table: &str, keys_max: usize) -> Self {
         Self {
             table: table.to_owned(),
-            keys: Keys::new(keys_max),
-            head: ChainLink { index: 0, now_ms: 0, hash: GENESIS },
+            keys: KeyIndex::new(keys_max),
+            head: ChainLink { index: 0, now_ms: 0, hash: GENESIS_HASH },
             memo: Vec::new(),
-            at: Position { index: 0, now_ms: 0 },
+            at: LogPosition { index: 0, now_ms: 0 },
             chunks: Vec::new(),
         }
     }
 
     /// Sets the capacity of the key index. Call [`open`](Self::open) afterwards to rebuild the index.
-    pub(crate) fn remember(&mut self, keys_max: u64) {
-        self.keys = Keys::new(usize::try_from(keys_max).unwrap_or(usize::MAX));
+    pub(crate) fn set_key_capacity(&mut self, keys_max: u64) {
+        self.keys = KeyIndex::new(usize::try_from(keys_max).unwrap_or(usize::MAX));
     }
 
     /// Creates the table if it is missing, reads the last seal and rebuilds the key index.
     ///
     /// # Errors
     /// Fails on a storage error or if the journal's tail is corrupt.
-    pub fn open(&mut self, state: &WriteTransaction) -> Result<(), Broken> {
-        let table = state.open_table(definition(&self.table))?;
+    pub fn open(&mut self, state: &WriteTransaction) -> Result<(), FatalError> {
+        let table = state.open_table(table_definition(&self.table))?;
         let Some((link, seal)) = last_seal(&table, u64::MAX)? else {
-            self.keys.restart(0);
+            self.keys.reset(0);
             return Ok(());
         };
         self.head = link;
         self.memo = seal.memo;
-        let oldest = self.keys.restart(seal.rows_keyed);
+        let oldest = self.keys.reset(seal.rows_keyed);
         let mut end = seal.rows_keyed;
         for entry in table.iter()?.rev() {
             if end <= oldest {
@@ -117,14 +119,14 @@ impl Journal {
             }
             let (key, bytes) = entry?;
             let (index, chunk) = split_key(key.value());
-            let (rows, _seal) = chunk::open(bytes.value())?;
+            let (rows, _seal) = chunk::decode_chunk(bytes.value())?;
             let found = keyed_rows(rows)?;
-            let first = end
-                .checked_sub(found.len() as u64)
-                .ok_or_else(|| Broken::contradiction("the journal counts fewer keyed rows than it has"))?;
+            let first = end.checked_sub(found.len() as u64).ok_or_else(|| {
+                FatalError::contradiction("the journal counts fewer keyed rows than it has")
+            })?;
             for (number, (id, offset)) in (first..end).zip(found) {
                 if number >= oldest {
-                    self.keys.restore(number, id, Location { index, chunk, offset });
+                    self.keys.restore(number, id, RowLocation { index, chunk, offset });
                 }
             }
             end = first;
@@ -137,7 +139,7 @@ impl Journal {
     /// # Errors
     /// Returns the visitor's error.
     pub fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table(definition(&self.table))
+        visitor.table(table_definition(&self.table))
     }
 
     /// Returns the caller-defined bytes stored with the last entry, or an empty slice if there is no entry
@@ -156,13 +158,13 @@ impl Journal {
     /// Begins an entry. Returns the position to use, with the time clamped so that it never decreases.
     ///
     /// # Errors
-    /// Returns [`Broken::Contradiction`] if an entry with this or a later index was already applied.
-    pub fn begin(&mut self, at: Position) -> Result<Position, Broken> {
+    /// Returns [`FatalError::Contradiction`] if an entry with this or a later index was already applied.
+    pub fn begin(&mut self, at: LogPosition) -> Result<LogPosition, FatalError> {
         if at.index <= self.head.index {
             let last = self.head.index;
-            return Err(Broken::contradiction(format!("entry {} comes after entry {last}", at.index)));
+            return Err(FatalError::contradiction(format!("entry {} comes after entry {last}", at.index)));
         }
-        self.at = Position { index: at.index, now_ms: at.now_ms.max(self.head.now_ms) };
+        self.at = LogPosition { index: at.index, now_ms: at.now_ms.max(self.head.now_ms) };
         self.chunks.clear();
         Ok(self.at)
     }
@@ -171,37 +173,37 @@ impl Journal {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt row.
-    pub fn find(&self, state: &WriteTransaction, key: Key) -> Result<Found, Broken> {
-        let Some(at) = self.keys.find(key.id) else { return Ok(Found::Nothing) };
+    pub fn find(&self, state: &WriteTransaction, key: RequestKey) -> Result<KeyLookup, FatalError> {
+        let Some(at) = self.keys.find(key.id) else { return Ok(KeyLookup::Nothing) };
         if at.index > self.head.index {
             // The row belongs to the current entry and is not in the table yet.
             let rows = self.chunks.get(at.chunk as usize).map_or(&[][..], Vec::as_slice);
             return answer_at(rows, at, key);
         }
-        let table = state.open_table(definition(&self.table))?;
+        let table = state.open_table(table_definition(&self.table))?;
         let bytes = table
             .get(&chunk_key(at.index, at.chunk))?
-            .ok_or_else(|| Broken::contradiction(format!("the journal of entry {} is gone", at.index)))?;
-        let (rows, _seal) = chunk::open(bytes.value())?;
+            .ok_or_else(|| FatalError::contradiction(format!("the journal of entry {} is gone", at.index)))?;
+        let (rows, _seal) = chunk::decode_chunk(bytes.value())?;
         answer_at(rows, at, key)
     }
 
     /// Records the response for a key that [`find`](Self::find) reported as unknown. `owner` is the number of
     /// the venue that the command concerns, or 0 for none. It lets a venue's responses migrate with the
     /// venue.
-    pub fn record(&mut self, key: Key, owner: u32, answer: &[u8]) {
-        let (chunk, offset) = self.push(&Row { id: Some(key.id), owner, body: key.body, answer });
-        self.keys.push(key.id, Location { index: self.at.index, chunk, offset });
+    pub fn record(&mut self, key: RequestKey, owner: u32, answer: &[u8]) {
+        let (chunk, offset) = self.push_row(&JournalRow { id: Some(key.id), owner, body: key.body, answer });
+        self.keys.push(key.id, RowLocation { index: self.at.index, chunk, offset });
     }
 
     /// Records the response to a command without an idempotency key. `body` is a hash of the command.
-    pub fn note(&mut self, body: u128, answer: &[u8]) {
-        self.push(&Row { id: None, owner: 0, body, answer });
+    pub fn record_unkeyed(&mut self, body: u128, answer: &[u8]) {
+        self.push_row(&JournalRow { id: None, owner: 0, body, answer });
     }
 
     /// Returns whether the current entry has no rows.
     #[must_use]
-    pub const fn is_idle(&self) -> bool {
+    pub const fn is_entry_empty(&self) -> bool {
         self.chunks.is_empty()
     }
 
@@ -210,17 +212,18 @@ impl Journal {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn finish(&mut self, state: &WriteTransaction, memo: &[u8]) -> Result<(), Broken> {
-        if self.is_idle() {
+    pub fn finish(&mut self, state: &WriteTransaction, memo: &[u8]) -> Result<(), FatalError> {
+        if self.is_entry_empty() {
             return Ok(());
         }
-        let rows_keyed = self.keys.rows();
-        let mut seal = Seal { now_ms: self.at.now_ms, rows_keyed, memo: memo.to_vec(), hash: GENESIS };
-        seal.chain(&self.head.hash, self.at.index, self.chunks.iter());
-        let mut table = state.open_table(definition(&self.table))?;
+        let rows_keyed = self.keys.keyed_row_count();
+        let mut seal =
+            EntrySeal { now_ms: self.at.now_ms, rows_keyed, memo: memo.to_vec(), hash: GENESIS_HASH };
+        seal.compute_hash(&self.head.hash, self.at.index, self.chunks.iter());
+        let mut table = state.open_table(table_definition(&self.table))?;
         let last = self.chunks.len() - 1;
         for (number, mut rows) in self.chunks.drain(..).enumerate() {
-            chunk::close(&mut rows, (number == last).then_some(&seal));
+            chunk::append_trailer(&mut rows, (number == last).then_some(&seal));
             // The cast is safe: an entry has a few thousand rows, which fill a few hundred chunks.
             table.insert(&chunk_key(self.at.index, number as u32), rows.as_slice())?;
         }
@@ -229,7 +232,7 @@ impl Journal {
         Ok(())
     }
 
-    fn push(&mut self, row: &Row<'_>) -> (u32, u32) {
+    fn push_row(&mut self, row: &JournalRow<'_>) -> (u32, u32) {
         let full = self.chunks.last().is_none_or(|chunk| chunk.len() + row.len() > CHUNK_LEN_MAX);
         if full {
             self.chunks.push(Vec::with_capacity(CHUNK_LEN_MAX.min(4 * row.len())));
@@ -246,7 +249,7 @@ impl Journal {
 ///
 /// # Errors
 /// Fails on a storage error or a corrupt record.
-pub fn link_at(state: &ReadTransaction, table: &str, index: u64) -> Result<Option<ChainLink>, Broken> {
+pub fn link_at(state: &ReadTransaction, table: &str, index: u64) -> Result<Option<ChainLink>, FatalError> {
     Ok(link_upto(state, table, index)?.filter(|link| link.index == index))
 }
 
@@ -255,8 +258,8 @@ pub fn link_at(state: &ReadTransaction, table: &str, index: u64) -> Result<Optio
 ///
 /// # Errors
 /// Fails on a storage error or a corrupt record.
-pub fn link_upto(state: &ReadTransaction, table: &str, index: u64) -> Result<Option<ChainLink>, Broken> {
-    let table = state.open_table(definition(table))?;
+pub fn link_upto(state: &ReadTransaction, table: &str, index: u64) -> Result<Option<ChainLink>, FatalError> {
+    let table = state.open_table(table_definition(table))?;
     Ok(last_seal(&table, index)?.map(|(link, _seal)| link))
 }
 
@@ -264,13 +267,13 @@ pub fn link_upto(state: &ReadTransaction, table: &str, index: u64) -> Result<Opt
 ///
 /// # Errors
 /// Fails on a storage error or a corrupt record.
-pub fn head(state: &ReadTransaction, table: &str) -> Result<Option<ChainLink>, Broken> {
+pub fn head(state: &ReadTransaction, table: &str) -> Result<Option<ChainLink>, FatalError> {
     link_upto(state, table, u64::MAX)
 }
 
 /// Returns the caller-defined bytes stored with the last entry, or an empty vector if there is no entry yet.
-pub(crate) fn last_memo(state: &ReadTransaction, table: &str) -> Result<Vec<u8>, Broken> {
-    let table = state.open_table(definition(table))?;
+pub(crate) fn last_memo(state: &ReadTransaction, table: &str) -> Result<Vec<u8>, FatalError> {
+    let table = state.open_table(table_definition(table))?;
     Ok(last_seal(&table, u64::MAX)?.map_or_else(Vec::new, |(_link, seal)| seal.memo))
 }
 
@@ -279,29 +282,29 @@ pub(crate) fn last_memo(state: &ReadTransaction, table: &str) -> Result<Vec<u8>,
 ///
 /// # Errors
 /// Fails on a storage error or a corrupt record.
-pub fn answers_of(
+pub fn venue_answers(
     state: &ReadTransaction,
     table: &str,
     owner: u32,
     after: u64,
     since_ms: u64,
     max: usize,
-) -> Result<Vec<KeptAnswer>, Broken> {
-    let table = state.open_table(definition(table))?;
+) -> Result<Vec<StoredAnswer>, FatalError> {
+    let table = state.open_table(table_definition(table))?;
     let mut answers = Vec::new();
     // Iterate backwards, because an entry's time is in the seal of its last chunk.
     for chunk in table.range::<&ChunkKey>(&chunk_key(after.saturating_add(1), 0)..)?.rev() {
         let (_key, bytes) = chunk?;
-        let (mut rows, seal) = chunk::open(bytes.value())?;
+        let (mut rows, seal) = chunk::decode_chunk(bytes.value())?;
         if answers.len() >= max || seal.is_some_and(|seal| seal.now_ms < since_ms) {
             break;
         }
         let mut found = Vec::new();
         while !rows.is_empty() {
-            let (row, rest) = chunk::first_row(rows)?;
+            let (row, rest) = chunk::decode_first_row(rows)?;
             if let Some(id) = row.id.filter(|_id| row.owner == owner) {
-                let key = Key { id, body: row.body };
-                found.push(KeptAnswer { key, answer: Blob(row.answer.to_vec()) });
+                let key = RequestKey { id, body: row.body };
+                found.push(StoredAnswer { key, answer: Blob(row.answer.to_vec()) });
             }
             rows = rest;
         }
@@ -312,7 +315,7 @@ pub fn answers_of(
     Ok(answers)
 }
 
-pub(crate) const fn definition(table: &str) -> TableDefinition<'_, &'static ChunkKey, &'static [u8]> {
+pub(crate) const fn table_definition(table: &str) -> TableDefinition<'_, &'static ChunkKey, &'static [u8]> {
     TableDefinition::new(table)
 }
 
@@ -331,24 +334,24 @@ fn chunk_key(index: u64, chunk: u32) -> ChunkKey {
 fn last_seal(
     table: &impl ReadableTable<&'static ChunkKey, &'static [u8]>,
     index_max: u64,
-) -> Result<Option<(ChainLink, Seal)>, Broken> {
+) -> Result<Option<(ChainLink, EntrySeal)>, FatalError> {
     let Some(entry) = table.range::<&ChunkKey>(..=&chunk_key(index_max, u32::MAX))?.next_back() else {
         return Ok(None);
     };
     let (key, bytes) = entry?;
     let (index, _chunk) = split_key(key.value());
-    let (_rows, seal) = chunk::open(bytes.value())?;
+    let (_rows, seal) = chunk::decode_chunk(bytes.value())?;
     let seal =
-        seal.ok_or_else(|| Broken::contradiction(format!("entry {index} of the journal has no seal")))?;
+        seal.ok_or_else(|| FatalError::contradiction(format!("entry {index} of the journal has no seal")))?;
     Ok(Some((ChainLink { index, now_ms: seal.now_ms, hash: seal.hash }, seal)))
 }
 
-fn keyed_rows(mut rows: &[u8]) -> Result<Vec<(u128, u32)>, Broken> {
+fn keyed_rows(mut rows: &[u8]) -> Result<Vec<(u128, u32)>, FatalError> {
     let mut found = Vec::new();
     let len = rows.len();
     while !rows.is_empty() {
         let offset = len - rows.len();
-        let (row, rest) = chunk::first_row(rows)?;
+        let (row, rest) = chunk::decode_first_row(rows)?;
         if let Some(id) = row.id {
             found.push((id, offset as u32));
         }
@@ -357,18 +360,18 @@ fn keyed_rows(mut rows: &[u8]) -> Result<Vec<(u128, u32)>, Broken> {
     Ok(found)
 }
 
-fn answer_at(rows: &[u8], at: Location, key: Key) -> Result<Found, Broken> {
-    let (row, _rest) = chunk::first_row(rows.get(at.offset as usize..).unwrap_or_default())?;
+fn answer_at(rows: &[u8], at: RowLocation, key: RequestKey) -> Result<KeyLookup, FatalError> {
+    let (row, _rest) = chunk::decode_first_row(rows.get(at.offset as usize..).unwrap_or_default())?;
     if row.id != Some(key.id) {
-        return Err(Broken::contradiction(format!(
+        return Err(FatalError::contradiction(format!(
             "the index of keys names a wrong row in entry {}",
             at.index
         )));
     }
     if row.body == key.body {
-        Ok(Found::Answered { index: at.index, answer: row.answer.to_vec() })
+        Ok(KeyLookup::Answered { index: at.index, answer: row.answer.to_vec() })
     } else {
-        Ok(Found::Reused)
+        Ok(KeyLookup::Reused)
     }
 }
 

@@ -6,13 +6,13 @@ use super::*;
 const TABLE: &str = "journal";
 const OWNER: u32 = 7;
 
-struct Book {
+struct TestJournal {
     state: Database,
     journal: Journal,
     index: u64,
 }
 
-impl Book {
+impl TestJournal {
     fn new(keys_max: usize) -> Self {
         let state = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
         let mut book = Self { state, journal: Journal::new(TABLE, keys_max), index: 0 };
@@ -28,38 +28,38 @@ impl Book {
     }
 
     /// Applies one entry. The response for each key is the key's number, repeated for `len` bytes.
-    fn entry(&mut self, keys: std::ops::Range<u128>, len: usize) {
+    fn apply_entry(&mut self, keys: std::ops::Range<u128>, len: usize) {
         self.index += 1;
         let state = self.state.begin_write().unwrap();
-        self.journal.begin(Position { index: self.index, now_ms: 1_000 - self.index }).unwrap();
+        self.journal.begin(LogPosition { index: self.index, now_ms: 1_000 - self.index }).unwrap();
         for id in keys {
-            self.journal.record(Key { id, body: id }, OWNER, &vec![id as u8; len]);
+            self.journal.record(RequestKey { id, body: id }, OWNER, &vec![id as u8; len]);
         }
         self.journal.finish(&state, &self.index.to_le_bytes()).unwrap();
         state.commit().unwrap();
     }
 
-    fn find(&self, id: u128) -> Found {
+    fn find(&self, id: u128) -> KeyLookup {
         let state = self.state.begin_write().unwrap();
-        self.journal.find(&state, Key { id, body: id }).unwrap()
+        self.journal.find(&state, RequestKey { id, body: id }).unwrap()
     }
 
-    fn known(&self, keys: std::ops::Range<u128>) -> Vec<u128> {
-        keys.filter(|id| self.find(*id) != Found::Nothing).collect()
+    fn known_keys(&self, keys: std::ops::Range<u128>) -> Vec<u128> {
+        keys.filter(|id| self.find(*id) != KeyLookup::Nothing).collect()
     }
 }
 
 #[test]
 fn retry_gets_the_stored_response_and_key_reuse_is_detected() {
-    let mut book = Book::new(100);
-    book.entry(1..4, 8);
-    book.entry(4..5, 8);
+    let mut book = TestJournal::new(100);
+    book.apply_entry(1..4, 8);
+    book.apply_entry(4..5, 8);
     for _reopened in 0..2 {
-        assert_eq!(book.find(2), Found::Answered { index: 1, answer: vec![2; 8] });
-        assert_eq!(book.find(4), Found::Answered { index: 2, answer: vec![4; 8] });
-        assert_eq!(book.find(5), Found::Nothing);
+        assert_eq!(book.find(2), KeyLookup::Answered { index: 1, answer: vec![2; 8] });
+        assert_eq!(book.find(4), KeyLookup::Answered { index: 2, answer: vec![4; 8] });
+        assert_eq!(book.find(5), KeyLookup::Nothing);
         let state = book.state.begin_write().unwrap();
-        assert_eq!(book.journal.find(&state, Key { id: 2, body: 9 }).unwrap(), Found::Reused);
+        assert_eq!(book.journal.find(&state, RequestKey { id: 2, body: 9 }).unwrap(), KeyLookup::Reused);
         drop(state);
         book.reopen(100);
     }
@@ -68,69 +68,69 @@ fn retry_gets_the_stored_response_and_key_reuse_is_detected() {
 
 #[test]
 fn key_is_found_within_the_entry_that_recorded_it() {
-    let mut book = Book::new(100);
+    let mut book = TestJournal::new(100);
     let state = book.state.begin_write().unwrap();
-    book.journal.begin(Position { index: 1, now_ms: 1 }).unwrap();
-    let key = Key { id: 7, body: 70 };
+    book.journal.begin(LogPosition { index: 1, now_ms: 1 }).unwrap();
+    let key = RequestKey { id: 7, body: 70 };
     book.journal.record(key, OWNER, b"first");
     assert_eq!(
         book.journal.find(&state, key).unwrap(),
-        Found::Answered { index: 1, answer: b"first".to_vec() }
+        KeyLookup::Answered { index: 1, answer: b"first".to_vec() }
     );
 }
 
 #[test]
 fn large_entries_are_split_into_chunks_and_read_back() {
-    let mut book = Book::new(10_000);
-    book.entry(0..200, 300);
-    book.entry(200..201, 3 * CHUNK_LEN_MAX);
+    let mut book = TestJournal::new(10_000);
+    book.apply_entry(0..200, 300);
+    book.apply_entry(200..201, 3 * CHUNK_LEN_MAX);
     book.reopen(10_000);
     for id in 0..200 {
-        assert_eq!(book.find(id), Found::Answered { index: 1, answer: vec![id as u8; 300] });
+        assert_eq!(book.find(id), KeyLookup::Answered { index: 1, answer: vec![id as u8; 300] });
     }
-    assert_eq!(book.find(200), Found::Answered { index: 2, answer: vec![200; 3 * CHUNK_LEN_MAX] });
+    assert_eq!(book.find(200), KeyLookup::Answered { index: 2, answer: vec![200; 3 * CHUNK_LEN_MAX] });
 }
 
 #[test]
 fn key_index_is_the_same_after_reopening() {
-    let mut book = Book::new(20);
+    let mut book = TestJournal::new(20);
     for entry in 0..60u128 {
         // Use one to four keys per entry, so that generations roll over both within and between entries.
         let first = entry * 4;
-        book.entry(first..first + 1 + entry % 4, 5);
-        let known = book.known(0..first + 4);
+        book.apply_entry(first..first + 1 + entry % 4, 5);
+        let known = book.known_keys(0..first + 4);
         book.reopen(20);
-        assert_eq!(book.known(0..first + 4), known, "after entry {entry}");
+        assert_eq!(book.known_keys(0..first + 4), known, "after entry {entry}");
     }
-    let known = book.known(0..240).len();
+    let known = book.known_keys(0..240).len();
     assert!((10..=20).contains(&known), "{known} keys are known");
 }
 
 #[test]
 fn time_is_monotonic_and_out_of_order_entries_fail() {
-    let mut book = Book::new(10);
-    book.entry(0..1, 1);
+    let mut book = TestJournal::new(10);
+    book.apply_entry(0..1, 1);
     assert_eq!(book.journal.head().now_ms, 999);
     assert_eq!(
-        book.journal.begin(Position { index: 2, now_ms: 5 }).unwrap(),
-        Position { index: 2, now_ms: 999 }
+        book.journal.begin(LogPosition { index: 2, now_ms: 5 }).unwrap(),
+        LogPosition { index: 2, now_ms: 999 }
     );
     for index in [0, 1] {
         assert!(matches!(
-            book.journal.begin(Position { index, now_ms: 5_000 }),
-            Err(Broken::Contradiction { .. })
+            book.journal.begin(LogPosition { index, now_ms: 5_000 }),
+            Err(FatalError::Contradiction { .. })
         ));
     }
 }
 
 #[test]
 fn empty_entry_is_not_written() {
-    let mut book = Book::new(10);
-    book.entry(0..1, 1);
+    let mut book = TestJournal::new(10);
+    book.apply_entry(0..1, 1);
     let head = book.journal.head();
-    book.entry(0..0, 1);
+    book.apply_entry(0..0, 1);
     assert_eq!(book.journal.head(), head);
-    book.entry(1..2, 1);
+    book.apply_entry(1..2, 1);
     assert_eq!(book.journal.head().index, 3);
     assert_ne!(book.journal.head().hash, head.hash);
     let snapshot = book.state.begin_read().unwrap();

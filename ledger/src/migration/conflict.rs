@@ -13,21 +13,21 @@ pub struct Conflict {
     /// The conflicting order.
     pub order: OrderId,
     /// Whether the order is new or was changed.
-    pub origin: Origin,
+    pub origin: ConflictCause,
     /// The chosen resolution, if one has been chosen.
-    pub verdict: Option<Verdict>,
+    pub verdict: Option<ConflictVerdict>,
     /// Number of times a resolution has been chosen. Requests to the venue's new owner include it, so that a
     /// response to an earlier choice is not mistaken for a response to the current one.
     pub verdicts: u32,
     /// The new owner's reason for rejecting a `Keep` verdict.
     pub objection: Option<String>,
     /// The final outcome, or `None` while the conflict is open.
-    pub end: Option<End>,
+    pub end: Option<ConflictOutcome>,
 }
 
 /// The cause of a conflict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-pub enum Origin {
+pub enum ConflictCause {
     /// The order was placed after the takeover point, so the new owner does not have it.
     #[stored(since = 0)]
     Late,
@@ -38,7 +38,7 @@ pub enum Origin {
 
 /// The resolution chosen for a conflict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-pub enum Verdict {
+pub enum ConflictVerdict {
     /// Cancel the tickets and refund the order. Only for orders that the new owner does not have.
     #[stored(since = 0)]
     Refund,
@@ -53,7 +53,7 @@ pub enum Verdict {
 
 /// The final outcome of a conflict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-pub enum End {
+pub enum ConflictOutcome {
     /// The tickets were cancelled and no payment or refund is pending.
     #[stored(since = 0)]
     Refunded,
@@ -72,7 +72,7 @@ pub enum End {
 }
 
 impl Conflict {
-    pub(crate) const fn new(order: OrderId, origin: Origin) -> Self {
+    pub(crate) const fn new(order: OrderId, origin: ConflictCause) -> Self {
         Self { order, origin, verdict: None, verdicts: 0, objection: None, end: None }
     }
 
@@ -87,14 +87,14 @@ impl Order {
     /// Returns whether a charge or gateway refund is pending. Refunds owed at a till do not count, because
     /// they wait for the customer to collect them.
     #[must_use]
-    pub fn is_money_under_way(&self) -> bool {
+    pub fn has_pending_gateway_work(&self) -> bool {
         let is_open = |refund: &crate::order::Refund| refund.status == RefundStatus::Requested;
         self.charge_task.is_some() || (!self.is_paid_at_counter() && self.refunds.iter().any(is_open))
     }
 
     /// Returns whether the order has no live tickets and no pending charge or refund.
     #[must_use]
-    pub fn is_over(&self) -> bool {
-        !self.is_live() && self.valid_tickets().next().is_none() && !self.is_money_under_way()
+    pub fn is_closed(&self) -> bool {
+        !self.occupies_seats() && self.valid_tickets().next().is_none() && !self.has_pending_gateway_work()
     }
 }

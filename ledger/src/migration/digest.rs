@@ -7,7 +7,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::rows::RowName;
+use super::rows::RowKey;
 
 /// An order-independent digest of a set of rows.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
@@ -16,21 +16,21 @@ pub struct Digest([u64; 4]);
 
 impl Digest {
     /// Adds a row. `value` must be in its transfer encoding.
-    pub fn add(&mut self, name: &RowName, value: &[u8]) {
-        for (sum, part) in self.0.iter_mut().zip(hash(name, value)) {
+    pub fn add(&mut self, name: &RowKey, value: &[u8]) {
+        for (sum, part) in self.0.iter_mut().zip(hash_row(name, value)) {
             *sum = sum.wrapping_add(part);
         }
     }
 
     /// Subtracts a row that was added earlier.
-    pub fn take(&mut self, name: &RowName, value: &[u8]) {
-        for (sum, part) in self.0.iter_mut().zip(hash(name, value)) {
+    pub fn subtract(&mut self, name: &RowKey, value: &[u8]) {
+        for (sum, part) in self.0.iter_mut().zip(hash_row(name, value)) {
             *sum = sum.wrapping_sub(part);
         }
     }
 }
 
-fn hash(name: &RowName, value: &[u8]) -> [u64; 4] {
+fn hash_row(name: &RowKey, value: &[u8]) -> [u64; 4] {
     let mut hasher = blake3::Hasher::new();
     // All keys of a table have the same length, so key and value need no separator.
     hasher.update(&[name.shelf as u8]).update(&name.key.0).update(value);
@@ -44,11 +44,11 @@ fn hash(name: &RowName, value: &[u8]) -> [u64; 4] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::migration::Shelf;
+    use crate::migration::TableKind;
 
     #[test]
     fn digest_ignores_row_order_and_supports_removal() {
-        let name = |n: u8| RowName::new(Shelf::Hold, &[n; 16]);
+        let name = |n: u8| RowKey::new(TableKind::Hold, &[n; 16]);
         let (mut one, mut other) = (Digest::default(), Digest::default());
         one.add(&name(1), b"a");
         one.add(&name(2), b"b");
@@ -56,9 +56,9 @@ mod tests {
         other.add(&name(3), b"c");
         other.add(&name(1), b"a");
         assert_ne!(one, other);
-        other.take(&name(3), b"c");
+        other.subtract(&name(3), b"c");
         assert_eq!(one, other);
-        other.take(&name(1), b"a");
+        other.subtract(&name(1), b"a");
         other.add(&name(1), b"A");
         assert_ne!(one, other, "a different value changes the digest");
         let mut third = Digest::default();

@@ -8,14 +8,14 @@
 //!
 //! | step | applied at | from stage | to stage | effect |
 //! |---|---|---|---|---|
-//! | [`Prepare`](Act::Prepare) | source | owned, copied, departed | copied, departed | starts a new attempt and tracks changed rows |
-//! | [`Depart`](Act::Depart) | source | copied | departed | freezes the venue; writes get [`Refusal::Moved`](crate::Refusal::Moved) |
-//! | [`Stay`](Act::Stay) | source | copied, departed | owned | aborts the migration and resumes sales |
-//! | [`Forget`](Act::Forget) | source | departed | leaving, gone | deletes the venue's rows in batches |
-//! | [`Await`](Act::Await) | destination | –, gone, arriving | arriving | admits an attempt and fences off earlier ones |
-//! | [`Arrive`](Act::Arrive) | destination | arriving | arriving | stores one piece (a batch of rows) |
-//! | [`Settle`](Act::Settle) | destination | arriving | owned | stores the last piece and starts selling (the cutover) |
-//! | [`Discard`](Act::Discard) | destination | –, arriving | leaving, gone | rules out a cutover at this epoch and deletes the rows |
+//! | [`Prepare`](MigrationAction::Prepare) | source | owned, copied, departed | copied, departed | starts a new attempt and tracks changed rows |
+//! | [`Depart`](MigrationAction::Depart) | source | copied | departed | freezes the venue; writes get [`Refusal::Moved`](crate::Refusal::Moved) |
+//! | [`Stay`](MigrationAction::Stay) | source | copied, departed | owned | aborts the migration and resumes sales |
+//! | [`Forget`](MigrationAction::Forget) | source | departed | leaving, gone | deletes the venue's rows in batches |
+//! | [`Await`](MigrationAction::Await) | destination | –, gone, arriving | arriving | admits an attempt and fences off earlier ones |
+//! | [`Arrive`](MigrationAction::Arrive) | destination | arriving | arriving | stores one piece (a batch of rows) |
+//! | [`Settle`](MigrationAction::Settle) | destination | arriving | owned | stores the last piece and starts selling (the cutover) |
+//! | [`Discard`](MigrationAction::Discard) | destination | –, arriving | leaving, gone | rules out a cutover at this epoch and deletes the rows |
 //!
 //! Every step carries the migration's target **epoch**, which the directory issues only once, and every step
 //! can be retried. Two coordinators may run at the same time, and any message may be delayed or duplicated.
@@ -25,7 +25,7 @@
 //! # Single ownership
 //!
 //! `Settle` is the commit point, and it takes effect only once in the destination's log. The coordinator may
-//! send `Stay` only after the destination has acknowledged [`Act::Discard`], which rules out a cutover at
+//! send `Stay` only after the destination has acknowledged [`MigrationAction::Discard`], which rules out a cutover at
 //! that epoch. It may send `Forget` only after `Settle`. No ordering of messages can therefore let both
 //! groups sell. The directory is updated afterwards and does not decide ownership.
 //!
@@ -46,13 +46,13 @@
 //!
 //! | step | applied at | from stage | to stage | effect |
 //! |---|---|---|---|---|
-//! | [`Yield`](Act::Yield) | source | owned, copied, departed | yielded | stops sales and records the conflicts |
-//! | [`Judge`](Act::Judge) | source | yielded | yielded | records a person's verdict and starts any refund |
-//! | [`Late`](Act::Late) | source | yielded | yielded | applies a gateway result to a conflicting order |
-//! | [`Adopt`](Act::Adopt) | new owner | owned, copied | unchanged | imports one of the source's orders, valid or cancelled |
-//! | [`Withdraw`](Act::Withdraw) | source | yielded | yielded | retracts a `Keep` verdict, as when the seats were resold |
-//! | [`Close`](Act::Close) | source | yielded | yielded | marks a conflict as resolved |
-//! | [`Forget`](Act::Forget) | source | yielded | leaving, gone | deletes the rows once no conflict is open |
+//! | [`Yield`](MigrationAction::Yield) | source | owned, copied, departed | yielded | stops sales and records the conflicts |
+//! | [`Judge`](MigrationAction::Judge) | source | yielded | yielded | records a person's verdict and starts any refund |
+//! | [`Late`](MigrationAction::Late) | source | yielded | yielded | applies a gateway result to a conflicting order |
+//! | [`Adopt`](MigrationAction::Adopt) | new owner | owned, copied | unchanged | imports one of the source's orders, valid or cancelled |
+//! | [`Withdraw`](MigrationAction::Withdraw) | source | yielded | yielded | retracts a `Keep` verdict, as when the seats were resold |
+//! | [`Close`](MigrationAction::Close) | source | yielded | yielded | marks a conflict as resolved |
+//! | [`Forget`](MigrationAction::Forget) | source | yielded | leaving, gone | deletes the rows once no conflict is open |
 //!
 //! An order is never both kept and refunded. The source's log holds only one verdict for it at a time. If the
 //! new owner rejects the adoption, it stores that response under the request's idempotency key, so a delayed
@@ -66,42 +66,44 @@
 //! migrated order refers to the destination's entry that imported it, and its later receipts come from the
 //! destination.
 
+mod change_tracking;
 mod conflict;
 mod digest;
-mod notes;
-mod reading;
+mod queries;
 mod rows;
 
-pub use conflict::{Conflict, End, Origin, Verdict};
+pub(crate) use change_tracking::{ChangeTracker, TrackedOutbox, TrackedTable, venue_from_key};
+pub use conflict::{Conflict, ConflictCause, ConflictOutcome, ConflictVerdict};
 pub use digest::Digest;
 use marquee_schema::Stored;
-pub(crate) use notes::{Notebook, NotedRows, NotedTasks, venue_in};
-pub(crate) use reading::performances_of;
-pub(crate) use rows::order_to_travel;
-pub use rows::{Blob, KeptAnswer, Piece, Row, RowName, Shelf};
+pub(crate) use queries::venue_performances;
+pub(crate) use rows::encode_order_for_transfer;
+pub use rows::{Blob, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind};
 use serde::Deserialize;
 
 use crate::command::PaymentResult;
+#[doc(hidden)]
+pub use crate::compat::migration::*;
 use crate::ids::{COUNTER_MAX, OrderId};
 use crate::journal::ChainLink;
-use crate::order::{GatewayAct, Order, RefundId};
+use crate::order::{GatewayRefundState, Order, RefundId};
 
 /// One step of a venue's migration. See the module documentation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub struct Step {
+pub struct MigrationStep {
     /// The venue's number.
     pub venue: u32,
     /// Target epoch of the migration.
     pub epoch: u64,
     /// The action to apply.
-    pub act: Act,
+    pub act: MigrationAction,
 }
 
 /// The action of a migration step. See the module documentation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum Act {
-    /// Starts a migration attempt at the source. The returned [`Standing`] contains the attempt number.
+pub enum MigrationAction {
+    /// Starts a migration attempt at the source. The returned [`MigrationState`] contains the attempt number.
     #[stored(since = 0)]
     Prepare,
     /// Freezes the venue at the source, which then rejects writes to it.
@@ -128,10 +130,10 @@ pub enum Act {
     },
     /// Stores a batch of rows at the destination.
     #[stored(since = 0)]
-    Arrive(Piece),
+    Arrive(RowBatch),
     /// Performs the cutover: the destination starts selling the venue.
     #[stored(since = 0)]
-    Settle(Settlement),
+    Settle(Cutover),
     /// Permanently rejects this migration at the destination and deletes the rows received.
     #[stored(since = 0, fields = 1)]
     Discard {
@@ -142,7 +144,7 @@ pub enum Act {
     #[stored(since = 0, fields = 1)]
     Yield {
         /// The point in this group's history that the new owner took over from.
-        base: Departure,
+        base: HandoverPoint,
     },
     /// Records the verdict for a conflicting order.
     #[stored(since = 0, fields = 2)]
@@ -150,7 +152,7 @@ pub enum Act {
         /// The conflicting order.
         order: OrderId,
         /// The chosen resolution.
-        verdict: Verdict,
+        verdict: ConflictVerdict,
     },
     /// Applies a late gateway result to a conflicting order.
     #[stored(since = 0, fields = 2)]
@@ -158,7 +160,7 @@ pub enum Act {
         /// The conflicting order.
         order: OrderId,
         /// The gateway's result.
-        news: News,
+        news: GatewayResult,
     },
     /// Retracts a `Keep` verdict because the new owner rejected the order.
     #[stored(since = 0, fields = 2)]
@@ -174,16 +176,16 @@ pub enum Act {
         /// The conflicting order.
         order: OrderId,
         /// The final outcome.
-        end: End,
+        end: ConflictOutcome,
     },
     /// Imports an order from the group that owned the venue before a forced takeover.
     #[stored(since = 0)]
-    Adopt(Box<Adoption>),
+    Adopt(Box<OrderImport>),
 }
 
 /// A result reported by a payment gateway.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum News {
+pub enum GatewayResult {
     /// The result of a payment.
     #[stored(since = 0)]
     Payment(PaymentResult),
@@ -205,14 +207,14 @@ pub enum News {
         /// Amount in minor units of the order's currency.
         amount: i64,
         /// Current state of the refund or dispute.
-        act: GatewayAct,
+        act: GatewayRefundState,
     },
 }
 
 /// An order imported from a ledger that no longer sells the venue. Its valid tickets become valid here.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub struct Adoption {
+pub struct OrderImport {
     /// The order as stored in the other ledger.
     pub order: Order,
     /// The layout version that the order's seat indices refer to.
@@ -227,19 +229,19 @@ pub struct Adoption {
 /// The data that the destination needs for the cutover.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub struct Settlement {
+pub struct Cutover {
     /// The last batch of rows, which completes the venue's data.
-    pub last: Piece,
+    pub last: RowBatch,
     /// Digest of all of the venue's rows at the frozen source.
     pub digest: Digest,
     /// The source's state at the handover.
-    pub departure: Departure,
+    pub departure: HandoverPoint,
 }
 
 /// The state of the source's ledger at the point where a venue is handed over.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub struct Departure {
+pub struct HandoverPoint {
     /// The source's id counter. The new owner continues from at least this value, so no id is issued twice.
     pub counter: u64,
     /// The link of the source journal's hash chain at or after the handover.
@@ -249,28 +251,28 @@ pub struct Departure {
 /// The migration state of a venue in one group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub struct Standing {
+pub struct MigrationState {
     /// Epoch of the venue's last migration that involved this group, or 0 if it never migrated.
     pub epoch: u64,
     /// Current stage of that migration.
-    pub stage: Stage,
+    pub stage: MigrationPhase,
 }
 
 /// The stage of a venue's migration, as seen by one group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-pub enum Stage {
+pub enum MigrationPhase {
     /// This group sells the venue.
     #[stored(since = 0)]
     Owned,
     /// This group sells the venue while it is being copied to another group.
     #[stored(since = 0)]
-    Copied(Copying),
+    Copied(SourceProgress),
     /// The venue is frozen for the cutover.
     #[stored(since = 0)]
-    Departed(Copying),
+    Departed(SourceProgress),
     /// This group is receiving the venue's data.
     #[stored(since = 0)]
-    Arriving(Arrival),
+    Arriving(DestinationProgress),
     /// The venue's rows are being deleted.
     #[stored(since = 0)]
     Leaving,
@@ -279,13 +281,13 @@ pub enum Stage {
     Gone,
     /// Another group took over the venue. Its rows remain until all conflicts are resolved.
     #[stored(since = 0)]
-    Yielded(Departure),
+    Yielded(HandoverPoint),
 }
 
 /// Migration progress at the source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub struct Copying {
+pub struct SourceProgress {
     /// The epoch at which the source owns the venue.
     pub from: u64,
     /// Number of the latest attempt.
@@ -297,7 +299,7 @@ pub struct Copying {
 /// Migration progress at the destination.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
-pub struct Arrival {
+pub struct DestinationProgress {
     /// Number of the attempt being accepted.
     pub attempt: u64,
     /// Number of row batches received in this attempt.
@@ -309,7 +311,7 @@ pub struct Arrival {
     pub digest: Digest,
 }
 
-impl Departure {
+impl HandoverPoint {
     /// Returns whether the source created `order` after this handover point.
     #[must_use]
     pub const fn is_before(self, order: OrderId) -> bool {
@@ -317,50 +319,62 @@ impl Departure {
     }
 }
 
-impl Standing {
+impl MigrationState {
     /// The state of a venue that never migrated.
-    pub const FIRST: Self = Self { epoch: 0, stage: Stage::Owned };
+    pub const NEVER_MIGRATED: Self = Self { epoch: 0, stage: MigrationPhase::Owned };
 
     /// Returns whether the group sells the venue's seats.
     #[must_use]
-    pub const fn sells(self) -> bool {
+    pub const fn is_selling(self) -> bool {
         match self.stage {
-            Stage::Owned | Stage::Copied(_) => true,
-            Stage::Departed(_) | Stage::Arriving(_) | Stage::Leaving | Stage::Gone | Stage::Yielded(_) => {
-                false
-            }
+            MigrationPhase::Owned | MigrationPhase::Copied(_) => true,
+            MigrationPhase::Departed(_)
+            | MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => false,
         }
     }
 
     /// Returns the epoch at which the group owns the venue, or `None` if it does not. A frozen venue still
     /// belongs to the source.
     #[must_use]
-    pub const fn owned_at(self) -> Option<u64> {
+    pub const fn ownership_epoch(self) -> Option<u64> {
         match self.stage {
-            Stage::Owned => Some(self.epoch),
-            Stage::Copied(copying) | Stage::Departed(copying) => Some(copying.from),
-            Stage::Arriving(_) | Stage::Leaving | Stage::Gone | Stage::Yielded(_) => None,
+            MigrationPhase::Owned => Some(self.epoch),
+            MigrationPhase::Copied(copying) | MigrationPhase::Departed(copying) => Some(copying.from),
+            MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => None,
         }
     }
 
     /// Returns whether this group is responsible for expiring a hold. `order` is the order placed for that
     /// hold, if any.
     #[must_use]
-    pub(crate) fn has_lapse(self, order: Option<OrderId>) -> bool {
+    pub(crate) fn should_expire_hold(self, order: Option<OrderId>) -> bool {
         match self.stage {
-            Stage::Owned | Stage::Copied(_) => true,
+            MigrationPhase::Owned | MigrationPhase::Copied(_) => true,
             // The new owner does not have this order, and its payment may be pending.
-            Stage::Yielded(base) => order.is_some_and(|order| base.is_before(order)),
-            Stage::Departed(_) | Stage::Arriving(_) | Stage::Leaving | Stage::Gone => false,
+            MigrationPhase::Yielded(base) => order.is_some_and(|order| base.is_before(order)),
+            MigrationPhase::Departed(_)
+            | MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone => false,
         }
     }
 
     /// Returns whether changes to the venue's rows are tracked.
     #[must_use]
-    pub(crate) const fn is_noted(self) -> bool {
+    pub(crate) const fn tracks_changes(self) -> bool {
         match self.stage {
-            Stage::Copied(_) | Stage::Departed(_) => true,
-            Stage::Owned | Stage::Arriving(_) | Stage::Leaving | Stage::Gone | Stage::Yielded(_) => false,
+            MigrationPhase::Copied(_) | MigrationPhase::Departed(_) => true,
+            MigrationPhase::Owned
+            | MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => false,
         }
     }
 }

@@ -9,8 +9,8 @@ use std::fmt;
 use marquee_schema::Stored;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::broken::Broken;
-use crate::command::Key;
+use crate::command::RequestKey;
+use crate::error::FatalError;
 use crate::order::Order;
 use crate::record;
 
@@ -18,7 +18,7 @@ use crate::record;
 /// rebuilds it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 #[repr(u8)]
-pub enum Shelf {
+pub enum TableKind {
     /// Hall layouts.
     #[stored(since = 0)]
     Layout = 1,
@@ -60,24 +60,24 @@ pub enum Shelf {
 /// Identifies a row by table and key.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub struct RowName {
+pub struct RowKey {
     /// The row's table.
-    pub shelf: Shelf,
+    pub shelf: TableKind,
     /// The row's key within that table.
     pub key: Blob,
 }
 
-impl RowName {
+impl RowKey {
     /// Identifies the row with `key` in table `shelf`.
     #[must_use]
-    pub fn new(shelf: Shelf, key: &[u8]) -> Self {
+    pub fn new(shelf: TableKind, key: &[u8]) -> Self {
         Self { shelf, key: Blob(key.to_vec()) }
     }
 
     /// Returns the key as an array, or fails if it is not `N` bytes long.
-    pub(crate) fn key<const N: usize>(&self) -> Result<&[u8; N], Broken> {
+    pub(crate) fn key<const N: usize>(&self) -> Result<&[u8; N], FatalError> {
         self.key.0.as_slice().try_into().map_err(|_length| {
-            Broken::damaged(format!("a key of {:?} has {} bytes", self.shelf, self.key.0.len()))
+            FatalError::damaged(format!("a key of {:?} has {} bytes", self.shelf, self.key.0.len()))
         })
     }
 }
@@ -85,9 +85,9 @@ impl RowName {
 /// A row update or deletion.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub struct Row {
+pub struct RowUpdate {
     /// The row's table and key.
-    pub name: RowName,
+    pub name: RowKey,
     /// The encoded record, or `None` if the row was deleted.
     pub value: Option<Blob>,
 }
@@ -95,9 +95,9 @@ pub struct Row {
 /// A response that the source stored for an idempotency key.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub struct KeptAnswer {
+pub struct StoredAnswer {
     /// The idempotency key.
-    pub key: Key,
+    pub key: RequestKey,
     /// The response, encoded as in the journal.
     pub answer: Blob,
 }
@@ -105,15 +105,15 @@ pub struct KeptAnswer {
 /// A batch of rows and responses sent to the destination.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
-pub struct Piece {
+pub struct RowBatch {
     /// The migration attempt that this batch belongs to.
     pub attempt: u64,
     /// Zero-based sequence number within the attempt.
     pub number: u64,
     /// Row updates and deletions.
-    pub rows: Vec<Row>,
+    pub rows: Vec<RowUpdate>,
     /// Stored responses for idempotency keys.
-    pub answers: Vec<KeptAnswer>,
+    pub answers: Vec<StoredAnswer>,
     /// If set, the destination has all of the source's changes up to this log index once it has stored this
     /// batch.
     pub through: Option<u64>,
@@ -121,35 +121,35 @@ pub struct Piece {
     pub checksum: [u8; 32],
 }
 
-impl Piece {
+impl RowBatch {
     /// Creates a batch and computes its checksum.
     #[must_use]
     pub fn new(
         attempt: u64,
         number: u64,
-        rows: Vec<Row>,
-        answers: Vec<KeptAnswer>,
+        rows: Vec<RowUpdate>,
+        answers: Vec<StoredAnswer>,
         through: Option<u64>,
     ) -> Self {
         let mut piece = Self { attempt, number, rows, answers, through, checksum: [0; 32] };
-        piece.checksum = piece.count_checksum();
+        piece.checksum = piece.compute_checksum();
         piece
     }
 
     /// Returns whether the checksum matches the contents.
     #[must_use]
-    pub fn is_sound(&self) -> bool {
-        self.checksum == self.count_checksum()
+    pub fn has_valid_checksum(&self) -> bool {
+        self.checksum == self.compute_checksum()
     }
 
-    fn count_checksum(&self) -> [u8; 32] {
+    fn compute_checksum(&self) -> [u8; 32] {
         let content = (self.attempt, self.number, &self.rows, &self.answers, self.through);
-        *blake3::hash(&record::encode_bare(&content)).as_bytes()
+        *blake3::hash(&record::encode_without_checksum(&content)).as_bytes()
     }
 }
 
 /// Converts a stored order record to its transfer encoding.
-pub(crate) fn order_to_travel(bytes: &[u8]) -> Result<Vec<u8>, Broken> {
+pub(crate) fn encode_order_for_transfer(bytes: &[u8]) -> Result<Vec<u8>, FatalError> {
     let order: Order = record::decode(bytes)?;
     Ok(record::encode(&Order { changed_at_index: 0, ..order }))
 }

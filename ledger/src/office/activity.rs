@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use redb::ReadableTable;
 
-use super::door::Attendance;
-use super::rows::{BranchOrder, Kept};
+use super::door::TicketAttendance;
+use super::rows::{BranchOrder, OfficeRecord};
 use super::till::{Receipt, Reservation};
-use crate::broken::Broken;
+use crate::error::FatalError;
 use crate::ids::{HoldId, OfficeId, PerformanceId, TillId};
 use crate::read::Reader;
 use crate::record;
@@ -30,18 +30,19 @@ pub enum Activity {
 impl Reader<'_> {
     /// Returns the count and latest timestamp of each activity after `after_ms`. Scans the rows of all
     /// offices.
-    pub fn activity_since(&self, after_ms: u64) -> Result<BTreeMap<Activity, (u32, u64)>, Broken> {
+    pub fn activity_since(&self, after_ms: u64) -> Result<BTreeMap<Activity, (u32, u64)>, FatalError> {
         let mut all = BTreeMap::new();
-        let Some(rows) = self.offices()? else { return Ok(all) };
+        let Some(rows) = self.open_office_table()? else { return Ok(all) };
         for row in rows.iter()? {
             let (key, bytes) = row?;
             let (scope, item) = split_pair(key.value());
             let (id, bytes) = (scope & !0xff, bytes.value());
             let (activity, at_ms) = match scope as u8 {
                 Receipt::KIND => (Activity::Receipts(TillId(id)), record::decode::<Receipt>(bytes)?.at_ms),
-                Attendance::KIND => {
-                    (Activity::Scans(PerformanceId(id)), record::decode::<Attendance>(bytes)?.changed_at_ms)
-                }
+                TicketAttendance::KIND => (
+                    Activity::Scans(PerformanceId(id)),
+                    record::decode::<TicketAttendance>(bytes)?.changed_at_ms,
+                ),
                 Reservation::KIND => (Activity::Reservations(PerformanceId(id)), HoldId(item).millis()),
                 BranchOrder::KIND => {
                     (Activity::Sales(OfficeId(id)), record::decode::<BranchOrder>(bytes)?.sale.at_ms)

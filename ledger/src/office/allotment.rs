@@ -3,19 +3,19 @@
 //!
 //! | step | applied at | effect |
 //! |---|---|---|
-//! | [`Allot`](VenueAct::Allot) | venue | Stops selling the seats and reserves ids for the branch's orders. |
-//! | [`Accept`](BranchAct::Accept) | branch | Starts selling the seats. Each sale or void is a numbered [`Entry`]. |
-//! | [`Report`](Claim::Report) | venue | Turns the entries into ordinary orders of the venue. |
-//! | [`Relinquish`](BranchAct::Relinquish) | branch | Permanently stops selling the seats and adding entries. |
-//! | [`Reclaim`](Claim::Reclaim) | venue | Checks that all entries have arrived and puts the unsold seats back on sale. |
-//! | [`Settle`](BranchAct::Settle) | branch | Stops tracking the allotment and erases its buyers' personal data. |
+//! | [`Allot`](AllotmentCommand::Allot) | venue | Stops selling the seats and reserves ids for the branch's orders. |
+//! | [`Accept`](BranchCommand::Accept) | branch | Starts selling the seats. Each sale or void is a numbered [`SalesLogEntry`]. |
+//! | [`Report`](BranchRequest::Report) | venue | Turns the entries into ordinary orders of the venue. |
+//! | [`Relinquish`](BranchCommand::Relinquish) | branch | Permanently stops selling the seats and adding entries. |
+//! | [`Reclaim`](BranchRequest::Reclaim) | venue | Checks that all entries have arrived and puts the unsold seats back on sale. |
+//! | [`Settle`](BranchCommand::Settle) | branch | Stops tracking the allotment and erases its buyers' personal data. |
 //!
 //! Every step after the first carries the allotment's id, which is never reused, and may be duplicated or
-//! delayed. An allotment never times out; the venue can only [recall](VenueAct::Recall) it, which asks the
+//! delayed. An allotment never times out; the venue can only [recall](AllotmentCommand::Recall) it, which asks the
 //! branch to relinquish it. The seats of a voided sale return to the venue, not to the branch, because the
 //! venue may already have cancelled that order and resold them.
 //!
-//! **A lost branch** cannot relinquish its allotment, so a person can [seize](VenueAct::Seize) the seats. If
+//! **A lost branch** cannot relinquish its allotment, so a person can [seize](AllotmentCommand::Seize) the seats. If
 //! the branch later reports a sale, the order gets its seats if they are still free. Otherwise it is a
 //! *clash*: its tickets are invalid and the buyer is owed a refund. The same applies if the venue was taken
 //! over from a replica that did not have the allotment yet.
@@ -23,17 +23,19 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::till::{COUNTER, Sale, Till};
-use crate::command::{PaymentChoice, PricedPlace, Secret};
+use super::till::{COUNTER_GATEWAY, Sale, Till};
+use crate::command::{PaymentChoice, PricedSeat, Secret};
+#[doc(hidden)]
+pub use crate::compat::office::allotment::*;
 use crate::ids::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId};
 use crate::layout::{SeatIndex, SeatKind};
-use crate::money::Account;
+use crate::money::PostingAccount;
 use crate::order::{Buyer, Order, OrderStatus, PaymentStatus, Posting, Ticket, TicketStatus};
 use crate::terms::{RefundPolicy, Terms};
 
 /// Maximum number of seats in an allotment. The list of unsold seats is rewritten on every sale, so it must
 /// stay small.
-pub const SEATS_MAX: u32 = 2_500;
+pub const MAX_ALLOTMENT_SEATS: u32 = 2_500;
 /// Maximum number of branches per venue.
 pub const BRANCHES_MAX: usize = 100;
 
@@ -47,15 +49,15 @@ pub struct Branch {
     /// limit.
     pub limit: Option<u32>,
     /// The automatic allotment for each performance, if any.
-    pub rule: Option<StandingRule>,
+    pub rule: Option<AutoAllotmentRule>,
 }
 
 /// A rule that gives a branch one automatic allotment for each performance.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
-pub struct StandingRule {
+pub struct AutoAllotmentRule {
     /// The seats to allot.
-    pub share: Share,
+    pub share: SeatShare,
     /// Time at which the branch requests the seats, in milliseconds before the start.
     pub from_ms_before: u64,
     /// See [`Allotment::back_ms_before`].
@@ -65,7 +67,7 @@ pub struct StandingRule {
 /// A percentage of the seats in a set of rows, limited to standard seats that are free.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
-pub struct Share {
+pub struct SeatShare {
     /// Percentage of the rows' seats, from 1 to 100.
     pub percent: u8,
     /// Restricts the share to the section with this name.
@@ -76,13 +78,13 @@ pub struct Share {
 
 /// The seats to allot.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum Block {
+pub enum AllotmentSeats {
     /// Specific seats, all or none.
     #[stored(since = 7)]
     Seats(Vec<SeatIndex>),
     /// A percentage of the seats in a set of rows.
     #[stored(since = 7)]
-    Share(Share),
+    Share(SeatShare),
 }
 
 /// The venue's record of an allotment.
@@ -104,7 +106,7 @@ pub struct Allotment {
     /// Time at which the branch must relinquish the allotment, in milliseconds before the start. `None` means
     /// one day after the start.
     pub back_ms_before: Option<u64>,
-    /// Whether the allotment was created automatically by the branch's [`StandingRule`].
+    /// Whether the allotment was created automatically by the branch's [`AutoAllotmentRule`].
     pub is_by_rule: bool,
     /// Current status of the allotment.
     pub status: AllotmentStatus,
@@ -141,7 +143,7 @@ impl Allotment {
 /// An allotted seat, with the layout data that a branch needs to sell it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
-pub struct Lot {
+pub struct AllottedSeat {
     /// Index of the seat in the layout.
     pub seat: SeatIndex,
     /// Index of the seat's section.
@@ -157,7 +159,7 @@ pub struct Lot {
 /// The data that the venue sends to a branch for an allotment.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
-pub struct Grant {
+pub struct AllotmentGrant {
     /// The venue's record of the allotment.
     pub allotment: Allotment,
     /// The performance's terms.
@@ -166,7 +168,7 @@ pub struct Grant {
     /// comes first, because a forced takeover can move the performance's sequence number backward.
     pub seq: (u64, u64),
     /// The allotted seats, best rows first.
-    pub lots: Vec<Lot>,
+    pub lots: Vec<AllottedSeat>,
 }
 
 /// The branch's record of an allotment.
@@ -179,7 +181,7 @@ pub struct Consignment {
     pub performance: PerformanceId,
     /// The latest terms that the branch has received.
     pub terms: Terms,
-    /// See [`Grant::seq`].
+    /// See [`AllotmentGrant::seq`].
     pub seq: (u64, u64),
     /// See [`Allotment::back_ms_before`].
     pub back_ms_before: Option<u64>,
@@ -194,14 +196,14 @@ pub struct Consignment {
 impl Consignment {
     /// Returns whether `till` has an unconfirmed card payment for a sale from this allotment.
     #[must_use]
-    pub fn is_unpaid_at(&self, till: &Till) -> bool {
+    pub fn has_unconfirmed_payment(&self, till: &Till) -> bool {
         till.unpaid.iter().any(|due| due.amount > 0 && self.id.has_order(due.order, self.orders))
     }
 }
 
 /// An entry in a branch's sales log for an allotment.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum Entry {
+pub enum SalesLogEntry {
     /// The branch sold seats.
     #[stored(since = 7)]
     Sold(Box<CounterSale>),
@@ -219,7 +221,7 @@ pub struct CounterSale {
     /// Time of the sale, in Unix milliseconds.
     pub at_ms: u64,
     /// The seats sold, sorted by seat and then by area.
-    pub places: Vec<PricedPlace>,
+    pub places: Vec<PricedSeat>,
     /// The buyer's contact details.
     pub buyer: Buyer,
     /// Secret that gives the buyer access to the order.
@@ -251,8 +253,11 @@ impl CounterSale {
             gift: None,
             comes_ms: 0,
         };
-        let paid =
-            Posting { at_ms, lines: vec![(Account::Gateway, total), (Account::Sales, -total)], remark: None };
+        let paid = Posting {
+            at_ms,
+            lines: vec![(PostingAccount::Gateway, total), (PostingAccount::Sales, -total)],
+            remark: None,
+        };
         Order {
             id: self.order,
             performance,
@@ -263,7 +268,7 @@ impl CounterSale {
             placed_at_ms: at_ms,
             status: OrderStatus::Booked,
             choice: PaymentChoice {
-                gateway: COUNTER.to_owned(),
+                gateway: COUNTER_GATEWAY.to_owned(),
                 method: self.method.clone(),
                 return_url: String::new(),
                 seller: self.seller.clone(),
@@ -288,7 +293,7 @@ impl CounterSale {
 
 /// An allotment operation in the venue's ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum VenueAct {
+pub enum AllotmentCommand {
     /// Registers a branch hosted by the group with this number, or updates that group's branch of the same
     /// name.
     #[stored(since = 7, fields = 2)]
@@ -301,7 +306,7 @@ pub enum VenueAct {
         /// The performance that the seats belong to.
         performance: PerformanceId,
         /// The seats to allot.
-        block: Block,
+        block: AllotmentSeats,
         /// See [`Allotment::back_ms_before`].
         back_ms_before: Option<u64>,
     },
@@ -315,19 +320,19 @@ pub enum VenueAct {
     /// A request from a branch about a performance. This is the only command that a branch sends to its
     /// venue.
     #[stored(since = 7, fields = 3)]
-    Claim(OfficeId, PerformanceId, Claim),
+    Claim(OfficeId, PerformanceId, BranchRequest),
 }
 
 /// A request from a branch to its venue. All variants are idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum Claim {
-    /// Requests the automatic allotment defined by the branch's [`StandingRule`].
+pub enum BranchRequest {
+    /// Requests the automatic allotment defined by the branch's [`AutoAllotmentRule`].
     #[stored(since = 7)]
     ByRule,
     /// Reports sales and voids from an allotment's sales log, starting at the given zero-based entry number.
     /// Duplicates, and reports that would leave a gap, are ignored.
     #[stored(since = 7, fields = 3)]
-    Report(AllotmentId, u32, Vec<Entry>),
+    Report(AllotmentId, u32, Vec<SalesLogEntry>),
     /// Reports that the branch relinquished an allotment, with the final length of its sales log.
     #[stored(since = 7, fields = 2)]
     Reclaim(AllotmentId, u32),
@@ -335,13 +340,13 @@ pub enum Claim {
 
 /// An allotment operation in the branch's ledger. All variants except sales and voids are idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum BranchAct {
+pub enum BranchCommand {
     /// Creates the branch in its group, with the given name.
     #[stored(since = 7)]
     Found(String),
     /// Accepts an allotment. If it was already accepted, only updates to newer terms.
     #[stored(since = 7)]
-    Accept(Box<Grant>),
+    Accept(Box<AllotmentGrant>),
     /// Sells on invoice without a till, during the performance's sales window.
     #[stored(since = 7)]
     Resell(Box<Sale>),

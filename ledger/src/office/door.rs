@@ -1,6 +1,6 @@
 //! Admission control: entry rules, ticket scans and attendance, shared across all gates.
 //!
-//! An organizer's [`Rules`] are compiled, for one gate and performance, into [`Bar`]s: value ranges that deny
+//! An organizer's [`AdmissionRules`] are compiled, for one gate and performance, into [`DenyCondition`]s: value ranges that deny
 //! entry. The ledger and offline scanners evaluate the same bars, so scanners need no rule logic of their
 //! own.
 //!
@@ -10,18 +10,20 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+#[doc(hidden)]
+pub use crate::compat::office::door::*;
 use crate::ids::{PerformanceId, TicketId};
 use crate::order::{Order, TicketStatus};
 
 /// Maximum number of entries and exits stored per ticket. The first and the most recent ones are kept.
-pub const PASSAGES_MAX: usize = 64;
+pub const MAX_PASSAGES_PER_TICKET: usize = 64;
 /// Upper bound of an open-ended range: JavaScript's largest safe integer.
-pub const ENDLESS: u64 = (1 << 53) - 1;
+pub const NO_UPPER_BOUND: u64 = (1 << 53) - 1;
 
 /// Admission rules for a performance or a venue.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
-pub struct Rules {
+pub struct AdmissionRules {
     /// Time at which the doors open, in milliseconds before the start. `None` allows entry at any earlier
     /// time.
     pub opens_ms_before: Option<u64>,
@@ -36,7 +38,7 @@ pub struct Rules {
     pub gates: Vec<(String, Vec<String>)>,
 }
 
-impl Default for Rules {
+impl Default for AdmissionRules {
     /// One entry per ticket, with re-entry after scanning out, until one day after the start.
     fn default() -> Self {
         Self {
@@ -49,25 +51,40 @@ impl Default for Rules {
     }
 }
 
-impl Rules {
+impl AdmissionRules {
     /// Compiles the conditions that deny entry at `gate`, in order of precedence. `categories` are the
     /// category keys of the hall's layout.
     #[must_use]
-    pub fn bars(&self, gate: &str, starts_at_ms: u64, categories: &[String]) -> Vec<Bar> {
-        let used = if self.has_reentry { Fact::EntriesLessExits } else { Fact::Entries };
-        let mut bars = vec![Bar { fact: used, from: self.entries.into(), to: ENDLESS, denial: Denial::Used }];
+    pub fn deny_conditions(
+        &self,
+        gate: &str,
+        starts_at_ms: u64,
+        categories: &[String],
+    ) -> Vec<DenyCondition> {
+        let used = if self.has_reentry { ScanProperty::EntriesLessExits } else { ScanProperty::Entries };
+        let mut bars = vec![DenyCondition {
+            fact: used,
+            from: self.entries.into(),
+            to: NO_UPPER_BOUND,
+            denial: Denial::Used,
+        }];
         if let Some(before_ms) = self.opens_ms_before {
             let to = starts_at_ms.saturating_sub(before_ms).saturating_sub(1);
-            bars.push(Bar { fact: Fact::Time, from: 0, to, denial: Denial::TooEarly });
+            bars.push(DenyCondition { fact: ScanProperty::Time, from: 0, to, denial: Denial::TooEarly });
         }
         let from = starts_at_ms.saturating_add(self.closes_ms_after).saturating_add(1);
-        bars.push(Bar { fact: Fact::Time, from, to: ENDLESS, denial: Denial::TooLate });
+        bars.push(DenyCondition {
+            fact: ScanProperty::Time,
+            from,
+            to: NO_UPPER_BOUND,
+            denial: Denial::TooLate,
+        });
         if let Some((_name, admitted)) =
             self.gates.iter().find(|(name, _admitted)| name.eq_ignore_ascii_case(gate))
         {
             let others = (0..).zip(categories).filter(|(_index, key)| !admitted.contains(key));
-            bars.extend(others.map(|(index, _key)| Bar {
-                fact: Fact::Category,
+            bars.extend(others.map(|(index, _key)| DenyCondition {
+                fact: ScanProperty::Category,
                 from: index,
                 to: index,
                 denial: Denial::OtherGate,
@@ -79,9 +96,9 @@ impl Rules {
 
 /// A condition that denies entry if a value is within a range. An unknown value never denies entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Bar {
+pub struct DenyCondition {
     /// The value to test.
-    pub fact: Fact,
+    pub fact: ScanProperty,
     /// Inclusive lower bound of the range.
     pub from: u64,
     /// Inclusive upper bound of the range.
@@ -92,7 +109,7 @@ pub struct Bar {
 
 /// A numeric property of a scan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fact {
+pub enum ScanProperty {
     /// Time of the scan, in Unix milliseconds.
     Time,
     /// The index of the ticket's price category.
@@ -148,7 +165,7 @@ impl Order {
     /// Returns the reason why a scanned code is invalid for this order, or `None` if it is valid. `index` and
     /// `serial` come from the code. Door rules are not considered.
     #[must_use]
-    pub fn denial(&self, index: u8, serial: u32) -> Option<Denial> {
+    pub fn denial_reason(&self, index: u8, serial: u32) -> Option<Denial> {
         let Some(ticket) = self.tickets.get(usize::from(index)) else { return Some(Denial::Unknown) };
         match ticket.status {
             TicketStatus::Pending => Some(Denial::Unknown),
@@ -163,10 +180,10 @@ impl Order {
 
 /// A door operation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum DoorAct {
+pub enum DoorCommand {
     /// Sets the rules for one performance, or with `None` the venue's default rules.
     #[stored(since = 7, fields = 2)]
-    SetRules(Option<PerformanceId>, Rules),
+    SetRules(Option<PerformanceId>, AdmissionRules),
     /// Validates and records a scan. Idempotent through the scan's own key.
     #[stored(since = 7)]
     Scan(Scan),
@@ -197,11 +214,11 @@ pub struct Scan {
 /// The result of a scan.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
-pub struct Verdict {
+pub struct ScanResult {
     /// The reason for denial, or `None` if the person may pass.
     pub denial: Option<Denial>,
     /// The first time that this ticket was used to enter, not counting this scan.
-    pub first: Option<Passage>,
+    pub first: Option<GatePassage>,
     /// The performance's attendance counts after the scan.
     pub count: Visitors,
 }
@@ -209,13 +226,13 @@ pub struct Verdict {
 /// Entry and exit history of a ticket.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
-pub struct Attendance {
+pub struct TicketAttendance {
     /// Number of entries.
     pub entries: u32,
     /// Number of exits. Never exceeds `entries`.
     pub exits: u32,
-    /// Up to [`PASSAGES_MAX`] entries and exits, in the order in which the ledger received them.
-    pub passages: Vec<Passage>,
+    /// Up to [`MAX_PASSAGES_PER_TICKET`] entries and exits, in the order in which the ledger received them.
+    pub passages: Vec<GatePassage>,
     /// Time at which the ledger received the last entry or exit, in Unix milliseconds.
     pub changed_at_ms: u64,
 }
@@ -223,7 +240,7 @@ pub struct Attendance {
 /// One entry or exit through a gate.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
-pub struct Passage {
+pub struct GatePassage {
     /// See [`Scan::key`].
     pub key: u128,
     /// Time of the passage, in Unix milliseconds.

@@ -7,6 +7,8 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+#[doc(hidden)]
+pub use crate::compat::office::member::*;
 use crate::ids::AccountId;
 use crate::migration::Blob;
 
@@ -14,11 +16,11 @@ use crate::migration::Blob;
 pub const MEMBERS_MAX: usize = 1_000;
 /// Maximum number of access keys per member, one for each signed-in browser. A new sign-in beyond this evicts
 /// the oldest key.
-pub const KEYS_MAX: usize = 8;
+pub const MAX_KEYS_PER_MEMBER: usize = 8;
 /// Lifetime of a clerk's sign-in, in milliseconds.
-pub const SHIFT_MS: u64 = 24 * 3_600_000;
+pub const SIGN_IN_LIFETIME_MS: u64 = 24 * 3_600_000;
 /// Lifetime of an invitation, in milliseconds.
-pub const INVITATION_MS: u64 = 24 * 3_600_000;
+pub const INVITATION_LIFETIME_MS: u64 = 24 * 3_600_000;
 
 /// A clerk, a scanner or a reseller's API client.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -29,16 +31,16 @@ pub struct Member {
     /// Name printed on receipts and used by clerks to sign in. Unique within the office, ignoring ASCII case.
     pub name: String,
     /// The member's role.
-    pub duty: Duty,
+    pub duty: OfficeRole,
     /// A single-use invitation that can be exchanged for an access key.
-    pub invitation: Option<Pass>,
+    pub invitation: Option<HashedCredential>,
     /// The member's access keys, oldest first.
-    pub keys: Vec<Pass>,
+    pub keys: Vec<HashedCredential>,
 }
 
 /// The role of a box office member.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum Duty {
+pub enum OfficeRole {
     /// A clerk, who can sell and scan tickets.
     #[stored(since = 7, fields = 2)]
     Clerk {
@@ -63,31 +65,31 @@ pub enum Duty {
 /// The stored form of an access key or invitation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
-pub struct Pass {
+pub struct HashedCredential {
     /// The hash of the secret.
     pub hash: u128,
     /// Expiry time, in Unix milliseconds.
     pub until_ms: u64,
 }
 
-impl Pass {
+impl HashedCredential {
     /// Returns whether `hash` matches and has not expired at `now_ms`.
     #[must_use]
-    pub const fn admits(&self, hash: u128, now_ms: u64) -> bool {
+    pub const fn is_valid_for(&self, hash: u128, now_ms: u64) -> bool {
         self.hash == hash && now_ms < self.until_ms
     }
 }
 
 /// A membership or sign-in operation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum MemberAct {
+pub enum MemberCommand {
     /// Adds a member.
     #[stored(since = 7, fields = 3)]
     Enrol {
         /// See [`Member::name`].
         name: String,
         /// The new member's role.
-        duty: Duty,
+        duty: OfficeRole,
         /// Hash of the member's invitation. Clerks use a password instead.
         invitation: Option<u128>,
     },

@@ -17,43 +17,45 @@ pub mod activity;
 pub mod allotment;
 pub mod door;
 pub mod member;
-mod reading;
+mod queries;
 pub(crate) mod rows;
 pub mod till;
 
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use self::allotment::{BranchAct, VenueAct};
-use self::door::{DoorAct, Verdict};
-use self::member::MemberAct;
-use self::till::{DeskAct, TillAct};
+use self::allotment::{AllotmentCommand, BranchCommand};
+use self::door::{DoorCommand, ScanResult};
+use self::member::MemberCommand;
+use self::till::{DeskCommand, TillCommand};
+#[doc(hidden)]
+pub use crate::compat::office::*;
 use crate::ids::{AllotmentId, HoldId, OfficeId, OrderId};
 
 /// A box office operation. Requires feature level 7.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum OfficeAct {
+pub enum OfficeCommand {
     /// A membership or sign-in operation.
     #[stored(since = 7)]
-    Member(MemberAct),
+    Member(MemberCommand),
     /// An operation at the till with this number. Till numbers start at 1.
     #[stored(since = 7, fields = 2)]
-    Till(u8, TillAct),
+    Till(u8, TillCommand),
     /// A reservation or order note. Only at a venue's own office.
     #[stored(since = 7)]
-    Desk(DeskAct),
+    Desk(DeskCommand),
     /// A door operation. Only at a venue's own office.
     #[stored(since = 7)]
-    Door(DoorAct),
+    Door(DoorCommand),
     /// The venue's side of an allotment. Only at a venue's own office.
     #[stored(since = 7)]
-    Venue(VenueAct),
+    Venue(AllotmentCommand),
     /// The branch's side of an allotment. Only at a branch.
     #[stored(since = 7)]
-    Branch(BranchAct),
+    Branch(BranchCommand),
 }
 
-/// Result of an [`OfficeAct`] that returns data.
+/// Result of an [`OfficeCommand`] that returns data.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum OfficeOutcome {
     /// Number of the newly enrolled member.
@@ -67,7 +69,7 @@ pub enum OfficeOutcome {
     Reserved(HoldId),
     /// The result of a scan.
     #[stored(since = 7)]
-    Scanned(Verdict),
+    Scanned(ScanResult),
     /// Id of the registered branch.
     #[stored(since = 7)]
     Branch(OfficeId),

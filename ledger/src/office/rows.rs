@@ -9,24 +9,24 @@ use redb::ReadableTable;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::allotment::{Allotment, Branch, Consignment, CounterSale, Lot};
-use super::door::{Attendance, Rules, Visitors};
+use super::allotment::{Allotment, AllottedSeat, Branch, Consignment, CounterSale};
+use super::door::{AdmissionRules, TicketAttendance, Visitors};
 use super::member::Member;
-use super::till::{Endorsements, Job, Note, Receipt, Reservation, Till, Unpaid};
-use crate::broken::Broken;
+use super::till::{DeviceJob, DoorNote, PendingCardPayment, Receipt, ReceiptAnnotations, Reservation, Till};
+use crate::error::FatalError;
 use crate::ids::{AllotmentId, OrderId, PerformanceId, pack};
-use crate::migration::{NotedRows, venue_in};
+use crate::migration::{TrackedTable, venue_from_key};
 use crate::record;
 use crate::tables::{PairKey, pair_key, split_pair};
 
 /// A record type stored in the office table.
-pub(crate) trait Kept: Serialize + DeserializeOwned {
+pub(crate) trait OfficeRecord: Serialize + DeserializeOwned {
     const KIND: u8;
 }
 
 macro_rules! kinds {
     ($($kind:literal $row:ty;)*) => {
-        $(impl Kept for $row { const KIND: u8 = $kind; })*
+        $(impl OfficeRecord for $row { const KIND: u8 = $kind; })*
     };
 }
 
@@ -34,46 +34,46 @@ kinds! {
     1 Member;       // office, member number
     2 Till;         // office, till number
     3 Receipt;      // till, receipt number
-    4 Endorsements; // till, receipt number
-    5 Job;          // till, receipt number
+    4 ReceiptAnnotations; // till, receipt number
+    5 DeviceJob;          // till, receipt number
     6 Reservation;  // performance, hold
-    7 Note;         // performance, order
-    8 Rules;        // performance or own office, 0
-    9 Attendance;   // performance, ticket
+    7 DoorNote;         // performance, order
+    8 AdmissionRules;        // performance or own office, 0
+    9 TicketAttendance;   // performance, ticket
     10 Visitors;    // performance, 0
     11 Branch;      // own office, branch
     12 Allotment;   // own office, allotment
-    13 Listed;      // performance, allotment
-    14 Open;        // office, allotment
-    15 Lots;        // office, allotment
-    16 Founded;     // `group_scope`, branch
+    13 AllotmentIndexEntry;      // performance, allotment
+    14 OpenAllotment;        // office, allotment
+    15 AllottedSeatList;        // office, allotment
+    16 HostedBranch;     // `group_scope`, branch
     17 Consignment; // branch, allotment
     18 BranchOrder; // branch, order
-    19 Logged;      // branch, `entry_item`
-    20 Reported;    // performance, order
-    21 Undone;      // till, receipt number
+    19 SalesLogRecord;      // branch, `sales_log_key`
+    20 ReportedOrder;    // performance, order
+    21 ReturnedUnpaidSale;      // till, receipt number
 }
 
 /// Index entry that links a performance to one of its current or past allotments.
 #[derive(Stored, Deserialize)]
 #[stored(since = 7)]
-pub(crate) struct Listed;
+pub(crate) struct AllotmentIndexEntry;
 
 /// Marks an allotment of this performance as not yet closed (at the venue) or settled (at the branch).
 #[derive(Stored, Deserialize)]
 #[stored(since = 7)]
-pub(crate) struct Open(pub(crate) PerformanceId);
+pub(crate) struct OpenAllotment(pub(crate) PerformanceId);
 
 /// An allotment's seats. The venue stores all of them until it is reclaimed; the branch stores those it can
 /// still sell.
 #[derive(Default, Stored, Deserialize)]
 #[stored(since = 7)]
-pub(crate) struct Lots(pub(crate) Vec<Lot>);
+pub(crate) struct AllottedSeatList(pub(crate) Vec<AllottedSeat>);
 
 /// The name of a branch that this group hosts.
 #[derive(Stored, Deserialize)]
 #[stored(since = 7)]
-pub(crate) struct Founded(pub(crate) String);
+pub(crate) struct HostedBranch(pub(crate) String);
 
 /// A branch's record of an order that it sold.
 #[derive(Stored, Deserialize)]
@@ -89,18 +89,18 @@ pub(crate) struct BranchOrder {
 /// The allotment whose report created an order. Only that allotment can void the order.
 #[derive(Stored, Deserialize)]
 #[stored(since = 7)]
-pub(crate) struct Reported(pub(crate) AllotmentId);
+pub(crate) struct ReportedOrder(pub(crate) AllotmentId);
 
 /// Marks a sale that was returned before its card payment was confirmed. Holds the card refund that becomes
 /// due if the payment is confirmed later.
 #[derive(Stored, Deserialize)]
 #[stored(since = 7)]
-pub(crate) struct Undone(pub(crate) Unpaid);
+pub(crate) struct ReturnedUnpaidSale(pub(crate) PendingCardPayment);
 
 /// An entry in a branch's sales log for an allotment.
 #[derive(Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
-pub(crate) struct Logged {
+pub(crate) struct SalesLogRecord {
     pub(crate) order: OrderId,
     pub(crate) is_void: bool,
 }
@@ -112,23 +112,29 @@ pub(crate) const fn group_scope(partition: u32) -> u128 {
 
 /// Returns the item key of a sales log entry: the allotment's id with the venue number replaced by the entry
 /// number. The scope already identifies the venue.
-pub(crate) const fn entry_item(allotment: AllotmentId, entry: u32) -> u128 {
+pub(crate) const fn sales_log_key(allotment: AllotmentId, entry: u32) -> u128 {
     pack(allotment.millis(), entry, OrderId(allotment.0).counter(), 0)
 }
 
-fn key<T: Kept>(scope: u128, item: u128) -> PairKey {
+fn record_key<T: OfficeRecord>(scope: u128, item: u128) -> PairKey {
     pair_key(scope & !0xff | u128::from(T::KIND), item)
 }
 
 /// Typed reads of the office table, in a read or write transaction.
 pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
-    fn one<T: Kept>(&self, scope: u128, item: u128) -> Result<Option<T>, Broken> {
-        self.get(&key::<T>(scope, item))?.map(|bytes| record::decode(bytes.value())).transpose()
+    fn one<T: OfficeRecord>(&self, scope: u128, item: u128) -> Result<Option<T>, FatalError> {
+        self.get(&record_key::<T>(scope, item))?.map(|bytes| record::decode(bytes.value())).transpose()
     }
 
     /// Returns up to `limit` records of a scope with their item keys, starting at item `first`.
-    fn some<T: Kept>(&self, scope: u128, first: u128, limit: usize) -> Result<Vec<(u128, T)>, Broken> {
-        let rows = self.range::<&PairKey>(&key::<T>(scope, first)..=&key::<T>(scope, u128::MAX))?;
+    fn some<T: OfficeRecord>(
+        &self,
+        scope: u128,
+        first: u128,
+        limit: usize,
+    ) -> Result<Vec<(u128, T)>, FatalError> {
+        let rows =
+            self.range::<&PairKey>(&record_key::<T>(scope, first)..=&record_key::<T>(scope, u128::MAX))?;
         let rows = rows.take(limit).map(|row| {
             let (key, bytes) = row?;
             Ok((split_pair(key.value()).1, record::decode(bytes.value())?))
@@ -136,18 +142,20 @@ pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
         rows.collect()
     }
 
-    fn all<T: Kept>(&self, scope: u128) -> Result<Vec<(u128, T)>, Broken> {
+    fn all<T: OfficeRecord>(&self, scope: u128) -> Result<Vec<(u128, T)>, FatalError> {
         self.some(scope, 0, usize::MAX)
     }
 
     /// Returns all allotments of a performance, including closed ones.
-    fn allotments(&self, performance: PerformanceId) -> Result<Vec<Allotment>, Broken> {
-        let listed = self.all::<Listed>(performance.0)?.into_iter();
-        listed.filter_map(|(id, Listed)| self.one(performance.office().0, id).transpose()).collect()
+    fn allotments(&self, performance: PerformanceId) -> Result<Vec<Allotment>, FatalError> {
+        let listed = self.all::<AllotmentIndexEntry>(performance.0)?.into_iter();
+        listed
+            .filter_map(|(id, AllotmentIndexEntry)| self.one(performance.office().0, id).transpose())
+            .collect()
     }
 
     /// Returns a performance's door rules, falling back to the venue's.
-    fn rules(&self, performance: PerformanceId) -> Result<Rules, Broken> {
+    fn rules(&self, performance: PerformanceId) -> Result<AdmissionRules, FatalError> {
         match self.one(performance.0, 0)? {
             Some(own) => Ok(own),
             None => Ok(self.one(performance.office().0, 0)?.unwrap_or_default()),
@@ -156,16 +164,16 @@ pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
 
     /// Calls `visit` for each row of a venue until it returns `false`. Skips other venues' scopes after
     /// reading one row of each.
-    fn each_of<E: From<Broken>>(
+    fn each_of<E: From<FatalError>>(
         &self,
         venue: u32,
         mut visit: impl FnMut(&PairKey, &[u8]) -> Result<bool, E>,
     ) -> Result<(), E> {
         let mut next = Some(0);
         while let Some(scope) = next.take() {
-            for row in self.range::<&PairKey>(&pair_key(scope, 0)..).map_err(Broken::from)? {
-                let (key, bytes) = row.map_err(Broken::from)?;
-                if venue_in(key.value()) != venue {
+            for row in self.range::<&PairKey>(&pair_key(scope, 0)..).map_err(FatalError::from)? {
+                let (key, bytes) = row.map_err(FatalError::from)?;
+                if venue_from_key(key.value()) != venue {
                     next = (split_pair(key.value()).0 | 0xff).checked_add(1);
                     break;
                 }
@@ -180,20 +188,29 @@ pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
 
 impl<T: ReadableTable<&'static PairKey, &'static [u8]>> OfficeRows for T {}
 
-impl NotedRows<'_, 32> {
-    pub(crate) fn keep<T: Kept>(&mut self, scope: u128, item: u128, row: &T) -> Result<(), Broken> {
-        self.insert(&key::<T>(scope, item), &record::encode(row))
+impl TrackedTable<'_, 32> {
+    pub(crate) fn put_record<T: OfficeRecord>(
+        &mut self,
+        scope: u128,
+        item: u128,
+        row: &T,
+    ) -> Result<(), FatalError> {
+        self.insert(&record_key::<T>(scope, item), &record::encode(row))
     }
 
     /// Removes a row. If the row does not exist, no change is recorded for a migration, because the
     /// destination group's feature level may not include the office table.
-    pub(crate) fn discard<T: Kept>(&mut self, scope: u128, item: u128) -> Result<(), Broken> {
-        let key = key::<T>(scope, item);
+    pub(crate) fn delete_record<T: OfficeRecord>(
+        &mut self,
+        scope: u128,
+        item: u128,
+    ) -> Result<(), FatalError> {
+        let key = record_key::<T>(scope, item);
         self.remove_range(&key, &key)
     }
 
     /// Removes all rows of a scope, of every kind.
-    pub(crate) fn discard_scope(&mut self, scope: u128) -> Result<(), Broken> {
+    pub(crate) fn delete_scope(&mut self, scope: u128) -> Result<(), FatalError> {
         self.remove_range(&pair_key(scope, 0), &pair_key(scope | 0xff, u128::MAX))
     }
 }

@@ -4,13 +4,15 @@
 //! written in the same commit that books the seats. Receipts are immutable; a mistake is corrected with
 //! another receipt.
 //!
-//! A sale never waits for a device. A card payment stays [`Unpaid`] until the terminal or the clerk confirms
-//! it. Fiscal signing and printing remain a pending [`Job`] until they complete.
+//! A sale never waits for a device. A card payment stays [`PendingCardPayment`] until the terminal or the clerk confirms
+//! it. Fiscal signing and printing remain a pending [`DeviceJob`] until they complete.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::command::{PricedPlace, Secret, Selection};
+use crate::command::{PricedSeat, Secret, Selection};
+#[doc(hidden)]
+pub use crate::compat::office::till::*;
 use crate::ids::{HoldId, OrderId, PerformanceId, TicketId};
 use crate::money::Currency;
 use crate::order::Buyer;
@@ -18,12 +20,12 @@ use crate::record;
 
 /// Gateway name of orders paid at a box office. Their refunds bypass the gateways and remain owed until a
 /// till pays them out.
-pub const COUNTER: &str = "counter";
+pub const COUNTER_GATEWAY: &str = "counter";
 /// Maximum number of unconfirmed card payments per till.
-pub const UNPAID_MAX: usize = 20;
+pub const MAX_PENDING_CARD_PAYMENTS: usize = 20;
 /// Time after a performance's start during which tills still sell it, in milliseconds. It allows for
 /// latecomers and for a system clock that is off by hours.
-pub const SELLS_MS_AFTER_START: u64 = 24 * 3_600_000;
+pub const LATE_SALE_WINDOW_MS: u64 = 24 * 3_600_000;
 
 /// Current state of a till. A till that was never opened has the default value.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
@@ -38,7 +40,7 @@ pub struct Till {
     /// The open session, if any.
     pub session: Option<Session>,
     /// Unconfirmed card payments.
-    pub unpaid: Vec<Unpaid>,
+    pub unpaid: Vec<PendingCardPayment>,
 }
 
 /// Running totals of a till session. Amounts are in minor units.
@@ -68,16 +70,17 @@ pub struct Session {
 impl Session {
     /// Returns the expected cash balance of the drawer.
     #[must_use]
-    pub const fn drawer(&self) -> i64 {
+    pub const fn drawer_balance(&self) -> i64 {
         self.float.saturating_add(self.moved).saturating_add(self.cash)
     }
 
     /// Returns the session after applying `receipt`, or `None` if the till is then closed.
-    pub(crate) fn after(before: Option<Self>, receipt: &Receipt) -> Option<Self> {
+    pub(crate) fn apply_receipt(before: Option<Self>, receipt: &Receipt) -> Option<Self> {
         let Receipt { currency, number, amount, .. } = *receipt;
-        let tickets = |lines: &Option<Lines>| lines.as_ref().map_or(0, |lines| lines.places.len() as u32);
+        let tickets =
+            |lines: &Option<ReceiptLines>| lines.as_ref().map_or(0, |lines| lines.places.len() as u32);
         match &receipt.event {
-            Event::Opened => Some(Self {
+            ReceiptEvent::Opened => Some(Self {
                 currency,
                 first_receipt: number,
                 float: amount,
@@ -88,10 +91,10 @@ impl Session {
                 sold: 0,
                 returned: 0,
             }),
-            Event::Moved { .. } => {
+            ReceiptEvent::Moved { .. } => {
                 before.map(|session| Self { moved: session.moved.saturating_add(amount), ..session })
             }
-            Event::Traded { sold, returned, tender, .. } => before.map(|mut session| {
+            ReceiptEvent::Traded { sold, returned, tender, .. } => before.map(|mut session| {
                 let sum = match tender {
                     Tender::Cash { .. } | Tender::Free { .. } => &mut session.cash,
                     Tender::Card => &mut session.card,
@@ -102,8 +105,8 @@ impl Session {
                 session.returned += tickets(returned);
                 session
             }),
-            Event::HandedOut { .. } => before,
-            Event::Closed { .. } => None,
+            ReceiptEvent::HandedOut { .. } => before,
+            ReceiptEvent::Closed { .. } => None,
         }
     }
 }
@@ -111,7 +114,7 @@ impl Session {
 /// An unconfirmed card payment or card refund.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
-pub struct Unpaid {
+pub struct PendingCardPayment {
     /// Number of the receipt that requested the payment.
     pub receipt: u64,
     /// The order being paid or refunded.
@@ -137,7 +140,7 @@ pub struct Receipt {
     /// Amount received in minor units, or paid out if negative. On a closing receipt, the cash counted.
     pub amount: i64,
     /// The operation that the receipt records.
-    pub event: Event,
+    pub event: ReceiptEvent,
     /// Hash of the previous receipt, or all zeros for the first.
     pub follows: [u8; 32],
 }
@@ -146,23 +149,23 @@ impl Receipt {
     /// Returns the BLAKE3 hash of the encoded receipt.
     #[must_use]
     pub fn hash(&self) -> [u8; 32] {
-        *blake3::hash(&record::encode_bare(self)).as_bytes()
+        *blake3::hash(&record::encode_without_checksum(self)).as_bytes()
     }
 
     /// Returns the order whose tickets are handed out with this receipt, if any.
     #[must_use]
-    pub fn tickets(&self) -> Option<OrderId> {
+    pub fn ticket_order_id(&self) -> Option<OrderId> {
         match &self.event {
-            Event::Traded { sold, .. } => sold.as_ref().map(|sold| sold.order),
-            Event::HandedOut { order } => Some(*order),
-            Event::Opened | Event::Moved { .. } | Event::Closed { .. } => None,
+            ReceiptEvent::Traded { sold, .. } => sold.as_ref().map(|sold| sold.order),
+            ReceiptEvent::HandedOut { order } => Some(*order),
+            ReceiptEvent::Opened | ReceiptEvent::Moved { .. } | ReceiptEvent::Closed { .. } => None,
         }
     }
 }
 
 /// The operation recorded on a receipt.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum Event {
+pub enum ReceiptEvent {
     /// A session was opened. The receipt's amount is the float.
     #[stored(since = 7)]
     Opened,
@@ -176,9 +179,9 @@ pub enum Event {
     #[stored(since = 7, fields = 4)]
     Traded {
         /// The tickets sold.
-        sold: Option<Lines>,
+        sold: Option<ReceiptLines>,
         /// The tickets returned.
-        returned: Option<Lines>,
+        returned: Option<ReceiptLines>,
         /// Reason for the return, entered by the clerk.
         reason: String,
         /// Payment method for the net amount.
@@ -201,13 +204,13 @@ pub enum Event {
 /// Tickets of one order on a receipt.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
-pub struct Lines {
+pub struct ReceiptLines {
     /// The order that the tickets belong to.
     pub order: OrderId,
     /// The performance that the tickets are for.
     pub performance: PerformanceId,
     /// The tickets' seats and prices. Empty if the receipt only pays out a refund that was owed.
-    pub places: Vec<PricedPlace>,
+    pub places: Vec<PricedSeat>,
     /// Amount that passes through the till, in minor units. An order paid online is refunded through its
     /// gateway and contributes nothing here.
     pub amount: i64,
@@ -255,7 +258,7 @@ impl Tender {
 /// Data that devices add to a receipt after it is issued. Each field is written only once.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
-pub struct Endorsements {
+pub struct ReceiptAnnotations {
     /// The card terminal's approval, or the name of the clerk who confirmed the payment.
     pub card: Option<String>,
     /// Text from the fiscal signing device, to be printed on the receipt.
@@ -265,7 +268,7 @@ pub struct Endorsements {
 /// Pending device work for a receipt.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
-pub struct Job {
+pub struct DeviceJob {
     /// Whether the receipt still needs a fiscal signature.
     pub signs: bool,
     /// Language in which to print the receipt, as a BCP 47 tag, or `None` if no printing is pending.
@@ -274,7 +277,7 @@ pub struct Job {
 
 /// A till command.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum TillAct {
+pub enum TillCommand {
     /// Performs an operation and issues its receipt.
     #[stored(since = 7, fields = 3)]
     Ring {
@@ -283,13 +286,13 @@ pub enum TillAct {
         /// The operation to perform.
         operation: Operation,
         /// Signing and printing to queue for the receipt.
-        job: Job,
+        job: DeviceJob,
     },
-    /// Confirms a card payment, given the receipt number, amount and approval. See [`Endorsements::card`].
+    /// Confirms a card payment, given the receipt number, amount and approval. See [`ReceiptAnnotations::card`].
     /// Idempotent.
     #[stored(since = 7, fields = 3)]
     Paid(u64, i64, String),
-    /// Records a receipt's fiscal signature. See [`Endorsements::signature`]. Idempotent.
+    /// Records a receipt's fiscal signature. See [`ReceiptAnnotations::signature`]. Idempotent.
     #[stored(since = 7, fields = 2)]
     Signed(u64, String),
     /// Clears a receipt's print job, because it was printed or cancelled. Idempotent.
@@ -308,7 +311,7 @@ pub enum Operation {
     Move(i64, String),
     /// Performs a sale, a return or an exchange atomically.
     #[stored(since = 7)]
-    Trade(Box<Trade>),
+    Trade(Box<TillTransaction>),
     /// Prints the tickets of an order.
     #[stored(since = 7)]
     HandOut(OrderId),
@@ -320,7 +323,7 @@ pub enum Operation {
 /// A sale, a return, or an exchange.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
-pub struct Trade {
+pub struct TillTransaction {
     /// The tickets to sell.
     pub sale: Option<Sale>,
     /// The tickets to return.
@@ -338,7 +341,7 @@ pub struct Sale {
     /// The performance to sell tickets for.
     pub performance: PerformanceId,
     /// The seats to sell.
-    pub places: Wanted,
+    pub places: RequestedSeats,
     /// The buyer. Name and e-mail address may be empty.
     pub buyer: Buyer,
     /// Secret that gives the buyer access to the order.
@@ -349,7 +352,7 @@ pub struct Sale {
 
 /// The seats requested in a sale.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum Wanted {
+pub enum RequestedSeats {
     /// A selection of free seats.
     #[stored(since = 7)]
     Free(Selection),
@@ -372,7 +375,7 @@ pub struct Return {
 
 /// A customer service operation that moves no money.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum DeskAct {
+pub enum DeskCommand {
     /// Reserves seats without payment.
     #[stored(since = 7, fields = 4)]
     Reserve {
@@ -390,7 +393,7 @@ pub enum DeskAct {
     Release(HoldId),
     /// Replaces an order's note for door staff.
     #[stored(since = 7, fields = 2)]
-    Note(OrderId, Note),
+    Note(OrderId, DoorNote),
 }
 
 /// A will-call reservation. It is deleted when its hold ends.
@@ -409,7 +412,7 @@ pub struct Reservation {
 /// An order's note for door staff.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
-pub struct Note {
+pub struct DoorNote {
     /// Text shown with each scan.
     pub text: String,
     /// Whether the order's tickets are denied entry.

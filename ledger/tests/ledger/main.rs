@@ -1,34 +1,34 @@
 //! The ledger's integration tests, built as one binary.
 //!
-//! - [`stage`] is the shared fixture: an in-memory ledger that can audit itself.
+//! - [`fixture`] is the shared fixture: an in-memory ledger that can audit itself.
 //! - [`transcripts`] specify the rules as scripts of commands and expected output, with an audit after every
 //!   command.
-//! - [`properties`] compares the ledger with a reference model, the [`auditor`], on random command sequences.
-//! - [`idempotency`], [`limits`], [`halls`] and [`fairness`] cover retries, replicated limits, hall overlaps
+//! - [`properties`] compares the ledger with a reference model, the [`reference_model`], on random command sequences.
+//! - [`idempotency`], [`limits`], [`hall_overlaps`] and [`occupancy_rules`] cover retries, replicated limits, hall overlaps
 //!   and the rules tied to hall occupancy.
-//! - [`moving`] migrates a venue between ledgers using a test coordinator, the [`mover`].
+//! - [`venue_migration`] migrates a venue between ledgers using a test coordinator, the [`migration_coordinator`].
 //! - [`models`] checks the migration and allotment protocols exhaustively.
 //! - [`tampering`] verifies that the audit detects corruption.
 
 #![allow(clippy::unwrap_used, reason = "tests may panic")]
 
-mod at_gateway;
-mod auditor;
 mod booking_numbers;
-mod calls;
-mod fairness;
-mod halls;
+mod caches;
+mod category_renumbering;
+mod fixture;
+mod gateway_calls;
+mod gateway_updates;
+mod hall_overlaps;
 mod idempotency;
-mod kinds;
 mod limits;
-mod memory;
+mod migration_coordinator;
 mod models;
-mod mover;
-mod moving;
+mod occupancy_rules;
 mod office;
+mod order_recovery;
 mod properties;
-mod restoring;
-mod stage;
+mod reference_model;
+mod takeover;
 mod tampering;
 mod transcripts;
-mod yielding;
+mod venue_migration;

@@ -1,51 +1,52 @@
 //! The audit detects both corrupt records and edited records that have a valid checksum.
 
-use marquee_ledger::audit::{Patrol, Report, audit};
-use marquee_ledger::command::{CancelGround, Place};
+use marquee_ledger::audit::{IncrementalCheck, Report, audit};
+use marquee_ledger::command::{CancellingParty, SeatOrArea};
 use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::turnover::Clock;
-use marquee_ledger::{Broken, Command, Hold, Order, Outcome, Position, Request, Turnover};
+use marquee_ledger::sales_totals::UtcOffsets;
+use marquee_ledger::{Command, FatalError, Hold, LogPosition, Order, Outcome, Request, SalesTotals};
 use redb::{ReadableTable, TableDefinition, WriteTransaction};
 
-use crate::stage::{self, HALL, NAMESPACE, PERFORMANCE, Stage};
+use crate::fixture::{self, HALL, NAMESPACE, PERFORMANCE, TestLedger};
 
-type Records = TableDefinition<'static, &'static [u8; 16], &'static [u8]>;
+type RecordTable = TableDefinition<'static, &'static [u8; 16], &'static [u8]>;
 
-const HOLDS: Records = TableDefinition::new("g1/ledger_holds");
-const ORDERS: Records = TableDefinition::new("g1/ledger_orders");
-const TURNOVERS: Records = TableDefinition::new("g1/ledger_turnovers");
-const COUNTS: Records = TableDefinition::new("g1/ledger_inventories");
-const SEATS: TableDefinition<'static, &'static [u8; 20], &'static [u8]> =
+const HOLDS_TABLE: RecordTable = TableDefinition::new("g1/ledger_holds");
+const ORDERS_TABLE: RecordTable = TableDefinition::new("g1/ledger_orders");
+const SALES_TOTALS_TABLE: RecordTable = TableDefinition::new("g1/ledger_turnovers");
+const COUNTS_TABLE: RecordTable = TableDefinition::new("g1/ledger_inventories");
+const SEATS_TABLE: TableDefinition<'static, &'static [u8; 20], &'static [u8]> =
     TableDefinition::new("g1/ledger_seats");
 
 /// Sets up a performance with a kill, a hold, an unpaid order and a partly cancelled booked order, so that
 /// every table under test has a record.
-fn sold_a_little() -> Stage {
-    let mut stage = Stage::new();
-    let layout = stage::hall("........ area:5");
-    stage.command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
-    let terms = marquee_ledger::terms::Terms { ticket_limit: 9, ..stage::terms() };
-    stage.command(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
+fn ledger_with_sales() -> TestLedger {
+    let mut stage = TestLedger::new();
+    let layout = fixture::parse_layout("........ area:5");
+    stage.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
+    let terms = marquee_ledger::terms::Terms { ticket_limit: 9, ..fixture::default_terms() };
+    stage.apply_command(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
     let (seats, reason) = (vec![7], "broken".to_owned());
-    stage.command(Command::Kill { performance: PERFORMANCE, seats, reason }).unwrap();
-    let count = Command::CountTurnover { performance: PERFORMANCE, clock: Clock::default(), limit: 9 };
-    stage.command(count).unwrap();
-    stage.command(Command::Hold(stage::hold_seats("ann", &[0, 1]))).unwrap();
+    stage.apply_command(Command::Kill { performance: PERFORMANCE, seats, reason }).unwrap();
+    let count = Command::CountTurnover { performance: PERFORMANCE, clock: UtcOffsets::default(), limit: 9 };
+    stage.apply_command(count).unwrap();
+    stage.apply_command(Command::Hold(fixture::hold_seats("ann", &[0, 1]))).unwrap();
     for (who, seats, paid) in [("bob", [2, 3], false), ("cid", [4, 5], true)] {
-        let (hold, buyer) = (stage::hold_seats(who, &seats), stage::buyer(who));
-        let bought = stage.command(Command::Buy { hold, buyer, payment: stage::choice() });
+        let (hold, buyer) = (fixture::hold_seats(who, &seats), fixture::guest_buyer(who));
+        let bought = stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
         let Ok(Outcome::Ordered { order, total, .. }) = bought else { panic!("{bought:?}") };
         if paid {
-            stage.command(stage::captured(order, total.amount)).unwrap();
-            let (tickets, ground, reason) = (vec![order.ticket(0)], CancelGround::Seller, "wish".to_owned());
-            stage.command(Command::CancelTickets { order, tickets, ground, reason, by: None }).unwrap();
+            stage.apply_command(fixture::capture_command(order, total.amount)).unwrap();
+            let (tickets, ground, reason) =
+                (vec![order.ticket(0)], CancellingParty::Seller, "wish".to_owned());
+            stage.apply_command(Command::CancelTickets { order, tickets, ground, reason, by: None }).unwrap();
         }
     }
     stage
 }
 
-fn report(stage: &Stage) -> Report {
+fn run_audit(stage: &TestLedger) -> Report {
     audit(&stage.snapshot(), NAMESPACE, &mut |_progress| {}).unwrap()
 }
 
@@ -56,8 +57,8 @@ macro_rules! rot_every_record {
             TableDefinition::new(concat!("g1/ledger_", $name));
         let mut nth = 0;
         loop {
-            let stage = sold_a_little();
-            assert!(report(&stage).is_whole());
+            let stage = ledger_with_sales();
+            assert!(run_audit(&stage).is_clean());
             let state = stage.state.begin_write().unwrap();
             {
                 let mut rows = state.open_table(table).unwrap();
@@ -71,7 +72,11 @@ macro_rules! rot_every_record {
                 rows.insert($lend(&key), bytes.as_slice()).unwrap();
             }
             state.commit().unwrap();
-            assert!(!report(&stage).is_whole(), "corruption of record {nth} in {} was not detected", $name);
+            assert!(
+                !run_audit(&stage).is_clean(),
+                "corruption of record {nth} in {} was not detected",
+                $name
+            );
             nth += 1;
         }
         assert!(nth > 0, "table {} has no records", $name);
@@ -95,11 +100,11 @@ fn audit_detects_a_flipped_bit_in_any_record() {
 
 /// Rewrites the first record for which `change` returns true, with a valid checksum, and asserts that the
 /// audit fails.
-fn rewrite<T: serde::Serialize + serde::de::DeserializeOwned>(
-    table: Records,
+fn assert_edit_detected<T: serde::Serialize + serde::de::DeserializeOwned>(
+    table: RecordTable,
     change: impl Fn(&mut T) -> bool,
 ) {
-    let stage = sold_a_little();
+    let stage = ledger_with_sales();
     let state = stage.state.begin_write().unwrap();
     {
         let mut rows = state.open_table(table).unwrap();
@@ -116,25 +121,25 @@ fn rewrite<T: serde::Serialize + serde::de::DeserializeOwned>(
         rows.insert(&key, bytes.as_slice()).unwrap();
     }
     state.commit().unwrap();
-    assert!(!report(&stage).is_whole());
+    assert!(!run_audit(&stage).is_clean());
 }
 
-fn booked(order: &Order) -> bool {
+fn is_booked_order(order: &Order) -> bool {
     order.status == OrderStatus::Booked
 }
 
 #[test]
 fn audit_detects_a_reassigned_seat() {
-    rewrite(ORDERS, |order: &mut Order| {
-        let is_booked = booked(order);
-        order.tickets[1].place.place = Place::Seat(2);
+    assert_edit_detected(ORDERS_TABLE, |order: &mut Order| {
+        let is_booked = is_booked_order(order);
+        order.tickets[1].place.place = SeatOrArea::Seat(2);
         is_booked
     });
-    rewrite(HOLDS, |hold: &mut Hold| {
-        hold.places[0].place = Place::Seat(6);
+    assert_edit_detected(HOLDS_TABLE, |hold: &mut Hold| {
+        hold.places[0].place = SeatOrArea::Seat(6);
         true
     });
-    rewrite(HOLDS, |hold: &mut Hold| {
+    assert_edit_detected(HOLDS_TABLE, |hold: &mut Hold| {
         hold.places.pop();
         true
     });
@@ -142,7 +147,7 @@ fn audit_detects_a_reassigned_seat() {
 
 #[test]
 fn audit_detects_wrong_sales_totals() {
-    rewrite(TURNOVERS, |turnover: &mut Turnover| {
+    assert_edit_detected(SALES_TOTALS_TABLE, |turnover: &mut SalesTotals| {
         turnover.booked -= 1;
         true
     });
@@ -150,8 +155,8 @@ fn audit_detects_wrong_sales_totals() {
 
 #[test]
 fn audit_detects_a_cancelled_ticket_made_valid() {
-    rewrite(ORDERS, |order: &mut Order| {
-        let is_booked = booked(order);
+    assert_edit_detected(ORDERS_TABLE, |order: &mut Order| {
+        let is_booked = is_booked_order(order);
         order.tickets[0].status = TicketStatus::Valid;
         is_booked
     });
@@ -159,14 +164,14 @@ fn audit_detects_a_cancelled_ticket_made_valid() {
 
 #[test]
 fn audit_detects_altered_amounts() {
-    rewrite(ORDERS, |order: &mut Order| {
+    assert_edit_detected(ORDERS_TABLE, |order: &mut Order| {
         order.postings.first_mut().is_some_and(|posting| {
             posting.lines[0].1 += 1;
             true
         })
     });
-    rewrite(ORDERS, |order: &mut Order| order.postings.pop().is_some());
-    rewrite(ORDERS, |order: &mut Order| {
+    assert_edit_detected(ORDERS_TABLE, |order: &mut Order| order.postings.pop().is_some());
+    assert_edit_detected(ORDERS_TABLE, |order: &mut Order| {
         order.refunds.first_mut().is_some_and(|refund| {
             refund.amount += 1;
             true
@@ -176,40 +181,40 @@ fn audit_detects_altered_amounts() {
 
 #[test]
 fn audit_detects_deleted_records() {
-    for table in [HOLDS, ORDERS] {
-        let stage = sold_a_little();
+    for table in [HOLDS_TABLE, ORDERS_TABLE] {
+        let stage = ledger_with_sales();
         let state = stage.state.begin_write().unwrap();
         state.open_table(table).unwrap().pop_last().unwrap().expect("there is a record");
         state.commit().unwrap();
-        assert!(!report(&stage).is_whole());
+        assert!(!run_audit(&stage).is_clean());
     }
-    let stage = sold_a_little();
+    let stage = ledger_with_sales();
     let state = stage.state.begin_write().unwrap();
     let journal: TableDefinition<'_, &[u8; 12], &[u8]> = TableDefinition::new("g1/ledger_journal");
     state.open_table(journal).unwrap().pop_first().unwrap().expect("there is an entry");
     state.commit().unwrap();
-    let report = report(&stage);
+    let report = run_audit(&stage);
     assert!(report.violations[0].contains("the hash chain is broken"), "{:?}", report.violations);
 }
 
 #[test]
 fn missing_inventory_rows_stop_sales() {
     let lose: [fn(&WriteTransaction); 2] = [
-        |state| drop(state.open_table(COUNTS).unwrap().pop_first().unwrap().expect("there are counts")),
-        |state| drop(state.open_table(SEATS).unwrap().pop_first().unwrap().expect("there are seats")),
+        |state| drop(state.open_table(COUNTS_TABLE).unwrap().pop_first().unwrap().expect("there are counts")),
+        |state| drop(state.open_table(SEATS_TABLE).unwrap().pop_first().unwrap().expect("there are seats")),
     ];
     for lose in lose {
-        let mut stage = sold_a_little();
+        let mut stage = ledger_with_sales();
         let state = stage.state.begin_write().unwrap();
         lose(&state);
         state.commit().unwrap();
         stage.reopen();
         let state = stage.state.begin_write().unwrap();
-        let at = Position { index: stage.index + 1, now_ms: stage.now_ms };
+        let at = LogPosition { index: stage.index + 1, now_ms: stage.now_ms };
         let mut entry = stage.ledger.begin(&state, at).unwrap();
-        let command = Command::Hold(stage::hold_seats("dan", &[0]));
+        let command = Command::Hold(fixture::hold_seats("dan", &[0]));
         let broken = entry.apply(&Request { key: None, command }).expect_err("the seat is taken");
-        assert!(matches!(broken, Broken::Contradiction { .. }), "{broken}");
+        assert!(matches!(broken, FatalError::Contradiction { .. }), "{broken}");
     }
 }
 
@@ -218,19 +223,19 @@ fn consistency_check_detects_mismatched_orders_seats_and_index() {
     const LIST: TableDefinition<'static, &'static [u8; 32], ()> =
         TableDefinition::new("g1/ledger_performance_orders");
     let found = |tamper: fn(&WriteTransaction)| {
-        let stage = sold_a_little();
+        let stage = ledger_with_sales();
         let state = stage.state.begin_write().unwrap();
         tamper(&state);
         state.commit().unwrap();
-        let mut patrol = Patrol::of(PERFORMANCE);
+        let mut patrol = IncrementalCheck::for_performance(PERFORMANCE);
         let steps = std::iter::from_fn(|| patrol.step(&stage.snapshot(), NAMESPACE, 1).unwrap());
         steps.flatten().collect::<Vec<_>>().join("; ")
     };
     assert_eq!(found(|_state| {}), "");
     let wrong = found(|state| drop(state.open_table(LIST).unwrap().pop_last()));
     assert!(wrong.contains("is missing in the list"), "{wrong}");
-    let wrong = found(|state| drop(state.open_table(ORDERS).unwrap().pop_last()));
+    let wrong = found(|state| drop(state.open_table(ORDERS_TABLE).unwrap().pop_last()));
     assert!(wrong.contains("is none of its orders") && wrong.contains("has no ticket for it"), "{wrong}");
-    let wrong = found(|state| drop(state.open_table(SEATS).unwrap().pop_last()));
+    let wrong = found(|state| drop(state.open_table(SEATS_TABLE).unwrap().pop_last()));
     assert!(wrong.contains("has seat 5 of"), "{wrong}");
 }

@@ -2,27 +2,34 @@
 //!
 //! The check runs before the log, against this node's view of the directory. A request that arrives before
 //! the directory change that permits it is rejected, and the box office's workers retry. [Image
-//! files](crate::pictures) use a separate stream, which has its own access rule.
+//! files](crate::images) use a separate stream, which has its own access rule.
 
 use std::net::Ipv6Addr;
 
-use marquee_ledger::migration::Act;
-use marquee_ledger::office::OfficeAct;
-use marquee_ledger::office::allotment::VenueAct;
+use marquee_ledger::migration::MigrationAction;
+use marquee_ledger::office::OfficeCommand;
+use marquee_ledger::office::allotment::AllotmentCommand;
 use marquee_ledger::{OfficeId, Order};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::catalog::Action;
-use marquee_state::directory::{self, Office, Placement, View};
+use marquee_state::directory::{self, ConfinedOffice, DirectoryView, Placement};
 use marquee_state::machine::{Command, decode_command};
-use marquee_state::messages::{self, About};
+use marquee_state::messages::{self, MessageSubject};
 use marquee_state::{accounts, webhooks};
 
+#[doc(hidden)]
+pub use crate::compat::admission::*;
 use crate::queries::{Found, Query};
 use crate::rpc::{HttpRequest, RpcRequest};
 
 /// Returns the request to run for a confined node, possibly rewritten, or `None` if it is rejected.
 #[must_use]
-pub fn admit(view: &View, from: NodeId, group: GroupId, request: RpcRequest) -> Option<RpcRequest> {
+pub fn admit_request(
+    view: &DirectoryView,
+    from: NodeId,
+    group: GroupId,
+    request: RpcRequest,
+) -> Option<RpcRequest> {
     if let RpcRequest::WhoIsHome | RpcRequest::Query(Query::GroupStatus | Query::CopyStatus) = request {
         return Some(request);
     }
@@ -31,17 +38,20 @@ pub fn admit(view: &View, from: NodeId, group: GroupId, request: RpcRequest) -> 
         return Some(RpcRequest::WhoIsHome);
     }
     let office = view.offices().get(&from).filter(|office| office.stolen_ms.is_none())?;
-    let sender = Sender { view, office, to: group };
+    let sender = ConfinedSender { view, office, to: group };
     let is_admitted = match request {
         // The request has only the permissions of its client's credentials. The client IP address is
         // replaced, because a forged one would bypass all rate limits.
         RpcRequest::Http(request) => {
-            return Some(RpcRequest::Http(HttpRequest { client: address_of(from).into(), ..request }));
+            return Some(RpcRequest::Http(HttpRequest {
+                client: synthetic_client_ip(from).into(),
+                ..request
+            }));
         }
         RpcRequest::Command(ref command) => {
-            decode_command(command).is_some_and(|command| sender.may_command(&command))
+            decode_command(command).is_some_and(|command| sender.allows_command(&command))
         }
-        RpcRequest::Query(ref query) => sender.may_ask(query),
+        RpcRequest::Query(ref query) => sender.allows_query(query),
         RpcRequest::WhoIsHome | RpcRequest::WatchSeats { .. } => true,
         RpcRequest::Reconcile { .. } | RpcRequest::Drill { .. } => false,
     };
@@ -51,63 +61,71 @@ pub fn admit(view: &View, from: NodeId, group: GroupId, request: RpcRequest) -> 
 /// Returns whether a group's response to a query is trusted. This node signs the tickets in returned orders,
 /// so a box office may only return orders of its own venues.
 #[must_use]
-pub fn may_answer(view: &View, group: GroupId, found: &Found) -> bool {
+pub fn is_response_trusted(view: &DirectoryView, group: GroupId, found: &Found) -> bool {
     if let Found::PerformanceOrders(found) = found {
-        return found.orders.iter().all(|order| may_have(view, group, order));
+        return found.orders.iter().all(|order| is_order_trusted(view, group, order));
     }
     let Found::Orders(orders) = found else { return true };
-    orders.iter().all(|(order, _receipt)| may_have(view, group, order))
+    orders.iter().all(|(order, _receipt)| is_order_trusted(view, group, order))
 }
 
 /// Returns whether an order from a group's ledger is trusted. A box office is trusted only for its own
 /// venues.
 #[must_use]
-pub fn may_have(view: &View, group: GroupId, order: &Order) -> bool {
-    view.office_of(group)
-        .is_none_or(|office| office.has(order.id.partition()) && office.has(order.performance.partition()))
+pub fn is_order_trusted(view: &DirectoryView, group: GroupId, order: &Order) -> bool {
+    view.office_of(group).is_none_or(|office| {
+        office.covers_partition(order.id.partition())
+            && office.covers_partition(order.performance.partition())
+    })
 }
 
 /// Returns an IP address in a private network (RFC 4193) unique to the box office. For rate limiting, all of
 /// the box office's clients count as that network.
-fn address_of(node: NodeId) -> Ipv6Addr {
+fn synthetic_client_ip(node: NodeId) -> Ipv6Addr {
     Ipv6Addr::from((0xfd6d << 112) | (u128::from(node.0 as u32) << 80) | 1)
 }
 
-struct Sender<'v> {
-    view: &'v View,
-    office: &'v Office,
+struct ConfinedSender<'v> {
+    view: &'v DirectoryView,
+    office: &'v ConfinedOffice,
     /// The group that receives the request.
     to: GroupId,
 }
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "new variants are rejected until they are listed here")]
-impl Sender<'_> {
-    fn may_command(&self, command: &Command) -> bool {
+impl ConfinedSender<'_> {
+    fn allows_command(&self, command: &Command) -> bool {
         match command {
-            Command::Ledger(request) => self.may_tell_ledger(&request.command),
-            Command::Directory { command, .. } => self.may_tell_directory(command),
-            Command::Messages(command) => self.may_write(command),
+            Command::Ledger(request) => self.allows_ledger_command(&request.command),
+            Command::Directory { command, .. } => self.allows_directory_command(command),
+            Command::Messages(command) => self.allows_message_command(command),
             Command::Catalog { command, .. } => {
                 let Action::Transfer(step) = &command.action else { return false };
                 let step = &step.ledger;
-                matches!(step.act, Act::Await { .. } | Act::Arrive(_) | Act::Settle(_) | Act::Discard { .. })
-                    && self
-                        .placement(step.venue)
-                        .is_some_and(|at| self.hands_over(at, step.epoch) && at.moving_to == Some(self.to))
+                matches!(
+                    step.act,
+                    MigrationAction::Await { .. }
+                        | MigrationAction::Arrive(_)
+                        | MigrationAction::Settle(_)
+                        | MigrationAction::Discard { .. }
+                ) && self
+                    .placement(step.venue)
+                    .is_some_and(|at| self.may_hand_over(at, step.epoch) && at.moving_to == Some(self.to))
             }
             Command::Accounts { command: accounts::Command::IndexOrder { order, .. }, .. } => {
-                self.office.has(order.partition())
+                self.office.covers_partition(order.partition())
             }
             Command::Webhooks(webhooks::Command::Tell { told, .. }) => told.iter().all(|(_id, what)| {
-                what.performance.is_some_and(|performance| self.office.has(performance.partition()))
-                    && what.order.is_none_or(|order| self.office.has(order.partition()))
-                    && what.ticket.is_none_or(|ticket| self.office.has(ticket.partition()))
+                what.performance
+                    .is_some_and(|performance| self.office.covers_partition(performance.partition()))
+                    && what.order.is_none_or(|order| self.office.covers_partition(order.partition()))
+                    && what.ticket.is_none_or(|ticket| self.office.covers_partition(ticket.partition()))
             }),
             _ => false,
         }
     }
 
-    fn may_tell_ledger(&self, command: &marquee_ledger::Command) -> bool {
+    fn allows_ledger_command(&self, command: &marquee_ledger::Command) -> bool {
         use marquee_ledger::Command as Of;
         match command {
             // Allow operations that were in flight when a venue moved away from the box office.
@@ -116,14 +134,16 @@ impl Sender<'_> {
             | Of::NoteAtGateway { .. }
             | Of::NoteCall { .. }
             | Of::AwaitTurn { .. }
-            | Of::CountViews { .. } => command.partition().is_some_and(|venue| self.office.has(venue)),
+            | Of::CountViews { .. } => {
+                command.partition().is_some_and(|venue| self.office.covers_partition(venue))
+            }
             Of::Office(_venue, act) => {
-                matches!(**act, OfficeAct::Venue(VenueAct::Claim(branch, ..)) if self.keeps(branch))
+                matches!(**act, OfficeCommand::Venue(AllotmentCommand::Claim(branch, ..)) if self.owns_branch(branch))
             }
             // Allow importing the orders that the box office sold after another group took over its venue.
             Of::Transfer(step) => {
-                let Act::Adopt(adoption) = &step.act else { return false };
-                let seizure = self.placement(step.venue).and_then(Placement::seized);
+                let MigrationAction::Adopt(adoption) = &step.act else { return false };
+                let seizure = self.placement(step.venue).and_then(Placement::unreconciled_takeover);
                 seizure.is_some_and(|seizure| seizure.from == self.office.group())
                     && [adoption.order.id.partition(), adoption.order.performance.partition()]
                         == [step.venue; 2]
@@ -133,11 +153,12 @@ impl Sender<'_> {
     }
 
     /// Returns whether a branch is in the box office's group and belongs to one of its venues.
-    fn keeps(&self, branch: OfficeId) -> bool {
-        branch.partition() == Office::number_of(self.office.node) && self.office.has(branch.venue())
+    fn owns_branch(&self, branch: OfficeId) -> bool {
+        branch.partition() == ConfinedOffice::partition_for_node(self.office.node)
+            && self.office.covers_partition(branch.venue())
     }
 
-    fn may_tell_directory(&self, command: &directory::Command) -> bool {
+    fn allows_directory_command(&self, command: &directory::Command) -> bool {
         use directory::Command as Of;
         match command {
             Of::Describe { node, .. } => *node == self.office.node,
@@ -145,7 +166,7 @@ impl Sender<'_> {
             // For an epoch that has already begun, the command is a no-op whose response stops the sender's
             // retries.
             Of::FinishMove { venue, epoch, .. } | Of::AbortMove { venue, epoch } => {
-                self.placement(*venue).is_some_and(|at| *epoch <= at.epoch || self.hands_over(at, *epoch))
+                self.placement(*venue).is_some_and(|at| *epoch <= at.epoch || self.may_hand_over(at, *epoch))
             }
             Of::Reconcile { venue, .. } => self
                 .placement(*venue)
@@ -154,32 +175,36 @@ impl Sender<'_> {
         }
     }
 
-    fn may_write(&self, command: &messages::Command) -> bool {
+    fn allows_message_command(&self, command: &messages::Command) -> bool {
         use messages::Command as Of;
-        let is_own = |about: &About| match about {
-            About::Order { order, .. } | About::Dispute { order, .. } => self.office.has(order.partition()),
-            About::Reminder(held) => self.office.has(held.order.partition()),
+        let is_own = |about: &MessageSubject| match about {
+            MessageSubject::Order { order, .. } | MessageSubject::Dispute { order, .. } => {
+                self.office.covers_partition(order.partition())
+            }
+            MessageSubject::Reminder(held) => self.office.covers_partition(held.order.partition()),
             _ => false,
         };
         match command {
             Of::Write { messages, .. } => messages.iter().all(|draft| is_own(&draft.about)),
             Of::Tell { notes, .. } => notes.iter().all(|note| is_own(&note.noted.about)),
             // Clears the bounce status of an e-mail address, which is part of resending an e-mail.
-            Of::Return { news: messages::Return::AddressRight, .. } => true,
+            Of::Return { news: messages::DeliveryFeedback::AddressRight, .. } => true,
             Of::Wish { performance, .. } | Of::Unwish { performance, .. } => {
-                self.office.has(performance.partition())
+                self.office.covers_partition(performance.partition())
             }
             _ => false,
         }
     }
 
-    fn may_ask(&self, query: &Query) -> bool {
+    fn allows_query(&self, query: &Query) -> bool {
         match query {
-            Query::VenueItems(venue) => self.office.has(venue.0),
-            Query::AllottedTo(asked) => self.keeps(asked.branch),
-            Query::VenueStanding(venue) => self.office.has(venue.0),
-            Query::Orders(orders) => orders.0.iter().all(|order| self.office.has(order.partition())),
-            Query::MessagesAbout(asked) => self.office.has(asked.order.partition()),
+            Query::VenueItems(venue) => self.office.covers_partition(venue.0),
+            Query::AllottedTo(asked) => self.owns_branch(asked.branch),
+            Query::VenueStanding(venue) => self.office.covers_partition(venue.0),
+            Query::Orders(orders) => {
+                orders.0.iter().all(|order| self.office.covers_partition(order.partition()))
+            }
+            Query::MessagesAbout(asked) => self.office.covers_partition(asked.order.partition()),
             // Lookups that need a known account: buyers' details, and the notification preferences of buyers
             // and organizers.
             Query::Account(_) | Query::WantReminder(_) | Query::KindsWanted(_) | Query::LanguageOf(_) => true,
@@ -189,11 +214,11 @@ impl Sender<'_> {
 
     /// Returns the placement of a venue, if it belongs to the box office.
     fn placement(&self, venue: u32) -> Option<&Placement> {
-        self.view.placements().get(&venue).filter(|_placed| self.office.has(venue))
+        self.view.placements().get(&venue).filter(|_placed| self.office.covers_partition(venue))
     }
 
     /// Returns whether the box office is entitled to hand over the venue at `epoch`.
-    fn hands_over(&self, at: &Placement, epoch: u64) -> bool {
-        at.group == self.office.group() && epoch == at.epoch + 1 && at.under_seizure().is_none()
+    fn may_hand_over(&self, at: &Placement, epoch: u64) -> bool {
+        at.group == self.office.group() && epoch == at.epoch + 1 && at.takeover_in_progress().is_none()
     }
 }

@@ -8,12 +8,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use marquee_ledger::journal::ChainLink;
-use marquee_ledger::{AccountId, Broken, EventId, Order, OrderId, PerformanceId};
+use marquee_ledger::{AccountId, EventId, FatalError, Order, OrderId, PerformanceId};
 use marquee_replication::{GroupId, Level, NodeId};
-use marquee_state::accounts::lists::EventList;
+use marquee_state::accounts::event_lists::EventList;
 use marquee_state::accounts::{Account, EmailAddress, Follow, Revocations, shard_of};
-use marquee_state::catalog::{CatalogCopy, Created, Outcome};
-use marquee_state::directory::{DIRECTORY, SHARDS, Views};
+use marquee_state::catalog::{CatalogCache, CreatedEntity, Outcome};
+use marquee_state::directory::{DIRECTORY_GROUP, SHARD_COUNT, SharedDirectoryView};
 use marquee_state::levels;
 use marquee_state::machine::Answer;
 use marquee_state::partition::Partition;
@@ -21,59 +21,63 @@ use marquee_state::reviews::Review;
 use parking_lot::RwLock;
 use tokio::time::Instant;
 
-use super::home_client::{HomeClient, RpcError};
-use super::migration::progress::Moves;
-use super::queries::accounts::{AccountByEmail, AccountById, Follows, ListsOf, OrdersOf, ReviewsBy};
-use super::queries::orders::Orders;
-use super::queries::{Found, Query, Travels};
+use super::leader_client::{LeaderClient, RpcError};
+use super::migration::progress::MoveTracker;
+use super::public_cache::PublicCache;
+use super::queries::accounts::{
+    AccountByEmail, AccountById, AccountOrdersQuery, AccountReviewsQuery, EventListsQuery, FollowsQuery,
+};
+use super::queries::orders::OrdersByIdQuery;
+use super::queries::{Found, Query, RemoteQuery};
 use super::rpc::{GroupStatus, Reply, RpcRequest};
-use super::spread::Spread;
 use crate::admission;
-use crate::following::{self, Asked, follow};
+#[doc(hidden)]
+pub use crate::compat::context::*;
+use crate::move_retry::{self, AttemptOutcome, retry_while_moving};
 use crate::replica::{Clock, Failure, Replica};
 use crate::workers::Workers;
 
 /// Timeout for a command or query sent to another group's leader.
-const REQUEST_MAX: Duration = Duration::from_secs(8);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
 /// Timeout for looking up an e-mail address in groups other than the one that it hashes to. Sign-ups wait for
 /// this lookup, so a group without a leader must not block them.
-const ELSEWHERE_MAX: Duration = Duration::from_secs(1);
+const EMAIL_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long to wait for a write made on another node to appear in the local cache.
-const COPY_MAX: Duration = Duration::from_secs(3);
+const CACHE_SYNC_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// State shared by all replicas and services of a node.
 pub struct NodeContext {
     /// The catalog in memory.
-    pub copy: Arc<CatalogCopy>,
+    pub copy: Arc<CatalogCache>,
     /// The directory in memory.
-    pub views: Arc<Views>,
+    pub views: Arc<SharedDirectoryView>,
     /// Revoked sessions.
     pub revocations: Arc<Revocations>,
     /// Keeps the cached catalog, directory and revoked sessions up to date.
-    pub spread: Arc<Spread>,
+    pub spread: Arc<PublicCache>,
     /// Client for requests to group leaders.
-    pub home_client: Arc<HomeClient>,
+    pub home_client: Arc<LeaderClient>,
     /// Progress of the venue moves that this node coordinates.
-    pub moves: Moves,
+    pub moves: MoveTracker,
     /// The background workers of this node and its groups.
     pub workers: Workers,
     homes: RwLock<BTreeMap<GroupId, Replica>>,
-    price_rule: OnceLock<PriceRule>,
+    price_rule: OnceLock<PriceValidator>,
 }
 
 /// Checks whether the payment gateway accepts a price, given in minor units of a currency. The error is the
 /// reason.
-pub type PriceRule = fn(i64, &str) -> Result<(), String>;
+pub type PriceValidator = fn(i64, &str) -> Result<(), String>;
 
 impl NodeContext {
     /// Creates a context from its components.
     #[must_use]
     pub fn new(
-        copy: Arc<CatalogCopy>,
-        views: Arc<Views>,
+        copy: Arc<CatalogCache>,
+        views: Arc<SharedDirectoryView>,
         revocations: Arc<Revocations>,
-        spread: Arc<Spread>,
-        home_client: Arc<HomeClient>,
+        spread: Arc<PublicCache>,
+        home_client: Arc<LeaderClient>,
     ) -> Arc<Self> {
         Arc::new(Self {
             copy,
@@ -81,7 +85,7 @@ impl NodeContext {
             revocations,
             spread,
             home_client,
-            moves: Moves::default(),
+            moves: MoveTracker::default(),
             workers: Workers::default(),
             homes: RwLock::default(),
             price_rule: OnceLock::new(),
@@ -89,7 +93,7 @@ impl NodeContext {
     }
 
     /// Sets the gateway's price check. Until then, every price is accepted.
-    pub fn set_price_rule(&self, rule: PriceRule) {
+    pub fn set_price_validator(&self, rule: PriceValidator) {
         self.price_rule.get_or_init(|| rule);
     }
 
@@ -103,10 +107,10 @@ impl NodeContext {
 
     /// Creates the context of a standalone node.
     #[must_use]
-    pub fn alone(clock: Clock) -> Arc<Self> {
+    pub fn standalone(clock: Clock) -> Arc<Self> {
         let (copy, views, revocations) = (Arc::default(), Arc::default(), Arc::default());
-        let spread = Spread::new(Arc::clone(&copy), Arc::clone(&views), Arc::clone(&revocations), clock);
-        let home_client = HomeClient::new(NodeId(1), None, Arc::clone(&views));
+        let spread = PublicCache::new(Arc::clone(&copy), Arc::clone(&views), Arc::clone(&revocations), clock);
+        let home_client = LeaderClient::new(NodeId(1), None, Arc::clone(&views));
         Self::new(copy, views, revocations, spread, home_client)
     }
 
@@ -122,32 +126,32 @@ impl NodeContext {
         self.homes.read().values().cloned().collect()
     }
 
-    pub(crate) fn add(&self, replica: Replica) {
+    pub(crate) fn add_replica(&self, replica: Replica) {
         self.homes.write().insert(replica.id(), replica);
     }
 
     /// Unregisters a replica. A registered replica keeps this context alive.
-    pub fn remove(&self, group: GroupId) {
+    pub fn remove_replica(&self, group: GroupId) {
         self.homes.write().remove(&group);
     }
 
     /// Returns the group that owns a partition (a venue or an account shard). `here` is the caller's own
     /// group.
     #[must_use]
-    pub fn group(&self, owner: Partition, here: GroupId) -> GroupId {
-        owner.group(&self.views.now(), here)
+    pub fn owning_group(&self, owner: Partition, here: GroupId) -> GroupId {
+        owner.group(&self.views.current(), here)
     }
 
     /// Sends a command to a group's leader. Set `again` if the command is safe to retry.
     ///
     /// # Errors
     /// If the request fails or times out.
-    pub async fn command(&self, group: GroupId, command: Bytes, again: bool) -> Result<Answer, Failure> {
-        let deadline = Instant::now() + REQUEST_MAX;
+    pub async fn send_command(&self, group: GroupId, command: Bytes, again: bool) -> Result<Answer, Failure> {
+        let deadline = Instant::now() + REQUEST_TIMEOUT;
         let response = self.home_client.send(group, &RpcRequest::Command(command), deadline, again).await?;
         match response.reply {
             Reply::Answer(answer) => rmp_serde::from_slice(&answer).map_err(|error| {
-                Failure::Broken(Broken::Damaged { what: format!("response from group {group}: {error}") })
+                Failure::Broken(FatalError::Damaged { what: format!("response from group {group}: {error}") })
             }),
             other @ (Reply::Found(_)
             | Reply::Http(_)
@@ -158,7 +162,7 @@ impl NodeContext {
             | Reply::TooLarge
             | Reply::Failed(_)
             | Reply::Seats
-            | Reply::Nothing) => Err(failed(group, other)),
+            | Reply::Nothing) => Err(reply_to_failure(group, other)),
         }
     }
 
@@ -166,11 +170,11 @@ impl NodeContext {
     ///
     /// # Errors
     /// If the request fails or times out.
-    pub async fn query<Q: Travels>(&self, group: GroupId, query: Q) -> Result<Q::Answer, Failure> {
-        let deadline = Instant::now() + REQUEST_MAX;
+    pub async fn query<Q: RemoteQuery>(&self, group: GroupId, query: Q) -> Result<Q::Answer, Failure> {
+        let deadline = Instant::now() + REQUEST_TIMEOUT;
         let request = RpcRequest::Query(query.into());
         match self.home_client.send(group, &request, deadline, true).await?.reply {
-            Reply::Found(found) if !admission::may_answer(&self.views.now(), group, &found) => {
+            Reply::Found(found) if !admission::is_response_trusted(&self.views.current(), group, &found) => {
                 tracing::warn!(%group, "rejected a box office's response: it contains orders of other venues");
                 Err(Failure::Confined)
             }
@@ -184,7 +188,7 @@ impl NodeContext {
             | Reply::TooLarge
             | Reply::Failed(_)
             | Reply::Seats
-            | Reply::Nothing) => Err(failed(group, other)),
+            | Reply::Nothing) => Err(reply_to_failure(group, other)),
         }
     }
 
@@ -206,7 +210,7 @@ impl NodeContext {
     /// # Errors
     /// If the request fails or times out.
     pub async fn account(&self, here: GroupId, id: AccountId) -> Result<Option<Account>, Failure> {
-        let group = self.group(Partition::Shard(id.partition()), here);
+        let group = self.owning_group(Partition::Shard(id.partition()), here);
         let account = self.query(group, AccountById(id)).await?;
         Ok(account.map(|account| *account))
     }
@@ -220,10 +224,10 @@ impl NodeContext {
         here: GroupId,
         email: &EmailAddress,
     ) -> Result<Option<Account>, Failure> {
-        let group = self.group(Partition::Shard(shard_of(email)), here);
+        let group = self.owning_group(Partition::Shard(shard_of(email)), here);
         match self.query(group, AccountByEmail(email.folded())).await? {
             Some(account) => Ok(Some(*account)),
-            None => self.account_elsewhere(here, email).await,
+            None => self.find_account_in_other_groups(here, email).await,
         }
     }
 
@@ -232,17 +236,17 @@ impl NodeContext {
     ///
     /// # Errors
     /// If no group has the account and at least one did not respond.
-    pub async fn account_elsewhere(
+    pub async fn find_account_in_other_groups(
         &self,
         here: GroupId,
         email: &EmailAddress,
     ) -> Result<Option<Account>, Failure> {
-        let own = self.group(Partition::Shard(shard_of(email)), here);
+        let own = self.owning_group(Partition::Shard(shard_of(email)), here);
         let all: BTreeSet<GroupId> =
-            (0..SHARDS).map(|shard| self.group(Partition::Shard(shard), here)).collect();
+            (0..SHARD_COUNT).map(|shard| self.owning_group(Partition::Shard(shard), here)).collect();
         let ask = |group| async move {
             let asked = self.query(group, AccountByEmail(email.folded()));
-            tokio::time::timeout(ELSEWHERE_MAX, asked).await.unwrap_or(Err(Failure::OutcomeUnknown))
+            tokio::time::timeout(EMAIL_LOOKUP_TIMEOUT, asked).await.unwrap_or(Err(Failure::OutcomeUnknown))
         };
         let mut unheard = None;
         for answer in join_all(all.into_iter().filter(|group| *group != own).map(ask)).await {
@@ -255,11 +259,11 @@ impl NodeContext {
         unheard.map_or(Ok(None), Err)
     }
 
-    /// Looks up an account by each of these forms of an e-mail address in turn ([`EmailAddress::known_as`]).
+    /// Looks up an account by each of these forms of an e-mail address in turn ([`EmailAddress::lookup_forms`]).
     ///
     /// # Errors
     /// If a request fails or times out.
-    pub async fn account_known_as(
+    pub async fn account_by_any_email(
         &self,
         here: GroupId,
         forms: &[EmailAddress],
@@ -276,18 +280,18 @@ impl NodeContext {
     ///
     /// # Errors
     /// If the request fails or times out.
-    pub async fn follows(&self, here: GroupId, account: AccountId) -> Result<Vec<Follow>, Failure> {
-        let group = self.group(Partition::Shard(account.partition()), here);
-        self.query(group, Follows(account)).await
+    pub async fn account_follows(&self, here: GroupId, account: AccountId) -> Result<Vec<Follow>, Failure> {
+        let group = self.owning_group(Partition::Shard(account.partition()), here);
+        self.query(group, FollowsQuery(account)).await
     }
 
     /// Fetches an account's event lists.
     ///
     /// # Errors
     /// If the request fails or times out.
-    pub async fn lists(&self, here: GroupId, account: AccountId) -> Result<Vec<EventList>, Failure> {
-        let group = self.group(Partition::Shard(account.partition()), here);
-        self.query(group, ListsOf(account)).await
+    pub async fn event_lists(&self, here: GroupId, account: AccountId) -> Result<Vec<EventList>, Failure> {
+        let group = self.owning_group(Partition::Shard(account.partition()), here);
+        self.query(group, EventListsQuery(account)).await
     }
 
     /// Fetches an account's reviews of `events` from the group that stores all reviews.
@@ -300,23 +304,23 @@ impl NodeContext {
         account: AccountId,
         events: Vec<EventId>,
     ) -> Result<Vec<Review>, Failure> {
-        let group = self.group(Partition::Venue(0), here);
-        self.query(group, ReviewsBy { account, events }).await
+        let group = self.owning_group(Partition::Venue(0), here);
+        self.query(group, AccountReviewsQuery { account, events }).await
     }
 
     /// Fetches up to `limit` orders of an account, newest first, each from the group that owns it.
     ///
     /// # Errors
     /// If any leader does not respond.
-    pub async fn orders_of(
+    pub async fn account_orders(
         &self,
         here: GroupId,
         account: AccountId,
         before: Option<OrderId>,
         limit: usize,
     ) -> Result<Vec<(Order, Option<ChainLink>)>, Failure> {
-        let group = self.group(Partition::Shard(account.partition()), here);
-        let ids = self.query(group, OrdersOf { account, before, limit }).await?;
+        let group = self.owning_group(Partition::Shard(account.partition()), here);
+        let ids = self.query(group, AccountOrdersQuery { account, before, limit }).await?;
         self.orders(here, &ids).await
     }
 
@@ -329,7 +333,7 @@ impl NodeContext {
         here: GroupId,
         ids: &[OrderId],
     ) -> Result<Vec<(Order, Option<ChainLink>)>, Failure> {
-        let mut orders = self.follow(|| self.orders_at_their_homes(here, ids)).await?;
+        let mut orders = self.retry_during_move(|| self.fetch_orders_by_group(here, ids)).await?;
         orders.sort_by_key(|(order, _)| std::cmp::Reverse(order.id));
         Ok(orders)
     }
@@ -339,7 +343,7 @@ impl NodeContext {
     ///
     /// # Errors
     /// If the leader does not respond.
-    pub async fn query_performances<Q: Travels + Clone>(
+    pub async fn query_performances<Q: RemoteQuery + Clone>(
         &self,
         here: GroupId,
         first: PerformanceId,
@@ -352,40 +356,40 @@ impl NodeContext {
     ///
     /// # Errors
     /// If the request fails or times out.
-    pub async fn query_venue<Q: Travels + Clone>(
+    pub async fn query_venue<Q: RemoteQuery + Clone>(
         &self,
         here: GroupId,
         venue: u32,
         query: &Q,
     ) -> Result<Q::Answer, Failure> {
-        let ask = || self.query(self.group(Partition::Venue(venue), here), query.clone());
-        self.follow(ask).await
+        let ask = || self.query(self.owning_group(Partition::Venue(venue), here), query.clone());
+        self.retry_during_move(ask).await
     }
 
     /// Runs `ask`, and retries it while a venue is moving.
-    async fn follow<T, F: Future<Output = Result<T, Failure>>>(
+    async fn retry_during_move<T, F: Future<Output = Result<T, Failure>>>(
         &self,
         ask: impl Fn() -> F,
     ) -> Result<T, Failure> {
         let ask = || async {
             match ask().await {
-                Err(Failure::Moved { group }) => Asked::Moved(Err(Failure::Moved { group })),
-                answered => Asked::Answered(answered),
+                Err(Failure::Moved { group }) => AttemptOutcome::Moved(Err(Failure::Moved { group })),
+                answered => AttemptOutcome::Answered(answered),
             }
         };
-        follow(&self.views, following::deadline(), ask).await
+        retry_while_moving(&self.views, move_retry::default_deadline(), ask).await
     }
 
-    async fn orders_at_their_homes(
+    async fn fetch_orders_by_group(
         &self,
         here: GroupId,
         ids: &[OrderId],
     ) -> Result<Vec<(Order, Option<ChainLink>)>, Failure> {
         let mut by_group: BTreeMap<GroupId, Vec<OrderId>> = BTreeMap::new();
         for id in ids {
-            by_group.entry(self.group(Partition::Venue(id.partition()), here)).or_default().push(*id);
+            by_group.entry(self.owning_group(Partition::Venue(id.partition()), here)).or_default().push(*id);
         }
-        let asked = by_group.into_iter().map(|(group, ids)| self.query(group, Orders(ids)));
+        let asked = by_group.into_iter().map(|(group, ids)| self.query(group, OrdersByIdQuery(ids)));
         Ok(futures_util::future::try_join_all(asked).await?.into_iter().flatten().collect())
     }
 
@@ -394,35 +398,35 @@ impl NodeContext {
     /// # Errors
     /// If the placement does not arrive in time. Nothing has been done with the venue in that case.
     pub async fn await_placement(&self, venue: u32) -> Result<(), Failure> {
-        let mut changes = self.views.changes();
+        let mut changes = self.views.subscribe();
         let known = async {
-            while !self.views.now().placements().contains_key(&venue) {
+            while !self.views.current().placements().contains_key(&venue) {
                 if changes.changed().await.is_err() {
                     return;
                 }
             }
         };
         let home = None;
-        tokio::time::timeout(COPY_MAX, known)
+        tokio::time::timeout(CACHE_SYNC_TIMEOUT, known)
             .await
-            .map_err(|_elapsed| Failure::NotHome { group: DIRECTORY, home })
+            .map_err(|_elapsed| Failure::NotHome { group: DIRECTORY_GROUP, home })
     }
 
     /// Waits until the local catalog contains the entities created on another node. Gives up after a short
     /// time, because the feed may be disconnected.
-    pub async fn await_copy(&self, outcome: &Outcome) {
+    pub async fn await_catalog_update(&self, outcome: &Outcome) {
         let Outcome::Created(made) = outcome else { return };
         let mut changes = self.spread.changes();
         let has = || {
             let index = self.copy.read();
             made.iter().all(|created| match created {
-                Created::Venue(id) => index.venue(*id).is_some(),
-                Created::Hall(id) => index.hall(*id).is_some(),
-                Created::Event(id) => index.event_or_draft(*id).is_some(),
-                Created::Performance(id) => index.performance_or_draft(*id).is_some(),
+                CreatedEntity::Venue(id) => index.venue(*id).is_some(),
+                CreatedEntity::Hall(id) => index.hall(*id).is_some(),
+                CreatedEntity::Event(id) => index.event_or_draft(*id).is_some(),
+                CreatedEntity::Performance(id) => index.performance_or_draft(*id).is_some(),
             })
         };
-        let waited = tokio::time::timeout(COPY_MAX, async {
+        let waited = tokio::time::timeout(CACHE_SYNC_TIMEOUT, async {
             while !has() {
                 if changes.changed().await.is_err() {
                     return;
@@ -435,7 +439,7 @@ impl NodeContext {
     }
 }
 
-fn failed(group: GroupId, reply: Reply) -> Failure {
+fn reply_to_failure(group: GroupId, reply: Reply) -> Failure {
     match reply {
         Reply::Unknown => Failure::OutcomeUnknown,
         Reply::Overloaded => Failure::Overloaded,
@@ -448,13 +452,13 @@ fn failed(group: GroupId, reply: Reply) -> Failure {
             let mut too_new =
                 (0..=levels::LATEST.0).map(|level| Failure::TooNew { group, level: Level(level) });
             too_new.find(|failure| failure.to_string() == why).unwrap_or_else(|| {
-                Failure::Broken(Broken::Contradiction {
+                Failure::Broken(FatalError::Contradiction {
                     what: format!("group {group} returned an error: {why}"),
                 })
             })
         }
         other @ (Reply::Answer(_) | Reply::Found(_) | Reply::Http(_) | Reply::Seats | Reply::Nothing) => {
-            Failure::Broken(Broken::Contradiction {
+            Failure::Broken(FatalError::Contradiction {
                 what: format!("unexpected response from group {group}: {other:?}"),
             })
         }
@@ -476,7 +480,7 @@ mod tests {
 
     #[test]
     fn remote_feature_level_error_is_recognized_by_its_text() {
-        let heard = |words: &str| failed(GroupId(2), Reply::Failed(words.to_owned()));
+        let heard = |words: &str| reply_to_failure(GroupId(2), Reply::Failed(words.to_owned()));
         let released = "group g2 goes by the rules of level 5 until all nodes of the cluster are updated, and this takes a later one";
         assert!(matches!(heard(released), Failure::TooNew { level: Level(5), .. }));
         assert!(matches!(heard("the store is closed"), Failure::Broken(_)));

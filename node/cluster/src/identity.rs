@@ -20,17 +20,19 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use marquee_replication::trust::{ClusterAuthority, NodeIdentity, TrustError, Validity};
-use marquee_replication::{NodeId, Start};
+use marquee_replication::{NodeId, NodeStart};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-use crate::confinement::ClusterKeys;
+#[doc(hidden)]
+pub use crate::compat::identity::*;
+use crate::confinement::ClusterPublicKeys;
 
 /// A node's cluster membership, loaded from its data directory.
-pub struct Belonging {
+pub struct ClusterMembership {
     folder: PathBuf,
-    kept: Mutex<Kept>,
+    kept: Mutex<MembershipFile>,
     /// Serializes writes to the file, which several tasks update.
     writing: Mutex<()>,
     authority: Option<ClusterAuthority>,
@@ -38,7 +40,7 @@ pub struct Belonging {
 }
 
 #[derive(Clone, Default, Serialize, Deserialize)]
-struct Kept {
+struct MembershipFile {
     cluster: String,
     node: u64,
     peers: BTreeMap<u64, SocketAddr>,
@@ -56,16 +58,16 @@ struct Kept {
     lost: BTreeSet<u64>,
     /// The id of the node's latest run, as recorded in its certificate.
     #[serde(default)]
-    start: Option<KeptStart>,
+    start: Option<StartRecord>,
     /// The id of each peer's latest known run.
     #[serde(default)]
-    met: BTreeMap<u64, Start>,
+    met: BTreeMap<u64, NodeStart>,
     /// The reason peers reject this node, if they do.
     #[serde(default)]
-    barred: Option<Barring>,
+    barred: Option<BanReason>,
     /// The cluster's public keys, which a confined box office has instead of the secrets.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    confined: Option<ClusterKeys>,
+    confined: Option<ClusterPublicKeys>,
     /// Ids of the confined box offices. Stored here because groups are opened before the directory is read.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     offices: BTreeSet<u64>,
@@ -74,23 +76,23 @@ struct Kept {
 /// The stored id of a node's latest run. Peers compare these ids to detect a node that was started from a
 /// stale copy of its data directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeptStart {
+pub struct StartRecord {
     /// The run's sequence number and random nonce.
-    pub start: Start,
+    pub start: NodeStart,
     /// Whether a peer has seen this id. If not, the next run reuses the id, so that restarting a stale copy
     /// repeatedly cannot make it look like the newest.
     pub is_known: bool,
 }
 
-impl KeptStart {
+impl StartRecord {
     /// Returns the id for the run after `last`, using a unique `nonce`. A node's first run gets the sequence
     /// number `first`.
     #[must_use]
-    pub const fn after(last: Option<Self>, first: u64, nonce: u64) -> Self {
+    pub const fn next_after(last: Option<Self>, first: u64, nonce: u64) -> Self {
         let start = match last {
             Some(last) if !last.is_known => last.start,
-            Some(last) => Start { number: last.start.number + 1, nonce },
-            None => Start { number: first, nonce },
+            Some(last) => NodeStart { number: last.start.number + 1, nonce },
+            None => NodeStart { number: first, nonce },
         };
         Self { start, is_known: false }
     }
@@ -98,14 +100,14 @@ impl KeptStart {
 
 /// The reason peers permanently reject a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Barring {
+pub enum BanReason {
     /// The node was removed, or the cluster was recovered without it.
     Removed,
     /// Its data directory is a stale or duplicate copy.
     Outdated,
 }
 
-impl fmt::Display for Barring {
+impl fmt::Display for BanReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Removed => "this node is no longer in the cluster: it was removed or declared lost",
@@ -119,7 +121,7 @@ impl fmt::Display for Barring {
 
 /// Error returned when the membership files cannot be read, created or used.
 #[derive(Debug, thiserror::Error)]
-pub enum BelongingError {
+pub enum MembershipFileError {
     /// A file operation failed.
     #[error("cannot use {}: {source}", path.display())]
     Io {
@@ -173,33 +175,33 @@ pub enum BelongingError {
         /// The node that it belonged to.
         node: NodeId,
         /// The reason for the rejection.
-        why: Barring,
+        why: BanReason,
     },
     /// A certificate cannot be issued or parsed.
     #[error(transparent)]
     Trust(#[from] TrustError),
 }
 
-impl Belonging {
+impl ClusterMembership {
     /// Loads the membership from a data directory. Returns `None` if it belongs to no cluster.
     ///
     /// # Errors
     /// If files are missing or corrupt.
-    pub fn read(data_dir: &Path) -> Result<Option<Self>, BelongingError> {
+    pub fn read(data_dir: &Path) -> Result<Option<Self>, MembershipFileError> {
         let folder = data_dir.join("cluster");
-        let path = folder.join(CLUSTER);
+        let path = folder.join(CLUSTER_FILE);
         let text = match fs::read_to_string(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(source) => return Err(BelongingError::Io { path, source }),
+            Err(source) => return Err(MembershipFileError::Io { path, source }),
         };
-        let kept: Kept = serde_json::from_str(&text)
-            .map_err(|error| BelongingError::Damaged { path, reason: error.to_string() })?;
+        let kept: MembershipFile = serde_json::from_str(&text)
+            .map_err(|error| MembershipFileError::Damaged { path, reason: error.to_string() })?;
         let authority = match kept.confined {
-            None => Some(ClusterAuthority::from_pem(&secret(&folder.join(AUTHORITY))?)?),
+            None => Some(ClusterAuthority::from_pem(&read_secret_file(&folder.join(AUTHORITY_FILE))?)?),
             Some(_) => None,
         };
-        let identity = NodeIdentity::from_pem(&secret(&folder.join(NODE))?)?;
+        let identity = NodeIdentity::from_pem(&read_secret_file(&folder.join(NODE_CERT_FILE))?)?;
         Ok(Some(Self { folder, kept: Mutex::new(kept), writing: Mutex::default(), authority, identity }))
     }
 
@@ -207,60 +209,71 @@ impl Belonging {
     ///
     /// # Errors
     /// If the directory already belongs to a cluster or cannot be written.
-    pub fn found(data_dir: &Path, cluster: &str, lifetime: Duration) -> Result<Self, BelongingError> {
+    pub fn create_cluster(
+        data_dir: &Path,
+        cluster: &str,
+        lifetime: Duration,
+    ) -> Result<Self, MembershipFileError> {
         let authority = ClusterAuthority::create(cluster, SystemTime::now())?;
-        Self::begin(data_dir, authority, NodeId(1), (&[], &BTreeSet::new()), lifetime)
+        Self::create_full_member(data_dir, authority, NodeId(1), (&[], &BTreeSet::new()), lifetime)
     }
 
     /// Creates a new cluster from a node of a lost one. The `lost` nodes are permanently rejected.
     ///
     /// # Errors
     /// If the directory already belongs to a cluster or cannot be written.
-    pub fn begin_anew(
+    pub fn recreate_cluster(
         data_dir: &Path,
         cluster: &str,
         node: NodeId,
         lost: &BTreeSet<NodeId>,
         lifetime: Duration,
-    ) -> Result<Self, BelongingError> {
+    ) -> Result<Self, MembershipFileError> {
         let authority = ClusterAuthority::create(cluster, SystemTime::now())?;
-        Self::begin(data_dir, authority, node, (&[], lost), lifetime)
+        Self::create_full_member(data_dir, authority, node, (&[], lost), lifetime)
     }
 
     /// Stores this node's membership in an existing cluster.
     ///
     /// # Errors
     /// If the directory already belongs to a cluster or cannot be written.
-    pub fn adopt(
+    pub fn join_cluster(
         data_dir: &Path,
         authority_pem: &str,
         node: NodeId,
         peers: &[(NodeId, SocketAddr)],
         lifetime: Duration,
-    ) -> Result<Self, BelongingError> {
+    ) -> Result<Self, MembershipFileError> {
         let authority = ClusterAuthority::from_pem(authority_pem)?;
-        Self::begin(data_dir, authority, node, (peers, &BTreeSet::new()), lifetime)
+        Self::create_full_member(data_dir, authority, node, (peers, &BTreeSet::new()), lifetime)
     }
 
     /// Stores this node's membership in an existing cluster as a confined box office.
-    pub(crate) fn adopt_confined(
+    pub(crate) fn join_as_confined(
         data_dir: &Path,
         identity: NodeIdentity,
-        keys: ClusterKeys,
+        keys: ClusterPublicKeys,
         peers: &[(NodeId, SocketAddr)],
-    ) -> Result<Self, BelongingError> {
-        Self::create(data_dir, None, identity, peers, Kept { confined: Some(keys), ..Kept::default() })
+    ) -> Result<Self, MembershipFileError> {
+        Self::create(
+            data_dir,
+            None,
+            identity,
+            peers,
+            MembershipFile { confined: Some(keys), ..MembershipFile::default() },
+        )
     }
 
-    fn begin(
+    fn create_full_member(
         data_dir: &Path,
         authority: ClusterAuthority,
         node: NodeId,
         (peers, lost): (&[(NodeId, SocketAddr)], &BTreeSet<NodeId>),
         lifetime: Duration,
-    ) -> Result<Self, BelongingError> {
-        let identity = authority.issue(node, Validity::starting(SystemTime::now(), lifetime))?;
-        let kept = Kept { lost: lost.iter().map(|node| node.0).collect(), ..Kept::default() };
+    ) -> Result<Self, MembershipFileError> {
+        let identity = authority.issue(node, Validity::starting_at(SystemTime::now(), lifetime))?;
+        let kept =
+            MembershipFile { lost: lost.iter().map(|node| node.0).collect(), ..MembershipFile::default() };
         Self::create(data_dir, Some(authority), identity, peers, kept)
     }
 
@@ -269,21 +282,22 @@ impl Belonging {
         authority: Option<ClusterAuthority>,
         identity: NodeIdentity,
         peers: &[(NodeId, SocketAddr)],
-        kept: Kept,
-    ) -> Result<Self, BelongingError> {
+        kept: MembershipFile,
+    ) -> Result<Self, MembershipFileError> {
         let folder = data_dir.join("cluster");
         if let Some(known) = Self::read(data_dir)? {
-            let (cluster, node) = (known.cluster().to_owned(), known.node());
-            return Err(BelongingError::Taken { path: folder, cluster, node });
+            let (cluster, node) = (known.cluster_name().to_owned(), known.node());
+            return Err(MembershipFileError::Taken { path: folder, cluster, node });
         }
         let made = DirBuilder::new().recursive(true).mode(0o700).create(&folder);
-        made.map_err(|source| BelongingError::Io { path: folder.clone(), source })?;
+        made.map_err(|source| MembershipFileError::Io { path: folder.clone(), source })?;
         let peers = peers.iter().map(|(node, address)| (node.0, *address)).collect();
-        let kept = Kept { cluster: identity.cluster().to_owned(), node: identity.node().0, peers, ..kept };
+        let kept =
+            MembershipFile { cluster: identity.cluster().to_owned(), node: identity.node().0, peers, ..kept };
         if let Some(authority) = &authority {
-            write(&folder.join(AUTHORITY), authority.to_pem().as_bytes())?;
+            write_atomically(&folder.join(AUTHORITY_FILE), authority.to_pem().as_bytes())?;
         }
-        write(&folder.join(NODE), identity.to_pem().as_bytes())?;
+        write_atomically(&folder.join(NODE_CERT_FILE), identity.to_pem().as_bytes())?;
         // Write `cluster.json` last, because its presence marks the directory as a member's.
         let belonging =
             Self { folder, kept: Mutex::new(kept), writing: Mutex::default(), authority, identity };
@@ -293,7 +307,7 @@ impl Belonging {
 
     /// Returns the cluster's name.
     #[must_use]
-    pub fn cluster(&self) -> &str {
+    pub fn cluster_name(&self) -> &str {
         self.identity.cluster()
     }
 
@@ -317,12 +331,12 @@ impl Belonging {
 
     /// Returns the cluster's public keys as last received by a confined box office, or `None` on a full node.
     #[must_use]
-    pub fn cluster_keys(&self) -> Option<ClusterKeys> {
+    pub fn cluster_keys(&self) -> Option<ClusterPublicKeys> {
         self.kept.lock().confined.clone()
     }
 
     /// Stores the cluster's public keys on a confined box office.
-    pub(crate) fn remember_cluster_keys(&self, keys: ClusterKeys) -> Result<(), BelongingError> {
+    pub(crate) fn save_cluster_keys(&self, keys: ClusterPublicKeys) -> Result<(), MembershipFileError> {
         if self.cluster_keys().as_ref() == Some(&keys) {
             return Ok(());
         }
@@ -332,12 +346,12 @@ impl Belonging {
 
     /// Returns whether `node` is recorded as a confined box office.
     #[must_use]
-    pub fn knows_office(&self, node: NodeId) -> bool {
+    pub fn is_confined_office(&self, node: NodeId) -> bool {
         self.kept.lock().offices.contains(&node.0)
     }
 
     /// Records a confined box office. If it was removed, it is rejected from the next start on.
-    pub(crate) fn remember_office(&self, node: NodeId, is_removed: bool) -> Result<(), BelongingError> {
+    pub(crate) fn save_office(&self, node: NodeId, is_removed: bool) -> Result<(), MembershipFileError> {
         let is_news = {
             let mut kept = self.kept.lock();
             kept.offices.insert(node.0) | (is_removed && kept.lost.insert(node.0))
@@ -346,12 +360,12 @@ impl Belonging {
     }
 
     /// Stores the node's certificate and key, which are loaded when the node next starts.
-    pub(crate) fn keep(&self, identity: &NodeIdentity) -> Result<(), BelongingError> {
-        write(&self.folder.join(NODE), identity.to_pem().as_bytes())
+    pub(crate) fn save_certificate(&self, identity: &NodeIdentity) -> Result<(), MembershipFileError> {
+        write_atomically(&self.folder.join(NODE_CERT_FILE), identity.to_pem().as_bytes())
     }
 
     /// Returns the id of the node's current run.
-    pub(crate) fn start(&self) -> Option<Start> {
+    pub(crate) fn current_start(&self) -> Option<NodeStart> {
         self.kept.lock().start.map(|kept| kept.start)
     }
 
@@ -371,7 +385,7 @@ impl Belonging {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn count_start(&self) -> Result<u64, BelongingError> {
+    pub fn increment_start_count(&self) -> Result<u64, MembershipFileError> {
         self.kept.lock().starts += 1;
         self.save()?;
         Ok(self.kept.lock().starts)
@@ -382,13 +396,17 @@ impl Belonging {
     ///
     /// # Errors
     /// If the certificate cannot be issued or written.
-    pub fn identify(&self, nonce: u64, lifetime: Duration) -> Result<NodeIdentity, BelongingError> {
+    pub fn issue_startup_certificate(
+        &self,
+        nonce: u64,
+        lifetime: Duration,
+    ) -> Result<NodeIdentity, MembershipFileError> {
         {
             let mut kept = self.kept.lock();
-            kept.start = Some(KeptStart::after(kept.start, kept.starts, nonce));
+            kept.start = Some(StartRecord::next_after(kept.start, kept.starts, nonce));
         }
         self.save()?;
-        self.renew(Validity::starting(SystemTime::now(), lifetime))
+        self.renew_certificate(Validity::starting_at(SystemTime::now(), lifetime))
     }
 
     /// Increments the sequence number in the current run's id, and returns the id to announce to peers. Any
@@ -396,7 +414,7 @@ impl Belonging {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn count_on(&self) -> Result<Option<Start>, BelongingError> {
+    pub fn advance_start_number(&self) -> Result<Option<NodeStart>, MembershipFileError> {
         let counted = self.kept.lock().start.as_mut().map(|last| {
             last.start.number += 1;
             last.start
@@ -409,7 +427,7 @@ impl Belonging {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn note_known(&self) -> Result<(), BelongingError> {
+    pub fn mark_start_seen(&self) -> Result<(), MembershipFileError> {
         if let Some(start) = &mut self.kept.lock().start {
             start.is_known = true;
         }
@@ -418,7 +436,7 @@ impl Belonging {
 
     /// Returns the id of each peer's latest known run.
     #[must_use]
-    pub fn met(&self) -> BTreeMap<NodeId, Start> {
+    pub fn peer_starts(&self) -> BTreeMap<NodeId, NodeStart> {
         self.kept.lock().met.iter().map(|(node, start)| (NodeId(*node), *start)).collect()
     }
 
@@ -426,7 +444,7 @@ impl Belonging {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn remember_met(&self, met: &BTreeMap<NodeId, Start>) -> Result<(), BelongingError> {
+    pub fn save_peer_starts(&self, met: &BTreeMap<NodeId, NodeStart>) -> Result<(), MembershipFileError> {
         self.kept.lock().met = met.iter().map(|(node, start)| (node.0, *start)).collect();
         self.save()
     }
@@ -434,44 +452,44 @@ impl Belonging {
     /// Checks that peers have not permanently rejected this node.
     ///
     /// # Errors
-    /// [`BelongingError::Barred`] if they have.
-    pub fn check_barred(&self) -> Result<(), BelongingError> {
+    /// [`MembershipFileError::Barred`] if they have.
+    pub fn check_not_banned(&self) -> Result<(), MembershipFileError> {
         let barred = self.kept.lock().barred;
-        barred.map_or(Ok(()), |why| Err(self.barred(why)))
+        barred.map_or(Ok(()), |why| Err(self.ban_error(why)))
     }
 
     /// Records that peers permanently reject this node.
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn bar(&self, why: Barring) -> Result<(), BelongingError> {
+    pub fn record_ban(&self, why: BanReason) -> Result<(), MembershipFileError> {
         self.kept.lock().barred = Some(why);
         self.save()
     }
 
     /// Returns the error to report when peers permanently reject this node.
     #[must_use]
-    pub fn barred(&self, why: Barring) -> BelongingError {
+    pub fn ban_error(&self, why: BanReason) -> MembershipFileError {
         let path = self.folder.parent().unwrap_or(&self.folder).to_owned();
-        BelongingError::Barred { path, node: self.node(), why }
+        MembershipFileError::Barred { path, node: self.node(), why }
     }
 
     /// Checks that the storage id `files` is the one that the node has had since its first start.
     ///
     /// # Errors
-    /// [`BelongingError::ForeignFiles`] if it differs, or an I/O error if the file cannot be written.
-    pub fn check_files(&self, files: u64) -> Result<(), BelongingError> {
+    /// [`MembershipFileError::ForeignFiles`] if it differs, or an I/O error if the file cannot be written.
+    pub fn check_storage_id(&self, files: u64) -> Result<(), MembershipFileError> {
         let known = *self.kept.lock().files.get_or_insert(files);
         if known != files {
             let path = self.folder.parent().unwrap_or(&self.folder).to_owned();
-            return Err(BelongingError::ForeignFiles { path, node: self.node() });
+            return Err(MembershipFileError::ForeignFiles { path, node: self.node() });
         }
         self.save()
     }
 
     /// Returns the nodes that were removed or declared lost.
     #[must_use]
-    pub fn lost(&self) -> BTreeSet<NodeId> {
+    pub fn lost_nodes(&self) -> BTreeSet<NodeId> {
         self.kept.lock().lost.iter().copied().map(NodeId).collect()
     }
 
@@ -479,7 +497,7 @@ impl Belonging {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn lose(&self, nodes: &BTreeSet<NodeId>) -> Result<(), BelongingError> {
+    pub fn mark_lost(&self, nodes: &BTreeSet<NodeId>) -> Result<(), MembershipFileError> {
         self.kept.lock().lost.extend(nodes.iter().map(|node| node.0));
         self.save()
     }
@@ -488,7 +506,7 @@ impl Belonging {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn remember(&self, peers: &[(NodeId, SocketAddr)]) -> Result<(), BelongingError> {
+    pub fn save_peers(&self, peers: &[(NodeId, SocketAddr)]) -> Result<(), MembershipFileError> {
         let peers: BTreeMap<_, _> = peers.iter().map(|(node, address)| (node.0, *address)).collect();
         {
             let mut kept = self.kept.lock();
@@ -511,7 +529,7 @@ impl Belonging {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn remember_round_trips(&self, took: &BTreeMap<NodeId, Duration>) -> Result<(), BelongingError> {
+    pub fn save_round_trips(&self, took: &BTreeMap<NodeId, Duration>) -> Result<(), MembershipFileError> {
         let microseconds = |took: &Duration| u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
         self.kept.lock().round_trips_us =
             took.iter().map(|(node, took)| (node.0, microseconds(took))).collect();
@@ -523,38 +541,40 @@ impl Belonging {
     ///
     /// # Errors
     /// If the certificate cannot be issued or written.
-    pub fn renew(&self, validity: Validity) -> Result<NodeIdentity, BelongingError> {
+    pub fn renew_certificate(&self, validity: Validity) -> Result<NodeIdentity, MembershipFileError> {
         let Some(authority) = &self.authority else { return Ok(self.identity.clone()) };
         let start = self.kept.lock().start;
         let identity = match start {
-            Some(KeptStart { start, .. }) => authority.issue_for(&self.identity, start, validity)?,
+            Some(StartRecord { start, .. }) => authority.issue_for_start(&self.identity, start, validity)?,
             None => authority.issue(self.node(), validity)?,
         };
-        self.keep(&identity)?;
+        self.save_certificate(&identity)?;
         Ok(identity)
     }
 
-    fn save(&self) -> Result<(), BelongingError> {
+    fn save(&self) -> Result<(), MembershipFileError> {
         let _writing = self.writing.lock();
         let kept = self.kept.lock().clone();
-        let path = self.folder.join(CLUSTER);
-        let text = serde_json::to_vec_pretty(&kept)
-            .map_err(|error| BelongingError::Damaged { path: path.clone(), reason: error.to_string() })?;
-        write(&path, &text)
+        let path = self.folder.join(CLUSTER_FILE);
+        let text = serde_json::to_vec_pretty(&kept).map_err(|error| MembershipFileError::Damaged {
+            path: path.clone(),
+            reason: error.to_string(),
+        })?;
+        write_atomically(&path, &text)
     }
 }
 
-const CLUSTER: &str = "cluster.json";
-const AUTHORITY: &str = "authority.pem";
-const NODE: &str = "node.pem";
+const CLUSTER_FILE: &str = "cluster.json";
+const AUTHORITY_FILE: &str = "authority.pem";
+const NODE_CERT_FILE: &str = "node.pem";
 
-fn secret(path: &Path) -> Result<Zeroizing<String>, BelongingError> {
+fn read_secret_file(path: &Path) -> Result<Zeroizing<String>, MembershipFileError> {
     let read = fs::read_to_string(path).map(Zeroizing::new);
-    read.map_err(|source| BelongingError::Io { path: path.to_owned(), source })
+    read.map_err(|source| MembershipFileError::Io { path: path.to_owned(), source })
 }
 
 /// Writes a temporary file and renames it, so that a power failure cannot leave a partial file.
-fn write(path: &Path, content: &[u8]) -> Result<(), BelongingError> {
+fn write_atomically(path: &Path, content: &[u8]) -> Result<(), MembershipFileError> {
     let draft = path.with_extension("draft");
     let written = || {
         let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&draft)?;
@@ -563,7 +583,7 @@ fn write(path: &Path, content: &[u8]) -> Result<(), BelongingError> {
         fs::rename(&draft, path)?;
         path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
     };
-    written().map_err(|source: io::Error| BelongingError::Io { path: path.to_owned(), source })
+    written().map_err(|source: io::Error| MembershipFileError::Io { path: path.to_owned(), source })
 }
 
 #[cfg(test)]
@@ -575,41 +595,47 @@ mod tests {
     #[test]
     fn membership_is_persisted_and_cannot_be_overwritten() {
         let dir = tempfile::tempdir().unwrap();
-        assert!(Belonging::read(dir.path()).unwrap().is_none());
-        let made = Belonging::found(dir.path(), "stage", DAY).unwrap();
-        assert_eq!((made.node(), made.count_start().unwrap()), (NodeId(1), 1));
+        assert!(ClusterMembership::read(dir.path()).unwrap().is_none());
+        let made = ClusterMembership::create_cluster(dir.path(), "stage", DAY).unwrap();
+        assert_eq!((made.node(), made.increment_start_count().unwrap()), (NodeId(1), 1));
         let peer = (NodeId(2), "10.0.0.2:7400".parse().unwrap());
-        made.remember(&[peer]).unwrap();
+        made.save_peers(&[peer]).unwrap();
         let round_trips = BTreeMap::from([(NodeId(2), Duration::from_micros(76_250))]);
-        made.remember_round_trips(&round_trips).unwrap();
-        let read = Belonging::read(dir.path()).unwrap().unwrap();
-        assert_eq!((read.cluster(), read.peers(), read.count_start().unwrap()), ("stage", vec![peer], 2));
+        made.save_round_trips(&round_trips).unwrap();
+        let read = ClusterMembership::read(dir.path()).unwrap().unwrap();
+        assert_eq!(
+            (read.cluster_name(), read.peers(), read.increment_start_count().unwrap()),
+            ("stage", vec![peer], 2)
+        );
         assert_eq!(read.round_trips(), round_trips);
         assert!(matches!(
-            Belonging::found(dir.path(), "other", DAY),
-            Err(BelongingError::Taken { node: NodeId(1), .. })
+            ClusterMembership::create_cluster(dir.path(), "other", DAY),
+            Err(MembershipFileError::Taken { node: NodeId(1), .. })
         ));
     }
 
     #[test]
     fn replaced_storage_files_are_rejected() {
         let dir = tempfile::tempdir().unwrap();
-        Belonging::found(dir.path(), "stage", DAY).unwrap().check_files(7).unwrap();
-        let read = || Belonging::read(dir.path()).unwrap().unwrap();
-        read().check_files(7).unwrap();
+        ClusterMembership::create_cluster(dir.path(), "stage", DAY).unwrap().check_storage_id(7).unwrap();
+        let read = || ClusterMembership::read(dir.path()).unwrap().unwrap();
+        read().check_storage_id(7).unwrap();
         for _try in 0..2 {
-            let refused = read().check_files(8).unwrap_err();
-            assert!(matches!(refused, BelongingError::ForeignFiles { node: NodeId(1), .. }), "{refused}");
+            let refused = read().check_storage_id(8).unwrap_err();
+            assert!(
+                matches!(refused, MembershipFileError::ForeignFiles { node: NodeId(1), .. }),
+                "{refused}"
+            );
         }
-        read().check_files(7).unwrap();
+        read().check_storage_id(7).unwrap();
     }
 
     #[test]
     fn joining_node_gets_a_certificate_from_the_same_ca() {
         let (first, second) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let founder = Belonging::found(first.path(), "stage", DAY).unwrap();
+        let founder = ClusterMembership::create_cluster(first.path(), "stage", DAY).unwrap();
         let pem = founder.authority().unwrap().to_pem();
-        let joined = Belonging::adopt(second.path(), &pem, NodeId(2), &[], DAY).unwrap();
+        let joined = ClusterMembership::join_cluster(second.path(), &pem, NodeId(2), &[], DAY).unwrap();
         assert_eq!(joined.identity().fingerprint(), founder.identity().fingerprint());
         assert_eq!((joined.identity().node(), joined.identity().cluster()), (NodeId(2), "stage"));
     }

@@ -8,59 +8,62 @@
 //! | module | responsibility |
 //! |---|---|
 //! | [`replica`] | the services' interface to a group's local replica |
-//! | [`rpc`], [`home_client`] | sending requests to a group's leader, on this node or another |
+//! | [`rpc`], [`leader_client`] | sending requests to a group's leader, on this node or another |
 //! | [`queries`] | the read queries that leaders run |
-//! | [`following`] | retrying requests while a venue moves |
-//! | [`serving`], [`answering`] | serving other nodes' requests; running commands and queries on local replicas |
-//! | [`spread`] | public data cached on every node: catalog, directory and seat availability |
-//! | [`pictures`] | distributing image files to the nodes that need them |
+//! | [`move_retry`] | retrying requests while a venue moves |
+//! | [`rpc_server`], [`rpc_handlers`] | serving other nodes' requests; running commands and queries on local replicas |
+//! | [`public_cache`] | public data cached on every node: catalog, directory and seat availability |
+//! | [`images`] | distributing image files to the nodes that need them |
 //! | [`context`] | state shared by a node's replicas |
 //! | [`workers`] | supervising background work: restarts, health and draining |
-//! | [`identity`], [`newcomer`], [`joining`] | a node's identity, and joining a cluster |
+//! | [`identity`], [`join_key`], [`join_protocol`] | a node's identity, and joining a cluster |
 //! | [`confinement`], [`admission`] | the credentials of a confined box office, and the requests that it may send |
 //! | [`peers`] | the nodes that customers can be routed to |
 //! | [`net`] | a node's transport, membership, gossip and feed |
-//! | [`steward`] | the rebalancer, which keeps replicas and leaders on the right nodes |
+//! | [`rebalancer`] | the rebalancer, which keeps replicas and leaders on the right nodes |
 //! | [`migration`] | moving venues between groups while sales continue |
 //! | [`limits`] | changing the sales limits of all groups |
-//! | [`books`] | reports for organizers, read from the ledger |
+//! | [`reports`] | reports for organizers, read from the ledger |
 //! | [`geo`] | ranking nodes by their distance from a customer |
-//! | [`parted`] | honoring the responses that a diverged replica gave |
-//! | [`reconciling`] | letting an operator choose the correct state when diverged replicas have no majority |
+//! | [`divergence_repair`] | honoring the responses that a diverged replica gave |
+//! | [`divergence_resolution`] | letting an operator choose the correct state when diverged replicas have no majority |
 //! | [`planning`] | previewing the effects of an operator's change |
-//! | [`pace`] | measuring round-trip times and adapting Raft timeouts to them |
+//! | [`adaptive_timeouts`] | measuring round-trip times and adapting Raft timeouts to them |
 //! | [`timekeeper`] | the clock that timestamps log entries |
 //! | [`wan`] | simulating wide-area network latency |
 //!
 //! **Architecture invariants**: only the log decides which node is a group's leader; membership and gossip
 //! are hints. This crate knows nothing about HTTP: a forwarded request is opaque bytes.
 
+pub mod adaptive_timeouts;
 pub mod admission;
-pub mod answering;
-pub mod books;
+mod compat;
 pub mod confinement;
 pub mod context;
-pub mod following;
+pub mod divergence_repair;
+pub mod divergence_resolution;
 pub mod geo;
-pub mod home_client;
 pub mod identity;
-pub mod joining;
+pub mod images;
+pub mod join_key;
+pub mod join_protocol;
+pub mod leader_client;
 pub mod limits;
 pub mod migration;
+pub mod move_retry;
 pub mod net;
-pub mod newcomer;
-pub mod pace;
-pub mod parted;
 pub mod peers;
-pub mod pictures;
 pub mod planning;
+pub mod public_cache;
 pub mod queries;
-pub mod reconciling;
+pub mod rebalancer;
 pub mod replica;
+pub mod reports;
 pub mod rpc;
-pub mod serving;
-pub mod spread;
-pub mod steward;
+pub mod rpc_handlers;
+pub mod rpc_server;
 pub mod timekeeper;
 pub mod wan;
 pub mod workers;
+#[doc(hidden)]
+pub use crate::compat::*;

@@ -7,6 +7,8 @@ use futures_util::future::join_all;
 use marquee_ledger::{Command, Limits, Refusal};
 use marquee_replication::GroupId;
 
+#[doc(hidden)]
+pub use crate::compat::limits::*;
 use crate::replica::{Failure, Replica};
 
 /// A change of limits. Fields that are `None` keep their value.
@@ -20,7 +22,7 @@ pub struct LimitsChange {
 
 /// The reason a group's limits were not changed.
 #[derive(Debug, thiserror::Error)]
-pub enum Unchanged {
+pub enum LimitsChangeError {
     /// The request to the group's leader failed.
     #[error(transparent)]
     Failed(#[from] Failure),
@@ -32,7 +34,7 @@ pub enum Unchanged {
 impl LimitsChange {
     /// Returns `limits` with this change applied.
     #[must_use]
-    pub fn of(self, limits: Limits) -> Limits {
+    pub fn apply_to(self, limits: Limits) -> Limits {
         Limits {
             places_per_hold_max: self.places_per_hold.unwrap_or(limits.places_per_hold_max),
             holds_per_holder_max: self.holds_per_buyer.unwrap_or(limits.holds_per_holder_max),
@@ -42,31 +44,31 @@ impl LimitsChange {
 }
 
 /// Applies `change` to each group and returns the resulting limits. With `is_plan`, only computes them.
-pub async fn change(
+pub async fn change_limits(
     replica: &Replica,
     groups: impl IntoIterator<Item = GroupId>,
     change: LimitsChange,
     is_plan: bool,
-) -> Vec<(GroupId, Result<Limits, Unchanged>)> {
+) -> Vec<(GroupId, Result<Limits, LimitsChangeError>)> {
     join_all(
         groups
             .into_iter()
-            .map(|group| async move { (group, change_one(replica, group, change, is_plan).await) }),
+            .map(|group| async move { (group, change_group_limits(replica, group, change, is_plan).await) }),
     )
     .await
 }
 
-async fn change_one(
+async fn change_group_limits(
     replica: &Replica,
     group: GroupId,
     change: LimitsChange,
     is_plan: bool,
-) -> Result<Limits, Unchanged> {
-    let status = replica.status_of(group).await?;
+) -> Result<Limits, LimitsChangeError> {
+    let status = replica.fetch_group_status(group).await?;
     let before = status.limits.ok_or(Failure::TooNew { group, level: status.level })?;
-    let after = change.of(before);
+    let after = change.apply_to(before);
     if after != before && !is_plan {
-        replica.ledger_of(group, Command::SetLimits(after)).await?.result?;
+        replica.submit_ledger_to_group(group, Command::SetLimits(after)).await?.result?;
     }
     Ok(after)
 }

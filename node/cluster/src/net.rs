@@ -10,44 +10,48 @@ use marquee_config::{ListenAddress, NodeNetwork, Settings};
 use marquee_replication::feed::{Feed, FeedOptions, FeedStore, FeedStoreError, FeedStoreOptions};
 use marquee_replication::gossip::{Gossip, GossipOptions};
 use marquee_replication::membership::{Liveness, Member, Membership, MembershipOptions};
-use marquee_replication::transport::{BindError, QuicOptions, QuicTransport, Starts, Switch, Transport};
+use marquee_replication::transport::{
+    BindError, Dispatcher, PeerStarts, QuicOptions, QuicTransport, Transport,
+};
 use marquee_replication::trust::{IdentityStore, RenewalOptions, TrustError, renew_when_due};
 use marquee_replication::{GroupNetwork, Level, NodeId, StorageKey};
-use marquee_state::directory::{NodeStatus, Views};
+use marquee_state::directory::{NodeStatus, SharedDirectoryView};
 use marquee_state::keys::SecretKey;
 use marquee_state::levels;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::identity::{Belonging, BelongingError};
-use super::pace::Pace;
-use super::wan::Distant;
+use super::adaptive_timeouts::RoundTripTracker;
+use super::identity::{ClusterMembership, MembershipFileError};
+use super::wan::DelayedTransport;
+#[doc(hidden)]
+pub use crate::compat::net::*;
 
 /// Interval between gossip rounds.
 const GOSSIP_INTERVAL: Duration = Duration::from_millis(200);
 /// Interval between anti-entropy comparisons of the feed with a peer. New changes are broadcast immediately.
-const FEED_INTERVAL: Duration = Duration::from_millis(500);
+const FEED_SYNC_INTERVAL: Duration = Duration::from_millis(500);
 /// Interval between load updates.
-const LOAD_INTERVAL: Duration = Duration::from_secs(5);
+const LOAD_REPORT_INTERVAL: Duration = Duration::from_secs(5);
 /// Interval between increments of the sequence number in this node's run id. The number distinguishes a
 /// running node from copies of its data directory.
-const COUNT_ON: Duration = Duration::from_secs(60);
+const START_NUMBER_INTERVAL: Duration = Duration::from_secs(60);
 /// Gossip key for the id of the node's current run.
-const START_KEY: &str = "start";
+const START_GOSSIP_KEY: &str = "start";
 /// Gossip key for the MAC of the node's run id. Gossip passes through confined box offices, and a forged run
 /// id would permanently lock a node out.
-const START_PROOF_KEY: &str = "start-proof";
+const START_MAC_GOSSIP_KEY: &str = "start-proof";
 /// Gossip key for the MAC of the node's public IP addresses.
-pub(crate) const ADDRESSES_PROOF_KEY: &str = "addresses-proof";
+pub(crate) const ADDRESSES_MAC_GOSSIP_KEY: &str = "addresses-proof";
 /// A reserved documentation address (RFC 5737), used to find the default route.
-const ANYWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1)), 9);
+const ROUTE_PROBE_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1)), 9);
 /// Cache size of the feed's database.
 const FEED_CACHE_BYTES: usize = 64 << 20;
 
 /// A node's running cluster networking.
-pub struct Net {
+pub struct ClusterNetwork {
     /// This node's cluster membership.
-    pub belonging: Arc<Belonging>,
+    pub belonging: Arc<ClusterMembership>,
     /// The certificate in use.
     pub identity: Arc<IdentityStore>,
     /// The transport to peers.
@@ -55,7 +59,7 @@ pub struct Net {
     /// The underlying QUIC transport, for features that [`Transport`] does not expose.
     pub quic: Arc<QuicTransport>,
     /// Dispatches incoming messages and streams to their handlers.
-    pub switch: Arc<Switch>,
+    pub switch: Arc<Dispatcher>,
     /// Tracks which nodes are alive.
     pub membership: Membership,
     /// Key-value metadata that each node publishes about itself.
@@ -65,7 +69,7 @@ pub struct Net {
     /// The network for Raft traffic.
     pub network: Arc<GroupNetwork>,
     /// Measured round-trip times to peers.
-    pub pace: Pace,
+    pub pace: RoundTripTracker,
     /// The IP address and port at which peers reach this node.
     pub address: SocketAddr,
     tasks: TaskTracker,
@@ -73,7 +77,7 @@ pub struct Net {
 }
 
 /// This node's view of which nodes are alive. It is only a hint and never decides anything by itself.
-pub trait Presence: Send + Sync {
+pub trait PeerLiveness: Send + Sync {
     /// Returns this node's id.
     fn own(&self) -> NodeId;
 
@@ -92,7 +96,7 @@ pub enum NetError {
     Trust(#[from] TrustError),
     /// The data directory cannot be written.
     #[error(transparent)]
-    Belonging(#[from] BelongingError),
+    Belonging(#[from] MembershipFileError),
     /// The cluster port cannot be bound.
     #[error("{0}; choose another network.listen")]
     Bind(#[from] BindError),
@@ -107,7 +111,7 @@ pub enum NetError {
     Feed(#[from] FeedStoreError),
 }
 
-impl Net {
+impl ClusterNetwork {
     /// Starts cluster networking. Must be called within a Tokio runtime.
     ///
     /// # Errors
@@ -115,47 +119,48 @@ impl Net {
     pub fn start(
         settings: &Settings,
         network: &NodeNetwork,
-        belonging: Arc<Belonging>,
+        belonging: Arc<ClusterMembership>,
         key: Option<StorageKey>,
-        views: &Arc<Views>,
+        views: &Arc<SharedDirectoryView>,
     ) -> Result<Self, NetError> {
         let node = belonging.node();
-        let starts = belonging.count_start()?;
-        let nonce = u64::from_be_bytes(marquee_state::keys::random());
-        let identity = belonging.identify(nonce, settings.cluster.trust.certificate_lifetime)?;
+        let starts = belonging.increment_start_count()?;
+        let nonce = u64::from_be_bytes(marquee_state::keys::random_bytes());
+        let identity =
+            belonging.issue_startup_certificate(nonce, settings.cluster.trust.certificate_lifetime)?;
         let identity = IdentityStore::new(identity)?;
-        let switch = Switch::new();
+        let switch = Dispatcher::new();
         let options = QuicOptions::new(network.listen.socket_addr());
-        let met = Starts::new(belonging.met());
+        let met = PeerStarts::new(belonging.peer_starts());
         let transport =
-            QuicTransport::bind_knowing(options, Arc::clone(&switch), Arc::clone(&identity), met)?;
-        let lost = belonging.lost();
+            QuicTransport::bind_with_starts(options, Arc::clone(&switch), Arc::clone(&identity), met)?;
+        let lost = belonging.lost_nodes();
         for lost in &lost {
             transport.forget(*lost);
         }
         let mut known = belonging.peers();
         known.retain(|(peer, _at)| !lost.contains(peer));
-        let towards = known.first().map_or(ANYWHERE, |(_peer, at)| *at);
-        let address = reached_at(network.advertise, transport.local_addr(), towards)
+        let towards = known.first().map_or(ROUTE_PROBE_ADDRESS, |(_peer, at)| *at);
+        let address = advertised_address(network.advertise, transport.local_addr(), towards)
             .map_err(|source| NetError::Unreachable { source })?;
         let near: Arc<dyn Transport> = Arc::clone(&transport) as _;
         let delays: BTreeMap<_, _> =
             network.delay.iter().map(|(region, delay)| (region.to_string(), *delay)).collect();
         let shared: Arc<dyn Transport> = match delays.is_empty() {
             true => near,
-            false => Arc::new(Distant::new(near, Arc::clone(views), delays)),
+            false => Arc::new(DelayedTransport::new(near, Arc::clone(views), delays)),
         };
 
         for (peer, at) in &known {
             shared.set_address(*peer, *at);
         }
-        let seed = u64::from_be_bytes(marquee_state::keys::random());
+        let seed = u64::from_be_bytes(marquee_state::keys::random_bytes());
         let options =
             MembershipOptions { address, incarnation: starts, seed, wan: settings.cluster.replication.wan };
         let membership = Membership::start(Arc::clone(&shared), &switch, options);
         membership.announce(&known);
         let options = GossipOptions {
-            cluster: belonging.cluster().to_owned(),
+            cluster: belonging.cluster_name().to_owned(),
             node,
             generation: starts,
             interval: GOSSIP_INTERVAL,
@@ -165,21 +170,25 @@ impl Net {
         gossip.set("region", settings.node.region.to_string());
         gossip.set("zone", settings.node.zone.to_string());
         gossip.set("version", env!("CARGO_PKG_VERSION").to_owned());
-        gossip.set(levels::KEY, levels::LATEST.to_string());
+        gossip.set(levels::LEVEL_GOSSIP_KEY, levels::LATEST.to_string());
         if !settings.http.public_addresses.is_empty() {
             let addresses: Vec<_> = settings.http.public_addresses.iter().map(ToString::to_string).collect();
             let addresses = addresses.join(",");
             if let Some(secret) = gossip_secret(&belonging) {
-                gossip.set(ADDRESSES_PROOF_KEY, proof(&secret, belonging.node(), &addresses));
+                gossip.set(ADDRESSES_MAC_GOSSIP_KEY, gossip_mac(&secret, belonging.node(), &addresses));
             }
             gossip.set("addresses", addresses);
         }
         let data_dir = settings.storage.data_dir.clone();
         let store = FeedStore::open(&FeedStoreOptions { data_dir, cache_bytes: FEED_CACHE_BYTES, key })?;
-        let options = FeedOptions { seed, interval: FEED_INTERVAL, ..FeedOptions::default() };
+        let options = FeedOptions { seed, interval: FEED_SYNC_INTERVAL, ..FeedOptions::default() };
         let feed = Feed::start(Arc::clone(&shared), &switch, store, gossip.clone(), options);
         let network = GroupNetwork::new(Arc::clone(&shared), &switch);
-        let pace = Pace::new(Arc::clone(&shared), belonging.round_trips(), settings.cluster.replication.wan);
+        let pace = RoundTripTracker::new(
+            Arc::clone(&shared),
+            belonging.round_trips(),
+            settings.cluster.replication.wan,
+        );
 
         let net = Self {
             belonging,
@@ -197,11 +206,11 @@ impl Net {
             stopping: CancellationToken::new(),
         };
         if !net.belonging.is_confined() {
-            net.keep_certificate(settings.cluster.trust.certificate_lifetime);
+            net.spawn_certificate_renewal(settings.cluster.trust.certificate_lifetime);
         }
-        net.keep_addresses(Arc::clone(views));
-        net.keep_starts(Arc::clone(views));
-        net.tell_load();
+        net.spawn_address_sync(Arc::clone(views));
+        net.spawn_restart_tracking(Arc::clone(views));
+        net.spawn_load_reporter();
         Ok(net)
     }
 
@@ -228,30 +237,30 @@ impl Net {
     /// Returns whether a node is considered alive. Always true for this node.
     #[must_use]
     pub fn is_alive(&self, node: NodeId) -> bool {
-        node == self.belonging.node() || answers(&self.membership, node)
+        node == self.belonging.node() || is_peer_alive(&self.membership, node)
     }
 
     /// Returns the other live nodes.
     #[must_use]
-    pub fn others(&self) -> Vec<NodeId> {
+    pub fn live_peers(&self) -> Vec<NodeId> {
         let members = self.membership.members();
         let members = members.borrow();
         let others = members.values().filter(|member| member.state == Liveness::Alive);
         others.map(|member| member.id).filter(|node| *node != self.belonging.node()).collect()
     }
 
-    fn keep_certificate(&self, lifetime: Duration) {
+    fn spawn_certificate_renewal(&self, lifetime: Duration) {
         let (belonging, identity) = (Arc::clone(&self.belonging), Arc::clone(&self.identity));
         let options = RenewalOptions { lifetime, ..RenewalOptions::default() };
         self.spawn(async move {
             let issue = |validity| {
-                belonging.renew(validity).map_err(|error| match error {
-                    BelongingError::Trust(error) => error,
-                    other @ (BelongingError::Io { .. }
-                    | BelongingError::Damaged { .. }
-                    | BelongingError::ForeignFiles { .. }
-                    | BelongingError::Barred { .. }
-                    | BelongingError::Taken { .. }) => TrustError::Unwritten(other.to_string()),
+                belonging.renew_certificate(validity).map_err(|error| match error {
+                    MembershipFileError::Trust(error) => error,
+                    other @ (MembershipFileError::Io { .. }
+                    | MembershipFileError::Damaged { .. }
+                    | MembershipFileError::ForeignFiles { .. }
+                    | MembershipFileError::Barred { .. }
+                    | MembershipFileError::Taken { .. }) => TrustError::Unwritten(other.to_string()),
                 })
             };
             match renew_when_due(identity, options, SystemTime::now, issue).await {}
@@ -260,26 +269,30 @@ impl Net {
 
     /// Returns whether `shown` is the correct MAC for the gossip value `said`, which proves that a full node
     /// published the value. A box office could forge gossip for any node.
-    pub(crate) fn is_proved(&self, node: NodeId, said: &str, shown: Option<&String>) -> bool {
-        gossip_secret(&self.belonging).is_some_and(|secret| shown == Some(&proof(&secret, node, said)))
+    pub(crate) fn verify_gossip_mac(&self, node: NodeId, said: &str, shown: Option<&String>) -> bool {
+        gossip_secret(&self.belonging).is_some_and(|secret| shown == Some(&gossip_mac(&secret, node, said)))
     }
 
     /// Starts the tasks that announce this node's run id and persist the run ids of its peers.
-    fn keep_starts(&self, views: Arc<Views>) {
-        let (belonging, mut met) = (Arc::clone(&self.belonging), self.quic.starts().watch());
-        self.spawn(tell_known(Arc::clone(&self.belonging), self.membership.clone()));
-        self.spawn(count_on(Arc::clone(&self.belonging), self.gossip.clone()));
+    fn spawn_restart_tracking(&self, views: Arc<SharedDirectoryView>) {
+        let (belonging, mut met) = (Arc::clone(&self.belonging), self.quic.peer_starts().watch());
+        self.spawn(record_start_seen(Arc::clone(&self.belonging), self.membership.clone()));
+        self.spawn(advance_start_numbers(Arc::clone(&self.belonging), self.gossip.clone()));
         let secret = gossip_secret(&belonging);
-        let (quic, mut told) = (Arc::clone(&self.quic), self.gossip.nodes());
+        let (quic, mut told) = (Arc::clone(&self.quic), self.gossip.watch_values());
         self.spawn(async move {
             loop {
                 for (node, said) in told.borrow_and_update().iter() {
-                    let Some((start, secret)) = said.get(START_KEY).zip(secret.as_ref()) else { continue };
+                    let Some((start, secret)) = said.get(START_GOSSIP_KEY).zip(secret.as_ref()) else {
+                        continue;
+                    };
                     // Older versions send no MAC, but their clusters have no confined box office either.
-                    let view = views.now();
+                    let view = views.current();
                     let is_among_equals = !view.nodes().is_empty() && view.offices().is_empty();
-                    if is_among_equals || said.get(START_PROOF_KEY) == Some(&proof(secret, *node, start)) {
-                        quic.starts().meet(*node, start.parse().ok());
+                    if is_among_equals
+                        || said.get(START_MAC_GOSSIP_KEY) == Some(&gossip_mac(secret, *node, start))
+                    {
+                        quic.peer_starts().record(*node, start.parse().ok());
                     }
                 }
                 if told.changed().await.is_err() {
@@ -290,7 +303,7 @@ impl Net {
         self.spawn(async move {
             while met.changed().await.is_ok() {
                 let met = met.borrow_and_update().clone();
-                if let Err(error) = belonging.remember_met(&met) {
+                if let Err(error) = belonging.save_peer_starts(&met) {
                     tracing::warn!(%error, "failed to save the start numbers of peers");
                 }
             }
@@ -298,7 +311,7 @@ impl Net {
     }
 
     /// Periodically gossips this machine's load.
-    fn tell_load(&self) {
+    fn spawn_load_reporter(&self) {
         let gossip = self.gossip.clone();
         self.spawn(async move {
             let mut told = None;
@@ -308,21 +321,21 @@ impl Net {
                     gossip.set("load", load.to_string());
                     told = Some(load);
                 }
-                tokio::time::sleep(LOAD_INTERVAL).await;
+                tokio::time::sleep(LOAD_REPORT_INTERVAL).await;
             }
         });
     }
 
     /// Keeps the transport's peer addresses in sync with the directory, drops removed nodes, and persists the
     /// addresses for the next start.
-    fn keep_addresses(&self, views: Arc<Views>) {
+    fn spawn_address_sync(&self, views: Arc<SharedDirectoryView>) {
         let (belonging, transport) = (Arc::clone(&self.belonging), Arc::clone(&self.transport));
         let membership = self.membership.clone();
         self.spawn(async move {
-            let mut changes = views.changes();
+            let mut changes = views.subscribe();
             let mut told: BTreeMap<NodeId, SocketAddr> = BTreeMap::new();
             loop {
-                let view = views.now();
+                let view = views.current();
                 let own = belonging.node();
                 let members = view.members().filter(|node| node.id != own);
                 let peers: Vec<_> = members.map(|node| (node.id, node.facts.quic)).collect();
@@ -343,7 +356,7 @@ impl Net {
                 for office in view.offices().keys().filter(|node| **node != own) {
                     let is_removed =
                         view.nodes().get(office).is_some_and(|node| node.status == NodeStatus::Removed);
-                    if let Err(error) = belonging.remember_office(*office, is_removed) {
+                    if let Err(error) = belonging.save_office(*office, is_removed) {
                         tracing::warn!(%office, %error, "failed to save a box office's membership record");
                     }
                 }
@@ -351,7 +364,7 @@ impl Net {
                     membership.announce(&peers);
                 }
                 if !peers.is_empty()
-                    && let Err(error) = belonging.remember(&peers)
+                    && let Err(error) = belonging.save_peers(&peers)
                 {
                     tracing::warn!(%error, "failed to save peer addresses");
                 }
@@ -380,7 +393,7 @@ impl Net {
     }
 }
 
-impl Presence for Net {
+impl PeerLiveness for ClusterNetwork {
     fn own(&self) -> NodeId {
         self.belonging.node()
     }
@@ -390,22 +403,22 @@ impl Presence for Net {
     }
 
     fn level_of(&self, node: NodeId) -> Option<Level> {
-        if node == self.own() { Some(levels::LATEST) } else { levels::told_by(&self.gossip, node) }
+        if node == self.own() { Some(levels::LATEST) } else { levels::announced_by_node(&self.gossip, node) }
     }
 }
 
 /// Periodically increments the sequence number in this node's run id and gossips the id. The id is written to
 /// disk first, so peers never know a higher number than the data directory has.
-async fn count_on(belonging: Arc<Belonging>, gossip: Gossip) {
+async fn advance_start_numbers(belonging: Arc<ClusterMembership>, gossip: Gossip) {
     loop {
-        tokio::time::sleep(COUNT_ON).await;
-        match belonging.count_on() {
+        tokio::time::sleep(START_NUMBER_INTERVAL).await;
+        match belonging.advance_start_number() {
             Ok(start) => {
                 if let Some((start, secret)) =
                     start.map(|start| start.to_string()).zip(gossip_secret(&belonging))
                 {
-                    gossip.set(START_PROOF_KEY, proof(&secret, belonging.node(), &start));
-                    gossip.set(START_KEY, start);
+                    gossip.set(START_MAC_GOSSIP_KEY, gossip_mac(&secret, belonging.node(), &start));
+                    gossip.set(START_GOSSIP_KEY, start);
                 }
             }
             Err(error) => {
@@ -416,23 +429,23 @@ async fn count_on(belonging: Arc<Belonging>, gossip: Gossip) {
 }
 
 /// Returns the key with which full nodes authenticate their gossiped run ids and IP addresses.
-fn gossip_secret(belonging: &Belonging) -> Option<SecretKey> {
+fn gossip_secret(belonging: &ClusterMembership) -> Option<SecretKey> {
     let authority = belonging.authority()?.to_pem();
     Some(SecretKey::new(blake3::derive_key("marquee 2026 starts in gossip", authority.as_bytes())))
 }
 
-fn proof(secret: &SecretKey, node: NodeId, said: &str) -> String {
+fn gossip_mac(secret: &SecretKey, node: NodeId, said: &str) -> String {
     blake3::keyed_hash(secret, format!("{node} {said}").as_bytes()).to_hex()[..32].to_owned()
 }
 
 /// Waits until a peer is alive, then records that peers have seen this node's run id.
-async fn tell_known(belonging: Arc<Belonging>, membership: Membership) {
+async fn record_start_seen(belonging: Arc<ClusterMembership>, membership: Membership) {
     let mut members = membership.members();
     let is_met = |members: &BTreeMap<NodeId, Member>| {
         members.iter().any(|(node, member)| *node != belonging.node() && member.state == Liveness::Alive)
     };
     if members.wait_for(|members| is_met(members)).await.is_ok()
-        && let Err(error) = belonging.note_known()
+        && let Err(error) = belonging.mark_start_seen()
     {
         tracing::warn!(%error, "failed to record that peers have seen this start");
     }
@@ -440,7 +453,7 @@ async fn tell_known(belonging: Arc<Belonging>, membership: Membership) {
 
 /// Returns whether the membership protocol considers a peer alive.
 #[must_use]
-pub fn answers(membership: &Membership, peer: NodeId) -> bool {
+pub fn is_peer_alive(membership: &Membership, peer: NodeId) -> bool {
     membership.members().borrow().get(&peer).is_some_and(|member| match member.state {
         Liveness::Alive => true,
         Liveness::Suspect | Liveness::Down | Liveness::Left => false,
@@ -460,7 +473,7 @@ pub fn resolve(address: &str) -> io::Result<SocketAddr> {
 ///
 /// # Errors
 /// If there is no such route.
-pub fn reached_at(
+pub fn advertised_address(
     advertise: Option<ListenAddress>,
     mut listen: SocketAddr,
     towards: SocketAddr,

@@ -7,44 +7,46 @@ use std::time::{Duration, Instant};
 
 use marquee_replication::NodeId;
 use marquee_search::places::Point;
-use marquee_state::directory::{NodeStatus, Views};
+use marquee_state::directory::{NodeStatus, SharedDirectoryView};
 use parking_lot::Mutex;
 
-use super::net::{ADDRESSES_PROOF_KEY, Net};
-use crate::geo::{Candidate, Candidates, Nodes};
+use super::net::{ADDRESSES_MAC_GOSSIP_KEY, ClusterNetwork};
+#[doc(hidden)]
+pub use crate::compat::peers::*;
+use crate::geo::{CandidateNode, CandidateSource, NodeList};
 
 /// How long the node list is cached.
-const FRESH_FOR: Duration = Duration::from_millis(250);
+const CACHE_TTL: Duration = Duration::from_millis(250);
 
 /// The routable nodes of a cluster, derived from the directory, membership and gossip.
-pub struct Peers {
-    net: Arc<Net>,
-    views: Arc<Views>,
-    own: Arc<Candidate>,
+pub struct RoutablePeers {
+    net: Arc<ClusterNetwork>,
+    views: Arc<SharedDirectoryView>,
+    own: Arc<CandidateNode>,
     /// The cached list and when it was built. It is read on every request, and may be slightly stale.
-    told: Mutex<(Instant, Nodes)>,
+    told: Mutex<(Instant, NodeList)>,
 }
 
-impl Peers {
+impl RoutablePeers {
     /// Creates the list. `own` describes this node.
     #[must_use]
-    pub fn new(net: Arc<Net>, views: Arc<Views>, own: Candidate) -> Self {
+    pub fn new(net: Arc<ClusterNetwork>, views: Arc<SharedDirectoryView>, own: CandidateNode) -> Self {
         let own = Arc::new(own);
         let told = Mutex::new((Instant::now(), Arc::from([Arc::clone(&own)])));
         Self { net, views, own, told }
     }
 }
 
-impl Candidates for Peers {
+impl CandidateSource for RoutablePeers {
     fn own(&self) -> NodeId {
         self.own.node
     }
 
     /// Returns the same `Arc` as long as nothing has changed.
-    fn all(&self) -> Nodes {
+    fn all(&self) -> NodeList {
         let mut told = self.told.lock();
-        if told.0.elapsed() >= FRESH_FOR || told.1.len() == 1 {
-            let now = self.look();
+        if told.0.elapsed() >= CACHE_TTL || told.1.len() == 1 {
+            let now = self.build_node_list();
             if told.1 != now {
                 told.1 = now;
             }
@@ -54,10 +56,10 @@ impl Candidates for Peers {
     }
 }
 
-impl Peers {
-    fn look(&self) -> Nodes {
-        let view = self.views.now();
-        let told = self.net.gossip.nodes();
+impl RoutablePeers {
+    fn build_node_list(&self) -> NodeList {
+        let view = self.views.current();
+        let told = self.net.gossip.watch_values();
         let told = told.borrow().clone();
         let others = view.members().filter(|node| node.id != self.own.node && !view.is_box_office(node.id));
         let others = others.map(|node| {
@@ -65,7 +67,7 @@ impl Peers {
             let addresses = said.and_then(|said| {
                 said.get("addresses").filter(|addresses| {
                     view.offices().is_empty()
-                        || self.net.is_proved(node.id, addresses, said.get(ADDRESSES_PROOF_KEY))
+                        || self.net.verify_gossip_mac(node.id, addresses, said.get(ADDRESSES_MAC_GOSSIP_KEY))
                 })
             });
             let addresses: Vec<IpAddr> = match addresses {
@@ -73,7 +75,7 @@ impl Peers {
                 None => vec![node.facts.quic.ip()],
             };
             let load = said.and_then(|said| said.get("load")).and_then(|load| load.parse().ok());
-            Arc::new(Candidate {
+            Arc::new(CandidateNode {
                 node: node.id,
                 name: node.facts.name.clone(),
                 region: node.facts.region.clone(),

@@ -1,6 +1,6 @@
 //! The RPC protocol for requests to a group's leader.
 //!
-//! A request is one frame on a stream of [`Kind::Forward`](marquee_replication::transport::Kind): a version
+//! A request is one frame on a stream of [`Kind::Forward`](marquee_replication::transport::TrafficKind): a version
 //! byte followed by an [`Envelope`] with named fields. The first response frame is a version byte followed by
 //! a [`Reply`]. Long HTTP bodies and seat updates follow in further frames.
 
@@ -14,9 +14,11 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::queries::{Found, Query};
+#[doc(hidden)]
+pub use crate::compat::rpc::*;
 
 /// The protocol version.
-const VERSION: u8 = 1;
+const PROTOCOL_VERSION: u8 = 1;
 
 /// A request with its target group and timeout.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -48,7 +50,7 @@ pub enum RpcRequest {
         right: NodeId,
     },
     /// Simulates the loss of the group's box office. Any replica runs it locally and replies with a
-    /// [`Played`](crate::migration::drill::Played).
+    /// [`DrillReport`](crate::migration::drill::DrillReport).
     Drill {
         /// The number of the venue to take over.
         venue: u32,
@@ -152,7 +154,7 @@ pub enum Reply {
     TooLarge,
     /// The request failed, with a message for the log.
     Failed(String),
-    /// [`SeatNews`] frames follow, until leadership changes or the changes are no longer available.
+    /// [`SeatUpdate`] frames follow, until leadership changes or the changes are no longer available.
     Seats,
     /// The requested object does not exist.
     Nothing,
@@ -161,7 +163,7 @@ pub enum Reply {
 impl Reply {
     /// Returns whether more frames follow.
     #[must_use]
-    pub const fn is_open(&self) -> bool {
+    pub const fn has_more_frames(&self) -> bool {
         match self {
             Self::Http(answer) => answer.is_open,
             Self::Seats => true,
@@ -180,7 +182,7 @@ impl Reply {
 
 /// A seat availability update, sent after [`Reply::Seats`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum SeatNews {
+pub enum SeatUpdate {
     /// The full availability. Sent first, unless the changes since the requested sequence number are
     /// available.
     All {
@@ -210,17 +212,17 @@ pub enum SeatNews {
 /// Never: writing to memory cannot fail, and messages have no maps of unknown length.
 #[must_use]
 #[expect(clippy::expect_used, reason = "encoding cannot fail; see the doc comment")]
-pub fn write<T: Serialize>(message: &T) -> Bytes {
-    let mut bytes = vec![VERSION];
+pub fn encode_message<T: Serialize>(message: &T) -> Bytes {
+    let mut bytes = vec![PROTOCOL_VERSION];
     rmp_serde::encode::write_named(&mut bytes, message).expect("encoding a message cannot fail");
     bytes.into()
 }
 
 /// Decodes a message. Returns `None` if it is malformed or has another version.
 #[must_use]
-pub fn read<T: DeserializeOwned>(frame: &Bytes) -> Option<T> {
+pub fn decode_message<T: DeserializeOwned>(frame: &Bytes) -> Option<T> {
     let (version, message) = frame.split_first()?;
-    if *version != VERSION {
+    if *version != PROTOCOL_VERSION {
         tracing::debug!(version, "ignored an RPC message with an unknown version");
         return None;
     }
@@ -236,7 +238,7 @@ mod tests {
     #[test]
     fn envelope_wire_names_match_earlier_versions() {
         let request = RpcRequest::Query(Query::GroupStatus);
-        let frame = write(&Envelope { group: GroupId(3), wait_ms: 70, request });
+        let frame = encode_message(&Envelope { group: GroupId(3), wait_ms: 70, request });
         let (version, message) = frame.split_first().unwrap();
         let sent: serde_json::Value = rmp_serde::from_slice(message).unwrap();
         let known = serde_json::json!({"group": 3, "wait_ms": 70, "errand": {"Query": "GroupStatus"}});

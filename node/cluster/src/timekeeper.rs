@@ -15,61 +15,63 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use marquee_replication::transport::{Kind, Switch, Transport, answer_call, call};
-use marquee_replication::{NodeId, Timing};
+use marquee_replication::transport::{Dispatcher, TrafficKind, Transport, call, serve_call};
+use marquee_replication::{ClockStatus, NodeId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+#[doc(hidden)]
+pub use crate::compat::timekeeper::*;
 use crate::replica::Clock;
 
 /// Interval between comparisons.
-const EVERY: Duration = Duration::from_secs(5);
+const SYNC_INTERVAL: Duration = Duration::from_secs(5);
 /// Polling interval while there are no peers.
-const LOOK: Duration = Duration::from_millis(50);
+const PEER_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Retry delay when no peer responded.
-const ASK_AGAIN: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Timeout for a peer's response.
-const ANSWER_MAX: Duration = Duration::from_secs(1);
+const PEER_TIMEOUT: Duration = Duration::from_secs(1);
 /// Time without any response after which a node falls back to its own clock.
-const ALONE_AFTER: Duration = Duration::from_secs(3);
+const LOCAL_CLOCK_FALLBACK_DELAY: Duration = Duration::from_secs(3);
 /// Clocks within this tolerance count as equal.
-const SAME_MS: i64 = 2_000;
+const CLOCK_TOLERANCE_MS: i64 = 2_000;
 /// If the clock is more than this far ahead of the last log entry and no peer is available, an operator must
 /// confirm it.
-const FAR_MS: u64 = 30 * 24 * 3_600_000;
+const MAX_CLOCK_JUMP_MS: u64 = 30 * 24 * 3_600_000;
 
 /// The request sent to peers. The response is the time in Unix milliseconds, little-endian.
-const QUESTION: &[u8] = b"time";
+const TIME_REQUEST: &[u8] = b"time";
 
 /// A clock that is checked against those of peers. See the module documentation.
 pub struct Timekeeper {
     system: Clock,
-    compared: Mutex<Compared>,
+    compared: Mutex<ClockCorrection>,
     /// Whether the time may be used for timestamps.
-    timing: watch::Sender<Timing>,
+    timing: watch::Sender<ClockStatus>,
     /// Time of the latest entry in any of this node's groups.
     last_entry_ms: AtomicU64,
 }
 
 /// The result of the last comparison.
 #[derive(Default)]
-struct Compared {
+struct ClockCorrection {
     /// Offset to add to the system clock.
     correction_ms: i64,
     /// The corrected time at the comparison. `None` before the first one.
-    at: Option<Moment>,
+    at: Option<ClockReading>,
 }
 
 /// A clock reading paired with a monotonic instant.
 #[derive(Clone, Copy)]
-struct Moment {
+struct ClockReading {
     said_ms: u64,
     since: Instant,
 }
 
-impl Moment {
-    fn of(said_ms: u64) -> Self {
+impl ClockReading {
+    fn new(said_ms: u64) -> Self {
         Self { said_ms, since: Instant::now() }
     }
 
@@ -79,8 +81,8 @@ impl Moment {
     }
 
     /// Returns `clock_ms`, unless the clock has jumped since this reading.
-    fn unless_set(self, clock_ms: u64) -> Option<u64> {
-        (clock_ms.abs_diff(self.now_ms()) <= SAME_MS.unsigned_abs()).then_some(clock_ms)
+    fn unless_jumped(self, clock_ms: u64) -> Option<u64> {
+        (clock_ms.abs_diff(self.now_ms()) <= CLOCK_TOLERANCE_MS.unsigned_abs()).then_some(clock_ms)
     }
 }
 
@@ -92,7 +94,7 @@ impl Timekeeper {
         Arc::new(Self {
             system,
             compared: Mutex::default(),
-            timing: watch::Sender::new(if has_peers { Timing::Comparing } else { Timing::Sure }),
+            timing: watch::Sender::new(if has_peers { ClockStatus::Comparing } else { ClockStatus::Sure }),
             last_entry_ms: AtomicU64::new(0),
         })
     }
@@ -102,7 +104,7 @@ impl Timekeeper {
     pub fn now_ms(&self) -> u64 {
         let compared = self.compared.lock();
         let clock_ms = (self.system)().saturating_add_signed(compared.correction_ms);
-        compared.at.map_or(clock_ms, |at| at.unless_set(clock_ms).unwrap_or_else(|| at.now_ms()))
+        compared.at.map_or(clock_ms, |at| at.unless_jumped(clock_ms).unwrap_or_else(|| at.now_ms()))
     }
 
     /// Returns the corrected time as a [`Clock`].
@@ -120,27 +122,27 @@ impl Timekeeper {
 
     /// Subscribes to whether the time may be used for timestamps.
     #[must_use]
-    pub fn timing(&self) -> watch::Receiver<Timing> {
+    pub fn watch_status(&self) -> watch::Receiver<ClockStatus> {
         self.timing.subscribe()
     }
 
     /// Returns whether an operator must confirm the clock before the node writes.
     #[must_use]
-    pub fn is_doubted(&self) -> bool {
-        *self.timing.borrow() == Timing::Doubted
+    pub fn needs_confirmation(&self) -> bool {
+        *self.timing.borrow() == ClockStatus::Doubted
     }
 
     /// Records the time of a group's latest entry.
-    pub fn note_entry(&self, decided_ms: u64) {
+    pub fn record_entry_time(&self, decided_ms: u64) {
         self.last_entry_ms.fetch_max(decided_ms, Ordering::AcqRel);
     }
 
     /// Checks the clock against the time of the last log entry, for use when no peer is available. If the
     /// clock is far ahead, writes are blocked until an operator confirms it.
-    pub fn go_alone(&self) {
+    pub fn check_without_peers(&self) {
         let (now_ms, last_ms) = (self.now_ms(), self.last_entry_ms.load(Ordering::Acquire));
-        let is_far = last_ms > 0 && now_ms.saturating_sub(last_ms) > FAR_MS;
-        self.timing.send_replace(if is_far { Timing::Doubted } else { Timing::Sure });
+        let is_far = last_ms > 0 && now_ms.saturating_sub(last_ms) > MAX_CLOCK_JUMP_MS;
+        self.timing.send_replace(if is_far { ClockStatus::Doubted } else { ClockStatus::Sure });
         if is_far {
             tracing::error!(
                 days = (now_ms - last_ms) / (24 * 3_600_000),
@@ -152,16 +154,16 @@ impl Timekeeper {
 
     /// Records an operator's confirmation that the clock is correct.
     pub fn confirm(&self) {
-        self.timing.send_replace(Timing::Sure);
+        self.timing.send_replace(ClockStatus::Sure);
     }
 
     /// Updates the correction from each peer's clock offset. It stays in effect until peers respond again.
-    fn compare(&self, peers: &BTreeMap<NodeId, i64>) {
-        let correction_ms = correction(peers.values().copied().collect());
-        let at = Some(Moment::of((self.system)().saturating_add_signed(correction_ms)));
-        let before = std::mem::replace(&mut *self.compared.lock(), Compared { correction_ms, at });
+    fn update_correction(&self, peers: &BTreeMap<NodeId, i64>) {
+        let correction_ms = median_offset_ms(peers.values().copied().collect());
+        let at = Some(ClockReading::new((self.system)().saturating_add_signed(correction_ms)));
+        let before = std::mem::replace(&mut *self.compared.lock(), ClockCorrection { correction_ms, at });
         if before.correction_ms != correction_ms {
-            if correction_ms.abs() > SAME_MS {
+            if correction_ms.abs() > CLOCK_TOLERANCE_MS {
                 tracing::error!(
                     seconds = correction_ms / 1_000,
                     ?peers,
@@ -172,62 +174,74 @@ impl Timekeeper {
                 tracing::info!("this machine's clock agrees with the other nodes again");
             }
         }
-        self.timing.send_replace(Timing::Sure);
+        self.timing.send_replace(ClockStatus::Sure);
     }
 }
 
 /// Returns the correction for the local clock: the median of the peers' offsets and its own.
-fn correction(mut differences: Vec<i64>) -> i64 {
+fn median_offset_ms(mut differences: Vec<i64>) -> i64 {
     differences.push(0);
     differences.sort_unstable();
     // For an even count, take the earlier median. A timestamp that is too early does no lasting harm.
     let middle = differences[(differences.len() - 1) / 2];
     // Round to whole seconds, so that jitter does not count as a change.
-    if middle.abs() <= SAME_MS { 0 } else { middle / 1_000 * 1_000 }
+    if middle.abs() <= CLOCK_TOLERANCE_MS { 0 } else { middle / 1_000 * 1_000 }
 }
 
 /// Serves this machine's system time to peers.
-pub fn tell_time(switch: &Switch, system: Clock) {
-    switch.on_stream(Kind::Admin, move |from, stream| {
+pub fn serve_time(switch: &Dispatcher, system: Clock) {
+    switch.on_stream(TrafficKind::Admin, move |from, stream| {
         let system = Arc::clone(&system);
         tokio::spawn(async move {
             let answer = |_question: Bytes| async move { Bytes::copy_from_slice(&system().to_le_bytes()) };
             // The peer retries on failure.
-            let _ = answer_call(stream, from, answer).await;
+            let _ = serve_call(stream, from, answer).await;
         });
     });
 }
 
 /// Periodically compares the clock with those of reachable peers. Runs until dropped.
-pub async fn keep(keeper: Arc<Timekeeper>, transport: Arc<dyn Transport>, peers: impl Fn() -> Vec<NodeId>) {
+pub async fn run_clock_sync(
+    keeper: Arc<Timekeeper>,
+    transport: Arc<dyn Transport>,
+    peers: impl Fn() -> Vec<NodeId>,
+) {
     let began = Instant::now();
     loop {
         let peers = peers();
-        let pause = if peers.is_empty() { LOOK } else { ASK_AGAIN };
-        let before = Moment::of((keeper.system)());
-        let asked = peers.into_iter().map(|peer| ask(&*transport, peer, &keeper.system));
+        let pause = if peers.is_empty() { PEER_POLL_INTERVAL } else { RETRY_DELAY };
+        let before = ClockReading::new((keeper.system)());
+        let asked = peers.into_iter().map(|peer| measure_peer_offset(&*transport, peer, &keeper.system));
         let differences: BTreeMap<_, _> =
             futures_util::future::join_all(asked).await.into_iter().flatten().collect();
-        if before.unless_set((keeper.system)()).is_none() {
+        if before.unless_jumped((keeper.system)()).is_none() {
             // The clock jumped during the poll, so the offsets are meaningless.
             continue;
         }
         if differences.is_empty() {
-            if began.elapsed() >= ALONE_AFTER && *keeper.timing.borrow() == Timing::Comparing {
-                keeper.go_alone();
+            if began.elapsed() >= LOCAL_CLOCK_FALLBACK_DELAY
+                && *keeper.timing.borrow() == ClockStatus::Comparing
+            {
+                keeper.check_without_peers();
             }
             tokio::time::sleep(pause).await;
             continue;
         }
-        keeper.compare(&differences);
-        tokio::time::sleep(EVERY).await;
+        keeper.update_correction(&differences);
+        tokio::time::sleep(SYNC_INTERVAL).await;
     }
 }
 
 /// Returns how far a peer's clock is ahead of this one, or `None` if there is no usable response.
-async fn ask(transport: &dyn Transport, peer: NodeId, system: &Clock) -> Option<(NodeId, i64)> {
+async fn measure_peer_offset(
+    transport: &dyn Transport,
+    peer: NodeId,
+    system: &Clock,
+) -> Option<(NodeId, i64)> {
     let asked = Instant::now();
-    let answer = call(transport, peer, Kind::Admin, Bytes::from_static(QUESTION), ANSWER_MAX).await.ok()?;
+    let answer = call(transport, peer, TrafficKind::Admin, Bytes::from_static(TIME_REQUEST), PEER_TIMEOUT)
+        .await
+        .ok()?;
     // Ignore confined box offices. With two clocks the earlier one wins, so a stolen machine could set a
     // small cluster's time.
     if transport.is_confined(peer) {
@@ -259,7 +273,7 @@ mod tests {
             (vec![-12 * HOUR], -12 * HOUR),
             (vec![-HOUR, 0, 2 * HOUR], 0),
         ] {
-            assert_eq!(correction(peers.clone()), expected, "{peers:?}");
+            assert_eq!(median_offset_ms(peers.clone()), expected, "{peers:?}");
         }
     }
 
@@ -269,15 +283,15 @@ mod tests {
         let keeper = |now_ms| Timekeeper::new(Arc::new(move || now_ms), false);
         for (days, is_sure) in [(0, true), (29, true), (31, false), (400, false)] {
             let keeper = keeper((500 + days) * day_ms);
-            keeper.note_entry(500 * day_ms);
-            keeper.go_alone();
-            assert_eq!(!keeper.is_doubted(), is_sure, "{days} days");
+            keeper.record_entry_time(500 * day_ms);
+            keeper.check_without_peers();
+            assert_eq!(!keeper.needs_confirmation(), is_sure, "{days} days");
             keeper.confirm();
-            assert_eq!(*keeper.timing().borrow(), Timing::Sure);
+            assert_eq!(*keeper.watch_status().borrow(), ClockStatus::Sure);
         }
         let fresh = keeper(500 * day_ms);
-        fresh.go_alone();
-        assert!(!fresh.is_doubted(), "a new node has no entry to compare with");
+        fresh.check_without_peers();
+        assert!(!fresh.needs_confirmation(), "a new node has no entry to compare with");
     }
 
     #[tokio::test(start_paused = true)]
@@ -287,11 +301,11 @@ mod tests {
         let system = Arc::clone(&clock_ms);
         let keeper = Timekeeper::new(Arc::new(move || system.load(Ordering::Relaxed)), true);
         let peers = |differs_ms| BTreeMap::from([(NodeId(2), differs_ms), (NodeId(3), differs_ms)]);
-        keeper.compare(&peers(12 * HOUR));
+        keeper.update_correction(&peers(12 * HOUR));
         tokio::time::advance(Duration::from_secs(3)).await;
         set(62 * 3_600_000 + 3_000);
         assert_eq!(keeper.now_ms(), 62 * 3_600_000 + 3_000, "fixing a slow clock must not shift the time");
-        keeper.compare(&peers(0));
+        keeper.update_correction(&peers(0));
         for wrong_ms in [1, 900 * 3_600_000] {
             set(wrong_ms);
             assert_eq!(keeper.now_ms(), 62 * 3_600_000 + 3_000);
@@ -303,8 +317,8 @@ mod tests {
     #[test]
     fn nothing_is_stamped_before_the_clock_was_compared() {
         let keeper = Timekeeper::new(Arc::new(|| 50 * 3_600_000), true);
-        assert_eq!(*keeper.timing().borrow(), Timing::Comparing);
-        keeper.compare(&BTreeMap::from([(NodeId(2), -12 * HOUR), (NodeId(3), -12 * HOUR)]));
-        assert_eq!((*keeper.timing().borrow(), keeper.now_ms()), (Timing::Sure, 38 * 3_600_000));
+        assert_eq!(*keeper.watch_status().borrow(), ClockStatus::Comparing);
+        keeper.update_correction(&BTreeMap::from([(NodeId(2), -12 * HOUR), (NodeId(3), -12 * HOUR)]));
+        assert_eq!((*keeper.watch_status().borrow(), keeper.now_ms()), (ClockStatus::Sure, 38 * 3_600_000));
     }
 }

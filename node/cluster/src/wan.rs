@@ -9,51 +9,55 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::wan::*;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use marquee_replication::NodeId;
-use marquee_replication::transport::{Duplex, FrameReceiver, FrameSender, Kind, Transport, TransportError};
-use marquee_state::directory::Views;
+use marquee_replication::transport::{
+    DuplexStream, FrameReceiver, FrameSender, TrafficKind, Transport, TransportError,
+};
+use marquee_state::directory::SharedDirectoryView;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 /// Maximum frames in flight per stream before the sender waits.
-const ON_THEIR_WAY_MAX: usize = 256;
+const MAX_FRAMES_IN_FLIGHT: usize = 256;
 
 /// A transport that delays traffic by the peer's region.
-pub struct Distant {
+pub struct DelayedTransport {
     near: Arc<dyn Transport>,
-    views: Arc<Views>,
+    views: Arc<SharedDirectoryView>,
     /// The one-way delay by region.
     delays: BTreeMap<String, Duration>,
 }
 
-impl Distant {
+impl DelayedTransport {
     /// Wraps the transport `near`. Regions not listed in `delays` have no delay.
     #[must_use]
     pub const fn new(
         near: Arc<dyn Transport>,
-        views: Arc<Views>,
+        views: Arc<SharedDirectoryView>,
         delays: BTreeMap<String, Duration>,
     ) -> Self {
         Self { near, views, delays }
     }
 
     fn delay(&self, peer: NodeId) -> Duration {
-        let view = self.views.now();
+        let view = self.views.current();
         let region = view.nodes().get(&peer).map(|node| node.facts.region.as_str());
         region.and_then(|region| self.delays.get(region)).copied().unwrap_or_default()
     }
 }
 
-impl fmt::Debug for Distant {
+impl fmt::Debug for DelayedTransport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Distant({:?})", self.near)
     }
 }
 
-impl Transport for Distant {
+impl Transport for DelayedTransport {
     fn node(&self) -> NodeId {
         self.near.node()
     }
@@ -70,7 +74,7 @@ impl Transport for Distant {
         self.near.forget(peer);
     }
 
-    fn send_datagram(&self, to: NodeId, kind: Kind, payload: Bytes) {
+    fn send_datagram(&self, to: NodeId, kind: TrafficKind, payload: Bytes) {
         let (near, delay) = (Arc::clone(&self.near), self.delay(to));
         if delay.is_zero() {
             return near.send_datagram(to, kind, payload);
@@ -84,7 +88,7 @@ impl Transport for Distant {
     fn send_message(
         &self,
         to: NodeId,
-        kind: Kind,
+        kind: TrafficKind,
         payload: Bytes,
         deadline: Duration,
     ) -> BoxFuture<'static, Result<(), TransportError>> {
@@ -99,19 +103,19 @@ impl Transport for Distant {
     fn open(
         &self,
         to: NodeId,
-        kind: Kind,
+        kind: TrafficKind,
         deadline: Duration,
-    ) -> BoxFuture<'static, Result<Duplex, TransportError>> {
+    ) -> BoxFuture<'static, Result<DuplexStream, TransportError>> {
         let (opening, delay) = (self.near.open(to, kind, deadline), self.delay(to));
         async move {
-            let Duplex { sender, receiver } = opening.await?;
+            let DuplexStream { sender, receiver } = opening.await?;
             if delay.is_zero() {
-                return Ok(Duplex { sender, receiver });
+                return Ok(DuplexStream { sender, receiver });
             }
             // The opening side delays both directions, because the other side does not know about the delay.
-            Ok(Duplex {
-                sender: Box::new(Slow::sender(to, sender, delay)),
-                receiver: Box::new(Slow::receiver(receiver, delay)),
+            Ok(DuplexStream {
+                sender: Box::new(StreamDelay::wrap_sender(to, sender, delay)),
+                receiver: Box::new(StreamDelay::wrap_receiver(receiver, delay)),
             })
         }
         .boxed()
@@ -131,13 +135,13 @@ impl Transport for Distant {
 }
 
 /// An item in flight and its delivery time: a frame, `None` for a clean end, or an error.
-type Passing = (Instant, Result<Option<Bytes>, TransportError>);
+type InFlightFrame = (Instant, Result<Option<Bytes>, TransportError>);
 
-struct Slow;
+struct StreamDelay;
 
-impl Slow {
-    fn sender(to: NodeId, mut far: Box<dyn FrameSender>, delay: Duration) -> SlowSender {
-        let (frames, mut passing) = mpsc::channel::<Passing>(ON_THEIR_WAY_MAX);
+impl StreamDelay {
+    fn wrap_sender(to: NodeId, mut far: Box<dyn FrameSender>, delay: Duration) -> DelayedSender {
+        let (frames, mut passing) = mpsc::channel::<InFlightFrame>(MAX_FRAMES_IN_FLIGHT);
         tokio::spawn(async move {
             while let Some((arrives, frame)) = passing.recv().await {
                 tokio::time::sleep_until(arrives).await;
@@ -151,11 +155,11 @@ impl Slow {
                 }
             }
         });
-        SlowSender { to, delay, frames }
+        DelayedSender { to, delay, frames }
     }
 
-    fn receiver(mut far: Box<dyn FrameReceiver>, delay: Duration) -> SlowReceiver {
-        let (passing, frames) = mpsc::channel::<Passing>(ON_THEIR_WAY_MAX);
+    fn wrap_receiver(mut far: Box<dyn FrameReceiver>, delay: Duration) -> DelayedReceiver {
+        let (passing, frames) = mpsc::channel::<InFlightFrame>(MAX_FRAMES_IN_FLIGHT);
         tokio::spawn(async move {
             loop {
                 let frame = far.receive().await;
@@ -165,17 +169,17 @@ impl Slow {
                 }
             }
         });
-        SlowReceiver { frames }
+        DelayedReceiver { frames }
     }
 }
 
-struct SlowSender {
+struct DelayedSender {
     to: NodeId,
     delay: Duration,
-    frames: mpsc::Sender<Passing>,
+    frames: mpsc::Sender<InFlightFrame>,
 }
 
-impl FrameSender for SlowSender {
+impl FrameSender for DelayedSender {
     fn send(&mut self, frame: Bytes) -> BoxFuture<'_, Result<(), TransportError>> {
         async move {
             let sent = self.frames.send((Instant::now() + self.delay, Ok(Some(frame)))).await;
@@ -203,11 +207,11 @@ impl FrameSender for SlowSender {
     }
 }
 
-struct SlowReceiver {
-    frames: mpsc::Receiver<Passing>,
+struct DelayedReceiver {
+    frames: mpsc::Receiver<InFlightFrame>,
 }
 
-impl FrameReceiver for SlowReceiver {
+impl FrameReceiver for DelayedReceiver {
     fn receive(&mut self) -> BoxFuture<'_, Result<Option<Bytes>, TransportError>> {
         async move {
             let Some((arrives, frame)) = self.frames.recv().await else { return Ok(None) };

@@ -4,28 +4,31 @@
 //! |---|---|---|
 //! | pretix seating plans ([`pretix`]) | halls | halls |
 //! | schema.org JSON-LD ([`jsonld`]) | events and performances | events with their performances |
-//! | CSV ([`table`]) | performances | performances |
+//! | CSV ([`csv_table`]) | performances | performances |
 //! | iCalendar ([`calendar`]) | performances of one event | performances |
 //!
 //! Each parser returns either validated catalog data or all errors with their positions. Parsers never write
 //! to the catalog: the command line applies whole documents through [`import`], and the HTTP API applies
 //! single objects. Both use the [`forms`] for events, venues and sale terms, and [`drawing`]s for halls.
 //!
-//! Files, web pages and the API share the parsers for typed input: [`moments`] for dates and times,
-//! [`forms::amount`] for money and [`counts`] for integers.
+//! Files, web pages and the API share the parsers for typed input: [`datetime`] for dates and times,
+//! [`forms::amount`] for money and [`numbers`] for integers.
 
 pub mod amount;
 pub mod calendar;
-pub mod cells;
-pub mod counts;
+mod compat;
+pub mod csv_escape;
+pub mod csv_table;
+pub mod datetime;
 pub mod drawing;
+pub mod file_format;
 pub mod forms;
 pub mod import;
+mod json_node;
 pub mod jsonld;
-pub mod moments;
-mod node;
+pub mod numbers;
 pub mod pretix;
-pub mod reading;
-mod status;
-pub mod table;
-mod zones;
+mod sale_status;
+mod time_zones;
+#[doc(hidden)]
+pub use crate::compat::*;

@@ -1,9 +1,12 @@
 //! Every kind of problem that the API reports. Error responses and their documentation are both generated
 //! from this list.
 
+#[doc(hidden)]
+pub use crate::compat::kinds::*;
+
 /// A kind of problem.
 #[derive(Debug)]
-pub struct Kind {
+pub struct ProblemKind {
     /// Stable machine-readable code.
     pub code: &'static str,
     /// The HTTP status.
@@ -16,10 +19,10 @@ pub struct Kind {
 
 macro_rules! kinds {
     ($($name:ident = $status:literal $code:literal, $title:literal, $advice:literal;)*) => {
-        $(#[doc = $title] pub const $name: &Kind = &Kind { code: $code, status: $status, title: $title, advice: $advice };)*
+        $(#[doc = $title] pub const $name: &ProblemKind = &ProblemKind { code: $code, status: $status, title: $title, advice: $advice };)*
 
         /// Every kind, in documentation order.
-        pub const ALL: &[&Kind] = &[$($name),*];
+        pub const ALL: &[&ProblemKind] = &[$($name),*];
     };
 }
 
@@ -320,7 +323,7 @@ kinds! {
 
 /// Returns the kind with this code.
 #[must_use]
-pub fn by_code(code: &str) -> Option<&'static Kind> {
+pub fn by_code(code: &str) -> Option<&'static ProblemKind> {
     ALL.iter().copied().find(|kind| kind.code == code)
 }
 

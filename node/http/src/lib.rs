@@ -1,8 +1,8 @@
 //! The HTTP layer: listener, routing, JSON API and status codes. The services that it calls know nothing
 //! about HTTP.
 //!
-//! The [`server`] accepts connections and speaks HTTP/1.1 and HTTP/2, with TLS if a certificate is
-//! configured. Every request first passes `front`, which assigns a request id, applies the rate [`limits`] of
+//! The [`web::server`] accepts connections and speaks HTTP/1.1 and HTTP/2, with TLS if a certificate is
+//! configured. Every request first passes `front`, which assigns a request id, applies the rate [`web::rate_limits`] of
 //! the client's IP address, sets a deadline, and turns a handler panic into an error response. [`routing`]
 //! looks the request up in the [`routes`] table, and `dispatch` forwards it to the leader of the responsible
 //! group, on this node or another. There the route's role check runs before the handler. A handler parses the
@@ -15,143 +15,91 @@
 //! **Architecture invariant**: decisions about seats and money belong to the ledger, never to this crate.
 //! Authorization is split: the route table checks roles, and the services and the state machine check most
 //! ownership. Some modules here also check ownership or permissions themselves, among them `analytics`,
-//! `announcements`, `bookings`, `kills`, `programme`, `support`, `timed_messages` and `office::staff`.
+//! `announcements`, `bookings`, `kills`, `programme`, `support`, `messaging::scheduled` and `office::staff`.
 
-pub mod account_letters;
 pub mod accounts;
-pub mod analytics;
-pub mod announcements;
-pub mod bookings;
-mod bounds;
+pub mod api;
+pub mod catalog;
 pub mod cluster;
-pub mod codings;
-pub mod cookies;
-pub mod csrf;
-mod dispatch;
-pub mod distant_maps;
-mod docs;
-pub mod drawn_halls;
-mod events;
-pub mod export;
+mod compat;
 pub mod extract;
-pub mod follows;
-mod front;
-pub mod group_servers;
-mod halls;
 pub mod hashed_text;
-mod holds;
-pub mod instant;
-mod kills;
 pub mod kinds;
-pub mod limits;
-pub mod lists;
-pub mod long;
+pub mod messaging;
 pub mod monitor;
-mod nearest;
-pub mod notifications;
 pub mod office;
-mod openapi;
-pub mod organizing;
-pub mod page_session;
-pub mod payments;
-mod performances;
-mod pictures;
-pub mod places;
-mod plans;
-pub mod preferences;
-pub mod printing;
 pub mod problem;
-pub mod programme;
-mod references;
-mod refusals;
-pub mod returns;
-pub mod reviews;
-pub mod router;
 pub mod routes;
 pub mod routing;
 pub mod search;
-pub mod seats;
-mod selection;
-pub mod server;
-pub mod sessions;
-mod shared_cache;
-mod shares;
-pub mod siblings;
-pub mod staleness;
+pub mod selling;
 pub mod support;
-pub mod tickets;
-pub mod timed_messages;
-pub mod tls;
-pub mod tokens;
-pub mod told;
-mod venues;
-pub mod wallets;
-pub mod webhook_endpoints;
-mod webhooks;
-pub mod wording;
-mod written;
+pub mod web;
+pub mod webhooks;
 
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use distant_maps::DistantMaps;
-use drawn_halls::DrawnHalls;
-use limits::Limits;
-use marquee_cluster::geo::Geo;
-use marquee_cluster::net::Net;
+#[doc(hidden)]
+pub use crate::compat::*;
+use catalog::layout_cache::HallLayoutCache;
+use marquee_cluster::geo::GeoRouter;
+use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::replica::Replica;
 use marquee_cluster::timekeeper::Timekeeper;
 use marquee_config::{Secret, Settings};
 use marquee_replication::membership::Liveness;
 use marquee_replication::{GroupId, NodeId};
-use marquee_services::accounts::Service;
-use marquee_services::finding::Finder;
+use marquee_services::accounts::AccountService;
+use marquee_services::catalog::images::ImageService;
 use marquee_services::outbox::Outbox;
-use marquee_services::pictures::Pictures;
-use marquee_services::selling::Selling;
-use marquee_services::selling::mirror::Mirror;
-use marquee_services::viewing::Views;
-use marquee_state::accounts::{Passwords, Tokens};
+use marquee_services::search::SearchService;
+use marquee_services::selling::SalesService;
+use marquee_services::selling::mirror::SeatMirror;
+use marquee_services::selling::view_counts::ViewCounter;
+use marquee_state::accounts::{AccessTokens, PasswordHasher};
 use marquee_state::keys::SecretKey;
-use monitor::Answered;
+use monitor::ResponseCounters;
 pub use problem::Problem;
-use seats::SeatMaps;
-use siblings::Siblings;
-use staleness::Staleness;
+use selling::remote_seat_maps::RemoteSeatMapCache;
+use selling::seats::SeatMapCache;
 use tokio_util::sync::CancellationToken;
+use web::rate_limits::RateLimiter;
+use web::siblings::PeerOrigins;
+use web::staleness::StalenessTracker;
 
 /// State available to every handler: the node-wide state, plus the replica and services of one Raft group.
 /// Cheap to clone.
 #[derive(Clone)]
-pub struct App(Arc<Parts>);
+pub struct App(Arc<AppState>);
 
 /// The contents of an [`App`].
-pub struct Parts {
+pub struct AppState {
     /// State shared by all groups of the node.
-    pub shared: Arc<Shared>,
+    pub shared: Arc<NodeState>,
     /// The local replica of the group that serves the requests.
     pub replica: Replica,
     /// Runs the side effects of committed ledger commands, such as charges and refunds.
     pub outbox: Outbox,
     /// The service for holds, orders and tickets.
-    pub selling: Selling,
+    pub selling: SalesService,
     /// Cache of encoded seat maps.
-    pub seat_maps: SeatMaps,
+    pub seat_maps: SeatMapCache,
     /// Seat map page views not yet recorded in the ledger.
-    pub views: Arc<Views>,
+    pub views: Arc<ViewCounter>,
     /// Status of the tills' printers, drawers and signing devices.
-    pub devices: Arc<office::devices::Devices>,
+    pub devices: Arc<office::devices::DeviceMonitor>,
 }
 
 /// State shared by all groups of a node.
-pub struct Shared {
+pub struct NodeState {
     /// The node's configuration.
     pub settings: Settings,
     /// Issues and verifies access tokens.
-    pub tokens: Tokens,
+    pub tokens: AccessTokens,
     /// Hashes and verifies passwords.
-    pub passwords: Passwords,
+    pub passwords: PasswordHasher,
     /// The cluster secret that keys request hashes, CSRF tokens and refresh token rotation.
     pub request_secret: SecretKey,
     /// The cluster-wide key for CSRF tokens. Confined box offices (venue nodes without the cluster's secrets)
@@ -164,39 +112,39 @@ pub struct Shared {
     /// Cancelled on shutdown, which ends open-ended streams.
     pub stopping: CancellationToken,
     /// Rate and concurrency limits.
-    pub limits: Limits,
+    pub limits: RateLimiter,
     /// Ranks nodes by distance from a customer.
-    pub geo: Arc<Geo>,
+    pub geo: Arc<GeoRouter>,
     /// Origins of the other nodes, whose pages may send requests to this one.
-    pub siblings: Siblings,
+    pub siblings: PeerOrigins,
     /// The node's cluster networking; `None` on a standalone node.
-    pub net: Option<Arc<Net>>,
+    pub net: Option<Arc<ClusterNetwork>>,
     /// Response and error counters for the metrics.
-    pub answered: Answered,
+    pub answered: ResponseCounters,
     /// Tracks whether the system clock is trusted.
     pub keeper: Arc<Timekeeper>,
     /// Number of ledger inconsistencies found by the background consistency check.
     pub violations: Arc<AtomicU64>,
     /// Tracks how far this node's copy of the catalog may be behind.
-    pub staleness: Staleness,
+    pub staleness: StalenessTracker,
     /// Live seat status for venues of which this node has no replica.
-    pub mirror: Arc<Mirror>,
+    pub mirror: Arc<SeatMirror>,
     /// Cache of seat maps fetched from remote leaders.
-    pub distant_maps: DistantMaps,
+    pub distant_maps: RemoteSeatMapCache,
     /// Cache of serialized hall layouts.
-    pub drawn_halls: DrawnHalls,
+    pub drawn_halls: HallLayoutCache,
     /// Images of events and venues.
-    pub pictures: Pictures,
+    pub pictures: ImageService,
     /// Search and recommendations.
-    pub finder: Arc<Finder>,
+    pub finder: Arc<SearchService>,
     /// The node's public base URL, without a trailing slash.
     pub public_url: String,
 }
 
-impl Deref for Parts {
-    type Target = Shared;
+impl Deref for AppState {
+    type Target = NodeState;
 
-    fn deref(&self) -> &Shared {
+    fn deref(&self) -> &NodeState {
         &self.shared
     }
 }
@@ -204,15 +152,15 @@ impl Deref for Parts {
 impl App {
     /// Creates the handler state from its parts.
     #[must_use]
-    pub fn new(parts: Parts) -> Self {
+    pub fn new(parts: AppState) -> Self {
         Self(Arc::new(parts))
     }
 
     /// Returns the service for accounts and sessions.
     #[must_use]
-    pub fn accounts(&self) -> Service<'_> {
+    pub fn accounts(&self) -> AccountService<'_> {
         let settings = &self.settings.cluster.accounts;
-        Service::new(&self.replica, &self.tokens, &self.passwords, &self.request_secret, settings)
+        AccountService::new(&self.replica, &self.tokens, &self.passwords, &self.request_secret, settings)
     }
 
     /// Returns the current Unix time in milliseconds, from the same clock that timestamps this node's
@@ -223,24 +171,24 @@ impl App {
     }
 
     /// Returns whether this node is a confined box office, which lacks the cluster's secrets.
-    pub(crate) fn is_confined(&self) -> bool {
+    pub(crate) fn is_confined_box_office(&self) -> bool {
         self.net.as_ref().is_some_and(|net| net.belonging.is_confined())
     }
 
     /// Returns whether `group` belongs to another node that is a confined box office, meaning a venue's node
     /// that is not trusted with the cluster's secrets.
     #[must_use]
-    pub fn is_office_elsewhere(&self, group: GroupId) -> bool {
+    pub fn is_remote_box_office(&self, group: GroupId) -> bool {
         let founder = NodeId(group.0);
-        founder != self.geo.own()
-            && (self.replica.context().views.now().office_of(group).is_some()
-                || self.net.as_ref().is_some_and(|net| net.belonging.knows_office(founder)))
+        founder != self.geo.local_node_id()
+            && (self.replica.context().views.current().office_of(group).is_some()
+                || self.net.as_ref().is_some_and(|net| net.belonging.is_confined_office(founder)))
     }
 
     /// Returns whether `node` is a live peer. A peer that is only suspected of having failed counts as live.
     /// Returns false for this node's own id.
-    pub(crate) fn hears(&self, node: NodeId) -> bool {
-        node != self.geo.own()
+    pub(crate) fn is_peer_alive(&self, node: NodeId) -> bool {
+        node != self.geo.local_node_id()
             && self.net.as_ref().is_some_and(|net| net.liveness(node).is_some_and(Liveness::is_active))
     }
 
@@ -248,30 +196,33 @@ impl App {
     /// the counter.
     #[must_use]
     pub fn is_box_office_only(&self, venue: u32) -> bool {
-        let view = self.replica.context().views.now();
+        let view = self.replica.context().views.current();
         let node = NodeId(view.group_of_venue(venue).0);
-        view.is_box_office(node) && node != self.geo.own() && !self.hears(node)
+        view.is_box_office(node) && node != self.geo.local_node_id() && !self.is_peer_alive(node)
     }
 
     /// Returns whether a majority of the group's voters appear live. A partitioned leader does not step down,
     /// so having a leader does not prove that there is a quorum.
-    pub(crate) fn hears_quorum(&self, replica: &Replica) -> bool {
+    pub(crate) fn has_live_quorum(&self, replica: &Replica) -> bool {
         let voters = replica.group().members().voters;
-        2 * voters.iter().filter(|voter| **voter == self.geo.own() || self.hears(**voter)).count()
+        2 * voters
+            .iter()
+            .filter(|voter| **voter == self.geo.local_node_id() || self.is_peer_alive(**voter))
+            .count()
             > voters.len()
     }
 
     /// Returns 128 random bits, suitable for secrets.
     #[must_use]
     pub fn random(&self) -> u128 {
-        u128::from_be_bytes(marquee_state::keys::random())
+        u128::from_be_bytes(marquee_state::keys::random_bytes())
     }
 }
 
 impl Deref for App {
-    type Target = Parts;
+    type Target = AppState;
 
-    fn deref(&self) -> &Parts {
+    fn deref(&self) -> &AppState {
         &self.0
     }
 }

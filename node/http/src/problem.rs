@@ -1,6 +1,6 @@
 //! RFC 9457 problem documents, the response body of every failed request.
 //!
-//! A problem has a [`Kind`] with general advice, a detail about this occurrence, the invalid fields of the
+//! A problem has a [`ProblemKind`] with general advice, a detail about this occurrence, the invalid fields of the
 //! body, and extension members such as the list of unavailable seats.
 
 use std::borrow::Cow;
@@ -11,25 +11,27 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use marquee_ledger::ids;
 use marquee_replication::GroupId;
-use marquee_state::catalog::checks::Fault;
+use marquee_state::catalog::validation::FieldFault;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
-use super::kinds::{self, Kind};
-use super::monitor::Refused;
+use super::kinds::{self, ProblemKind};
+use super::monitor::ProblemCode;
+#[doc(hidden)]
+pub use crate::compat::problem::*;
 
 /// The media type of problem documents.
 pub const PROBLEM_JSON: &str = "application/problem+json";
 
 /// The error of a failed request.
 #[derive(Debug)]
-pub struct Problem(Box<Inner>);
+pub struct Problem(Box<ProblemInner>);
 
 /// Whether the command that a handler submitted was applied. Every value except the default, `Sealed`, is
 /// attached to the response as an extension, so that the dispatcher can retry the request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Fate {
+pub enum CommandDisposition {
     /// The response is final.
     #[default]
     Sealed,
@@ -42,13 +44,13 @@ pub enum Fate {
 }
 
 #[derive(Debug)]
-struct Inner {
-    kind: &'static Kind,
+struct ProblemInner {
+    kind: &'static ProblemKind,
     detail: Cow<'static, str>,
     errors: Vec<FieldError>,
     members: Map<String, Value>,
     retry_after: Option<Duration>,
-    fate: Fate,
+    fate: CommandDisposition,
 }
 
 /// An invalid value in the request body.
@@ -92,14 +94,14 @@ pub(crate) struct ProblemBody<'a> {
 impl Problem {
     /// Creates a problem of this kind, without details.
     #[must_use]
-    pub fn new(kind: &'static Kind) -> Self {
-        Self(Box::new(Inner {
+    pub fn new(kind: &'static ProblemKind) -> Self {
+        Self(Box::new(ProblemInner {
             kind,
             detail: Cow::Borrowed(""),
             errors: Vec::new(),
             members: Map::new(),
             retry_after: None,
-            fate: Fate::Sealed,
+            fate: CommandDisposition::Sealed,
         }))
     }
 
@@ -112,14 +114,19 @@ impl Problem {
 
     /// Adds an invalid field, identified by its JSON pointer.
     #[must_use]
-    pub fn error(mut self, pointer: impl Into<String>, detail: impl Into<String>) -> Self {
+    pub fn with_field_error(mut self, pointer: impl Into<String>, detail: impl Into<String>) -> Self {
         self.0.errors.push(FieldError { pointer: pointer.into(), detail: detail.into(), line: None });
         self
     }
 
     /// Adds an invalid field together with its line number in the document.
     #[must_use]
-    pub fn error_at(mut self, line: usize, pointer: impl Into<String>, detail: impl Into<String>) -> Self {
+    pub fn with_field_error_at(
+        mut self,
+        line: usize,
+        pointer: impl Into<String>,
+        detail: impl Into<String>,
+    ) -> Self {
         let line = Some(line);
         self.0.errors.push(FieldError { pointer: pointer.into(), detail: detail.into(), line });
         self
@@ -127,7 +134,7 @@ impl Problem {
 
     /// Adds an extension member to the document.
     #[must_use]
-    pub fn with(mut self, member: &str, value: impl Into<Value>) -> Self {
+    pub fn with_extension(mut self, member: &str, value: impl Into<Value>) -> Self {
         self.0.members.insert(member.to_owned(), value.into());
         self
     }
@@ -141,7 +148,7 @@ impl Problem {
 
     /// Records whether the handler's command was applied, so that the dispatcher can decide whether to retry.
     #[must_use]
-    pub(crate) fn fate(mut self, fate: Fate) -> Self {
+    pub(crate) fn with_disposition(mut self, fate: CommandDisposition) -> Self {
         self.0.fate = fate;
         self
     }
@@ -149,14 +156,16 @@ impl Problem {
     /// Creates an `invalid` problem for a field that has the right type but an unusable value.
     #[must_use]
     pub fn invalid(pointer: &str, detail: &str) -> Self {
-        Self::new(kinds::INVALID).error(pointer, detail)
+        Self::new(kinds::INVALID).with_field_error(pointer, detail)
     }
 
     /// Creates an `invalid` problem for several fields.
     #[must_use]
-    pub fn faulty(faults: Vec<Fault>) -> Self {
+    pub fn invalid_fields(faults: Vec<FieldFault>) -> Self {
         let problem = Self::new(kinds::INVALID);
-        faults.into_iter().fold(problem, |problem, fault| problem.error(fault.pointer, fault.detail))
+        faults
+            .into_iter()
+            .fold(problem, |problem, fault| problem.with_field_error(fault.pointer, fault.detail))
     }
 
     /// Creates the `unknown-…` problem for the resource type `what`, or `not-found` if there is no such code.
@@ -167,7 +176,7 @@ impl Problem {
 
     /// Creates the problem for an expired or unknown hold.
     #[must_use]
-    pub fn hold_lapsed() -> Self {
+    pub fn hold_expired() -> Self {
         Self::new(kinds::HOLD_LAPSED)
     }
 
@@ -179,7 +188,7 @@ impl Problem {
 
     /// Creates the problem for a selection that exceeds the seat limit of one hold.
     #[must_use]
-    pub fn too_many_places() -> Self {
+    pub fn too_many_seats() -> Self {
         Self::new(kinds::TOO_MANY_PLACES)
     }
 
@@ -227,8 +236,8 @@ impl Problem {
 
     /// Returns the detail, the field errors and the advice as sentences.
     #[must_use]
-    pub fn words(&self) -> String {
-        let Inner { kind, detail, errors, .. } = &*self.0;
+    pub fn message(&self) -> String {
+        let ProblemInner { kind, detail, errors, .. } = &*self.0;
         let mut words = String::new();
         let said = (!detail.is_empty()).then_some(detail.as_ref());
         for sentence in said.into_iter().chain(errors.iter().map(|error| error.detail.as_str())) {
@@ -247,9 +256,9 @@ impl Problem {
         &self.0.errors
     }
 
-    /// Returns a member that was added with [`with`](Self::with).
+    /// Returns a member that was added with [`with_extension`](Self::with_extension).
     #[must_use]
-    pub fn member(&self, name: &str) -> Option<&Value> {
+    pub fn extension(&self, name: &str) -> Option<&Value> {
         self.0.members.get(name)
     }
 }
@@ -257,12 +266,12 @@ impl Problem {
 impl IntoResponse for Problem {
     fn into_response(self) -> Response {
         let status = self.status();
-        let Inner { kind, errors, members, retry_after, fate, .. } = &*self.0;
+        let ProblemInner { kind, errors, members, retry_after, fate, .. } = &*self.0;
         let body = ProblemBody {
             r#type: format!("/docs#problem-{}", kind.code),
             title: kind.title,
             status: kind.status,
-            detail: self.words(),
+            detail: self.message(),
             code: kind.code,
             errors,
             members,
@@ -270,8 +279,8 @@ impl IntoResponse for Problem {
         // Cannot fail: all map keys are strings and all numbers are valid JSON.
         let body = serde_json::to_vec(&body).unwrap_or_default();
         let mut response = (status, [(header::CONTENT_TYPE, PROBLEM_JSON)], body).into_response();
-        response.extensions_mut().insert(Refused(kind.code));
-        if *fate != Fate::Sealed {
+        response.extensions_mut().insert(ProblemCode(kind.code));
+        if *fate != CommandDisposition::Sealed {
             response.extensions_mut().insert(*fate);
         }
         let headers = response.headers_mut();
@@ -281,14 +290,14 @@ impl IntoResponse for Problem {
                 .insert(header::RETRY_AFTER, HeaderValue::from(u64::try_from(seconds).unwrap_or(u64::MAX)));
         }
         if status == StatusCode::UNAUTHORIZED {
-            headers.insert(header::WWW_AUTHENTICATE, challenge(kind));
+            headers.insert(header::WWW_AUTHENTICATE, auth_challenge(kind));
         }
         response
     }
 }
 
 /// Returns the `WWW-Authenticate` challenge (RFC 6750).
-fn challenge(kind: &Kind) -> HeaderValue {
+fn auth_challenge(kind: &ProblemKind) -> HeaderValue {
     HeaderValue::from_static(match kind.code {
         "token-expired" | "token-invalid" | "session-ended" => {
             r#"Bearer realm="marquee", error="invalid_token""#
@@ -298,14 +307,14 @@ fn challenge(kind: &Kind) -> HeaderValue {
 }
 
 /// An id type that appears in paths.
-pub(crate) trait Named {
+pub(crate) trait ResourceId {
     /// Name of the resource type, as used in the problem code `unknown-…`.
     const WHAT: &'static str;
 }
 
 macro_rules! named {
     ($($id:ident $what:literal),* $(,)?) => {
-        $(impl Named for ids::$id { const WHAT: &'static str = $what; })*
+        $(impl ResourceId for ids::$id { const WHAT: &'static str = $what; })*
     };
 }
 
@@ -325,7 +334,7 @@ mod tests {
     async fn document_contains_detail_and_advice() {
         let response = Problem::new(kinds::SEATS_TAKEN)
             .detail("2 of the seats are taken")
-            .with("seats", vec![12, 13])
+            .with_extension("seats", vec![12, 13])
             .retry_after(Duration::from_millis(1_200))
             .into_response();
         assert_eq!(response.status(), 409);

@@ -1,13 +1,15 @@
 //! The route table, with one line per method and path.
 //!
-//! The columns are the method, the path, the node that handles the request ([`Decider`]), the required
-//! authorization ([`Who`]), the rate limit ([`Rate`]), the body size limit ([`Body`]), and the name under
+//! The columns are the method, the path, the node that handles the request ([`RoutingRule`]), the required
+//! authorization ([`AccessRule`]), the rate limit ([`RateLimitClass`]), the body size limit ([`BodyLimit`]), and the name under
 //! which the handler is registered. `docs/routes.md` is generated from this table.
 
 use axum::http::Method;
 use axum::routing::MethodFilter;
 
-use super::routing::{Body, Decider, Rate, Route, Who};
+use super::routing::{AccessRule, BodyLimit, RateLimitClass, Route, RoutingRule};
+#[doc(hidden)]
+pub use crate::compat::routes::*;
 
 macro_rules! routes {
     ($($method:ident $path:literal $decider:ident $who:ident $rate:ident $body:ident => $name:ident;)*) => {
@@ -17,10 +19,10 @@ macro_rules! routes {
                 method: Method::$method,
                 filter: MethodFilter::$method,
                 path: $path,
-                decider: Decider::$decider,
-                who: Who::$who,
-                rate: Rate::$rate,
-                body: Body::$body,
+                decider: RoutingRule::$decider,
+                who: AccessRule::$who,
+                rate: RateLimitClass::$rate,
+                body: BodyLimit::$body,
             };
         )*
 
@@ -473,7 +475,7 @@ routes! {
 }
 
 /// Path prefixes of personal pages, which must be neither cached nor indexed by search engines.
-pub const PAGES_PERSONAL: [&str; 11] = [
+pub const PRIVATE_PATH_PREFIXES: [&str; 11] = [
     "/account",
     "/bookings",
     "/checkout",
@@ -488,4 +490,4 @@ pub const PAGES_PERSONAL: [&str; 11] = [
 ];
 /// Path prefixes that are public but that search engines should not index. Performance pages are excluded
 /// because the event's page covers them.
-pub const PAGES_UNLISTED: [&str; 3] = ["/performances", "/styleguide", "/v1"];
+pub const NOINDEX_PATH_PREFIXES: [&str; 3] = ["/performances", "/styleguide", "/v1"];

@@ -5,39 +5,43 @@ use axum::Extension;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use marquee_cluster::books::finding::Words;
-use marquee_cluster::queries::support::{ConversationWish, Said};
+use marquee_cluster::queries::support::{ConversationSearchQuery, ConversationThread};
+use marquee_cluster::reports::order_search::Keywords;
 use marquee_ledger::command::Secret;
-use marquee_ledger::{AccountId, BookingNumber, ConversationId, Key, OrderId};
-use marquee_services::selling::rights::Asker;
-use marquee_services::support::waiting::Waiting;
-use marquee_services::support::{self as service, Reach, Saying};
+use marquee_ledger::{AccountId, BookingNumber, ConversationId, OrderId, RequestKey};
+use marquee_services::selling::permissions::CallerCredentials;
+use marquee_services::support::open_count::OpenCountCache;
+use marquee_services::support::{self as service, AgentScope, NewSupportMessage};
 use marquee_state::accounts::EmailAddress;
-use marquee_state::support::command::{Opening, Refusal};
+use marquee_state::sanitize::strip_invisible;
+use marquee_state::support::command::{OpenConversation, Refusal};
 use marquee_state::support::entity::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
-use marquee_state::support::{Author, Conversation, Line, Place, Requester, State as Standing};
-use marquee_state::visible::visible;
+use marquee_state::support::{
+    Author, Conversation, ConversationStatus as Standing, QueueCursor, Requester, SupportMessage,
+};
 use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::bookings;
-use super::extract::{Caller, Client, Id, Idempotency, Json, List, Page, Query};
-use super::instant::instant;
+use super::api::timestamps::format_timestamp;
+use super::extract::{Caller, ClientIp, Id, IdempotencyKey, Json, PagedList, Pagination, Query};
 use super::problem::Problem;
 use super::routing::Routes;
-use super::{App, kinds, routes, tokens};
+use super::selling::bookings;
+use super::{App, kinds, routes, selling::guest_tokens};
+#[doc(hidden)]
+pub use crate::compat::support::*;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api(&routes::SUPPORT, routes!(list))
-        .api(&routes::SUPPORT_POST, routes!(open))
-        .api(&routes::SUPPORT_WAITING, routes!(waiting))
-        .api(&routes::CONVERSATION, routes!(read))
-        .api(&routes::CONVERSATION_PATCH, routes!(change))
-        .api(&routes::CONVERSATION_MESSAGES, routes!(say))
-        .with(Waiting::default())
+        .api_route(&routes::SUPPORT, routes!(list_conversations))
+        .api_route(&routes::SUPPORT_POST, routes!(open_conversation))
+        .api_route(&routes::SUPPORT_WAITING, routes!(count_open_conversations))
+        .api_route(&routes::CONVERSATION, routes!(read_conversation))
+        .api_route(&routes::CONVERSATION_PATCH, routes!(update_conversation))
+        .api_route(&routes::CONVERSATION_MESSAGES, routes!(add_message))
+        .with_extension(OpenCountCache::default())
 }
 
 /// A conversation with support.
@@ -110,9 +114,9 @@ impl ConversationBody {
         Self {
             id: known.id.to_string(),
             subject: known.subject.clone(),
-            state: known.state.word(),
-            since: instant(known.since_ms),
-            opened_at: instant(known.id.millis()),
+            state: known.state.as_str(),
+            since: format_timestamp(known.since_ms),
+            opened_at: format_timestamp(known.id.millis()),
             order_id: known.order.map(|order| order.to_string()),
             requester,
             assignee: known.assignee.filter(|_who| is_for_helpers).map(|who| who.to_string()),
@@ -121,8 +125,8 @@ impl ConversationBody {
         }
     }
 
-    fn whole(said: &Said, is_for_helpers: bool) -> Self {
-        let message = |line: &Line| {
+    fn with_messages(said: &ConversationThread, is_for_helpers: bool) -> Self {
+        let message = |line: &SupportMessage| {
             let (by, account) = match line.by {
                 Author::Requester => ("requester", None),
                 Author::Agent(account) => ("support", Some(account)),
@@ -134,7 +138,7 @@ impl ConversationBody {
                 by,
                 account_id,
                 text: line.text.clone(),
-                at: instant(line.at_ms),
+                at: format_timestamp(line.at_ms),
             }
         };
         let messages = said.lines.iter().map(message).collect();
@@ -145,7 +149,8 @@ impl ConversationBody {
 /// A new support request.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct QuestionForm {
+#[schema(as = QuestionForm)]
+struct NewConversationForm {
     /// Subject, at most 150 characters.
     #[schema(example = "My ticket did not come")]
     subject: String,
@@ -176,7 +181,8 @@ struct MessageForm {
 /// Conversation fields to update.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct ChangeForm {
+#[schema(as = ChangeForm)]
+struct ConversationPatch {
     /// `open`, `answered` or `closed`. The requester can only set `closed`.
     state: Option<String>,
     /// Number of the last message that you read. Closing fails if there is a newer one.
@@ -189,7 +195,7 @@ struct ChangeForm {
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-struct ListQuery {
+struct ConversationListQuery {
     /// For agents: `true` lists all conversations that you can handle, instead of your own.
     #[serde(default)]
     all: bool,
@@ -210,7 +216,7 @@ struct ListQuery {
 
 /// An unvalidated support request.
 #[derive(Debug, Default)]
-pub struct Question {
+pub struct SupportRequest {
     /// Subject of the conversation.
     pub subject: String,
     /// The question.
@@ -227,51 +233,55 @@ pub struct Question {
 ///
 /// # Errors
 /// `invalid` with a pointer to the field.
-pub async fn begin(
+pub async fn start_conversation(
     app: &App,
-    (caller, Client(address)): (&Caller, Client),
-    (key, secret): (Option<Key>, Secret),
+    (caller, ClientIp(address)): (&Caller, ClientIp),
+    (key, secret): (Option<RequestKey>, Secret),
     language: Language,
-    question: Question,
+    question: SupportRequest,
 ) -> Result<ConversationId, Problem> {
-    let subject = bookings::short(&question.subject, "/subject", SUBJECT_CHARS_MAX)?.trim().to_owned();
+    let subject =
+        bookings::validate_line(&question.subject, "/subject", SUBJECT_CHARS_MAX)?.trim().to_owned();
     if subject.is_empty() {
         return Err(Problem::invalid("/subject", "must contain a subject"));
     }
-    let mut text = text_of(&question.message)?;
+    let mut text = validate_message(&question.message)?;
     if caller.account_id().is_none() {
         // The requester gets an e-mail, so rate-limit guests to protect other people's inboxes.
-        app.limits.sign_up(address)?;
+        app.limits.count_sign_up(address)?;
     }
-    let (order, unanswered) = order_of(app, question.order.trim()).await?;
+    let (order, unanswered) = resolve_order_number(app, question.order.trim()).await?;
     if let Some(number) = unanswered {
         // The booking could not be looked up, so put its number in the message for the agent.
-        text = text_of(&format!("{number}\n\n{text}"))?;
+        text = validate_message(&format!("{number}\n\n{text}"))?;
     }
-    let buyer = bookings::buyer(app, caller, question.email.as_deref(), question.name).await?;
+    let buyer = bookings::resolve_buyer(app, caller, question.email.as_deref(), question.name).await?;
     let email: EmailAddress = buyer.email.parse().map_err(|error| Problem::internal(&error))?;
     let language = language.tag().to_owned();
     let requester = Requester { account: buyer.account, email, name: buyer.name, language };
-    let is_mailed = app.settings.cluster.mail.is_sent();
-    let opening = Opening { requester, secret, subject, order, event: None, text, is_mailed };
-    Ok(service::open(&app.replica, key, opening).await?)
+    let is_mailed = app.settings.cluster.mail.is_enabled();
+    let opening = OpenConversation { requester, secret, subject, order, event: None, text, is_mailed };
+    Ok(service::open_conversation(&app.replica, key, opening).await?)
 }
 
 /// Resolves a booking or ticket number to an order id. If the venue's leader is unavailable, returns the
 /// parsed booking number instead.
-async fn order_of(app: &App, named: &str) -> Result<(Option<OrderId>, Option<BookingNumber>), Problem> {
+async fn resolve_order_number(
+    app: &App,
+    named: &str,
+) -> Result<(Option<OrderId>, Option<BookingNumber>), Problem> {
     if named.is_empty() {
         return Ok((None, None));
     }
     let found = match named.parse::<BookingNumber>() {
-        Ok(number) => match app.selling.numbered(number).await {
+        Ok(number) => match app.selling.find_by_booking_number(number).await {
             Ok(found) => found,
             Err(failure) => {
                 tracing::warn!(%number, %failure, "failed to look up the booking of a support request; opening the conversation without it");
                 return Ok((None, Some(number)));
             }
         },
-        Err(_longer) => service::order_named(named),
+        Err(_longer) => service::parse_order_reference(named),
     };
     let unknown = || Problem::invalid("/order_id", "is not a known booking number; omit it if you have none");
     Ok((Some(found.ok_or_else(unknown)?), None))
@@ -281,8 +291,8 @@ async fn order_of(app: &App, named: &str) -> Result<(Option<OrderId>, Option<Boo
 ///
 /// # Errors
 /// `invalid` if it is empty or too long.
-pub fn text_of(message: &str) -> Result<String, Problem> {
-    let text = visible(message).trim().to_owned();
+pub fn validate_message(message: &str) -> Result<String, Problem> {
+    let text = strip_invisible(message).trim().to_owned();
     match text.chars().count() {
         0 => Err(Problem::invalid("/message", "must contain a message")),
         1..=TEXT_CHARS_MAX => Ok(text),
@@ -295,32 +305,33 @@ pub fn text_of(message: &str) -> Result<String, Problem> {
 /// Replies are sent to your e-mail address and are available from `GET /v1/support/{id}`. If the conversation
 /// is about a booking, the event's organizer can reply too. You can open ten conversations a day.
 #[utoipa::path(
-    post, path = routes::SUPPORT_POST.path, tag = "support", request_body = QuestionForm,
+    post, operation_id = "open", path = routes::SUPPORT_POST.path, tag = "support", request_body = NewConversationForm,
     responses((status = 201, description = "The conversation", body = ConversationBody)),
 )]
-async fn open(
+async fn open_conversation(
     State(app): State<App>,
     caller: Caller,
-    client: Client,
+    client: ClientIp,
     headers: HeaderMap,
-    idempotency: Idempotency,
-    Json(form): Json<QuestionForm>,
+    idempotency: IdempotencyKey,
+    Json(form): Json<NewConversationForm>,
 ) -> Result<Response, Problem> {
-    let QuestionForm { subject, message, order_id, email, name } = form;
-    let question = Question {
+    let NewConversationForm { subject, message, order_id, email, name } = form;
+    let question = SupportRequest {
         subject,
         message,
         order: order_id.map(|order| order.to_string()).unwrap_or_default(),
         email,
         name,
     };
-    let secret = tokens::fresh(&idempotency);
-    let language = Language::of_visit(&headers, None);
-    let id = begin(&app, (&caller, client), (idempotency.key(), secret), language, question).await?;
-    let asker = Asker { token: Some(secret), ..asker(&caller, &headers) };
-    let said = service::read_own(&app.replica, id, &asker).await?;
-    let token = caller.account_id().is_none().then(|| tokens::text(secret));
-    let body = ConversationBody { token, ..ConversationBody::whole(&said, false) };
+    let secret = guest_tokens::new_secret(&idempotency);
+    let language = Language::negotiate(&headers, None);
+    let id =
+        start_conversation(&app, (&caller, client), (idempotency.key(), secret), language, question).await?;
+    let asker = CallerCredentials { token: Some(secret), ..caller_credentials(&caller, &headers) };
+    let said = service::read_as_requester(&app.replica, id, &asker).await?;
+    let token = caller.account_id().is_none().then(|| guest_tokens::encode(secret));
+    let body = ConversationBody { token, ..ConversationBody::with_messages(&said, false) };
     let location = format!("/v1/support/{id}");
     Ok((StatusCode::CREATED, [(header::LOCATION, location)], axum::Json(body)).into_response())
 }
@@ -331,46 +342,46 @@ async fn open(
 /// organizers get those about bookings for their events.
 #[utoipa::path(
     operation_id = "list_conversations",
-    get, path = routes::SUPPORT.path, tag = "support", params(ListQuery),
-    responses((status = 200, description = "A page of conversations", body = List<ConversationBody>)),
+    get, path = routes::SUPPORT.path, tag = "support", params(ConversationListQuery),
+    responses((status = 200, description = "A page of conversations", body = PagedList<ConversationBody>)),
 )]
-async fn list(
+async fn list_conversations(
     State(app): State<App>,
     caller: Caller,
-    page: Page,
-    Query(query): Query<ListQuery>,
-) -> Result<axum::Json<List<ConversationBody>>, Problem> {
+    page: Pagination,
+    Query(query): Query<ConversationListQuery>,
+) -> Result<axum::Json<PagedList<ConversationBody>>, Problem> {
     let by = caller.account()?;
-    let state = query.state.as_deref().map_or(Ok(Standing::Open), standing)?;
+    let state = query.state.as_deref().map_or(Ok(Standing::Open), parse_state)?;
     if !query.all {
-        let before = page.position::<ConversationId>()?;
-        let mut own = service::list_own(&app.replica, by.account, before, page.limit + 1).await?;
+        let before = page.decode_cursor::<ConversationId>()?;
+        let mut own = service::list_for_requester(&app.replica, by.account, before, page.limit + 1).await?;
         let has_more = own.len() > page.limit;
         own.truncate(page.limit);
         let last = own.last().filter(|_last| has_more).map(|last| last.id);
         let items = own.iter().map(|one| ConversationBody::new(one, false)).collect();
-        return Ok(axum::Json(List::new(items, last)));
+        return Ok(axum::Json(PagedList::new(items, last)));
     }
-    let wish = ConversationWish {
+    let wish = ConversationSearchQuery {
         state,
         seller: None,
         assignee: query.mine.then_some(by.account),
-        words: Words::new(&query.q.unwrap_or_default()),
-        after: page.position::<Place>()?,
+        words: Keywords::new(&query.q.unwrap_or_default()),
+        after: page.decode_cursor::<QueueCursor>()?,
         limit: page.limit,
     };
-    let listed = service::list_to_help(&app.replica, by, wish).await?;
+    let listed = service::list_for_agent(&app.replica, by, wish).await?;
     if listed.silent > 0 {
         return Err(Problem::new(kinds::NOT_HOME).detail("some conversations are temporarily unavailable"));
     }
     let items = listed.conversations.iter().map(|one| ConversationBody::new(one, true)).collect();
-    Ok(axum::Json(List::new(items, listed.next)))
+    Ok(axum::Json(PagedList::new(items, listed.next)))
 }
 
 /// The number of conversations that await a reply.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = WaitingConversations)]
-struct WaitingBody {
+struct OpenCountBody {
     /// Number of open conversations, capped at 100. It may be slightly out of date.
     open: usize,
 }
@@ -379,16 +390,16 @@ struct WaitingBody {
 ///
 /// Support gets the total. Organizers get the number about bookings for their events. Everyone else gets 0.
 #[utoipa::path(
-    get, path = routes::SUPPORT_WAITING.path, tag = "support",
-    responses((status = 200, description = "The count", body = WaitingBody)),
+    get, operation_id = "waiting", path = routes::SUPPORT_WAITING.path, tag = "support",
+    responses((status = 200, description = "The count", body = OpenCountBody)),
 )]
-async fn waiting(
+async fn count_open_conversations(
     State(app): State<App>,
-    Extension(waiting): Extension<Waiting>,
+    Extension(waiting): Extension<OpenCountCache>,
     caller: Caller,
-) -> Result<axum::Json<WaitingBody>, Problem> {
+) -> Result<axum::Json<OpenCountBody>, Problem> {
     let open = waiting.count(&app.replica, caller.account()?).await?;
-    Ok(axum::Json(WaitingBody { open }))
+    Ok(axum::Json(OpenCountBody { open }))
 }
 
 /// Get a conversation
@@ -404,37 +415,37 @@ async fn waiting(
     ),
     responses((status = 200, description = "The conversation", body = ConversationBody)),
 )]
-async fn read(
+async fn read_conversation(
     State(app): State<App>,
     Id(id): Id<ConversationId>,
     caller: Caller,
     headers: HeaderMap,
 ) -> Result<axum::Json<ConversationBody>, Problem> {
-    let (said, helper) = find(&app, id, &caller, &headers).await?;
-    Ok(axum::Json(ConversationBody::whole(&said, helper.is_some())))
+    let (said, helper) = load_authorized_conversation(&app, id, &caller, &headers).await?;
+    Ok(axum::Json(ConversationBody::with_messages(&said, helper.is_some())))
 }
 
 /// Add a message to a conversation
 ///
 /// The requester can follow up. Agents can reply or leave an internal note.
 #[utoipa::path(
-    post, path = routes::CONVERSATION_MESSAGES.path, tag = "support", request_body = MessageForm,
+    post, operation_id = "say", path = routes::CONVERSATION_MESSAGES.path, tag = "support", request_body = MessageForm,
     params(
         ("id" = String, Path, description = "The conversation"),
         ("x-conversation-token" = Option<String>, Header, description = "A guest's conversation token"),
     ),
     responses((status = 201, description = "The updated conversation", body = ConversationBody)),
 )]
-async fn say(
+async fn add_message(
     State(app): State<App>,
     Id(id): Id<ConversationId>,
     caller: Caller,
     headers: HeaderMap,
-    idempotency: Idempotency,
+    idempotency: IdempotencyKey,
     Json(form): Json<MessageForm>,
 ) -> Result<Response, Problem> {
-    let text = text_of(&form.message)?;
-    let (said, helper) = find(&app, id, &caller, &headers).await?;
+    let text = validate_message(&form.message)?;
+    let (said, helper) = load_authorized_conversation(&app, id, &caller, &headers).await?;
     let by = match helper {
         None if form.note => return Err(Problem::forbidden("only support agents can add internal notes")),
         None => Author::Requester,
@@ -442,32 +453,32 @@ async fn say(
         Some(account) => Author::Agent(account),
     };
     let seen = form.seen.unwrap_or(said.conversation.lines);
-    let line = Saying { by, text, seen, is_mailed: app.settings.cluster.mail.is_sent() };
-    service::say(&app.replica, idempotency.key(), id, line).await?;
-    let (said, helper) = find(&app, id, &caller, &headers).await?;
-    let body = ConversationBody::whole(&said, helper.is_some());
+    let line = NewSupportMessage { by, text, seen, is_mailed: app.settings.cluster.mail.is_enabled() };
+    service::add_message(&app.replica, idempotency.key(), id, line).await?;
+    let (said, helper) = load_authorized_conversation(&app, id, &caller, &headers).await?;
+    let body = ConversationBody::with_messages(&said, helper.is_some());
     Ok((StatusCode::CREATED, axum::Json(body)).into_response())
 }
 
 /// Close, reopen or assign a conversation
 #[utoipa::path(
     operation_id = "update_conversation",
-    patch, path = routes::CONVERSATION_PATCH.path, tag = "support", request_body = ChangeForm,
+    patch, path = routes::CONVERSATION_PATCH.path, tag = "support", request_body = ConversationPatch,
     params(
         ("id" = String, Path, description = "The conversation"),
         ("x-conversation-token" = Option<String>, Header, description = "A guest's conversation token"),
     ),
     responses((status = 200, description = "The updated conversation", body = ConversationBody)),
 )]
-async fn change(
+async fn update_conversation(
     State(app): State<App>,
     Id(id): Id<ConversationId>,
     caller: Caller,
     headers: HeaderMap,
-    Json(form): Json<ChangeForm>,
+    Json(form): Json<ConversationPatch>,
 ) -> Result<axum::Json<ConversationBody>, Problem> {
-    let state = form.state.as_deref().map(standing).transpose()?;
-    let (said, helper) = find(&app, id, &caller, &headers).await?;
+    let state = form.state.as_deref().map(parse_state).transpose()?;
+    let (said, helper) = load_authorized_conversation(&app, id, &caller, &headers).await?;
     if helper.is_none() && (form.assignee.is_some() || state.is_some_and(|state| state != Standing::Closed)) {
         return Err(Problem::forbidden(
             "the requester can only close the conversation, or reopen it by adding a message",
@@ -480,54 +491,59 @@ async fn change(
         Some(_other) => return Err(Problem::invalid("/assignee", "must be \"me\" or \"nobody\"")),
     };
     if let Some(state) = state {
-        service::mark(&app.replica, id, state, form.seen.unwrap_or(said.conversation.lines)).await?;
+        service::set_state(&app.replica, id, state, form.seen.unwrap_or(said.conversation.lines)).await?;
     }
     if let Some(to) = assignee {
         service::assign(&app.replica, id, to).await?;
     }
-    let (said, helper) = find(&app, id, &caller, &headers).await?;
-    Ok(axum::Json(ConversationBody::whole(&said, helper.is_some())))
+    let (said, helper) = load_authorized_conversation(&app, id, &caller, &headers).await?;
+    Ok(axum::Json(ConversationBody::with_messages(&said, helper.is_some())))
 }
 
 /// Loads a conversation that the caller may read, plus the caller's account if they act as an agent. Nobody
 /// is an agent in their own conversation.
-async fn find(
+async fn load_authorized_conversation(
     app: &App,
     id: ConversationId,
     caller: &Caller,
     headers: &HeaderMap,
-) -> Result<(Said, Option<AccountId>), Problem> {
-    match service::read_own(&app.replica, id, &asker(caller, headers)).await {
+) -> Result<(ConversationThread, Option<AccountId>), Problem> {
+    match service::read_as_requester(&app.replica, id, &caller_credentials(caller, headers)).await {
         Ok(said) => return Ok((said, None)),
         Err(service::Error::Unknown) => {}
         Err(failed) => return Err(failed.into()),
     }
     match caller.account() {
-        Ok(by) if Reach::of(by.account, by.roles).is_some() => {
-            Ok((service::read_to_help(&app.replica, id, by).await?, Some(by.account)))
+        Ok(by) if AgentScope::from_roles(by.account, by.roles).is_some() => {
+            Ok((service::read_as_agent(&app.replica, id, by).await?, Some(by.account)))
         }
         _others => Err(Problem::new(kinds::UNKNOWN_CONVERSATION)),
     }
 }
 
-fn asker(caller: &Caller, headers: &HeaderMap) -> Asker {
+fn caller_credentials(caller: &Caller, headers: &HeaderMap) -> CallerCredentials {
     let account = caller.account().ok().map(|signed| (signed.account, signed.roles));
-    Asker { account, token: tokens::in_header(headers, tokens::X_CONVERSATION_TOKEN), ticket_token: None }
+    CallerCredentials {
+        account,
+        token: guest_tokens::from_header(headers, guest_tokens::X_CONVERSATION_TOKEN),
+        ticket_token: None,
+    }
 }
 
-fn standing(word: &str) -> Result<Standing, Problem> {
-    let known = Standing::ALL.into_iter().find(|state| state.word() == word);
+fn parse_state(word: &str) -> Result<Standing, Problem> {
+    let known = Standing::ALL.into_iter().find(|state| state.as_str() == word);
     known.ok_or_else(|| Problem::invalid("/state", "must be \"open\", \"answered\" or \"closed\""))
 }
 
 /// A conversation as its requester sees it, for the personal data export.
 #[derive(Serialize, ToSchema)]
-pub(crate) struct OwnConversation(ConversationBody);
+#[schema(as = OwnConversation)]
+pub(crate) struct ExportedConversation(ConversationBody);
 
-impl OwnConversation {
-    pub(crate) fn new(conversation: Conversation, lines: Vec<Line>) -> Self {
+impl ExportedConversation {
+    pub(crate) fn new(conversation: Conversation, lines: Vec<SupportMessage>) -> Self {
         let lines = lines.into_iter().filter(|line| !matches!(line.by, Author::Note(_))).collect();
-        Self(ConversationBody::whole(&Said { conversation, lines }, false))
+        Self(ConversationBody::with_messages(&ConversationThread { conversation, lines }, false))
     }
 }
 

@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 
 /// The headers that are signed if present. RFC 8058 requires `List-Unsubscribe` and `List-Unsubscribe-Post`
 /// to be among them.
-const SIGNED: [&str; 12] = [
+const SIGNED_HEADERS: [&str; 12] = [
     "from",
     "to",
     "subject",
@@ -25,9 +25,10 @@ const SIGNED: [&str; 12] = [
     "list-unsubscribe-post",
 ];
 /// Oversigned headers: listed one extra time, so that adding another in transit breaks the signature.
-const ALONE: [&str; 6] = ["from", "to", "subject", "reply-to", "list-unsubscribe", "list-unsubscribe-post"];
+const OVERSIGNED_HEADERS: [&str; 6] =
+    ["from", "to", "subject", "reply-to", "list-unsubscribe", "list-unsubscribe-post"];
 /// The line length at which the signature is folded.
-const LINE: usize = 72;
+const FOLD_WIDTH: usize = 72;
 /// Receivers distrust shorter keys, and some DNS providers cannot store longer ones.
 const RSA_BITS: usize = 2_048;
 
@@ -104,12 +105,13 @@ impl Signer {
 
     /// Returns the unchanged e-mail with a `DKIM-Signature` header prepended. `now_s` is the Unix time in
     /// seconds.
-    pub(super) fn signed(&self, letter: &[u8], now_s: u64) -> Result<Vec<u8>, String> {
+    pub(super) fn sign(&self, letter: &[u8], now_s: u64) -> Result<Vec<u8>, String> {
         let end = letter.windows(4).position(|bytes| bytes == b"\r\n\r\n").ok_or("the e-mail has no body")?;
         let (head, body) = (String::from_utf8_lossy(&letter[..end + 2]), &letter[end + 4..]);
-        let fields = fields(&head);
+        let fields = parse_headers(&head);
         let is_there = |name: &&str| fields.iter().any(|(known, _value)| known == name);
-        let names: Vec<&str> = SIGNED.into_iter().filter(is_there).chain(ALONE).collect();
+        let names: Vec<&str> =
+            SIGNED_HEADERS.into_iter().filter(is_there).chain(OVERSIGNED_HEADERS).collect();
         let lines: Vec<String> = names.chunks(4).map(|names| names.join(":")).collect();
         let algorithm = match self.kind() {
             KeyKind::Rsa => "rsa-sha256",
@@ -120,7 +122,7 @@ impl Signer {
             self.domain,
             self.selector,
             lines.join(":\r\n\t "),
-            BASE64.encode(&Sha256::digest(relaxed_body(body))),
+            BASE64.encode(&Sha256::digest(canonicalize_body(body))),
         );
         let mut data = String::new();
         for (nth, name) in names.iter().enumerate() {
@@ -131,14 +133,16 @@ impl Signer {
                 data.push_str(&format!("{name}:{value}\r\n"));
             }
         }
-        data.push_str(&format!("dkim-signature:{}", relaxed(&signature)));
+        data.push_str(&format!("dkim-signature:{}", canonicalize_header(&signature)));
         let signed = match self.kind() {
             KeyKind::Rsa => self.key.sign(data.as_bytes()),
             KeyKind::Ed25519 => self.key.sign(&Sha256::digest(data)),
         };
         let signed = BASE64.encode(&signed.map_err(|error| error.to_string())?);
-        let lines: Vec<&str> =
-            (0..signed.len()).step_by(LINE).map(|at| &signed[at..signed.len().min(at + LINE)]).collect();
+        let lines: Vec<&str> = (0..signed.len())
+            .step_by(FOLD_WIDTH)
+            .map(|at| &signed[at..signed.len().min(at + FOLD_WIDTH)])
+            .collect();
         signature.push_str(&lines.join("\r\n\t "));
         Ok([b"DKIM-Signature: ", signature.as_bytes(), b"\r\n", letter].concat())
     }
@@ -169,7 +173,7 @@ pub fn new_key(kind: KeyKind) -> Result<Zeroizing<String>, InvalidKey> {
 }
 
 /// Parses an e-mail's headers into relaxed canonical form.
-fn fields(head: &str) -> Vec<(String, String)> {
+fn parse_headers(head: &str) -> Vec<(String, String)> {
     let mut fields: Vec<(String, String)> = Vec::new();
     for line in head.split_terminator("\r\n") {
         match (line.starts_with([' ', '\t']), line.split_once(':'), fields.last_mut()) {
@@ -180,17 +184,17 @@ fn fields(head: &str) -> Vec<(String, String)> {
             (true, _, None) | (false, None, _) => {}
         }
     }
-    fields.into_iter().map(|(name, value)| (name, relaxed(&value))).collect()
+    fields.into_iter().map(|(name, value)| (name, canonicalize_header(&value))).collect()
 }
 
 /// Canonicalizes a header value: collapses whitespace and trims both ends (RFC 6376, 3.4.2).
-fn relaxed(value: &str) -> String {
+fn canonicalize_header(value: &str) -> String {
     value.split([' ', '\t', '\r', '\n']).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
 /// Canonicalizes a body: collapses whitespace, and removes it at line ends along with trailing empty lines
 /// (RFC 6376, 3.4.4).
-fn relaxed_body(body: &[u8]) -> Vec<u8> {
+fn canonicalize_body(body: &[u8]) -> Vec<u8> {
     let (mut relaxed, mut blank, mut ends) = (Vec::with_capacity(body.len()), false, 0);
     let mut rest = body;
     while let Some((byte, after)) = rest.split_first() {
@@ -220,11 +224,11 @@ pub(super) mod tests {
     use super::*;
 
     /// Verifies a signature as a receiver would, using only the received bytes and the DNS record.
-    pub(crate) fn is_sound(letter: &[u8], record: &str) -> bool {
+    pub(crate) fn is_signature_valid(letter: &[u8], record: &str) -> bool {
         let text = String::from_utf8_lossy(letter);
         let (head, _body) = text.split_once("\r\n\r\n").unwrap();
         let body = &letter[head.len() + 4..];
-        let all = fields(&format!("{head}\r\n"));
+        let all = parse_headers(&format!("{head}\r\n"));
         let signature = &all.iter().find(|(name, _value)| name == "dkim-signature").unwrap().1;
         let tag = |name: &str| {
             let tag = signature.split("; ").find_map(|tag| tag.trim().strip_prefix(name)).unwrap();
@@ -250,10 +254,10 @@ pub(super) mod tests {
             ring::signature::UnparsedPublicKey::new(&ring::signature::ED25519, &key)
                 .verify(&Sha256::digest(data), &signed)
         };
-        is_signed.is_ok() && tag("bh=") == BASE64.encode(&Sha256::digest(relaxed_body(body)))
+        is_signed.is_ok() && tag("bh=") == BASE64.encode(&Sha256::digest(canonicalize_body(body)))
     }
 
-    const LETTER: &str = "From: Marquee <tickets@example.com>\r\nTo: ann@example.org\r\nSubject: Your\r\n  tickets \r\n\
+    const SAMPLE_EMAIL: &str = "From: Marquee <tickets@example.com>\r\nTo: ann@example.org\r\nSubject: Your\r\n  tickets \r\n\
         List-Unsubscribe: <https://example.com/a>\r\nList-Unsubscribe-Post: List-Unsubscribe=One-Click\r\n\r\n\
         Hello  Ann, \t\r\n\r\n\tgood day.\r\n\r\n \r\n";
 
@@ -262,9 +266,9 @@ pub(super) mod tests {
         for kind in [KeyKind::Ed25519, KeyKind::Rsa] {
             let signer = Signer::new("example.com", "marquee", &new_key(kind).unwrap()).unwrap();
             let (record, signed) =
-                (signer.record(), signer.signed(LETTER.as_bytes(), 1_700_000_000).unwrap());
-            assert!(signed.ends_with(LETTER.as_bytes()), "signing must not change the e-mail");
-            assert!(is_sound(&signed, &record), "{}", String::from_utf8_lossy(&signed));
+                (signer.record(), signer.sign(SAMPLE_EMAIL.as_bytes(), 1_700_000_000).unwrap());
+            assert!(signed.ends_with(SAMPLE_EMAIL.as_bytes()), "signing must not change the e-mail");
+            assert!(is_signature_valid(&signed, &record), "{}", String::from_utf8_lossy(&signed));
             let signed = String::from_utf8(signed).unwrap();
             assert!(signed.lines().all(|line| line.len() < 100), "{signed}");
             for (from, to) in [
@@ -274,17 +278,17 @@ pub(super) mod tests {
                 ("To: ann", "From: eve@example.org\r\nTo: ann"),
                 ("To: ann", "Reply-To: eve@example.org\r\nTo: ann"),
             ] {
-                assert!(!is_sound(signed.replacen(from, to, 1).as_bytes(), &record), "{to}");
+                assert!(!is_signature_valid(signed.replacen(from, to, 1).as_bytes(), &record), "{to}");
             }
             assert!(
-                is_sound(signed.replace("Hello  Ann", "Hello Ann").as_bytes(), &record),
+                is_signature_valid(signed.replace("Hello  Ann", "Hello Ann").as_bytes(), &record),
                 "whitespace changes are tolerated"
             );
         }
     }
 
     /// A signature from another implementation (dkimpy), with the key bytes 0 to 31.
-    const SIGNED_ELSEWHERE: &str = "DKIM-Signature: v=1; a=ed25519-sha256; c=relaxed/relaxed; d=example.com;\r\n \
+    const DKIMPY_SIGNATURE: &str = "DKIM-Signature: v=1; a=ed25519-sha256; c=relaxed/relaxed; d=example.com;\r\n \
         i=@example.com; q=dns/txt; s=s1; t=1700000000; h=from : to : subject :\r\n \
         list-unsubscribe : list-unsubscribe-post : from;\r\n bh=ntpd1FDasswYNVgGIK1p2Y21Mh1gL97uGdK9g4vaVuM=;\r\n \
         b=Cl6REqBEzbWpJuM/9Xp4nN28FKYP2yBcf6XPxpqZIjBxRV2ZlNErz4DIwuXFRQMjIv6Av\r\n mPIvxGIbEC12w8QCw==\r\n";
@@ -292,7 +296,7 @@ pub(super) mod tests {
     #[test]
     fn signature_from_another_implementation_verifies() {
         let record = "v=DKIM1; k=ed25519; p=A6EHv/POEL4dcN0Y50vAmWfk1jCbpQ1fHdyGZBJVMbg=";
-        assert!(is_sound(format!("{SIGNED_ELSEWHERE}{LETTER}").as_bytes(), record));
+        assert!(is_signature_valid(format!("{DKIMPY_SIGNATURE}{SAMPLE_EMAIL}").as_bytes(), record));
     }
 
     #[test]
@@ -304,10 +308,10 @@ pub(super) mod tests {
             ("a", "a\r\n"),
             ("\r\n\r\na \r\n \r\nb", "\r\n\r\na\r\n\r\nb\r\n"),
         ] {
-            assert_eq!(String::from_utf8(relaxed_body(body.as_bytes())).unwrap(), relaxed, "{body:?}");
+            assert_eq!(String::from_utf8(canonicalize_body(body.as_bytes())).unwrap(), relaxed, "{body:?}");
         }
         assert_eq!(
-            fields("A: X\r\nB : Y\t\r\n\tZ  \r\n"),
+            parse_headers("A: X\r\nB : Y\t\r\n\tZ  \r\n"),
             [("a".into(), "X".into()), ("b".into(), "Y Z".into())]
         );
     }

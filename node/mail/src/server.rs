@@ -11,30 +11,30 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 /// Reply codes that mean the mailbox does not exist (RFC 5321, 4.2.3).
-const NO_MAILBOX: [u16; 4] = [501, 550, 551, 553];
+const NO_MAILBOX_CODES: [u16; 4] = [501, 550, 551, 553];
 /// Reply codes about the server's state or our authentication, independent of the e-mail.
-const ABOUT_SERVER: [u16; 7] = [421, 432, 454, 530, 534, 535, 538];
+const SERVER_FAULT_CODES: [u16; 7] = [421, 432, 454, 530, 534, 535, 538];
 /// Circuit breaker settings for an SMTP server.
-const BREAKER: BreakerPolicy = BreakerPolicy {
+const BREAKER_POLICY: BreakerPolicy = BreakerPolicy {
     failures_to_open: 3,
     open_for: Backoff::exponential(Duration::from_secs(15), Duration::from_secs(300)),
     probe_timeout: Some(Duration::from_secs(30)),
 };
 
 /// A connection pool to one SMTP server.
-pub(super) struct Server {
+pub(super) struct SmtpServer {
     pub(super) name: String,
     transport: AsyncSmtpTransport<Tokio1Executor>,
     timeout: Duration,
     per_second: Option<u32>,
     /// Limits concurrent sends. `lettre`'s pool limits only idle connections.
     places: Semaphore,
-    turns: Mutex<Turns>,
+    turns: Mutex<ThrottleState>,
 }
 
 /// The state that determines when the next e-mail may be sent.
 #[derive(Debug)]
-struct Turns {
+struct ThrottleState {
     breaker: Breaker,
     /// The earliest instant at which the rate limit allows the next e-mail.
     next: Instant,
@@ -42,7 +42,7 @@ struct Turns {
 
 /// Whether a server may be sent an e-mail now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Turn {
+pub(super) enum SendSlot {
     /// Send now.
     Now,
     /// Rate limited until this instant.
@@ -53,7 +53,7 @@ pub(super) enum Turn {
 
 /// The reason a server did not accept an e-mail.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Refusal {
+pub(super) enum SmtpFailure {
     /// The recipient's mailbox does not exist.
     NoMailbox(String),
     /// The server rejected this e-mail, temporarily or permanently.
@@ -62,7 +62,7 @@ pub(super) enum Refusal {
     Server(String),
 }
 
-impl Server {
+impl SmtpServer {
     pub(super) fn new(
         name: String,
         transport: AsyncSmtpTransport<Tokio1Executor>,
@@ -70,7 +70,7 @@ impl Server {
         connections: u32,
         per_second: Option<u32>,
     ) -> Self {
-        let turns = Mutex::new(Turns { breaker: Breaker::new(BREAKER), next: Instant::now() });
+        let turns = Mutex::new(ThrottleState { breaker: Breaker::new(BREAKER_POLICY), next: Instant::now() });
         Self { name, transport, timeout, per_second, places: Semaphore::new(connections as usize), turns }
     }
 
@@ -79,7 +79,7 @@ impl Server {
     ///
     /// # Errors
     /// The end of the cooldown, while the circuit breaker is open.
-    pub(super) fn room(&self, now: Instant) -> Result<usize, Instant> {
+    pub(super) fn send_capacity(&self, now: Instant) -> Result<usize, Instant> {
         let breaker = &self.turns.lock().breaker;
         match breaker.retry_after(now) {
             Some(wait) => Err(now + wait),
@@ -94,48 +94,48 @@ impl Server {
     }
 
     /// Claims a send slot if the rate limit and the circuit breaker allow one now.
-    pub(super) fn turn(&self, now: Instant) -> Turn {
+    pub(super) fn claim_send_slot(&self, now: Instant) -> SendSlot {
         let mut turns = self.turns.lock();
         if turns.breaker.retry_after(now).is_some() {
-            return Turn::Rests;
+            return SendSlot::Rests;
         }
         if let Some(per_second) = self.per_second {
             if turns.next > now {
-                return Turn::At(turns.next);
+                return SendSlot::At(turns.next);
             }
             turns.next = now + Duration::from_secs(1) / per_second;
         }
         match turns.breaker.begin(now) {
-            Ok(_permit) => Turn::Now,
-            Err(_wait) => Turn::Rests,
+            Ok(_permit) => SendSlot::Now,
+            Err(_wait) => SendSlot::Rests,
         }
     }
 
     /// Sends an e-mail and records the outcome in the circuit breaker.
-    pub(super) async fn send(&self, envelope: &Envelope, letter: &[u8]) -> Result<(), Refusal> {
+    pub(super) async fn send(&self, envelope: &Envelope, letter: &[u8]) -> Result<(), SmtpFailure> {
         // The semaphore is never closed.
         let _place = self.places.acquire().await;
         // The breaker may have opened while this send waited for a connection.
         if self.turns.lock().breaker.state() == BreakerState::Open {
-            return Err(Refusal::Server("temporarily skipped after a recent failure".to_owned()));
+            return Err(SmtpFailure::Server("temporarily skipped after a recent failure".to_owned()));
         }
         // `lettre`'s own timeout covers only connecting.
         let sent = tokio::time::timeout(self.timeout, self.transport.send_raw(envelope, letter)).await;
         let sent = match sent {
             Ok(Ok(_taken)) => Ok(()),
-            Ok(Err(error)) => Err(refusal(&error)),
-            Err(_elapsed) => Err(Refusal::Server("timed out".to_owned())),
+            Ok(Err(error)) => Err(classify_error(&error)),
+            Err(_elapsed) => Err(SmtpFailure::Server("timed out".to_owned())),
         };
         let outcome = match &sent {
-            Err(Refusal::Server(_because)) => CallOutcome::Failed,
-            Ok(()) | Err(Refusal::Letter(_) | Refusal::NoMailbox(_)) => CallOutcome::Answered,
+            Err(SmtpFailure::Server(_because)) => CallOutcome::Failed,
+            Ok(()) | Err(SmtpFailure::Letter(_) | SmtpFailure::NoMailbox(_)) => CallOutcome::Answered,
         };
         self.turns.lock().breaker.record(outcome, Instant::now());
         sent
     }
 
     /// Connects and authenticates without sending anything.
-    pub(super) async fn check(&self) -> Result<(), String> {
+    pub(super) async fn check_connection(&self) -> Result<(), String> {
         match tokio::time::timeout(self.timeout, self.transport.test_connection()).await {
             Ok(Ok(true)) => Ok(()),
             Ok(Ok(false)) => Err("the server closed the connection".to_owned()),
@@ -145,29 +145,29 @@ impl Server {
     }
 }
 
-fn refusal(error: &Error) -> Refusal {
+fn classify_error(error: &Error) -> SmtpFailure {
     let because = error.to_string();
     let Some(code) = error.status() else {
         // A client error means that `lettre` did not send the e-mail because the server lacks a required
         // extension. Any other error is a connection failure.
-        return if error.is_client() { Refusal::Letter(because) } else { Refusal::Server(because) };
+        return if error.is_client() { SmtpFailure::Letter(because) } else { SmtpFailure::Server(because) };
     };
     let code = code.to_string().parse().unwrap_or_default();
     // Enhanced status codes (RFC 3463): x.3 is about the server's state, 5.7 about permission to send, 5.1.7
     // and 5.1.8 about the sender.
-    let said = enhanced(&because);
+    let said = parse_enhanced_status(&because);
     match said {
-        Some((_class, 3, _detail)) => Refusal::Server(because),
-        Some((5, 1, 7 | 8)) => Refusal::Letter(because),
-        Some((5, 7, _detail)) if !ABOUT_SERVER.contains(&code) => Refusal::Letter(because),
-        _ if NO_MAILBOX.contains(&code) => Refusal::NoMailbox(because),
-        _ if ABOUT_SERVER.contains(&code) => Refusal::Server(because),
-        _ => Refusal::Letter(because),
+        Some((_class, 3, _detail)) => SmtpFailure::Server(because),
+        Some((5, 1, 7 | 8)) => SmtpFailure::Letter(because),
+        Some((5, 7, _detail)) if !SERVER_FAULT_CODES.contains(&code) => SmtpFailure::Letter(because),
+        _ if NO_MAILBOX_CODES.contains(&code) => SmtpFailure::NoMailbox(because),
+        _ if SERVER_FAULT_CODES.contains(&code) => SmtpFailure::Server(because),
+        _ => SmtpFailure::Letter(because),
     }
 }
 
 /// Returns the first enhanced status code in `text`, such as `5.1.1`.
-pub(super) fn enhanced(text: &str) -> Option<(u8, u16, u16)> {
+pub(super) fn parse_enhanced_status(text: &str) -> Option<(u8, u16, u16)> {
     text.split(|char: char| !(char.is_ascii_digit() || char == '.')).find_map(|word| {
         let mut numbers = word.trim_end_matches('.').split('.');
         let (class, subject, detail) = (numbers.next()?, numbers.next()?, numbers.next()?);

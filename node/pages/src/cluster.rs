@@ -5,36 +5,37 @@ use std::collections::BTreeMap;
 use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
-use marquee_http::cluster::document::{
-    ClusterBody, FeedBody, Finding, GroupBody, NodeBody, ReplicaBody, TakeoverBody, VenueBody,
+use marquee_http::cluster::collect_cluster_status;
+use marquee_http::cluster::status_types::{
+    ClusterStatusBody, FeedPositionBody, GroupStatusBody, HealthFinding, NodeStatusBody, ReplicaStatusBody,
+    TakeoverBody, VenuePlacementBody,
 };
-use marquee_http::cluster::gather;
 use marquee_state::accounts::Role;
 use marquee_texts::Texts;
 
-use super::visit::{Frame, Here, Visit};
+use super::web::visit::{NavItem, PageContext, PageLayout};
 
 /// Maximum number of venues listed.
-const VENUES: usize = 300;
+const LISTED_VENUES_MAX: usize = 300;
 
 #[derive(Template)]
 #[template(path = "cluster.html")]
 struct ClusterPage {
-    frame: Frame,
+    frame: PageLayout,
     name: String,
     seen_by: String,
     at: String,
-    findings: Vec<Finding>,
+    findings: Vec<HealthFinding>,
     regions: Vec<RegionView>,
     groups: Vec<GroupView>,
-    owners: Vec<OwnerView>,
+    owners: Vec<GroupVenuesView>,
     takeovers: Vec<TakeoverView>,
     counters: Vec<CounterView>,
-    commands: Commands,
+    commands: CommandHints,
 }
 
 /// CLI commands and API requests that the page suggests to operators. They are not translated.
-struct Commands {
+struct CommandHints {
     conflicts: &'static str,
     request: &'static str,
     status: &'static str,
@@ -78,7 +79,7 @@ struct ReplicaView {
 }
 
 /// The venues that one Raft group owns.
-struct OwnerView {
+struct GroupVenuesView {
     group: String,
     words: String,
     venues: Vec<String>,
@@ -102,16 +103,16 @@ struct CounterView {
 }
 
 /// Shows the cluster status. Requires the operator role.
-pub(super) async fn cluster(visit: Visit) -> Result<Response, Problem> {
+pub(super) async fn show_cluster_status(visit: PageContext) -> Result<Response, Problem> {
     visit.caller.caller().require(Role::Operator)?;
-    let cluster = gather(&visit.app, VENUES).await;
-    visit.show(&page(visit.frame(Here::Cluster), &cluster))
+    let cluster = collect_cluster_status(&visit.app, LISTED_VENUES_MAX).await;
+    visit.render(&build_page(visit.layout(NavItem::Cluster), &cluster))
 }
 
-fn page(frame: Frame, cluster: &ClusterBody) -> ClusterPage {
+fn build_page(frame: PageLayout, cluster: &ClusterStatusBody) -> ClusterPage {
     let texts = frame.texts();
     let nodes = cluster.nodes.iter().map(|node| (node.id.as_str(), node.name.as_str()));
-    let names = Names { texts, nodes: nodes.collect() };
+    let names = NodeNames { texts, nodes: nodes.collect() };
     let mut regions = BTreeMap::<&str, Vec<NodeView>>::new();
     for node in &cluster.nodes {
         regions.entry(&node.region).or_default().push(NodeView::new(
@@ -133,12 +134,16 @@ fn page(frame: Frame, cluster: &ClusterBody) -> ClusterPage {
     ClusterPage {
         frame,
         name: cluster.cluster.clone().unwrap_or_else(|| texts.t("cluster-alone").into_owned()),
-        seen_by: names.of(&cluster.answered_by),
+        seen_by: names.node_name(&cluster.answered_by),
         at: cluster.at.clone(),
         findings: cluster.findings.clone(),
         regions: regions.collect(),
         groups: cluster.groups.iter().map(|group| GroupView::new(group, &names)).collect(),
-        owners: cluster.groups.iter().filter_map(|group| OwnerView::new(group, cluster, &names)).collect(),
+        owners: cluster
+            .groups
+            .iter()
+            .filter_map(|group| GroupVenuesView::new(group, cluster, &names))
+            .collect(),
         takeovers: cluster.takeovers.iter().map(|takeover| TakeoverView::new(texts, takeover)).collect(),
         counters: counters
             .map(|(name, counts)| CounterView {
@@ -146,7 +151,7 @@ fn page(frame: Frame, cluster: &ClusterBody) -> ClusterPage {
                 counts: counts.iter().map(|(what, count)| (what.clone(), *count)).collect(),
             })
             .collect(),
-        commands: Commands {
+        commands: CommandHints {
             conflicts: "marquee cluster conflicts VENUE",
             request: "GET /v1/cluster",
             status: "marquee cluster status",
@@ -155,26 +160,26 @@ fn page(frame: Frame, cluster: &ClusterBody) -> ClusterPage {
 }
 
 /// Resolves node ids to display names.
-struct Names<'c> {
+struct NodeNames<'c> {
     texts: Texts,
     nodes: BTreeMap<&'c str, &'c str>,
 }
 
-impl Names<'_> {
+impl NodeNames<'_> {
     /// Returns the name of a node, or its id if the name is unknown.
-    fn of(&self, node: &str) -> String {
+    fn node_name(&self, node: &str) -> String {
         self.nodes.get(node).map_or_else(|| node.to_owned(), |name| (*name).to_owned())
     }
 
     /// Returns the name of a group's leader.
-    fn home(&self, group: &GroupBody) -> String {
+    fn leader_name(&self, group: &GroupStatusBody) -> String {
         let home = group.home.as_ref();
-        home.map_or_else(|| self.texts.t("cluster-nobody").into_owned(), |home| self.of(home))
+        home.map_or_else(|| self.texts.t("cluster-nobody").into_owned(), |home| self.node_name(home))
     }
 }
 
 impl NodeView {
-    fn new(texts: Texts, node: &NodeBody, is_here: bool) -> Self {
+    fn new(texts: Texts, node: &NodeStatusBody, is_here: bool) -> Self {
         let (kind, state) = match (node.liveness.as_str(), node.status.as_str()) {
             ("alive", "active") => ("good", "alive"),
             ("alive" | "suspect", status) if status != "active" => ("warn", status),
@@ -210,10 +215,10 @@ impl NodeView {
 }
 
 impl GroupView {
-    fn new(group: &GroupBody, names: &Names<'_>) -> Self {
+    fn new(group: &GroupStatusBody, names: &NodeNames<'_>) -> Self {
         Self {
             id: group.id.clone(),
-            home: names.home(group),
+            home: names.leader_name(group),
             is_away: group.home.as_ref() != Some(&group.preferred),
             is_solo: group.kind == "solo",
             term: group.term,
@@ -221,14 +226,17 @@ impl GroupView {
             log_index: group.log_index,
             venues: group.venues,
             shards: group.account_shards.len(),
-            news: group.feed.as_ref().map_or_else(|| "–".to_owned(), |feed| news(names.texts, feed)),
+            news: group
+                .feed
+                .as_ref()
+                .map_or_else(|| "–".to_owned(), |feed| describe_feed_state(names.texts, feed)),
         }
     }
 }
 
 impl ReplicaView {
-    fn new(replica: &ReplicaBody, group: &GroupBody, names: &Names<'_>) -> Self {
-        let (texts, node) = (names.texts, names.of(&replica.node));
+    fn new(replica: &ReplicaStatusBody, group: &GroupStatusBody, names: &NodeNames<'_>) -> Self {
+        let (texts, node) = (names.texts, names.node_name(&replica.node));
         if group.home.as_ref() == Some(&replica.node) {
             return Self { kind: "good", words: texts.with("cluster-replica-home", "node", node) };
         }
@@ -246,7 +254,7 @@ impl ReplicaView {
     }
 }
 
-fn news(texts: Texts, feed: &FeedBody) -> String {
+fn describe_feed_state(texts: Texts, feed: &FeedPositionBody) -> String {
     match feed.silent_ms {
         Some(silent) if silent < 1_000 => texts.with("cluster-news-current", "index", feed.index),
         Some(silent) => texts.with2("cluster-news-old", "index", feed.index, "seconds", silent / 1_000),
@@ -274,16 +282,16 @@ impl TakeoverView {
     }
 }
 
-impl OwnerView {
+impl GroupVenuesView {
     /// Returns `None` if the group has no venues.
-    fn new(group: &GroupBody, cluster: &ClusterBody, names: &Names<'_>) -> Option<Self> {
+    fn new(group: &GroupStatusBody, cluster: &ClusterStatusBody, names: &NodeNames<'_>) -> Option<Self> {
         if group.venues == 0 {
             return None;
         }
         let texts = names.texts;
         let venues = cluster.venues.iter().filter(|venue| venue.group == group.id);
         let venues: Vec<_> = venues
-            .map(|VenueBody { name, city, moving_to, .. }| match moving_to {
+            .map(|VenuePlacementBody { name, city, moving_to, .. }| match moving_to {
                 None => texts.with2("cluster-venue", "venue", name, "city", city),
                 Some(to) => {
                     texts.with3("cluster-venue-moving", ("venue", name), ("city", city), ("group", to))
@@ -291,7 +299,7 @@ impl OwnerView {
             })
             .collect();
         let count = texts.count("cluster-venue-count", group.venues);
-        let home = names.home(group);
+        let home = names.leader_name(group);
         Some(Self {
             group: group.id.clone(),
             words: texts.with3("cluster-venues-of", ("home", home), ("group", &group.id), ("venues", count)),

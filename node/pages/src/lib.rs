@@ -49,70 +49,27 @@
 //!
 //! **Architecture invariant**: pages contain no business logic; they call the same services as the API.
 
-mod account;
-mod account_letters;
-mod addresses;
-mod articles;
-mod assets;
-mod billboard;
-mod booking;
-mod bookings;
-mod by_mail;
-mod cancelling;
-mod card;
-mod checkout;
+mod accounts;
+mod catalog;
 mod cluster;
-mod conversations;
-mod dispute_letters;
-mod door;
-mod embedding;
-mod event;
-mod events;
-mod figure;
-mod following;
-mod help;
-mod helpers;
-mod languages;
-pub mod letters;
-mod lists;
-mod notifications;
-mod optional_letters;
+mod compat;
+pub mod messaging;
+mod office;
 mod organizer;
-mod outlets;
-mod passing;
-mod performance;
-mod person;
-mod preferences;
-mod preview;
-mod printed;
-mod problems;
-mod question_letters;
-mod reviewing;
-mod searching;
-pub mod seller;
-pub mod sheets;
-mod short_messages;
-mod signing_in;
-mod style_guide;
+mod search;
+pub mod selling;
 mod support;
-#[cfg(test)]
-mod texts_complete;
-mod ticket;
-mod ticket_letters;
-mod till;
-mod unsubscribing;
-mod venue;
-mod visit;
-mod wallets;
-mod words;
+pub mod web;
 
+#[doc(hidden)]
+pub use crate::compat::*;
 use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Router, middleware};
 use marquee_http::extract::PageCaller;
 use marquee_http::routing::Routes;
-use marquee_http::{App, Problem, csrf, kinds, page_session, routes};
+use marquee_http::{App, Problem, kinds, routes, web::csrf, web::page_session};
 use tower::ServiceExt;
 
 /// Builds the node's complete router: the API, the pages and the fallback handlers.
@@ -120,7 +77,7 @@ use tower::ServiceExt;
 /// # Errors
 /// Fails if the OpenAPI document cannot be serialized, which the tests would catch.
 pub fn router(app: App) -> Result<Router, serde_json::Error> {
-    let everything = marquee_http::router::router(&app)?.merge(pages(&app));
+    let everything = marquee_http::api::router::router(&app)?.merge(page_router(&app));
     Ok(everything.fallback(not_found).method_not_allowed_fallback(method_not_allowed).with_state(app))
 }
 
@@ -129,124 +86,124 @@ async fn method_not_allowed(method: Method) -> Problem {
 }
 
 /// Builds the routes for all pages and their assets.
-fn pages(app: &App) -> Router<App> {
+fn page_router(app: &App) -> Router<App> {
     let pages = Routes::new(app)
-        .on(&routes::PAGE_EVENTS, events::list)
-        .on(&routes::PAGE_EVENT, event::event)
-        .on(&routes::PAGE_SEARCH, searching::search)
-        .on(&routes::PAGE_VENUE, venue::venue)
-        .on(&routes::PAGE_FOLLOW, following::follow_at_event)
-        .on(&routes::PAGE_FOLLOWING, following::list)
-        .on(&routes::PAGE_FOLLOWING_POST, following::follow)
-        .on(&routes::PAGE_LISTS, lists::own)
-        .on(&routes::PAGE_LISTS_POST, lists::edit)
-        .on(&routes::PAGE_SHARED_LIST, lists::shared)
-        .on(&routes::PAGE_PERSON, person::person)
-        .on(&routes::PAGE_REVIEW, reviewing::review)
-        .on(&routes::PAGE_PERFORMANCE, performance::seats)
-        .on(&routes::PAGE_HOLD, performance::hold)
-        .on(&routes::PAGE_RETURNS, performance::ask_for_returns)
-        .on(&routes::PAGE_CHECKOUT, checkout::checkout)
-        .on(&routes::PAGE_CHECKOUT_POST, checkout::pay)
-        .on(&routes::PAGE_EXTENSION, checkout::extend)
-        .on(&routes::PAGE_RELEASE, checkout::release)
-        .on(&routes::PAGE_BOOKINGS, bookings::list)
-        .on(&routes::PAGE_BOOKING, booking::booking)
-        .on(&routes::PAGE_TICKETS, printed::tickets)
-        .on(&routes::PAGE_BOOKING_CALENDAR, printed::entry)
-        .on(&routes::PAGE_CANCEL, cancelling::choose)
-        .on(&routes::PAGE_CANCEL_POST, cancelling::cancel)
-        .on(&routes::PAGE_COMING, booking::come)
-        .on(&routes::PAGE_TRANSFER, booking::transfer)
-        .on(&routes::PAGE_CALL_BACK, booking::call_back)
-        .on(&routes::PAGE_TICKET, ticket::ticket)
-        .on(&routes::PAGE_TICKET_PDF, ticket::pdf)
-        .on(&routes::PAGE_TICKET_WALLET, wallets::of_ticket)
-        .on(&routes::PAGE_BOOKING_WALLET, wallets::of_booking)
-        .on(&routes::PAGE_TICKET_CALENDAR, ticket::entry)
-        .on(&routes::PAGE_TICKET_ACCEPTANCE, ticket::accept)
-        .on(&routes::PAGE_TICKET_TRANSFER, ticket::transfer)
-        .on(&routes::PAGE_TICKET_CALL_BACK, ticket::call_back)
-        .on(&routes::PAGE_SIGN_IN, signing_in::sign_in_page)
-        .on(&routes::PAGE_SIGN_IN_POST, signing_in::sign_in)
-        .on(&routes::PAGE_SIGN_UP, signing_in::sign_up_page)
-        .on(&routes::PAGE_SIGN_UP_POST, signing_in::sign_up)
-        .on(&routes::PAGE_FORGOTTEN, by_mail::forgotten)
-        .on(&routes::PAGE_FORGOTTEN_POST, by_mail::remind)
-        .on(&routes::PAGE_NEW_PASSWORD, by_mail::new_password)
-        .on(&routes::PAGE_NEW_PASSWORD_POST, by_mail::choose)
-        .on(&routes::PAGE_FIND_BOOKINGS, by_mail::lost)
-        .on(&routes::PAGE_FIND_BOOKINGS_POST, by_mail::find)
-        .on(&routes::PAGE_LANGUAGE, languages::choose)
-        .on(&routes::PAGE_SIGN_OUT, signing_in::sign_out)
-        .on(&routes::PAGE_ACCOUNT, account::account)
-        .on(&routes::PAGE_ACCOUNT_POST, account::save)
-        .on(&routes::PAGE_ACCOUNT_SESSIONS, account::end_sessions)
-        .on(&routes::PAGE_EXPORT, account::export)
-        .on(&routes::PAGE_PASSWORD, account::change_password)
-        .on(&routes::PAGE_DELETION, account::delete)
-        .on(&routes::PAGE_ADDRESS, addresses::change)
-        .on(&routes::PAGE_ADDRESS_LETTER, addresses::write_again)
-        .on(&routes::PAGE_PROOF, addresses::ask)
-        .on(&routes::PAGE_PROOF_POST, addresses::prove)
-        .on(&routes::PAGE_KEEP_ADDRESS, addresses::still_there)
-        .on(&routes::PAGE_KEEP_ADDRESS_POST, addresses::keep)
-        .on(&routes::PAGE_NOTIFICATIONS, notifications::list)
-        .on(&routes::PAGE_NOTIFICATIONS_READ, notifications::read)
-        .on(&routes::PAGE_NOTIFICATION_CHOICES, notifications::choose)
-        .on(&routes::PAGE_PREFERENCES, preferences::show)
-        .on(&routes::PAGE_PREFERENCES_POST, preferences::choose)
-        .on(&routes::PAGE_PHONE, preferences::send_code)
-        .on(&routes::PAGE_PHONE_PROOF, preferences::prove)
-        .on(&routes::PAGE_PHONE_REMOVAL, preferences::remove)
-        .on(&routes::PAGE_LETTERS, unsubscribing::ask)
-        .on(&routes::PAGE_LETTERS_POST, unsubscribing::choose)
-        .on(&routes::PAGE_PREVIEW, preview::preview)
-        .on(&routes::PAGE_DOOR, door::door)
-        .on(&routes::PAGE_HELP, help::help)
-        .on(&routes::PAGE_TERMS, seller::terms)
-        .on(&routes::PAGE_PRIVACY, seller::privacy)
-        .on(&routes::PAGE_IMPRINT, seller::imprint)
-        .on(&routes::PAGE_HELP_ARTICLE, help::article)
-        .on(&routes::PAGE_BOOKING_LETTERS, help::send_again)
-        .on(&routes::PAGE_CONVERSATIONS, conversations::list)
-        .on(&routes::PAGE_CONVERSATION_NEW, conversations::blank)
-        .on(&routes::PAGE_CONVERSATION_NEW_POST, conversations::begin)
-        .on(&routes::PAGE_CONVERSATION, conversations::conversation)
-        .on(&routes::PAGE_CONVERSATION_POST, conversations::say)
+        .route(&routes::PAGE_EVENTS, catalog::home::list_events)
+        .route(&routes::PAGE_EVENT, catalog::event::show_event)
+        .route(&routes::PAGE_SEARCH, search::show_search_results)
+        .route(&routes::PAGE_VENUE, catalog::venue::show_venue)
+        .route(&routes::PAGE_FOLLOW, accounts::follows::set_follow_from_event)
+        .route(&routes::PAGE_FOLLOWING, accounts::follows::list_follows)
+        .route(&routes::PAGE_FOLLOWING_POST, accounts::follows::set_follow)
+        .route(&routes::PAGE_LISTS, accounts::lists::show_own_lists)
+        .route(&routes::PAGE_LISTS_POST, accounts::lists::edit_list)
+        .route(&routes::PAGE_SHARED_LIST, accounts::lists::show_shared_list)
+        .route(&routes::PAGE_PERSON, catalog::performer::show_performer)
+        .route(&routes::PAGE_REVIEW, catalog::reviews::submit_review)
+        .route(&routes::PAGE_PERFORMANCE, selling::seat_selection::show_seat_map)
+        .route(&routes::PAGE_HOLD, selling::seat_selection::hold_best_available)
+        .route(&routes::PAGE_RETURNS, selling::seat_selection::join_waitlist)
+        .route(&routes::PAGE_CHECKOUT, selling::checkout::show_checkout)
+        .route(&routes::PAGE_CHECKOUT_POST, selling::checkout::place_order)
+        .route(&routes::PAGE_EXTENSION, selling::checkout::extend_hold)
+        .route(&routes::PAGE_RELEASE, selling::checkout::release_hold)
+        .route(&routes::PAGE_BOOKINGS, selling::bookings::list_bookings)
+        .route(&routes::PAGE_BOOKING, selling::booking::show_booking)
+        .route(&routes::PAGE_TICKETS, selling::downloads::download_tickets_pdf)
+        .route(&routes::PAGE_BOOKING_CALENDAR, selling::downloads::download_calendar_entry)
+        .route(&routes::PAGE_CANCEL, selling::cancellation::show_cancellation)
+        .route(&routes::PAGE_CANCEL_POST, selling::cancellation::cancel_tickets)
+        .route(&routes::PAGE_COMING, selling::booking::confirm_attendance)
+        .route(&routes::PAGE_TRANSFER, selling::booking::start_transfer)
+        .route(&routes::PAGE_CALL_BACK, selling::booking::cancel_transfer)
+        .route(&routes::PAGE_TICKET, selling::ticket::show_ticket)
+        .route(&routes::PAGE_TICKET_PDF, selling::ticket::download_pdf)
+        .route(&routes::PAGE_TICKET_WALLET, selling::wallets::add_from_ticket_page)
+        .route(&routes::PAGE_BOOKING_WALLET, selling::wallets::add_from_booking_page)
+        .route(&routes::PAGE_TICKET_CALENDAR, selling::ticket::download_calendar_entry)
+        .route(&routes::PAGE_TICKET_ACCEPTANCE, selling::ticket::accept_transfer)
+        .route(&routes::PAGE_TICKET_TRANSFER, selling::ticket::start_transfer)
+        .route(&routes::PAGE_TICKET_CALL_BACK, selling::ticket::cancel_transfer)
+        .route(&routes::PAGE_SIGN_IN, accounts::sessions::show_sign_in)
+        .route(&routes::PAGE_SIGN_IN_POST, accounts::sessions::sign_in)
+        .route(&routes::PAGE_SIGN_UP, accounts::sessions::show_sign_up)
+        .route(&routes::PAGE_SIGN_UP_POST, accounts::sessions::sign_up)
+        .route(&routes::PAGE_FORGOTTEN, accounts::recovery::show_forgot_password)
+        .route(&routes::PAGE_FORGOTTEN_POST, accounts::recovery::send_password_reset)
+        .route(&routes::PAGE_NEW_PASSWORD, accounts::recovery::show_new_password)
+        .route(&routes::PAGE_NEW_PASSWORD_POST, accounts::recovery::set_new_password)
+        .route(&routes::PAGE_FIND_BOOKINGS, accounts::recovery::show_find_bookings)
+        .route(&routes::PAGE_FIND_BOOKINGS_POST, accounts::recovery::send_booking_links)
+        .route(&routes::PAGE_LANGUAGE, web::languages::set_language)
+        .route(&routes::PAGE_SIGN_OUT, accounts::sessions::sign_out)
+        .route(&routes::PAGE_ACCOUNT, accounts::profile::show_account)
+        .route(&routes::PAGE_ACCOUNT_POST, accounts::profile::save_profile)
+        .route(&routes::PAGE_ACCOUNT_SESSIONS, accounts::profile::end_sessions)
+        .route(&routes::PAGE_EXPORT, accounts::profile::export_account_data)
+        .route(&routes::PAGE_PASSWORD, accounts::profile::change_password)
+        .route(&routes::PAGE_DELETION, accounts::profile::delete_account)
+        .route(&routes::PAGE_ADDRESS, accounts::email_change::change_email)
+        .route(&routes::PAGE_ADDRESS_LETTER, accounts::email_change::resend_verification)
+        .route(&routes::PAGE_PROOF, accounts::email_change::show_verify_email)
+        .route(&routes::PAGE_PROOF_POST, accounts::email_change::verify_email)
+        .route(&routes::PAGE_KEEP_ADDRESS, accounts::email_change::show_restore_email)
+        .route(&routes::PAGE_KEEP_ADDRESS_POST, accounts::email_change::restore_email)
+        .route(&routes::PAGE_NOTIFICATIONS, messaging::notifications::list_notifications)
+        .route(&routes::PAGE_NOTIFICATIONS_READ, messaging::notifications::mark_read)
+        .route(&routes::PAGE_NOTIFICATION_CHOICES, messaging::notifications::save_email_preferences)
+        .route(&routes::PAGE_PREFERENCES, messaging::preferences::show_preferences)
+        .route(&routes::PAGE_PREFERENCES_POST, messaging::preferences::save_preferences)
+        .route(&routes::PAGE_PHONE, messaging::preferences::send_verification_code)
+        .route(&routes::PAGE_PHONE_PROOF, messaging::preferences::verify_phone_number)
+        .route(&routes::PAGE_PHONE_REMOVAL, messaging::preferences::remove_phone_number)
+        .route(&routes::PAGE_LETTERS, messaging::unsubscribe::show_unsubscribe)
+        .route(&routes::PAGE_LETTERS_POST, messaging::unsubscribe::submit_unsubscribe)
+        .route(&routes::PAGE_PREVIEW, catalog::preview::show_draft_preview)
+        .route(&routes::PAGE_DOOR, office::door::show_scanner)
+        .route(&routes::PAGE_HELP, support::help_center::show_help)
+        .route(&routes::PAGE_TERMS, selling::legal::show_terms)
+        .route(&routes::PAGE_PRIVACY, selling::legal::show_privacy_policy)
+        .route(&routes::PAGE_IMPRINT, selling::legal::show_imprint)
+        .route(&routes::PAGE_HELP_ARTICLE, support::help_center::show_article)
+        .route(&routes::PAGE_BOOKING_LETTERS, support::help_center::resend_tickets)
+        .route(&routes::PAGE_CONVERSATIONS, support::conversations::list_conversations)
+        .route(&routes::PAGE_CONVERSATION_NEW, support::conversations::show_new_conversation)
+        .route(&routes::PAGE_CONVERSATION_NEW_POST, support::conversations::open_conversation)
+        .route(&routes::PAGE_CONVERSATION, support::conversations::show_conversation)
+        .route(&routes::PAGE_CONVERSATION_POST, support::conversations::reply_or_close)
         .merge(support::router(app))
-        .on(&routes::PAGE_CLUSTER, cluster::cluster)
-        .on(&routes::PAGE_STYLE_GUIDE, style_guide::style_guide)
-        .on(&routes::PAGE_SESSION, keep_going)
+        .route(&routes::PAGE_CLUSTER, cluster::show_cluster_status)
+        .route(&routes::PAGE_STYLE_GUIDE, web::style_guide::show_style_guide)
+        .route(&routes::PAGE_SESSION, refresh_session)
         .merge(organizer::router(app));
     let others = Routes::new(app)
-        .on(&routes::PAGE_TILL, till::till)
-        .on(&routes::EMBED_SCRIPT, embedding::script)
-        .on(&routes::EMBED_VENUE, embedding::venue)
-        .on(&routes::ASSET, assets::asset)
-        .on(&routes::SWITCH_WORKER, assets::switch_worker)
-        .on(&routes::DOOR_WORKER, door::worker)
-        .on(&routes::CALENDAR, outlets::calendar)
-        .on(&routes::EVENT_CALENDAR, outlets::event_calendar)
-        .on(&routes::EVENT_POSTER, outlets::art::event_poster)
-        .on(&routes::EVENT_BACKDROP, outlets::art::event_backdrop)
-        .on(&routes::VENUE_BACKDROP, outlets::art::venue_backdrop)
-        .on(&routes::EVENT_PICTURE, outlets::event_picture)
-        .on(&routes::SITE_PICTURE, outlets::site_picture)
-        .on(&routes::FEED, outlets::feed)
-        .on(&routes::SITEMAP, outlets::sitemap)
-        .on(&routes::SITEMAP_PART, outlets::sitemap_part)
-        .on(&routes::SITEMAP_PART_FORMER, outlets::sitemap_part)
-        .on(&routes::ROBOTS, outlets::robots);
-    layered(pages.split().0, app).merge(others.split().0)
+        .route(&routes::PAGE_TILL, office::till::show_till)
+        .route(&routes::EMBED_SCRIPT, catalog::embed::serve_embed_script)
+        .route(&routes::EMBED_VENUE, catalog::embed::show_embedded_schedule)
+        .route(&routes::ASSET, web::assets::serve_asset)
+        .route(&routes::SWITCH_WORKER, web::assets::serve_failover_worker)
+        .route(&routes::DOOR_WORKER, office::door::serve_scanner_worker)
+        .route(&routes::CALENDAR, catalog::feeds::serve_site_calendar)
+        .route(&routes::EVENT_CALENDAR, catalog::feeds::serve_event_calendar)
+        .route(&routes::EVENT_POSTER, catalog::feeds::artwork::event_poster)
+        .route(&routes::EVENT_BACKDROP, catalog::feeds::artwork::event_backdrop)
+        .route(&routes::VENUE_BACKDROP, catalog::feeds::artwork::venue_backdrop)
+        .route(&routes::EVENT_PICTURE, catalog::feeds::serve_event_image)
+        .route(&routes::SITE_PICTURE, catalog::feeds::serve_site_image)
+        .route(&routes::FEED, catalog::feeds::serve_atom_feed)
+        .route(&routes::SITEMAP, catalog::feeds::serve_sitemap_index)
+        .route(&routes::SITEMAP_PART, catalog::feeds::serve_sitemap_part)
+        .route(&routes::SITEMAP_PART_FORMER, catalog::feeds::serve_sitemap_part)
+        .route(&routes::ROBOTS, catalog::feeds::serve_robots_txt);
+    with_page_middleware(pages.into_parts().0, app).merge(others.into_parts().0)
 }
 
 /// Adds the middleware that identifies the browser as a session or a guest and renders problems as error
 /// pages.
-fn layered(pages: Router<App>, app: &App) -> Router<App> {
+fn with_page_middleware(pages: Router<App>, app: &App) -> Router<App> {
     pages
-        .layer(middleware::from_fn_with_state(app.clone(), problems::as_pages))
-        .layer(middleware::from_fn_with_state(app.clone(), page_session::keep))
+        .layer(middleware::from_fn_with_state(app.clone(), web::error_pages::render_error_pages))
+        .layer(middleware::from_fn_with_state(app.clone(), page_session::session_middleware))
 }
 
 /// Handles unknown paths: browsers get an error page, API clients a problem document.
@@ -257,14 +214,14 @@ async fn not_found(State(app): State<App>, request: Request) -> Response {
     if !is_browser || request.uri().path().starts_with("/v1/") {
         return nothing().await.into_response();
     }
-    let page = layered(Router::new().fallback(nothing), &app).with_state(app);
+    let page = with_page_middleware(Router::new().fallback(nothing), &app).with_state(app);
     page.oneshot(request).await.into_response()
 }
 
 /// Refreshes the session. A script whose access token has expired calls this route, and the session
 /// middleware renews the token. The response has no body. A header carries the CSRF token, because the
 /// point-of-sale page does not embed one.
-async fn keep_going(State(app): State<App>, caller: PageCaller) -> Response {
+async fn refresh_session(State(app): State<App>, caller: PageCaller) -> Response {
     let token = [(csrf::HEADER, csrf::token(&app, &caller))];
     (StatusCode::NO_CONTENT, [(header::CACHE_CONTROL, "no-store")], token).into_response()
 }

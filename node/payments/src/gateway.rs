@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 /// The result of a gateway call. The future is boxed so that gateways can be used as
 /// `Arc<dyn PaymentGateway>`.
-pub type Answer<'a, T> = BoxFuture<'a, Result<T, GatewayError>>;
+pub type GatewayFuture<'a, T> = BoxFuture<'a, Result<T, GatewayError>>;
 
 /// A payment provider. Every call is bounded by the adapter's deadline and may be retried with the same
 /// idempotency key.
@@ -20,10 +20,10 @@ pub trait PaymentGateway: Send + Sync + 'static {
     /// Creates and confirms a payment intent. A retry with the same key returns the same intent and does not
     /// charge twice. Reusing the key with a different body is rejected. A declined card is a result
     /// ([`IntentStatus::Failed`]), not an error.
-    fn charge(&self, request: ChargeRequest) -> Answer<'_, Intent>;
+    fn charge(&self, request: ChargeRequest) -> GatewayFuture<'_, Intent>;
 
     /// Returns the current state of an intent.
-    fn intent(&self, intent: IntentId) -> Answer<'_, Intent>;
+    fn intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent>;
 
     /// Searches for an order's intent, for use when the response to its charge was lost. Prefers a succeeded
     /// intent if there are several.
@@ -31,41 +31,41 @@ pub trait PaymentGateway: Send + Sync + 'static {
     /// `None` does not prove that there is no charge, because a gateway's search may lag. If the order should
     /// still be paid, retry [`charge`](Self::charge) with the same key instead, which is reliable. Do that
     /// only within a day, because gateways expire idempotency keys.
-    fn find(&self, order: String) -> Answer<'_, Option<Intent>>;
+    fn find(&self, order: String) -> GatewayFuture<'_, Option<Intent>>;
 
     /// Returns how long a new charge may remain invisible to [`find`](Self::find).
     fn search_lag(&self) -> Duration;
 
     /// Refunds up to the amount that an intent captured. A retry with the same key returns the same refund,
     /// but only within a day. After that, call [`find_refund`](Self::find_refund) first.
-    fn refund(&self, request: RefundRequest) -> Answer<'_, Refund>;
+    fn refund(&self, request: RefundRequest) -> GatewayFuture<'_, Refund>;
 
     /// Returns the intent's refund with the given idempotency key. Unlike [`find`](Self::find), this does not
     /// lag: once a refund call has returned or timed out, `None` means that it created no refund.
-    fn find_refund(&self, intent: IntentId, key: String) -> Answer<'_, Option<Refund>>;
+    fn find_refund(&self, intent: IntentId, key: String) -> GatewayFuture<'_, Option<Refund>>;
 
     /// Returns the current state of a refund.
-    fn refund_status(&self, refund: RefundId) -> Answer<'_, Refund>;
+    fn refund_status(&self, refund: RefundId) -> GatewayFuture<'_, Refund>;
 
     /// Cancels an intent that has not settled. If it has already settled, returns it unchanged, so the caller
     /// must check the status, which may be [`IntentStatus::Succeeded`].
-    fn cancel_intent(&self, intent: IntentId) -> Answer<'_, Intent>;
+    fn cancel_intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent>;
 
     /// Returns the current state of a dispute.
-    fn dispute(&self, _dispute: DisputeId) -> Answer<'_, Dispute> {
+    fn dispute(&self, _dispute: DisputeId) -> GatewayFuture<'_, Dispute> {
         Box::pin(async { Err(GatewayError::refused("not_offered", "this gateway has no disputes")) })
     }
 
     /// Lists the events since the given time, in any order, whether or not their webhooks arrived. `after` is
     /// the [`next`](EventPage::next) cursor of the previous page.
-    fn events(&self, _since: Timestamp, _after: Option<EventId>) -> Answer<'_, EventPage> {
+    fn events(&self, _since: Timestamp, _after: Option<EventId>) -> GatewayFuture<'_, EventPage> {
         Box::pin(async {
             Err(GatewayError::refused("not_offered", "this gateway does not support listing events"))
         })
     }
 
     /// Registers a domain that displays the payment form. Wallets are offered only on registered domains.
-    fn register_domain(&self, _domain: String) -> Answer<'_, DomainStatus> {
+    fn register_domain(&self, _domain: String) -> GatewayFuture<'_, DomainStatus> {
         Box::pin(async {
             Err(GatewayError::refused("not_offered", "this gateway does not support domain registration"))
         })
@@ -135,7 +135,7 @@ pub struct Money {
 }
 
 /// The [method](ChargeRequest::method) that sends the customer to the gateway's hosted payment page.
-pub const HOSTED: &str = "hosted";
+pub const HOSTED_PAGE_METHOD: &str = "hosted";
 
 /// A gateway's payment form, embedded in a page. The payment details go directly to the gateway, which
 /// returns a token to use as the [method](ChargeRequest::method).
@@ -157,12 +157,12 @@ pub struct PaymentForm {
     /// The payment methods to hide, by the gateway's names.
     pub excluded: &'static [&'static str],
     /// The sources that the page's content security policy must allow.
-    pub sources: FormSources,
+    pub sources: FormCspSources,
 }
 
 /// The content security policy sources that a [`PaymentForm`] needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FormSources {
+pub struct FormCspSources {
     /// For `script-src`.
     pub scripts: String,
     /// For `frame-src`.
@@ -182,7 +182,7 @@ pub struct ChargeRequest {
     /// The amount to charge.
     pub amount: Money,
     /// The gateway's token for the payment method (`card_ok` in the sandbox, `ctoken_…` or `pm_…` at Stripe),
-    /// or [`HOSTED`].
+    /// or [`HOSTED_PAGE_METHOD`].
     pub method: String,
     /// The e-mail address for the gateway's receipt.
     pub email: String,
@@ -367,7 +367,7 @@ pub enum GatewayError {
         /// The underlying error.
         reason: String,
     },
-    /// Rate limited by the gateway (429) or by [`Guarded`](super::Guarded). Nothing was executed. Retry
+    /// Rate limited by the gateway (429) or by [`GuardedGateway`](super::GuardedGateway). Nothing was executed. Retry
     /// later.
     #[error("the gateway is busy or rate limiting requests")]
     Busy {
@@ -392,7 +392,7 @@ pub enum GatewayError {
 
 /// The outcome of a failed call, as far as it is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum FailureOutcome {
     /// The call may have been executed. Retry with the same key until there is a response.
     Unknown,
     /// The call was not executed. It is safe to retry with the same key or to give up.
@@ -403,11 +403,13 @@ pub enum Fate {
 
 impl GatewayError {
     /// Returns the outcome of the failed call, as far as it is known.
-    pub fn fate(&self) -> Fate {
+    pub fn outcome(&self) -> FailureOutcome {
         match self {
-            Self::Unknown { .. } => Fate::Unknown,
-            Self::Unreachable { .. } | Self::Busy { .. } | Self::Unauthorized { .. } => Fate::NotDone,
-            Self::Refused { .. } => Fate::Refused,
+            Self::Unknown { .. } => FailureOutcome::Unknown,
+            Self::Unreachable { .. } | Self::Busy { .. } | Self::Unauthorized { .. } => {
+                FailureOutcome::NotDone
+            }
+            Self::Refused { .. } => FailureOutcome::Refused,
         }
     }
 
@@ -430,7 +432,7 @@ pub enum WebhookError {
     #[error("the signature does not match")]
     Forged,
     /// The timestamp is too old or in the future, which may indicate a replay.
-    #[error("the signature's timestamp is more than {tolerance_s} s from the current time", tolerance_s = super::signature::TOLERANCE.as_secs())]
+    #[error("the signature's timestamp is more than {tolerance_s} s from the current time", tolerance_s = super::signature::TIMESTAMP_TOLERANCE.as_secs())]
     Stale,
     /// The signature is valid, but the body is not in the documented format.
     #[error("the body is not in the gateway's documented format")]
@@ -438,7 +440,7 @@ pub enum WebhookError {
 }
 
 /// Checks that an id is safe to use as a URL path segment.
-pub(super) fn path_segment(id: &str) -> Result<&str, GatewayError> {
+pub(super) fn validate_path_segment(id: &str) -> Result<&str, GatewayError> {
     let clean =
         !id.is_empty() && id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
     if clean {
@@ -468,9 +470,9 @@ mod tests {
 
     #[test]
     fn id_cannot_escape_its_path_segment() {
-        assert!(path_segment("pi_3Mtw-0").is_ok());
+        assert!(validate_path_segment("pi_3Mtw-0").is_ok());
         for id in ["", "../refunds", "a?b", "a b", "a/b", "%2e"] {
-            assert_eq!(path_segment(id).unwrap_err().fate(), Fate::Refused, "{id}");
+            assert_eq!(validate_path_segment(id).unwrap_err().outcome(), FailureOutcome::Refused, "{id}");
         }
     }
 }

@@ -10,9 +10,9 @@ use parking_lot::Mutex;
 use tokio::{sync::Semaphore, time::Instant};
 
 use super::{
-    Answer, BreakerState, ChargeRequest, Dispute, DisputeId, DomainStatus, EventId, EventPage, GatewayError,
-    GatewayEvent, Intent, IntentId, Money, PaymentForm, PaymentGateway, Refund, RefundId, RefundRequest,
-    WebhookError, pace::Pace,
+    BreakerState, ChargeRequest, Dispute, DisputeId, DomainStatus, EventId, EventPage, GatewayError,
+    GatewayEvent, GatewayFuture, Intent, IntentId, Money, PaymentForm, PaymentGateway, Refund, RefundId,
+    RefundRequest, WebhookError, rate_limiter::AdaptiveRateLimiter,
 };
 
 /// Limits on a node's calls to one gateway.
@@ -45,22 +45,22 @@ impl Default for GuardOptions {
 /// rate limits, then passes the breaker. The breaker counts a missing response or a rejected API key as a
 /// failure, but not declines, other rejections or HTTP 429. Verifying a webhook needs no call and is never
 /// limited.
-pub struct Guarded {
+pub struct GuardedGateway {
     inner: Arc<dyn PaymentGateway>,
     places: Semaphore,
     turns: Semaphore,
-    pace: Mutex<Pace>,
+    pace: Mutex<AdaptiveRateLimiter>,
     breaker: Mutex<Breaker>,
 }
 
-impl Guarded {
+impl GuardedGateway {
     /// Wraps `inner` with the given limits.
     pub fn new(inner: Arc<dyn PaymentGateway>, options: GuardOptions) -> Self {
         Self {
             inner,
             places: Semaphore::new(options.in_flight_max + options.waiting_max),
             turns: Semaphore::new(options.in_flight_max),
-            pace: Mutex::new(Pace::new(Instant::now())),
+            pace: Mutex::new(AdaptiveRateLimiter::new(Instant::now())),
             breaker: Mutex::new(Breaker::new(BreakerPolicy {
                 failures_to_open: options.failures_to_open,
                 open_for: Backoff::exponential(options.open_for, options.open_for),
@@ -75,53 +75,53 @@ impl Guarded {
     }
 
     /// Makes the call once the limits and the breaker allow it, and records its outcome.
-    async fn call<T>(&self, call: Answer<'_, T>) -> Result<T, GatewayError> {
+    async fn call<T>(&self, call: GatewayFuture<'_, T>) -> Result<T, GatewayError> {
         let Ok(_place) = self.places.try_acquire() else {
             return Err(GatewayError::Busy { retry_after: None });
         };
         // The wait is bounded because earlier calls have deadlines.
         let _turn = self.turns.acquire().await.expect("the semaphore is never closed");
         let now = Instant::now();
-        let turn = self.pace.lock().turn(now);
+        let turn = self.pace.lock().reserve_slot(now);
         let begin = turn.map_err(|wait| GatewayError::Busy { retry_after: Some(wait) })?;
         if begin > now {
             tokio::time::sleep_until(begin).await;
         }
-        let attempt = Attempt::begin(&self.breaker)?;
+        let attempt = BreakerAttempt::begin(&self.breaker)?;
         let result = call.await;
         match &result {
             Err(GatewayError::Busy { retry_after }) => {
-                self.pace.lock().refused(Instant::now(), *retry_after);
+                self.pace.lock().record_rejection(Instant::now(), *retry_after);
             }
-            Ok(_) | Err(GatewayError::Refused { .. }) => self.pace.lock().answered(),
+            Ok(_) | Err(GatewayError::Refused { .. }) => self.pace.lock().record_success(),
             Err(_) => {}
         }
         attempt.end(match &result {
             Ok(_) => CallOutcome::Answered,
-            Err(error) => end_of(error),
+            Err(error) => breaker_outcome(error),
         });
         result
     }
 }
 
-impl PaymentGateway for Guarded {
+impl PaymentGateway for GuardedGateway {
     fn name(&self) -> &'static str {
         self.inner.name()
     }
 
-    fn charge(&self, request: ChargeRequest) -> Answer<'_, Intent> {
+    fn charge(&self, request: ChargeRequest) -> GatewayFuture<'_, Intent> {
         Box::pin(self.call(self.inner.charge(request)))
     }
 
-    fn intent(&self, intent: IntentId) -> Answer<'_, Intent> {
+    fn intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
         Box::pin(self.call(self.inner.intent(intent)))
     }
 
-    fn find(&self, order: String) -> Answer<'_, Option<Intent>> {
+    fn find(&self, order: String) -> GatewayFuture<'_, Option<Intent>> {
         Box::pin(self.call(self.inner.find(order)))
     }
 
-    fn refund(&self, request: RefundRequest) -> Answer<'_, Refund> {
+    fn refund(&self, request: RefundRequest) -> GatewayFuture<'_, Refund> {
         Box::pin(self.call(self.inner.refund(request)))
     }
 
@@ -129,27 +129,27 @@ impl PaymentGateway for Guarded {
         self.inner.search_lag()
     }
 
-    fn find_refund(&self, intent: IntentId, key: String) -> Answer<'_, Option<Refund>> {
+    fn find_refund(&self, intent: IntentId, key: String) -> GatewayFuture<'_, Option<Refund>> {
         Box::pin(self.call(self.inner.find_refund(intent, key)))
     }
 
-    fn refund_status(&self, refund: RefundId) -> Answer<'_, Refund> {
+    fn refund_status(&self, refund: RefundId) -> GatewayFuture<'_, Refund> {
         Box::pin(self.call(self.inner.refund_status(refund)))
     }
 
-    fn cancel_intent(&self, intent: IntentId) -> Answer<'_, Intent> {
+    fn cancel_intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
         Box::pin(self.call(self.inner.cancel_intent(intent)))
     }
 
-    fn dispute(&self, dispute: DisputeId) -> Answer<'_, Dispute> {
+    fn dispute(&self, dispute: DisputeId) -> GatewayFuture<'_, Dispute> {
         Box::pin(self.call(self.inner.dispute(dispute)))
     }
 
-    fn events(&self, since: Timestamp, after: Option<EventId>) -> Answer<'_, EventPage> {
+    fn events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, EventPage> {
         Box::pin(self.call(self.inner.events(since, after)))
     }
 
-    fn register_domain(&self, domain: String) -> Answer<'_, DomainStatus> {
+    fn register_domain(&self, domain: String) -> GatewayFuture<'_, DomainStatus> {
         Box::pin(self.call(self.inner.register_domain(domain)))
     }
 
@@ -169,12 +169,12 @@ impl PaymentGateway for Guarded {
 
 /// A gateway call that the circuit breaker has admitted. Dropping it without calling `end` reports the call
 /// as abandoned.
-struct Attempt<'a> {
+struct BreakerAttempt<'a> {
     breaker: &'a Mutex<Breaker>,
     permit: Option<Permit>,
 }
 
-impl<'a> Attempt<'a> {
+impl<'a> BreakerAttempt<'a> {
     fn begin(breaker: &'a Mutex<Breaker>) -> Result<Self, GatewayError> {
         match breaker.lock().begin(Instant::now()) {
             Ok(permit) => Ok(Self { breaker, permit: Some(permit) }),
@@ -193,13 +193,13 @@ impl<'a> Attempt<'a> {
     }
 }
 
-impl Drop for Attempt<'_> {
+impl Drop for BreakerAttempt<'_> {
     fn drop(&mut self) {
         self.report(CallOutcome::Abandoned);
     }
 }
 
-fn end_of(error: &GatewayError) -> CallOutcome {
+fn breaker_outcome(error: &GatewayError) -> CallOutcome {
     match error {
         GatewayError::Busy { .. } | GatewayError::Refused { .. } => CallOutcome::Answered,
         GatewayError::Unknown { .. }
@@ -214,37 +214,37 @@ mod tests {
     use tokio::sync::mpsc;
 
     use super::*;
-    use crate::{Fate, IntentStatus};
+    use crate::{FailureOutcome, IntentStatus};
 
     /// A gateway whose `intent` returns the results that the test sends it. No other call is supported.
-    struct Scripted(tokio::sync::Mutex<mpsc::Receiver<Result<Intent, GatewayError>>>);
+    struct ScriptedGateway(tokio::sync::Mutex<mpsc::Receiver<Result<Intent, GatewayError>>>);
 
-    impl PaymentGateway for Scripted {
+    impl PaymentGateway for ScriptedGateway {
         fn name(&self) -> &'static str {
             "scripted"
         }
-        fn intent(&self, _: IntentId) -> Answer<'_, Intent> {
+        fn intent(&self, _: IntentId) -> GatewayFuture<'_, Intent> {
             Box::pin(async { self.0.lock().await.recv().await.expect("the test has answers left") })
         }
-        fn charge(&self, _: ChargeRequest) -> Answer<'_, Intent> {
+        fn charge(&self, _: ChargeRequest) -> GatewayFuture<'_, Intent> {
             unreachable!()
         }
-        fn find(&self, _: String) -> Answer<'_, Option<Intent>> {
+        fn find(&self, _: String) -> GatewayFuture<'_, Option<Intent>> {
             unreachable!()
         }
-        fn refund(&self, _: RefundRequest) -> Answer<'_, Refund> {
+        fn refund(&self, _: RefundRequest) -> GatewayFuture<'_, Refund> {
             unreachable!()
         }
         fn search_lag(&self) -> Duration {
             unreachable!()
         }
-        fn find_refund(&self, _: IntentId, _: String) -> Answer<'_, Option<Refund>> {
+        fn find_refund(&self, _: IntentId, _: String) -> GatewayFuture<'_, Option<Refund>> {
             unreachable!()
         }
-        fn refund_status(&self, _: RefundId) -> Answer<'_, Refund> {
+        fn refund_status(&self, _: RefundId) -> GatewayFuture<'_, Refund> {
             unreachable!()
         }
-        fn cancel_intent(&self, _: IntentId) -> Answer<'_, Intent> {
+        fn cancel_intent(&self, _: IntentId) -> GatewayFuture<'_, Intent> {
             unreachable!()
         }
         fn webhook(&self, _: &HeaderMap, _: &[u8], _: Timestamp) -> Result<Vec<GatewayEvent>, WebhookError> {
@@ -259,12 +259,18 @@ mod tests {
         open_for: Duration::from_secs(2),
     };
 
-    fn guarded() -> (Arc<Guarded>, mpsc::Sender<Result<Intent, GatewayError>>) {
+    fn guarded_gateway() -> (Arc<GuardedGateway>, mpsc::Sender<Result<Intent, GatewayError>>) {
         let (answers, script) = mpsc::channel(8);
-        (Arc::new(Guarded::new(Arc::new(Scripted(tokio::sync::Mutex::new(script))), OPTIONS)), answers)
+        (
+            Arc::new(GuardedGateway::new(
+                Arc::new(ScriptedGateway(tokio::sync::Mutex::new(script))),
+                OPTIONS,
+            )),
+            answers,
+        )
     }
 
-    fn paid() -> Result<Intent, GatewayError> {
+    fn paid_intent() -> Result<Intent, GatewayError> {
         Ok(Intent {
             id: IntentId::new("pi_1"),
             order: "o1".into(),
@@ -273,67 +279,67 @@ mod tests {
         })
     }
 
-    fn ask(guarded: &Guarded) -> Answer<'_, Intent> {
+    fn get_intent(guarded: &GuardedGateway) -> GatewayFuture<'_, Intent> {
         guarded.intent(IntentId::new("pi_1"))
     }
 
     #[tokio::test(start_paused = true)]
     async fn open_breaker_rejects_calls_until_probe_succeeds() {
-        let (guarded, answers) = guarded();
+        let (guarded, answers) = guarded_gateway();
         for _ in 0..2 {
             answers.send(Err(GatewayError::unknown("503"))).await.unwrap();
-            assert_eq!(ask(&guarded).await.unwrap_err().fate(), Fate::Unknown);
+            assert_eq!(get_intent(&guarded).await.unwrap_err().outcome(), FailureOutcome::Unknown);
         }
         assert_eq!(guarded.breaker(), BreakerState::Open);
-        let refused = ask(&guarded).await.unwrap_err();
+        let refused = get_intent(&guarded).await.unwrap_err();
         assert_eq!(refused, GatewayError::Busy { retry_after: Some(OPTIONS.open_for) });
 
         tokio::time::advance(OPTIONS.open_for).await;
-        answers.send(paid()).await.unwrap();
-        assert_eq!(ask(&guarded).await, paid());
+        answers.send(paid_intent()).await.unwrap();
+        assert_eq!(get_intent(&guarded).await, paid_intent());
         assert_eq!(guarded.breaker(), BreakerState::Closed);
     }
 
     #[tokio::test(start_paused = true)]
     async fn rejections_and_rate_limits_do_not_open_breaker() {
-        let (guarded, answers) = guarded();
+        let (guarded, answers) = guarded_gateway();
         for _ in 0..8 {
             // `Busy` errors also lower the call rate, which the rate limiter has its own tests for.
             answers.send(Err(GatewayError::Busy { retry_after: None })).await.unwrap();
             answers.send(Err(GatewayError::refused("no", "no"))).await.unwrap();
-            assert_eq!(ask(&guarded).await.unwrap_err().fate(), Fate::NotDone);
-            assert_eq!(ask(&guarded).await.unwrap_err().fate(), Fate::Refused);
+            assert_eq!(get_intent(&guarded).await.unwrap_err().outcome(), FailureOutcome::NotDone);
+            assert_eq!(get_intent(&guarded).await.unwrap_err().outcome(), FailureOutcome::Refused);
         }
         assert_eq!(guarded.breaker(), BreakerState::Closed);
     }
 
     #[tokio::test(start_paused = true)]
     async fn call_beyond_queue_limit_is_rejected_as_busy() {
-        let (guarded, answers) = guarded();
-        let (mut first, mut second) = (ask(&guarded), ask(&guarded));
+        let (guarded, answers) = guarded_gateway();
+        let (mut first, mut second) = (get_intent(&guarded), get_intent(&guarded));
         assert!((&mut first).now_or_never().is_none());
         assert!((&mut second).now_or_never().is_none());
-        assert_eq!(ask(&guarded).await, Err(GatewayError::Busy { retry_after: None }));
+        assert_eq!(get_intent(&guarded).await, Err(GatewayError::Busy { retry_after: None }));
         for _ in 0..2 {
-            answers.send(paid()).await.unwrap();
+            answers.send(paid_intent()).await.unwrap();
         }
-        assert_eq!(first.await, paid());
-        assert_eq!(second.await, paid());
+        assert_eq!(first.await, paid_intent());
+        assert_eq!(second.await, paid_intent());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_probe_that_is_dropped_lets_the_next_caller_probe() {
-        let (guarded, answers) = guarded();
+        let (guarded, answers) = guarded_gateway();
         for _ in 0..2 {
             answers.send(Err(GatewayError::unknown("503"))).await.unwrap();
-            ask(&guarded).await.unwrap_err();
+            get_intent(&guarded).await.unwrap_err();
         }
         tokio::time::advance(OPTIONS.open_for).await;
-        let mut probe = ask(&guarded);
+        let mut probe = get_intent(&guarded);
         assert!((&mut probe).now_or_never().is_none());
         assert_eq!(guarded.breaker(), BreakerState::Probing);
         drop(probe);
-        answers.send(paid()).await.unwrap();
-        assert_eq!(ask(&guarded).await, paid());
+        answers.send(paid_intent()).await.unwrap();
+        assert_eq!(get_intent(&guarded).await, paid_intent());
     }
 }

@@ -16,11 +16,13 @@ use hyper_util::{
 };
 
 use super::{GatewayError, Secret};
+#[doc(hidden)]
+pub use crate::compat::http::*;
 
 /// The maximum response size, far above any documented gateway response.
-const ANSWER_BYTES_MAX: usize = 1 << 20;
+const RESPONSE_BYTES_MAX: usize = 1 << 20;
 /// The idle connection timeout, shorter than that of most servers.
-const IDLE: Duration = Duration::from_secs(30);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Sends requests to a gateway or a webhook endpoint.
 pub(super) struct HttpClient {
@@ -30,11 +32,14 @@ pub(super) struct HttpClient {
 
 /// Returns a connector with the given connect timeout. It uses TLS for `https` URLs.
 pub fn connector(connect_timeout: Duration) -> HttpsConnector<HttpConnector> {
-    connector_by(GaiResolver::new(), connect_timeout)
+    connector_with_resolver(GaiResolver::new(), connect_timeout)
 }
 
 /// Like [`connector`], but resolves host names with `resolver`.
-pub fn connector_by<R>(resolver: R, connect_timeout: Duration) -> HttpsConnector<HttpConnector<R>> {
+pub fn connector_with_resolver<R>(
+    resolver: R,
+    connect_timeout: Duration,
+) -> HttpsConnector<HttpConnector<R>> {
     let mut tcp = HttpConnector::new_with_resolver(resolver);
     tcp.enforce_http(false);
     tcp.set_nodelay(true);
@@ -49,7 +54,7 @@ pub fn connector_by<R>(resolver: R, connect_timeout: Duration) -> HttpsConnector
 }
 
 /// A response with its complete body.
-pub(super) struct HttpAnswer {
+pub(super) struct HttpResponse {
     pub(super) status: StatusCode,
     pub(super) headers: HeaderMap,
     pub(super) body: Bytes,
@@ -63,15 +68,15 @@ impl HttpClient {
         let tls = connector(deadline / 2);
         let inner = Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE)
+            .pool_idle_timeout(IDLE_TIMEOUT)
             .build(tls);
         Self { inner, deadline }
     }
 
     /// Sends one request. Returns `Ok` for any HTTP status. An error indicates whether the request may have
     /// had an effect.
-    pub(super) async fn send(&self, request: Request<Full<Bytes>>) -> Result<HttpAnswer, GatewayError> {
-        match tokio::time::timeout(self.deadline, self.exchange(request)).await {
+    pub(super) async fn send(&self, request: Request<Full<Bytes>>) -> Result<HttpResponse, GatewayError> {
+        match tokio::time::timeout(self.deadline, self.send_without_deadline(request)).await {
             Ok(answer) => answer,
             Err(_elapsed) => Err(GatewayError::unknown(format!("no response within {:?}", self.deadline))),
         }
@@ -79,7 +84,10 @@ impl HttpClient {
 
     /// Sends one request to a gateway. Returns `Ok` for a 2xx or a definite 4xx rejection. Rate limiting and
     /// statuses that leave the outcome unknown become errors, the same for every gateway.
-    pub(super) async fn ask(&self, request: Request<Full<Bytes>>) -> Result<HttpAnswer, GatewayError> {
+    pub(super) async fn call_gateway(
+        &self,
+        request: Request<Full<Bytes>>,
+    ) -> Result<HttpResponse, GatewayError> {
         let answer = self.send(request).await?;
         match answer.status.as_u16() {
             429 => Err(GatewayError::Busy { retry_after: answer.retry_after() }),
@@ -90,9 +98,12 @@ impl HttpClient {
         }
     }
 
-    async fn exchange(&self, request: Request<Full<Bytes>>) -> Result<HttpAnswer, GatewayError> {
+    async fn send_without_deadline(
+        &self,
+        request: Request<Full<Bytes>>,
+    ) -> Result<HttpResponse, GatewayError> {
         let response = self.inner.request(request).await.map_err(|error| {
-            let reason = with_sources(&error);
+            let reason = format_error_chain(&error);
             if error.is_connect() {
                 GatewayError::Unreachable { reason }
             } else {
@@ -100,14 +111,14 @@ impl HttpClient {
             }
         })?;
         let (head, body) = response.into_parts();
-        let body = Limited::new(body, ANSWER_BYTES_MAX).collect().await;
+        let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await;
         let body =
             body.map_err(|error| GatewayError::unknown(format!("the response was interrupted: {error}")))?;
-        Ok(HttpAnswer { status: head.status, headers: head.headers, body: body.to_bytes() })
+        Ok(HttpResponse { status: head.status, headers: head.headers, body: body.to_bytes() })
     }
 }
 
-impl HttpAnswer {
+impl HttpResponse {
     /// Parses the body as JSON. A parse failure leaves the outcome unknown, because a proxy may have sent the
     /// response.
     pub(super) fn json<T: serde::de::DeserializeOwned>(&self) -> Result<T, GatewayError> {
@@ -137,7 +148,7 @@ pub enum InvalidOptions {
 }
 
 /// Validates a base URL and removes trailing slashes.
-pub(super) fn base_url(url: &str) -> Result<String, InvalidOptions> {
+pub(super) fn parse_base_url(url: &str) -> Result<String, InvalidOptions> {
     let invalid = || InvalidOptions::BaseUrl(url.to_owned());
     let uri: Uri = url.parse().ok().ok_or_else(invalid)?;
     let usable =
@@ -146,7 +157,7 @@ pub(super) fn base_url(url: &str) -> Result<String, InvalidOptions> {
 }
 
 /// Builds the `Authorization` header for an API key, marked sensitive so that it is not logged.
-pub(super) fn bearer(key: &Secret) -> Result<HeaderValue, InvalidOptions> {
+pub(super) fn bearer_header(key: &Secret) -> Result<HeaderValue, InvalidOptions> {
     let value = HeaderValue::try_from(format!("Bearer {}", key.expose())).ok();
     let mut value = value.ok_or(InvalidOptions::ApiKey)?;
     value.set_sensitive(true);
@@ -154,7 +165,7 @@ pub(super) fn bearer(key: &Secret) -> Result<HeaderValue, InvalidOptions> {
 }
 
 /// Formats an error with its chain of sources, where hyper puts the useful detail.
-pub fn with_sources(error: &dyn std::error::Error) -> String {
+pub fn format_error_chain(error: &dyn std::error::Error) -> String {
     std::iter::successors(Some(error), |error| error.source())
         .map(ToString::to_string)
         .collect::<Vec<_>>()
@@ -167,7 +178,7 @@ mod tests {
 
     use super::*;
 
-    fn get(address: std::net::SocketAddr) -> Request<Full<Bytes>> {
+    fn get_request(address: std::net::SocketAddr) -> Request<Full<Bytes>> {
         Request::get(format!("http://{address}/")).body(Full::default()).unwrap()
     }
 
@@ -178,10 +189,10 @@ mod tests {
         let address = listener.local_addr().unwrap();
         // The listener never accepts, but the kernel completes the handshake, so the request is sent and
         // times out.
-        let silent = client.send(get(address)).await;
+        let silent = client.send(get_request(address)).await;
         assert!(matches!(silent, Err(GatewayError::Unknown { .. })));
         drop(listener);
-        let closed = client.send(get(address)).await;
+        let closed = client.send(get_request(address)).await;
         assert!(matches!(closed, Err(GatewayError::Unreachable { .. })));
     }
 }

@@ -18,7 +18,7 @@
 //! In a browser, customers enter their payment details in the gateway's embedded [form](PaymentForm), or on
 //! the gateway's hosted page if the form is unavailable.
 //!
-//! Every error reports what is known about the call's outcome ([`GatewayError::fate`]): *unknown* must be
+//! Every error reports what is known about the call's outcome ([`GatewayError::outcome`]): *unknown* must be
 //! retried with the same key, *not done* may be retried later, and *refused* is final.
 //!
 //! | module | contents |
@@ -26,31 +26,35 @@
 //! | [`gateway`](PaymentGateway) | the trait and its types |
 //! | [`sandbox`] | the built-in test gateway: an HTTP server with test cards, and its client |
 //! | [`stripe`] | the adapter for Stripe's payment intents and refunds |
-//! | [`Guarded`] | a concurrency limit, rate limit and circuit breaker around any gateway |
+//! | [`GuardedGateway`] | a concurrency limit, rate limit and circuit breaker around any gateway |
 //!
 //! **Invariants.** Every gateway call has a deadline. No lock is held across a call. Card data never passes
 //! through Marquee: `method` is a token issued by the gateway. Secrets are kept in [`Secret`], which cannot
 //! be printed.
 
+mod compat;
 mod currency;
 mod gateway;
 mod guarded;
 pub mod http;
-mod pace;
+mod rate_limiter;
 pub mod sandbox;
 mod secret;
 mod signature;
 pub mod stripe;
 
 #[cfg(test)]
-mod contract;
+mod contract_tests;
 
+#[doc(hidden)]
+pub use crate::compat::*;
 pub use gateway::{
-    Answer, ChargeRequest, Dispute, DisputeId, DisputeStatus, DomainStatus, EventId, EventKind, EventPage,
-    Fate, FormSources, GatewayError, GatewayEvent, HOSTED, Intent, IntentId, IntentStatus, Money,
-    PaymentForm, PaymentGateway, Refund, RefundId, RefundRequest, RefundStatus, WebhookError,
+    ChargeRequest, Dispute, DisputeId, DisputeStatus, DomainStatus, EventId, EventKind, EventPage,
+    FailureOutcome, FormCspSources, GatewayError, GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent,
+    IntentId, IntentStatus, Money, PaymentForm, PaymentGateway, Refund, RefundId, RefundRequest,
+    RefundStatus, WebhookError,
 };
-pub use guarded::{GuardOptions, Guarded};
+pub use guarded::{GuardOptions, GuardedGateway};
 pub use http::InvalidOptions;
 pub use marquee_retry::BreakerState;
 pub use secret::Secret;

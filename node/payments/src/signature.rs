@@ -18,11 +18,11 @@ use super::{Secret, WebhookError};
 
 /// The maximum difference between a signature's timestamp and our clock, in either direction. Both schemes
 /// recommend five minutes.
-pub(super) const TOLERANCE: Duration = Duration::from_secs(300);
+pub(super) const TIMESTAMP_TOLERANCE: Duration = Duration::from_secs(300);
 
-const ID: &str = "webhook-id";
-const TIMESTAMP: &str = "webhook-timestamp";
-const SIGNATURE: &str = "webhook-signature";
+const ID_HEADER: &str = "webhook-id";
+const TIMESTAMP_HEADER: &str = "webhook-timestamp";
+const SIGNATURE_HEADER: &str = "webhook-signature";
 
 /// The key shared by a Standard Webhooks sender and its receivers.
 pub struct StandardWebhook {
@@ -45,10 +45,11 @@ impl StandardWebhook {
     /// Returns the signature headers for `body`, with the timestamp `now`.
     pub fn sign(&self, id: &str, body: &[u8], now: Timestamp) -> HeaderMap {
         let timestamp = now.as_second().to_string();
-        let tag = mac(&self.key, &[id.as_bytes(), b".", timestamp.as_bytes(), b".", body]).finalize();
+        let tag = hmac_sha256(&self.key, &[id.as_bytes(), b".", timestamp.as_bytes(), b".", body]).finalize();
         let signature = format!("v1,{}", BASE64.encode(&tag.into_bytes()));
         let mut headers = HeaderMap::with_capacity(4);
-        for (name, value) in [(ID, id), (TIMESTAMP, &timestamp), (SIGNATURE, &signature)] {
+        for (name, value) in [(ID_HEADER, id), (TIMESTAMP_HEADER, &timestamp), (SIGNATURE_HEADER, &signature)]
+        {
             // We generate the ids, and digits and base64 are ASCII, so all values are valid in a header.
             headers.insert(name, HeaderValue::from_str(value).expect("visible ASCII"));
         }
@@ -58,18 +59,18 @@ impl StandardWebhook {
     /// Verifies a webhook. The signature is checked before the timestamp, so a sender without the key learns
     /// nothing about the timestamp check.
     pub fn verify(&self, headers: &HeaderMap, body: &[u8], now: Timestamp) -> Result<(), WebhookError> {
-        let id = text(headers, ID)?;
-        let timestamp = text(headers, TIMESTAMP)?;
-        let signed_at_s: i64 = timestamp.parse().ok().ok_or(WebhookError::Unsigned(TIMESTAMP))?;
+        let id = header_text(headers, ID_HEADER)?;
+        let timestamp = header_text(headers, TIMESTAMP_HEADER)?;
+        let signed_at_s: i64 = timestamp.parse().ok().ok_or(WebhookError::Unsigned(TIMESTAMP_HEADER))?;
         let parts = [id.as_bytes(), b".", timestamp.as_bytes(), b".", body];
-        let genuine = text(headers, SIGNATURE)?
+        let genuine = header_text(headers, SIGNATURE_HEADER)?
             .split(' ')
             .filter_map(|signature| BASE64.decode(signature.strip_prefix("v1,")?.as_bytes()).ok())
-            .any(|tag| mac(&self.key, &parts).verify_slice(&tag).is_ok());
+            .any(|tag| hmac_sha256(&self.key, &parts).verify_slice(&tag).is_ok());
         if !genuine {
             return Err(WebhookError::Forged);
         }
-        check_fresh(signed_at_s, now)
+        check_timestamp(signed_at_s, now)
     }
 }
 
@@ -81,7 +82,7 @@ impl std::fmt::Debug for StandardWebhook {
 
 /// Computes HMAC-SHA256 over the concatenated parts. Compare with `verify_slice`, which runs in constant
 /// time.
-pub(super) fn mac(key: &[u8], parts: &[&[u8]]) -> Hmac<Sha256> {
+pub(super) fn hmac_sha256(key: &[u8], parts: &[&[u8]]) -> Hmac<Sha256> {
     // HMAC hashes keys that are too long and pads those that are too short.
     let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes keys of any length");
     for part in parts {
@@ -91,13 +92,13 @@ pub(super) fn mac(key: &[u8], parts: &[&[u8]]) -> Hmac<Sha256> {
 }
 
 /// Rejects a timestamp that is too far from `now`.
-pub(super) fn check_fresh(signed_at_s: i64, now: Timestamp) -> Result<(), WebhookError> {
-    let fresh = now.as_second().abs_diff(signed_at_s) <= TOLERANCE.as_secs();
+pub(super) fn check_timestamp(signed_at_s: i64, now: Timestamp) -> Result<(), WebhookError> {
+    let fresh = now.as_second().abs_diff(signed_at_s) <= TIMESTAMP_TOLERANCE.as_secs();
     if fresh { Ok(()) } else { Err(WebhookError::Stale) }
 }
 
 /// Returns a header's value as text.
-pub(super) fn text<'a>(headers: &'a HeaderMap, name: &'static str) -> Result<&'a str, WebhookError> {
+pub(super) fn header_text<'a>(headers: &'a HeaderMap, name: &'static str) -> Result<&'a str, WebhookError> {
     headers.get(name).and_then(|value| value.to_str().ok()).ok_or(WebhookError::Unsigned(name))
 }
 
@@ -105,7 +106,7 @@ pub(super) fn text<'a>(headers: &'a HeaderMap, name: &'static str) -> Result<&'a
 mod tests {
     use super::*;
 
-    fn key() -> StandardWebhook {
+    fn test_signer() -> StandardWebhook {
         StandardWebhook::new(&Secret::new("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")).unwrap()
     }
 
@@ -114,37 +115,40 @@ mod tests {
     fn the_published_test_vector_verifies() {
         let body = br#"{"test": 2432232314}"#;
         let now = Timestamp::from_second(1_614_265_330).unwrap();
-        let headers = key().sign("msg_p5jXN8AQM9LWM0D4loKWxJek", body, now);
-        assert_eq!(headers[SIGNATURE], "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
-        key().verify(&headers, body, now).unwrap();
+        let headers = test_signer().sign("msg_p5jXN8AQM9LWM0D4loKWxJek", body, now);
+        assert_eq!(headers[SIGNATURE_HEADER], "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
+        test_signer().verify(&headers, body, now).unwrap();
     }
 
     #[test]
     fn one_good_signature_among_several_is_enough() {
         let now = Timestamp::UNIX_EPOCH;
-        let mut headers = key().sign("msg_1", b"{}", now);
-        let both = format!("v1a,other v1,AAAA {}", headers[SIGNATURE].to_str().unwrap());
-        headers.insert(SIGNATURE, both.parse().unwrap());
-        key().verify(&headers, b"{}", now).unwrap();
+        let mut headers = test_signer().sign("msg_1", b"{}", now);
+        let both = format!("v1a,other v1,AAAA {}", headers[SIGNATURE_HEADER].to_str().unwrap());
+        headers.insert(SIGNATURE_HEADER, both.parse().unwrap());
+        test_signer().verify(&headers, b"{}", now).unwrap();
     }
 
     #[test]
     fn altered_or_stale_webhook_is_rejected() {
         let now = Timestamp::from_second(1_000_000).unwrap();
-        let headers = key().sign("msg_1", b"{}", now);
-        assert!(matches!(key().verify(&headers, b"{ }", now), Err(WebhookError::Forged)));
+        let headers = test_signer().sign("msg_1", b"{}", now);
+        assert!(matches!(test_signer().verify(&headers, b"{ }", now), Err(WebhookError::Forged)));
         for (offset_s, fresh) in [(-301, false), (-300, true), (300, true), (301, false)] {
             let then = Timestamp::from_second(1_000_000 + offset_s).unwrap();
-            let verdict = key().verify(&headers, b"{}", then);
+            let verdict = test_signer().verify(&headers, b"{}", then);
             assert_eq!(verdict.is_ok(), fresh, "{offset_s}");
             assert!(fresh || matches!(verdict, Err(WebhookError::Stale)));
         }
         let mut other_id = headers.clone();
-        other_id.insert(ID, "msg_2".parse().unwrap());
-        assert!(matches!(key().verify(&other_id, b"{}", now), Err(WebhookError::Forged)));
+        other_id.insert(ID_HEADER, "msg_2".parse().unwrap());
+        assert!(matches!(test_signer().verify(&other_id, b"{}", now), Err(WebhookError::Forged)));
         let mut unsigned = headers;
-        unsigned.remove(SIGNATURE);
-        assert!(matches!(key().verify(&unsigned, b"{}", now), Err(WebhookError::Unsigned(SIGNATURE))));
+        unsigned.remove(SIGNATURE_HEADER);
+        assert!(matches!(
+            test_signer().verify(&unsigned, b"{}", now),
+            Err(WebhookError::Unsigned(SIGNATURE_HEADER))
+        ));
     }
 
     #[test]

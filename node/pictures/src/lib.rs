@@ -1,20 +1,23 @@
 //! Decoding, sanitizing, scaling and storage of uploaded images.
 //!
-//! An upload is never stored or served as is. [`prepare`] decodes it and re-encodes the pixels as the
+//! An upload is never stored or served as is. [`create_master`] decodes it and re-encodes the pixels as the
 //! *master*: an upright sRGB WebP without metadata, no larger than pages display it. [`render`] makes a
-//! *rendition* of a master in one width and encoding. Masters are stored in a [`Folder`], and files that can
+//! *rendition* of a master in one width and encoding. Masters are stored in a [`FileStore`], and files that can
 //! be regenerated or refetched in a [`DiskCache`].
 //!
 //! **Architecture invariant**: all functions here block, and the crate does not depend on nodes or the
 //! catalog. Callers must limit concurrency.
 
 mod cache;
+mod compat;
 mod decoding;
-mod folder;
+mod file_store;
 mod pixels;
 
+#[doc(hidden)]
+pub use crate::compat::*;
 pub use cache::DiskCache;
-pub use folder::{Folder, Listed};
+pub use file_store::{FileStore, StoredFile};
 use pixels::Pixels;
 
 /// Maximum upload size. A 50-megapixel photo takes 10 to 25 MB.
@@ -37,7 +40,7 @@ const PREVIEW_QUALITY: u8 = 40;
 
 /// The stored form of an upload.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Master {
+pub struct MasterImage {
     /// The WebP file. The same upload always yields the same bytes.
     pub file: Vec<u8>,
     /// Width in pixels, after rotation.
@@ -59,7 +62,7 @@ pub enum Encoding {
 
 /// The reason an upload is rejected. Retrying with the same file gives the same result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum Unfit {
+pub enum InvalidImage {
     /// SVG, which could run scripts under the node's origin.
     #[error("SVG images are not supported: export it as PNG")]
     Svg,
@@ -79,19 +82,24 @@ pub enum Unfit {
 
 /// Creates the master of a JPEG, PNG, WebP or GIF, detecting the format from the content. For an animation,
 /// uses the first frame.
-pub fn prepare(upload: &[u8]) -> Result<Master, Unfit> {
+pub fn create_master(upload: &[u8]) -> Result<MasterImage, InvalidImage> {
     let pixels = decoding::decode(upload, MASTER_SIZE_MAX)?;
     let (width, height) = pixels.size();
-    let file = pixels.webp(MASTER_QUALITY)?;
-    Ok(Master { file, width, height, preview: pixels.fit(PREVIEW_SIZE_MAX).webp(PREVIEW_QUALITY)? })
+    let file = pixels.encode_webp(MASTER_QUALITY)?;
+    Ok(MasterImage {
+        file,
+        width,
+        height,
+        preview: pixels.shrink_to_fit(PREVIEW_SIZE_MAX).encode_webp(PREVIEW_QUALITY)?,
+    })
 }
 
 /// Renders a master at the given width, without cropping or enlarging it.
-pub fn render(master: &[u8], width: u32, encoding: Encoding) -> Result<Vec<u8>, Unfit> {
-    let pixels = Pixels::of_master(master).ok_or(Unfit::Damaged)?.fit((width, u32::MAX));
+pub fn render(master: &[u8], width: u32, encoding: Encoding) -> Result<Vec<u8>, InvalidImage> {
+    let pixels = Pixels::decode_master(master).ok_or(InvalidImage::Damaged)?.shrink_to_fit((width, u32::MAX));
     match encoding {
-        Encoding::WebP => pixels.webp(WEBP_QUALITY),
-        Encoding::Jpeg => pixels.jpeg(JPEG_QUALITY),
+        Encoding::WebP => pixels.encode_webp(WEBP_QUALITY),
+        Encoding::Jpeg => pixels.encode_jpeg(JPEG_QUALITY),
     }
 }
 

@@ -6,7 +6,7 @@ use image::metadata::Orientation;
 use image::{DynamicImage, ImageBuffer, Pixel, Rgb, RgbImage, RgbaImage};
 use moxcms::{ColorProfile, DataColorSpace, Layout, TransformOptions};
 
-use crate::{MASTER_SIZE_MAX, Unfit};
+use crate::{InvalidImage, MASTER_SIZE_MAX};
 
 pub(crate) enum Pixels {
     Opaque(RgbImage),
@@ -23,7 +23,7 @@ impl Pixels {
 
     /// Decodes a master, or returns `None` if it is invalid. The size is checked first, because the file may
     /// come from an untrusted box office node.
-    pub(crate) fn of_master(master: &[u8]) -> Option<Self> {
+    pub(crate) fn decode_master(master: &[u8]) -> Option<Self> {
         let header = webp::BitstreamFeatures::new(master)?;
         let (width, height) = (header.width(), header.height());
         if width > MASTER_SIZE_MAX.0 || height > MASTER_SIZE_MAX.1 {
@@ -44,7 +44,7 @@ impl Pixels {
     }
 
     /// Scales the image down to fit the given size.
-    pub(crate) fn fit(self, (width_max, height_max): (u32, u32)) -> Self {
+    pub(crate) fn shrink_to_fit(self, (width_max, height_max): (u32, u32)) -> Self {
         let (width, height) = self.size();
         let scale = (f64::from(width_max) / f64::from(width)).min(f64::from(height_max) / f64::from(height));
         if scale >= 1.0 {
@@ -52,18 +52,18 @@ impl Pixels {
         }
         let [width, height] = [width, height].map(|side| ((f64::from(side) * scale).round() as u32).max(1));
         match self {
-            Self::Opaque(image) => Self::Opaque(scaled(image, width, height)),
+            Self::Opaque(image) => Self::Opaque(resize_image(image, width, height)),
             Self::Translucent(mut image) => {
                 // Premultiply alpha, or the color of transparent pixels would bleed into the edges.
-                map_colours(&mut image, |colour, alpha| (colour * alpha + 127) / 255);
-                let mut image = scaled(image, width, height);
-                map_colours(&mut image, |colour, alpha| colour * 255 / alpha.max(1));
+                map_color_channels(&mut image, |colour, alpha| (colour * alpha + 127) / 255);
+                let mut image = resize_image(image, width, height);
+                map_color_channels(&mut image, |colour, alpha| colour * 255 / alpha.max(1));
                 Self::Translucent(image)
             }
         }
     }
 
-    pub(crate) fn turned(self, orientation: Orientation) -> Self {
+    pub(crate) fn with_orientation(self, orientation: Orientation) -> Self {
         let mut image = match self {
             Self::Opaque(image) => DynamicImage::from(image),
             Self::Translucent(image) => DynamicImage::from(image),
@@ -94,7 +94,7 @@ impl Pixels {
         }
     }
 
-    pub(crate) fn webp(&self, quality: u8) -> Result<Vec<u8>, Unfit> {
+    pub(crate) fn encode_webp(&self, quality: u8) -> Result<Vec<u8>, InvalidImage> {
         let (width, height) = self.size();
         let encoder = match self {
             Self::Opaque(image) => webp::Encoder::from_rgb(image, width, height),
@@ -103,14 +103,14 @@ impl Pixels {
         encoder
             .encode_simple(false, quality.into())
             .map(|file| file.to_vec())
-            .map_err(|_refused| Unfit::Damaged)
+            .map_err(|_refused| InvalidImage::Damaged)
     }
 
-    pub(crate) fn jpeg(self, quality: u8) -> Result<Vec<u8>, Unfit> {
+    pub(crate) fn encode_jpeg(self, quality: u8) -> Result<Vec<u8>, InvalidImage> {
         let image = match self {
             Self::Opaque(image) => image,
             Self::Translucent(mut image) => {
-                map_colours(&mut image, |colour, alpha| colour * alpha / 255 + (255 - alpha));
+                map_color_channels(&mut image, |colour, alpha| colour * alpha / 255 + (255 - alpha));
                 RgbImage::from_fn(image.width(), image.height(), |x, y| {
                     let [red, green, blue, _alpha] = image.get_pixel(x, y).0;
                     Rgb([red, green, blue])
@@ -125,7 +125,7 @@ impl Pixels {
 
 /// Resizes an image. The Catmull-Rom filter needs 16 bytes per pixel, so a large image is first averaged down
 /// to twice the target size.
-fn scaled<P: Pixel<Subpixel = u8> + 'static>(
+fn resize_image<P: Pixel<Subpixel = u8> + 'static>(
     mut image: ImageBuffer<P, Vec<u8>>,
     width: u32,
     height: u32,
@@ -137,7 +137,7 @@ fn scaled<P: Pixel<Subpixel = u8> + 'static>(
 }
 
 /// Replaces each color channel with `map(channel, alpha)`.
-fn map_colours(image: &mut RgbaImage, map: impl Fn(u32, u32) -> u32) {
+fn map_color_channels(image: &mut RgbaImage, map: impl Fn(u32, u32) -> u32) {
     for pixel in image.pixels_mut() {
         let [colours @ .., alpha] = &mut pixel.0;
         for colour in colours {

@@ -6,7 +6,7 @@ use krilla::text::Font;
 use rustybuzz::{Direction, GlyphBuffer, UnicodeBuffer};
 use ttf_parser::Face;
 
-use super::typeface::Weight;
+use super::typeface::FontWeight;
 
 /// All fonts, in fallback order.
 pub(super) const FONTS: &[&[u8]] = &[
@@ -43,7 +43,7 @@ pub(super) const FONTS: &[&[u8]] = &[
     include_bytes!("../fonts/DroidSansFallback.ttf"),
 ];
 /// Number of entries at the start of `FONTS` that are weights of the primary font.
-const WEIGHTS: usize = 2;
+const PRIMARY_WEIGHT_COUNT: usize = 2;
 
 /// A parsed font.
 pub(super) struct Typeface {
@@ -64,38 +64,39 @@ impl Typeface {
     }
 
     /// Returns the primary font in a weight.
-    pub(super) fn of(weight: Weight) -> &'static Self {
+    pub(super) fn primary(weight: FontWeight) -> &'static Self {
         match weight {
-            Weight::Regular => &TYPEFACES[0],
-            Weight::Bold => &TYPEFACES[1],
+            FontWeight::Regular => &TYPEFACES[0],
+            FontWeight::Bold => &TYPEFACES[1],
         }
     }
 
     /// Returns the first font that has a glyph for a character.
-    pub(super) fn with(weight: Weight, letter: char) -> Option<&'static Self> {
-        let own = Self::of(weight);
-        let others = TYPEFACES.iter().skip(WEIGHTS);
-        std::iter::once(own).chain(others).find(|typeface| typeface.has(letter))
+    pub(super) fn find_for_char(weight: FontWeight, letter: char) -> Option<&'static Self> {
+        let own = Self::primary(weight);
+        let others = TYPEFACES.iter().skip(PRIMARY_WEIGHT_COUNT);
+        std::iter::once(own).chain(others).find(|typeface| typeface.has_glyph(letter))
     }
 
-    pub(super) fn has(&self, letter: char) -> bool {
+    pub(super) fn has_glyph(&self, letter: char) -> bool {
         self.face.glyph_index(letter).is_some()
     }
 
     /// Returns the advance width of an unshaped character, in ems.
-    pub(super) fn advance(&self, letter: char) -> f32 {
+    pub(super) fn advance_width(&self, letter: char) -> f32 {
         let advance = self.face.glyph_index(letter).and_then(|glyph| self.face.glyph_hor_advance(glyph));
         f32::from(advance.unwrap_or_default()) / f32::from(self.face.units_per_em())
     }
 
     /// Returns the width of a shaped text, in ems.
-    pub(super) fn joined_width(&self, text: &str, is_rtl: bool) -> f32 {
-        let sum: i32 = self.shaped(text, is_rtl).glyph_positions().iter().map(|glyph| glyph.x_advance).sum();
+    pub(super) fn shaped_width(&self, text: &str, is_rtl: bool) -> f32 {
+        let sum: i32 =
+            self.shape_text(text, is_rtl).glyph_positions().iter().map(|glyph| glyph.x_advance).sum();
         sum as f32 / f32::from(self.face.units_per_em())
     }
 
     /// Shapes a text. Glyphs are ordered left to right and measured in the units of [`Self::face`].
-    pub(super) fn shaped(&self, text: &str, is_rtl: bool) -> GlyphBuffer {
+    pub(super) fn shape_text(&self, text: &str, is_rtl: bool) -> GlyphBuffer {
         let face = rustybuzz::Face::from_slice(self.bytes, 0).expect("embedded fonts are valid");
         let mut buffer = UnicodeBuffer::new();
         buffer.push_str(text);
@@ -109,7 +110,7 @@ impl Typeface {
     }
 
     /// Returns the font for embedding in a PDF.
-    pub(super) fn font(&self) -> Font {
+    pub(super) fn pdf_font(&self) -> Font {
         self.font.get_or_init(|| Font::new(self.bytes.into(), 0).expect("embedded fonts are valid")).clone()
     }
 }
@@ -121,8 +122,8 @@ mod tests {
     #[test]
     fn every_font_loads() {
         for typeface in TYPEFACES.iter() {
-            _ = typeface.font();
-            assert!(typeface.joined_width(" ", false) > 0.0);
+            _ = typeface.pdf_font();
+            assert!(typeface.shaped_width(" ", false) > 0.0);
         }
     }
 }

@@ -9,20 +9,23 @@
 //!
 //! Modules, in reading order: `fonts` has the fonts; [`typeface`] measures text and breaks lines; `run`
 //! splits a line by font and direction; `pen` draws on a page and tags the content for screen readers;
-//! `column` stacks blocks; [`ticket`] lays out tickets for each paper format, and [`slip`] till receipts;
-//! [`escpos`] encodes both for receipt printers; [`picture`] renders link previews, and [`art`] generates
+//! `column` stacks blocks; [`ticket`] lays out tickets for each paper format, and [`receipt`] till receipts;
+//! [`escpos`] encodes both for receipt printers; [`link_preview`] renders link previews, and [`art`] generates
 //! posters.
 
 pub mod art;
 mod column;
+mod compat;
 pub mod escpos;
 mod fonts;
-mod pen;
-pub mod picture;
-mod run;
-pub mod slip;
+pub mod link_preview;
+mod painter;
+pub mod receipt;
+mod text_run;
 pub mod ticket;
 pub mod typeface;
+#[doc(hidden)]
+pub use crate::compat::*;
 
 /// An error while rendering a document or image.
 #[derive(Debug, thiserror::Error)]

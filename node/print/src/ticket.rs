@@ -9,13 +9,15 @@ use krilla::page::PageSettings;
 use krilla::tagging::{Tag, TagGroup, TagTree};
 
 use super::PrintError;
-use super::column::{Block, Column};
-use super::pen::{ACCENT, INK, Pen, Role, SOFT, Style};
-use super::typeface::Weight;
+use super::column::{Column, LayoutBlock};
+use super::painter::{ACCENT_COLOR, MUTED_TEXT_COLOR, PagePainter, TEXT_COLOR, TextRole, TextStyle};
+use super::typeface::FontWeight;
+#[doc(hidden)]
+pub use crate::compat::ticket::*;
 
 /// The printable content of a booking.
 #[derive(Debug, Clone, Default)]
-pub struct Sheet {
+pub struct PrintableBooking {
     /// The title in the PDF metadata.
     pub title: String,
     /// The language of the texts, as a BCP 47 tag.
@@ -37,12 +39,12 @@ pub struct Sheet {
     /// Label of the fold mark.
     pub fold: String,
     /// The tickets to print.
-    pub tickets: Vec<Ticket>,
+    pub tickets: Vec<PrintableTicket>,
 }
 
 /// The printable content of one ticket.
 #[derive(Debug, Clone, Default)]
-pub struct Ticket {
+pub struct PrintableTicket {
     /// The position in the booking, such as "Ticket 1 of 2".
     pub counted: String,
     /// Section, row and seat, as label and value.
@@ -59,7 +61,7 @@ pub struct Ticket {
 
 /// A paper format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Paper {
+pub enum PaperFormat {
     /// Two tickets per A4 page.
     #[default]
     A4,
@@ -72,39 +74,39 @@ pub enum Paper {
 /// The error for an unknown paper format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("must be one of: a4, home, receipt")]
-pub struct UnknownPaper;
+pub struct UnknownPaperFormat;
 
-impl FromStr for Paper {
-    type Err = UnknownPaper;
+impl FromStr for PaperFormat {
+    type Err = UnknownPaperFormat;
 
-    fn from_str(text: &str) -> Result<Self, UnknownPaper> {
+    fn from_str(text: &str) -> Result<Self, UnknownPaperFormat> {
         match text {
             "a4" => Ok(Self::A4),
             "home" => Ok(Self::Home),
             "receipt" => Ok(Self::Receipt),
-            _ => Err(UnknownPaper),
+            _ => Err(UnknownPaperFormat),
         }
     }
 }
 
-pub(super) const BRAND: &str = "Marquee";
-const A4: (f32, f32) = (mm(210.0), mm(297.0));
-const MARGIN: f32 = mm(12.0);
-const PADDING: f32 = mm(7.0);
+pub(super) const BRAND_NAME: &str = "Marquee";
+const A4_SIZE: (f32, f32) = (mm_to_points(210.0), mm_to_points(297.0));
+const MARGIN: f32 = mm_to_points(12.0);
+const PADDING: f32 = mm_to_points(7.0);
 /// Width of the tear-off stub that carries the QR code. At 150 dpi, each square of the densest code is still
 /// four dots wide.
-const STUB: f32 = mm(56.0);
-const CODE: f32 = mm(46.0);
-const ROLL: f32 = mm(80.0);
-const ROLL_MARGIN: f32 = mm(5.0);
-pub(super) const ROLL_COLUMN: f32 = ROLL - 2.0 * ROLL_MARGIN;
-const ROLL_CODE: f32 = mm(56.0);
-const SMALL: Style = Style::new(Weight::Regular, 6.8, SOFT);
-const NOTE: Style = Style::new(Weight::Regular, 9.0, SOFT);
-const LOGO: Style = Style::new(Weight::Bold, 11.0, ACCENT);
+const STUB_WIDTH: f32 = mm_to_points(56.0);
+const QR_SIZE: f32 = mm_to_points(46.0);
+const ROLL_WIDTH: f32 = mm_to_points(80.0);
+const ROLL_MARGIN: f32 = mm_to_points(5.0);
+pub(super) const ROLL_CONTENT_WIDTH: f32 = ROLL_WIDTH - 2.0 * ROLL_MARGIN;
+const ROLL_QR_SIZE: f32 = mm_to_points(56.0);
+const SMALL_STYLE: TextStyle = TextStyle::new(FontWeight::Regular, 6.8, MUTED_TEXT_COLOR);
+const NOTE_STYLE: TextStyle = TextStyle::new(FontWeight::Regular, 9.0, MUTED_TEXT_COLOR);
+const LOGO_STYLE: TextStyle = TextStyle::new(FontWeight::Bold, 11.0, ACCENT_COLOR);
 
 /// Converts millimeters to points.
-pub(super) const fn mm(length: f32) -> f32 {
+pub(super) const fn mm_to_points(length: f32) -> f32 {
     length * 72.0 / 25.4
 }
 
@@ -112,24 +114,24 @@ pub(super) const fn mm(length: f32) -> f32 {
 ///
 /// # Errors
 /// Fails if a code is too long or the PDF cannot be written.
-pub fn pdf(sheet: &Sheet, paper: Paper) -> Result<Vec<u8>, PrintError> {
-    document(&sheet.title, &sheet.language, |document, tags| match paper {
-        Paper::A4 => sheet
+pub fn render_pdf(sheet: &PrintableBooking, paper: PaperFormat) -> Result<Vec<u8>, PrintError> {
+    build_document(&sheet.title, &sheet.language, |document, tags| match paper {
+        PaperFormat::A4 => sheet
             .tickets
             .chunks(2)
-            .try_for_each(|pair| page(document, tags, A4, |pen| two_tickets(pen, sheet, pair))),
-        Paper::Home => sheet
+            .try_for_each(|pair| add_page(document, tags, A4_SIZE, |pen| draw_two_tickets(pen, sheet, pair))),
+        PaperFormat::Home => sheet.tickets.iter().try_for_each(|ticket| {
+            add_page(document, tags, A4_SIZE, |pen| draw_foldable_ticket(pen, sheet, ticket))
+        }),
+        PaperFormat::Receipt => sheet
             .tickets
             .iter()
-            .try_for_each(|ticket| page(document, tags, A4, |pen| to_be_folded(pen, sheet, ticket))),
-        Paper::Receipt => {
-            sheet.tickets.iter().try_for_each(|ticket| piece(document, tags, &receipt(sheet, ticket)))
-        }
+            .try_for_each(|ticket| add_roll_page(document, tags, &lay_out_roll_ticket(sheet, ticket))),
     })
 }
 
 /// Builds a tagged PDF from the pages that `fill` adds.
-pub(super) fn document(
+pub(super) fn build_document(
     title: &str,
     language: &str,
     fill: impl FnOnce(&mut Document, &mut TagTree) -> Result<(), PrintError>,
@@ -139,8 +141,8 @@ pub(super) fn document(
         Metadata::new()
             .title(title.to_owned())
             .language(language.to_owned())
-            .creator(BRAND.to_owned())
-            .authors(vec![BRAND.to_owned()]),
+            .creator(BRAND_NAME.to_owned())
+            .authors(vec![BRAND_NAME.to_owned()]),
     );
     let mut tags = TagTree::new().with_lang(Some(language.to_owned()));
     fill(&mut document, &mut tags)?;
@@ -149,27 +151,27 @@ pub(super) fn document(
 }
 
 /// Adds a roll-width page that is as long as its column.
-pub(super) fn piece(
+pub(super) fn add_roll_page(
     document: &mut Document,
     tags: &mut TagTree,
     column: &Column<'_>,
 ) -> Result<(), PrintError> {
-    let size = (ROLL, column.height() + 2.0 * ROLL_MARGIN);
-    page(document, tags, size, |pen| column.draw(pen, (ROLL_MARGIN, ROLL_MARGIN)))
+    let size = (ROLL_WIDTH, column.height() + 2.0 * ROLL_MARGIN);
+    add_page(document, tags, size, |pen| column.draw(pen, (ROLL_MARGIN, ROLL_MARGIN)))
 }
 
-fn page(
+fn add_page(
     document: &mut Document,
     tags: &mut TagTree,
     (width, height): (f32, f32),
-    draw: impl FnOnce(&mut Pen<'_, '_>) -> Result<(), PrintError>,
+    draw: impl FnOnce(&mut PagePainter<'_, '_>) -> Result<(), PrintError>,
 ) -> Result<(), PrintError> {
     let size = Size::from_wh(width, height)
         .ok_or_else(|| PrintError::Pdf(format!("invalid page size: {width} by {height} points")))?;
     let mut page = document.start_page_with(PageSettings::new(size));
     let mut surface = page.surface();
     let mut part = TagGroup::new(Tag::Section);
-    let drawn = draw(&mut Pen { surface: &mut surface, part: &mut part });
+    let drawn = draw(&mut PagePainter { surface: &mut surface, part: &mut part });
     surface.finish();
     page.finish();
     tags.push(part);
@@ -177,92 +179,123 @@ fn page(
 }
 
 /// Draws up to two tickets with a cut line between them.
-fn two_tickets(pen: &mut Pen<'_, '_>, sheet: &Sheet, pair: &[Ticket]) -> Result<(), PrintError> {
-    let half = A4.1 / 2.0;
+fn draw_two_tickets(
+    pen: &mut PagePainter<'_, '_>,
+    sheet: &PrintableBooking,
+    pair: &[PrintableTicket],
+) -> Result<(), PrintError> {
+    let half = A4_SIZE.1 / 2.0;
     for (nth, ticket) in pair.iter().enumerate() {
         let top = half * nth as f32;
-        card(pen, sheet, ticket, (MARGIN, top + MARGIN), (A4.0 - 2.0 * MARGIN, half - 2.0 * MARGIN))?;
+        draw_ticket(
+            pen,
+            sheet,
+            ticket,
+            (MARGIN, top + MARGIN),
+            (A4_SIZE.0 - 2.0 * MARGIN, half - 2.0 * MARGIN),
+        )?;
     }
     if pair.len() > 1 {
-        pen.rule((0.0, half), (A4.0, half), true);
+        pen.draw_rule((0.0, half), (A4_SIZE.0, half), true);
     }
     Ok(())
 }
 
 /// Draws a ticket on the upper half, the terms on the lower half, and the fold marks.
-fn to_be_folded(pen: &mut Pen<'_, '_>, sheet: &Sheet, ticket: &Ticket) -> Result<(), PrintError> {
-    let (middle, half) = (A4.0 / 2.0, A4.1 / 2.0);
-    card(pen, sheet, ticket, (MARGIN, MARGIN), (A4.0 - 2.0 * MARGIN, half - 2.0 * MARGIN))?;
-    pen.rule((0.0, half), (MARGIN, half), true);
-    pen.rule((A4.0 - MARGIN, half), (A4.0, half), true);
-    pen.rule((middle, 0.0), (middle, MARGIN / 2.0), true);
-    pen.rule((middle, A4.1 - MARGIN / 2.0), (middle, A4.1), true);
-    let mut fold = Column::new(mm(40.0));
-    fold.styled(SMALL, &sheet.fold, 1);
-    fold.draw(pen, (MARGIN + 3.0, half - SMALL.size / 2.0 - 1.0))?;
-    let mut terms = Column::new(A4.0 - 2.0 * (MARGIN + PADDING));
-    terms.text(Weight::Bold, 12.0, &sheet.terms_heading, 1);
+fn draw_foldable_ticket(
+    pen: &mut PagePainter<'_, '_>,
+    sheet: &PrintableBooking,
+    ticket: &PrintableTicket,
+) -> Result<(), PrintError> {
+    let (middle, half) = (A4_SIZE.0 / 2.0, A4_SIZE.1 / 2.0);
+    draw_ticket(pen, sheet, ticket, (MARGIN, MARGIN), (A4_SIZE.0 - 2.0 * MARGIN, half - 2.0 * MARGIN))?;
+    pen.draw_rule((0.0, half), (MARGIN, half), true);
+    pen.draw_rule((A4_SIZE.0 - MARGIN, half), (A4_SIZE.0, half), true);
+    pen.draw_rule((middle, 0.0), (middle, MARGIN / 2.0), true);
+    pen.draw_rule((middle, A4_SIZE.1 - MARGIN / 2.0), (middle, A4_SIZE.1), true);
+    let mut fold = Column::new(mm_to_points(40.0));
+    fold.push_styled_text(SMALL_STYLE, &sheet.fold, 1);
+    fold.draw(pen, (MARGIN + 3.0, half - SMALL_STYLE.size / 2.0 - 1.0))?;
+    let mut terms = Column::new(A4_SIZE.0 - 2.0 * (MARGIN + PADDING));
+    terms.push_text(FontWeight::Bold, 12.0, &sheet.terms_heading, 1);
     for words in &sheet.terms {
-        terms.push(Block::Gap(6.0)).styled(Style::new(Weight::Regular, 10.0, INK), words, 6);
+        terms.push(LayoutBlock::Gap(6.0)).push_styled_text(
+            TextStyle::new(FontWeight::Regular, 10.0, TEXT_COLOR),
+            words,
+            6,
+        );
     }
     terms.draw(pen, (MARGIN + PADDING, half + MARGIN))
 }
 
 /// Draws a ticket: details on the left, and the code on a tear-off stub on the right.
-fn card(
-    pen: &mut Pen<'_, '_>,
-    sheet: &Sheet,
-    ticket: &Ticket,
+fn draw_ticket(
+    pen: &mut PagePainter<'_, '_>,
+    sheet: &PrintableBooking,
+    ticket: &PrintableTicket,
     (x, y): (f32, f32),
     (width, height): (f32, f32),
 ) -> Result<(), PrintError> {
-    pen.frame((x, y), (width, height), mm(4.0));
-    let tear = x + width - STUB;
-    pen.rule((tear, y), (tear, y + height), true);
+    pen.draw_frame((x, y), (width, height), mm_to_points(4.0));
+    let tear = x + width - STUB_WIDTH;
+    pen.draw_rule((tear, y), (tear, y + height), true);
 
-    let mut facts = Column::new(width - STUB - 2.0 * PADDING);
-    facts.styled(LOGO, BRAND, 1).push(Block::Gap(10.0));
-    about(&mut facts, sheet, 22.0, 2);
-    facts.push(Block::Gap(12.0)).push(Block::Facts { facts: &ticket.place, size: 20.0 });
-    facts.push(Block::Rule).push(Block::Facts { facts: &ticket.facts, size: 9.5 });
+    let mut facts = Column::new(width - STUB_WIDTH - 2.0 * PADDING);
+    facts.push_styled_text(LOGO_STYLE, BRAND_NAME, 1).push(LayoutBlock::Gap(10.0));
+    push_event_details(&mut facts, sheet, 22.0, 2);
+    facts.push(LayoutBlock::Gap(12.0)).push(LayoutBlock::Facts { facts: &ticket.place, size: 20.0 });
+    facts.push(LayoutBlock::Rule).push(LayoutBlock::Facts { facts: &ticket.facts, size: 9.5 });
     facts.draw(pen, (x + PADDING, y + PADDING))?;
 
-    let mut stub = Column::new(CODE);
-    stub.push(Block::Code { text: &ticket.code, side: CODE, alt: &ticket.code_alt });
-    stub.push(Block::Gap(8.0)).text(Weight::Bold, 10.0, &ticket.counted, 1);
-    stub.styled(SMALL, &ticket.id, 2);
+    let mut stub = Column::new(QR_SIZE);
+    stub.push(LayoutBlock::Code { text: &ticket.code, side: QR_SIZE, alt: &ticket.code_alt });
+    stub.push(LayoutBlock::Gap(8.0)).push_text(FontWeight::Bold, 10.0, &ticket.counted, 1);
+    stub.push_styled_text(SMALL_STYLE, &ticket.id, 2);
     // Center the code on the stub, which leaves a quiet zone of at least four modules.
     let top = y + (height - stub.height()) / 2.0;
-    stub.draw(pen, (tear + (STUB - CODE) / 2.0, top))
+    stub.draw(pen, (tear + (STUB_WIDTH - QR_SIZE) / 2.0, top))
 }
 
-pub(super) fn receipt<'t>(sheet: &'t Sheet, ticket: &'t Ticket) -> Column<'t> {
-    let mut column = Column::new(ROLL_COLUMN);
-    column.styled(Style::new(Weight::Bold, 11.0, INK), BRAND, 1).push(Block::Gap(6.0));
-    about(&mut column, sheet, 15.0, 4);
-    column.push(Block::Gap(8.0)).push(Block::Facts { facts: &ticket.place, size: 15.0 });
-    column.push(Block::Rule).push(Block::Facts { facts: &ticket.facts, size: 9.5 });
-    column.push(Block::Gap(14.0));
-    column.push(Block::Code { text: &ticket.code, side: ROLL_CODE, alt: &ticket.code_alt });
-    column.push(Block::Gap(10.0)).text(Weight::Bold, 10.0, &ticket.counted, 1);
-    column.styled(SMALL, &ticket.id, 2);
+pub(super) fn lay_out_roll_ticket<'t>(
+    sheet: &'t PrintableBooking,
+    ticket: &'t PrintableTicket,
+) -> Column<'t> {
+    let mut column = Column::new(ROLL_CONTENT_WIDTH);
+    column
+        .push_styled_text(TextStyle::new(FontWeight::Bold, 11.0, TEXT_COLOR), BRAND_NAME, 1)
+        .push(LayoutBlock::Gap(6.0));
+    push_event_details(&mut column, sheet, 15.0, 4);
+    column.push(LayoutBlock::Gap(8.0)).push(LayoutBlock::Facts { facts: &ticket.place, size: 15.0 });
+    column.push(LayoutBlock::Rule).push(LayoutBlock::Facts { facts: &ticket.facts, size: 9.5 });
+    column.push(LayoutBlock::Gap(14.0));
+    column.push(LayoutBlock::Code { text: &ticket.code, side: ROLL_QR_SIZE, alt: &ticket.code_alt });
+    column.push(LayoutBlock::Gap(10.0)).push_text(FontWeight::Bold, 10.0, &ticket.counted, 1);
+    column.push_styled_text(SMALL_STYLE, &ticket.id, 2);
     column
 }
 
-fn about<'t>(column: &mut Column<'t>, sheet: &'t Sheet, size: f32, lines_max: usize) {
-    let style = Style::new(Weight::Bold, size, INK);
-    column.push(Block::Text { role: Role::Heading, style, text: &sheet.event, lines_max });
-    column.push(Block::Gap(6.0)).text(Weight::Bold, 11.0, &sheet.when, 2).styled(NOTE, &sheet.when_more, 2);
-    column.push(Block::Gap(5.0)).text(Weight::Bold, 11.0, &sheet.place, 2).styled(NOTE, &sheet.address, 2);
+fn push_event_details<'t>(column: &mut Column<'t>, sheet: &'t PrintableBooking, size: f32, lines_max: usize) {
+    let style = TextStyle::new(FontWeight::Bold, size, TEXT_COLOR);
+    column.push(LayoutBlock::Text { role: TextRole::Heading, style, text: &sheet.event, lines_max });
+    column.push(LayoutBlock::Gap(6.0)).push_text(FontWeight::Bold, 11.0, &sheet.when, 2).push_styled_text(
+        NOTE_STYLE,
+        &sheet.when_more,
+        2,
+    );
+    column.push(LayoutBlock::Gap(5.0)).push_text(FontWeight::Bold, 11.0, &sheet.place, 2).push_styled_text(
+        NOTE_STYLE,
+        &sheet.address,
+        2,
+    );
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn sheet(tickets: usize) -> Sheet {
+    fn sample_booking(tickets: usize) -> PrintableBooking {
         let fact = |word: &str, value: &str| (word.to_owned(), value.to_owned());
-        let ticket = |nth: usize| Ticket {
+        let ticket = |nth: usize| PrintableTicket {
             counted: format!("Ticket {nth} of {tickets}"),
             place: vec![fact("Section", "Orchestra left"), fact("Row", "M"), fact("Seat", "104")],
             facts: vec![
@@ -275,7 +308,7 @@ mod tests {
             code_alt: "QR code".to_owned(),
             id: "tkt_01kc0000000000000000000000".to_owned(),
         };
-        Sheet {
+        PrintableBooking {
             title: "Tickets".to_owned(),
             language: "en".to_owned(),
             event: "A very long title ".repeat(20),
@@ -290,7 +323,7 @@ mod tests {
         }
     }
 
-    fn pages(pdf: &[u8]) -> usize {
+    fn count_pages(pdf: &[u8]) -> usize {
         let text = String::from_utf8_lossy(pdf);
         text.matches("/Type/Page").count() + text.matches("/Type /Page").count()
             - text.matches("/Type/Pages").count()
@@ -300,34 +333,36 @@ mod tests {
     #[test]
     fn every_paper_format_yields_the_expected_page_count() {
         for (paper, count, expected) in [
-            (Paper::A4, 1, 1),
-            (Paper::A4, 2, 1),
-            (Paper::A4, 3, 2),
-            (Paper::Home, 3, 3),
-            (Paper::Receipt, 3, 3),
+            (PaperFormat::A4, 1, 1),
+            (PaperFormat::A4, 2, 1),
+            (PaperFormat::A4, 3, 2),
+            (PaperFormat::Home, 3, 3),
+            (PaperFormat::Receipt, 3, 3),
         ] {
-            let pdf = pdf(&sheet(count), paper).unwrap();
+            let pdf = render_pdf(&sample_booking(count), paper).unwrap();
             assert!(pdf.starts_with(b"%PDF-"), "{paper:?}");
-            assert_eq!(pages(&pdf), expected, "{paper:?} {count}");
+            assert_eq!(count_pages(&pdf), expected, "{paper:?} {count}");
         }
     }
 
     #[test]
     fn longest_texts_still_fit_on_the_ticket() {
-        let sheet = sheet(1);
-        let mut facts = Column::new(A4.0 - 2.0 * MARGIN - STUB - 2.0 * PADDING);
-        facts.styled(LOGO, BRAND, 1).push(Block::Gap(10.0));
-        about(&mut facts, &sheet, 22.0, 2);
-        facts.push(Block::Gap(12.0)).push(Block::Facts { facts: &sheet.tickets[0].place, size: 20.0 });
-        facts.push(Block::Rule).push(Block::Facts { facts: &sheet.tickets[0].facts, size: 9.5 });
-        let room = A4.1 / 2.0 - 2.0 * MARGIN - 2.0 * PADDING;
+        let sheet = sample_booking(1);
+        let mut facts = Column::new(A4_SIZE.0 - 2.0 * MARGIN - STUB_WIDTH - 2.0 * PADDING);
+        facts.push_styled_text(LOGO_STYLE, BRAND_NAME, 1).push(LayoutBlock::Gap(10.0));
+        push_event_details(&mut facts, &sheet, 22.0, 2);
+        facts
+            .push(LayoutBlock::Gap(12.0))
+            .push(LayoutBlock::Facts { facts: &sheet.tickets[0].place, size: 20.0 });
+        facts.push(LayoutBlock::Rule).push(LayoutBlock::Facts { facts: &sheet.tickets[0].facts, size: 9.5 });
+        let room = A4_SIZE.1 / 2.0 - 2.0 * MARGIN - 2.0 * PADDING;
         assert!(facts.height() <= room, "{} of {room}", facts.height());
     }
 
     #[test]
     fn a_code_that_is_too_long_is_refused() {
-        let mut sheet = sheet(1);
+        let mut sheet = sample_booking(1);
         sheet.tickets[0].code = "x".repeat(5_000);
-        assert!(matches!(pdf(&sheet, Paper::A4), Err(PrintError::Code(_))));
+        assert!(matches!(render_pdf(&sheet, PaperFormat::A4), Err(PrintError::Code(_))));
     }
 }

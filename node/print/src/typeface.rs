@@ -3,54 +3,56 @@
 use unicode_normalization::UnicodeNormalization;
 
 use super::fonts::Typeface;
-use super::run::runs;
+use super::text_run::split_into_runs;
+#[doc(hidden)]
+pub use crate::compat::typeface::*;
 
 /// Replacement for a character that no font has.
-const MISSING: char = '□';
+const REPLACEMENT_CHAR: char = '□';
 const ELLIPSIS: &str = "…";
 
 /// A font weight. Writing systems with only one font look the same in both.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Weight {
+pub enum FontWeight {
     /// For body text.
     Regular,
     /// For headings and key values.
     Bold,
 }
 
-impl Weight {
+impl FontWeight {
     /// Returns the width of a text at a font size, in the same unit as `size`.
     #[must_use]
-    pub fn width(self, size: f32, text: &str) -> f32 {
-        let own = Typeface::of(self);
-        if text.chars().all(|letter| own.has(letter)) {
-            return text.chars().map(|letter| own.advance(letter)).sum::<f32>() * size;
+    pub fn text_width(self, size: f32, text: &str) -> f32 {
+        let own = Typeface::primary(self);
+        if text.chars().all(|letter| own.has_glyph(letter)) {
+            return text.chars().map(|letter| own.advance_width(letter)).sum::<f32>() * size;
         }
-        runs(self, text).iter().map(|run| run.width(size)).sum()
+        split_into_runs(self, text).iter().map(|run| run.width(size)).sum()
     }
 
     /// Wraps a text to `width`. If it needs more than `lines_max` lines, the last one ends with an ellipsis.
     #[must_use]
-    pub fn lines(self, size: f32, text: &str, width: f32, lines_max: usize) -> Vec<String> {
-        let text = legible(text);
+    pub fn wrap_text(self, size: f32, text: &str, width: f32, lines_max: usize) -> Vec<String> {
+        let text = sanitize_text(text);
         let mut lines: Vec<String> = Vec::new();
         let mut line = String::new();
         let mut words = text.split_whitespace().map(str::to_owned).collect::<Vec<_>>().into_iter();
         let mut next = words.next();
         while let Some(word) = next.take() {
             let longer = if line.is_empty() { word.clone() } else { format!("{line} {word}") };
-            if self.width(size, &longer) <= width {
+            if self.text_width(size, &longer) <= width {
                 line = longer;
                 next = words.next();
                 continue;
             }
             if lines.len() + 1 >= lines_max {
-                lines.push(self.cut(size, &longer, width));
+                lines.push(self.truncate_with_ellipsis(size, &longer, width));
                 return lines;
             }
             if line.is_empty() {
                 // Break a word that is longer than a line at the line's end.
-                let fits = self.longest(size, &word, width).max(first_letter(&word));
+                let fits = self.fitting_prefix_len(size, &word, width).max(first_char_len(&word));
                 lines.push(word[..fits].to_owned());
                 next = Some(word[fits..].to_owned()).filter(|rest| !rest.is_empty()).or_else(|| words.next());
             } else {
@@ -64,23 +66,23 @@ impl Weight {
         lines
     }
 
-    fn cut(self, size: f32, text: &str, width: f32) -> String {
-        let room = width - self.width(size, ELLIPSIS);
-        let kept = &text[..self.longest(size, text, room)];
+    fn truncate_with_ellipsis(self, size: f32, text: &str, width: f32) -> String {
+        let room = width - self.text_width(size, ELLIPSIS);
+        let kept = &text[..self.fitting_prefix_len(size, text, room)];
         format!("{}{ELLIPSIS}", kept.trim_end())
     }
 
     /// Returns the byte length of the longest prefix that fits into `width`.
-    fn longest(self, size: f32, text: &str, width: f32) -> usize {
+    fn fitting_prefix_len(self, size: f32, text: &str, width: f32) -> usize {
         let mut wide = 0.0;
         let too_wide = text.char_indices().find(|(_at, letter)| {
-            wide += self.width(size, letter.encode_utf8(&mut [0; 4]));
+            wide += self.text_width(size, letter.encode_utf8(&mut [0; 4]));
             wide > width
         });
         let mut end = too_wide.map_or(text.len(), |(at, _letter)| at);
         // Shaped text can be wider than the sum of its characters.
         while let Some(letter) =
-            text[..end].chars().next_back().filter(|_| self.width(size, &text[..end]) > width)
+            text[..end].chars().next_back().filter(|_| self.text_width(size, &text[..end]) > width)
         {
             end -= letter.len_utf8();
         }
@@ -88,14 +90,14 @@ impl Weight {
     }
 }
 
-fn first_letter(word: &str) -> usize {
+fn first_char_len(word: &str) -> usize {
     word.chars().next().map_or(0, char::len_utf8)
 }
 
 /// Normalizes a text to characters that the fonts can render.
 #[must_use]
-pub fn legible(text: &str) -> String {
-    let has = |letter: char| Typeface::with(Weight::Regular, letter).is_some();
+pub fn sanitize_text(text: &str) -> String {
+    let has = |letter: char| Typeface::find_for_char(FontWeight::Regular, letter).is_some();
     let mut legible = String::with_capacity(text.len());
     for letter in text.nfc() {
         if letter.is_whitespace() {
@@ -103,17 +105,21 @@ pub fn legible(text: &str) -> String {
         } else if is_joiner(letter) {
             // Some writing systems need joiners for correct spelling. Keep one only after a character that
             // the primary font lacks.
-            if legible.chars().next_back().is_some_and(|before| !Typeface::of(Weight::Regular).has(before)) {
+            if legible
+                .chars()
+                .next_back()
+                .is_some_and(|before| !Typeface::primary(FontWeight::Regular).has_glyph(before))
+            {
                 legible.push(letter);
             }
-        } else if is_ornament(letter) || letter.is_control() {
+        } else if is_emoji_or_invisible(letter) || letter.is_control() {
             // Drop pictographs, invisible formatting and control characters.
         } else if has(letter) {
             legible.push(letter);
         } else {
             // Decompose compatibility characters, and drop accents that no font has.
             let plain: String = Some(letter).into_iter().nfkd().filter(|part| has(*part)).collect();
-            if plain.is_empty() { legible.push(MISSING) } else { legible.push_str(&plain) }
+            if plain.is_empty() { legible.push(REPLACEMENT_CHAR) } else { legible.push_str(&plain) }
         }
     }
     legible.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -124,7 +130,7 @@ fn is_joiner(letter: char) -> bool {
 }
 
 /// Returns whether a character is a pictograph or an invisible formatting character.
-fn is_ornament(letter: char) -> bool {
+fn is_emoji_or_invisible(letter: char) -> bool {
     matches!(
         letter,
         '\u{200b}'..='\u{200f}'
@@ -149,43 +155,43 @@ mod tests {
         let text = "A Midsummer Night’s Dream, or whatever the company makes of it this year";
         for width in [40.0, 90.0, 200.0, 2_000.0] {
             for lines_max in [1, 2, 3, 50] {
-                let lines = Weight::Bold.lines(12.0, text, width, lines_max);
+                let lines = FontWeight::Bold.wrap_text(12.0, text, width, lines_max);
                 assert!(lines.len() <= lines_max, "{lines:?}");
                 assert!(
-                    lines.iter().all(|line| Weight::Bold.width(12.0, line) <= width),
+                    lines.iter().all(|line| FontWeight::Bold.text_width(12.0, line) <= width),
                     "{width}: {lines:?}"
                 );
                 let is_whole = lines.join(" ").replace(' ', "") == text.replace(' ', "");
                 assert!(is_whole || lines.last().unwrap().ends_with('…'), "{lines:?}");
             }
         }
-        assert_eq!(Weight::Bold.lines(12.0, text, 2_000.0, 1), [text]);
+        assert_eq!(FontWeight::Bold.wrap_text(12.0, text, 2_000.0, 1), [text]);
         for text in ["محمد محمد محمد ".repeat(9), "東京ドーム・ナイト".repeat(9), "नेहा शर्मा ".repeat(9)]
         {
-            let lines = Weight::Bold.lines(12.0, &text, 90.0, 4);
+            let lines = FontWeight::Bold.wrap_text(12.0, &text, 90.0, 4);
             assert!(
-                lines.len() == 4 && lines.iter().all(|line| Weight::Bold.width(12.0, line) <= 90.0),
+                lines.len() == 4 && lines.iter().all(|line| FontWeight::Bold.text_width(12.0, line) <= 90.0),
                 "{lines:?}"
             );
         }
-        let broken = Weight::Regular.lines(12.0, &"w".repeat(100), 100.0, 50);
+        let broken = FontWeight::Regular.wrap_text(12.0, &"w".repeat(100), 100.0, 50);
         assert!(broken.len() > 5 && broken.concat() == "w".repeat(100), "{broken:?}");
-        assert!(Weight::Regular.lines(12.0, " \n ", 100.0, 3).is_empty());
+        assert!(FontWeight::Regular.wrap_text(12.0, " \n ", 100.0, 3).is_empty());
     }
 
     #[test]
     fn unsupported_characters_are_replaced_or_dropped() {
-        assert_eq!(legible("Žižkov Ελλάδα Москва €₹ “quoted”"), "Žižkov Ελλάδα Москва €₹ “quoted”");
-        assert_eq!(legible("🎭 Gala 👩‍👩‍👧 night ❤️"), "Gala night");
-        assert_eq!(legible("ﬁne ①\tCafe\u{301}\n"), "fine 1 Café");
-        assert_eq!(legible("東京 2 王小明 김민준 ليلى שירה ไทย"), "東京 2 王小明 김민준 ليلى שירה ไทย");
-        assert_eq!(legible("नेहा क्\u{200d}ष a\u{200d}b"), "नेहा क्\u{200d}ष ab");
+        assert_eq!(sanitize_text("Žižkov Ελλάδα Москва €₹ “quoted”"), "Žižkov Ελλάδα Москва €₹ “quoted”");
+        assert_eq!(sanitize_text("🎭 Gala 👩‍👩‍👧 night ❤️"), "Gala night");
+        assert_eq!(sanitize_text("ﬁne ①\tCafe\u{301}\n"), "fine 1 Café");
+        assert_eq!(sanitize_text("東京 2 王小明 김민준 ليلى שירה ไทย"), "東京 2 王小明 김민준 ليلى שירה ไทย");
+        assert_eq!(sanitize_text("नेहा क्\u{200d}ष a\u{200d}b"), "नेहा क्\u{200d}ष ab");
         for name in
             ["Әлия Ҷӯра", "Ɗanjuma Ɛsi", "ଓଡିଆ", "བསྟན", "ދިވެހި", "ᐃᓄᒃ", "ⵜⴰⵎ", "ᏣᎳᎩ", "ߒߞߏ", "ᱥᱟᱱ", "ꯃꯅꯤ"]
         {
-            assert_eq!(legible(name), name);
+            assert_eq!(sanitize_text(name), name);
         }
-        assert_eq!(legible("ᠮᠣᠩ 2"), "□□□ 2");
-        assert_eq!(legible("a\u{202e}b\u{0}c"), "abc");
+        assert_eq!(sanitize_text("ᠮᠣᠩ 2"), "□□□ 2");
+        assert_eq!(sanitize_text("a\u{202e}b\u{0}c"), "abc");
     }
 }

@@ -3,40 +3,23 @@
 //!
 //! | area | modules |
 //! |---|---|
-//! | Sales | [`selling`] (seats, holds, orders, tickets), [`office`] (tills, door scanning, branches), [`wallets`] (Apple and Google passes) |
+//! | Sales | [`selling`] (seats, holds, orders, tickets), [`office`] (tills, door scanning, branches), [`selling::wallets`] (Apple and Google passes) |
 //! | Side effects | [`outbox`] (charges, refunds and other tasks after a commit), [`webhooks`] (organizers' endpoints) |
-//! | Catalog | [`catalog`] (validated writes), [`publishing`] (scheduled drafts), [`pictures`] (images), [`reviews`], [`finding`] (search and recommendations) |
-//! | Accounts | [`accounts`], [`addresses`] (e-mail verification), [`recovery`] (password resets and lost bookings), [`links`] (signed account links), [`devices`] (new-device alerts), [`support`] (support conversations) |
-//! | Notifications | [`reminding`] (reminders), [`news`] (follower updates), [`announcing`] and [`timing`] (organizers' immediate and scheduled messages), [`waiting`] (waitlists), [`choices`] (e-mail preferences) |
-//! | Delivery | [`telling`] (queues messages in recipients' shards), [`posting`] (e-mail), [`relaying`] (SMS and push), [`bouncing`] (bounces and complaints) |
-//! | Statistics and checks | [`counting`] (sales totals), [`viewing`] (seat map views), [`patrolling`] (consistency check) |
+//! | Catalog | [`catalog`] (validated writes), [`catalog::publishing`] (scheduled drafts), [`catalog::images`] (images), [`catalog::reviews`], [`search`] (search and recommendations) |
+//! | Accounts | [`accounts`], [`accounts::email_change`] (e-mail verification), [`accounts::recovery`] (password resets and lost bookings), [`accounts::signed_links`] (signed account links), [`accounts::new_device_alerts`] (new-device alerts), [`support`] (support conversations) |
+//! | Notifications | [`messaging::reminders`] (reminders), [`messaging::follower_notifications`] (follower updates), [`messaging::announcements`] and [`messaging::scheduled`] (organizers' immediate and scheduled messages), [`selling::waitlist`] (waitlists), [`messaging::email_preferences`] (e-mail preferences) |
+//! | Delivery | [`messaging::queueing`] (queues messages in recipients' shards), [`messaging::email_delivery`] (e-mail), [`messaging::sms_and_push`] (SMS and push), [`messaging::bounces`] (bounces and complaints) |
+//! | Statistics and checks | [`selling::sales_totals`] (sales totals), [`selling::view_counts`] (seat map views), [`selling::consistency_check`] (consistency check) |
 
 pub mod accounts;
-pub mod addresses;
-pub mod announcing;
-pub mod bouncing;
 pub mod catalog;
-pub mod choices;
-pub mod counting;
-pub mod devices;
-pub mod finding;
-pub mod links;
-pub mod news;
+mod compat;
+pub mod messaging;
 pub mod office;
 pub mod outbox;
-pub mod patrolling;
-pub mod pictures;
-pub mod posting;
-pub mod publishing;
-pub mod recovery;
-pub mod relaying;
-pub mod reminding;
-pub mod reviews;
+pub mod search;
 pub mod selling;
 pub mod support;
-pub mod telling;
-pub mod timing;
-pub mod viewing;
-pub mod waiting;
-pub mod wallets;
 pub mod webhooks;
+#[doc(hidden)]
+pub use crate::compat::*;

@@ -6,30 +6,30 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{BufMut, Bytes, BytesMut};
-use marquee_cluster::pictures::PictureStore;
+use marquee_cluster::images::ImageStore;
 use marquee_ledger::audit;
 use marquee_replication::{GroupId, MachineError, NodeId};
-use marquee_state::catalog::showcase::PictureHash;
+use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::keys::KeyFolder;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
-use super::{Beginning, FORMAT, Found, Piece};
+use super::{BackupPreamble, BackupRecord, FORMAT_VERSION, GroupAudit};
 use crate::replica::Replica;
 
 /// The lowest scheduling priority (nice value), so that sales come first.
-const PRIORITY: i32 = 19;
+const THREAD_NICE_VALUE: i32 = 19;
 /// Number of backup records that the channel buffers before the backup thread waits for the receiver.
-const PIECES_WAITING: usize = 4;
+const CHANNEL_CAPACITY: usize = 4;
 /// How long the receiver may take to accept one backup record before the backup is aborted.
-const TAKEN_MAX: Duration = Duration::from_secs(120);
+const SEND_TIMEOUT: Duration = Duration::from_secs(120);
 /// Timeout for fetching missing images from peers.
-const REPLENISH_MAX: Duration = Duration::from_secs(60);
+const IMAGE_FETCH_TIMEOUT: Duration = Duration::from_secs(60);
 /// The fastest zstd level that still compresses usefully.
-const COMPRESSION: i32 = 1;
+const ZSTD_LEVEL: i32 = 1;
 
 /// The data to back up.
-pub struct Source {
+pub struct BackupSource {
     /// The node's id.
     pub node: NodeId,
     /// The cluster's name, members and groups. `None` for a standalone node.
@@ -37,7 +37,7 @@ pub struct Source {
     /// The node's replicas.
     pub replicas: Vec<Replica>,
     /// The node's image files.
-    pub pictures: Arc<PictureStore>,
+    pub pictures: Arc<ImageStore>,
     /// The node's key directory.
     pub keys: KeyFolder,
     /// The current time, in Unix milliseconds.
@@ -49,95 +49,95 @@ pub struct Source {
 ///
 /// # Errors
 /// If the backup thread cannot be spawned.
-pub fn copy(source: Source) -> io::Result<mpsc::Receiver<Bytes>> {
-    let (pieces, taken) = mpsc::channel(PIECES_WAITING);
+pub fn start_backup(source: BackupSource) -> io::Result<mpsc::Receiver<Bytes>> {
+    let (pieces, taken) = mpsc::channel(CHANNEL_CAPACITY);
     let runtime = Handle::current();
     std::thread::Builder::new().name("marquee-backup".to_owned()).spawn(move || {
         // This lowers only this thread's priority. If it fails, the backup competes equally with sales.
-        if let Err(error) = rustix::process::setpriority_process(None, PRIORITY) {
+        if let Err(error) = rustix::process::setpriority_process(None, THREAD_NICE_VALUE) {
             tracing::debug!(%error, "failed to lower the backup's priority; continuing at normal priority");
         }
-        let mut out = Out { pieces, runtime };
+        let mut out = RecordSender { pieces, runtime };
         if let Err(stopped) = copy_all(&source, &mut out)
-            && let Stopped::Failed(why) = stopped
+            && let CopyError::Failed(why) = stopped
         {
             tracing::error!(why, "backup failed");
             // The receiver may be gone by now.
-            let _ = out.put(&Piece::Failed(why));
+            let _ = out.send(&BackupRecord::Failed(why));
         }
     })?;
     Ok(taken)
 }
 
-enum Stopped {
+enum CopyError {
     /// The receiver was dropped or timed out.
     Gone,
     Failed(String),
 }
 
-impl From<MachineError> for Stopped {
+impl From<MachineError> for CopyError {
     fn from(error: MachineError) -> Self {
-        Self::Failed(error.chain())
+        Self::Failed(error.format_chain())
     }
 }
 
-struct Out {
+struct RecordSender {
     pieces: mpsc::Sender<Bytes>,
     runtime: Handle,
 }
 
-impl Out {
-    fn put(&mut self, piece: &Piece) -> Result<(), Stopped> {
-        let failed = |error: &dyn std::error::Error| Stopped::Failed(error.to_string());
+impl RecordSender {
+    fn send(&mut self, piece: &BackupRecord) -> Result<(), CopyError> {
+        let failed = |error: &dyn std::error::Error| CopyError::Failed(error.to_string());
         let plain = rmp_serde::to_vec(piece).map_err(|error| failed(&error))?;
-        let packed = zstd::bulk::compress(&plain, COMPRESSION).map_err(|error| failed(&error))?;
+        let packed = zstd::bulk::compress(&plain, ZSTD_LEVEL).map_err(|error| failed(&error))?;
         let mut framed = BytesMut::with_capacity(4 + packed.len());
         framed.put_u32_le(u32::try_from(packed.len()).map_err(|error| failed(&error))?);
         framed.put_slice(&packed);
         // Time out, because the database retains all replaced pages while the snapshot is open.
-        let send = async { tokio::time::timeout(TAKEN_MAX, self.pieces.send(framed.freeze())).await };
+        let send = async { tokio::time::timeout(SEND_TIMEOUT, self.pieces.send(framed.freeze())).await };
         match self.runtime.block_on(send) {
             Ok(Ok(())) => Ok(()),
-            Ok(Err(_)) | Err(_) => Err(Stopped::Gone),
+            Ok(Err(_)) | Err(_) => Err(CopyError::Gone),
         }
     }
 }
 
-fn copy_all(source: &Source, out: &mut Out) -> Result<(), Stopped> {
-    let failed = |error: &dyn std::error::Error| Stopped::Failed(error.to_string());
+fn copy_all(source: &BackupSource, out: &mut RecordSender) -> Result<(), CopyError> {
+    let failed = |error: &dyn std::error::Error| CopyError::Failed(error.to_string());
     let (cluster, members, groups) = source
         .cluster
         .clone()
         .map_or_else(Default::default, |(cluster, members, groups)| (Some(cluster), members, groups));
-    out.put(&Piece::Beginning(Beginning {
-        format: FORMAT,
+    out.send(&BackupRecord::Beginning(BackupPreamble {
+        format: FORMAT_VERSION,
         version: env!("CARGO_PKG_VERSION").to_owned(),
         made_ms: source.now_ms,
         node: source.node,
         cluster,
         members,
         groups,
-        keys: source.keys.shared().map_err(|error| failed(&error))?,
+        keys: source.keys.export_secrets().map_err(|error| failed(&error))?,
     }))?;
     let Some(first) = source.replicas.first() else {
-        return Err(Stopped::Failed("the node has no replicas".to_owned()));
+        return Err(CopyError::Failed("the node has no replicas".to_owned()));
     };
     let open: BTreeSet<GroupId> = source.replicas.iter().map(Replica::id).collect();
-    if let Some(closed) = first.group().votes()?.difference(&open).next() {
-        return Err(Stopped::Failed(format!("group {closed} is not open; try again in a moment")));
+    if let Some(closed) = first.group().voting_groups()?.difference(&open).next() {
+        return Err(CopyError::Failed(format!("group {closed} is not open; try again in a moment")));
     }
     // The transaction covers the whole file, so all groups are copied at the same point in time.
     let state = first.group().snapshot().map_err(|error| failed(&error))?;
     for replica in &source.replicas {
         let Some(mut reader) = replica.group().back_up(&state)? else { continue };
-        out.put(&Piece::Group(reader.head().clone()))?;
-        while let Some(rows) = reader.next(&state)? {
-            out.put(&Piece::Rows(rows))?;
+        out.send(&BackupRecord::Group(reader.header().clone()))?;
+        while let Some(rows) = reader.next_chunk(&state)? {
+            out.send(&BackupRecord::Rows(rows))?;
         }
-        let report = audit::audit(&state, &replica.id().namespace(), &mut |_progress| {});
+        let report = audit::audit(&state, &replica.id().table_prefix(), &mut |_progress| {});
         let report = report.map_err(|error| failed(&error))?;
-        out.put(&Piece::GroupEnd(Found {
-            rows: reader.rows(),
+        out.send(&BackupRecord::GroupEnd(GroupAudit {
+            rows: reader.rows_read(),
             orders: report.orders,
             tickets: report.tickets_valid,
             violations: report.violations_count,
@@ -145,25 +145,26 @@ fn copy_all(source: &Source, out: &mut Out) -> Result<(), Stopped> {
         }))?;
     }
     drop(state);
-    copy_pictures(&source.pictures, out)?;
-    out.put(&Piece::End)
+    copy_images(&source.pictures, out)?;
+    out.send(&BackupRecord::End)
 }
 
 /// Copies the image files. A file is stored before any command references it and deleted days after the last
 /// reference, so the current files cover the state just copied.
-fn copy_pictures(store: &Arc<PictureStore>, out: &mut Out) -> Result<(), Stopped> {
-    let failed = |error: io::Error| Stopped::Failed(format!("cannot read the image files: {error}"));
+fn copy_images(store: &Arc<ImageStore>, out: &mut RecordSender) -> Result<(), CopyError> {
+    let failed = |error: io::Error| CopyError::Failed(format!("cannot read the image files: {error}"));
     // Run this on the runtime's threads. A thread started from here would inherit the low priority.
     let fetching = Arc::clone(store);
-    let fetching =
-        out.runtime.spawn(async move { tokio::time::timeout(REPLENISH_MAX, fetching.replenish()).await });
+    let fetching = out
+        .runtime
+        .spawn(async move { tokio::time::timeout(IMAGE_FETCH_TIMEOUT, fetching.fetch_missing()).await });
     if !matches!(out.runtime.block_on(fetching), Ok(Ok(0))) {
         tracing::warn!("the backup omits images that no node could supply");
     }
-    for file in store.kept().list().map_err(failed)? {
-        let Ok(hash) = file.name.parse::<PictureHash>() else { continue };
-        match store.kept().read(&file.name) {
-            Ok(Some(master)) => out.put(&Piece::Picture(master.into()))?,
+    for file in store.masters().list().map_err(failed)? {
+        let Ok(hash) = file.name.parse::<ImageHash>() else { continue };
+        match store.masters().read(&file.name) {
+            Ok(Some(master)) => out.send(&BackupRecord::Picture(master.into()))?,
             Ok(None) => {}
             // Skip an unreadable image instead of aborting. If the disk is failing, backing up the sales data
             // is more urgent than ever.

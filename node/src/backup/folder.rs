@@ -9,18 +9,18 @@ use std::path::{Path, PathBuf};
 
 use bytes::{Buf, BytesMut};
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
-use marquee_http::instant::instant;
+use marquee_http::api::timestamps::format_timestamp;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-use super::sealed::{Opener, SealError, Sealer};
-use super::{Beginning, FORMAT, FoundAll, Piece};
+use super::encryption::{DecryptError, DecryptingReader, EncryptingWriter};
+use super::{BackupPreamble, BackupRecord, FORMAT_VERSION, GroupAudits};
 
-const STATE: &str = "state.sealed";
-const DESCRIPTION: &str = "backup.json";
+const STATE_FILE: &str = "state.sealed";
+const MANIFEST_FILE: &str = "backup.json";
 /// Maximum decompressed size of a backup record: enough for a 16 MiB table row plus the other rows in the
 /// same record.
-const PIECE_BYTES_MAX: usize = 48 << 20;
+const RECORD_BYTES_MAX: usize = 48 << 20;
 
 /// Error returned when a backup cannot be written or read.
 #[derive(Debug, thiserror::Error)]
@@ -63,7 +63,7 @@ pub enum FolderError {
     Failed(String),
 }
 
-fn at(path: &Path) -> impl FnOnce(io::Error) -> FolderError {
+fn io_error_at(path: &Path) -> impl FnOnce(io::Error) -> FolderError {
     let path = path.to_owned();
     move |source| FolderError::Io { path, source }
 }
@@ -91,7 +91,7 @@ impl KeyFile {
     /// # Errors
     /// If it is unreadable or malformed.
     pub fn read(path: PathBuf) -> Result<Self, FolderError> {
-        let text = Zeroizing::new(fs::read_to_string(&path).map_err(at(&path))?);
+        let text = Zeroizing::new(fs::read_to_string(&path).map_err(io_error_at(&path))?);
         let bytes = HEXLOWER_PERMISSIVE.decode(text.trim().as_bytes()).map(Zeroizing::new);
         match bytes.ok().and_then(|bytes| bytes.as_slice().try_into().ok()) {
             Some(secret) => Ok(Self { path, secret: Zeroizing::new(secret) }),
@@ -103,15 +103,19 @@ impl KeyFile {
     ///
     /// # Errors
     /// If it is malformed, or cannot be read or written.
-    pub fn read_or_make(path: PathBuf) -> Result<(Self, bool), FolderError> {
+    pub fn read_or_generate(path: PathBuf) -> Result<(Self, bool), FolderError> {
         if path.exists() {
             return Ok((Self::read(path)?, false));
         }
-        let secret = Zeroizing::new(marquee_state::keys::random::<32>());
-        let mut file =
-            OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path).map_err(at(&path))?;
+        let secret = Zeroizing::new(marquee_state::keys::random_bytes::<32>());
+        let mut file = OpenOptions::new()
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(&path)
+            .map_err(io_error_at(&path))?;
         let text = Zeroizing::new(HEXLOWER.encode(&*secret));
-        writeln!(file, "{}", *text).and_then(|()| file.sync_all()).map_err(at(&path))?;
+        writeln!(file, "{}", *text).and_then(|()| file.sync_all()).map_err(io_error_at(&path))?;
         Ok((Self { path, secret }, true))
     }
 }
@@ -119,7 +123,7 @@ impl KeyFile {
 /// The contents of `backup.json`, a summary for operators and scripts. The data itself is in the encrypted
 /// file.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Description {
+pub struct BackupManifest {
     /// Format version of the encrypted file.
     pub format: u16,
     /// Creation time.
@@ -131,14 +135,14 @@ pub struct Description {
     /// The cluster's name, or `None` for a standalone node.
     pub cluster: Option<String>,
     /// Summary of each group.
-    pub groups: BTreeMap<String, DescribedGroup>,
+    pub groups: BTreeMap<String, GroupSummary>,
     /// Size of the encrypted file.
     pub bytes: u64,
 }
 
 /// Summary of one group in a backup.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct DescribedGroup {
+pub struct GroupSummary {
     /// Index of the last log entry included.
     pub entry: u64,
     /// Number of rows in the group's tables.
@@ -152,14 +156,14 @@ pub struct DescribedGroup {
 }
 
 /// Writes a backup.
-pub struct Writer {
+pub struct BackupWriter {
     folder: PathBuf,
     file: PathBuf,
-    sealer: Sealer<BufWriter<File>>,
+    sealer: EncryptingWriter<BufWriter<File>>,
     rest: BytesMut,
 }
 
-impl Writer {
+impl BackupWriter {
     /// Creates the backup directory and starts the encrypted file.
     ///
     /// # Errors
@@ -168,11 +172,16 @@ impl Writer {
         if fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some()) {
             return Err(FolderError::Taken(folder.to_owned()));
         }
-        DirBuilder::new().recursive(true).mode(0o700).create(folder).map_err(at(folder))?;
-        let file = folder.join(STATE);
-        let out =
-            OpenOptions::new().write(true).create_new(true).mode(0o600).open(&file).map_err(at(&file))?;
-        let sealer = Sealer::begin(BufWriter::with_capacity(1 << 20, out), &key.secret).map_err(at(&file))?;
+        DirBuilder::new().recursive(true).mode(0o700).create(folder).map_err(io_error_at(folder))?;
+        let file = folder.join(STATE_FILE);
+        let out = OpenOptions::new()
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(&file)
+            .map_err(io_error_at(&file))?;
+        let sealer = EncryptingWriter::new(BufWriter::with_capacity(1 << 20, out), &key.secret)
+            .map_err(io_error_at(&file))?;
         Ok(Self { folder: folder.to_owned(), file, sealer, rest: BytesMut::new() })
     }
 
@@ -181,7 +190,7 @@ impl Writer {
     ///
     /// # Errors
     /// If writing fails.
-    pub fn take(&mut self, bytes: &[u8]) -> Result<(), FolderError> {
+    pub fn write_chunk(&mut self, bytes: &[u8]) -> Result<(), FolderError> {
         self.rest.extend_from_slice(bytes);
         while self.rest.len() >= 4 {
             let length = self.rest.as_ref().get_u32_le() as usize;
@@ -190,7 +199,7 @@ impl Writer {
             }
             self.rest.advance(4);
             let piece = self.rest.split_to(length);
-            self.sealer.put(piece.to_vec()).map_err(at(&self.file))?;
+            self.sealer.write_frame(piece.to_vec()).map_err(io_error_at(&self.file))?;
         }
         Ok(())
     }
@@ -200,18 +209,18 @@ impl Writer {
     ///
     /// # Errors
     /// If writing fails or the backup is incomplete.
-    pub fn finish(self, key: &KeyFile) -> Result<(Description, FoundAll), FolderError> {
+    pub fn finish(self, key: &KeyFile) -> Result<(BackupManifest, GroupAudits), FolderError> {
         let Self { folder, file, sealer, .. } = self;
         let out = sealer.finish().and_then(|out| out.into_inner().map_err(|error| error.into_error()));
         let bytes = out.and_then(|out| {
             out.sync_all()?;
             Ok(out.metadata()?.len())
         });
-        let bytes = bytes.map_err(at(&file))?;
-        let contents = read(&folder, key, &mut |_piece| Ok::<(), FolderError>(()))?;
-        let Contents { beginning, entries, found } = contents;
+        let bytes = bytes.map_err(io_error_at(&file))?;
+        let contents = read_records(&folder, key, &mut |_piece| Ok::<(), FolderError>(()))?;
+        let BackupSummary { beginning, entries, found } = contents;
         let groups = found.iter().map(|(group, found)| {
-            let described = DescribedGroup {
+            let described = GroupSummary {
                 entry: entries.get(group).copied().unwrap_or_default(),
                 rows: found.rows,
                 orders: found.orders,
@@ -220,16 +229,16 @@ impl Writer {
             };
             (group.to_string(), described)
         });
-        let description = Description {
+        let description = BackupManifest {
             format: beginning.format,
-            made_at: instant(beginning.made_ms),
+            made_at: format_timestamp(beginning.made_ms),
             version: beginning.version,
             node: beginning.node.to_string(),
             cluster: beginning.cluster,
             groups: groups.collect(),
             bytes,
         };
-        let path = folder.join(DESCRIPTION);
+        let path = folder.join(MANIFEST_FILE);
         let write = || {
             let mut out = File::create_new(&path)?;
             serde_json::to_writer_pretty(&mut out, &description)?;
@@ -237,12 +246,12 @@ impl Writer {
             out.sync_all()?;
             File::open(&folder)?.sync_all()
         };
-        write().map_err(at(&path))?;
+        write().map_err(io_error_at(&path))?;
         Ok((description, found))
     }
 
     /// Deletes the partial backup.
-    pub fn give_up(self) {
+    pub fn abort(self) {
         // Ignore errors: without `backup.json`, leftovers are not mistaken for a backup.
         let _ = fs::remove_file(&self.file);
         let _ = fs::remove_dir(&self.folder);
@@ -253,81 +262,84 @@ impl Writer {
 ///
 /// # Errors
 /// If it is missing or malformed.
-pub fn describe(folder: &Path) -> Result<Description, FolderError> {
-    let path = folder.join(DESCRIPTION);
+pub fn read_manifest(folder: &Path) -> Result<BackupManifest, FolderError> {
+    let path = folder.join(MANIFEST_FILE);
     let text = match fs::read_to_string(&path) {
         Ok(text) => text,
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             return Err(FolderError::Missing(folder.to_owned()));
         }
-        Err(error) => return Err(at(&path)(error)),
+        Err(error) => return Err(io_error_at(&path)(error)),
     };
     serde_json::from_str(&text).map_err(|error| FolderError::Damaged { path, why: error.to_string() })
 }
 
 /// Summary of a backup that was read.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Contents {
+pub struct BackupSummary {
     /// The header.
-    pub beginning: Beginning,
+    pub beginning: BackupPreamble,
     /// Index of each group's last log entry.
     pub entries: BTreeMap<marquee_replication::GroupId, u64>,
     /// Each group's audit result.
-    pub found: FoundAll,
+    pub found: GroupAudits,
 }
 
 /// Decrypts the whole backup file and calls `show` for each record.
 ///
 /// # Errors
 /// If the file is corrupt or incomplete, or `show` fails.
-pub fn read<E: From<FolderError>>(
+pub fn read_records<E: From<FolderError>>(
     folder: &Path,
     key: &KeyFile,
-    show: &mut dyn FnMut(&Piece) -> Result<(), E>,
-) -> Result<Contents, E> {
-    let path = folder.join(STATE);
+    show: &mut dyn FnMut(&BackupRecord) -> Result<(), E>,
+) -> Result<BackupSummary, E> {
+    let path = folder.join(STATE_FILE);
     let damaged = |why: String| FolderError::Damaged { path: path.clone(), why };
-    let sealed = |error: SealError| match error {
-        SealError::Io(source) => FolderError::Io { path: path.clone(), source },
-        other @ (SealError::Foreign | SealError::WrongKey | SealError::Damaged(_) | SealError::Short(_)) => {
-            damaged(format!("{other} (key: {})", key.path.display()))
-        }
+    let sealed = |error: DecryptError| match error {
+        DecryptError::Io(source) => FolderError::Io { path: path.clone(), source },
+        other @ (DecryptError::Foreign
+        | DecryptError::WrongKey
+        | DecryptError::Damaged(_)
+        | DecryptError::Short(_)) => damaged(format!("{other} (key: {})", key.path.display())),
     };
-    let file = File::open(&path).map_err(at(&path))?;
-    let mut opener = Opener::begin(BufReader::with_capacity(1 << 20, file), &key.secret).map_err(sealed)?;
-    let mut contents: Option<Contents> = None;
+    let file = File::open(&path).map_err(io_error_at(&path))?;
+    let mut opener =
+        DecryptingReader::new(BufReader::with_capacity(1 << 20, file), &key.secret).map_err(sealed)?;
+    let mut contents: Option<BackupSummary> = None;
     let (mut group, mut is_whole) = (None, false);
-    while let Some(frame) = opener.next().map_err(sealed)? {
-        let plain = zstd::bulk::decompress(&frame, PIECE_BYTES_MAX);
+    while let Some(frame) = opener.next_frame().map_err(sealed)? {
+        let plain = zstd::bulk::decompress(&frame, RECORD_BYTES_MAX);
         let plain = plain.map_err(|error| damaged(error.to_string()))?;
-        let piece: Piece = rmp_serde::from_slice(&plain).map_err(|error| damaged(error.to_string()))?;
+        let piece: BackupRecord =
+            rmp_serde::from_slice(&plain).map_err(|error| damaged(error.to_string()))?;
         match (&piece, &mut contents) {
-            (Piece::Failed(why), _) => return Err(FolderError::Failed(why.clone()).into()),
-            (Piece::Beginning(beginning), None) if beginning.format > FORMAT => {
+            (BackupRecord::Failed(why), _) => return Err(FolderError::Failed(why.clone()).into()),
+            (BackupRecord::Beginning(beginning), None) if beginning.format > FORMAT_VERSION => {
                 let version = beginning.version.clone();
                 return Err(FolderError::Later { path, version }.into());
             }
-            (Piece::Beginning(beginning), None) => {
-                let (entries, found) = (BTreeMap::new(), FoundAll::new());
-                contents = Some(Contents { beginning: beginning.clone(), entries, found });
+            (BackupRecord::Beginning(beginning), None) => {
+                let (entries, found) = (BTreeMap::new(), GroupAudits::new());
+                contents = Some(BackupSummary { beginning: beginning.clone(), entries, found });
             }
-            (Piece::Group(head), Some(contents)) if group.is_none() => {
+            (BackupRecord::Group(head), Some(contents)) if group.is_none() => {
                 group = Some(head.group);
                 contents.entries.insert(head.group, head.index);
             }
-            (Piece::Rows(_), Some(_)) if group.is_some() => {}
-            (Piece::GroupEnd(found), Some(contents)) if group.is_some() => {
+            (BackupRecord::Rows(_), Some(_)) if group.is_some() => {}
+            (BackupRecord::GroupEnd(found), Some(contents)) if group.is_some() => {
                 contents.found.extend(group.take().map(|group| (group, found.clone())));
             }
-            (Piece::Picture(_), Some(_)) if group.is_none() => {}
-            (Piece::End, Some(_)) if group.is_none() => is_whole = true,
+            (BackupRecord::Picture(_), Some(_)) if group.is_none() => {}
+            (BackupRecord::End, Some(_)) if group.is_none() => is_whole = true,
             (
-                Piece::Beginning(_)
-                | Piece::Group(_)
-                | Piece::Rows(_)
-                | Piece::GroupEnd(_)
-                | Piece::Picture(_)
-                | Piece::End,
+                BackupRecord::Beginning(_)
+                | BackupRecord::Group(_)
+                | BackupRecord::Rows(_)
+                | BackupRecord::GroupEnd(_)
+                | BackupRecord::Picture(_)
+                | BackupRecord::End,
                 _,
             ) => {
                 return Err(damaged("the records are out of order".to_owned()).into());
@@ -349,7 +361,7 @@ mod tests {
 
     use super::*;
 
-    fn framed(piece: &Piece) -> Vec<u8> {
+    fn encode_frame(piece: &BackupRecord) -> Vec<u8> {
         let packed = zstd::bulk::compress(&rmp_serde::to_vec(piece).unwrap(), 1).unwrap();
         let mut framed = Vec::new();
         framed.put_u32_le(packed.len() as u32);
@@ -357,8 +369,8 @@ mod tests {
         framed
     }
 
-    fn beginning_of(format: u16) -> Piece {
-        Piece::Beginning(Beginning {
+    fn header_with_format(format: u16) -> BackupRecord {
+        BackupRecord::Beginning(BackupPreamble {
             format,
             version: "1".to_owned(),
             made_ms: 0,
@@ -370,8 +382,8 @@ mod tests {
         })
     }
 
-    fn beginning() -> Piece {
-        beginning_of(FORMAT)
+    fn header_record() -> BackupRecord {
+        header_with_format(FORMAT_VERSION)
     }
 
     #[test]
@@ -380,19 +392,21 @@ mod tests {
         let folder = dir.path().join("monday");
         let path = KeyFile::path_for(&folder, None);
         assert_eq!(path, dir.path().join("monday.key"));
-        let (key, made) = KeyFile::read_or_make(path.clone()).unwrap();
-        assert!(made && !KeyFile::read_or_make(path).unwrap().1);
+        let (key, made) = KeyFile::read_or_generate(path.clone()).unwrap();
+        assert!(made && !KeyFile::read_or_generate(path).unwrap().1);
 
-        for (pieces, whole) in [(vec![beginning()], false), (vec![beginning(), Piece::End], true)] {
-            let mut writer = Writer::begin(&folder, &key).unwrap();
-            for byte in pieces.iter().flat_map(framed) {
-                writer.take(&[byte]).unwrap();
+        for (pieces, whole) in
+            [(vec![header_record()], false), (vec![header_record(), BackupRecord::End], true)]
+        {
+            let mut writer = BackupWriter::begin(&folder, &key).unwrap();
+            for byte in pieces.iter().flat_map(encode_frame) {
+                writer.write_chunk(&[byte]).unwrap();
             }
             let finished = writer.finish(&key);
             assert_eq!(finished.is_ok(), whole, "{finished:?}");
-            assert_eq!(describe(&folder).is_ok(), whole);
+            assert_eq!(read_manifest(&folder).is_ok(), whole);
             if whole {
-                assert!(matches!(Writer::begin(&folder, &key), Err(FolderError::Taken(_))));
+                assert!(matches!(BackupWriter::begin(&folder, &key), Err(FolderError::Taken(_))));
             } else {
                 fs::remove_dir_all(&folder).unwrap();
             }
@@ -402,17 +416,17 @@ mod tests {
     #[test]
     fn misordered_newer_and_failed_backups_are_rejected() {
         for (pieces, words) in [
-            (vec![Piece::End], "out of order"),
-            (vec![beginning(), beginning(), Piece::End], "out of order"),
-            (vec![beginning(), Piece::Rows(Bytes::new()), Piece::End], "out of order"),
-            (vec![beginning_of(FORMAT + 1), Piece::End], "later version"),
-            (vec![beginning(), Piece::Failed("the disk is gone".to_owned())], "the disk is gone"),
+            (vec![BackupRecord::End], "out of order"),
+            (vec![header_record(), header_record(), BackupRecord::End], "out of order"),
+            (vec![header_record(), BackupRecord::Rows(Bytes::new()), BackupRecord::End], "out of order"),
+            (vec![header_with_format(FORMAT_VERSION + 1), BackupRecord::End], "later version"),
+            (vec![header_record(), BackupRecord::Failed("the disk is gone".to_owned())], "the disk is gone"),
         ] {
             let dir = tempfile::tempdir().unwrap();
             let folder = dir.path().join("backup");
-            let (key, _made) = KeyFile::read_or_make(dir.path().join("key")).unwrap();
-            let mut writer = Writer::begin(&folder, &key).unwrap();
-            pieces.iter().for_each(|piece| writer.take(&framed(piece)).unwrap());
+            let (key, _made) = KeyFile::read_or_generate(dir.path().join("key")).unwrap();
+            let mut writer = BackupWriter::begin(&folder, &key).unwrap();
+            pieces.iter().for_each(|piece| writer.write_chunk(&encode_frame(piece)).unwrap());
             let refused = writer.finish(&key).unwrap_err().to_string();
             assert!(refused.contains(words), "{refused}");
         }

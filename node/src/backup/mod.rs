@@ -2,7 +2,7 @@
 //!
 //! The backup command reaches a running node through its [control socket](crate::control). For a stopped
 //! node, it opens the data directory itself. In both cases a low-priority thread reads all groups in one read
-//! transaction, audits each ledger, and emits [`Piece`]s. Sales continue meanwhile, and the database file
+//! transaction, audits each ledger, and emits [`BackupRecord`]s. Sales continue meanwhile, and the database file
 //! grows by the pages that they change.
 //!
 //! ```text
@@ -19,35 +19,39 @@
 //! cluster cannot connect to it.
 
 mod copy;
+mod encryption;
 mod folder;
 mod restore;
-mod sealed;
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use marquee_replication::{BackupHead, GroupId, NodeId};
+use marquee_replication::{BackupHeader, GroupId, NodeId};
 use serde::{Deserialize, Serialize};
 
-pub use self::copy::{Source, copy};
-pub use self::folder::{Contents, Description, FolderError, KeyFile, Writer, describe, read};
-pub use self::restore::{RestoreFailed, Restored, restore};
+pub use self::copy::{BackupSource, start_backup};
+pub use self::folder::{
+    BackupManifest, BackupSummary, BackupWriter, FolderError, KeyFile, read_manifest, read_records,
+};
+pub use self::restore::{RestoreBackupError, RestoreSummary, restore};
+#[doc(hidden)]
+pub use crate::compat::backup::*;
 
 /// The backup format version. Newer formats are rejected.
-pub const FORMAT: u16 = 2;
+pub const FORMAT_VERSION: u16 = 2;
 
 /// One record of a backup. The order is: the header, each group with its rows and audit result, the images,
 /// and the end marker.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub enum Piece {
+pub enum BackupRecord {
     /// The header, which describes the node.
-    Beginning(Beginning),
+    Beginning(BackupPreamble),
     /// The start of a group.
-    Group(BackupHead),
+    Group(BackupHeader),
     /// A batch of the current group's rows.
     Rows(Bytes),
     /// The end of a group, with its row count and audit result.
-    GroupEnd(Found),
+    GroupEnd(GroupAudit),
     /// Marks the backup as complete.
     End,
     /// The backup failed, for this reason.
@@ -58,7 +62,7 @@ pub enum Piece {
 
 /// The backup's header.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Beginning {
+pub struct BackupPreamble {
     /// The backup format version.
     pub format: u16,
     /// The node's software version.
@@ -79,7 +83,7 @@ pub struct Beginning {
 
 /// The result of auditing a group's ledger during the backup.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Found {
+pub struct GroupAudit {
     /// Number of rows in all of the group's tables.
     pub rows: u64,
     /// Number of orders.
@@ -93,4 +97,4 @@ pub struct Found {
 }
 
 /// Audit results by group.
-pub type FoundAll = BTreeMap<GroupId, Found>;
+pub type GroupAudits = BTreeMap<GroupId, GroupAudit>;

@@ -10,21 +10,21 @@ use marquee_services::accounts::create_account;
 use marquee_state::accounts::{EmailAddress, Password, PersonName, Role, Roles};
 use serde::Serialize;
 
-use super::{Failed, output, runtime};
+use super::{CliError, build_runtime, output};
 use crate::node::Node;
 
 /// Maximum bytes read from standard input. Longer than any valid password.
 const PASSWORD_BYTES_MAX: u64 = 4_096;
 
 /// The account to create.
-pub(super) struct Wanted {
+pub(super) struct CreateAccountArgs {
     pub(super) email: String,
     pub(super) name: String,
     pub(super) roles: Vec<Role>,
 }
 
 #[derive(Serialize)]
-struct Told {
+struct AccountOutput {
     id: String,
     email: String,
     roles: Vec<&'static str>,
@@ -32,15 +32,15 @@ struct Told {
 
 pub(super) fn create(
     settings: Settings,
-    wanted: &Wanted,
+    wanted: &CreateAccountArgs,
     password_stdin: bool,
     json: bool,
-) -> Result<ExitCode, Failed> {
-    let wrong = |what: &str, error: &dyn std::error::Error| Failed::usage(format!("{what}: {error}"));
+) -> Result<ExitCode, CliError> {
+    let wrong = |what: &str, error: &dyn std::error::Error| CliError::usage(format!("{what}: {error}"));
     let email: EmailAddress = wanted.email.parse().map_err(|error| wrong("--email", &error))?;
     let name: PersonName = wanted.name.parse().map_err(|error| wrong("--name", &error))?;
-    let password = Password::new(&password(password_stdin)?);
-    runtime()?.block_on(async {
+    let password = Password::new(&read_password(password_stdin)?);
+    build_runtime()?.block_on(async {
         let node = Node::open(settings, SocketAddr::from(([127, 0, 0, 1], 0))).await?;
         let account = NewAccount { email, password, name, zip: None };
         let roles: Roles = wanted.roles.iter().copied().collect();
@@ -48,7 +48,7 @@ pub(super) fn create(
         let made = create_account(&app.replica, &app.passwords, None, account, roles).await;
         node.close().await?;
         let made = made?;
-        let told = Told {
+        let told = AccountOutput {
             id: made.id.to_string(),
             email: made.email.as_str().to_owned(),
             roles: roles.iter().map(Role::name).collect(),
@@ -67,11 +67,11 @@ pub(super) fn create(
     })
 }
 
-pub(super) fn password(from_stdin: bool) -> Result<String, Failed> {
+pub(super) fn read_password(from_stdin: bool) -> Result<String, CliError> {
     if !from_stdin {
         if !std::io::stdin().is_terminal() {
             let words = "there is no terminal to read the password from; use --password-stdin";
-            return Err(Failed::usage(words.to_owned()));
+            return Err(CliError::usage(words.to_owned()));
         }
         return Ok(rpassword::prompt_password("Password: ")?);
     }

@@ -10,12 +10,13 @@ use std::os::unix::process::CommandExt;
 use std::process::Command;
 
 /// The mimalloc options that reduce memory use.
-const FRUGAL: [(&str, &str); 2] = [("MIMALLOC_PURGE_DELAY", "0"), ("MIMALLOC_ALLOW_THP", "0")];
+const LOW_MEMORY_OPTIONS: [(&str, &str); 2] = [("MIMALLOC_PURGE_DELAY", "0"), ("MIMALLOC_ALLOW_THP", "0")];
 
 /// Re-executes the process with the low-memory allocator options added to its environment. Returns only if
 /// the restart is unnecessary or fails.
-pub(super) fn restart_frugal() {
-    let unset: Vec<_> = FRUGAL.into_iter().filter(|(name, _value)| env::var_os(name).is_none()).collect();
+pub(super) fn restart_with_low_memory() {
+    let unset: Vec<_> =
+        LOW_MEMORY_OPTIONS.into_iter().filter(|(name, _value)| env::var_os(name).is_none()).collect();
     let mut arguments = env::args_os();
     // Do not restart if the node is embedded in another executable, because that program would repeat
     // everything it has done so far.

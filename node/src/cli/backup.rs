@@ -8,24 +8,26 @@ use std::time::{Duration, Instant};
 use marquee_config::Settings;
 use serde::Serialize;
 
-use super::{Failed, output, runtime};
-use crate::backup::{self, Description, FolderError, FoundAll, KeyFile, Restored, Writer, describe};
+use super::{CliError, build_runtime, output};
+use crate::backup::{
+    self, BackupManifest, BackupWriter, FolderError, GroupAudits, KeyFile, RestoreSummary, read_manifest,
+};
 use crate::control;
 use crate::node::{Node, backup_source, store_options};
 
 /// Timeout and polling interval when waiting for a node to open its groups.
-const OPEN_MAX: Duration = Duration::from_secs(30);
-const OPEN_LOOK: Duration = Duration::from_millis(20);
+const GROUP_OPEN_TIMEOUT: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Exit status if the ledger already had violations at backup time.
-const VIOLATED: u8 = 3;
+const VIOLATIONS_EXIT_CODE: u8 = 3;
 
 #[derive(Serialize)]
-struct Told<'t> {
+struct BackupOutput<'t> {
     folder: String,
     key: String,
     key_made: bool,
     #[serde(flatten)]
-    description: &'t Description,
+    description: &'t BackupManifest,
 }
 
 pub(super) fn back_up(
@@ -33,20 +35,20 @@ pub(super) fn back_up(
     folder: &Path,
     key: Option<PathBuf>,
     json: bool,
-) -> Result<ExitCode, Failed> {
+) -> Result<ExitCode, CliError> {
     // Check that the target directory is empty first, so that no key is generated needlessly.
     if std::fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some()) {
-        return Err(Failed::because(&FolderError::Taken(folder.to_owned())));
+        return Err(CliError::from_error(&FolderError::Taken(folder.to_owned())));
     }
-    let (key, key_made) = KeyFile::read_or_make(KeyFile::path_for(folder, key))?;
-    let mut writer = Writer::begin(folder, &key)?;
-    if let Err(failed) = runtime()?.block_on(fill(settings, &mut writer)) {
-        writer.give_up();
+    let (key, key_made) = KeyFile::read_or_generate(KeyFile::path_for(folder, key))?;
+    let mut writer = BackupWriter::begin(folder, &key)?;
+    if let Err(failed) = build_runtime()?.block_on(stream_backup(settings, &mut writer)) {
+        writer.abort();
         return Err(failed);
     }
     let (description, found) = writer.finish(&key)?;
     if json {
-        output::json(&Told {
+        output::json(&BackupOutput {
             folder: folder.display().to_string(),
             key: key.path.display().to_string(),
             key_made,
@@ -70,11 +72,11 @@ pub(super) fn back_up(
             ));
         }
     }
-    Ok(told_violations(&found))
+    Ok(report_violations(&found))
 }
 
 /// Reports the ledger violations found at backup time, and returns the exit status.
-fn told_violations(found: &FoundAll) -> ExitCode {
+fn report_violations(found: &GroupAudits) -> ExitCode {
     let mut status = ExitCode::SUCCESS;
     for (group, found) in found.iter().filter(|(_, found)| found.violations > 0) {
         let first = found.first_violation.as_deref().unwrap_or_default();
@@ -82,27 +84,28 @@ fn told_violations(found: &FoundAll) -> ExitCode {
             "the ledger of {group} had {} violations when it was backed up, such as: {first}",
             found.violations
         ));
-        status = ExitCode::from(VIOLATED);
+        status = ExitCode::from(VIOLATIONS_EXIT_CODE);
     }
     status
 }
 
 /// Streams the backup from the running node, or from the data directory if the node is stopped.
-async fn fill(settings: Settings, writer: &mut Writer) -> Result<(), Failed> {
+async fn stream_backup(settings: Settings, writer: &mut BackupWriter) -> Result<(), CliError> {
     let data_dir = settings.storage.data_dir.clone();
-    let asked =
-        control::ask(&data_dir, control::BACKUP, |bytes| writer.take(bytes).map_err(std::io::Error::other));
+    let asked = control::send_request(&data_dir, control::BACKUP_ROUTE, |bytes| {
+        writer.write_chunk(bytes).map_err(std::io::Error::other)
+    });
     if asked.await?.is_some() {
         return Ok(());
     }
     let node = Node::open(settings, SocketAddr::from(([127, 0, 0, 1], 0))).await?;
     let copied = async {
-        until_open(&node).await?;
-        let mut pieces = backup::copy(backup_source(node.app())?)?;
+        wait_for_groups(&node).await?;
+        let mut pieces = backup::start_backup(backup_source(node.app())?)?;
         while let Some(piece) = pieces.recv().await {
-            writer.take(&piece)?;
+            writer.write_chunk(&piece)?;
         }
-        Ok::<(), Failed>(())
+        Ok::<(), CliError>(())
     };
     let copied = copied.await;
     node.close().await?;
@@ -110,19 +113,20 @@ async fn fill(settings: Settings, writer: &mut Writer) -> Result<(), Failed> {
 }
 
 /// Waits until a newly opened node has opened all of its groups.
-async fn until_open(node: &Node) -> Result<(), Failed> {
+async fn wait_for_groups(node: &Node) -> Result<(), CliError> {
     let replica = &node.app().replica;
-    let votes = replica.group().votes().map_err(|error| Failed::new(error.chain()))?;
+    let votes = replica.group().voting_groups().map_err(|error| CliError::new(error.format_chain()))?;
     let begun = Instant::now();
-    while votes.iter().any(|group| replica.context().replica(*group).is_none()) && begun.elapsed() < OPEN_MAX
+    while votes.iter().any(|group| replica.context().replica(*group).is_none())
+        && begun.elapsed() < GROUP_OPEN_TIMEOUT
     {
-        tokio::time::sleep(OPEN_LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }
 
 #[derive(Serialize)]
-struct ToldRestored {
+struct RestoreOutput {
     data_dir: String,
     node: String,
     cluster: Option<String>,
@@ -138,25 +142,25 @@ pub(super) fn restore(
     key: Option<&Path>,
     config: Option<&Path>,
     json: bool,
-) -> Result<ExitCode, Failed> {
+) -> Result<ExitCode, CliError> {
     let mut folders = Vec::with_capacity(from.len());
     for folder in from {
-        describe(&folder)?;
+        read_manifest(&folder)?;
         let path = KeyFile::path_for(&folder, key.map(Path::to_owned));
         if !path.exists() {
             let words = format!("{} does not exist; specify the backup's key with --key", path.display());
-            return Err(Failed::usage(words));
+            return Err(CliError::usage(words));
         }
         folders.push((folder, KeyFile::read(path)?));
     }
     let lifetime = settings.cluster.trust.certificate_lifetime;
     let restored = backup::restore(&folders, &store_options(settings)?, lifetime)?;
-    let Restored { node, cluster, found, lost, missing } = &restored;
+    let RestoreSummary { node, cluster, found, lost, missing } = &restored;
     let orders = found.values().map(|found| found.orders).sum();
     let tickets_valid = found.values().map(|found| found.tickets).sum();
     let data_dir = settings.storage.data_dir.display().to_string();
     if json {
-        output::json(&ToldRestored {
+        output::json(&RestoreOutput {
             data_dir,
             node: node.to_string(),
             cluster: cluster.clone(),
@@ -165,7 +169,7 @@ pub(super) fn restore(
             lost: lost.iter().map(ToString::to_string).collect(),
             missing: missing.iter().map(ToString::to_string).collect(),
         });
-        return Ok(told_violations(found));
+        return Ok(report_violations(found));
     }
     output::text(&format!(
         "Restored {node} to {data_dir}: {orders} orders, {tickets_valid} valid tickets.\n"
@@ -189,5 +193,5 @@ pub(super) fn restore(
         "Sales made after the backup are missing; check the payment gateway's records.\n\nNext step:\n  \
          marquee serve --config {config}\n"
     ));
-    Ok(told_violations(found))
+    Ok(report_violations(found))
 }

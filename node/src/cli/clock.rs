@@ -5,17 +5,17 @@ use std::process::ExitCode;
 
 use marquee_config::Settings;
 
-use super::{Failed, output, runtime};
+use super::{CliError, build_runtime, output};
 use crate::control;
-use crate::node::{Node, TimeSet, confirm_clock};
+use crate::node::{ClockCorrection, Node, confirm_clock};
 
-pub(super) fn confirm(settings: Settings, json: bool) -> Result<ExitCode, Failed> {
-    let set = runtime()?.block_on(ask(settings))?;
+pub(super) fn confirm(settings: Settings, json: bool) -> Result<ExitCode, CliError> {
+    let set = build_runtime()?.block_on(request_confirmation(settings))?;
     if json {
         output::json(&set);
         return Ok(ExitCode::SUCCESS);
     }
-    for TimeSet { group, was_ahead_ms } in &set {
+    for ClockCorrection { group, was_ahead_ms } in &set {
         output::line(&match was_ahead_ms {
             0 => format!("{group} uses this machine's clock."),
             ahead => format!(
@@ -25,7 +25,7 @@ pub(super) fn confirm(settings: Settings, json: bool) -> Result<ExitCode, Failed
         });
     }
     if set.is_empty() {
-        return Err(Failed::new(
+        return Err(CliError::new(
             "this node leads no group; run this command on a leader (see `marquee cluster groups`)",
         ));
     }
@@ -33,9 +33,9 @@ pub(super) fn confirm(settings: Settings, json: bool) -> Result<ExitCode, Failed
 }
 
 /// Sends the request to the running node, or opens the data directory if the node is stopped.
-async fn ask(settings: Settings) -> Result<Vec<TimeSet>, Failed> {
+async fn request_confirmation(settings: Settings) -> Result<Vec<ClockCorrection>, CliError> {
     let mut answer = Vec::new();
-    let asked = control::ask(&settings.storage.data_dir, control::CLOCK, |bytes| {
+    let asked = control::send_request(&settings.storage.data_dir, control::CONFIRM_CLOCK_ROUTE, |bytes| {
         answer.extend_from_slice(bytes);
         Ok::<(), std::io::Error>(())
     });
@@ -43,7 +43,7 @@ async fn ask(settings: Settings) -> Result<Vec<TimeSet>, Failed> {
         return Ok(serde_json::from_slice(&answer)?);
     }
     let node = Node::open(settings, SocketAddr::from(([127, 0, 0, 1], 0))).await?;
-    let set = confirm_clock(node.app(), node.keeper()).await;
+    let set = confirm_clock(node.app(), node.timekeeper()).await;
     node.close().await?;
     Ok(set?)
 }

@@ -7,29 +7,30 @@ use std::process::ExitCode;
 
 use clap::Args;
 use marquee_config::Settings;
-use marquee_formats::import::intake::Reader;
+use marquee_formats::file_format::{self, ImportFormat, ImportParams};
+use marquee_formats::import::builder::ImportContext;
 use marquee_formats::import::{
-    Checked, Counts, Encoding, Mistake, PictureReport, Plan, Report, Source, Step, Understood, check,
+    CheckedImport, Diagnostic, Encoding, ImageImportReport, ObjectCounts, PerformancePreview, Plan,
+    PlannedAction, Report, SourceFile, check,
 };
-use marquee_formats::jsonld::given_terms;
-use marquee_formats::reading::{self, Format, Given};
+use marquee_formats::jsonld::parse_terms;
 use marquee_ledger::AccountId;
-use marquee_services::catalog::Writer;
+use marquee_services::catalog::CatalogWriter;
 use marquee_state::accounts::{EmailAddress, Role};
 use serde::Serialize;
 
-use super::{Failed, output, runtime};
+use super::{CliError, build_runtime, output};
 use crate::node::Node;
 
 /// Maximum number of steps listed in a dry run.
-const STEPS_TOLD_MAX: usize = 50;
+const LISTED_STEPS_MAX: usize = 50;
 
 /// Arguments of `import`.
-pub(super) struct Wanted {
+pub(super) struct ImportArgs {
     pub(super) file: PathBuf,
-    pub(super) format: Option<Format>,
+    pub(super) format: Option<ImportFormat>,
     pub(super) encoding: Option<Encoding>,
-    pub(super) given: Given,
+    pub(super) given: ImportParams,
     pub(super) owner: String,
     pub(super) update: bool,
     pub(super) draft: bool,
@@ -39,7 +40,7 @@ pub(super) struct Wanted {
 
 /// Values that the user supplies for an import because some file formats do not contain them.
 #[derive(Debug, Args)]
-pub(super) struct GivenArguments {
+pub(super) struct ImportParamArgs {
     /// Key or id of the venue that a seating plan belongs to.
     #[arg(long, value_name = "VENUE")]
     venue: Option<String>,
@@ -57,42 +58,48 @@ pub(super) struct GivenArguments {
     prices: Option<String>,
 }
 
-impl GivenArguments {
-    pub(super) fn read(self) -> Result<Given, Failed> {
+impl ImportParamArgs {
+    pub(super) fn into_params(self) -> Result<ImportParams, CliError> {
         let terms = self.currency.as_ref().zip(self.prices);
-        let terms = terms.map(|(currency, prices)| given_terms(currency, &prices)).transpose();
-        let terms = terms.map_err(|words| Failed::usage(format!("--prices: {words}")))?;
-        Ok(Given { venue: self.venue, hall: self.hall, event: self.event, currency: self.currency, terms })
+        let terms = terms.map(|(currency, prices)| parse_terms(currency, &prices)).transpose();
+        let terms = terms.map_err(|words| CliError::usage(format!("--prices: {words}")))?;
+        Ok(ImportParams {
+            venue: self.venue,
+            hall: self.hall,
+            event: self.event,
+            currency: self.currency,
+            terms,
+        })
     }
 }
 
 #[derive(Serialize)]
-struct Told {
+struct ImportOutput {
     dry_run: bool,
     /// Skipped input, each item with its position in the file.
     notes: Vec<String>,
-    created: ToldCounts,
-    updated: ToldCounts,
-    left: ToldCounts,
-    unchanged: ToldCounts,
+    created: CountsOutput,
+    updated: CountsOutput,
+    left: CountsOutput,
+    unchanged: CountsOutput,
     #[serde(skip_serializing_if = "Option::is_none")]
     pictures_added: Option<usize>,
     /// For a dry run, every performance in the file as it was parsed.
     #[serde(skip_serializing_if = "Option::is_none")]
-    understood: Option<Vec<Understood>>,
+    understood: Option<Vec<PerformancePreview>>,
 }
 
 #[derive(Serialize)]
-struct ToldCounts {
+struct CountsOutput {
     venues: usize,
     halls: usize,
     events: usize,
     performances: usize,
 }
 
-pub(super) fn run(settings: Settings, wanted: &Wanted) -> Result<ExitCode, Failed> {
+pub(super) fn run(settings: Settings, wanted: &ImportArgs) -> Result<ExitCode, CliError> {
     let mut sources = Vec::new();
-    for (source, guess) in Source::read_as(&wanted.file, wanted.encoding)? {
+    for (source, guess) in SourceFile::read_with_encoding(&wanted.file, wanted.encoding)? {
         // Print the guessed encoding before any parse errors, because a wrong guess may have caused them.
         if let Some(guess) = guess {
             output::notice(&format!(
@@ -102,15 +109,17 @@ pub(super) fn run(settings: Settings, wanted: &Wanted) -> Result<ExitCode, Faile
         }
         sources.push(source);
     }
-    let format = wanted.format.or_else(|| sources.first().map(Format::of)).unwrap_or(Format::Catalog);
+    let format =
+        wanted.format.or_else(|| sources.first().map(ImportFormat::detect)).unwrap_or(ImportFormat::Catalog);
     marquee_search::places::geonames::load(&settings.storage.data_dir)?;
     // A catalog document is self-contained, so validate it before opening the node.
-    let own = (format == Format::Catalog).then(|| checked(&sources, &settings)).transpose()?;
-    runtime()?.block_on(async {
+    let own =
+        (format == ImportFormat::Catalog).then(|| validate_documents(&sources, &settings)).transpose()?;
+    build_runtime()?.block_on(async {
         let node = Node::open(settings, SocketAddr::from(([127, 0, 0, 1], 0))).await?;
         let done = match &own {
-            Some(checked) => carry_out(&node, checked, wanted).await,
-            None => carry_out_of_others(&node, &sources, format, wanted).await,
+            Some(checked) => apply_import(&node, checked, wanted).await,
+            None => import_third_party(&node, &sources, format, wanted).await,
         };
         node.close().await?;
         done
@@ -118,15 +127,15 @@ pub(super) fn run(settings: Settings, wanted: &Wanted) -> Result<ExitCode, Faile
 }
 
 /// Imports the demo catalog for an organizer, skipping entries that already exist.
-pub(super) async fn demo_catalog(node: &Node, owner: &str) -> Result<(), Failed> {
+pub(super) async fn import_demo_catalog(node: &Node, owner: &str) -> Result<(), CliError> {
     let settings = &node.app().settings;
-    let checked = checked(&Source::demo(), settings)?;
-    let by = owner_of(node, owner).await?;
+    let checked = validate_documents(&SourceFile::demo(), settings)?;
+    let by = find_organizer(node, owner).await?;
     let replica = &node.app().replica;
     let plan = Plan::new(&checked, replica, by, replica.now_ms(), &settings.cluster.selling, false)?;
     let bar = output::progress(0, "demo catalog");
     let result = plan
-        .carry_out(&writer(node, by), &|progress| {
+        .execute(&catalog_writer(node, by), &|progress| {
             bar.set_length(progress.total as u64);
             bar.set_position(progress.done as u64);
         })
@@ -137,24 +146,25 @@ pub(super) async fn demo_catalog(node: &Node, owner: &str) -> Result<(), Failed>
 }
 
 /// Imports a third-party format. It refers to existing catalog entries, so validation needs an open node.
-async fn carry_out_of_others(
+async fn import_third_party(
     node: &Node,
-    sources: &[Source],
-    format: Format,
-    wanted: &Wanted,
-) -> Result<ExitCode, Failed> {
-    let owner = owner_of(node, &wanted.owner).await?;
+    sources: &[SourceFile],
+    format: ImportFormat,
+    wanted: &ImportArgs,
+) -> Result<ExitCode, CliError> {
+    let owner = find_organizer(node, &wanted.owner).await?;
     let (replica, selling) = (&node.app().replica, &node.app().settings.cluster.selling);
-    let reader = Reader { replica, owner, now_ms: replica.now_ms(), selling };
-    let checked = told(reading::read(sources, format, &wanted.given, reader, selling))?;
-    carry_out(node, &checked, wanted).await
+    let reader = ImportContext { replica, owner, now_ms: replica.now_ms(), selling };
+    let checked =
+        map_validation_errors(file_format::parse_files(sources, format, &wanted.given, reader, selling))?;
+    apply_import(node, &checked, wanted).await
 }
 
-fn checked(sources: &[Source], settings: &Settings) -> Result<Checked, Failed> {
-    told(check(sources, &settings.cluster.selling))
+fn validate_documents(sources: &[SourceFile], settings: &Settings) -> Result<CheckedImport, CliError> {
+    map_validation_errors(check(sources, &settings.cluster.selling))
 }
 
-fn told(checked: Result<Checked, Vec<Mistake>>) -> Result<Checked, Failed> {
+fn map_validation_errors(checked: Result<CheckedImport, Vec<Diagnostic>>) -> Result<CheckedImport, CliError> {
     checked.map_err(|mistakes| {
         let mut words = match mistakes.len() {
             1 => "found 1 error; nothing was imported".to_owned(),
@@ -162,68 +172,73 @@ fn told(checked: Result<Checked, Vec<Mistake>>) -> Result<Checked, Failed> {
         };
         for mistake in mistakes {
             // Writing to a string does not fail.
-            _ = write!(words, "\n{}", Mistake::to_string(&mistake));
+            _ = write!(words, "\n{}", Diagnostic::to_string(&mistake));
         }
-        Failed::usage(words)
+        CliError::usage(words)
     })
 }
 
-async fn carry_out(node: &Node, checked: &Checked, wanted: &Wanted) -> Result<ExitCode, Failed> {
-    let by = owner_of(node, &wanted.owner).await?;
+async fn apply_import(
+    node: &Node,
+    checked: &CheckedImport,
+    wanted: &ImportArgs,
+) -> Result<ExitCode, CliError> {
+    let by = find_organizer(node, &wanted.owner).await?;
     let replica = &node.app().replica;
     let selling = &node.app().settings.cluster.selling;
     let plan = Plan::new(checked, replica, by, replica.now_ms(), selling, wanted.update)?;
-    let plan = if wanted.draft { plan.drafted(replica) } else { Ok(plan) };
-    let plan = plan.map_err(|words| Failed::usage(format!("--draft: {words}; nothing was imported")))?;
+    let plan = if wanted.draft { plan.into_drafts(replica) } else { Ok(plan) };
+    let plan = plan.map_err(|words| CliError::usage(format!("--draft: {words}; nothing was imported")))?;
     if wanted.dry_run {
         let report = plan.preview();
         if !wanted.json {
-            list_steps(&plan);
+            print_steps(&plan);
         }
-        tell(&report, &plan, PictureReport::default(), checked, wanted);
+        print_report(&report, &plan, ImageImportReport::default(), checked, wanted);
         return Ok(ExitCode::SUCCESS);
     }
     let bar = output::progress(0, "importing");
     let result = plan
-        .carry_out(&writer(node, by), &|progress| {
+        .execute(&catalog_writer(node, by), &|progress| {
             bar.set_length(progress.total as u64);
             bar.set_position(progress.done as u64);
         })
         .await;
     bar.finish_and_clear();
     let report = result?;
-    let pictures = checked.import_pictures(&writer(node, by), &node.app().pictures, wanted.update).await;
-    tell(&report, &plan, pictures, checked, wanted);
+    let pictures =
+        checked.import_pictures(&catalog_writer(node, by), &node.app().pictures, wanted.update).await;
+    print_report(&report, &plan, pictures, checked, wanted);
     Ok(ExitCode::SUCCESS)
 }
 
-fn writer(node: &Node, by: AccountId) -> Writer {
-    Writer::new(node.app().replica.clone(), by, false)
+fn catalog_writer(node: &Node, by: AccountId) -> CatalogWriter {
+    CatalogWriter::new(node.app().replica.clone(), by, false)
 }
 
-pub(super) async fn owner_of(node: &Node, email: &str) -> Result<AccountId, Failed> {
-    let forms = EmailAddress::known_as(email)
-        .map_err(|error| Failed::usage(format!("invalid owner {email:?}: {error}")))?;
+pub(super) async fn find_organizer(node: &Node, email: &str) -> Result<AccountId, CliError> {
+    let forms = EmailAddress::lookup_forms(email)
+        .map_err(|error| CliError::usage(format!("invalid owner {email:?}: {error}")))?;
     let replica = &node.app().replica;
-    let found = replica.context().account_known_as(replica.id(), &forms).await?;
+    let found = replica.context().account_by_any_email(replica.id(), &forms).await?;
     match found {
         Some(account) if account.roles.may_act_as(Role::Organizer) => Ok(account.id),
-        Some(_customer) => Err(Failed::usage(format!("{email} is not an organizer's account"))),
-        None => Err(Failed::usage(format!(
+        Some(_customer) => Err(CliError::usage(format!("{email} is not an organizer's account"))),
+        None => Err(CliError::usage(format!(
             "there is no account {email}; create it with: marquee account create --role organizer"
         ))),
     }
 }
 
-fn list_steps(plan: &Plan<'_>) {
-    let steps = || plan.steps().filter(|(_kind, _key, step)| *step != Step::Nothing);
-    let mut understood = plan.understood();
-    for (kind, key, step) in steps().take(STEPS_TOLD_MAX) {
+fn print_steps(plan: &Plan<'_>) {
+    let steps = || plan.steps().filter(|(_kind, _key, step)| *step != PlannedAction::Nothing);
+    let mut understood = plan.performance_previews();
+    for (kind, key, step) in steps().take(LISTED_STEPS_MAX) {
         let word = match step {
-            Step::Create => "create",
-            Step::Update => "update",
-            Step::Leave => "leave",
-            Step::Nothing => "keep",
+            PlannedAction::Create => "create",
+            PlannedAction::Update => "update",
+            PlannedAction::Leave => "leave",
+            PlannedAction::Nothing => "keep",
         };
         output::line(&format!("  {word:<6} {kind:<11} {key}"));
         if kind == "performance"
@@ -232,17 +247,24 @@ fn list_steps(plan: &Plan<'_>) {
             found.to_string().lines().for_each(|line| output::line(&format!("         {line}")));
         }
     }
-    let more = steps().count().saturating_sub(STEPS_TOLD_MAX);
+    let more = steps().count().saturating_sub(LISTED_STEPS_MAX);
     if more > 0 {
         output::line(&format!("  … and {more} more"));
     }
 }
 
-fn tell(report: &Report, plan: &Plan<'_>, pictures: PictureReport, checked: &Checked, wanted: &Wanted) {
-    let notes: Vec<String> = checked.notes().iter().map(Mistake::to_string).chain(pictures.failed).collect();
+fn print_report(
+    report: &Report,
+    plan: &Plan<'_>,
+    pictures: ImageImportReport,
+    checked: &CheckedImport,
+    wanted: &ImportArgs,
+) {
+    let notes: Vec<String> =
+        checked.notes().iter().map(Diagnostic::to_string).chain(pictures.failed).collect();
     let pictures_added = Some(pictures.added).filter(|added| *added > 0);
     if wanted.json {
-        return output::json(&Told {
+        return output::json(&ImportOutput {
             dry_run: wanted.dry_run,
             notes,
             created: report.created.into(),
@@ -250,7 +272,7 @@ fn tell(report: &Report, plan: &Plan<'_>, pictures: PictureReport, checked: &Che
             left: report.left.into(),
             unchanged: report.unchanged.into(),
             pictures_added,
-            understood: wanted.dry_run.then(|| plan.understood().collect()),
+            understood: wanted.dry_run.then(|| plan.performance_previews().collect()),
         });
     }
     notes.iter().for_each(|note| output::line(note));
@@ -264,7 +286,7 @@ fn tell(report: &Report, plan: &Plan<'_>, pictures: PictureReport, checked: &Che
         ("already present", report.unchanged),
     ];
     for (word, counts) in lines {
-        let Counts { venues, halls, events, performances } = counts;
+        let ObjectCounts { venues, halls, events, performances } = counts;
         if venues + halls + events + performances > 0 {
             output::line(&format!(
                 "{word}: {venues} venues, {halls} halls, {events} events, {performances} performances"
@@ -276,9 +298,9 @@ fn tell(report: &Report, plan: &Plan<'_>, pictures: PictureReport, checked: &Che
     }
 }
 
-impl From<Counts> for ToldCounts {
-    fn from(counts: Counts) -> Self {
-        let Counts { venues, halls, events, performances } = counts;
+impl From<ObjectCounts> for CountsOutput {
+    fn from(counts: ObjectCounts) -> Self {
+        let ObjectCounts { venues, halls, events, performances } = counts;
         Self { venues, halls, events, performances }
     }
 }

@@ -6,22 +6,22 @@ use std::process::ExitCode;
 
 use data_encoding::HEXLOWER;
 use marquee_config::Settings;
-use marquee_ledger::audit::{self, Progress, Report, VIOLATIONS_TOLD_MAX};
-use marquee_replication::{GroupId, inspect};
+use marquee_ledger::audit::{self, MAX_REPORTED_VIOLATIONS, Progress, Report};
+use marquee_replication::{GroupId, inspect_state};
 use redb::{ReadTransaction, ReadableTableMetadata, TableHandle};
 use serde::Serialize;
 
-use super::{Failed, output};
+use super::{CliError, output};
 use crate::node::store_options;
 
 /// Exit status if the ledger has violations.
-const VIOLATED: u8 = 3;
-const REMEDY: &str = "Keep this directory unchanged. Join the node to its cluster again with an empty data directory, or \
+const VIOLATIONS_EXIT_CODE: u8 = 3;
+const RECOVERY_ADVICE: &str = "Keep this directory unchanged. Join the node to its cluster again with an empty data directory, or \
      restore a backup if it is standalone.";
 
 /// JSON report for one group.
 #[derive(Serialize)]
-struct Told<'r> {
+struct GroupAuditOutput<'r> {
     whole: bool,
     entries: u64,
     answers: u64,
@@ -30,34 +30,34 @@ struct Told<'r> {
     orders: u64,
     tickets_valid: u64,
     tasks: u64,
-    chain: Option<Head>,
+    chain: Option<ChainHeadOutput>,
     violations_count: u64,
     violations: &'r [String],
 }
 
 /// JSON report for all groups.
 #[derive(Serialize)]
-struct ToldAll<'r> {
+struct VerifyOutput<'r> {
     whole: bool,
     tickets_valid: u64,
     violations_count: u64,
-    groups: BTreeMap<String, Told<'r>>,
+    groups: BTreeMap<String, GroupAuditOutput<'r>>,
 }
 
 #[derive(Serialize)]
-struct Head {
+struct ChainHeadOutput {
     index: u64,
     hash: String,
 }
 
-pub(super) fn verify(settings: &Settings, json: bool) -> Result<ExitCode, Failed> {
-    let inspection = inspect(&store_options(settings)?)?;
+pub(super) fn verify(settings: &Settings, json: bool) -> Result<ExitCode, CliError> {
+    let inspection = inspect_state(&store_options(settings)?)?;
     let state = inspection.begin_read()?;
     read_every_page(&state)?;
     let mut reports = BTreeMap::new();
-    for group in groups(&state)? {
+    for group in list_groups(&state)? {
         let bar = output::progress(0, "");
-        let report = audit::audit(&state, &group.namespace(), &mut |Progress { table, done, total }| {
+        let report = audit::audit(&state, &group.table_prefix(), &mut |Progress { table, done, total }| {
             bar.set_message(format!("{group} {table}"));
             bar.set_length(total);
             bar.set_position(done);
@@ -66,41 +66,43 @@ pub(super) fn verify(settings: &Settings, json: bool) -> Result<ExitCode, Failed
         reports.insert(group, report);
     }
     if reports.is_empty() {
-        return Err(Failed::new("the node has no data yet: it has never been started"));
+        return Err(CliError::new("the node has no data yet: it has never been started"));
     }
     let violations_count: u64 = reports.values().map(|report| report.violations_count).sum();
     if json {
-        output::json(&ToldAll {
+        output::json(&VerifyOutput {
             whole: violations_count == 0,
             tickets_valid: reports.values().map(|report| report.tickets_valid).sum(),
             violations_count,
-            groups: reports.iter().map(|(group, report)| (group.to_string(), told(report))).collect(),
+            groups: reports
+                .iter()
+                .map(|(group, report)| (group.to_string(), to_audit_output(report)))
+                .collect(),
         });
     } else {
         for (group, report) in &reports {
             // A standalone node has only one group, so omit its name.
             let name = if reports.len() == 1 { String::new() } else { format!("Group {group}: ") };
-            output::text(&format!("{name}{}", words(report)));
+            output::text(&format!("{name}{}", format_report(report)));
         }
     }
-    Ok(if violations_count == 0 { ExitCode::SUCCESS } else { ExitCode::from(VIOLATED) })
+    Ok(if violations_count == 0 { ExitCode::SUCCESS } else { ExitCode::from(VIOLATIONS_EXIT_CODE) })
 }
 
 /// Reads every database page to verify its checksum. This also covers the catalog, accounts and other tables
 /// that the ledger audit does not read.
-fn read_every_page(state: &ReadTransaction) -> Result<(), Failed> {
+fn read_every_page(state: &ReadTransaction) -> Result<(), CliError> {
     for table in state.list_tables()? {
         let name = table.name().to_owned();
-        state
-            .open_untyped_table(table)?
-            .stats()
-            .map_err(|error| Failed::new(format!("cannot read the table {name}: {error}. {REMEDY}")))?;
+        state.open_untyped_table(table)?.stats().map_err(|error| {
+            CliError::new(format!("cannot read the table {name}: {error}. {RECOVERY_ADVICE}"))
+        })?;
     }
     Ok(())
 }
 
 /// Returns the groups in the state, derived from its table names.
-pub(super) fn groups(state: &ReadTransaction) -> Result<BTreeSet<GroupId>, Failed> {
+pub(super) fn list_groups(state: &ReadTransaction) -> Result<BTreeSet<GroupId>, CliError> {
     let mut groups = BTreeSet::new();
     for table in state.list_tables()? {
         let group =
@@ -110,9 +112,9 @@ pub(super) fn groups(state: &ReadTransaction) -> Result<BTreeSet<GroupId>, Faile
     Ok(groups)
 }
 
-fn told(report: &Report) -> Told<'_> {
-    Told {
-        whole: report.is_whole(),
+fn to_audit_output(report: &Report) -> GroupAuditOutput<'_> {
+    GroupAuditOutput {
+        whole: report.is_clean(),
         entries: report.entries,
         answers: report.answers,
         performances: report.performances,
@@ -120,13 +122,15 @@ fn told(report: &Report) -> Told<'_> {
         orders: report.orders,
         tickets_valid: report.tickets_valid,
         tasks: report.tasks,
-        chain: report.head.map(|head| Head { index: head.index, hash: HEXLOWER.encode(&head.hash) }),
+        chain: report
+            .head
+            .map(|head| ChainHeadOutput { index: head.index, hash: HEXLOWER.encode(&head.hash) }),
         violations_count: report.violations_count,
         violations: &report.violations,
     }
 }
 
-fn words(report: &Report) -> String {
+fn format_report(report: &Report) -> String {
     let Report { entries, answers, performances, holds, orders, tickets_valid, tasks, .. } = report;
     let mut text = String::new();
     // Writing to a string does not fail.
@@ -141,14 +145,14 @@ fn words(report: &Report) -> String {
     for violation in &report.violations {
         _ = writeln!(text, "WRONG: {violation}");
     }
-    if report.violations_count > VIOLATIONS_TOLD_MAX as u64 {
-        _ = writeln!(text, "… and {} more", report.violations_count - VIOLATIONS_TOLD_MAX as u64);
+    if report.violations_count > MAX_REPORTED_VIOLATIONS as u64 {
+        _ = writeln!(text, "… and {} more", report.violations_count - MAX_REPORTED_VIOLATIONS as u64);
     }
     let verdict = match report.violations_count {
         0 => {
             "The ledger is consistent: every seat has at most one owner, and all amounts balance.".to_owned()
         }
-        count => format!("The ledger is NOT consistent: {count} violations. {REMEDY}"),
+        count => format!("The ledger is NOT consistent: {count} violations. {RECOVERY_ADVICE}"),
     };
     _ = writeln!(text, "{verdict}");
     text

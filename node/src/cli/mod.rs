@@ -36,8 +36,8 @@ use std::process::ExitCode;
 use clap::{Args, CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
 use marquee_config::{ListenAddress, NotAListenAddress, Settings};
+use marquee_formats::file_format::ImportFormat;
 use marquee_formats::import::Encoding;
-use marquee_formats::reading::Format;
 
 /// A ticketing platform in one binary.
 ///
@@ -97,14 +97,14 @@ enum Command {
         file: PathBuf,
         /// File format: catalog, pretix, jsonld, csv or ics. Default: detected from the name and content.
         #[arg(long, value_name = "FORMAT")]
-        format: Option<Format>,
+        format: Option<ImportFormat>,
         /// Text encoding, such as windows-1252. Default: detected automatically.
         #[arg(long, value_name = "NAME")]
         encoding: Option<Encoding>,
         #[command(flatten)]
-        given: import::GivenArguments,
+        given: import::ImportParamArgs,
         #[command(flatten)]
-        folder: Folder,
+        folder: DataDirArgs,
         /// E-mail address of the organizer account that will own the imported entries.
         #[arg(long, value_name = "EMAIL")]
         owner: String,
@@ -123,7 +123,7 @@ enum Command {
     },
     /// Export a stopped node's data in third-party formats.
     #[command(subcommand)]
-    Export(export::Command),
+    Export(export::ExportCommand),
     /// Back up a running or stopped node.
     ///
     /// The backup is a consistent snapshot. It is encrypted, and verified after writing. Without `--key`, a
@@ -139,7 +139,7 @@ enum Command {
         #[arg(long, value_name = "FILE")]
         key: Option<PathBuf>,
         #[command(flatten)]
-        folder: Folder,
+        folder: DataDirArgs,
         /// Print the result as JSON.
         #[arg(long)]
         json: bool,
@@ -159,7 +159,7 @@ enum Command {
         #[arg(long, value_name = "FILE")]
         key: Option<PathBuf>,
         #[command(flatten)]
-        folder: Folder,
+        folder: DataDirArgs,
         /// Print the result as JSON.
         #[arg(long)]
         json: bool,
@@ -175,22 +175,22 @@ enum Command {
     Account(AccountCommand),
     /// Create, join, inspect and change a cluster.
     #[command(subcommand)]
-    Cluster(cluster::Command),
+    Cluster(cluster::ClusterCommand),
     /// List pending payments and reconcile the ledger with the gateway.
     #[command(subcommand)]
-    Payments(payments::Command),
+    Payments(payments::PaymentsCommand),
     /// Generate a DKIM key and check e-mail delivery.
     #[command(subcommand)]
-    Mail(mail::Command),
+    Mail(mail::MailCommand),
     /// Inspect or rebuild the search index, and import place names.
     #[command(subcommand)]
-    Search(search::Command),
+    Search(search::SearchCommand),
     /// Run the sandbox payment gateway on its own.
     ///
     /// It accepts test cards, keeps all data in memory and moves no money.
     Gateway {
         /// Listen address.
-        #[arg(long, default_value = "127.0.0.1:8081", value_name = "ADDRESS", value_parser = address)]
+        #[arg(long, default_value = "127.0.0.1:8081", value_name = "ADDRESS", value_parser = parse_listen_address)]
         listen: SocketAddr,
         /// URL of the node that receives the gateway's webhooks.
         #[arg(long, value_name = "URL")]
@@ -214,7 +214,7 @@ struct DemoArguments {
     data: PathBuf,
     /// Listen address of the first node. The gateway uses the next port, and the other nodes the ports after
     /// that. Port 0 lets the operating system choose all of them.
-    #[arg(long, default_value = "127.0.0.1:8080", value_name = "ADDRESS", value_parser = address)]
+    #[arg(long, default_value = "127.0.0.1:8080", value_name = "ADDRESS", value_parser = parse_listen_address)]
     listen: SocketAddr,
     /// Print one line of JSON when ready: {"nodes": [...], "gateway": ..., "accounts": [...]}.
     #[arg(long)]
@@ -240,7 +240,7 @@ enum ClockCommand {
     #[command(after_help = "Example:\n  date && marquee clock confirm --config node.toml")]
     Confirm {
         #[command(flatten)]
-        folder: Folder,
+        folder: DataDirArgs,
         /// Print the result as JSON.
         #[arg(long)]
         json: bool,
@@ -254,7 +254,7 @@ enum LedgerCommand {
     /// Lists any violations and exits with 3 if there are some.
     Verify {
         #[command(flatten)]
-        folder: Folder,
+        folder: DataDirArgs,
         /// Print the report as JSON.
         #[arg(long)]
         json: bool,
@@ -271,7 +271,7 @@ enum AccountCommand {
     )]
     Create {
         #[command(flatten)]
-        folder: Folder,
+        folder: DataDirArgs,
         /// E-mail address to sign in with.
         #[arg(long)]
         email: String,
@@ -293,7 +293,7 @@ enum AccountCommand {
 /// A node's data directory, given directly or through its configuration file.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
-struct Folder {
+struct DataDirArgs {
     /// The node's configuration file.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
@@ -302,16 +302,16 @@ struct Folder {
     data: Option<PathBuf>,
 }
 
-impl Folder {
-    fn settings(&self) -> Result<Settings, Failed> {
+impl DataDirArgs {
+    fn settings(&self) -> Result<Settings, CliError> {
         if let Some(file) = &self.config {
-            return load(file);
+            return load_settings(file);
         }
-        let settings = self.new_settings()?;
+        let settings = self.settings_for_new_dir()?;
         // Do not create a data directory for a mistyped path.
         if !settings.storage.data_dir.join("state.redb").is_file() {
             let folder = settings.storage.data_dir.display();
-            return Err(Failed::usage(format!(
+            return Err(CliError::usage(format!(
                 "{folder} is not a node's data directory: it has no state.redb. A multi-node demo has \
                  one subdirectory per node; for a cluster member, use --config"
             )));
@@ -320,9 +320,9 @@ impl Folder {
     }
 
     /// Like `settings`, but the data directory need not exist.
-    fn new_settings(&self) -> Result<Settings, Failed> {
+    fn settings_for_new_dir(&self) -> Result<Settings, CliError> {
         if let Some(file) = &self.config {
-            return load(file);
+            return load_settings(file);
         }
         let mut settings = Settings::default();
         settings.storage.data_dir = self.data.clone().unwrap_or_default();
@@ -331,30 +331,30 @@ impl Folder {
 }
 
 /// Parses a listen address as the configuration does, so `8080` and `localhost:8080` are accepted.
-fn address(text: &str) -> Result<SocketAddr, NotAListenAddress> {
+fn parse_listen_address(text: &str) -> Result<SocketAddr, NotAListenAddress> {
     text.parse().map(ListenAddress::socket_addr)
 }
 
-fn load(file: &std::path::Path) -> Result<Settings, Failed> {
-    Settings::load(file).map_err(|error| Failed::usage(words(&error)))
+fn load_settings(file: &std::path::Path) -> Result<Settings, CliError> {
+    Settings::load(file).map_err(|error| CliError::usage(format_error_chain(&error)))
 }
 
 /// A command's error message and exit status.
 #[derive(Debug)]
-struct Failed {
+struct CliError {
     words: String,
     status: u8,
 }
 
-impl Failed {
+impl CliError {
     /// Creates an error for invalid arguments or configuration (exit status 2).
     const fn usage(words: String) -> Self {
         Self { words, status: 2 }
     }
 
     /// Creates an error for a failed operation (exit status 1).
-    fn because(error: &dyn std::error::Error) -> Self {
-        Self { words: words(error), status: 1 }
+    fn from_error(error: &dyn std::error::Error) -> Self {
+        Self { words: format_error_chain(error), status: 1 }
     }
 
     fn new(words: impl Into<String>) -> Self {
@@ -362,14 +362,14 @@ impl Failed {
     }
 }
 
-impl<E: std::error::Error> From<E> for Failed {
+impl<E: std::error::Error> From<E> for CliError {
     fn from(error: E) -> Self {
-        Self::because(&error)
+        Self::from_error(&error)
     }
 }
 
 /// Formats an error and its causes on one line.
-fn words(error: &dyn std::error::Error) -> String {
+fn format_error_chain(error: &dyn std::error::Error) -> String {
     let mut words = error.to_string();
     let causes = std::iter::successors(error.source(), |cause| cause.source());
     for cause in causes {
@@ -403,26 +403,31 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     }
 }
 
-fn execute(command: Command) -> Result<ExitCode, Failed> {
+fn execute(command: Command) -> Result<ExitCode, CliError> {
     match command {
         Command::Demo(arguments) => demo::run(&arguments),
         Command::Serve { config, check, stop_with_input } => serve::run(&config, check, stop_with_input),
         Command::Import { file, format, encoding, given, folder, owner, update, draft, dry_run, json } => {
-            let given = given.read()?;
+            let given = given.into_params()?;
             let wanted =
-                import::Wanted { file, format, encoding, given, owner, update, draft, dry_run, json };
+                import::ImportArgs { file, format, encoding, given, owner, update, draft, dry_run, json };
             import::run(folder.settings()?, &wanted)
         }
         Command::Backup { to, key, folder, json } => backup::back_up(folder.settings()?, &to, key, json),
         Command::Restore { from, key, folder, json } => {
-            let settings = folder.new_settings()?;
+            let settings = folder.settings_for_new_dir()?;
             backup::restore(&settings, from, key.as_deref(), folder.config.as_deref(), json)
         }
         Command::Clock(ClockCommand::Confirm { folder, json }) => clock::confirm(folder.settings()?, json),
         Command::Export(command) => export::run(&command),
         Command::Ledger(LedgerCommand::Verify { folder, json }) => ledger::verify(&folder.settings()?, json),
         Command::Account(AccountCommand::Create { folder, email, name, roles, password_stdin, json }) => {
-            account::create(folder.settings()?, &account::Wanted { email, name, roles }, password_stdin, json)
+            account::create(
+                folder.settings()?,
+                &account::CreateAccountArgs { email, name, roles },
+                password_stdin,
+                json,
+            )
         }
         Command::Cluster(command) => cluster::run(command),
         Command::Payments(command) => payments::run(command),
@@ -439,7 +444,7 @@ fn execute(command: Command) -> Result<ExitCode, Failed> {
 }
 
 /// Builds the Tokio runtime for commands that serve or open a node.
-fn runtime() -> Result<tokio::runtime::Runtime, Failed> {
+fn build_runtime() -> Result<tokio::runtime::Runtime, CliError> {
     Ok(tokio::runtime::Builder::new_multi_thread().enable_all().build()?)
 }
 
@@ -463,6 +468,6 @@ mod tests {
         #[derive(Debug, thiserror::Error)]
         #[error(transparent)]
         struct Wrapped(Outer);
-        assert_eq!(words(&Wrapped(Outer(Inner))), "outer: inner");
+        assert_eq!(format_error_chain(&Wrapped(Outer(Inner))), "outer: inner");
     }
 }

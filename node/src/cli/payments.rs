@@ -4,21 +4,23 @@
 use std::process::ExitCode;
 
 use clap::Subcommand;
-use marquee_http::payments::{DifferenceBody, DomainBody, OpenPaymentsBody, ReconciliationBody};
+use marquee_http::selling::payments::{
+    DiscrepancyBody, PendingPaymentsBody, ReconciliationBody, WalletDomainBody,
+};
 use marquee_ledger::OrderId;
 use serde_json::json;
 
-use super::cluster::Asking;
-use super::cluster::client::Client;
+use super::cluster::ConnectionArgs;
+use super::cluster::client::OperatorClient;
 use super::cluster::table::Table;
-use super::{Failed, output, runtime};
+use super::{CliError, build_runtime, output};
 
 /// A payment pending for this long is unlikely to finish by itself.
-const STUCK_MINUTES: u64 = 60;
+const STUCK_AFTER_MINUTES: u64 = 60;
 
 /// Payment commands.
 #[derive(Debug, Subcommand)]
-pub(super) enum Command {
+pub(super) enum PaymentsCommand {
     /// List payments and refunds that are pending at the gateway.
     #[command(
         after_help = "Examples:\n  marquee payments list --stuck --email ops@example.com\n  marquee payments list --order ord_01kc0000000000000000000000 --email ops@example.com"
@@ -31,7 +33,7 @@ pub(super) enum Command {
         #[arg(long, value_name = "ORDER", conflicts_with = "stuck")]
         order: Option<OrderId>,
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
     /// Compare the gateway's records with the ledger, and add what the ledger is missing.
     ///
@@ -47,7 +49,7 @@ pub(super) enum Command {
         #[arg(long)]
         plan: bool,
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
     /// Register the nodes' domains with the gateway to enable Apple Pay and Google Pay.
     #[command(
@@ -58,27 +60,29 @@ pub(super) enum Command {
         #[arg(value_name = "DOMAIN")]
         domains: Vec<String>,
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
 }
 
-pub(super) fn run(command: Command) -> Result<ExitCode, Failed> {
-    runtime()?.block_on(async {
+pub(super) fn run(command: PaymentsCommand) -> Result<ExitCode, CliError> {
+    build_runtime()?.block_on(async {
         match command {
-            Command::List { order: Some(order), asking, .. } => calls(&asking, order).await,
-            Command::List { stuck, asking, .. } => list(&asking, stuck).await,
-            Command::Reconcile { days, plan, asking } => reconcile(&asking, days, plan).await,
-            Command::Domains { domains, asking } => register(&asking, domains).await,
+            PaymentsCommand::List { order: Some(order), asking, .. } => {
+                print_gateway_calls(&asking, order).await
+            }
+            PaymentsCommand::List { stuck, asking, .. } => list_pending(&asking, stuck).await,
+            PaymentsCommand::Reconcile { days, plan, asking } => reconcile(&asking, days, plan).await,
+            PaymentsCommand::Domains { domains, asking } => register_domains(&asking, domains).await,
         }
     })
 }
 
-async fn list(asking: &Asking, stuck: bool) -> Result<ExitCode, Failed> {
-    let mut client = Client::new(asking)?;
-    let minutes = if stuck { STUCK_MINUTES } else { 0 };
-    let told = client.ask("GET", &format!("/v1/payments?minutes={minutes}"), None).await;
+async fn list_pending(asking: &ConnectionArgs, stuck: bool) -> Result<ExitCode, CliError> {
+    let mut client = OperatorClient::new(asking)?;
+    let minutes = if stuck { STUCK_AFTER_MINUTES } else { 0 };
+    let told = client.request_json("GET", &format!("/v1/payments?minutes={minutes}"), None).await;
     client.sign_out().await;
-    let told: OpenPaymentsBody = told?;
+    let told: PendingPaymentsBody = told?;
     if asking.json {
         output::json(&told);
     } else {
@@ -96,7 +100,7 @@ async fn list(asking: &Asking, stuck: bool) -> Result<ExitCode, Failed> {
             let amount = open.amount.to_string();
             let intent = open.intent.clone().unwrap_or_default();
             let last = open.last.as_ref();
-            table.row([
+            table.add_row([
                 open.order_id.to_string(),
                 open.kind.clone(),
                 amount,
@@ -110,7 +114,7 @@ async fn list(asking: &Asking, stuck: bool) -> Result<ExitCode, Failed> {
         output::text(&if told.items.is_empty() {
             "No payments or refunds are pending.\n".to_owned()
         } else {
-            table.text()
+            table.render()
         });
         if !told.unheard.is_empty() {
             output::text(&format!(
@@ -124,20 +128,20 @@ async fn list(asking: &Asking, stuck: bool) -> Result<ExitCode, Failed> {
 }
 
 /// Prints the recorded gateway calls for an order.
-async fn calls(asking: &Asking, order: OrderId) -> Result<ExitCode, Failed> {
-    let mut client = Client::new(asking)?;
-    let told = client.ask("GET", &format!("/v1/payments?order_id={order}"), None).await;
+async fn print_gateway_calls(asking: &ConnectionArgs, order: OrderId) -> Result<ExitCode, CliError> {
+    let mut client = OperatorClient::new(asking)?;
+    let told = client.request_json("GET", &format!("/v1/payments?order_id={order}"), None).await;
     client.sign_out().await;
-    let told: OpenPaymentsBody = told?;
+    let told: PendingPaymentsBody = told?;
     if asking.json {
         output::json(&told);
     } else {
-        output::text(&calls_text(&told));
+        output::text(&format_gateway_calls(&told));
     }
     Ok(if told.unheard.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn calls_text(told: &OpenPaymentsBody) -> String {
+fn format_gateway_calls(told: &PendingPaymentsBody) -> String {
     if !told.unheard.is_empty() {
         return "The order's home node is not responding. Try again.\n".to_owned();
     }
@@ -149,7 +153,7 @@ fn calls_text(told: &OpenPaymentsBody) -> String {
             None => (&*call.tries.to_string(), call.said.clone()),
         };
         let next = call.next_try.clone().unwrap_or_default();
-        table.row([about, call.since.clone(), call.at.clone(), asked.to_owned(), said, next]);
+        table.add_row([about, call.since.clone(), call.at.clone(), asked.to_owned(), said, next]);
     }
     let waits = match told.items.len() {
         0 => "Nothing is pending for this order.\n",
@@ -157,22 +161,22 @@ fn calls_text(told: &OpenPaymentsBody) -> String {
     };
     let calls = match told.calls.is_empty() {
         true => "No gateway call had to be retried.\n".to_owned(),
-        false => table.text(),
+        false => table.render(),
     };
     calls + waits
 }
 
-async fn reconcile(asking: &Asking, days: u32, plan: bool) -> Result<ExitCode, Failed> {
-    let mut client = Client::new(asking)?;
-    let told = compare(&mut client, days, plan).await;
+async fn reconcile(asking: &ConnectionArgs, days: u32, plan: bool) -> Result<ExitCode, CliError> {
+    let mut client = OperatorClient::new(asking)?;
+    let told = fetch_reconciliation(&mut client, days, plan).await;
     client.sign_out().await;
     let compared = told?;
-    let Comparison { events, orders, unread, ref differences } = compared;
+    let ReconciliationResult { events, orders, unread, ref differences } = compared;
     match asking.json {
         true => output::json(
             &json!({"events": events, "orders": orders, "differences": differences, "unread": unread}),
         ),
-        false => output::text(&words(&compared, plan)),
+        false => output::text(&format_reconciliation(&compared, plan)),
     }
     let is_whole = unread == 0 && differences.iter().all(|difference| difference.mended);
     Ok(if is_whole { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -180,19 +184,23 @@ async fn reconcile(asking: &Asking, days: u32, plan: bool) -> Result<ExitCode, F
 
 /// The combined result of all pages of a reconciliation.
 #[derive(Default)]
-struct Comparison {
+struct ReconciliationResult {
     events: usize,
     orders: usize,
     unread: usize,
-    differences: Vec<DifferenceBody>,
+    differences: Vec<DiscrepancyBody>,
 }
 
 /// Runs a reconciliation page by page.
-async fn compare(client: &mut Client, days: u32, plan: bool) -> Result<Comparison, Failed> {
-    let (mut all, mut after) = (Comparison::default(), String::new());
+async fn fetch_reconciliation(
+    client: &mut OperatorClient,
+    days: u32,
+    plan: bool,
+) -> Result<ReconciliationResult, CliError> {
+    let (mut all, mut after) = (ReconciliationResult::default(), String::new());
     loop {
         let path = format!("/v1/payments/reconciliation?days={days}&plan={plan}{after}");
-        let part: ReconciliationBody = client.ask("POST", &path, None).await?;
+        let part: ReconciliationBody = client.request_json("POST", &path, None).await?;
         all.events += part.events;
         all.orders += part.orders;
         all.unread += part.unread;
@@ -204,7 +212,10 @@ async fn compare(client: &mut Client, days: u32, plan: bool) -> Result<Compariso
     }
 }
 
-fn words(Comparison { events, orders, unread, differences }: &Comparison, plan: bool) -> String {
+fn format_reconciliation(
+    ReconciliationResult { events, orders, unread, differences }: &ReconciliationResult,
+    plan: bool,
+) -> String {
     let silent = match unread {
         0 => String::new(),
         _ => format!(
@@ -225,9 +236,14 @@ fn words(Comparison { events, orders, unread, differences }: &Comparison, plan: 
             (false, true) if !is_in_books => "missing from the ledger",
             (false, true | false) => "review at the gateway",
         };
-        table.row([order, difference.intent.clone(), difference.what.replace('_', " "), state.to_owned()]);
+        table.add_row([
+            order,
+            difference.intent.clone(),
+            difference.what.replace('_', " "),
+            state.to_owned(),
+        ]);
     }
-    let mut text = table.text();
+    let mut text = table.render();
     text.push_str(&silent);
     if plan {
         text.push_str("Nothing was changed. Run without --plan to repair the ledger.\n");
@@ -235,27 +251,27 @@ fn words(Comparison { events, orders, unread, differences }: &Comparison, plan: 
     text
 }
 
-async fn register(asking: &Asking, domains: Vec<String>) -> Result<ExitCode, Failed> {
-    let mut client = Client::new(asking)?;
+async fn register_domains(asking: &ConnectionArgs, domains: Vec<String>) -> Result<ExitCode, CliError> {
+    let mut client = OperatorClient::new(asking)?;
     let form = if domains.is_empty() { json!({}) } else { json!({ "domains": domains }) };
-    let told = client.ask("POST", "/v1/payments/domains", Some(&form)).await;
+    let told = client.request_json("POST", "/v1/payments/domains", Some(&form)).await;
     client.sign_out().await;
-    let told: Vec<DomainBody> = told?;
+    let told: Vec<WalletDomainBody> = told?;
     if asking.json {
         output::json(&told);
     } else {
         let mut table = Table::new(&["domain", "wallet", ""]);
         for domain in &told {
             if let Some(refused) = &domain.refused {
-                table.row([domain.domain.clone(), "none".to_owned(), refused.clone()]);
+                table.add_row([domain.domain.clone(), "none".to_owned(), refused.clone()]);
             }
             for wallet in &domain.wallets {
                 let state = wallet.missing.clone().unwrap_or_else(|| "offered".to_owned());
-                table.row([domain.domain.clone(), wallet.name.clone(), state]);
+                table.add_row([domain.domain.clone(), wallet.name.clone(), state]);
             }
         }
         let none = "No node in this cluster has an HTTPS public URL; specify the domains.\n";
-        output::text(&if told.is_empty() { none.to_owned() } else { table.text() });
+        output::text(&if told.is_empty() { none.to_owned() } else { table.render() });
     }
     let is_taken = told.iter().all(|domain| domain.refused.is_none());
     Ok(if is_taken { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -268,11 +284,11 @@ mod tests {
     #[test]
     fn differences_are_reported_with_advice() {
         let told = |differences, unread, plan| {
-            words(&Comparison { events: 12, orders: 3, unread, differences }, plan)
+            format_reconciliation(&ReconciliationResult { events: 12, orders: 3, unread, differences }, plan)
         };
         assert_eq!(told(vec![], 0, false), "The ledger matches the gateway: 12 events, 3 paid orders.\n");
         assert!(told(vec![], 2, false).contains("2 events or orders could not be compared"));
-        let difference = |what: &str, mended| DifferenceBody {
+        let difference = |what: &str, mended| DiscrepancyBody {
             order_id: "ord_01kc0000000000000000000000".parse().unwrap(),
             intent: "pi_1".to_owned(),
             what: what.to_owned(),

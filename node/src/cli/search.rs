@@ -5,24 +5,24 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Subcommand;
-use marquee_search::places::geonames::{self, Imported};
+use marquee_search::places::geonames::{self, ImportCounts};
 use serde::{Deserialize, Serialize};
 
-use super::cluster::Asking;
-use super::cluster::client::Client;
-use super::{Failed, Folder, output, runtime};
+use super::cluster::ConnectionArgs;
+use super::cluster::client::OperatorClient;
+use super::{CliError, DataDirArgs, build_runtime, output};
 
 /// Polling interval for a rebuild's progress.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Search index commands.
 #[derive(Debug, Subcommand)]
-pub(super) enum Command {
+pub(super) enum SearchCommand {
     /// Show the size and status of a node's search index.
     #[command(after_help = "Example:\n  marquee search status --email ops@example.com")]
     Status {
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
     /// Rebuild a node's search index from its catalog. The old index keeps serving until the rebuild
     /// finishes.
@@ -31,7 +31,7 @@ pub(super) enum Command {
     )]
     Rebuild {
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
     /// Add postal codes and towns from geonames.org files to the built-in ones.
     ///
@@ -44,7 +44,7 @@ pub(super) enum Command {
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
         #[command(flatten)]
-        folder: Folder,
+        folder: DataDirArgs,
         /// Print the result as JSON.
         #[arg(long)]
         json: bool,
@@ -53,45 +53,46 @@ pub(super) enum Command {
 
 /// The index status that a node reports.
 #[derive(Debug, Serialize, Deserialize)]
-struct Index {
+struct IndexStatus {
     node: String,
     documents: u64,
     bytes: Option<u64>,
     commits: u64,
-    progress: Option<Progress>,
+    progress: Option<IndexProgress>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-struct Progress {
+struct IndexProgress {
     what: String,
     done: u64,
     total: u64,
 }
 
-pub(super) fn run(command: Command) -> Result<ExitCode, Failed> {
+pub(super) fn run(command: SearchCommand) -> Result<ExitCode, CliError> {
     let (asking, is_rebuild) = match command {
-        Command::Status { asking } => (asking, false),
-        Command::Rebuild { asking } => (asking, true),
-        Command::ImportPlaces { files, folder, json } => return import_places(&files, &folder, json),
+        SearchCommand::Status { asking } => (asking, false),
+        SearchCommand::Rebuild { asking } => (asking, true),
+        SearchCommand::ImportPlaces { files, folder, json } => return import_places(&files, &folder, json),
     };
-    runtime()?.block_on(async {
-        let mut client = Client::new(&asking)?;
+    build_runtime()?.block_on(async {
+        let mut client = OperatorClient::new(&asking)?;
         let index = match is_rebuild {
-            false => client.ask("GET", "/v1/search/index", None).await,
+            false => client.request_json("GET", "/v1/search/index", None).await,
             true => rebuild(&mut client).await,
         };
         client.sign_out().await;
-        let index: Index = index?;
+        let index: IndexStatus = index?;
         match asking.json {
             true => output::json(&index),
-            false => output::text(&words(&index)),
+            false => output::text(&format_index_status(&index)),
         }
         Ok(ExitCode::SUCCESS)
     })
 }
 
-fn import_places(files: &[PathBuf], folder: &Folder, json: bool) -> Result<ExitCode, Failed> {
-    let Imported { codes, cities, skipped } = geonames::import(files, &folder.settings()?.storage.data_dir)?;
+fn import_places(files: &[PathBuf], folder: &DataDirArgs, json: bool) -> Result<ExitCode, CliError> {
+    let ImportCounts { codes, cities, skipped } =
+        geonames::import(files, &folder.settings()?.storage.data_dir)?;
     match json {
         true => output::json(&serde_json::json!({"codes": codes, "cities": cities, "skipped": skipped})),
         false => output::line(&format!(
@@ -103,20 +104,20 @@ fn import_places(files: &[PathBuf], folder: &Folder, json: bool) -> Result<ExitC
 }
 
 /// Starts a rebuild and waits for it to finish.
-async fn rebuild(client: &mut Client) -> Result<Index, Failed> {
-    let mut index: Index = client.ask("POST", "/v1/search/index/rebuild", None).await?;
+async fn rebuild(client: &mut OperatorClient) -> Result<IndexStatus, CliError> {
+    let mut index: IndexStatus = client.request_json("POST", "/v1/search/index/rebuild", None).await?;
     let bar = output::progress(0, "indexing");
-    while let Some(Progress { done, total, .. }) = &index.progress {
+    while let Some(IndexProgress { done, total, .. }) = &index.progress {
         bar.set_length(*total);
         bar.set_position(*done);
-        tokio::time::sleep(LOOK).await;
-        index = client.ask("GET", "/v1/search/index", None).await?;
+        tokio::time::sleep(POLL_INTERVAL).await;
+        index = client.request_json("GET", "/v1/search/index", None).await?;
     }
     bar.finish_and_clear();
     Ok(index)
 }
 
-fn words(index: &Index) -> String {
+fn format_index_status(index: &IndexStatus) -> String {
     let megabytes = index.bytes.map_or_else(String::new, |bytes| format!(" in {:.1} MB", bytes as f64 / 1e6));
     let progress = index.progress.as_ref().map_or_else(String::new, |progress| {
         format!("; {} in progress: {} of {}", progress.what, progress.done, progress.total)
@@ -130,8 +131,8 @@ mod tests {
 
     #[test]
     fn index_status_is_one_line() {
-        let progress = Progress { what: "rebuild".to_owned(), done: 5, total: 9 };
-        let index = Index {
+        let progress = IndexProgress { what: "rebuild".to_owned(), done: 5, total: 9 };
+        let index = IndexStatus {
             node: "london-1".to_owned(),
             documents: 1_234,
             bytes: Some(5_600_000),
@@ -140,6 +141,6 @@ mod tests {
         };
         let told =
             "The search index of london-1 has 1234 documents in 5.6 MB; rebuild in progress: 5 of 9.\n";
-        assert_eq!(words(&index), told);
+        assert_eq!(format_index_status(&index), told);
     }
 }

@@ -4,17 +4,17 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use marquee_cluster::geo::public_url;
-use marquee_cluster::identity::Belonging;
-use marquee_config::{GatewayKind, NodeGroup, Settings};
-use marquee_replication::{PutAside, StoreOptions, put_rotten_state_aside};
+use marquee_cluster::identity::ClusterMembership;
+use marquee_config::{FailoverMode, GatewayKind, Settings};
+use marquee_replication::{QuarantinedFile, StoreOptions, quarantine_corrupt_state};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-use super::{Failed, allocator, load, logging, output, runtime, signals};
-use crate::node::{Node, is_kept_elsewhere, store_options};
+use super::{CliError, allocator, build_runtime, load_settings, logging, output, signals};
+use crate::node::{Node, is_replicated_elsewhere, store_options};
 
-pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<ExitCode, Failed> {
-    let settings = load(config)?;
+pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<ExitCode, CliError> {
+    let settings = load_settings(config)?;
     logging::start(&settings.logging)?;
     if check {
         output::line(&format!("{} is valid", config.display()));
@@ -23,7 +23,7 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
     // Restart with the low-memory allocator options only if the configuration is a regular file. A pipe could
     // not be read a second time.
     if config.is_file() && is_box_office(&settings) {
-        allocator::restart_frugal();
+        allocator::restart_with_low_memory();
     }
     let payments = &settings.cluster.payments;
     if payments.gateway == GatewayKind::Sandbox && payments.url.is_none() {
@@ -32,13 +32,13 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
              in [cluster.payments] for real sales"
         );
     }
-    runtime()?.block_on(async {
-        let asked = signals::asked_to_stop()?;
-        let listener = listen(&settings).await?;
+    build_runtime()?.block_on(async {
+        let asked = signals::shutdown_signal()?;
+        let listener = bind_http(&settings).await?;
         let options = store_options(&settings)?;
         let served = serve(settings.clone(), options.clone(), listener, asked, stop_with_input).await;
-        if served.is_err() && options.rot.is_noted() {
-            make_way(&settings, &options);
+        if served.is_err() && options.rot.is_set() {
+            move_corrupt_state_aside(&settings, &options);
         }
         served
     })
@@ -47,8 +47,8 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
 /// Returns whether the node is a box office. An unreadable data directory is reported later, when the node
 /// opens.
 fn is_box_office(settings: &Settings) -> bool {
-    settings.node.group == NodeGroup::Solo
-        || Belonging::read(&settings.storage.data_dir)
+    settings.node.group == FailoverMode::Solo
+        || ClusterMembership::read(&settings.storage.data_dir)
             .is_ok_and(|read| read.is_some_and(|it| it.is_confined()))
 }
 
@@ -58,21 +58,21 @@ async fn serve(
     listener: TcpListener,
     asked: impl Future<Output = ()> + Send + 'static,
     stop_with_input: bool,
-) -> Result<ExitCode, Failed> {
+) -> Result<ExitCode, CliError> {
     let address = listener.local_addr()?;
-    let node = Node::open_over(settings, address, options).await?;
+    let node = Node::open_with_options(settings, address, options).await?;
     let url = public_url(&node.app().settings, address);
     tracing::info!(%address, url, "ready");
     if stop_with_input {
         stop_at_end_of_input(node.app().stopping.clone());
     }
-    until_asked_to_stop(node, listener, asked).await
+    serve_until_shutdown(node, listener, asked).await
 }
 
 /// Moves a corrupt state file aside, if other nodes can supply the state.
-fn make_way(settings: &Settings, options: &StoreOptions) {
-    let belonging = Belonging::read(&settings.storage.data_dir).ok().flatten();
-    if !is_kept_elsewhere(settings, belonging.as_ref()) {
+fn move_corrupt_state_aside(settings: &Settings, options: &StoreOptions) {
+    let belonging = ClusterMembership::read(&settings.storage.data_dir).ok().flatten();
+    if !is_replicated_elsewhere(settings, belonging.as_ref()) {
         tracing::error!(
             "state.redb has corrupt pages, and no other node has its data; replace the disk and restore \
              a backup with `marquee restore`"
@@ -88,8 +88,8 @@ fn make_way(settings: &Settings, options: &StoreOptions) {
         );
         return;
     }
-    match put_rotten_state_aside(options) {
-        Ok(Some(PutAside { file, pages })) => tracing::error!(
+    match quarantine_corrupt_state(options) {
+        Ok(Some(QuarantinedFile { file, pages })) => tracing::error!(
             file = %file.display(),
             pages,
             "state.redb has corrupt pages and was moved aside; restart this node to fetch its state from \
@@ -100,19 +100,19 @@ fn make_way(settings: &Settings, options: &StoreOptions) {
     }
 }
 
-pub(super) async fn listen(settings: &Settings) -> Result<TcpListener, Failed> {
+pub(super) async fn bind_http(settings: &Settings) -> Result<TcpListener, CliError> {
     let address = settings.http.listen.socket_addr();
     TcpListener::bind(address).await.map_err(|error| {
-        Failed::new(format!("cannot listen on {address}: {error}; choose another http.listen"))
+        CliError::new(format!("cannot listen on {address}: {error}; choose another http.listen"))
     })
 }
 
 /// Serves until `asked` resolves or the storage fails, then shuts down gracefully.
-pub(super) async fn until_asked_to_stop(
+pub(super) async fn serve_until_shutdown(
     node: Node,
     listener: TcpListener,
     asked: impl Future<Output = ()> + Send + 'static,
-) -> Result<ExitCode, Failed> {
+) -> Result<ExitCode, CliError> {
     let stopping = node.app().stopping.clone();
     let asked = tokio::spawn(async move {
         asked.await;

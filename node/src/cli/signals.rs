@@ -9,7 +9,7 @@ use tokio::signal::unix::{SignalKind, signal};
 ///
 /// # Errors
 /// If the handlers cannot be installed.
-pub(super) fn asked_to_stop() -> io::Result<impl Future<Output = ()> + Send + 'static> {
+pub(super) fn shutdown_signal() -> io::Result<impl Future<Output = ()> + Send + 'static> {
     let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
     Ok(async move {
         tokio::select! {

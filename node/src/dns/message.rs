@@ -7,19 +7,19 @@ use hickory_server::proto::op::{Edns, Header, HeaderCounts, MessageType, Metadat
 use hickory_server::proto::serialize::binary::{BinDecodable, BinDecoder, BinEncodable, BinEncoder};
 use hickory_server::server::Request;
 use hickory_server::zone_handler::MessageResponseBuilder;
-use marquee_cluster::geo::{Geo, Sight};
+use marquee_cluster::geo::{GeoRouter, IpPrefix};
 
-use super::subnet::Subnet;
+use super::subnet::SubnetOption;
 use super::zone::{Answer, Zone};
 
 /// Maximum UDP response size, which avoids fragmentation (DNS flag day 2020). A client may request less.
 const DATAGRAM_BYTES_MAX: u16 = 1_232;
 /// Maximum UDP response size without EDNS (RFC 1035).
-const DATAGRAM_BYTES_USUAL: u16 = 512;
+const NO_EDNS_DATAGRAM_BYTES: u16 = 512;
 
 /// The transport of a DNS message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Carrier {
+pub enum DnsTransport {
     /// UDP: a response that does not fit is truncated and flagged.
     Udp,
     /// TCP: responses may use the full message size.
@@ -31,31 +31,37 @@ pub enum Carrier {
 /// An invalid query gets either no response or one no longer than the query, so it cannot be used for
 /// amplification.
 #[must_use]
-pub fn reply(zone: &Zone, geo: &Geo, packet: &[u8], peer: SocketAddr, carrier: Carrier) -> Option<Vec<u8>> {
+pub fn reply(
+    zone: &Zone,
+    geo: &GeoRouter,
+    packet: &[u8],
+    peer: SocketAddr,
+    carrier: DnsTransport,
+) -> Option<Vec<u8>> {
     let header = Header::read(&mut BinDecoder::new(packet)).ok()?;
     if header.metadata.message_type == MessageType::Response {
         return None;
     }
     if header.metadata.op_code != OpCode::Query {
-        return refusal(&header.metadata, ResponseCode::NotImp);
+        return encode_error_response(&header.metadata, ResponseCode::NotImp);
     }
     // Check the count first, to avoid parsing a packet that claims thousands of questions.
     if header.counts.queries != 1 {
-        return refusal(&header.metadata, ResponseCode::FormErr);
+        return encode_error_response(&header.metadata, ResponseCode::FormErr);
     }
     let protocol = match carrier {
-        Carrier::Udp => Protocol::Udp,
-        Carrier::Tcp => Protocol::Tcp,
+        DnsTransport::Udp => Protocol::Udp,
+        DnsTransport::Tcp => Protocol::Tcp,
     };
     let Ok(request) = Request::from_bytes(packet.to_vec(), peer, protocol) else {
-        return refusal(&header.metadata, ResponseCode::FormErr);
+        return encode_error_response(&header.metadata, ResponseCode::FormErr);
     };
-    let (answer, edns) = answer(zone, geo, &request, peer);
-    written(&request, &answer, edns.as_ref(), carrier)
+    let (answer, edns) = build_answer(zone, geo, &request, peer);
+    encode_response(&request, &answer, edns.as_ref(), carrier)
 }
 
 /// Builds the answer, and an EDNS record if the query has one, as RFC 6891 requires.
-fn answer(zone: &Zone, geo: &Geo, request: &Request, peer: SocketAddr) -> (Answer, Option<Edns>) {
+fn build_answer(zone: &Zone, geo: &GeoRouter, request: &Request, peer: SocketAddr) -> (Answer, Option<Edns>) {
     let failed = |code| Answer { code, ..Answer::default() };
     let mut edns = None;
     let mut subnet = None;
@@ -65,22 +71,27 @@ fn answer(zone: &Zone, geo: &Geo, request: &Request, peer: SocketAddr) -> (Answe
         if asked.version() != 0 {
             return (failed(ResponseCode::BADVERS), edns);
         }
-        match Subnet::read(asked) {
+        match SubnetOption::from_edns(asked) {
             Ok(read) => subnet = read,
             Err(_forbidden) => return (failed(ResponseCode::FormErr), edns),
         }
     }
     let Ok(asked) = request.request_info() else { return (failed(ResponseCode::FormErr), edns) };
-    let client = subnet.and_then(Subnet::sight).unwrap_or_else(|| Sight::whole(peer.ip()));
+    let client = subnet.and_then(SubnetOption::client_prefix).unwrap_or_else(|| IpPrefix::from_ip(peer.ip()));
     let query = asked.query;
     let answer = zone.answer(geo, query.name(), query.query_type(), query.query_class(), client);
     if let (Some(ours), Some(subnet)) = (&mut edns, subnet) {
-        ours.options_mut().insert(subnet.echo(geo.geography(), answer.depends_on_client));
+        ours.options_mut().insert(subnet.to_response_option(geo.geography(), answer.depends_on_client));
     }
     (answer, edns)
 }
 
-fn written(request: &Request, answer: &Answer, edns: Option<&Edns>, carrier: Carrier) -> Option<Vec<u8>> {
+fn encode_response(
+    request: &Request,
+    answer: &Answer,
+    edns: Option<&Edns>,
+    carrier: DnsTransport,
+) -> Option<Vec<u8>> {
     let mut metadata = Metadata::response_from_request(&request.metadata);
     metadata.response_code = answer.code;
     metadata.authoritative = matches!(answer.code, ResponseCode::NoError | ResponseCode::NXDomain);
@@ -93,24 +104,26 @@ fn written(request: &Request, answer: &Answer, edns: Option<&Edns>, carrier: Car
         &answer.additionals,
     );
     let bytes_max = match (carrier, &request.edns) {
-        (Carrier::Tcp, _) => u16::MAX,
-        (Carrier::Udp, None) => DATAGRAM_BYTES_USUAL,
-        (Carrier::Udp, Some(edns)) => edns.max_payload().clamp(DATAGRAM_BYTES_USUAL, DATAGRAM_BYTES_MAX),
+        (DnsTransport::Tcp, _) => u16::MAX,
+        (DnsTransport::Udp, None) => NO_EDNS_DATAGRAM_BYTES,
+        (DnsTransport::Udp, Some(edns)) => {
+            edns.max_payload().clamp(NO_EDNS_DATAGRAM_BYTES, DATAGRAM_BYTES_MAX)
+        }
     };
-    let mut bytes = Vec::with_capacity(usize::from(DATAGRAM_BYTES_USUAL));
+    let mut bytes = Vec::with_capacity(usize::from(NO_EDNS_DATAGRAM_BYTES));
     let mut encoder = BinEncoder::new(&mut bytes);
     encoder.set_max_size(bytes_max);
     match response.destructive_emit(&mut encoder) {
         Ok(_info) => Some(bytes),
         Err(error) => {
             tracing::debug!(%error, "failed to encode a DNS response");
-            refusal(&request.metadata, ResponseCode::ServFail)
+            encode_error_response(&request.metadata, ResponseCode::ServFail)
         }
     }
 }
 
 /// Encodes a header-only error response.
-fn refusal(asked: &Metadata, code: ResponseCode) -> Option<Vec<u8>> {
+fn encode_error_response(asked: &Metadata, code: ResponseCode) -> Option<Vec<u8>> {
     let mut metadata = Metadata::new(asked.id, MessageType::Response, asked.op_code);
     metadata.recursion_desired = asked.recursion_desired;
     metadata.response_code = code;

@@ -25,6 +25,8 @@ mod server;
 mod subnet;
 mod zone;
 
-pub use message::{Carrier, reply};
+#[doc(hidden)]
+pub use crate::compat::dns::*;
+pub use message::{DnsTransport, reply};
 pub use server::{BindError, Responder};
 pub use zone::{Zone, ZoneError};

@@ -10,20 +10,20 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
-use marquee_cluster::geo::Geo;
+use marquee_cluster::geo::GeoRouter;
 use marquee_config::{Dns, RateLimit};
-use marquee_http::limits::{Buckets, Network};
+use marquee_http::web::rate_limits::{ClientNetwork, TokenBuckets};
 use quinn_udp::{RecvMeta, Transmit, UdpSocketState};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, Interest};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
-use super::message::{Carrier, reply};
+use super::message::{DnsTransport, reply};
 use super::zone::Zone;
 
 /// Maximum query size. Real queries are rarely above 100 bytes.
-const QUESTION_BYTES_MAX: usize = 4_096;
+const QUERY_BYTES_MAX: usize = 4_096;
 /// Receive buffer size. The kernel may deliver several datagrams from one sender at once, up to the maximum
 /// datagram size.
 const BUFFER_BYTES: usize = 1 << 16;
@@ -31,18 +31,18 @@ const BUFFER_BYTES: usize = 1 << 16;
 /// truncated response.
 const CONNECTIONS_MAX: usize = 256;
 /// Maximum queries per connection.
-const QUESTIONS_PER_CONNECTION: usize = 64;
+const QUERIES_PER_CONNECTION: usize = 64;
 /// Timeout for each query on a connection, measured from its opening or from the previous response.
-const QUESTION_TIMEOUT: Duration = Duration::from_secs(5);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Pause after a failed accept, which most likely means that file descriptors are exhausted.
-const ACCEPT_REST: Duration = Duration::from_millis(50);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// The DNS server for the cluster's zone, on UDP and TCP.
 pub struct Responder {
-    udp: Datagrams,
+    udp: DatagramSocket,
     tcp: TcpListener,
     address: SocketAddr,
-    answering: Arc<Answering>,
+    answering: Arc<QueryHandler>,
 }
 
 /// Error returned when a DNS socket cannot be bound.
@@ -59,16 +59,16 @@ pub struct BindError {
 }
 
 /// A UDP socket that reports the local IP address of each query and responds from it.
-struct Datagrams {
+struct DatagramSocket {
     socket: UdpSocket,
     state: UdpSocketState,
 }
 
-struct Answering {
+struct QueryHandler {
     zone: Zone,
-    geo: Arc<Geo>,
-    addresses: Buckets,
-    everybody: Buckets,
+    geo: Arc<GeoRouter>,
+    addresses: TokenBuckets,
+    everybody: TokenBuckets,
 }
 
 impl Responder {
@@ -76,19 +76,19 @@ impl Responder {
     ///
     /// # Errors
     /// [`BindError`] if the port is in use or the process lacks permission.
-    pub async fn bind(settings: &Dns, zone: Zone, geo: Arc<Geo>) -> Result<Self, BindError> {
+    pub async fn bind(settings: &Dns, zone: Zone, geo: Arc<GeoRouter>) -> Result<Self, BindError> {
         let wanted = settings.listen.socket_addr();
         let failed = |by| move |source| BindError { address: wanted, by, source };
         let tcp = TcpListener::bind(wanted).await.map_err(failed("TCP"))?;
         let address = tcp.local_addr().map_err(failed("TCP"))?;
-        let udp = Datagrams::bind(address).await.map_err(failed("UDP"))?;
+        let udp = DatagramSocket::bind(address).await.map_err(failed("UDP"))?;
         let per_second = settings.per_second;
         let everybody = RateLimit { per_minute: per_second.saturating_mul(60), burst: per_second };
-        let answering = Arc::new(Answering {
+        let answering = Arc::new(QueryHandler {
             zone,
             geo,
-            addresses: Buckets::new("dns-address", settings.per_address),
-            everybody: Buckets::new("dns", everybody),
+            addresses: TokenBuckets::new("dns-address", settings.per_address),
+            everybody: TokenBuckets::new("dns", everybody),
         });
         Ok(Self { udp, tcp, address, answering })
     }
@@ -103,8 +103,8 @@ impl Responder {
     pub async fn serve(self, stopping: CancellationToken) {
         let Self { udp, tcp, address, answering } = self;
         tracing::info!(%address, "serving DNS");
-        let datagrams = answer_datagrams(&udp, &answering);
-        let connections = answer_connections(&tcp, &answering, &stopping);
+        let datagrams = serve_udp(&udp, &answering);
+        let connections = serve_tcp(&tcp, &answering, &stopping);
         tokio::select! {
             () = stopping.cancelled() => {}
             () = async { tokio::join!(datagrams, connections); } => {}
@@ -112,14 +112,14 @@ impl Responder {
     }
 }
 
-impl Answering {
+impl QueryHandler {
     /// Returns the response, if any. The limit per IP address is checked first, so that one noisy client
     /// cannot use up the global limit.
-    fn reply(&self, packet: &[u8], peer: SocketAddr, carrier: Carrier) -> Option<Vec<u8>> {
-        if peer.port() == 0 || !is_answerable(peer.ip()) {
+    fn reply(&self, packet: &[u8], peer: SocketAddr, carrier: DnsTransport) -> Option<Vec<u8>> {
+        if peer.port() == 0 || !is_unicast(peer.ip()) {
             return None;
         }
-        if !self.addresses.grants(Network::of(peer.ip())) || !self.everybody.grants(()) {
+        if !self.addresses.try_acquire(ClientNetwork::from_ip(peer.ip())) || !self.everybody.try_acquire(()) {
             tracing::trace!(%peer, "dropped a DNS query: rate limit exceeded");
             return None;
         }
@@ -134,7 +134,7 @@ impl Answering {
 
 /// Returns whether `address` identifies a single host. A query with a forged broadcast or multicast source
 /// must get no response.
-fn is_answerable(address: IpAddr) -> bool {
+fn is_unicast(address: IpAddr) -> bool {
     let broadcast = match address {
         IpAddr::V4(address) => address.is_broadcast(),
         IpAddr::V6(_) => false,
@@ -142,7 +142,7 @@ fn is_answerable(address: IpAddr) -> bool {
     !address.is_unspecified() && !address.is_multicast() && !broadcast
 }
 
-impl Datagrams {
+impl DatagramSocket {
     async fn bind(address: SocketAddr) -> io::Result<Self> {
         let socket = UdpSocket::bind(address).await?;
         let state = UdpSocketState::new((&socket).into())?;
@@ -160,7 +160,7 @@ impl Datagrams {
     }
 
     /// Sends a response from the queried IP address, unless the send buffer is full.
-    fn answer(&self, contents: &[u8], asked: &RecvMeta) -> io::Result<()> {
+    fn send_response(&self, contents: &[u8], asked: &RecvMeta) -> io::Result<()> {
         let answer = Transmit {
             destination: asked.addr,
             ecn: None,
@@ -172,7 +172,7 @@ impl Datagrams {
     }
 }
 
-async fn answer_datagrams(socket: &Datagrams, answering: &Answering) {
+async fn serve_udp(socket: &DatagramSocket, answering: &QueryHandler) {
     let mut buffer = vec![0; BUFFER_BYTES];
     loop {
         let asked = match socket.receive(&mut buffer).await {
@@ -187,10 +187,10 @@ async fn answer_datagrams(socket: &Datagrams, answering: &Answering) {
         };
         for packet in buffer[..asked.len].chunks(asked.stride.max(1)) {
             // An oversized packet is truncated and then fails to parse.
-            let packet = &packet[..packet.len().min(QUESTION_BYTES_MAX)];
-            if let Some(answer) = answering.reply(packet, asked.addr, Carrier::Udp) {
+            let packet = &packet[..packet.len().min(QUERY_BYTES_MAX)];
+            if let Some(answer) = answering.reply(packet, asked.addr, DnsTransport::Udp) {
                 // If the buffer is full, drop the response as the network might. Resolvers retry.
-                if let Err(error) = socket.answer(&answer, &asked) {
+                if let Err(error) = socket.send_response(&answer, &asked) {
                     tracing::debug!(peer = %asked.addr, %error, "failed to send a DNS response");
                 }
             }
@@ -198,18 +198,14 @@ async fn answer_datagrams(socket: &Datagrams, answering: &Answering) {
     }
 }
 
-async fn answer_connections(
-    listener: &TcpListener,
-    answering: &Arc<Answering>,
-    stopping: &CancellationToken,
-) {
+async fn serve_tcp(listener: &TcpListener, answering: &Arc<QueryHandler>, stopping: &CancellationToken) {
     let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let (stream, peer) = match listener.accept().await {
             Ok(accepted) => accepted,
             Err(error) => {
                 tracing::warn!(%error, "failed to accept a DNS connection");
-                tokio::time::sleep(ACCEPT_REST).await;
+                tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 continue;
             }
         };
@@ -221,7 +217,7 @@ async fn answer_connections(
         tokio::spawn(async move {
             tokio::select! {
                 () = stopping.cancelled() => {}
-                ended = converse(stream, peer, &answering) => {
+                ended = serve_connection(stream, peer, &answering) => {
                     if let Err(error) = ended {
                         tracing::debug!(%peer, %error, "DNS connection failed");
                     }
@@ -233,23 +229,27 @@ async fn answer_connections(
 }
 
 /// Serves the length-prefixed queries of one TCP connection (RFC 1035, 4.2.2).
-async fn converse(mut stream: TcpStream, peer: SocketAddr, answering: &Answering) -> io::Result<()> {
-    for _question in 0..QUESTIONS_PER_CONNECTION {
-        let Some(question) = tokio::time::timeout(QUESTION_TIMEOUT, question(&mut stream)).await?? else {
+async fn serve_connection(
+    mut stream: TcpStream,
+    peer: SocketAddr,
+    answering: &QueryHandler,
+) -> io::Result<()> {
+    for _question in 0..QUERIES_PER_CONNECTION {
+        let Some(question) = tokio::time::timeout(QUERY_TIMEOUT, read_query(&mut stream)).await?? else {
             return Ok(());
         };
-        let Some(answer) = answering.reply(&question, peer, Carrier::Tcp) else { return Ok(()) };
+        let Some(answer) = answering.reply(&question, peer, DnsTransport::Tcp) else { return Ok(()) };
         // The encoder limits responses to `u16::MAX` bytes.
         let length = u16::try_from(answer.len()).unwrap_or(0);
         let mut message = length.to_be_bytes().to_vec();
         message.extend_from_slice(&answer[..usize::from(length)]);
-        tokio::time::timeout(QUESTION_TIMEOUT, stream.write_all(&message)).await??;
+        tokio::time::timeout(QUERY_TIMEOUT, stream.write_all(&message)).await??;
     }
     Ok(())
 }
 
 /// Reads the next query. Returns `None` at the end of the stream or if the query is too long.
-async fn question(stream: &mut TcpStream) -> io::Result<Option<Vec<u8>>> {
+async fn read_query(stream: &mut TcpStream) -> io::Result<Option<Vec<u8>>> {
     let mut length = [0; 2];
     match stream.read_exact(&mut length).await {
         Ok(_read) => {}
@@ -257,7 +257,7 @@ async fn question(stream: &mut TcpStream) -> io::Result<Option<Vec<u8>>> {
         Err(error) => return Err(error),
     }
     let length = usize::from(u16::from_be_bytes(length));
-    if length > QUESTION_BYTES_MAX {
+    if length > QUERY_BYTES_MAX {
         return Ok(None);
     }
     let mut question = vec![0; length];

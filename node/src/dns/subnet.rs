@@ -4,31 +4,31 @@ use std::net::IpAddr;
 
 use hickory_server::proto::op::Edns;
 use hickory_server::proto::rr::rdata::opt::{ClientSubnet, EdnsCode, EdnsOption};
-use marquee_cluster::geo::{Geography, Sight};
+use marquee_cluster::geo::{Geography, IpPrefix};
 
 /// A query's client subnet option.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Subnet {
+pub(super) struct SubnetOption {
     address: IpAddr,
     source_bits: u8,
 }
 
 /// Error for an option that RFC 7871 forbids.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Forbidden;
+pub(super) struct InvalidSubnetOption;
 
-impl Subnet {
+impl SubnetOption {
     /// Reads the query's client subnet option, if it has one.
     ///
     /// # Errors
-    /// [`Forbidden`] if there are several, or if the option has a scope or bits beyond its source prefix (RFC
+    /// [`InvalidSubnetOption`] if there are several, or if the option has a scope or bits beyond its source prefix (RFC
     /// 7871, 7.1.2 and 7.2.1).
-    pub(super) fn read(edns: &Edns) -> Result<Option<Self>, Forbidden> {
+    pub(super) fn from_edns(edns: &Edns) -> Result<Option<Self>, InvalidSubnetOption> {
         let options = edns.options().get_all(EdnsCode::Subnet);
         let option = match options[..] {
             [] => return Ok(None),
             [EdnsOption::Subnet(option)] => option,
-            [..] => return Err(Forbidden),
+            [..] => return Err(InvalidSubnetOption),
         };
         let (address, source_bits) = (option.addr(), option.source_prefix());
         let beyond = match address {
@@ -40,22 +40,24 @@ impl Subnet {
             }
         };
         if beyond || option.scope_prefix() != 0 {
-            Err(Forbidden)
+            Err(InvalidSubnetOption)
         } else {
             Ok(Some(Self { address, source_bits }))
         }
     }
 
     /// Returns the client's prefix, or `None` if the client opted out with a zero-length prefix.
-    pub(super) fn sight(self) -> Option<Sight> {
-        (self.source_bits > 0).then(|| Sight::prefix(self.address, self.source_bits))
+    pub(super) fn client_prefix(self) -> Option<IpPrefix> {
+        (self.source_bits > 0).then(|| IpPrefix::from_prefix(self.address, self.source_bits))
     }
 
     /// Builds the response's option. Its scope is the prefix length that the response depends on, or 0 if it
     /// is the same for all clients.
-    pub(super) fn echo(self, geography: &Geography, depends_on_client: bool) -> EdnsOption {
-        let scope =
-            self.sight().filter(|_sight| depends_on_client).map_or(0, |sight| geography.scope_bits(sight));
+    pub(super) fn to_response_option(self, geography: &Geography, depends_on_client: bool) -> EdnsOption {
+        let scope = self
+            .client_prefix()
+            .filter(|_sight| depends_on_client)
+            .map_or(0, |sight| geography.scope_bits(sight));
         EdnsOption::Subnet(ClientSubnet::new(self.address, self.source_bits, scope))
     }
 }
@@ -64,21 +66,28 @@ impl Subnet {
 mod tests {
     use super::*;
 
-    fn read(address: &str, source: u8, scope: u8) -> Result<Option<Subnet>, Forbidden> {
+    fn parse_option(
+        address: &str,
+        source: u8,
+        scope: u8,
+    ) -> Result<Option<SubnetOption>, InvalidSubnetOption> {
         let mut edns = Edns::new();
         let option = ClientSubnet::new(address.parse().unwrap(), source, scope);
         edns.options_mut().insert(EdnsOption::Subnet(option));
-        Subnet::read(&edns)
+        SubnetOption::from_edns(&edns)
     }
 
     #[test]
     fn bits_beyond_the_prefix_and_nonzero_scope_are_rejected() {
-        assert_eq!(Subnet::read(&Edns::new()), Ok(None));
+        assert_eq!(SubnetOption::from_edns(&Edns::new()), Ok(None));
         for (address, source) in
             [("10.1.0.0", 16), ("10.1.2.3", 32), ("0.0.0.0", 0), ("2001:db8::", 32), ("::1", 128)]
         {
-            let subnet = read(address, source, 0).unwrap().unwrap();
-            assert_eq!(subnet.sight(), (source > 0).then(|| Sight::prefix(address.parse().unwrap(), source)));
+            let subnet = parse_option(address, source, 0).unwrap().unwrap();
+            assert_eq!(
+                subnet.client_prefix(),
+                (source > 0).then(|| IpPrefix::from_prefix(address.parse().unwrap(), source))
+            );
         }
         for (address, source, scope) in [
             ("10.1.0.1", 16, 0),
@@ -88,7 +97,11 @@ mod tests {
             ("::1", 127, 0),
             ("10.0.0.0", 33, 0),
         ] {
-            assert_eq!(read(address, source, scope), Err(Forbidden), "{address}/{source}/{scope}");
+            assert_eq!(
+                parse_option(address, source, scope),
+                Err(InvalidSubnetOption),
+                "{address}/{source}/{scope}"
+            );
         }
     }
 }

@@ -6,16 +6,16 @@ use std::sync::Arc;
 use hickory_server::proto::op::ResponseCode;
 use hickory_server::proto::rr::rdata::{A, AAAA, NS, SOA};
 use hickory_server::proto::rr::{DNSClass, LowerName, Name, RData, Record, RecordType};
-use marquee_cluster::geo::{Candidate, Geo, Sight};
+use marquee_cluster::geo::{CandidateNode, GeoRouter, IpPrefix};
 use marquee_config::{Dns, DomainName, Settings};
 
 /// Serial number in the SOA record. It can be constant because the zone is never transferred to a secondary
 /// server.
-const SERIAL: u32 = 1;
+const SOA_SERIAL: u32 = 1;
 /// SOA timers recommended by RIPE-203. They are unused, because there are no secondaries.
-const REFRESH_SECONDS: i32 = 86_400;
-const RETRY_SECONDS: i32 = 7_200;
-const EXPIRE_SECONDS: i32 = 3_600_000;
+const SOA_REFRESH_SECONDS: i32 = 86_400;
+const SOA_RETRY_SECONDS: i32 = 7_200;
+const SOA_EXPIRE_SECONDS: i32 = 3_600_000;
 
 /// The DNS zone for which the cluster is authoritative.
 #[derive(Debug, Clone)]
@@ -66,21 +66,21 @@ impl Default for Answer {
 
 /// The requested IP address families.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Family {
+enum AddressFamily {
     V4,
     V6,
     Both,
 }
 
-impl Family {
-    fn of(kind: RecordType) -> Option<Self> {
+impl AddressFamily {
+    fn from_record_type(kind: RecordType) -> Option<Self> {
         // Answer ANY with only the address records, as RFC 8482 allows.
         let families =
             [(RecordType::A, Self::V4), (RecordType::AAAA, Self::V6), (RecordType::ANY, Self::Both)];
         families.into_iter().find(|(of, _family)| *of == kind).map(|(_of, family)| family)
     }
 
-    fn has(self, address: IpAddr) -> bool {
+    fn matches(self, address: IpAddr) -> bool {
         match self {
             Self::V4 => address.is_ipv4(),
             Self::V6 => address.is_ipv6(),
@@ -98,14 +98,14 @@ impl Zone {
         let Dns { zone, ttl, answers_max, name_servers, contact, fill_from_other_regions, .. } =
             &settings.dns;
         let Some(zone) = zone else { return Ok(None) };
-        let apex = name(zone.as_str())?;
+        let apex = parse_name(zone.as_str())?;
         let name_servers = if name_servers.is_empty() {
-            vec![name(&format!("{}.{zone}", settings.node.name))?]
+            vec![parse_name(&format!("{}.{zone}", settings.node.name))?]
         } else {
-            name_servers.iter().map(|server| name(server.as_str())).collect::<Result<_, _>>()?
+            name_servers.iter().map(|server| parse_name(server.as_str())).collect::<Result<_, _>>()?
         };
         let usual_contact = format!("hostmaster.{zone}");
-        let contact = name(contact.as_ref().map_or(usual_contact.as_str(), DomainName::as_str))?;
+        let contact = parse_name(contact.as_ref().map_or(usual_contact.as_str(), DomainName::as_str))?;
         // Configuration validation limits the TTL.
         let ttl_seconds = u32::try_from(ttl.as_secs()).unwrap_or(u32::MAX);
         // `name_servers` is never empty, so the fallback is not used.
@@ -113,10 +113,10 @@ impl Zone {
         let soa = SOA::new(
             primary,
             contact,
-            SERIAL,
-            REFRESH_SECONDS,
-            RETRY_SECONDS,
-            EXPIRE_SECONDS,
+            SOA_SERIAL,
+            SOA_REFRESH_SECONDS,
+            SOA_RETRY_SECONDS,
+            SOA_EXPIRE_SECONDS,
             // The TTL for negative caching.
             ttl_seconds,
         );
@@ -136,52 +136,65 @@ impl Zone {
     /// Answers one query.
     pub(super) fn answer(
         &self,
-        geo: &Geo,
+        geo: &GeoRouter,
         asked: &LowerName,
         kind: RecordType,
         class: DNSClass,
-        client: Sight,
+        client: IpPrefix,
     ) -> Answer {
         let transfer = kind == RecordType::AXFR || kind == RecordType::IXFR;
         if class != DNSClass::IN || transfer || !self.lower.zone_of(asked) {
             return Answer { code: ResponseCode::Refused, ..Answer::default() };
         }
         if *asked == self.lower {
-            return self.apex(geo, kind, client);
+            return self.answer_apex(geo, kind, client);
         }
         let asked_name = Name::from(asked.clone());
-        match self.named(&geo.all(), &asked_name) {
-            None => Answer { code: ResponseCode::NXDomain, ..self.no_data() },
+        match self.find_node(&geo.all_nodes(), &asked_name) {
+            None => Answer { code: ResponseCode::NXDomain, ..self.no_data_answer() },
             Some(node) => {
-                let answers = self.addresses(&asked_name, node, Family::of(kind));
-                if answers.is_empty() { self.no_data() } else { Answer { answers, ..Answer::default() } }
+                let answers = self.address_records(&asked_name, node, AddressFamily::from_record_type(kind));
+                if answers.is_empty() {
+                    self.no_data_answer()
+                } else {
+                    Answer { answers, ..Answer::default() }
+                }
             }
         }
     }
 
-    fn apex(&self, geo: &Geo, kind: RecordType, client: Sight) -> Answer {
+    fn answer_apex(&self, geo: &GeoRouter, kind: RecordType, client: IpPrefix) -> Answer {
         if kind == RecordType::SOA {
             return Answer { answers: vec![self.soa.clone()], ..Answer::default() };
         }
         if kind == RecordType::NS {
-            return Answer { answers: self.ns(), additionals: self.glue(geo), ..Answer::default() };
+            return Answer {
+                answers: self.ns_records(),
+                additionals: self.glue_records(geo),
+                ..Answer::default()
+            };
         }
-        let Some(family) = Family::of(kind) else { return self.no_data() };
-        let Some(answers) = self.nearest(geo, family, client) else {
+        let Some(family) = AddressFamily::from_record_type(kind) else { return self.no_data_answer() };
+        let Some(answers) = self.nearest_node_records(geo, family, client) else {
             // This node knows of no healthy node. SERVFAIL makes the resolver try another name server.
             return Answer { code: ResponseCode::ServFail, ..Answer::default() };
         };
         let answer =
-            if answers.is_empty() { self.no_data() } else { Answer { answers, ..Answer::default() } };
+            if answers.is_empty() { self.no_data_answer() } else { Answer { answers, ..Answer::default() } };
         Answer { depends_on_client: true, ..answer }
     }
 
     /// Returns records for up to `answers_max` nearest nodes, or `None` if no healthy node has an IP address.
     /// The region is chosen regardless of address family. Otherwise, a dual-stack client could be sent to a
     /// distant region that has the rarer family.
-    fn nearest(&self, geo: &Geo, family: Family, client: Sight) -> Option<Vec<Record>> {
-        let nearest = geo.nearest(&geo.geography().at_address(client));
-        let reachable = |node: &Candidate| !node.addresses.is_empty();
+    fn nearest_node_records(
+        &self,
+        geo: &GeoRouter,
+        family: AddressFamily,
+        client: IpPrefix,
+    ) -> Option<Vec<Record>> {
+        let nearest = geo.nearest(&geo.geography().locate_ip(client));
+        let reachable = |node: &CandidateNode| !node.addresses.is_empty();
         let region = &nearest.iter().find(|near| reachable(&near.candidate))?.candidate.region;
         let mut records = Vec::new();
         let mut nodes = 0;
@@ -192,7 +205,7 @@ impl Zone {
             if near.candidate.region != *region && !self.fill_from_other_regions {
                 continue;
             }
-            let addresses = self.addresses(&self.apex, &near.candidate, Some(family));
+            let addresses = self.address_records(&self.apex, &near.candidate, Some(family));
             if !addresses.is_empty() {
                 nodes += 1;
                 records.extend(addresses);
@@ -201,9 +214,14 @@ impl Zone {
         Some(records)
     }
 
-    fn addresses(&self, name: &Name, node: &Candidate, family: Option<Family>) -> Vec<Record> {
+    fn address_records(
+        &self,
+        name: &Name,
+        node: &CandidateNode,
+        family: Option<AddressFamily>,
+    ) -> Vec<Record> {
         let asked =
-            node.addresses.iter().filter(|address| family.is_some_and(|family| family.has(**address)));
+            node.addresses.iter().filter(|address| family.is_some_and(|family| family.matches(**address)));
         let record = |address: &IpAddr| {
             let data = match address {
                 IpAddr::V4(address) => RData::A(A(*address)),
@@ -214,7 +232,7 @@ impl Zone {
         asked.map(record).collect()
     }
 
-    fn ns(&self) -> Vec<Record> {
+    fn ns_records(&self) -> Vec<Record> {
         let record = |server: &Name| {
             Record::from_rdata(self.apex.clone(), self.ttl_seconds, RData::NS(NS(server.clone())))
         };
@@ -222,36 +240,36 @@ impl Zone {
     }
 
     /// Returns glue records for the name servers within the zone.
-    fn glue(&self, geo: &Geo) -> Vec<Record> {
-        let all = geo.all();
+    fn glue_records(&self, geo: &GeoRouter) -> Vec<Record> {
+        let all = geo.all_nodes();
         self.name_servers
             .iter()
-            .filter_map(|server| Some((server, self.named(&all, server)?)))
-            .flat_map(|(server, node)| self.addresses(server, node, Some(Family::Both)))
+            .filter_map(|server| Some((server, self.find_node(&all, server)?)))
+            .flat_map(|(server, node)| self.address_records(server, node, Some(AddressFamily::Both)))
             .collect()
     }
 
     /// Returns the node that a name in the zone refers to. A name server that is not named after a node, such
     /// as `ns1`, resolves to this node, which is known to be up.
-    fn named<'n>(&self, all: &'n [Arc<Candidate>], name: &Name) -> Option<&'n Arc<Candidate>> {
+    fn find_node<'n>(&self, all: &'n [Arc<CandidateNode>], name: &Name) -> Option<&'n Arc<CandidateNode>> {
         let node = all.iter().find(|node| self.node_name(node).as_ref() == Some(name));
         let is_server = || self.name_servers.contains(name) && self.lower.zone_of(&LowerName::from(name));
         node.or_else(|| if is_server() { all.iter().find(|node| node.name == self.own) } else { None })
     }
 
     /// Returns a node's host name in the zone.
-    fn node_name(&self, node: &Candidate) -> Option<Name> {
+    fn node_name(&self, node: &CandidateNode) -> Option<Name> {
         self.apex.prepend_label(node.name.as_bytes()).ok()
     }
 
     /// Builds the answer for a name that exists but has no records of the requested type.
-    fn no_data(&self) -> Answer {
+    fn no_data_answer(&self) -> Answer {
         Answer { authorities: vec![self.soa.clone()], ..Answer::default() }
     }
 }
 
 /// Parses a fully qualified name, adding the trailing dot.
-fn name(text: &str) -> Result<Name, ZoneError> {
+fn parse_name(text: &str) -> Result<Name, ZoneError> {
     let read = Name::from_ascii(format!("{text}."));
     read.map_err(|error| ZoneError { name: text.to_owned(), reason: error.to_string() })
 }

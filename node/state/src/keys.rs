@@ -15,6 +15,8 @@ use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
+#[doc(hidden)]
+pub use crate::compat::keys::*;
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
 use ed25519_dalek::{SigningKey, VerifyingKey};
@@ -70,7 +72,7 @@ impl KeyFolder {
     /// # Errors
     /// Fails if the directory cannot be created.
     pub fn open(data_dir: &Path) -> Result<Self, KeyError> {
-        Self::named(data_dir, "keys")
+        Self::open_named(data_dir, "keys")
     }
 
     /// Opens the named subdirectory of a data directory, creating it if needed. Used for secrets that are not
@@ -78,7 +80,7 @@ impl KeyFolder {
     ///
     /// # Errors
     /// Fails if the directory cannot be created.
-    pub fn named(data_dir: &Path, name: &str) -> Result<Self, KeyError> {
+    pub fn open_named(data_dir: &Path, name: &str) -> Result<Self, KeyError> {
         let path = data_dir.join(name);
         fs::DirBuilder::new()
             .recursive(true)
@@ -92,8 +94,12 @@ impl KeyFolder {
     ///
     /// # Errors
     /// [`KeyError::Lost`] if there is none.
-    pub fn must_have(&self, name: &str) -> Result<(), KeyError> {
-        if self.numbers(name)?.is_empty() { Err(KeyError::Lost { path: self.path.clone() }) } else { Ok(()) }
+    pub fn require_key(&self, name: &str) -> Result<(), KeyError> {
+        if self.key_numbers(name)?.is_empty() {
+            Err(KeyError::Lost { path: self.path.clone() })
+        } else {
+            Ok(())
+        }
     }
 
     /// Returns the secret with this name, generating it if it is missing.
@@ -101,34 +107,34 @@ impl KeyFolder {
     /// # Errors
     /// Fails if the file cannot be read, created or parsed.
     pub fn secret(&self, name: &str) -> Result<SecretKey, KeyError> {
-        self.read_or_make(&format!("{name}.key"))
+        self.read_or_generate(&format!("{name}.key"))
     }
 
     /// Returns the numbered secrets with this name in ascending order. Generates number 1 if there is none.
     ///
     /// # Errors
     /// Fails if a file cannot be read, created or parsed.
-    pub fn numbered(&self, name: &str) -> Result<Vec<(u32, SecretKey)>, KeyError> {
-        let mut numbers = self.numbers(name)?;
+    pub fn numbered_secrets(&self, name: &str) -> Result<Vec<(u32, SecretKey)>, KeyError> {
+        let mut numbers = self.key_numbers(name)?;
         if numbers.is_empty() {
             numbers.push(1);
         }
         numbers
             .into_iter()
-            .map(|number| Ok((number, self.read_or_make(&format!("{name}-{number}.key"))?)))
+            .map(|number| Ok((number, self.read_or_generate(&format!("{name}-{number}.key"))?)))
             .collect()
     }
 
     /// Returns the public keys of the numbered signing keys with this name.
     ///
     /// # Errors
-    /// Same as [`numbered`](Self::numbered).
-    pub fn public(&self, name: &str) -> Result<PublicKeys, KeyError> {
+    /// Same as [`numbered_secrets`](Self::numbered_secrets).
+    pub fn public_keys(&self, name: &str) -> Result<PublicKeys, KeyError> {
         let public = |secret: &SecretKey| SigningKey::from_bytes(secret).verifying_key().to_bytes();
-        Ok(self.numbered(name)?.iter().map(|(number, secret)| (*number, public(secret))).collect())
+        Ok(self.numbered_secrets(name)?.iter().map(|(number, secret)| (*number, public(secret))).collect())
     }
 
-    fn numbers(&self, name: &str) -> Result<Vec<u32>, KeyError> {
+    fn key_numbers(&self, name: &str) -> Result<Vec<u32>, KeyError> {
         let io_error = |source| KeyError::Io { path: self.path.clone(), source };
         let mut numbers = Vec::new();
         for entry in fs::read_dir(&self.path).map_err(io_error)? {
@@ -146,13 +152,13 @@ impl KeyFolder {
     ///
     /// # Errors
     /// Fails if they cannot be read.
-    pub fn shared(&self) -> Result<Vec<(String, Bytes)>, KeyError> {
+    pub fn export_secrets(&self) -> Result<Vec<(String, Bytes)>, KeyError> {
         let io_error = |source| KeyError::Io { path: self.path.clone(), source };
         let mut shared = Vec::new();
         for entry in fs::read_dir(&self.path).map_err(io_error)? {
             let file_name = entry.map_err(io_error)?.file_name();
             let Some(name) = file_name.to_str().filter(|name| name.ends_with(".key")) else { continue };
-            let secret = self.read_or_make(name)?;
+            let secret = self.read_or_generate(name)?;
             shared.push((name.to_owned(), Bytes::copy_from_slice(&*secret)));
         }
         Ok(shared)
@@ -163,7 +169,7 @@ impl KeyFolder {
     ///
     /// # Errors
     /// Fails if a name or secret is invalid, or a file cannot be written.
-    pub fn adopt(&self, shared: &[(String, Bytes)]) -> Result<(), KeyError> {
+    pub fn import_secrets(&self, shared: &[(String, Bytes)]) -> Result<(), KeyError> {
         for (name, bytes) in shared {
             let is_name = name.strip_suffix(".key").is_some_and(|stem| {
                 !stem.is_empty() && stem.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
@@ -174,7 +180,7 @@ impl KeyFolder {
                 return Err(KeyError::Malformed { path });
             }
             secret.copy_from_slice(bytes);
-            self.write(&path, &secret).map_err(|source| KeyError::Io { path, source })?;
+            self.write_key_file(&path, &secret).map_err(|source| KeyError::Io { path, source })?;
         }
         Ok(())
     }
@@ -187,14 +193,14 @@ impl KeyFolder {
         fs::remove_dir_all(&self.path).map_err(|source| KeyError::Io { path: self.path, source })
     }
 
-    fn read_or_make(&self, file_name: &str) -> Result<SecretKey, KeyError> {
+    fn read_or_generate(&self, file_name: &str) -> Result<SecretKey, KeyError> {
         let path = self.path.join(file_name);
         match fs::read(&path).map(Zeroizing::new) {
-            Ok(mut text) => checked(&path, &mut text).ok_or(KeyError::Malformed { path }),
+            Ok(mut text) => verify_and_repair(&path, &mut text).ok_or(KeyError::Malformed { path }),
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let mut secret = SecretKey::default();
                 getrandom::fill(&mut *secret).map_err(KeyError::Randomness)?;
-                self.write(&path, &secret).map_err(|source| KeyError::Io { path, source })?;
+                self.write_key_file(&path, &secret).map_err(|source| KeyError::Io { path, source })?;
                 Ok(secret)
             }
             Err(source) => Err(KeyError::Io { path, source }),
@@ -202,22 +208,22 @@ impl KeyFolder {
     }
 
     /// Writes a temporary file and renames it, so that a power failure cannot leave a partial key.
-    fn write(&self, path: &Path, secret: &SecretKey) -> io::Result<()> {
+    fn write_key_file(&self, path: &Path, secret: &SecretKey) -> io::Result<()> {
         let draft = path.with_extension("draft");
         let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&draft)?;
         let text = Zeroizing::new(HEXLOWER.encode(&**secret));
         writeln!(file, "{}", *text)?;
         file.sync_all()?;
         fs::rename(&draft, path)?;
-        note_sum(path, secret);
+        write_checksum(path, secret);
         File::open(&self.path)?.sync_all()
     }
 }
 
 /// Parses a key file and verifies it against its checksum, repairing a single flipped bit.
-fn checked(path: &Path, text: &mut [u8]) -> Option<SecretKey> {
+fn verify_and_repair(path: &Path, text: &mut [u8]) -> Option<SecretKey> {
     let known = fs::read(path.with_extension("sum")).unwrap_or_default();
-    let known_in = |text: &[u8]| parse(text).filter(|secret| sum_of(secret)[..] == known);
+    let known_in = |text: &[u8]| parse_hex_key(text).filter(|secret| key_checksum(secret)[..] == known);
     if let Some(secret) = known_in(text) {
         return Some(secret);
     }
@@ -232,24 +238,24 @@ fn checked(path: &Path, text: &mut [u8]) -> Option<SecretKey> {
         }
         text[bit / 8] ^= 1 << (bit % 8);
     }
-    let secret = parse(text)?;
+    let secret = parse_hex_key(text)?;
     if !known.is_empty() {
         tracing::warn!(file = %path.display(), "a key does not match its checksum and is used as is; unless you replaced it, compare it with a backup");
     }
-    note_sum(path, &secret);
+    write_checksum(path, &secret);
     Some(secret)
 }
 
-fn note_sum(key: &Path, secret: &SecretKey) {
+fn write_checksum(key: &Path, secret: &SecretKey) {
     // Ignore errors: the keys may be mounted read-only, and they work without a checksum.
-    let _ = fs::write(key.with_extension("sum"), sum_of(secret));
+    let _ = fs::write(key.with_extension("sum"), key_checksum(secret));
 }
 
-fn sum_of(secret: &SecretKey) -> [u8; 32] {
+fn key_checksum(secret: &SecretKey) -> [u8; 32] {
     blake3::derive_key("marquee 2026 checksum of a key file", &**secret)
 }
 
-fn parse(text: &[u8]) -> Option<SecretKey> {
+fn parse_hex_key(text: &[u8]) -> Option<SecretKey> {
     let bytes = Zeroizing::new(HEXLOWER.decode(str::from_utf8(text).ok()?.trim().as_bytes()).ok()?);
     let mut secret = SecretKey::default();
     (bytes.len() == SECRET_BYTES).then(|| secret.copy_from_slice(&bytes))?;
@@ -275,7 +281,7 @@ pub fn form_key(of_requests: &SecretKey) -> SecretKey {
 pub type PublicKeys = BTreeMap<u32, [u8; 32]>;
 
 /// Converts the keys to verifying keys, skipping malformed ones.
-pub fn verifying(keys: &PublicKeys) -> impl Iterator<Item = (u32, VerifyingKey)> {
+pub fn to_verifying_keys(keys: &PublicKeys) -> impl Iterator<Item = (u32, VerifyingKey)> {
     keys.iter().filter_map(|(number, key)| Some((*number, VerifyingKey::from_bytes(key).ok()?)))
 }
 
@@ -285,7 +291,7 @@ pub fn verifying(keys: &PublicKeys) -> impl Iterator<Item = (u32, VerifyingKey)>
 /// Panics if the operating system's generator fails, because a node must never fall back to predictable
 /// secrets.
 #[must_use]
-pub fn random<const BYTES: usize>() -> [u8; BYTES] {
+pub fn random_bytes<const BYTES: usize>() -> [u8; BYTES] {
     let mut bytes = [0; BYTES];
     // On supported systems, getrandom(2) cannot fail once the kernel's generator is initialized.
     getrandom::fill(&mut bytes).expect("the operating system's random number generator works");
@@ -312,10 +318,10 @@ mod tests {
     fn numbered_keys_are_sorted_numerically() {
         let dir = tempfile::tempdir().unwrap();
         let folder = KeyFolder::open(dir.path()).unwrap();
-        let first = folder.numbered("access").unwrap();
+        let first = folder.numbered_secrets("access").unwrap();
         fs::write(dir.path().join("keys/access-10.key"), "00".repeat(32)).unwrap();
         fs::write(dir.path().join("keys/access-9.key"), "11".repeat(32)).unwrap();
-        let all = folder.numbered("access").unwrap();
+        let all = folder.numbered_secrets("access").unwrap();
         assert_eq!(all.iter().map(|key| key.0).collect::<Vec<_>>(), [1, 9, 10]);
         assert_eq!(all[0], first[0]);
     }
@@ -325,11 +331,11 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let folder = KeyFolder::open(dir.path()).unwrap();
         folder.secret("requests").unwrap();
-        let lost = folder.must_have("ticket").unwrap_err().to_string();
+        let lost = folder.require_key("ticket").unwrap_err().to_string();
         assert!(lost.contains("keys/ticket-2.key"), "{lost}");
         fs::write(dir.path().join("keys/ticket-2.key"), "11".repeat(32) + "\n").unwrap();
-        folder.must_have("ticket").unwrap();
-        assert_eq!(folder.numbered("ticket").unwrap()[0].0, 2);
+        folder.require_key("ticket").unwrap();
+        assert_eq!(folder.numbered_secrets("ticket").unwrap()[0].0, 2);
     }
 
     #[test]

@@ -5,7 +5,7 @@
 //! replica applies them, according to that level, even if their binaries support a higher one.
 //!
 //! A leader raises its group's level once every node that has a replica, or may get one, announces support for the new
-//! level ([`KEY`] in gossip). Older versions cannot read the entry that raises the level. A replica that was overlooked
+//! level ([`LEVEL_GOSSIP_KEY`] in gossip). Older versions cannot read the entry that raises the level. A replica that was overlooked
 //! stops at that entry and continues once it is upgraded.
 //!
 //! | level | data format | changes |
@@ -34,11 +34,11 @@
 //!    - If an existing field gains values that older nodes would misinterpret, such as a new bit, give it
 //!      `#[stored(level = function)]`.
 //!    - Never remove, reorder or retype a field. A renamed field or variant needs `#[serde(rename)]`.
-//! 3. **Check the level where the command is created.** The leader rejects a command that [needs](needed) more than
+//! 3. **Check the level where the command is created.** The leader rejects a command that [needs](required_for_command) more than
 //!    its group's level. Leave the field unset on a group below `N`, or handle the rejection.
 //! 4. **Check the level where the command is applied.** If an existing command gets a different answer or writes
 //!    different records, including a newly set field, compare `N` with `LedgerEntry::level` in the ledger or with
-//!    [`Entry::level`](crate::part::Entry::level) in other parts. Keep the old behavior, because old logs are replayed.
+//!    [`EntryContext::level`](crate::part::EntryContext::level) in other parts. Keep the old behavior, because old logs are replayed.
 //!    Do not infer the level from an unrelated field. Some rules do, such as those that test `Terms::occupancy`; they
 //!    must stay that way for replay.
 //! 5. **Run the crate's tests.** They print the lines to add to its `golden.txt`. No existing line may change, and all
@@ -51,6 +51,8 @@ use marquee_replication::Level;
 use marquee_replication::gossip::Gossip;
 use marquee_schema::Stored;
 
+#[doc(hidden)]
+pub use crate::compat::levels::*;
 use crate::machine::Command;
 
 /// The highest feature level that this version supports. Leaders raise their groups to it once all replicas
@@ -58,102 +60,104 @@ use crate::machine::Command;
 pub const LATEST: Level = Level(8);
 
 /// The ledger's limits are replicated through the log instead of being read from each node's settings.
-pub const LIMITS: Level = Level(1);
+pub const REPLICATED_LIMITS: Level = Level(1);
 /// Orders that existed only on a diverged replica can be restored.
-pub const RESTORING: Level = Level(1);
+pub const ORDER_RESTORE: Level = Level(1);
 /// An unreadable command stops the replica instead of being skipped.
-pub const NOTHING_SKIPPED: Level = Level(1);
+pub const STOP_ON_UNREADABLE: Level = Level(1);
 /// The directory identifies joining nodes by their keys.
-pub const NEWCOMER_KEYS: Level = Level(1);
+pub const JOIN_KEYS: Level = Level(1);
 
 /// A performance has exclusive use of its hall.
-pub const HALLS: Level = Level(2);
+pub const HALL_OCCUPANCY: Level = Level(2);
 /// A refund records who issued it.
-pub const ACTORS: Level = Level(2);
+pub const REFUND_ISSUERS: Level = Level(2);
 /// Events list their subtitle languages.
 pub const SUBTITLES: Level = Level(2);
 
 /// A group's time can be set back after a wrong clock has advanced it.
-pub const TIME: Level = Level(3);
+pub const CLOCK_CORRECTION: Level = Level(3);
 /// A node creates its group when it starts, not when it joins.
-pub const FOUNDING: Level = Level(3);
+pub const DEFERRED_GROUP_CREATION: Level = Level(3);
 
 /// E-mail notifications are queued and sent.
-pub const MESSAGES: Level = Level(4);
+pub const EMAIL_MESSAGES: Level = Level(4);
 
 /// Customers can open support conversations.
-pub const SUPPORT: Level = Level(5);
+pub const SUPPORT_CONVERSATIONS: Level = Level(5);
 /// Reminders are sent, and recipients choose their topics.
 pub const REMINDERS: Level = Level(5);
 /// The ledger updates each performance's sales totals with every sale.
-pub const COUNTS: Level = Level(5);
+pub const SALES_TOTALS: Level = Level(5);
 /// Refunds and disputes that start at the payment gateway are recorded in the ledger.
-pub const GATEWAY_ENTRIES: Level = Level(5);
+pub const GATEWAY_REFUNDS: Level = Level(5);
 /// An order records its seller.
-pub const SELLERS: Level = Level(5);
+pub const ORDER_SELLERS: Level = Level(5);
 
 /// The payment gateway's responses are stored for each order.
-pub const CALLS: Level = Level(6);
+pub const GATEWAY_CALL_LOG: Level = Level(6);
 /// In sales reports, a restored order is counted on the day it was paid, not on the day it was restored.
-pub const PAID_DAYS: Level = Level(6);
+pub const RESTORED_PAYMENT_DAY: Level = Level(6);
 /// Organizers are notified of disputes.
-pub const DISPUTES: Level = Level(6);
+pub const DISPUTE_NOTIFICATIONS: Level = Level(6);
 /// E-mail bounces are recorded.
-pub const RETURNS: Level = Level(6);
+pub const EMAIL_BOUNCES: Level = Level(6);
 /// Accounts verify their e-mail addresses.
-pub const ADDRESSES: Level = Level(6);
+pub const EMAIL_VERIFICATION: Level = Level(6);
 /// Organizers can schedule messages, and customers can join waiting lists.
-pub const TIMED: Level = Level(6);
+pub const SCHEDULED_MESSAGES: Level = Level(6);
 /// Webhooks are delivered.
 pub const WEBHOOKS: Level = marquee_ledger::levels::WEBHOOKS;
 /// All ticket holders are notified, and buyers can confirm a rescheduled performance.
-pub const HOLDERS: Level = marquee_ledger::levels::HOLDERS;
+pub const HOLDER_NOTIFICATIONS: Level = marquee_ledger::levels::HOLDER_NOTIFICATIONS;
 /// An order's name or e-mail address can change, and actions that move no money are recorded with their author and reason.
-pub const REMARKS: Level = Level(6);
+pub const ORDER_REMARKS: Level = Level(6);
 /// Support agents are notified of new customer questions.
-pub const QUESTIONS: Level = Level(6);
+pub const AGENT_NOTIFICATIONS: Level = Level(6);
 /// Accounts can receive SMS, push notifications and additional reminders.
-pub const PHONES: Level = Level(6);
+pub const SMS_AND_PUSH: Level = Level(6);
 /// Seat map views are counted.
-pub const VIEWS: Level = Level(6);
+pub const SEAT_MAP_VIEWS: Level = Level(6);
 /// An order keeps its seats while its payment is queued for the gateway.
-pub const TURNS: Level = Level(6);
+pub const PAYMENT_QUEUE: Level = Level(6);
 
 /// Box offices can sell at tills, scan tickets at doors and allot seats to branches.
-pub const OFFICES: Level = marquee_ledger::levels::OFFICES;
+pub const BOX_OFFICES: Level = marquee_ledger::levels::OFFICES;
 
 /// The catalog has images, trailers, performance formats, drafts and promoted events.
-pub const SHOWCASE: Level = Level(8);
+pub const IMAGES_AND_DRAFTS: Level = Level(8);
 /// Best-available seats are chosen near a hall's focal point.
 pub const FOCAL_POINTS: Level = Level(8);
 /// Accounts have a watchlist and shareable lists.
-pub const LISTS: Level = Level(8);
+pub const EVENT_LISTS: Level = Level(8);
 /// Counter sales and reservations survive the end of an allotment, a change of seat map and a clock correction.
 pub const COUNTER_SALES: Level = marquee_ledger::levels::COUNTER_SALES;
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.
-pub const KEY: &str = "level";
+pub const LEVEL_GOSSIP_KEY: &str = "level";
 
 /// The level that a group needs before the command may be written to its log.
 #[must_use]
-pub fn needed(command: &Command) -> Level {
+pub fn required_for_command(command: &Command) -> Level {
     command.required_level()
 }
 
 /// The highest level that a node has announced, or `None` if gossip has no information about the node.
 #[must_use]
-pub fn told_by(gossip: &Gossip, node: marquee_replication::NodeId) -> Option<Level> {
-    let nodes = gossip.nodes();
-    let announced =
-        nodes.borrow().get(&node).map(|state| state.get(KEY).and_then(|level| level.parse().ok()));
+pub fn announced_by_node(gossip: &Gossip, node: marquee_replication::NodeId) -> Option<Level> {
+    let nodes = gossip.watch_values();
+    let announced = nodes
+        .borrow()
+        .get(&node)
+        .map(|state| state.get(LEVEL_GOSSIP_KEY).and_then(|level| level.parse().ok()));
     announced.map(|level| level.map_or(Level::FIRST, Level))
 }
 
 /// Returns the command to include in the log entry that raises a group's feature level. It sets the group's
 /// limits.
 #[must_use]
-pub const fn raising(limits: Limits) -> Command {
+pub const fn raise_level_command(limits: Limits) -> Command {
     Command::Ledger(Request { key: None, command: marquee_ledger::Command::SetLimits(limits) })
 }
 

@@ -4,13 +4,14 @@
 //! [`directory`], [`reviews`], [`messages`], [`support`], [`wallets`] and [`webhooks`]. Each of these is a
 //! [`part`]: it has its own commands, tables and refusals, and follows the rules of the group's [feature
 //! level](levels). [`partition`] determines which group handles a command, [`keys`] manages the secrets in a
-//! data directory, and [`visible`] strips invisible characters from text before it enters the log.
+//! data directory, and [`sanitize`] strips invisible characters from text before it enters the log.
 //!
 //! **Architecture invariant**: a command's result and its effect on the state depend only on the log, never
 //! on the settings, clock, random numbers or software version of the node that applies it.
 
 pub mod accounts;
 pub mod catalog;
+mod compat;
 pub mod directory;
 pub mod keys;
 pub mod levels;
@@ -20,10 +21,12 @@ pub mod part;
 pub mod partition;
 pub mod quoted;
 pub mod reviews;
+pub mod sanitize;
 pub mod support;
 mod tables;
 #[cfg(test)]
 mod tests;
-pub mod visible;
 pub mod wallets;
 pub mod webhooks;
+#[doc(hidden)]
+pub use crate::compat::*;

@@ -6,33 +6,35 @@
 //! journal, ownership checks and publishing changes to every node.
 //!
 //! **Architecture invariant**: parts cannot access each other. A part that needs another's data gets it
-//! through [`Entry`], within the same log entry.
+//! through [`EntryContext`], within the same log entry.
 
-use marquee_ledger::migration::KeptAnswer;
-use marquee_ledger::{Broken, Position, TableVisitor};
+use marquee_ledger::migration::StoredAnswer;
+use marquee_ledger::{FatalError, LogPosition, TableVisitor};
 use marquee_replication::Level;
 use redb::{ReadTransaction, WriteTransaction};
 
-use crate::catalog::Sales;
-use crate::directory::Residents;
-use crate::machine::Public;
+use crate::catalog::LedgerAccess;
+#[doc(hidden)]
+pub use crate::compat::part::*;
+use crate::directory::ShardOccupancy;
+use crate::machine::PublicChange;
 use crate::partition::Partition;
 
 /// The result of a command: either it was applied, or it was refused and changed nothing.
-pub type Decision<P> = Result<<P as Part>::Outcome, <P as Part>::Refusal>;
+pub type CommandResult<P> = Result<<P as Part>::Outcome, <P as Part>::Refusal>;
 
 /// The log entry being applied.
-pub struct Entry<'e> {
+pub struct EntryContext<'e> {
     /// The write transaction on the state.
     pub state: &'e WriteTransaction,
     /// The entry's index and time.
-    pub at: Position,
+    pub at: LogPosition,
     /// The feature level whose rules apply.
     pub level: Level,
     /// Access to the ledger, for the catalog.
-    pub sales: &'e mut dyn Sales,
+    pub sales: &'e mut dyn LedgerAccess,
     /// Access to the account shards in use, for the directory.
-    pub residents: &'e dyn Residents,
+    pub residents: &'e dyn ShardOccupancy,
 }
 
 /// A part of a group's state.
@@ -50,7 +52,7 @@ pub trait Part: Sized {
     ///
     /// # Errors
     /// Fails on a storage error.
-    fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Self::Change>) -> Result<(), Broken>;
+    fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Self::Change>) -> Result<(), FatalError>;
 
     /// Visits all tables in a fixed order.
     ///
@@ -64,22 +66,22 @@ pub trait Part: Sized {
     /// Fails on a storage error.
     fn apply(
         &mut self,
-        entry: &mut Entry<'_>,
+        entry: &mut EntryContext<'_>,
         command: &Self::Command,
         changes: &mut Vec<Self::Change>,
-    ) -> Result<Decision<Self>, Broken>;
+    ) -> Result<CommandResult<Self>, FatalError>;
 
     /// Returns the partition of a command, which determines the group that handles it.
     fn partition(command: &Self::Command) -> Partition;
 
     /// Processes a change, and returns its public form if it is shared with every node.
-    fn tell(&mut self, change: Self::Change, now_ms: u64) -> Option<Public>;
+    fn tell(&mut self, change: Self::Change, now_ms: u64) -> Option<PublicChange>;
 
     /// Returns all of this part's public data as of one commit.
     ///
     /// # Errors
     /// Fails on a storage error.
-    fn news(_state: &ReadTransaction, _namespace: &str) -> Result<Vec<Public>, Broken> {
+    fn news(_state: &ReadTransaction, _namespace: &str) -> Result<Vec<PublicChange>, FatalError> {
         Ok(Vec::new())
     }
 
@@ -101,28 +103,28 @@ pub trait Part: Sized {
 
     /// If the command moves a venue into this group, returns the venue's number and the idempotency records
     /// from its previous group.
-    fn brings(_command: &Self::Command) -> Option<(u32, &[KeptAnswer])> {
+    fn brings(_command: &Self::Command) -> Option<(u32, &[StoredAnswer])> {
         None
     }
 }
 
 /// A stand-in for the ledger and the other parts, for testing one part in isolation.
 #[cfg(test)]
-pub(crate) struct Nobody;
+pub(crate) struct NoDependencies;
 
 #[cfg(test)]
-impl Sales for Nobody {
+impl LedgerAccess for NoDependencies {
     fn ask(
         &mut self,
         command: marquee_ledger::Command,
-    ) -> Result<Result<marquee_ledger::Outcome, marquee_ledger::Refusal>, Broken> {
+    ) -> Result<Result<marquee_ledger::Outcome, marquee_ledger::Refusal>, FatalError> {
         panic!("this part does not sell: {command:?}")
     }
 }
 
 #[cfg(test)]
-impl Residents for Nobody {
-    fn occupied(&self) -> Result<std::collections::BTreeSet<u32>, Broken> {
+impl ShardOccupancy for NoDependencies {
+    fn occupied(&self) -> Result<std::collections::BTreeSet<u32>, FatalError> {
         Ok(std::collections::BTreeSet::new())
     }
 }

@@ -3,7 +3,7 @@
 
 use marquee_replication::GroupId;
 
-use crate::directory::{DIRECTORY, View};
+use crate::directory::{DIRECTORY_GROUP, DirectoryView};
 use crate::machine::Command;
 
 /// The owner of a command or record.
@@ -22,12 +22,12 @@ pub enum Partition {
 impl Partition {
     /// Returns the owning group according to this node's view of the directory.
     #[must_use]
-    pub fn group(self, view: &View, here: GroupId) -> GroupId {
+    pub fn group(self, view: &DirectoryView, here: GroupId) -> GroupId {
         match self {
             Self::Here => here,
             Self::Venue(number) => view.group_of_venue(number),
             Self::Shard(shard) => view.group_of_shard(shard),
-            Self::Directory => DIRECTORY,
+            Self::Directory => DIRECTORY_GROUP,
         }
     }
 
@@ -42,7 +42,7 @@ impl Partition {
 
     /// Returns the partition that handles a command.
     #[must_use]
-    pub fn of(command: &Command) -> Self {
+    pub fn from_command(command: &Command) -> Self {
         command.partition()
     }
 }

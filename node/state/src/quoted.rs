@@ -1,23 +1,25 @@
 //! Quoting of user-supplied text in messages.
 
+#[doc(hidden)]
+pub use crate::compat::quoted::*;
 use std::fmt;
 
 /// Displays text in double quotes, escaping only invisible characters.
 #[derive(Debug, Clone, Copy)]
-pub struct Quoted<'t>(pub &'t str);
+pub struct QuotedText<'t>(pub &'t str);
 
 /// Returns whether a character is a control or zero-width character, or changes the text direction.
-fn is_unseen(letter: char) -> bool {
+fn is_invisible(letter: char) -> bool {
     letter.is_control()
         || matches!(letter, '\u{ad}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}')
         || matches!(letter, '\u{2060}'..='\u{2069}' | '\u{feff}')
 }
 
-impl fmt::Display for Quoted<'_> {
+impl fmt::Display for QuotedText<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("\"")?;
         for letter in self.0.chars() {
-            if is_unseen(letter) {
+            if is_invisible(letter) {
                 write!(f, "{}", letter.escape_default())?;
             } else {
                 write!(f, "{letter}")?;
@@ -34,7 +36,7 @@ mod tests {
     #[test]
     fn only_invisible_characters_are_escaped() {
         let accents = "The\u{301}a\u{302}tre \"Ü\" ❤\u{fe0f} 👩\u{200d}👧";
-        assert_eq!(Quoted(accents).to_string(), format!("\"{accents}\""));
-        assert_eq!(Quoted("Ham\u{200b}let\n\u{202e}").to_string(), "\"Ham\\u{200b}let\\n\\u{202e}\"");
+        assert_eq!(QuotedText(accents).to_string(), format!("\"{accents}\""));
+        assert_eq!(QuotedText("Ham\u{200b}let\n\u{202e}").to_string(), "\"Ham\\u{200b}let\\n\\u{202e}\"");
     }
 }

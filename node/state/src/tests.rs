@@ -5,25 +5,26 @@ use std::path::{Path, PathBuf};
 
 /// Files whose string literals become part of the state hash, in addition to those that [`applies_commands`]
 /// recognizes.
-const TEXT_FILES: [&str; 5] = ["plan.rs", "terms.rs", "limits.rs", "office/till.rs", "messages/returned.rs"];
+const HASHED_TEXT_FILES: [&str; 5] =
+    ["compiled_layout.rs", "terms.rs", "limits.rs", "office/till.rs", "messages/bounces.rs"];
 
 /// Source fragments that mark the following string literal as not hashed: a storage failure, an attribute or
 /// a log target.
-const NOT_HASHED: [&str; 6] =
+const UNHASHED_LITERAL_PREFIXES: [&str; 6] =
     ["contradiction(", "damaged(", "Contradiction { what:", "#[error(", "reason =", "target:"];
 
-fn sources() -> Vec<(PathBuf, String)> {
+fn read_source_files() -> Vec<(PathBuf, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     ["../../ledger/src", "src"]
         .iter()
-        .flat_map(|folder| marquee_schema_test::sources(&root.join(folder)))
+        .flat_map(|folder| marquee_schema_test::read_rust_sources(&root.join(folder)))
         .collect()
 }
 
 /// Deriving `Serialize` would bypass feature levels and the golden-bytes tests.
 #[test]
 fn serialized_types_derive_stored() {
-    for (path, source) in sources() {
+    for (path, source) in read_source_files() {
         let mut derives = source.split("#[derive(").skip(1).filter_map(|rest| rest.split(')').next());
         let is_bypassed = derives.any(|derives| derives.contains("Serialize"));
         assert!(!is_bypassed, "{}: derive `Stored` instead of `Serialize`", path.display());
@@ -36,7 +37,7 @@ fn serialized_types_derive_stored() {
 /// The test reads the literals from the source, which also covers branches that no other test reaches.
 #[test]
 fn text_produced_while_applying_commands_never_changes() {
-    let sources = sources();
+    let sources = read_source_files();
     let applying = sources.iter().filter(|(path, source)| applies_commands(path, source));
     let actual: BTreeSet<_> = applying.flat_map(|(_path, source)| hashed_literals(source)).collect();
     let file = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/hashed-text.txt")).unwrap();
@@ -58,7 +59,9 @@ fn applies_commands(path: &Path, source: &str) -> bool {
             || path.ends_with("part")
             || (path.ends_with("part.rs") && !path.ends_with("src/part.rs"))
     });
-    is_rules || source.contains("Refusal::Invalid(") || TEXT_FILES.iter().any(|file| path.ends_with(file))
+    is_rules
+        || source.contains("Refusal::Invalid(")
+        || HASHED_TEXT_FILES.iter().any(|file| path.ends_with(file))
 }
 
 /// The string literals in `source`, with their quotes. Names in placeholders are dropped, so variables can be renamed.
@@ -69,7 +72,7 @@ fn hashed_literals(source: &str) -> Vec<String> {
     let mut literals = Vec::new();
     for [before, literal] in pieces.as_chunks().0 {
         let before = before.trim_end().trim_end_matches("format!(").trim_end();
-        if !NOT_HASHED.iter().any(|marker| before.ends_with(marker)) {
+        if !UNHASHED_LITERAL_PREFIXES.iter().any(|marker| before.ends_with(marker)) {
             let mut parts = literal.split('{');
             let start = parts.next().into_iter();
             let rest = parts.map(|part| {

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use http_body_util::Full;
 use marquee_config::{ByteSize, Limits, PasswordCost, RateLimit, Settings};
 use marquee_ledger::command::{
-    AreaWish, Command, HoldRequest, Holder, Outcome, PaymentChoice, Secret, Selection,
+    AreaRequest, Command, HoldRequest, Holder, Outcome, PaymentChoice, Secret, Selection,
 };
 use marquee_ledger::layout::Area;
 use marquee_ledger::order::Buyer;
@@ -15,15 +15,15 @@ use marquee_ledger::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::{AccountId, EventId, HallId, Layout, Order, OrderId, PerformanceId};
 use marquee_node::accounts::service::NewAccount;
 use marquee_node::accounts::{Password, Role, Roles, create_account};
-use marquee_node::catalog::{self, Action, By, Created};
+use marquee_node::catalog::{self, Action, Actor, CreatedEntity};
 use serde_json::{Value, json as value};
 
-use crate::house::{Answer, House, ask, json};
-use crate::show::{Show, Terms as SaleTerms, event_facts, offer};
+use crate::sales_fixture::{HoldTerms as SaleTerms, SalesFixture, default_offer, event_facts};
+use crate::test_node::{TestNode, TestResponse, build_request, with_json_body};
 
 const PASSWORD: &str = "correct horse";
 
-fn settings() -> Settings {
+fn test_settings() -> Settings {
     let mut settings = Settings::default();
     settings.limits.loopback_exempt = true;
     settings.cluster.accounts.password =
@@ -31,47 +31,48 @@ fn settings() -> Settings {
     settings
 }
 
-async fn open() -> House {
-    House::with(settings(), None, |_app, router| router).await
+async fn start_node() -> TestNode {
+    TestNode::start_with(test_settings(), None, |_app, router| router).await
 }
 
 /// A signed-in user.
-struct Person {
+struct SignedInUser {
     id: String,
     access: String,
     refresh: String,
 }
 
-impl Person {
-    fn of(session: &Value) -> Self {
+impl SignedInUser {
+    fn from_session(session: &Value) -> Self {
         let text = |name: &str| session[name].as_str().unwrap().to_owned();
         Self { id: text("account_id"), access: text("access_token"), refresh: text("refresh_token") }
     }
 
-    fn ask(&self, method: &str, path: &str) -> axum::http::request::Builder {
-        ask(method, path).header("authorization", format!("Bearer {}", self.access))
+    fn build_request(&self, method: &str, path: &str) -> axum::http::request::Builder {
+        build_request(method, path).header("authorization", format!("Bearer {}", self.access))
     }
 
-    async fn get(&self, house: &House, path: &str) -> Answer {
-        house.send(empty(self.ask("GET", path))).await
+    async fn get(&self, house: &TestNode, path: &str) -> TestResponse {
+        house.send(with_empty_body(self.build_request("GET", path))).await
     }
 
-    async fn patch(&self, house: &House, path: &str, version: &str, body: &Value) -> Answer {
-        let request = self.ask("PATCH", path).header("if-match", version);
-        house.send(json(request, &body.to_string())).await
+    async fn patch(&self, house: &TestNode, path: &str, version: &str, body: &Value) -> TestResponse {
+        let request = self.build_request("PATCH", path).header("if-match", version);
+        house.send(with_json_body(request, &body.to_string())).await
     }
 
-    async fn delete(&self, house: &House, path: &str, body: Option<Value>) -> Answer {
-        let request = self.ask("DELETE", path);
+    async fn delete(&self, house: &TestNode, path: &str, body: Option<Value>) -> TestResponse {
+        let request = self.build_request("DELETE", path);
         house
-            .send(
-                body.map_or_else(|| empty(self.ask("DELETE", path)), |body| json(request, &body.to_string())),
-            )
+            .send(body.map_or_else(
+                || with_empty_body(self.build_request("DELETE", path)),
+                |body| with_json_body(request, &body.to_string()),
+            ))
             .await
     }
 }
 
-fn empty(request: axum::http::request::Builder) -> Request<Full<Bytes>> {
+fn with_empty_body(request: axum::http::request::Builder) -> Request<Full<Bytes>> {
     request.body(Full::default()).unwrap()
 }
 
@@ -79,26 +80,26 @@ fn sign_up_body(email: &str) -> String {
     value!({"email": email, "password": PASSWORD, "name": "Ann Archer", "zip": "94612"}).to_string()
 }
 
-async fn sign_up(house: &House, email: &str) -> Answer {
+async fn sign_up(house: &TestNode, email: &str) -> TestResponse {
     house.post("/v1/accounts", &sign_up_body(email)).await
 }
 
-async fn try_sign_in(house: &House, email: &str, password: &str) -> Answer {
+async fn try_sign_in(house: &TestNode, email: &str, password: &str) -> TestResponse {
     house.post("/v1/sessions", &value!({"email": email, "password": password}).to_string()).await
 }
 
-async fn sign_in(house: &House, email: &str) -> Person {
+async fn sign_in(house: &TestNode, email: &str) -> SignedInUser {
     let answer = try_sign_in(house, email, PASSWORD).await;
     assert_eq!(answer.status, 201, "{answer:?}");
-    Person::of(&answer.json())
+    SignedInUser::from_session(&answer.json())
 }
 
-async fn newcomer(house: &House, email: &str) -> Person {
+async fn create_user(house: &TestNode, email: &str) -> SignedInUser {
     assert_eq!(sign_up(house, email).await.status, 201);
     sign_in(house, email).await
 }
 
-async fn staff(house: &House, email: &str, role: Role) -> Person {
+async fn create_staff_user(house: &TestNode, email: &str, role: Role) -> SignedInUser {
     let account = NewAccount {
         email: email.parse().unwrap(),
         name: "Staff".parse().unwrap(),
@@ -110,13 +111,13 @@ async fn staff(house: &House, email: &str, role: Role) -> Person {
     sign_in(house, email).await
 }
 
-async fn refresh(house: &House, token: &str) -> Answer {
+async fn refresh_session(house: &TestNode, token: &str) -> TestResponse {
     house.post("/v1/sessions/refresh", &value!({"refresh_token": token}).to_string()).await
 }
 
 #[tokio::test]
 async fn users_sign_up_sign_in_and_sign_out() {
-    let house = open().await;
+    let house = start_node().await;
     let made = sign_up(&house, "Ann@Example.com").await;
     assert_eq!((made.status.as_u16(), made.header("etag")), (201, "\"1\""));
     let account = made.json();
@@ -133,28 +134,32 @@ async fn users_sign_up_sign_in_and_sign_out() {
     for path in ["/v1/accounts/me", &format!("/v1/accounts/{id}")] {
         let read = ann.get(&house, path).await;
         assert_eq!((read.status.as_u16(), read.json()), (200, account.clone()));
-        let known =
-            house.send(empty(ann.ask("GET", path).header("if-none-match", read.header("etag")))).await;
+        let known = house
+            .send(with_empty_body(
+                ann.build_request("GET", path).header("if-none-match", read.header("etag")),
+            ))
+            .await;
         assert_eq!(known.status, 304);
     }
     let other = sign_in(&house, "ann@example.com").await;
     assert_eq!(ann.delete(&house, "/v1/sessions/current", None).await.status, 204);
-    ann.get(&house, "/v1/accounts/me").await.problem(401, "session-ended");
-    refresh(&house, &ann.refresh).await.problem(401, "refresh-invalid");
+    ann.get(&house, "/v1/accounts/me").await.assert_problem(401, "session-ended");
+    refresh_session(&house, &ann.refresh).await.assert_problem(401, "refresh-invalid");
     assert_eq!(other.get(&house, "/v1/accounts/me").await.status, 200, "other sessions stay valid");
     assert_eq!(other.delete(&house, "/v1/sessions", None).await.status, 204);
-    other.get(&house, "/v1/accounts/me").await.problem(401, "session-ended");
+    other.get(&house, "/v1/accounts/me").await.assert_problem(401, "session-ended");
     house.close().await;
 }
 
 #[tokio::test]
 async fn users_list_and_revoke_their_sessions() {
-    let house = open().await;
-    let ann = newcomer(&house, "ann@example.com").await;
+    let house = start_node().await;
+    let ann = create_user(&house, "ann@example.com").await;
     let body = value!({"email": "ann@example.com", "password": PASSWORD}).to_string();
-    let request = ask("POST", "/v1/sessions").header("user-agent", "Mozilla/5.0 (iPhone) Safari/604.1");
-    let phone = Person::of(&house.send(json(request, &body)).await.json());
-    let bob = newcomer(&house, "bob@example.com").await;
+    let request =
+        build_request("POST", "/v1/sessions").header("user-agent", "Mozilla/5.0 (iPhone) Safari/604.1");
+    let phone = SignedInUser::from_session(&house.send(with_json_body(request, &body)).await.json());
+    let bob = create_user(&house, "bob@example.com").await;
 
     let items = ann.get(&house, "/v1/sessions").await.json()["items"].as_array().unwrap().clone();
     let current: Vec<_> = items.iter().map(|stay| stay["is_current"].as_bool().unwrap()).collect();
@@ -170,71 +175,73 @@ async fn users_list_and_revoke_their_sessions() {
     );
     assert_eq!(phone.get(&house, "/v1/accounts/me").await.status, 200);
     assert_eq!(ann.delete(&house, &path, None).await.status, 204);
-    phone.get(&house, "/v1/accounts/me").await.problem(401, "session-ended");
+    phone.get(&house, "/v1/accounts/me").await.assert_problem(401, "session-ended");
     assert_eq!(ann.delete(&house, &path, None).await.status, 204, "revoking is idempotent");
     assert_eq!(ann.get(&house, "/v1/sessions").await.json()["items"].as_array().unwrap().len(), 1);
     for wrong in ["ses_1", "current1", "ses_+0000000000000000000000000000000"] {
-        ann.delete(&house, &format!("/v1/sessions/{wrong}"), None).await.problem(404, "not-found");
+        ann.delete(&house, &format!("/v1/sessions/{wrong}"), None).await.assert_problem(404, "not-found");
     }
-    house.get("/v1/sessions").await.problem(401, "unauthenticated");
+    house.get("/v1/sessions").await.assert_problem(401, "unauthenticated");
     house.close().await;
 }
 
 #[tokio::test]
 async fn wrong_password_and_unknown_email_get_the_same_response() {
-    let house = open().await;
+    let house = start_node().await;
     sign_up(&house, "ann@example.com").await;
-    let wrong = try_sign_in(&house, "ann@example.com", "wrong horse").await.problem(401, "credentials-wrong");
-    let unknown = try_sign_in(&house, "bob@example.com", PASSWORD).await.problem(401, "credentials-wrong");
+    let wrong =
+        try_sign_in(&house, "ann@example.com", "wrong horse").await.assert_problem(401, "credentials-wrong");
+    let unknown =
+        try_sign_in(&house, "bob@example.com", PASSWORD).await.assert_problem(401, "credentials-wrong");
     assert_eq!(wrong, unknown);
-    try_sign_in(&house, "not an address", PASSWORD).await.problem(401, "credentials-wrong");
-    house.get("/v1/accounts/me").await.problem(401, "unauthenticated");
-    let forged = ask("GET", "/v1/accounts/me").header("authorization", "Bearer v1.AAAA");
-    house.send(empty(forged)).await.problem(401, "token-invalid");
+    try_sign_in(&house, "not an address", PASSWORD).await.assert_problem(401, "credentials-wrong");
+    house.get("/v1/accounts/me").await.assert_problem(401, "unauthenticated");
+    let forged = build_request("GET", "/v1/accounts/me").header("authorization", "Bearer v1.AAAA");
+    house.send(with_empty_body(forged)).await.assert_problem(401, "token-invalid");
     house.close().await;
 }
 
 #[tokio::test]
 async fn refresh_token_rotates_and_reuse_ends_the_session() {
-    let house = open().await;
-    let first = newcomer(&house, "ann@example.com").await;
-    let answer = refresh(&house, &first.refresh).await;
+    let house = start_node().await;
+    let first = create_user(&house, "ann@example.com").await;
+    let answer = refresh_session(&house, &first.refresh).await;
     assert_eq!(answer.status, 200);
-    let second = Person::of(&answer.json());
+    let second = SignedInUser::from_session(&answer.json());
     assert_ne!(second.refresh, first.refresh);
     assert_eq!(second.get(&house, "/v1/accounts/me").await.status, 200);
-    let repeated = Person::of(&refresh(&house, &first.refresh).await.json());
+    let repeated = SignedInUser::from_session(&refresh_session(&house, &first.refresh).await.json());
     assert_eq!(repeated.refresh, second.refresh, "a retry after a lost response gets the same token");
 
-    let third = Person::of(&refresh(&house, &second.refresh).await.json());
-    refresh(&house, &first.refresh).await.problem(401, "refresh-invalid");
-    refresh(&house, &third.refresh).await.problem(401, "refresh-invalid");
-    third.get(&house, "/v1/accounts/me").await.problem(401, "session-ended");
+    let third = SignedInUser::from_session(&refresh_session(&house, &second.refresh).await.json());
+    refresh_session(&house, &first.refresh).await.assert_problem(401, "refresh-invalid");
+    refresh_session(&house, &third.refresh).await.assert_problem(401, "refresh-invalid");
+    third.get(&house, "/v1/accounts/me").await.assert_problem(401, "session-ended");
     for garbage in ["", "r1.AAAA", &third.access] {
-        refresh(&house, garbage).await.problem(401, "refresh-invalid");
+        refresh_session(&house, garbage).await.assert_problem(401, "refresh-invalid");
     }
     house.close().await;
 }
 
 #[tokio::test]
 async fn expired_access_token_is_reported_as_expired() {
-    let mut settings = settings();
+    let mut settings = test_settings();
     settings.cluster.accounts.access_token_lifetime = Duration::ZERO;
-    let house = House::with(settings, None, |_app, router| router).await;
-    let ann = newcomer(&house, "ann@example.com").await;
-    ann.get(&house, "/v1/accounts/me").await.problem(401, "token-expired");
-    assert_eq!(refresh(&house, &ann.refresh).await.status, 200);
+    let house = TestNode::start_with(settings, None, |_app, router| router).await;
+    let ann = create_user(&house, "ann@example.com").await;
+    ann.get(&house, "/v1/accounts/me").await.assert_problem(401, "token-expired");
+    assert_eq!(refresh_session(&house, &ann.refresh).await.status, 200);
     house.close().await;
 }
 
 #[tokio::test]
 async fn email_uniqueness_ignores_case() {
-    let house = open().await;
-    let ann = newcomer(&house, "ann@example.com").await;
-    sign_up(&house, "ANN@Example.COM").await.problem(409, "email-taken");
-    newcomer(&house, "bob@example.com").await;
+    let house = start_node().await;
+    let ann = create_user(&house, "ann@example.com").await;
+    sign_up(&house, "ANN@Example.COM").await.assert_problem(409, "email-taken");
+    create_user(&house, "bob@example.com").await;
     let body = value!({"email": "Bob@example.com", "name": "Eve", "current_password": PASSWORD});
-    ann.patch(&house, "/v1/accounts/me", "*", &body).await.problem(409, "email-taken");
+    ann.patch(&house, "/v1/accounts/me", "*", &body).await.assert_problem(409, "email-taken");
     assert_eq!(
         ann.get(&house, "/v1/accounts/me").await.json()["name"],
         "Ann Archer",
@@ -245,9 +252,9 @@ async fn email_uniqueness_ignores_case() {
 
 #[tokio::test]
 async fn invalid_bodies_are_reported_field_by_field() {
-    let house = open().await;
+    let house = start_node().await;
     let body = value!({"email": "ann", "password": PASSWORD, "name": " ", "zip": "???"}).to_string();
-    let refused = house.post("/v1/accounts", &body).await.problem(422, "invalid");
+    let refused = house.post("/v1/accounts", &body).await.assert_problem(422, "invalid");
     let places: Vec<_> =
         refused["errors"].as_array().unwrap().iter().map(|error| &error["pointer"]).collect();
     assert_eq!(places, ["/email", "/name", "/zip"]);
@@ -257,118 +264,128 @@ async fn invalid_bodies_are_reported_field_by_field() {
         (value!({"email": "a@b.co", "password": PASSWORD}), ""),
         (value!({"email": "a@b.co", "password": PASSWORD, "name": "Ann", "roles": ["operator"]}), "/roles"),
     ] {
-        let refused = house.post("/v1/accounts", &body.to_string()).await.problem(422, "invalid-body");
+        let refused = house.post("/v1/accounts", &body.to_string()).await.assert_problem(422, "invalid-body");
         assert_eq!(refused["errors"][0]["pointer"], place, "{refused}");
     }
-    house.post("/v1/accounts", "{").await.problem(400, "malformed-json");
+    house.post("/v1/accounts", "{").await.assert_problem(400, "malformed-json");
     for password in ["short", "ann@example.com", &"x".repeat(257)] {
         let body = value!({"email": "Ann@example.com", "password": password, "name": "Ann"}).to_string();
-        house.post("/v1/accounts", &body).await.problem(422, "password-unfit");
+        house.post("/v1/accounts", &body).await.assert_problem(422, "password-unfit");
     }
     let large = value!({"email": "a@b.co", "password": "x".repeat(2 << 20), "name": "Ann"}).to_string();
-    house.post("/v1/accounts", &large).await.problem(413, "body-too-large");
-    try_sign_in(&house, "ann@example.com", PASSWORD).await.problem(401, "credentials-wrong");
+    house.post("/v1/accounts", &large).await.assert_problem(413, "body-too-large");
+    try_sign_in(&house, "ann@example.com", PASSWORD).await.assert_problem(401, "credentials-wrong");
     house.close().await;
 }
 
 #[tokio::test]
 async fn updates_need_a_version_and_credential_changes_the_password() {
-    let house = open().await;
-    let ann = newcomer(&house, "ann@example.com").await;
+    let house = start_node().await;
+    let ann = create_user(&house, "ann@example.com").await;
     let elsewhere = sign_in(&house, "ann@example.com").await;
     let me = "/v1/accounts/me";
-    let no_version = json(ann.ask("PATCH", me), "{\"name\": \"Anne\"}");
-    house.send(no_version).await.problem(428, "precondition-required");
+    let no_version = with_json_body(ann.build_request("PATCH", me), "{\"name\": \"Anne\"}");
+    house.send(no_version).await.assert_problem(428, "precondition-required");
     let changed = ann.patch(&house, me, "\"1\"", &value!({"name": "Anne", "zip": null})).await;
     assert_eq!((changed.status.as_u16(), changed.header("etag")), (200, "\"2\""));
     assert_eq!((&changed.json()["name"], &changed.json()["zip"]), (&value!("Anne"), &Value::Null));
-    ann.patch(&house, me, "\"1\"", &value!({"name": "Anna"})).await.problem(412, "precondition-failed");
+    ann.patch(&house, me, "\"1\"", &value!({"name": "Anna"}))
+        .await
+        .assert_problem(412, "precondition-failed");
 
     let fresh = "battery staple";
-    ann.patch(&house, me, "*", &value!({"password": fresh})).await.problem(403, "password-wrong");
+    ann.patch(&house, me, "*", &value!({"password": fresh})).await.assert_problem(403, "password-wrong");
     let wrong = value!({"password": fresh, "current_password": "wrong horse"});
-    ann.patch(&house, me, "*", &wrong).await.problem(403, "password-wrong");
+    ann.patch(&house, me, "*", &wrong).await.assert_problem(403, "password-wrong");
     let moved = value!({"email": "ann@other.example"});
-    ann.patch(&house, me, "*", &moved).await.problem(403, "password-wrong");
+    ann.patch(&house, me, "*", &moved).await.assert_problem(403, "password-wrong");
     let right = value!({"password": fresh, "current_password": PASSWORD});
     assert_eq!(ann.patch(&house, me, "\"2\"", &right).await.status, 200);
-    elsewhere.get(&house, me).await.problem(401, "session-ended");
+    elsewhere.get(&house, me).await.assert_problem(401, "session-ended");
     assert_eq!(ann.get(&house, me).await.status, 200, "the session that changed the password stays valid");
-    try_sign_in(&house, "ann@example.com", PASSWORD).await.problem(401, "credentials-wrong");
+    try_sign_in(&house, "ann@example.com", PASSWORD).await.assert_problem(401, "credentials-wrong");
     assert_eq!(try_sign_in(&house, "ann@example.com", fresh).await.status, 201);
     house.close().await;
 }
 
 #[tokio::test]
 async fn access_to_other_accounts_depends_on_role() {
-    let house = open().await;
-    let (ann, bob) = (newcomer(&house, "ann@example.com").await, newcomer(&house, "bob@example.com").await);
-    let support = staff(&house, "support@example.com", Role::Support).await;
-    let operator = staff(&house, "operator@example.com", Role::Operator).await;
-    let of = |person: &Person| format!("/v1/accounts/{}", person.id);
+    let house = start_node().await;
+    let (ann, bob) =
+        (create_user(&house, "ann@example.com").await, create_user(&house, "bob@example.com").await);
+    let support = create_staff_user(&house, "support@example.com", Role::Support).await;
+    let operator = create_staff_user(&house, "operator@example.com", Role::Operator).await;
+    let of = |person: &SignedInUser| format!("/v1/accounts/{}", person.id);
     let absent = format!("/v1/accounts/{}", AccountId::from_parts(1, 0, 1));
     for path in [of(&bob), absent.clone()] {
-        ann.get(&house, &path).await.problem(403, "forbidden");
-        ann.patch(&house, &path, "*", &value!({"name": "Eve"})).await.problem(403, "forbidden");
+        ann.get(&house, &path).await.assert_problem(403, "forbidden");
+        ann.patch(&house, &path, "*", &value!({"name": "Eve"})).await.assert_problem(403, "forbidden");
         ann.delete(&house, &path, Some(value!({"current_password": PASSWORD})))
             .await
-            .problem(403, "forbidden");
+            .assert_problem(403, "forbidden");
     }
-    ann.get(&house, "/v1/accounts/42").await.problem(404, "unknown-account");
-    support.get(&house, &absent).await.problem(404, "unknown-account");
+    ann.get(&house, "/v1/accounts/42").await.assert_problem(404, "unknown-account");
+    support.get(&house, &absent).await.assert_problem(404, "unknown-account");
 
     assert_eq!(support.get(&house, &of(&bob)).await.status, 200);
     assert_eq!(support.patch(&house, &of(&bob), "*", &value!({"name": "Rob"})).await.status, 200);
     let taken_over = value!({"password": "battery staple", "current_password": PASSWORD});
-    support.patch(&house, &of(&bob), "*", &taken_over).await.problem(403, "forbidden");
-    support.patch(&house, &of(&operator), "*", &value!({"name": "Eve"})).await.problem(403, "forbidden");
-    support.delete(&house, &of(&operator), None).await.problem(403, "forbidden");
-    let organizer = staff(&house, "organizer@example.com", Role::Organizer).await;
-    support.delete(&house, &of(&organizer), None).await.problem(403, "forbidden");
+    support.patch(&house, &of(&bob), "*", &taken_over).await.assert_problem(403, "forbidden");
+    support
+        .patch(&house, &of(&operator), "*", &value!({"name": "Eve"}))
+        .await
+        .assert_problem(403, "forbidden");
+    support.delete(&house, &of(&operator), None).await.assert_problem(403, "forbidden");
+    let organizer = create_staff_user(&house, "organizer@example.com", Role::Organizer).await;
+    support.delete(&house, &of(&organizer), None).await.assert_problem(403, "forbidden");
     assert_eq!(operator.delete(&house, &of(&organizer), None).await.status, 204);
 
-    let put = |by: &Person, of: &Person, roles: Value| {
-        let request = by.ask("PUT", &format!("/v1/accounts/{}/roles", of.id));
-        json(request, &value!({"roles": roles}).to_string())
+    let put = |by: &SignedInUser, of: &SignedInUser, roles: Value| {
+        let request = by.build_request("PUT", &format!("/v1/accounts/{}/roles", of.id));
+        with_json_body(request, &value!({"roles": roles}).to_string())
     };
     for by in [&ann, &support] {
-        house.send(put(by, &ann, value!(["operator"]))).await.problem(403, "forbidden");
+        house.send(put(by, &ann, value!(["operator"]))).await.assert_problem(403, "forbidden");
     }
-    house.send(put(&operator, &operator, value!([]))).await.problem(403, "forbidden");
-    house.send(put(&operator, &ann, value!(["king"]))).await.problem(422, "invalid-body");
+    house.send(put(&operator, &operator, value!([]))).await.assert_problem(403, "forbidden");
+    house.send(put(&operator, &ann, value!(["king"]))).await.assert_problem(422, "invalid-body");
     let given = house.send(put(&operator, &ann, value!(["organizer"]))).await;
     assert_eq!((given.status.as_u16(), &given.json()["roles"]), (200, &value!(["customer", "organizer"])));
     assert_eq!(ann.get(&house, "/v1/accounts/me").await.status, 200);
     assert_eq!(house.send(put(&operator, &ann, value!([]))).await.status, 200);
-    ann.get(&house, "/v1/accounts/me").await.problem(401, "session-ended");
+    ann.get(&house, "/v1/accounts/me").await.assert_problem(401, "session-ended");
     assert_eq!(support.delete(&house, &of(&bob), None).await.status, 204);
-    bob.get(&house, "/v1/accounts/me").await.problem(401, "session-ended");
+    bob.get(&house, "/v1/accounts/me").await.assert_problem(401, "session-ended");
     house.close().await;
 }
 
 #[tokio::test]
 async fn organizer_with_performances_on_sale_cannot_be_deleted() {
-    let show = Show::for_people().await;
+    let show = SalesFixture::with_fast_hashing().await;
     let house = &show.house;
-    let olga = staff(house, "olga@example.com", Role::Organizer).await;
-    let operator = staff(house, "operator@example.com", Role::Operator).await;
-    let by = By { account: olga.id.parse().unwrap(), operator: true };
-    let write = async |action| match house.app.replica.catalog(None, catalog::Command { by, action }).await {
-        Ok(Ok(catalog::Outcome::Created(made))) => Some(made[0]),
-        Ok(Ok(_)) => None,
-        refused => panic!("{refused:?}"),
-    };
+    let olga = create_staff_user(house, "olga@example.com", Role::Organizer).await;
+    let operator = create_staff_user(house, "operator@example.com", Role::Operator).await;
+    let by = Actor { account: olga.id.parse().unwrap(), operator: true };
+    let write =
+        async |action| match house.app.replica.submit_catalog(None, catalog::Command { by, action }).await {
+            Ok(Ok(catalog::Outcome::Created(made))) => Some(made[0]),
+            Ok(Ok(_)) => None,
+            refused => panic!("{refused:?}"),
+        };
     let made = write(Action::CreateEvents { events: vec![(None, event_facts())] }).await;
-    let event = made.and_then(Created::event).unwrap();
-    let hall = house.app.replica.catalog_copy().read().performance(show.performance).unwrap().hall;
-    let offer = offer(&SaleTerms { hold_ms: 600_000, ticket_limit: 0 }, house.app.now_ms());
+    let event = made.and_then(CreatedEntity::event).unwrap();
+    let hall = house.app.replica.catalog_cache().read().performance(show.performance).unwrap().hall;
+    let offer = default_offer(&SaleTerms { hold_ms: 600_000, ticket_limit: 0 }, house.app.now_ms());
     let made = write(Action::CreatePerformance { key: None, event, event_owner: None, hall, offer }).await;
-    let performance = made.and_then(Created::performance).unwrap();
+    let performance = made.and_then(CreatedEntity::performance).unwrap();
 
     let proof = || Some(value!({"current_password": PASSWORD}));
     let refused = olga.delete(house, "/v1/accounts/me", proof()).await;
-    assert_eq!(refused.problem(409, "still-selling")["event"], event.to_string());
-    operator.delete(house, &format!("/v1/accounts/{}", olga.id), None).await.problem(409, "still-selling");
+    assert_eq!(refused.assert_problem(409, "still-selling")["event"], event.to_string());
+    operator
+        .delete(house, &format!("/v1/accounts/{}", olga.id), None)
+        .await
+        .assert_problem(409, "still-selling");
     write(Action::CancelPerformance { performance, version: None, reason: "Ill".to_owned() }).await;
     assert_eq!(olga.delete(house, "/v1/accounts/me", proof()).await.status, 204);
     show.close().await;
@@ -376,10 +393,10 @@ async fn organizer_with_performances_on_sale_cannot_be_deleted() {
 
 #[tokio::test]
 async fn equivalent_email_encodings_map_to_one_account() {
-    let house = open().await;
+    let house = start_node().await;
     let (typed, sent) = ("jan@bücher.example", "jan@xn--bcher-kva.example");
     assert_eq!(sign_up(&house, typed).await.json()["email"], sent);
-    sign_up(&house, sent).await.problem(409, "email-taken");
+    sign_up(&house, sent).await.assert_problem(409, "email-taken");
     for email in [typed, sent, "\u{202a}Jan@Bücher.example\u{202c}"] {
         assert_eq!(try_sign_in(&house, email, PASSWORD).await.status, 201, "{email:?}");
     }
@@ -402,26 +419,27 @@ async fn equivalent_email_encodings_map_to_one_account() {
             assert_eq!(try_sign_in(&house, email, PASSWORD).await.status, 201, "{email:?}");
         }
     }
-    sign_up(&house, "ida@bücher.example").await.problem(409, "email-taken");
-    let ann = newcomer(&house, "ann@example.com").await;
+    sign_up(&house, "ida@bücher.example").await.assert_problem(409, "email-taken");
+    let ann = create_user(&house, "ann@example.com").await;
     let patch = value!({"email": "ida@bücher.example", "current_password": PASSWORD});
-    ann.patch(&house, "/v1/accounts/me", "*", &patch).await.problem(409, "email-taken");
+    ann.patch(&house, "/v1/accounts/me", "*", &patch).await.assert_problem(409, "email-taken");
     house.close().await;
 }
 
 #[tokio::test]
 async fn retry_with_the_same_idempotency_key_gets_the_first_response() {
-    let house = open().await;
-    let keyed =
-        |path: &str, key: &str, body: &str| json(ask("POST", path).header("idempotency-key", key), body);
+    let house = start_node().await;
+    let keyed = |path: &str, key: &str, body: &str| {
+        with_json_body(build_request("POST", path).header("idempotency-key", key), body)
+    };
     let body = sign_up_body("ann@example.com");
     let first = house.send(keyed("/v1/accounts", "one", &body)).await;
     let again = house.send(keyed("/v1/accounts", "one", &body)).await;
     assert_eq!((first.status.as_u16(), again.status.as_u16()), (201, 201));
     assert_eq!(first.json(), again.json());
     let other = sign_up_body("bob@example.com");
-    house.send(keyed("/v1/accounts", "one", &other)).await.problem(422, "key-reused");
-    try_sign_in(&house, "bob@example.com", PASSWORD).await.problem(401, "credentials-wrong");
+    house.send(keyed("/v1/accounts", "one", &other)).await.assert_problem(422, "key-reused");
+    try_sign_in(&house, "bob@example.com", PASSWORD).await.assert_problem(401, "credentials-wrong");
 
     let body = value!({"email": "ann@example.com", "password": PASSWORD}).to_string();
     let first = house.send(keyed("/v1/sessions", "two", &body)).await.json();
@@ -431,7 +449,7 @@ async fn retry_with_the_same_idempotency_key_gets_the_first_response() {
         first["refresh_token"],
         house.send(keyed("/v1/sessions", "three", &body)).await.json()["refresh_token"]
     );
-    let ann = Person::of(&first);
+    let ann = SignedInUser::from_session(&first);
     assert_eq!(ann.get(&house, "/v1/accounts/me").await.status, 200);
     house.close().await;
 }
@@ -440,72 +458,74 @@ async fn retry_with_the_same_idempotency_key_gets_the_first_response() {
 async fn password_guessing_is_rate_limited() {
     let rate = RateLimit { per_minute: 1, burst: 3 };
     let limits = Limits { sign_in: rate, ..Limits::default() };
-    let mut settings = Settings { limits, ..settings() };
+    let mut settings = Settings { limits, ..test_settings() };
     settings.http.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
-    let house = House::with(settings, None, |_app, router| router).await;
-    let ann = newcomer(&house, "ann@example.com").await;
+    let house = TestNode::start_with(settings, None, |_app, router| router).await;
+    let ann = create_user(&house, "ann@example.com").await;
     for _right in 0..9 {
         sign_in(&house, "ann@example.com").await;
     }
     for _wrong in 0..3 {
-        try_sign_in(&house, "ann@example.com", "wrong horse").await.problem(401, "credentials-wrong");
+        try_sign_in(&house, "ann@example.com", "wrong horse").await.assert_problem(401, "credentials-wrong");
     }
     let refused = try_sign_in(&house, "ann@example.com", PASSWORD).await;
-    refused.problem(429, "rate-limited");
+    refused.assert_problem(429, "rate-limited");
     assert!(refused.header("retry-after").parse::<u64>().unwrap() > 0);
-    let elsewhere = ask("POST", "/v1/sessions").header("x-forwarded-for", "203.0.113.9");
+    let elsewhere = build_request("POST", "/v1/sessions").header("x-forwarded-for", "203.0.113.9");
     let right = value!({"email": "ann@example.com", "password": PASSWORD}).to_string();
     assert_eq!(
-        house.send(json(elsewhere, &right)).await.status,
+        house.send(with_json_body(elsewhere, &right)).await.status,
         201,
         "failures from one IP address do not lock out another"
     );
     let guess = value!({"current_password": "wrong horse"});
     for _wrong in 0..3 {
-        ann.delete(&house, "/v1/accounts/me", Some(guess.clone())).await.problem(403, "password-wrong");
+        ann.delete(&house, "/v1/accounts/me", Some(guess.clone()))
+            .await
+            .assert_problem(403, "password-wrong");
     }
-    ann.delete(&house, "/v1/accounts/me", Some(guess)).await.problem(429, "rate-limited");
+    ann.delete(&house, "/v1/accounts/me", Some(guess)).await.assert_problem(429, "rate-limited");
     assert_eq!(ann.get(&house, "/v1/accounts/me").await.status, 200, "existing sessions keep working");
     house.close().await;
 }
 
 #[tokio::test]
 async fn deleting_an_account_removes_its_personal_data() {
-    let house = open().await;
-    let ann = newcomer(&house, "ann@example.com").await;
+    let house = start_node().await;
+    let ann = create_user(&house, "ann@example.com").await;
     let id: AccountId = ann.id.parse().unwrap();
-    let order = free_order(&house, id).await;
+    let order = place_free_order(&house, id).await;
     let order_now = || house.app.replica.snapshot().unwrap().ledger().unwrap().order(order).unwrap().unwrap();
     let listed = || house.app.replica.snapshot().unwrap().accounts().orders(id, None, 9).unwrap();
-    until(|| listed() == [order]).await;
+    wait_until(|| listed() == [order]).await;
     assert_eq!(order_now().buyer.email, "ann@example.com");
 
     let me = "/v1/accounts/me";
-    ann.delete(&house, me, None).await.problem(403, "password-wrong");
+    ann.delete(&house, me, None).await.assert_problem(403, "password-wrong");
     let wrong = value!({"current_password": "wrong horse"});
-    ann.delete(&house, me, Some(wrong)).await.problem(403, "password-wrong");
+    ann.delete(&house, me, Some(wrong)).await.assert_problem(403, "password-wrong");
     assert_eq!(ann.delete(&house, me, Some(value!({"current_password": PASSWORD}))).await.status, 204);
-    ann.get(&house, me).await.problem(401, "session-ended");
-    refresh(&house, &ann.refresh).await.problem(401, "refresh-invalid");
-    try_sign_in(&house, "ann@example.com", PASSWORD).await.problem(401, "credentials-wrong");
+    ann.get(&house, me).await.assert_problem(401, "session-ended");
+    refresh_session(&house, &ann.refresh).await.assert_problem(401, "refresh-invalid");
+    try_sign_in(&house, "ann@example.com", PASSWORD).await.assert_problem(401, "credentials-wrong");
 
     let is_anonymous = |order: &Order| order.buyer.email.is_empty() && order.buyer.account.is_none();
-    until(|| is_anonymous(&order_now())).await;
-    until(|| listed().is_empty()).await;
+    wait_until(|| is_anonymous(&order_now())).await;
+    wait_until(|| listed().is_empty()).await;
     assert_eq!(order_now().tickets.len(), 1, "sold tickets remain");
-    assert_ne!(newcomer(&house, "ann@example.com").await.id, ann.id, "the e-mail address can be reused");
+    assert_ne!(create_user(&house, "ann@example.com").await.id, ann.id, "the e-mail address can be reused");
     house.close().await;
 }
 
 /// Waits until the condition holds, which the outbox brings about asynchronously.
-async fn until(mut so: impl FnMut() -> bool) {
+async fn wait_until(mut so: impl FnMut() -> bool) {
     while !so() {
         tokio::task::yield_now().await;
     }
 }
 
 /// Creates an order for one free general-admission ticket.
-async fn free_order(house: &House, account: AccountId) -> OrderId {
+async fn place_free_order(house: &TestNode, account: AccountId) -> OrderId {
     let (hall, performance) = (HallId::from_parts(1, 1, 1), PerformanceId::from_parts(2, 1, 2));
     let area = Area { section: 0, name: "Floor".to_owned(), category: 0, capacity: 10 };
     let layout = Layout {
@@ -536,7 +556,7 @@ async fn free_order(house: &House, account: AccountId) -> OrderId {
     let hold = HoldRequest {
         performance,
         holder: Holder::Account(account),
-        selection: Selection::Areas(vec![AreaWish { area: 0, concession: 0, quantity: 1 }]),
+        selection: Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity: 1 }]),
         secret: Secret(7),
     };
     let buyer = Buyer {
@@ -551,14 +571,14 @@ async fn free_order(house: &House, account: AccountId) -> OrderId {
         return_url: String::new(),
         seller: String::new(),
     };
-    tell(house, Command::DefineLayout { hall, version: 1, layout }).await;
-    tell(house, Command::OpenPerformance { performance, terms }).await;
-    let bought = tell(house, Command::Buy { hold, buyer, payment }).await;
+    apply_ledger_command(house, Command::DefineLayout { hall, version: 1, layout }).await;
+    apply_ledger_command(house, Command::OpenPerformance { performance, terms }).await;
+    let bought = apply_ledger_command(house, Command::Buy { hold, buyer, payment }).await;
     let Outcome::Ordered { order, .. } = bought else { panic!("{bought:?}") };
     order
 }
 
-async fn tell(house: &House, command: Command) -> Outcome {
+async fn apply_ledger_command(house: &TestNode, command: Command) -> Outcome {
     let request = marquee_ledger::Request { key: None, command };
-    house.app.replica.ledger(request).await.unwrap().result.unwrap()
+    house.app.replica.submit_ledger(request).await.unwrap().result.unwrap()
 }

@@ -2,96 +2,121 @@
 
 use marquee_ledger::{EventId, HallId, PerformanceId, VenueId};
 use marquee_node::catalog::Action;
-use marquee_node::catalog::entity::{EventFacts, Point, VenueFacts};
-use marquee_services::finding::shelves::Shelves;
+use marquee_node::catalog::entity::{EventDetails, Point, VenueDetails};
+use marquee_services::search::themed_lists::ThemedLists;
 use serde_json::{Value, json};
 
-use crate::pages::{Browser, check_page, text};
-use crate::show::{Show, Terms, create, event_facts, offer, rows_of_ten, venue_facts};
+use crate::pages::{Browser, assert_page, body_text};
+use crate::sales_fixture::{
+    HoldTerms, SalesFixture, create_in_catalog, default_offer, event_facts, seat_map_with_rows, venue_facts,
+};
 
 const HOUR_MS: u64 = 3_600_000;
 
 /// Creates a ten-seat venue in Tokyo.
-async fn far_away(show: &Show) -> (VenueId, HallId) {
+async fn create_distant_venue(show: &SalesFixture) -> (VenueId, HallId) {
     let (point, time_zone) = (Point::from_degrees(35.7, 139.7), "Asia/Tokyo".to_owned());
-    let facts = VenueFacts { point, time_zone, ..venue_facts("Kabuki-za") };
-    let venue =
-        create(&show.house, Action::CreateVenue { number: None, key: None, facts }).await.venue().unwrap();
-    let hall =
-        Action::CreateHall { venue, key: None, name: "Main".to_owned(), seat_map: Box::new(rows_of_ten(1)) };
-    (venue, create(&show.house, hall).await.hall().unwrap())
+    let facts = VenueDetails { point, time_zone, ..venue_facts("Kabuki-za") };
+    let venue = create_in_catalog(&show.house, Action::CreateVenue { number: None, key: None, facts })
+        .await
+        .venue()
+        .unwrap();
+    let hall = Action::CreateHall {
+        venue,
+        key: None,
+        name: "Main".to_owned(),
+        seat_map: Box::new(seat_map_with_rows(1)),
+    };
+    (venue, create_in_catalog(&show.house, hall).await.hall().unwrap())
 }
 
-async fn event(show: &Show, title: &str, performer: &str) -> EventId {
+async fn create_event(show: &SalesFixture, title: &str, performer: &str) -> EventId {
     let facts =
-        EventFacts { title: title.to_owned(), performers: vec![performer.to_owned()], ..event_facts() };
-    create(&show.house, Action::CreateEvents { events: vec![(None, facts)] }).await.event().unwrap()
+        EventDetails { title: title.to_owned(), performers: vec![performer.to_owned()], ..event_facts() };
+    create_in_catalog(&show.house, Action::CreateEvents { events: vec![(None, facts)] })
+        .await
+        .event()
+        .unwrap()
 }
 
-async fn date(show: &Show, event: EventId, hall: HallId, hours_later: u64) -> PerformanceId {
-    let terms = Terms { hold_ms: 600_000, ticket_limit: 0 };
-    let offer = offer(&terms, show.house.app.now_ms() + hours_later * HOUR_MS);
+async fn create_performance(
+    show: &SalesFixture,
+    event: EventId,
+    hall: HallId,
+    hours_later: u64,
+) -> PerformanceId {
+    let terms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };
+    let offer = default_offer(&terms, show.house.app.now_ms() + hours_later * HOUR_MS);
     let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
-    create(&show.house, action).await.performance().unwrap()
+    create_in_catalog(&show.house, action).await.performance().unwrap()
 }
 
 /// Returns the text between each occurrence of `before` and the next quotation mark.
-fn all<'p>(page: &'p str, before: &str) -> Vec<&'p str> {
+fn values_after<'p>(page: &'p str, before: &str) -> Vec<&'p str> {
     page.split(before).skip(1).filter_map(|rest| rest.split('"').next()).collect()
 }
 
 #[tokio::test]
 async fn event_page_has_a_tab_per_day_and_lists_each_performance_once() {
-    let show = Show::open().await;
-    let (venue, hall) = far_away(&show).await;
+    let show = SalesFixture::open().await;
+    let (venue, hall) = create_distant_venue(&show).await;
     let mut dates = Vec::new();
     for nth in 0..40 {
-        dates.push(date(&show, show.event, hall, nth * 12).await.to_string());
+        dates.push(create_performance(&show, show.event, hall, nth * 12).await.to_string());
     }
     let (mut browser, path) = (Browser::new(&show.house), format!("/events/{}", show.event));
     let first = browser.get(&format!("{path}?at={venue}")).await;
-    check_page(&first, 200, "Harbour Lights");
-    assert_eq!(text(&first).matches("name=\"day\"").count(), 14);
-    let later = all(text(&first), "href=\"?cursor=")[0].replace("&#38;", "&").replace("#performances", "");
+    assert_page(&first, 200, "Harbour Lights");
+    assert_eq!(body_text(&first).matches("name=\"day\"").count(), 14);
+    let later = values_after(body_text(&first), "href=\"?cursor=")[0]
+        .replace("&#38;", "&")
+        .replace("#performances", "");
     let second = browser.get(&format!("{path}?cursor={later}")).await;
-    assert_eq!([&first, &second].map(|page| all(text(page), "href=\"/performances/")).concat(), dates);
+    assert_eq!(
+        [&first, &second].map(|page| values_after(body_text(page), "href=\"/performances/")).concat(),
+        dates
+    );
     let third_day = browser.get(&format!("{path}?at={venue}&date={}", dates[4])).await;
-    assert_eq!(text(&third_day).split(" checked>").next().unwrap().matches("name=\"day\"").count(), 3);
-    assert!(text(&browser.get(&path).await).contains(&format!("href=\"/performances/{}", show.performance)));
+    assert_eq!(body_text(&third_day).split(" checked>").next().unwrap().matches("name=\"day\"").count(), 3);
+    assert!(
+        body_text(&browser.get(&path).await).contains(&format!("href=\"/performances/{}", show.performance))
+    );
     show.close().await;
 }
 
 #[tokio::test]
 async fn last_seats_show_on_the_button_and_on_the_home_page() {
-    let show = Show::for_people().await;
+    let show = SalesFixture::with_fast_hashing().await;
     let (mut browser, path) = (Browser::new(&show.house), format!("/events/{}", show.event));
     let home = browser.get("/").await;
-    assert!(text(&home).contains("shelf-announced") && !text(&home).contains("shelf-last-seats"));
-    let area = show.seats().await["areas"][0]["id"].clone();
+    assert!(body_text(&home).contains("shelf-announced") && !body_text(&home).contains("shelf-last-seats"));
+    let area = show.seat_map().await["areas"][0]["id"].clone();
     for _buyer in 0..10 {
         let places = json!({"areas": [{"area": area, "quantity": 10}]});
-        let held = show.post(&show.path("holds"), &[], &places).await;
+        let held = show.post(&show.performance_path("holds"), &[], &places).await;
         assert_eq!(held.status, 201, "{held:?}");
     }
-    assert_eq!(all(text(&browser.get(&path).await), "class=\"showing "), ["few", "open"]);
+    assert_eq!(values_after(body_text(&browser.get(&path).await), "class=\"showing "), ["few", "open"]);
     let app = &show.house.app;
     let shelved = || {
-        let free = |id| app.selling.free(&[id]).unwrap()[0];
-        Shelves::around(&app.replica.catalog_copy().read(), None, app.now_ms(), free).last_seats.len()
+        let free = |id| app.selling.availability(&[id]).unwrap()[0];
+        ThemedLists::for_location(&app.replica.catalog_cache().read(), None, app.now_ms(), free)
+            .last_seats
+            .len()
     };
     assert_eq!(shelved(), 1);
     show.hold(&[0, 1, 2, 3, 4, 5, 6, 7, 8, 9]).await;
-    assert_eq!(all(text(&browser.get(&path).await), "class=\"showing "), ["full", "open"]);
+    assert_eq!(values_after(body_text(&browser.get(&path).await), "class=\"showing "), ["full", "open"]);
     assert_eq!(shelved(), 0);
     show.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn followed_items_come_first_regardless_of_distance() {
-    let show = Show::for_people().await;
-    let (venue, hall) = far_away(&show).await;
-    let far = event(&show, "Drums", "Kodō").await;
-    date(&show, far, hall, 900).await;
+    let show = SalesFixture::with_fast_hashing().await;
+    let (venue, hall) = create_distant_venue(&show).await;
+    let far = create_event(&show, "Drums", "Kodō").await;
+    create_performance(&show, far, hall, 900).await;
     let ann = show.sign_up("ann@example.com", "Ann").await;
     let by = [("authorization", ann.as_str())];
     for what in [format!("event/{far}"), format!("venue/{venue}"), "performer/KODO".to_owned()] {
@@ -108,14 +133,15 @@ async fn followed_items_come_first_regardless_of_distance() {
 
 #[tokio::test]
 async fn performer_names_link_to_their_pages_and_images_load() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let mut browser = Browser::new(&show.house);
     for name in ["Beyoncé", "AC/DC", "Florence + the Machine", "100% ?#", "!!!", "坂本 龍一"] {
-        let page = browser.get(&format!("/events/{}", event(&show, "Live", name).await)).await;
-        let person = browser.get(&format!("/people/{}", all(text(&page), "href=\"/people/")[0])).await;
-        check_page(&person, 200, name);
-        assert_eq!(text(&person).matches("data-testid=\"event-card\"").count(), 1, "{name}");
-        let pictures = all(text(&person), " src=\"/events/");
+        let page = browser.get(&format!("/events/{}", create_event(&show, "Live", name).await)).await;
+        let person =
+            browser.get(&format!("/people/{}", values_after(body_text(&page), "href=\"/people/")[0])).await;
+        assert_page(&person, 200, name);
+        assert_eq!(body_text(&person).matches("data-testid=\"event-card\"").count(), 1, "{name}");
+        let pictures = values_after(body_text(&person), " src=\"/events/");
         assert_eq!(pictures.len(), 2);
         for picture in pictures {
             assert_eq!(
@@ -124,7 +150,7 @@ async fn performer_names_link_to_their_pages_and_images_load() {
             );
         }
     }
-    check_page(&browser.get("/people/BEYONCE").await, 200, "Beyoncé");
+    assert_page(&browser.get("/people/BEYONCE").await, 200, "Beyoncé");
     assert_eq!(browser.get("/people/Nobody").await.status, 404);
     show.close().await;
 }

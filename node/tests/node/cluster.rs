@@ -8,16 +8,16 @@ use http_body_util::Full;
 use marquee_config::{ByteSize, NodeNetwork, PasswordCost, Settings};
 use marquee_node::accounts::service::NewAccount;
 use marquee_node::accounts::{Password, Role, Roles, create_account};
-use marquee_node::cluster::identity::Belonging;
+use marquee_node::cluster::identity::ClusterMembership;
 use marquee_replication::trust::JoinToken;
 use serde_json::{Value, json as value};
 
-use crate::house::{Answer, House, ask, json};
+use crate::test_node::{TestNode, TestResponse, build_request, with_json_body};
 
 pub(crate) const PASSWORD: &str = "correct horse";
-pub(crate) const LIFETIME: std::time::Duration = std::time::Duration::from_secs(24 * 3_600);
+pub(crate) const CERTIFICATE_LIFETIME: std::time::Duration = std::time::Duration::from_secs(24 * 3_600);
 
-pub(crate) fn settings(name: &str) -> Settings {
+pub(crate) fn node_settings(name: &str) -> Settings {
     let mut settings = Settings::default();
     settings.node.name = name.to_owned().try_into().unwrap();
     settings.limits.loopback_exempt = true;
@@ -27,34 +27,34 @@ pub(crate) fn settings(name: &str) -> Settings {
 }
 
 /// Returns the settings of a clustered node that listens on a free port.
-pub(crate) fn with_network(name: &str) -> Settings {
+pub(crate) fn clustered_settings(name: &str) -> Settings {
     let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     Settings {
         network: Some(NodeNetwork { listen: port.into(), ..NodeNetwork::default() }),
-        ..settings(name)
+        ..node_settings(name)
     }
 }
 
 /// Starts the first node of a cluster and waits until it appears in its own cluster view.
-async fn founded() -> House {
+async fn start_first_node() -> TestNode {
     let folder = tempfile::tempdir().unwrap();
-    Belonging::found(folder.path(), "stage", LIFETIME).unwrap();
-    let house = House::over(folder, with_network("first"), None, |_app, router| router).await;
-    until_nodes(&house, 1).await;
+    ClusterMembership::create_cluster(folder.path(), "stage", CERTIFICATE_LIFETIME).unwrap();
+    let house = TestNode::start_in(folder, clustered_settings("first"), None, |_app, router| router).await;
+    wait_for_nodes(&house, 1).await;
     house
 }
 
 /// Waits until the node knows at least `count` nodes.
-async fn until_nodes(house: &House, count: usize) {
+async fn wait_for_nodes(house: &TestNode, count: usize) {
     let views = &house.app.replica.context().views;
-    let mut changes = views.changes();
-    while views.now().nodes().len() < count {
+    let mut changes = views.subscribe();
+    while views.current().nodes().len() < count {
         changes.changed().await.unwrap();
     }
 }
 
 /// Creates an account, signs in and returns the access token.
-pub(crate) async fn signed_in(house: &House, email: &str, role: Option<Role>) -> String {
+pub(crate) async fn create_and_sign_in(house: &TestNode, email: &str, role: Option<Role>) -> String {
     let account = NewAccount {
         email: email.parse().unwrap(),
         name: "Staff".parse().unwrap(),
@@ -70,8 +70,14 @@ pub(crate) async fn signed_in(house: &House, email: &str, role: Option<Role>) ->
 }
 
 /// Sends a request with an access token. A null `body` sends no body.
-async fn send(house: &House, token: &str, method: &str, path: &str, body: &Value) -> Answer {
-    let request = ask(method, path).header("authorization", format!("Bearer {token}"));
+async fn send_with_token(
+    house: &TestNode,
+    token: &str,
+    method: &str,
+    path: &str,
+    body: &Value,
+) -> TestResponse {
+    let request = build_request(method, path).header("authorization", format!("Bearer {token}"));
     house.send(with_body(request, body)).await
 }
 
@@ -79,14 +85,14 @@ fn with_body(request: axum::http::request::Builder, body: &Value) -> Request<Ful
     if body.is_null() {
         return request.body(Full::default()).unwrap();
     }
-    json(request, &body.to_string())
+    with_json_body(request, &body.to_string())
 }
 
 #[tokio::test]
 async fn standalone_node_reports_status_and_rejects_cluster_operations() {
-    let house = House::with(settings("alone"), None, |_app, router| router).await;
-    let operator = signed_in(&house, "ops@example.com", Some(Role::Operator)).await;
-    let read = send(&house, &operator, "GET", "/v1/cluster", &Value::Null).await;
+    let house = TestNode::start_with(node_settings("alone"), None, |_app, router| router).await;
+    let operator = create_and_sign_in(&house, "ops@example.com", Some(Role::Operator)).await;
+    let read = send_with_token(&house, &operator, "GET", "/v1/cluster", &Value::Null).await;
     assert_eq!((read.status.as_u16(), read.header("cache-control")), (200, "no-store"));
     let cluster = read.json();
     assert_eq!((&cluster["cluster"], &cluster["answered_by"]), (&Value::Null, &value!("n1")));
@@ -105,18 +111,22 @@ async fn standalone_node_reports_status_and_rejects_cluster_operations() {
         ("POST", "/v1/cluster/nodes/n1/rejoin"),
         ("POST", "/v1/cluster/nodes/n1/removal?force=true"),
     ] {
-        send(&house, &operator, method, path, &Value::Null).await.problem(409, "no-cluster");
+        send_with_token(&house, &operator, method, path, &Value::Null)
+            .await
+            .assert_problem(409, "no-cluster");
     }
-    send(&house, &operator, "POST", "/v1/cluster/tokens", &value!({})).await.problem(409, "no-cluster");
-    let strange = send(&house, &operator, "GET", "/v1/cluster?venues=many", &Value::Null).await;
-    strange.problem(400, "invalid-query");
+    send_with_token(&house, &operator, "POST", "/v1/cluster/tokens", &value!({}))
+        .await
+        .assert_problem(409, "no-cluster");
+    let strange = send_with_token(&house, &operator, "GET", "/v1/cluster?venues=many", &Value::Null).await;
+    strange.assert_problem(400, "invalid-query");
     house.close().await;
 }
 
 #[tokio::test]
 async fn only_operators_see_the_cluster_and_change_it() {
-    let house = founded().await;
-    let support = signed_in(&house, "support@example.com", Some(Role::Support)).await;
+    let house = start_first_node().await;
+    let support = create_and_sign_in(&house, "support@example.com", Some(Role::Support)).await;
     for (method, path, body) in [
         ("GET", "/v1/cluster", Value::Null),
         ("POST", "/v1/cluster/tokens", value!({})),
@@ -125,33 +135,40 @@ async fn only_operators_see_the_cluster_and_change_it() {
         ("POST", "/v1/cluster/nodes/n1/removal", Value::Null),
         ("PUT", "/v1/cluster/groups/g1/replicas", value!({"nodes": ["n1"]})),
     ] {
-        send(&house, &support, method, path, &body).await.problem(403, "forbidden");
-        house.send(with_body(ask(method, path), &body)).await.problem(401, "unauthenticated");
+        send_with_token(&house, &support, method, path, &body).await.assert_problem(403, "forbidden");
+        house
+            .send(with_body(build_request(method, path), &body))
+            .await
+            .assert_problem(401, "unauthenticated");
     }
     house.close().await;
 }
 
 #[tokio::test]
 async fn first_node_issues_join_tokens_and_cannot_be_removed() {
-    let house = founded().await;
-    let operator = signed_in(&house, "ops@example.com", Some(Role::Operator)).await;
-    let cluster = send(&house, &operator, "GET", "/v1/cluster", &Value::Null).await.json();
+    let house = start_first_node().await;
+    let operator = create_and_sign_in(&house, "ops@example.com", Some(Role::Operator)).await;
+    let cluster = send_with_token(&house, &operator, "GET", "/v1/cluster", &Value::Null).await.json();
     assert_eq!((&cluster["cluster"], &cluster["nodes"][0]["name"]), (&value!("stage"), &value!("first")));
     assert!(cluster["nodes"][0]["certificate_until"].is_string(), "{cluster}");
     assert!(cluster["counters"]["refused"]["handshake"].is_u64(), "{cluster}");
 
     let tokens = "/v1/cluster/tokens";
-    let plan = send(&house, &operator, "POST", &format!("{tokens}?plan=true"), &value!({})).await.json();
+    let plan =
+        send_with_token(&house, &operator, "POST", &format!("{tokens}?plan=true"), &value!({})).await.json();
     assert_eq!(plan["token"], Value::Null);
-    let made = send(&house, &operator, "POST", tokens, &value!({"lifetime_seconds": 60})).await.json();
+    let made =
+        send_with_token(&house, &operator, "POST", tokens, &value!({"lifetime_seconds": 60})).await.json();
     made["token"].as_str().unwrap().parse::<JoinToken>().unwrap();
     for strange in [0, 8 * 86_400] {
         let body = value!({"lifetime_seconds": strange});
-        send(&house, &operator, "POST", tokens, &body).await.problem(422, "invalid");
+        send_with_token(&house, &operator, "POST", tokens, &body).await.assert_problem(422, "invalid");
     }
     for path in ["drain?plan=true", "drain", "removal?force=true"] {
         let path = format!("/v1/cluster/nodes/first/{path}");
-        send(&house, &operator, "POST", &path, &Value::Null).await.problem(409, "last-node");
+        send_with_token(&house, &operator, "POST", &path, &Value::Null)
+            .await
+            .assert_problem(409, "last-node");
     }
     for (method, path, body, status, code) in [
         ("POST", "/v1/cluster/nodes/n9/drain", Value::Null, 404, "unknown-node"),
@@ -164,7 +181,7 @@ async fn first_node_issues_join_tokens_and_cannot_be_removed() {
         ("POST", "/v1/cluster/groups/g9/reconciliation", value!({"right": "n1"}), 404, "unknown-group"),
         ("POST", "/v1/cluster/groups/g1/reconciliation", value!({"right": "n1"}), 409, "nothing-to-decide"),
     ] {
-        send(&house, &operator, method, path, &body).await.problem(status, code);
+        send_with_token(&house, &operator, method, path, &body).await.assert_problem(status, code);
     }
     house.close().await;
 }

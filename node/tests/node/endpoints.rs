@@ -1,6 +1,6 @@
 //! Checks that every endpoint of the specification is served under its name in `docs/specification.md`.
 
-use crate::house::House;
+use crate::test_node::TestNode;
 
 /// Each endpoint of the specification and the routes that implement it.
 const ENDPOINTS: &[(&str, &[(&str, &str)])] = &[
@@ -34,7 +34,7 @@ const ENDPOINTS: &[(&str, &[(&str, &str)])] = &[
 
 #[tokio::test]
 async fn every_endpoint_of_the_specification_is_served() {
-    let house = House::open().await;
+    let house = TestNode::start().await;
     let document = house.get("/openapi.json").await.json();
     let table = include_str!("../../../docs/specification.md");
     for (asked, ours) in ENDPOINTS {

@@ -13,7 +13,7 @@ use futures_util::{StreamExt, stream};
 use http_body_util::{BodyExt, Full};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use marquee_config::{Limits, RateLimit, Settings};
-use marquee_node::http::{App, monitor, tls};
+use marquee_node::http::{App, monitor, web::tls};
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -21,22 +21,22 @@ use tokio::sync::Notify;
 use tokio_rustls::TlsConnector;
 use tower::ServiceExt;
 
-use crate::house::{House, ask};
+use crate::test_node::{TestNode, build_request};
 
-fn with_limits(limits: Limits) -> Settings {
+fn settings_with_limits(limits: Limits) -> Settings {
     Settings { limits, ..Settings::default() }
 }
 
-fn same(_app: &App, router: Router) -> Router {
+fn no_extra_routes(_app: &App, router: Router) -> Router {
     router
 }
 
 #[tokio::test]
 async fn unknown_routes_and_methods_get_problem_documents() {
-    let house = House::open().await;
-    house.get("/v1/nothing").await.problem(404, "not-found");
-    let wrong = house.send(ask("PUT", "/health").body(Full::default()).unwrap()).await;
-    wrong.problem(405, "method-not-allowed");
+    let house = TestNode::start().await;
+    house.get("/v1/nothing").await.assert_problem(404, "not-found");
+    let wrong = house.send(build_request("PUT", "/health").body(Full::default()).unwrap()).await;
+    wrong.assert_problem(405, "method-not-allowed");
     assert!(wrong.header("allow").contains("GET"), "{wrong:?}");
     assert_eq!(house.get("/health").await.status, 204);
     house.close().await;
@@ -44,8 +44,8 @@ async fn unknown_routes_and_methods_get_problem_documents() {
 
 #[tokio::test]
 async fn monitoring_endpoints_report_health_and_metrics() {
-    let house = House::open().await;
-    house.get("/v1/nothing").await.problem(404, "not-found");
+    let house = TestNode::start().await;
+    house.get("/v1/nothing").await.assert_problem(404, "not-found");
     let read = async |path: &str| {
         let request = Request::get(path).body(Body::empty()).unwrap();
         let answer = monitor::router(house.app.clone()).oneshot(request).await.unwrap();
@@ -77,20 +77,22 @@ async fn monitoring_endpoints_report_health_and_metrics() {
 
 #[tokio::test]
 async fn http2_is_served_on_the_same_port() {
-    let house = House::open().await;
-    let request = ask("GET", &format!("http://{}/health", house.address)).body(Full::default()).unwrap();
+    let house = TestNode::start().await;
+    let request =
+        build_request("GET", &format!("http://{}/health", house.address)).body(Full::default()).unwrap();
     assert_eq!(house.send_http2(request).await.status, 204);
     house.close().await;
 }
 
 #[tokio::test]
 async fn responses_have_a_request_id_and_keep_a_valid_client_one() {
-    let house = House::open().await;
+    let house = TestNode::start().await;
     let (one, two) = (house.get("/health").await, house.get("/health").await);
     assert_eq!(one.header("x-request-id").len(), 16);
     assert_ne!(one.header("x-request-id"), two.header("x-request-id"));
     for (sent, kept) in [("abc-1", true), ("a b", false), ("<script>", false), (&*"x".repeat(65), false)] {
-        let request = ask("GET", "/health").header("x-request-id", sent).body(Full::default()).unwrap();
+        let request =
+            build_request("GET", "/health").header("x-request-id", sent).body(Full::default()).unwrap();
         assert_eq!(house.send(request).await.header("x-request-id") == sent, kept, "{sent}");
     }
     house.close().await;
@@ -98,7 +100,7 @@ async fn responses_have_a_request_id_and_keep_a_valid_client_one() {
 
 #[tokio::test]
 async fn pages_and_data_have_their_security_headers() {
-    let house = House::open().await;
+    let house = TestNode::start().await;
     let page = house.get("/docs").await;
     assert!(page.header("content-security-policy").starts_with("default-src 'self'"));
     assert_eq!(page.header("x-frame-options"), "DENY");
@@ -111,7 +113,7 @@ async fn pages_and_data_have_their_security_headers() {
 
 #[tokio::test]
 async fn the_documentation_is_served_compressed_and_conditionally() {
-    let house = House::open().await;
+    let house = TestNode::start().await;
     let document = house.get("/openapi.json").await;
     assert_eq!(document.json()["openapi"], "3.1.0");
     let problem = document.json().pointer("/components/schemas/Problem/properties/code").cloned();
@@ -124,13 +126,16 @@ async fn the_documentation_is_served_compressed_and_conditionally() {
     );
     assert!(!text.contains("style=") && !text.contains("<script"), "the policy forbids what is inline");
 
-    let request = ask("GET", "/docs").header("accept-encoding", "gzip").body(Full::default()).unwrap();
+    let request =
+        build_request("GET", "/docs").header("accept-encoding", "gzip").body(Full::default()).unwrap();
     let compressed = house.send(request).await;
     assert_eq!(compressed.header("content-encoding"), "gzip");
     assert!(compressed.body.len() * 2 < page.body.len());
 
-    let request =
-        ask("GET", "/docs").header("if-none-match", page.header("etag")).body(Full::default()).unwrap();
+    let request = build_request("GET", "/docs")
+        .header("if-none-match", page.header("etag"))
+        .body(Full::default())
+        .unwrap();
     let unchanged = house.send(request).await;
     assert_eq!((unchanged.status.as_u16(), unchanged.body.len()), (304, 0));
     house.close().await;
@@ -139,13 +144,18 @@ async fn the_documentation_is_served_compressed_and_conditionally() {
 #[tokio::test]
 async fn rate_limited_requests_get_retry_after() {
     let per_address = RateLimit { per_minute: 60, burst: 2 };
-    let house = House::with(with_limits(Limits { per_address, ..Limits::default() }), None, same).await;
+    let house = TestNode::start_with(
+        settings_with_limits(Limits { per_address, ..Limits::default() }),
+        None,
+        no_extra_routes,
+    )
+    .await;
     let first = house.get("/health").await;
     assert_eq!(first.header("ratelimit-policy"), "\"address\";q=2;w=2");
     assert_eq!(first.header("ratelimit"), "\"address\";r=1;t=2");
     house.get("/health").await;
     let refused = house.get("/health").await;
-    refused.problem(429, "rate-limited");
+    refused.assert_problem(429, "rate-limited");
     assert_eq!(refused.header("retry-after"), "1");
     house.close().await;
 }
@@ -153,16 +163,16 @@ async fn rate_limited_requests_get_retry_after() {
 #[tokio::test]
 async fn a_panic_and_a_hang_become_problems() {
     let limits = Limits { request_timeout: Duration::from_millis(200), ..Limits::default() };
-    let house = House::with(with_limits(limits), None, |_app, router| {
+    let house = TestNode::start_with(settings_with_limits(limits), None, |_app, router| {
         async fn panics() {
             panic!("on purpose");
         }
         router.route("/panics", get(panics)).route("/hangs", get(std::future::pending::<()>))
     })
     .await;
-    let broken = house.get("/panics").await.problem(500, "internal");
+    let broken = house.get("/panics").await.assert_problem(500, "internal");
     assert!(!broken.to_string().contains("purpose"), "the panic message must not reach the client");
-    house.get("/hangs").await.problem(503, "timed-out");
+    house.get("/hangs").await.assert_problem(503, "timed-out");
     assert_eq!(house.get("/health").await.status, 204);
     house.close().await;
 }
@@ -170,7 +180,7 @@ async fn a_panic_and_a_hang_become_problems() {
 #[tokio::test]
 async fn stalled_connection_is_closed() {
     let limits = Limits { header_timeout: Duration::from_millis(200), ..Limits::default() };
-    let house = House::with(with_limits(limits), None, same).await;
+    let house = TestNode::start_with(settings_with_limits(limits), None, no_extra_routes).await;
     // Send nothing, a prefix of either protocol, or incomplete headers.
     for said in ["", "P", "PRI * HTTP/2.0\r\n", "GET /health HTTP/1.1\r\nhost: x\r\n"] {
         let mut stream = TcpStream::connect(house.address).await.unwrap();
@@ -185,7 +195,7 @@ async fn stalled_connection_is_closed() {
 #[tokio::test]
 async fn connections_per_ip_address_are_limited() {
     let limits = Limits { connections_per_address: 2, ..Limits::default() };
-    let house = House::with(with_limits(limits), None, same).await;
+    let house = TestNode::start_with(settings_with_limits(limits), None, no_extra_routes).await;
     // These connections start a request and never finish it.
     let mut silent = Vec::new();
     for _nth in 0..2 {
@@ -216,7 +226,7 @@ async fn connections_per_ip_address_are_limited() {
 async fn shutdown_finishes_in_flight_requests() {
     let (entered, release) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
     let (inside, gate) = (Arc::clone(&entered), Arc::clone(&release));
-    let house = House::with(Settings::default(), None, move |_app, router| {
+    let house = TestNode::start_with(Settings::default(), None, move |_app, router| {
         router.route(
             "/slow",
             get(move || async move {
@@ -250,7 +260,7 @@ async fn shutdown_finishes_in_flight_requests() {
 async fn shutdown_does_not_wait_for_endless_streams() {
     let entered = Arc::new(Notify::new());
     let inside = Arc::clone(&entered);
-    let house = House::with(Settings::default(), None, move |app, router| {
+    let house = TestNode::start_with(Settings::default(), None, move |app, router| {
         let stopping = app.stopping.clone();
         let events = move || async move {
             inside.notify_one();
@@ -277,7 +287,7 @@ async fn tls_offers_http2() {
     std::fs::write(&cert, made.cert.pem()).unwrap();
     std::fs::write(&key, made.signing_key.serialize_pem()).unwrap();
     let config = tls::server_config(&cert, &key).unwrap();
-    let house = House::with(Settings::default(), Some(config), same).await;
+    let house = TestNode::start_with(Settings::default(), Some(config), no_extra_routes).await;
 
     let mut roots = rustls::RootCertStore::empty();
     roots.add(made.cert.der().clone()).unwrap();
@@ -295,7 +305,8 @@ async fn tls_offers_http2() {
     let (mut sender, connection) =
         hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(stream)).await.unwrap();
     let connection = tokio::spawn(connection);
-    let request = ask("GET", "https://localhost/health").body(Full::<bytes::Bytes>::default()).unwrap();
+    let request =
+        build_request("GET", "https://localhost/health").body(Full::<bytes::Bytes>::default()).unwrap();
     assert_eq!(sender.send_request(request).await.unwrap().status(), 204);
     connection.abort();
     house.close().await;

@@ -6,41 +6,48 @@ use axum::http::header;
 use data_encoding::BASE64;
 use http_body_util::Full;
 use marquee_node::accounts::Role;
-use marquee_node::catalog::{Action, By, Command, Created, EventKind, Outcome, entity::EventFacts};
+use marquee_node::catalog::{
+    Action, Actor, Command, CreatedEntity, EventKind, Outcome, entity::EventDetails,
+};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
-use crate::cluster::signed_in;
-use crate::house::{Answer, House, ask};
-use crate::show::{ORGANIZER, Show};
+use crate::cluster::create_and_sign_in;
+use crate::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::test_node::{TestNode, TestResponse, build_request};
 
 /// A minimal browser without JavaScript that stores cookies and submits forms.
 pub(crate) struct Browser<'h> {
-    house: &'h House,
+    house: &'h TestNode,
     pub(crate) cookies: BTreeMap<String, String>,
     /// Value of the `X-Forwarded-For` header.
     forwarded_for: Option<&'static str>,
 }
 
 impl<'h> Browser<'h> {
-    pub(crate) fn new(house: &'h House) -> Self {
+    pub(crate) fn new(house: &'h TestNode) -> Self {
         Self { house, cookies: BTreeMap::new(), forwarded_for: None }
     }
 
     /// Creates a browser that appears to come from `address` through a proxy.
-    pub(crate) fn behind_proxy(house: &'h House, address: &'static str) -> Self {
+    pub(crate) fn behind_proxy(house: &'h TestNode, address: &'static str) -> Self {
         Self { forwarded_for: Some(address), ..Self::new(house) }
     }
 
-    pub(crate) async fn get(&mut self, path: &str) -> Answer {
+    pub(crate) async fn get(&mut self, path: &str) -> TestResponse {
         self.send("GET", path, "").await
     }
 
     /// Submits a form with the CSRF token and request id found on `page`.
-    pub(crate) async fn submit(&mut self, page: &Answer, path: &str, fields: &[(&str, &str)]) -> Answer {
+    pub(crate) async fn submit(
+        &mut self,
+        page: &TestResponse,
+        path: &str,
+        fields: &[(&str, &str)],
+    ) -> TestResponse {
         let mut body = form_urlencoded::Serializer::new(String::new());
-        body.append_pair("csrf", &field(page, "csrf"));
-        let request = field(page, "request");
+        body.append_pair("csrf", &field_value(page, "csrf"));
+        let request = field_value(page, "request");
         if !request.is_empty() {
             body.append_pair("request", &request);
         }
@@ -48,7 +55,7 @@ impl<'h> Browser<'h> {
         self.send("POST", path, &body.finish()).await
     }
 
-    pub(crate) async fn send(&mut self, method: &str, path: &str, body: &str) -> Answer {
+    pub(crate) async fn send(&mut self, method: &str, path: &str, body: &str) -> TestResponse {
         // Booking, conversation and ticket cookies are scoped to their paths.
         let cookies = self.cookies.iter().filter(|(name, _)| match name.as_str() {
             "marquee_order" => path.starts_with("/bookings/") || path.starts_with("/conversations/"),
@@ -56,7 +63,7 @@ impl<'h> Browser<'h> {
             _ours => true,
         });
         let cookies: Vec<_> = cookies.map(|(name, value)| format!("{name}={value}")).collect();
-        let mut request = ask(method, path)
+        let mut request = build_request(method, path)
             .header("accept", "text/html")
             .header("user-agent", "Mozilla/5.0 (X11; Linux x86_64; rv:130.0) Gecko/20100101 Firefox/130.0")
             .header("cookie", cookies.join("; "))
@@ -74,28 +81,28 @@ impl<'h> Browser<'h> {
     }
 
     /// Follows a 303 redirect.
-    pub(crate) async fn follow(&mut self, answer: &Answer) -> Answer {
-        assert_eq!(answer.status, 303, "{}", text(answer));
+    pub(crate) async fn follow(&mut self, answer: &TestResponse) -> TestResponse {
+        assert_eq!(answer.status, 303, "{}", body_text(answer));
         let to = answer.header("location").to_owned();
         self.get(&to).await
     }
 }
 
-pub(crate) fn text(answer: &Answer) -> &str {
+pub(crate) fn body_text(answer: &TestResponse) -> &str {
     std::str::from_utf8(&answer.body).unwrap()
 }
 
 /// Returns the value of the first form field with this name, or an empty string.
-pub(crate) fn field(page: &Answer, name: &str) -> String {
+pub(crate) fn field_value(page: &TestResponse, name: &str) -> String {
     let mark = format!("name=\"{name}\" value=\"");
-    let rest = text(page).split_once(mark.as_str()).map_or("", |(_before, rest)| rest);
+    let rest = body_text(page).split_once(mark.as_str()).map_or("", |(_before, rest)| rest);
     rest.split('"').next().unwrap().to_owned()
 }
 
 /// Asserts the status, the heading, and the headers and markup that every page must have.
 #[track_caller]
-pub(crate) fn check_page(answer: &Answer, status: u16, heading: &str) {
-    let page = text(answer);
+pub(crate) fn assert_page(answer: &TestResponse, status: u16, heading: &str) {
+    let page = body_text(answer);
     assert_eq!(answer.status, status, "{page}");
     assert!(answer.header("content-type").starts_with("text/html"), "{answer:?}");
     assert!(answer.header("content-security-policy").starts_with("default-src 'self'"));
@@ -122,25 +129,25 @@ pub(crate) fn check_page(answer: &Answer, status: u16, heading: &str) {
 
 #[tokio::test]
 async fn every_page_has_its_landmarks_and_its_policy() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let mut browser = Browser::new(&show.house);
-    check_page(&browser.get("/").await, 200, "What’s on");
-    check_page(&browser.get("/?kind=concert&place=Oakland&date=2026-01-01").await, 200, "What’s on");
-    let title = field_of_event(&show).await;
-    check_page(&browser.get(&format!("/events/{}", show.event)).await, 200, &title);
-    check_page(&browser.get(&format!("/performances/{}", show.performance)).await, 200, &title);
-    check_page(&browser.get("/bookings").await, 200, "My bookings");
-    check_page(&browser.get("/sign-in").await, 200, "Sign in");
-    check_page(&browser.get("/sign-up").await, 200, "Create an account");
-    check_page(&browser.get("/help").await, 200, "Help");
-    check_page(&browser.get("/nowhere").await, 404, "Page not found");
-    check_page(&browser.get("/events/evt_1").await, 404, "This is no longer listed");
-    check_page(
+    assert_page(&browser.get("/").await, 200, "What’s on");
+    assert_page(&browser.get("/?kind=concert&place=Oakland&date=2026-01-01").await, 200, "What’s on");
+    let title = event_title(&show).await;
+    assert_page(&browser.get(&format!("/events/{}", show.event)).await, 200, &title);
+    assert_page(&browser.get(&format!("/performances/{}", show.performance)).await, 200, &title);
+    assert_page(&browser.get("/bookings").await, 200, "My bookings");
+    assert_page(&browser.get("/sign-in").await, 200, "Sign in");
+    assert_page(&browser.get("/sign-up").await, 200, "Create an account");
+    assert_page(&browser.get("/help").await, 200, "Help");
+    assert_page(&browser.get("/nowhere").await, 404, "Page not found");
+    assert_page(&browser.get("/events/evt_1").await, 404, "This is no longer listed");
+    assert_page(
         &browser.get("/checkout/hld_01kc0000000000000000000000").await,
         410,
         "Your reservation has expired",
     );
-    check_page(
+    assert_page(
         &browser.get("/bookings/ord_01kc0000000000000000000000").await,
         404,
         "We cannot show you this booking",
@@ -150,20 +157,20 @@ async fn every_page_has_its_landmarks_and_its_policy() {
     show.close().await;
 }
 
-async fn field_of_event(show: &Show) -> String {
+async fn event_title(show: &SalesFixture) -> String {
     let event = show.house.get(&format!("/v1/events/{}", show.event)).await.json();
     event["title"].as_str().unwrap().to_owned()
 }
 
 #[tokio::test]
 async fn cached_page_is_not_resent_to_the_same_visitor() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let mut browser = Browser::new(&show.house);
     let path = format!("/events/{}", show.event);
     let first = browser.get(&path).await;
     let again = |cookies: &BTreeMap<String, String>| {
         let cookies: Vec<_> = cookies.iter().map(|(name, value)| format!("{name}={value}")).collect();
-        let request = ask("GET", &path)
+        let request = build_request("GET", &path)
             .header("accept", "text/html")
             .header("cookie", cookies.join("; "))
             .header("if-none-match", first.header("etag"));
@@ -175,7 +182,7 @@ async fn cached_page_is_not_resent_to_the_same_visitor() {
     assert_eq!(same.header("content-security-policy"), "");
     assert_eq!(again(&BTreeMap::new()).await.status, 200, "another guest needs a different CSRF token");
 
-    let page = text(&first);
+    let page = body_text(&first);
     assert!(page.contains(&format!("/events/{}\">", show.event)), "the page has a canonical URL: {page}");
     for named in ["rel=\"canonical\"", "name=\"description\"", "property=\"og:image\""] {
         assert_eq!(page.matches(named).count(), 1, "{named}: {page}");
@@ -183,21 +190,22 @@ async fn cached_page_is_not_resent_to_the_same_visitor() {
     // Personal pages are neither cached nor indexed.
     let own = browser.get("/bookings").await;
     assert_eq!((own.header("cache-control"), own.header("etag")), ("no-store", ""));
-    assert!(text(&own).contains("content=\"noindex\"") && !text(&own).contains("canonical"));
+    assert!(body_text(&own).contains("content=\"noindex\"") && !body_text(&own).contains("canonical"));
 }
 
 #[tokio::test]
 async fn api_clients_get_problem_documents_instead_of_error_pages() {
-    let house = House::open().await;
-    house.get("/nowhere").await.problem(404, "not-found");
-    let request = ask("GET", "/v1/nowhere").header("accept", "text/html").body(Full::default()).unwrap();
-    house.send(request).await.problem(404, "not-found");
+    let house = TestNode::start().await;
+    house.get("/nowhere").await.assert_problem(404, "not-found");
+    let request =
+        build_request("GET", "/v1/nowhere").header("accept", "text/html").body(Full::default()).unwrap();
+    house.send(request).await.assert_problem(404, "not-found");
     house.close().await;
 }
 
 #[tokio::test]
 async fn invalid_filter_is_reported_next_to_the_form() {
-    let house = House::open().await;
+    let house = TestNode::start().await;
     let mut browser = Browser::new(&house);
     for (query, words) in [
         ("place=Xyzzyville", "We don’t know this place"),
@@ -206,17 +214,17 @@ async fn invalid_filter_is_reported_next_to_the_form() {
         ("kind=circus", "Choose a category"),
     ] {
         let page = browser.get(&format!("/?{query}")).await;
-        check_page(&page, 200, "What’s on");
-        assert!(text(&page).contains(words), "{query}: {}", text(&page));
+        assert_page(&page, 200, "What’s on");
+        assert!(body_text(&page).contains(words), "{query}: {}", body_text(&page));
     }
     house.close().await;
 }
 
 #[tokio::test]
 async fn user_input_is_html_escaped() {
-    let house = House::open().await;
+    let house = TestNode::start().await;
     let evil = "<script>alert(1)</script>\"'&";
-    let facts = EventFacts {
+    let facts = EventDetails {
         kind: EventKind::Concert,
         title: evil.to_owned(),
         description: evil.to_owned(),
@@ -225,31 +233,35 @@ async fn user_input_is_html_escaped() {
         language: "en".to_owned(),
         age_rating: evil.to_owned(),
         subtitle_languages: vec![evil.to_owned()],
-        ..EventFacts::default()
+        ..EventDetails::default()
     };
     let command = Command {
-        by: By { account: ORGANIZER, operator: false },
+        by: Actor { account: ORGANIZER, operator: false },
         action: Action::CreateEvents { events: vec![(None, facts)] },
     };
-    let Outcome::Created(made) = house.app.replica.catalog(None, command).await.unwrap().unwrap() else {
+    let Outcome::Created(made) = house.app.replica.submit_catalog(None, command).await.unwrap().unwrap()
+    else {
         panic!()
     };
-    let [Created::Event(event)] = made[..] else { panic!() };
+    let [CreatedEntity::Event(event)] = made[..] else { panic!() };
     let mut browser = Browser::new(&house);
     for path in
         ["/".to_owned(), format!("/events/{event}"), format!("/?place={}", "%22%3E%3Cscript%3Ealert(1)")]
     {
         let page = browser.get(&path).await;
         assert_eq!(page.status, 200);
-        assert!(!text(&page).contains("<script>alert"), "{path}: {}", text(&page));
+        assert!(!body_text(&page).contains("<script>alert"), "{path}: {}", body_text(&page));
     }
-    assert!(text(&browser.get("/").await).contains("&#60;script&#62;alert(1)"), "the input is shown as text");
+    assert!(
+        body_text(&browser.get("/").await).contains("&#60;script&#62;alert(1)"),
+        "the input is shown as text"
+    );
     house.close().await;
 }
 
 #[tokio::test]
 async fn forms_without_a_valid_csrf_token_are_rejected() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let mut browser = Browser::new(&show.house);
     let page = browser.get(&format!("/performances/{}", show.performance)).await;
     let hold = format!("/performances/{}/hold", show.performance);
@@ -258,21 +270,21 @@ async fn forms_without_a_valid_csrf_token_are_rejected() {
     {
         for body in ["quantity=1", "quantity=1&csrf=", "quantity=1&csrf=AAAA"] {
             let refused = browser.send("POST", path, body).await;
-            check_page(&refused, 403, "This form has expired");
+            assert_page(&refused, 403, "This form has expired");
         }
     }
     // Another browser's token is invalid.
     let mut other = Browser::new(&show.house);
     other.get("/").await;
     let stolen = other.submit(&page, &hold, &[("quantity", "1")]).await;
-    check_page(&stolen, 403, "This form has expired");
-    assert!(show.statuses().await.0.bytes().all(|status| status == b'f'), "nothing is held");
+    assert_page(&stolen, 403, "This form has expired");
+    assert!(show.seat_statuses().await.0.bytes().all(|status| status == b'f'), "nothing is held");
     show.close().await;
 }
 
 #[tokio::test]
 async fn a_guest_buys_and_cancels_without_a_script() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let mut browser = Browser::new(&show.house);
     let seats = browser.get(&format!("/performances/{}", show.performance)).await;
     let hold = format!("/performances/{}/hold", show.performance);
@@ -280,80 +292,90 @@ async fn a_guest_buys_and_cancels_without_a_script() {
     let again = browser.submit(&seats, &hold, &[("quantity", "2"), ("where", "")]).await;
     assert_eq!(held.header("location"), again.header("location"), "a form submitted twice creates one hold");
     let checkout = browser.follow(&held).await;
-    check_page(&checkout, 200, "Checkout");
+    assert_page(&checkout, 200, "Checkout");
     let address = held.header("location").to_owned();
 
     // Another browser cannot see it.
-    check_page(&Browser::new(&show.house).get(&address).await, 410, "Your reservation has expired");
+    assert_page(&Browser::new(&show.house).get(&address).await, 410, "Your reservation has expired");
 
     let nobody =
         browser.submit(&checkout, &address, &[("method", "card_ok"), ("email", "x"), ("name", "Paul")]).await;
-    check_page(&nobody, 422, "Checkout");
-    assert!(text(&nobody).contains("value=\"Paul\""), "the form keeps its input");
+    assert_page(&nobody, 422, "Checkout");
+    assert!(body_text(&nobody).contains("value=\"Paul\""), "the form keeps its input");
     let unknown = [("method", "card gold"), ("email", "paul@example.org"), ("name", "Paul")];
     let unknown = browser.submit(&checkout, &address, &unknown).await;
-    assert!(text(&unknown).contains("data-code=\"payment-method-unknown\""));
+    assert!(body_text(&unknown).contains("data-code=\"payment-method-unknown\""));
 
     let person = [("method", "card_ok"), ("email", "paul@example.org"), ("name", "Paul Plain")];
     let paid = browser.submit(&nobody, &address, &person).await;
     let booking_at = paid.header("location").to_owned();
     let booking = browser.follow(&paid).await;
-    check_page(&booking, 200, "Your tickets");
-    assert_eq!(text(&booking).matches("data-testid=\"qr\"").count(), 2);
-    check_page(&Browser::new(&show.house).get(&booking_at).await, 404, "We cannot show you this booking");
+    assert_page(&booking, 200, "Your tickets");
+    assert_eq!(body_text(&booking).matches("data-testid=\"qr\"").count(), 2);
+    assert_page(&Browser::new(&show.house).get(&booking_at).await, 404, "We cannot show you this booking");
 
     // The booking link works in another browser and redirects to a URL without the token.
-    let link = text(&booking).split_once(&format!("{booking_at}?key=")).unwrap().1;
+    let link = body_text(&booking).split_once(&format!("{booking_at}?key=")).unwrap().1;
     let link = format!("{booking_at}?key={}", link.split('"').next().unwrap());
     let mut elsewhere = Browser::new(&show.house);
     let through = elsewhere.get(&link).await;
     assert_eq!(through.header("location"), booking_at);
-    check_page(&elsewhere.follow(&through).await, 200, "Your tickets");
+    assert_page(&elsewhere.follow(&through).await, 200, "Your tickets");
 
     let choose = browser.get(&format!("{booking_at}/cancel")).await;
-    check_page(&choose, 200, "Cancel tickets");
-    let ticket = field_after(&choose, "name=\"ticket\" value=\"");
+    assert_page(&choose, 200, "Cancel tickets");
+    let ticket = value_after(&choose, "name=\"ticket\" value=\"");
     let review = browser.get(&format!("{booking_at}/cancel?review=yes&ticket={ticket}")).await;
-    check_page(&review, 200, "Cancel tickets");
-    assert!(text(&review).contains("data-testid=\"refund-total\""), "the refund is shown before confirming");
+    assert_page(&review, 200, "Cancel tickets");
+    assert!(
+        body_text(&review).contains("data-testid=\"refund-total\""),
+        "the refund is shown before confirming"
+    );
     let cancelled = browser.submit(&review, &format!("{booking_at}/cancel"), &[("tickets", &ticket)]).await;
     let after = browser.follow(&cancelled).await;
-    assert_eq!(text(&after).matches("data-status=\"cancelled\"").count(), 1, "{}", text(&after));
-    assert!(text(&after).contains("data-testid=\"refund\""));
+    assert_eq!(body_text(&after).matches("data-status=\"cancelled\"").count(), 1, "{}", body_text(&after));
+    assert!(body_text(&after).contains("data-testid=\"refund\""));
     let none = browser.submit(&review, &format!("{booking_at}/cancel"), &[("tickets", "")]).await;
-    check_page(&none, 422, "No tickets selected");
+    assert_page(&none, 422, "No tickets selected");
     show.close().await;
 }
 
-fn field_after(page: &Answer, mark: &str) -> String {
-    text(page).split_once(mark).unwrap().1.split('"').next().unwrap().to_owned()
+fn value_after(page: &TestResponse, mark: &str) -> String {
+    body_text(page).split_once(mark).unwrap().1.split('"').next().unwrap().to_owned()
 }
 
 #[tokio::test]
 async fn account_is_created_edited_and_deleted_through_pages() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let mut browser = Browser::new(&show.house);
     let form = browser.get("/sign-up?then=/account").await;
     let person = [("name", "Ada Adams"), ("email", "ada@example.org"), ("zip", ""), ("then", "/account")];
     let short = browser.submit(&form, "/sign-up", &[&person[..], &[("password", "short")]].concat()).await;
-    check_page(&short, 422, "Create an account");
-    assert!(text(&short).contains("value=\"Ada Adams\"") && !text(&short).contains("value=\"short\""));
+    assert_page(&short, 422, "Create an account");
+    assert!(
+        body_text(&short).contains("value=\"Ada Adams\"") && !body_text(&short).contains("value=\"short\"")
+    );
     let made =
         browser.submit(&form, "/sign-up", &[&person[..], &[("password", "a quiet evening")]].concat()).await;
     let account = browser.follow(&made).await;
-    check_page(&account, 200, "Account");
-    assert!(text(&account).contains("ada@example.org") && text(&account).contains("value=\"Ada Adams\""));
+    assert_page(&account, 200, "Account");
+    assert!(
+        body_text(&account).contains("ada@example.org")
+            && body_text(&account).contains("value=\"Ada Adams\"")
+    );
 
-    let version = field(&account, "version");
+    let version = field_value(&account, "version");
     let facts = [("version", version.as_str()), ("name", "Ada King"), ("zip", "94612")];
     let saved = browser.submit(&account, "/account", &facts).await;
     let account = browser.follow(&saved).await;
-    assert!(text(&account).contains("value=\"Ada King\"") && text(&account).contains("value=\"94612\""));
+    assert!(
+        body_text(&account).contains("value=\"Ada King\"") && body_text(&account).contains("value=\"94612\"")
+    );
     let stale = browser.submit(&account, "/account", &facts).await;
-    check_page(&stale, 412, "Account");
+    assert_page(&stale, 412, "Account");
 
     let bookings = browser.get("/bookings").await;
-    assert!(text(&bookings).contains("No bookings yet"));
+    assert!(body_text(&bookings).contains("No bookings yet"));
 
     let mut others = [Browser::new(&show.house), Browser::new(&show.house)];
     for other in &mut others {
@@ -361,10 +383,10 @@ async fn account_is_created_edited_and_deleted_through_pages() {
         let proof = [("email", "ada@example.org"), ("password", "a quiet evening"), ("then", "/account")];
         other.submit(&form, "/sign-in", &proof).await;
     }
-    let stays = |page: &Answer| text(page).matches("data-testid=\"session\"").count();
+    let stays = |page: &TestResponse| body_text(page).matches("data-testid=\"session\"").count();
     let account = browser.get("/account").await;
-    assert_eq!((stays(&account), text(&account).matches("This device").count()), (3, 1));
-    let session = field(&account, "session");
+    assert_eq!((stays(&account), body_text(&account).matches("This device").count()), (3, 1));
+    let session = field_value(&account, "session");
     let one_less = browser.submit(&account, "/account/sessions", &[("session", &session)]).await;
     let account = browser.follow(&one_less).await;
     assert_eq!(stays(&account), 2);
@@ -377,14 +399,14 @@ async fn account_is_created_edited_and_deleted_through_pages() {
     let account = browser.get("/account").await;
     let out = browser.submit(&account, "/sign-out", &[]).await;
     let home = browser.follow(&out).await;
-    assert!(text(&home).contains("data-testid=\"sign-in-link\""));
+    assert!(body_text(&home).contains("data-testid=\"sign-in-link\""));
 
     let form = browser.get("/sign-in").await;
     let wrong =
         [("email", "ada@example.org"), ("password", "another evening"), ("then", "https://evil.example")];
     let wrong = browser.submit(&form, "/sign-in", &wrong).await;
-    check_page(&wrong, 403, "Sign in");
-    assert!(text(&wrong).contains("data-code=\"credentials-wrong\""));
+    assert_page(&wrong, 403, "Sign in");
+    assert!(body_text(&wrong).contains("data-code=\"credentials-wrong\""));
     let right =
         [("email", "ada@example.org"), ("password", "a quiet evening"), ("then", "https://evil.example")];
     let right = browser.submit(&form, "/sign-in", &right).await;
@@ -392,7 +414,7 @@ async fn account_is_created_edited_and_deleted_through_pages() {
 
     let account = browser.get("/account").await;
     let kept = browser.submit(&account, "/account/deletion", &[("current_password", "wrong evening")]).await;
-    check_page(&kept, 403, "Account");
+    assert_page(&kept, 403, "Account");
     let gone =
         browser.submit(&account, "/account/deletion", &[("current_password", "a quiet evening")]).await;
     browser.follow(&gone).await;
@@ -402,23 +424,23 @@ async fn account_is_created_edited_and_deleted_through_pages() {
 
 #[tokio::test]
 async fn the_cluster_is_shown_to_operators_only() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let mut browser = Browser::new(&show.house);
     let guest = browser.get("/operator/cluster").await;
     assert_eq!(
         (guest.status.as_u16(), guest.header("location")),
         (303, "/sign-in?then=%2Foperator%2Fcluster")
     );
-    let support = signed_in(&show.house, "support@example.org", Some(Role::Support)).await;
+    let support = create_and_sign_in(&show.house, "support@example.org", Some(Role::Support)).await;
     browser.cookies.insert("marquee_access".to_owned(), support);
-    check_page(&browser.get("/operator/cluster").await, 403, "You do not have permission to do this");
-    assert!(!text(&browser.get("/").await).contains("data-testid=\"cluster-link\""));
+    assert_page(&browser.get("/operator/cluster").await, 403, "You do not have permission to do this");
+    assert!(!body_text(&browser.get("/").await).contains("data-testid=\"cluster-link\""));
 
-    let operator = signed_in(&show.house, "ops@example.org", Some(Role::Operator)).await;
+    let operator = create_and_sign_in(&show.house, "ops@example.org", Some(Role::Operator)).await;
     browser.cookies.insert("marquee_access".to_owned(), operator);
     let page = browser.get("/operator/cluster").await;
-    check_page(&page, 200, "Cluster");
-    let page = text(&page);
+    assert_page(&page, 200, "Cluster");
+    let page = body_text(&page);
     assert!(
         page.contains("data-testid=\"cluster-link\"") && page.contains("data-healthy=\"true\""),
         "{page}"
@@ -431,7 +453,7 @@ async fn the_cluster_is_shown_to_operators_only() {
 
 #[tokio::test]
 async fn api_writes_with_cookies_need_the_csrf_token() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let mut browser = Browser::new(&show.house);
     let form = browser.get("/sign-up").await;
     let person = [
@@ -448,26 +470,26 @@ async fn api_writes_with_cookies_need_the_csrf_token() {
     assert_eq!(me.json()["email"], "ada@example.org");
 
     let wish = json!({"best_available": {"quantity": 1}});
-    let holds = show.path("holds");
-    show.post(&holds, &[("cookie", &cookies)], &wish).await.problem(403, "csrf-token-wrong");
+    let holds = show.performance_path("holds");
+    show.post(&holds, &[("cookie", &cookies)], &wish).await.assert_problem(403, "csrf-token-wrong");
     let forged = [("cookie", cookies.as_str()), ("x-csrf-token", "AAAA")];
-    show.post(&holds, &forged, &wish).await.problem(403, "csrf-token-wrong");
-    let token = field(&page, "csrf");
+    show.post(&holds, &forged, &wish).await.assert_problem(403, "csrf-token-wrong");
+    let token = field_value(&page, "csrf");
     let held = show.post(&holds, &[("cookie", &cookies), ("x-csrf-token", &token)], &wish).await;
     assert_eq!(held.status, 201, "{held:?}");
     let checkout = browser.get(&format!("/checkout/{}", held.json()["id"].as_str().unwrap())).await;
-    check_page(&checkout, 200, "Checkout");
-    assert!(text(&checkout).contains("ada@example.org"), "checkout uses the signed-in account");
+    assert_page(&checkout, 200, "Checkout");
+    assert!(body_text(&checkout).contains("ada@example.org"), "checkout uses the signed-in account");
     show.close().await;
 }
 
 #[tokio::test]
 async fn assets_are_immutable_and_small() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let mut browser = Browser::new(&show.house);
     let address = format!("/performances/{}", show.performance);
     let page = browser.get(&address).await;
-    let base = field_after(&page, "rel=\"icon\" href=\"").replace("/icon.svg", "");
+    let base = value_after(&page, "rel=\"icon\" href=\"").replace("/icon.svg", "");
     let names = [
         "api.js",
         "elements.js",
@@ -486,7 +508,7 @@ async fn assets_are_immutable_and_small() {
         "icon.svg",
     ];
     let compressed = async |address: &str, codings| {
-        let request = ask("GET", address).header("accept-encoding", codings);
+        let request = build_request("GET", address).header("accept-encoding", codings);
         let answer = show.house.send(request.body(Full::default()).unwrap()).await;
         assert_eq!(answer.status, 200, "{address}");
         answer
@@ -504,19 +526,19 @@ async fn assets_are_immutable_and_small() {
     let other = show.house.get("/assets/0000000000000000/api.js").await;
     assert_eq!((other.status.as_u16(), other.header("cache-control")), (200, "no-cache"));
     assert_eq!(compressed(&format!("{base}/api.js"), "gzip").await.header("content-encoding"), "gzip");
-    show.house.get(&format!("{base}/nothing.js")).await.problem(404, "not-found");
+    show.house.get(&format!("{base}/nothing.js")).await.assert_problem(404, "not-found");
     show.close().await;
 }
 
 #[tokio::test]
 async fn password_guesses_from_a_signed_in_browser_are_rate_limited() {
-    let house = House::open().await;
+    let house = TestNode::start().await;
     let mut browser = Browser::new(&house);
     let form = browser.get("/sign-up").await;
     let person = [("name", "Ada"), ("email", "ada@example.com"), ("password", "a quiet evening")];
     assert_eq!(browser.submit(&form, "/sign-up", &person).await.status, 303);
     let account = browser.get("/account").await;
-    let version = field(&account, "version");
+    let version = field_value(&account, "version");
     let mut answers = Vec::new();
     for guess in 0..12 {
         let guess = format!("a loud evening {guess}");

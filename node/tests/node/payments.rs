@@ -7,36 +7,36 @@ use marquee_config::Settings;
 use marquee_ledger::command::PaymentResult;
 use marquee_ledger::{AccountId, OrderId, Request};
 use marquee_node::accounts::Role;
-use marquee_node::catalog::{Action, By, Command, Created, Outcome};
-use marquee_node::payments::sandbox::{USUAL_API_KEY, USUAL_WEBHOOK_SECRET};
+use marquee_node::catalog::{Action, Actor, Command, CreatedEntity, Outcome};
+use marquee_node::payments::sandbox::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET};
 use marquee_node::payments::{Secret, StandardWebhook};
 use serde_json::{Value, json};
 
-use crate::house::{ask, send};
-use crate::pages::{Browser, text};
-use crate::show::{self, ORGANIZER, Show, Terms};
-use crate::writing;
+use crate::pages::{Browser, body_text};
+use crate::sales_fixture::{self, HoldTerms, ORGANIZER, SalesFixture};
+use crate::test_node::{build_request, send};
+use crate::transactional_email;
 
 /// Changes an order's payment directly at the gateway, as a customer or bank would.
-async fn act(show: &Show, order: &Value, what: &str, body: &Value) {
+async fn change_at_gateway(show: &SalesFixture, order: &Value, what: &str, body: &Value) {
     let id = order["id"].as_str().unwrap().parse().unwrap();
-    let paid = show.house.app.selling.proved(id).unwrap().unwrap().order;
-    let request = ask("POST", &format!("/control/intents/{}/{what}", paid.intent.unwrap()));
-    let request = request.header("authorization", format!("Bearer {USUAL_API_KEY}"));
+    let paid = show.house.app.selling.order_with_receipt(id).unwrap().unwrap().order;
+    let request = build_request("POST", &format!("/control/intents/{}/{what}", paid.intent.unwrap()));
+    let request = request.header("authorization", format!("Bearer {DEFAULT_API_KEY}"));
     let request = request.body(body.to_string().into()).unwrap();
-    let done = send(show.gateway(), request).await;
+    let done = send(show.gateway_address(), request).await;
     assert_eq!(done.status, 200, "{done:?}");
 }
 
 #[tokio::test]
 async fn reconciliation_repairs_what_lost_webhooks_missed() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let ops = show.bearer(ORGANIZER, &[Role::Operator]);
     let asks = [("authorization", &*ops)];
     let refunded = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let disputed = show.book(&show.hold(&[1]).await, "card_ok").await.json();
-    act(&show, &refunded, "refund", &json!({"amount_minor": 700})).await;
-    act(&show, &disputed, "dispute", &json!({"status": "open"})).await;
+    change_at_gateway(&show, &refunded, "refund", &json!({"amount_minor": 700})).await;
+    change_at_gateway(&show, &disputed, "dispute", &json!({"status": "open"})).await;
 
     let compare = async |query: &str| {
         let told = show.post(&format!("/v1/payments/reconciliation?{query}"), &asks, &json!({})).await;
@@ -66,7 +66,7 @@ async fn reconciliation_repairs_what_lost_webhooks_missed() {
     );
     assert!(refunded["tickets"][0]["code"].is_string(), "{refunded}");
     assert_eq!(read(&disputed).await["tickets"][0]["code"], Value::Null, "a disputed ticket has no code");
-    act(&show, &disputed, "dispute", &json!({"status": "won"})).await;
+    change_at_gateway(&show, &disputed, "dispute", &json!({"status": "won"})).await;
     assert_eq!(compare("").await.len(), 1);
     assert!(read(&disputed).await["tickets"][0]["code"].is_string());
 
@@ -78,7 +78,7 @@ async fn reconciliation_repairs_what_lost_webhooks_missed() {
 
 #[tokio::test]
 async fn pending_payments_are_listed_for_operators() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let ops = show.bearer(ORGANIZER, &[Role::Operator]);
     let list = async |query: &str| {
         let listed = show.get(&format!("/v1/payments{query}"), &[("authorization", &*ops)]).await;
@@ -99,7 +99,7 @@ async fn pending_payments_are_listed_for_operators() {
 }
 
 /// Runs reconciliation through all its pages. Returns each difference and whether it was repaired.
-async fn compared(show: &Show, query: &str) -> Vec<(String, bool)> {
+async fn run_reconciliation(show: &SalesFixture, query: &str) -> Vec<(String, bool)> {
     let ops = show.bearer(ORGANIZER, &[Role::Operator]);
     let (mut found, mut after) = (Vec::new(), String::new());
     loop {
@@ -120,74 +120,80 @@ async fn compared(show: &Show, query: &str) -> Vec<(String, bool)> {
 
 #[tokio::test]
 async fn orders_paid_in_the_ledger_but_not_at_the_gateway_are_listed() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let paid = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let other = show.book(&show.hold(&[1]).await, "hosted").await.json();
     let third = show.book(&show.hold(&[2, 3]).await, "hosted").await.json();
-    assert_eq!(compared(&show, "").await, []);
+    assert_eq!(run_reconciliation(&show, "").await, []);
 
     let id = |order: &Value| -> OrderId { order["id"].as_str().unwrap().parse().unwrap() };
-    let intent = show.house.app.selling.proved(id(&paid)).unwrap().unwrap().order.intent.unwrap();
+    let intent = show.house.app.selling.order_with_receipt(id(&paid)).unwrap().unwrap().order.intent.unwrap();
     // Record two wrong captures: one names a payment that does not exist, the other a smaller order's
     // payment.
     for (order, intent) in [(&other, "pi_none".to_owned()), (&third, intent)] {
         let amount = order["total"]["amount"].as_i64().unwrap();
         let result = PaymentResult::Captured { intent, amount };
         let command = marquee_ledger::Command::SettlePayment { order: id(order), result };
-        show.house.app.replica.ledger(Request { key: None, command }).await.unwrap().result.unwrap();
+        show.house.app.replica.submit_ledger(Request { key: None, command }).await.unwrap().result.unwrap();
     }
     let listed = [("not_paid".to_owned(), false), ("other_amount".to_owned(), false)];
-    assert_eq!(compared(&show, "days=1").await, listed);
+    assert_eq!(run_reconciliation(&show, "days=1").await, listed);
     show.close().await;
 }
 
 /// Points `show` at a new performance owned by `owner`.
-async fn put_on(show: &mut Show, owner: AccountId) {
+async fn create_performance(show: &mut SalesFixture, owner: AccountId) {
     let replica = show.house.app.replica.clone();
     let create = async |action: Action| {
-        let by = By { account: owner, operator: false };
-        match replica.catalog(None, Command { by, action }).await.unwrap() {
+        let by = Actor { account: owner, operator: false };
+        match replica.submit_catalog(None, Command { by, action }).await.unwrap() {
             Ok(Outcome::Created(created)) => created[0],
             other => panic!("{other:?}"),
         }
     };
-    let facts = show::venue_facts("Roxie");
+    let facts = sales_fixture::venue_facts("Roxie");
     let venue = create(Action::CreateVenue { number: None, key: None, facts }).await;
-    let Created::Venue(venue) = venue else { panic!("{venue:?}") };
-    let (name, seat_map) = ("Main".to_owned(), Box::new(show::hall_map()));
+    let CreatedEntity::Venue(venue) = venue else { panic!("{venue:?}") };
+    let (name, seat_map) = ("Main".to_owned(), Box::new(sales_fixture::default_seat_map()));
     let hall = create(Action::CreateHall { venue, key: None, name, seat_map }).await;
-    let Created::Hall(hall) = hall else { panic!("{hall:?}") };
-    let event = create(Action::CreateEvents { events: vec![(None, show::event_facts())] }).await;
-    let Created::Event(event) = event else { panic!("{event:?}") };
-    let offer = show::offer(&Terms { hold_ms: 600_000, ticket_limit: 0 }, show.house.app.now_ms());
+    let CreatedEntity::Hall(hall) = hall else { panic!("{hall:?}") };
+    let event = create(Action::CreateEvents { events: vec![(None, sales_fixture::event_facts())] }).await;
+    let CreatedEntity::Event(event) = event else { panic!("{event:?}") };
+    let offer = sales_fixture::default_offer(
+        &HoldTerms { hold_ms: 600_000, ticket_limit: 0 },
+        show.house.app.now_ms(),
+    );
     let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
     let performance = create(action).await;
-    let Created::Performance(performance) = performance else { panic!("{performance:?}") };
+    let CreatedEntity::Performance(performance) = performance else { panic!("{performance:?}") };
     show.performance = performance;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn organizer_is_notified_of_disputes_in_their_language() {
-    let (mut show, catcher) = writing::open().await;
+    let (mut show, catcher) = transactional_email::start_with_mail().await;
     let olga = show.sign_up("olga@example.com", "Olga Orr").await;
     let me = show.get("/v1/accounts/me", &[("authorization", &*olga)]).await.json();
-    put_on(&mut show, me["id"].as_str().unwrap().parse().unwrap()).await;
+    create_performance(&mut show, me["id"].as_str().unwrap().parse().unwrap()).await;
     // The organizer's language is taken from their own booking.
     let by = [("authorization", &*olga), ("accept-language", "de"), ("prefer", "wait=30")];
-    let held = show.post(&show.path("holds"), &by, &json!({"seats": [show.seat(0).await]})).await.json();
+    let held = show
+        .post(&show.performance_path("holds"), &by, &json!({"seats": [show.seat_id(0).await]}))
+        .await
+        .json();
     let body = json!({"hold_id": held["id"], "hold_token": held["token"], "payment": {"method": "card_ok"}});
     assert_eq!(show.post("/v1/bookings", &by, &body).await.json()["status"], "booked");
-    writing::letter(&catcher, "olga@example.com", "Ihre Tickets: Harbour Lights").await;
+    transactional_email::wait_for_email(&catcher, "olga@example.com", "Ihre Tickets: Harbour Lights").await;
 
     let order = show.book(&show.hold(&[1]).await, "card_ok").await.json();
     for (status, subject) in
         [("open", "Zahlung strittig: Harbour Lights"), ("won", "Für Sie entschieden: Harbour Lights")]
     {
-        act(&show, &order, "dispute", &json!({ "status": status })).await;
-        assert_eq!(compared(&show, "").await, [("disputed".to_owned(), true)]);
-        let told = writing::letter(&catcher, "olga@example.com", subject).await;
+        change_at_gateway(&show, &order, "dispute", &json!({ "status": status })).await;
+        assert_eq!(run_reconciliation(&show, "").await, [("disputed".to_owned(), true)]);
+        let told = transactional_email::wait_for_email(&catcher, "olga@example.com", subject).await;
         assert!(told.contains("45,00") && told.contains("/organizer/orders/ord_"), "{told}");
-        assert_eq!(compared(&show, "").await, []);
+        assert_eq!(run_reconciliation(&show, "").await, []);
     }
     let told = show.get("/v1/notifications", &[("authorization", &*olga)]).await.json();
     let disputes = told["items"].as_array().unwrap().iter().filter(|told| told["kind"] == "dispute");
@@ -199,11 +205,12 @@ async fn organizer_is_notified_of_disputes_in_their_language() {
 
 #[tokio::test]
 async fn gateway_calls_are_recorded_for_operators() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let faults = json!({"answer_lost_next": 2});
-    let request = ask("POST", "/control/faults").header("authorization", format!("Bearer {USUAL_API_KEY}"));
+    let request =
+        build_request("POST", "/control/faults").header("authorization", format!("Bearer {DEFAULT_API_KEY}"));
     let request = request.header("content-type", "application/json");
-    let done = send(show.gateway(), request.body(faults.to_string().into()).unwrap()).await;
+    let done = send(show.gateway_address(), request.body(faults.to_string().into()).unwrap()).await;
     assert_eq!(done.status, 204, "{done:?}");
     let booked = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     assert_eq!(booked["status"], "booked", "{booked}");
@@ -233,10 +240,16 @@ async fn gateway_calls_are_recorded_for_operators() {
 
 #[tokio::test]
 async fn forged_or_stale_webhooks_are_rejected_and_valid_ones_checked_at_the_gateway() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let waits = show.book(&show.hold(&[0]).await, "hosted").await.json();
     let order = || {
-        show.house.app.selling.proved(waits["id"].as_str().unwrap().parse().unwrap()).unwrap().unwrap().order
+        show.house
+            .app
+            .selling
+            .order_with_receipt(waits["id"].as_str().unwrap().parse().unwrap())
+            .unwrap()
+            .unwrap()
+            .order
     };
     let (before, now) = (order(), Timestamp::now());
     let intent = json!({
@@ -255,13 +268,13 @@ async fn forged_or_stale_webhooks_are_rejected_and_valid_ones_checked_at_the_gat
     for refused in [
         show.post("/v1/webhooks/sandbox", &[], &body).await,
         deliver(&format!("whsec_{}", "A".repeat(32)), &body, now).await,
-        deliver(USUAL_WEBHOOK_SECRET, &json!({}), now).await,
-        deliver(USUAL_WEBHOOK_SECRET, &body, now - SignedDuration::from_mins(6)).await,
+        deliver(DEFAULT_WEBHOOK_SECRET, &json!({}), now).await,
+        deliver(DEFAULT_WEBHOOK_SECRET, &body, now - SignedDuration::from_mins(6)).await,
     ] {
         assert_eq!(refused.json()["code"], "webhook-not-believed", "{refused:?}");
     }
     for _again in 0..2 {
-        assert_eq!(deliver(USUAL_WEBHOOK_SECRET, &body, now).await.status, 204);
+        assert_eq!(deliver(DEFAULT_WEBHOOK_SECRET, &body, now).await.status, 204);
         assert_eq!((order().valid_tickets().count(), order().postings.len()), (0, 0));
     }
     show.close().await;
@@ -275,10 +288,10 @@ async fn seller_is_shown_on_pages_and_stored_with_the_order() {
     }
     settings.cluster.seller.name = "Example Tickets Ltd".to_owned();
     settings.cluster.seller.pages = Some(folder.path().to_owned());
-    let show = Show::with(Terms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
+    let show = SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
     for page in ["terms", "privacy", "imprint"] {
         let shown = Browser::new(&show.house).get(&format!("/{page}")).await;
-        let (main, footer) = text(&shown).split_once("<footer").unwrap();
+        let (main, footer) = body_text(&shown).split_once("<footer").unwrap();
         assert!(
             main.contains(&format!("Our own {page}.")) && footer.contains("Example Tickets Ltd"),
             "{main}{footer}"
@@ -287,7 +300,7 @@ async fn seller_is_shown_on_pages_and_stored_with_the_order() {
     let id =
         show.book(&show.hold(&[0]).await, "card_ok").await.json()["id"].as_str().unwrap().parse().unwrap();
     assert_eq!(
-        show.house.app.selling.proved(id).unwrap().unwrap().order.choice.seller,
+        show.house.app.selling.order_with_receipt(id).unwrap().unwrap().order.choice.seller,
         "Example Tickets Ltd"
     );
     show.close().await;

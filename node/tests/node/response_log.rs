@@ -11,7 +11,7 @@ use axum::http::Method;
 use parking_lot::Mutex;
 use serde_json::json;
 
-use crate::house::Answer;
+use crate::test_node::TestResponse;
 
 /// One file per process, because a test runner may start several.
 static LOG: LazyLock<Option<Mutex<File>>> = LazyLock::new(|| {
@@ -22,7 +22,7 @@ static LOG: LazyLock<Option<Mutex<File>>> = LazyLock::new(|| {
 });
 
 /// Appends one line of JSON. The body is included only if it is uncompressed JSON.
-pub(crate) fn append(method: &Method, path: &str, response: &Answer) {
+pub(crate) fn append(method: &Method, path: &str, response: &TestResponse) {
     let is_api = path.starts_with("/v1/") || ["/health", "/openapi.json"].contains(&path);
     let Some(log) = LOG.as_ref().filter(|_log| is_api) else { return };
     let media_type = response.header("content-type").split(';').next().unwrap_or_default();

@@ -6,17 +6,17 @@ use std::path::Path;
 use marquee_config::{ByteSize, Limits, Mail, MailServer, PasswordCost, RateLimit, Settings};
 use marquee_node::accounts::{Role, Roles, SessionId};
 use marquee_node::http::routes;
-use marquee_node::http::routing::{Body, Decider, Rate, Route, Who};
+use marquee_node::http::routing::{AccessRule, BodyLimit, RateLimitClass, Route, RoutingRule};
 use serde_json::json as value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use crate::cluster::signed_in;
-use crate::house::{Answer, House, ask, json};
-use crate::pages::{Browser, text};
+use crate::cluster::create_and_sign_in;
+use crate::pages::{Browser, body_text};
+use crate::test_node::{TestNode, TestResponse, build_request, with_json_body};
 
 /// Renders `docs/routes.md`.
-fn manual() -> String {
+fn render_routes_page() -> String {
     let mut page = "# Routes\n\n\
         This page lists every route that a node serves. It is generated from `node/http/src/routes.rs`. For the request \
         and response bodies of the API, open `/docs` on any node.\n\n\
@@ -31,33 +31,33 @@ fn manual() -> String {
         .to_owned();
     for Route { method, path, decider, who, rate, body, .. } in routes::ALL {
         let mark = match (rate, body) {
-            (Rate::Guess, _) => " ¹",
-            (Rate::Usual, Body::Large) => " ²",
-            (Rate::Usual, Body::Photo) => " ³",
-            (Rate::Usual, Body::Small) => "",
+            (RateLimitClass::Guess, _) => " ¹",
+            (RateLimitClass::Usual, BodyLimit::Large) => " ²",
+            (RateLimitClass::Usual, BodyLimit::Photo) => " ³",
+            (RateLimitClass::Usual, BodyLimit::Small) => "",
         };
         let who = match who {
-            Who::Anyone => "anyone",
-            Who::Holder => "holder",
-            Who::SignedIn => "signed-in user",
-            Who::Organizer => "organizer",
-            Who::Staff => "staff",
-            Who::Support => "support",
-            Who::Operator => "operator",
+            AccessRule::Anyone => "anyone",
+            AccessRule::Holder => "holder",
+            AccessRule::SignedIn => "signed-in user",
+            AccessRule::Organizer => "organizer",
+            AccessRule::Staff => "staff",
+            AccessRule::Support => "support",
+            AccessRule::Operator => "operator",
         };
         let decider = match decider {
-            Decider::Copy => "any node, from its catalog copy",
-            Decider::Anywhere => "any node",
-            Decider::Id => "leader for `{id}`",
-            Decider::Session => "leader for the session's account",
-            Decider::Events => "leader for all events",
-            Decider::Email => "leader for the e-mail address",
-            Decider::RefreshToken | Decider::AccountLink => "leader for the token's account",
-            Decider::Door => "leader for the scanner's office or the ticket",
-            Decider::FullNode => "any full node",
-            Decider::HoldId => "leader for `hold_id`",
-            Decider::HallId => "leader for `hall_id`",
-            Decider::PerformanceId => "leader for `performance_id`",
+            RoutingRule::Copy => "any node, from its catalog copy",
+            RoutingRule::Anywhere => "any node",
+            RoutingRule::Id => "leader for `{id}`",
+            RoutingRule::Session => "leader for the session's account",
+            RoutingRule::Events => "leader for all events",
+            RoutingRule::Email => "leader for the e-mail address",
+            RoutingRule::RefreshToken | RoutingRule::AccountLink => "leader for the token's account",
+            RoutingRule::Door => "leader for the scanner's office or the ticket",
+            RoutingRule::FullNode => "any full node",
+            RoutingRule::HoldId => "leader for `hold_id`",
+            RoutingRule::HallId => "leader for `hall_id`",
+            RoutingRule::PerformanceId => "leader for `performance_id`",
         };
         writeln!(page, "| {method} | `{path}`{mark} | {who} | {decider} |").unwrap();
     }
@@ -69,14 +69,14 @@ fn manual() -> String {
 fn route_reference_is_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/routes.md");
     if std::env::var_os("WRITE_DOCS").is_some() {
-        std::fs::write(&path, manual()).unwrap();
+        std::fs::write(&path, render_routes_page()).unwrap();
     }
     let page = std::fs::read_to_string(&path).unwrap_or_default();
-    assert_eq!(page, manual(), "run this test with WRITE_DOCS=1 and commit docs/routes.md");
+    assert_eq!(page, render_routes_page(), "run this test with WRITE_DOCS=1 and commit docs/routes.md");
 }
 
 /// The roles to test with. `None` is a guest.
-const CALLERS: [Option<Role>; 6] = [
+const CALLER_ROLES: [Option<Role>; 6] = [
     None,
     Some(Role::Customer),
     Some(Role::Organizer),
@@ -86,14 +86,14 @@ const CALLERS: [Option<Role>; 6] = [
 ];
 
 /// Returns the problem code if the request was rejected by authentication, authorization or the CSRF check.
-fn refusal(answer: &Answer) -> Option<&'static str> {
+fn access_error_code(answer: &TestResponse) -> Option<&'static str> {
     let codes = ["unauthenticated", "forbidden", "csrf-token-wrong"];
     if answer.status == 303 && answer.header("location").starts_with("/sign-in?then=") {
         return Some("unauthenticated");
     }
     let is_page = answer.header("content-type").starts_with("text/html");
     match is_page {
-        true => codes.into_iter().find(|code| text(answer).contains(&format!("data-code=\"{code}\""))),
+        true => codes.into_iter().find(|code| body_text(answer).contains(&format!("data-code=\"{code}\""))),
         false if answer.status == 401 || answer.status == 403 => {
             codes.into_iter().find(|code| answer.json()["code"] == *code)
         }
@@ -104,8 +104,9 @@ fn refusal(answer: &Answer) -> Option<&'static str> {
 #[tokio::test]
 async fn every_route_enforces_its_declared_access() {
     let limits = Limits { loopback_exempt: true, ..Limits::default() };
-    let house = House::with(Settings { limits, ..Settings::default() }, None, |_app, router| router).await;
-    let token = signed_in(&house, "ann@example.com", None).await;
+    let house =
+        TestNode::start_with(Settings { limits, ..Settings::default() }, None, |_app, router| router).await;
+    let token = create_and_sign_in(&house, "ann@example.com", None).await;
     let account = house.app.tokens.check(&token, house.app.now_ms()).unwrap().account;
     for route in routes::ALL {
         // The ids do not exist, so an authorized caller gets a not-found error and nothing changes.
@@ -114,38 +115,46 @@ async fn every_route_enforces_its_declared_access() {
             .replace("accounts/{id}", "accounts/me")
             .replace("{id}", "ord_01kc0000000000000000000000");
         let path = path.replace(['{', '}', '*'], "");
-        for caller in CALLERS {
+        for caller in CALLER_ROLES {
             let token = caller.map(|role| {
                 let (now_ms, roles) = (house.app.now_ms(), Roles::default().with(role));
                 house.app.tokens.issue(account, SessionId::random(now_ms), roles, now_ms).0
             });
             let method = route.method.as_str();
             let answer = if path.starts_with("/v1/") {
-                let mut request = ask(method, &path);
+                let mut request = build_request(method, &path);
                 if let Some(token) = token {
                     request = request.header("authorization", format!("Bearer {token}"));
                 }
-                house.send(json(request, "{}")).await
+                house.send(with_json_body(request, "{}")).await
             } else {
                 let mut browser = Browser::new(&house);
                 browser.cookies.extend(token.map(|token| ("marquee_access".to_owned(), token)));
                 // Form submissions need a CSRF token from one of the node's pages.
-                let home =
-                    if method == "POST" { text(&browser.get("/").await).to_owned() } else { String::new() };
+                let home = if method == "POST" {
+                    body_text(&browser.get("/").await).to_owned()
+                } else {
+                    String::new()
+                };
                 let csrf = home.split_once("name=\"csrf-token\" content=\"");
                 let csrf = csrf.and_then(|(_before, rest)| rest.split('"').next()).unwrap_or_default();
                 browser.send(method, &path, &format!("csrf={csrf}")).await
             };
             let expected = match (route.who, caller) {
-                (Who::Anyone | Who::Holder, _) => continue,
+                (AccessRule::Anyone | AccessRule::Holder, _) => continue,
                 (_, None) => Some("unauthenticated"),
-                (Who::Staff, Some(Role::Customer | Role::Support)) => Some("forbidden"),
-                (who, Some(role)) => match who.role() {
+                (AccessRule::Staff, Some(Role::Customer | Role::Support)) => Some("forbidden"),
+                (who, Some(role)) => match who.required_role() {
                     Some(needed) if !Roles::default().with(role).may_act_as(needed) => Some("forbidden"),
                     Some(_) | None => None,
                 },
             };
-            assert_eq!(refusal(&answer), expected, "{} {path} by {caller:?}: {answer:?}", route.method);
+            assert_eq!(
+                access_error_code(&answer),
+                expected,
+                "{} {path} by {caller:?}: {answer:?}",
+                route.method
+            );
         }
     }
     house.close().await;
@@ -153,8 +162,8 @@ async fn every_route_enforces_its_declared_access() {
 
 #[tokio::test]
 async fn unauthenticated_uploads_are_rejected_before_the_body_arrives() {
-    let house = House::open().await;
-    for route in routes::ALL.iter().filter(|route| route.body != Body::Small) {
+    let house = TestNode::start().await;
+    for route in routes::ALL.iter().filter(|route| route.body != BodyLimit::Small) {
         let path = route.path.replace("{id}", "ven_01kc0000000000000000000000");
         let head = format!(
             "{} {path} HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 16000000\r\n\r\n",
@@ -173,7 +182,7 @@ async fn unauthenticated_uploads_are_rejected_before_the_body_arrives() {
 async fn guessable_routes_are_rate_limited() {
     // The limit across all accounts is five times the limit for one account.
     let sign_in = RateLimit { per_minute: 1, burst: 1 };
-    for route in routes::ALL.iter().filter(|route| route.rate == Rate::Guess) {
+    for route in routes::ALL.iter().filter(|route| route.rate == RateLimitClass::Guess) {
         let limits = Limits { sign_in, ..Limits::default() };
         let mut settings = Settings { limits, ..Settings::default() };
         settings.cluster.accounts.password =
@@ -182,7 +191,7 @@ async fn guessable_routes_are_rate_limited() {
         let server = MailServer { url: "smtp://127.0.0.1:1".to_owned(), ..MailServer::default() };
         settings.cluster.mail =
             Mail { from: "tickets@example.com".to_owned(), servers: vec![server], ..Mail::default() };
-        let house = House::with(settings, None, |_app, router| router).await;
+        let house = TestNode::start_with(settings, None, |_app, router| router).await;
         let mut statuses = Vec::new();
         for nth in 0..7 {
             let email = format!("ann{nth}@example.com");

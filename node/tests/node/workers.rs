@@ -12,26 +12,31 @@ use serde_json::Value;
 use tokio::process::Command;
 use tower::ServiceExt;
 
-use crate::town::{Town, guarded};
+use crate::test_cluster::{TestCluster, with_timeout};
 
-const LABELS: &str = r#"{group="g2",worker="flaky"}"#;
+const METRIC_LABELS: &str = r#"{group="g2",worker="flaky"}"#;
 
-async fn metrics(app: &App) -> String {
+async fn fetch_metrics(app: &App) -> String {
     let request = Request::get("/metrics").body(Body::empty()).unwrap();
     let response = monitor::router(app.clone()).oneshot(request).await.unwrap();
     String::from_utf8(response.into_body().collect().await.unwrap().to_bytes().into()).unwrap()
 }
 
-async fn metric(app: &App, name: &str) -> u64 {
-    let (text, prefix) = (metrics(app).await, format!("marquee_worker_{name}{LABELS} "));
+async fn read_worker_metric(app: &App, name: &str) -> u64 {
+    let (text, prefix) = (fetch_metrics(app).await, format!("marquee_worker_{name}{METRIC_LABELS} "));
     text.lines().find_map(|line| line.strip_prefix(&prefix)).expect(&text).parse().unwrap()
 }
 
 /// Runs `marquee cluster status` against a node until its exit status and output are as expected. Returns the output.
-async fn await_status(town: &Town, node: u64, flags: &[&str], (code, expected): (i32, &str)) -> String {
+async fn await_status(
+    town: &TestCluster,
+    node: u64,
+    flags: &[&str],
+    (code, expected): (i32, &str),
+) -> String {
     let mut command = Command::new(env!("CARGO_BIN_EXE_marquee"));
     command.args(["cluster", "status", "--node", &format!("http://{}", town.address(node))]);
-    command.args(["--access-token", town.operator()]).args(flags);
+    command.args(["--access-token", town.operator_token()]).args(flags);
     let polling = async {
         loop {
             let output = command.output().await.unwrap();
@@ -42,18 +47,18 @@ async fn await_status(town: &Town, node: u64, flags: &[&str], (code, expected): 
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     };
-    guarded(expected, polling).await
+    with_timeout(expected, polling).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_panicking_worker_is_restarted_and_reported_until_it_recovers() {
-    let town = Town::of(2, 1).await;
-    town.until_home(2, 2).await;
+    let town = TestCluster::open(2, 1).await;
+    town.wait_for_leader(2, 2).await;
     let (app, is_broken) = (town.app(2), Arc::new(AtomicBool::new(true)));
-    let (worker, breaks) = (app.replica.worker("flaky"), Arc::clone(&is_broken));
+    let (worker, breaks) = (app.replica.register_worker("flaky"), Arc::clone(&is_broken));
     let task = tokio::spawn(async move {
         let start = || async {
-            worker.round(async { assert!(!breaks.load(Ordering::Relaxed), "injected panic") }).await;
+            worker.run_round(async { assert!(!breaks.load(Ordering::Relaxed), "injected panic") }).await;
             std::future::pending().await
         };
         worker.run_on_leader(start).await;
@@ -69,24 +74,27 @@ async fn a_panicking_worker_is_restarted_and_reported_until_it_recovers() {
     let finding = json["findings"].as_array().unwrap().iter().find(|found| found["code"] == "worker-failing");
     let finding = finding.unwrap();
     assert!(json["healthy"] == false && finding["node"] == "n2" && finding["group"] == "g2", "{json}");
-    assert_eq!(metric(app, "failing").await, 1);
-    assert!(metric(app, "restarts_total").await >= 3 && metric(app, "panics_total").await >= 3);
-    let last_success = metric(app, "last_success_timestamp_seconds").await;
+    assert_eq!(read_worker_metric(app, "failing").await, 1);
+    assert!(
+        read_worker_metric(app, "restarts_total").await >= 3
+            && read_worker_metric(app, "panics_total").await >= 3
+    );
+    let last_success = read_worker_metric(app, "last_success_timestamp_seconds").await;
 
     is_broken.store(false, Ordering::Relaxed);
     for node in [2, 1] {
         await_status(&town, node, &["--json"], (0, "healthy")).await;
     }
-    assert_eq!(metric(app, "failing").await, 0);
+    assert_eq!(read_worker_metric(app, "failing").await, 0);
     let advancing = async {
-        while metric(app, "last_success_timestamp_seconds").await <= last_success {
+        while read_worker_metric(app, "last_success_timestamp_seconds").await <= last_success {
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     };
-    guarded("a later success", advancing).await;
+    with_timeout("a later success", advancing).await;
 
     // The node's own workers are listed, and none of them has exited.
-    let text = metrics(app).await;
+    let text = fetch_metrics(app).await;
     for labels in [r#"{group="g2",worker="outbox-tasks"}"#, r#"{group="",worker="search-index"}"#] {
         assert!(text.contains(&format!("marquee_worker_failing{labels} 0")), "{text}");
     }

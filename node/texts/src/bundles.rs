@@ -7,25 +7,29 @@ use fluent_bundle::{FluentArgs, FluentResource, FluentValue};
 use rust_embed::Embed;
 
 use super::language::Language;
-use super::numbers::grouped;
+use super::numbers::format_grouped;
 
 /// The message files of all languages, such as `en/buying.ftl`.
 #[derive(Embed)]
 #[folder = "languages/"]
-struct Files;
+struct MessageFiles;
 
 pub(super) type Bundle = FluentBundle<FluentResource>;
-pub(super) type Arguments<'a> = FluentArgs<'a>;
+pub(super) type MessageArguments<'a> = FluentArgs<'a>;
 
-static BUNDLES: LazyLock<[Bundle; 3]> = LazyLock::new(|| Language::ALL.map(load));
+static BUNDLES: LazyLock<[Bundle; 3]> = LazyLock::new(|| Language::ALL.map(load_bundle));
 
-pub(super) fn bundle(language: Language) -> &'static Bundle {
+pub(super) fn bundle_for(language: Language) -> &'static Bundle {
     &BUNDLES[language.index()]
 }
 
 /// Formats a message, or returns `None` if the language lacks it.
-pub(super) fn write(language: Language, key: &str, arguments: &Arguments<'_>) -> Option<String> {
-    let bundle = bundle(language);
+pub(super) fn format_message(
+    language: Language,
+    key: &str,
+    arguments: &MessageArguments<'_>,
+) -> Option<String> {
+    let bundle = bundle_for(language);
     let pattern = bundle.get_message(key)?.value()?;
     let mut errors = Vec::new();
     let text = bundle.format_pattern(pattern, Some(arguments), &mut errors);
@@ -42,25 +46,26 @@ pub(super) fn write(language: Language, key: &str, arguments: &Arguments<'_>) ->
 
 /// Returns the name and content of each file of a language, sorted by name.
 #[must_use]
-pub fn files(language: Language) -> Vec<(String, String)> {
+pub fn message_files(language: Language) -> Vec<(String, String)> {
     let folder = format!("{}/", language.tag());
     let mut names: Vec<_> =
-        Files::iter().filter(|name| name.starts_with(&folder) && name.ends_with(".ftl")).collect();
+        MessageFiles::iter().filter(|name| name.starts_with(&folder) && name.ends_with(".ftl")).collect();
     names.sort();
-    let read = |name: &str| Files::get(name).map(|file| String::from_utf8_lossy(&file.data).into_owned());
+    let read =
+        |name: &str| MessageFiles::get(name).map(|file| String::from_utf8_lossy(&file.data).into_owned());
     names.iter().filter_map(|name| Some((name.to_string(), read(name)?))).collect()
 }
 
-fn load(language: Language) -> Bundle {
+fn load_bundle(language: Language) -> Bundle {
     let mut bundle = Bundle::new_concurrent(vec![language.identifier()]);
     // Unicode isolation marks are not needed, because pages set `dir` on mixed-direction text.
     bundle.set_use_isolating(false);
     bundle.set_formatter(Some(match language {
-        Language::English => |value, _memoizer| number(value, Language::English),
-        Language::German => |value, _memoizer| number(value, Language::German),
-        Language::Spanish => |value, _memoizer| number(value, Language::Spanish),
+        Language::English => |value, _memoizer| format_integer(value, Language::English),
+        Language::German => |value, _memoizer| format_integer(value, Language::German),
+        Language::Spanish => |value, _memoizer| format_integer(value, Language::Spanish),
     }));
-    for (name, text) in files(language) {
+    for (name, text) in message_files(language) {
         // On a syntax error, keep the messages that could be parsed.
         let resource = FluentResource::try_new(text).unwrap_or_else(|(resource, errors)| {
             tracing::error!(
@@ -82,9 +87,9 @@ fn load(language: Language) -> Bundle {
 }
 
 /// Formats integers with digit grouping.
-fn number(value: &FluentValue<'_>, language: Language) -> Option<String> {
+fn format_integer(value: &FluentValue<'_>, language: Language) -> Option<String> {
     let FluentValue::Number(number) = value else { return None };
-    (number.value.fract() == 0.0).then(|| grouped(language, number.value as i64))
+    (number.value.fract() == 0.0).then(|| format_grouped(language, number.value as i64))
 }
 
 #[cfg(test)]
@@ -95,7 +100,7 @@ mod tests {
     fn every_file_parses_and_no_key_is_duplicated() {
         for language in Language::ALL {
             let mut bundle = Bundle::new_concurrent(vec![language.identifier()]);
-            for (name, text) in files(language) {
+            for (name, text) in message_files(language) {
                 let resource = FluentResource::try_new(text).map_err(|(_read, errors)| errors);
                 let resource = resource.unwrap_or_else(|errors| panic!("{name}: {errors:?}"));
                 bundle.add_resource(resource).unwrap_or_else(|errors| panic!("{name}: {errors:?}"));

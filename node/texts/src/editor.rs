@@ -8,40 +8,40 @@ use std::collections::BTreeMap;
 use fluent_syntax::ast::Entry;
 use serde_json::{Value, json};
 
-use super::bundles::files;
+use super::bundles::message_files;
+use super::js_modules::pattern_to_json;
 use super::language::Language;
-use super::said::Said;
-use super::scripts::parts;
+use super::used_keys::UsedMessageKeys;
 
 /// File name suffix of the editor's message files.
-const OF_EDITOR: &str = "editor.ftl";
+const EDITOR_FILE_SUFFIX: &str = "editor.ftl";
 
 /// Generates a language's editor modules as pairs of file name prefix and JavaScript source. `hall-` covers
 /// the initial view of the hall editor, `kills-` that of the page that takes seats off sale, and `tools-`
 /// covers all other editor scripts.
-pub fn editor_scripts(
+pub fn editor_translation_modules(
     language: Language,
-    hall: &Said,
-    kills: &Said,
-    all: &Said,
+    hall: &UsedMessageKeys,
+    kills: &UsedMessageKeys,
+    all: &UsedMessageKeys,
 ) -> [(&'static str, String); 3] {
-    let texts = messages(language);
+    let texts = editor_messages(language);
     let module = |is_part: &dyn Fn(&str) -> bool| {
         let part: BTreeMap<_, _> = texts.iter().filter(|(key, _text)| is_part(key)).collect();
         format!("export default {};\n", json!(part))
     };
     [
-        ("hall-", module(&|key| hall.has(key))),
-        ("kills-", module(&|key| kills.has(key))),
-        ("tools-", module(&|key| all.has(key) && !hall.has(key))),
+        ("hall-", module(&|key| hall.contains(key))),
+        ("kills-", module(&|key| kills.contains(key))),
+        ("tools-", module(&|key| all.contains(key) && !hall.contains(key))),
     ]
 }
 
-fn messages(language: Language) -> BTreeMap<String, Value> {
+fn editor_messages(language: Language) -> BTreeMap<String, Value> {
     let mut texts = BTreeMap::new();
     // Missing translations fall back to English.
-    for (name, text) in files(Language::English).into_iter().chain(files(language)) {
-        if !name.ends_with(OF_EDITOR) {
+    for (name, text) in message_files(Language::English).into_iter().chain(message_files(language)) {
+        if !name.ends_with(EDITOR_FILE_SUFFIX) {
             continue;
         }
         let resource = fluent_syntax::parser::parse(text).unwrap_or_else(|(read, _errors)| read);
@@ -49,7 +49,7 @@ fn messages(language: Language) -> BTreeMap<String, Value> {
             if let Entry::Message(message) = entry
                 && let Some(pattern) = message.value
             {
-                texts.insert(message.id.name, parts(&pattern));
+                texts.insert(message.id.name, pattern_to_json(&pattern));
             }
         }
     }
@@ -62,14 +62,15 @@ mod tests {
 
     #[test]
     fn each_module_has_the_messages_its_scripts_use() {
-        let [mut hall, mut kills, mut all] = [Said::default(), Said::default(), Said::default()];
-        hall.read("t(\"editor-dismiss\"); texts.word(\"editor-state\", state)");
-        kills.read("isGood ? t(\"kills-done\", { count }) : t(\"editor-dismiss\")");
+        let [mut hall, mut kills, mut all] =
+            [UsedMessageKeys::default(), UsedMessageKeys::default(), UsedMessageKeys::default()];
+        hall.scan_script("t(\"editor-dismiss\"); texts.word(\"editor-state\", state)");
+        kills.scan_script("isGood ? t(\"kills-done\", { count }) : t(\"editor-dismiss\")");
         for script in ["t(\"editor-did-move\")", "t(\"editor-dismiss\")", "t(\"kills-done\")"] {
-            all.read(script);
+            all.scan_script(script);
         }
         for language in Language::ALL {
-            let scripts = editor_scripts(language, &hall, &kills, &all);
+            let scripts = editor_translation_modules(language, &hall, &kills, &all);
             for (part, script) in &scripts {
                 let keys: BTreeMap<String, Value> = serde_json::from_str(
                     script.trim_start_matches("export default ").trim_end_matches(";\n"),

@@ -51,12 +51,14 @@ impl Language {
     }
 
     /// Returns the `chosen` language, else the first supported one in `Accept-Language`, else English.
-    pub fn of_visit(headers: &HeaderMap, chosen: Option<&str>) -> Self {
+    pub fn negotiate(headers: &HeaderMap, chosen: Option<&str>) -> Self {
         let accepted = headers.get(header::ACCEPT_LANGUAGE).and_then(|accepted| accepted.to_str().ok());
-        chosen.and_then(Self::by_tag).unwrap_or_else(|| accepted.map_or(Self::English, Self::accepted))
+        chosen
+            .and_then(Self::by_tag)
+            .unwrap_or_else(|| accepted.map_or(Self::English, Self::from_accept_language))
     }
 
-    fn accepted(header: &str) -> Self {
+    fn from_accept_language(header: &str) -> Self {
         // A typical header has a few dozen bytes, so parse only the start of a longer one.
         let wanted = accept_language::parse(header.get(..256).unwrap_or(header));
         let ours = |tag: &String| Self::by_tag(tag.split('-').next().unwrap_or_default());
@@ -87,7 +89,7 @@ impl Language {
 
 /// Returns the region of the browser's first language. Later languages are ignored, because browsers add
 /// `en-US` everywhere.
-pub(super) fn country(headers: &HeaderMap) -> Option<[u8; 2]> {
+pub(super) fn browser_country(headers: &HeaderMap) -> Option<[u8; 2]> {
     let header = headers.get(header::ACCEPT_LANGUAGE)?.to_str().ok()?;
     let tags = accept_language::parse(header.get(..256).unwrap_or(header));
     let tags: Vec<LanguageIdentifier> = tags.iter().filter_map(|tag| tag.parse().ok()).collect();
@@ -112,7 +114,7 @@ mod tests {
         let of = |accepted: &str, chosen| {
             let mut headers = HeaderMap::new();
             headers.insert(header::ACCEPT_LANGUAGE, accepted.parse().unwrap());
-            Language::of_visit(&headers, chosen)
+            Language::negotiate(&headers, chosen)
         };
         assert_eq!(of("de-AT,de;q=0.9,en;q=0.5", None), Language::German);
         assert_eq!(of("fr-FR,fr;q=0.9,es-MX;q=0.8,en;q=0.5", None), Language::Spanish);
@@ -123,6 +125,6 @@ mod tests {
         assert_eq!(of("de", Some("es")), Language::Spanish);
         assert_eq!(of("de", Some("tlh")), Language::German);
         assert_eq!(of(&"x".repeat(5_000), None), Language::English);
-        assert_eq!(Language::of_visit(&HeaderMap::new(), None), Language::English);
+        assert_eq!(Language::negotiate(&HeaderMap::new(), None), Language::English);
     }
 }

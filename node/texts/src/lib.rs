@@ -15,24 +15,27 @@
 //! machine-readable formats (calendars, feeds, structured data) use English or the event's own language.
 
 mod bundles;
+mod compat;
 pub mod currency;
+mod date_time;
 mod editor;
-mod instants;
+mod js_modules;
 mod language;
 mod numbers;
-mod said;
-mod scripts;
+mod used_keys;
 
 use std::borrow::Cow;
 use std::fmt::Display;
 
-pub use bundles::files;
-use bundles::{Arguments, bundle};
-pub use editor::editor_scripts;
-pub use instants::When;
+#[doc(hidden)]
+pub use crate::compat::*;
+pub use bundles::message_files;
+use bundles::{MessageArguments, bundle_for};
+pub use date_time::FormattedTime;
+pub use editor::editor_translation_modules;
+pub use js_modules::page_translation_modules;
 pub use language::Language;
-pub use said::Said;
-pub use scripts::page_scripts;
+pub use used_keys::UsedMessageKeys;
 
 /// Translates and formats for one language and, if known, the reader's country.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +43,7 @@ pub struct Texts(Language, Option<[u8; 2]>);
 
 /// A message split around the span marked with `[` and `]`, which becomes a link.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Cut {
+pub struct LinkedText {
     /// The text before the marked span.
     pub before: String,
     /// The marked span, without its brackets.
@@ -52,14 +55,14 @@ pub struct Cut {
 impl Texts {
     /// Returns the translations for a language.
     #[must_use]
-    pub const fn of(language: Language) -> Self {
+    pub const fn for_language(language: Language) -> Self {
         Self(language, None)
     }
 
     /// Sets the reader's country from a request's headers. It determines the unit of distances.
     #[must_use]
-    pub fn for_reader(self, headers: &http::HeaderMap) -> Self {
-        Self(self.0, language::country(headers))
+    pub fn with_browser_country(self, headers: &http::HeaderMap) -> Self {
+        Self(self.0, language::browser_country(headers))
     }
 
     /// Returns the reader's country from `Accept-Language`, as an uppercase two-letter code.
@@ -76,30 +79,30 @@ impl Texts {
 
     /// Formats a message without arguments.
     pub fn t(self, key: &str) -> Cow<'static, str> {
-        let nothing = Arguments::new();
-        Cow::Owned(self.write(key, &nothing))
+        let nothing = MessageArguments::new();
+        Cow::Owned(self.format_message(key, &nothing))
     }
 
     /// Formats a plural message with the argument `$count`.
     pub fn count(self, key: &str, count: impl Countable) -> String {
-        let mut arguments = Arguments::new();
+        let mut arguments = MessageArguments::new();
         arguments.set("count", count.number());
-        self.write(key, &arguments)
+        self.format_message(key, &arguments)
     }
 
     /// Formats a plural message with `$count` and one more argument.
     pub fn count_with(self, key: &str, count: impl Countable, name: &str, value: impl Display) -> String {
-        let mut arguments = Arguments::new();
+        let mut arguments = MessageArguments::new();
         arguments.set("count", count.number());
         arguments.set(name.to_owned(), value.to_string());
-        self.write(key, &arguments)
+        self.format_message(key, &arguments)
     }
 
     /// Formats a message with one argument.
     pub fn with(self, key: &str, name: &str, value: impl Display) -> String {
-        let mut arguments = Arguments::new();
+        let mut arguments = MessageArguments::new();
         arguments.set(name.to_owned(), value.to_string());
-        self.write(key, &arguments)
+        self.format_message(key, &arguments)
     }
 
     /// Formats a message with two arguments.
@@ -111,10 +114,10 @@ impl Texts {
         second: &str,
         other: impl Display,
     ) -> String {
-        let mut arguments = Arguments::new();
+        let mut arguments = MessageArguments::new();
         arguments.set(first.to_owned(), value.to_string());
         arguments.set(second.to_owned(), other.to_string());
-        self.write(key, &arguments)
+        self.format_message(key, &arguments)
     }
 
     /// Formats a message with three arguments.
@@ -126,56 +129,56 @@ impl Texts {
         third: (&str, C),
     ) -> String {
         let ((first, a), (second, b), (third, c)) = (first, second, third);
-        let mut arguments = Arguments::new();
+        let mut arguments = MessageArguments::new();
         arguments.set(first.to_owned(), a.to_string());
         arguments.set(second.to_owned(), b.to_string());
         arguments.set(third.to_owned(), c.to_string());
-        self.write(key, &arguments)
+        self.format_message(key, &arguments)
     }
 
     /// Formats a message with any number of arguments.
     pub fn with_all(self, key: &str, named: &[(&'static str, String)]) -> String {
-        let mut arguments = Arguments::new();
+        let mut arguments = MessageArguments::new();
         for (name, value) in named {
             arguments.set(*name, value.as_str());
         }
-        self.write(key, &arguments)
+        self.format_message(key, &arguments)
     }
 
     /// Formats a message and splits it at `[` and `]`.
-    pub fn cut(self, key: &str) -> Cut {
-        Cut::of(&self.t(key))
+    pub fn cut(self, key: &str) -> LinkedText {
+        LinkedText::split_at_brackets(&self.t(key))
     }
 
     /// Like [`cut`](Self::cut), with one argument.
-    pub fn cut_with(self, key: &str, name: &str, value: impl Display) -> Cut {
+    pub fn cut_with(self, key: &str, name: &str, value: impl Display) -> LinkedText {
         // Remove brackets from the argument, so that they are not taken for the marks.
         let value = value.to_string().replace(['[', ']'], "");
-        Cut::of(&self.with(key, name, value))
+        LinkedText::split_at_brackets(&self.with(key, name, value))
     }
 
     /// Formats the message for a prefix and a value, such as `kind-concert`. A value without a message is
     /// shown in sentence case.
     pub fn word(self, prefix: &str, word: &str) -> String {
         let key = format!("{prefix}-{}", word.to_ascii_lowercase().replace(['_', ' '], "-"));
-        self.known(&key).unwrap_or_else(|| sentence(word))
+        self.try_translate(&key).unwrap_or_else(|| to_sentence_case(word))
     }
 
     /// Formats a message, or returns `None` if the key does not exist.
-    pub fn known(self, key: &str) -> Option<String> {
-        let has = |language| bundle(language).has_message(key);
-        (has(self.0) || has(Language::English)).then(|| self.write(key, &Arguments::new()))
+    pub fn try_translate(self, key: &str) -> Option<String> {
+        let has = |language| bundle_for(language).has_message(key);
+        (has(self.0) || has(Language::English)).then(|| self.format_message(key, &MessageArguments::new()))
     }
 
-    fn write(self, key: &str, arguments: &Arguments<'_>) -> String {
-        bundles::write(self.0, key, arguments)
-            .or_else(|| bundles::write(Language::English, key, arguments))
+    fn format_message(self, key: &str, arguments: &MessageArguments<'_>) -> String {
+        bundles::format_message(self.0, key, arguments)
+            .or_else(|| bundles::format_message(Language::English, key, arguments))
             .unwrap_or_else(|| key.to_owned())
     }
 }
 
-impl Cut {
-    fn of(text: &str) -> Self {
+impl LinkedText {
+    fn split_at_brackets(text: &str) -> Self {
         let (before, rest) = text.split_once('[').unwrap_or((text, ""));
         let (marked, after) = rest.split_once(']').unwrap_or((rest, ""));
         Self { before: before.to_owned(), marked: marked.to_owned(), after: after.to_owned() }
@@ -183,7 +186,7 @@ impl Cut {
 }
 
 /// Converts a key to sentence case: `senior_citizen` → `Senior citizen`.
-pub fn sentence(key: &str) -> String {
+pub fn to_sentence_case(key: &str) -> String {
     let words = key.replace(['_', '-'], " ");
     let mut letters = words.chars();
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
@@ -218,7 +221,7 @@ mod tests {
 
     #[test]
     fn plural_form_follows_the_count() {
-        let said = |language, count: u64| Texts::of(language).count("tickets", count);
+        let said = |language, count: u64| Texts::for_language(language).count("tickets", count);
         assert_eq!(said(Language::English, 1), "1 ticket");
         assert_eq!(said(Language::English, 1_200), "1,200 tickets");
         assert_eq!(said(Language::German, 1), "1 Ticket");
@@ -228,18 +231,18 @@ mod tests {
 
     #[test]
     fn unknown_key_is_shown_as_is() {
-        assert_eq!(Texts::of(Language::German).t("no-such-key"), "no-such-key");
-        assert_eq!(Texts::of(Language::German).word("concession", "press_guest"), "Press guest");
+        assert_eq!(Texts::for_language(Language::German).t("no-such-key"), "no-such-key");
+        assert_eq!(Texts::for_language(Language::German).word("concession", "press_guest"), "Press guest");
     }
 
     #[test]
     fn message_is_split_at_its_link() {
-        let cut = Cut::of("See [My bookings].");
+        let cut = LinkedText::split_at_brackets("See [My bookings].");
         assert_eq!(
             (cut.before.as_str(), cut.marked.as_str(), cut.after.as_str()),
             ("See ", "My bookings", ".")
         );
-        let given = Texts::of(Language::English).cut_with("search-did-you-mean", "words", "a [b]");
+        let given = Texts::for_language(Language::English).cut_with("search-did-you-mean", "words", "a [b]");
         assert_eq!(given.marked, "a b");
     }
 }

@@ -15,20 +15,20 @@ use serde_json::Value;
 
 use crate::WalletError;
 
-const DEADLINE: Duration = Duration::from_secs(10);
-const ANSWER_BYTES_MAX: usize = 256 << 10;
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+const RESPONSE_BYTES_MAX: usize = 256 << 10;
 /// Maximum length of an error response in the log.
-const TOLD_CHARS_MAX: usize = 300;
+const LOGGED_ERROR_CHARS_MAX: usize = 300;
 
 pub(crate) struct Client(legacy::Client<HttpsConnector<HttpConnector>, Full<Bytes>>);
 
-pub(crate) struct Answer {
+pub(crate) struct ProviderResponse {
     pub(crate) status: StatusCode,
     /// `Null` if the body is not JSON.
     pub(crate) body: Value,
 }
 
-pub(crate) fn tls() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, rustls::Error> {
+pub(crate) fn tls_config_builder() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, rustls::Error> {
     ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
         .with_safe_default_protocol_versions()
 }
@@ -41,37 +41,47 @@ impl Client {
             HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http2().build();
         let mut builder = legacy::Client::builder(TokioExecutor::new());
         // Without pings, a silently dropped connection would be reused indefinitely.
-        builder.http2_only(true).timer(TokioTimer::new()).http2_keep_alive_interval(DEADLINE / 2);
+        builder.http2_only(true).timer(TokioTimer::new()).http2_keep_alive_interval(REQUEST_TIMEOUT / 2);
         Self(builder.pool_timer(TokioTimer::new()).build(connector))
     }
 
     /// Sends a request. Any HTTP status counts as a response, not an error.
-    pub(crate) async fn send(&self, request: request::Builder, body: String) -> Result<Answer, WalletError> {
-        let request = request.body(Full::from(body)).map_err(|error| unreached(&error))?;
+    pub(crate) async fn send(
+        &self,
+        request: request::Builder,
+        body: String,
+    ) -> Result<ProviderResponse, WalletError> {
+        let request = request.body(Full::from(body)).map_err(|error| no_response_error(&error))?;
         let exchange = async {
-            let (head, body) = self.0.request(request).await.map_err(|error| unreached(&error))?.into_parts();
-            let body =
-                Limited::new(body, ANSWER_BYTES_MAX).collect().await.map_err(|error| unreached(&*error))?;
-            Ok(Answer {
+            let (head, body) =
+                self.0.request(request).await.map_err(|error| no_response_error(&error))?.into_parts();
+            let body = Limited::new(body, RESPONSE_BYTES_MAX)
+                .collect()
+                .await
+                .map_err(|error| no_response_error(&*error))?;
+            Ok(ProviderResponse {
                 status: head.status,
                 body: serde_json::from_slice(&body.to_bytes()).unwrap_or_default(),
             })
         };
-        tokio::time::timeout(DEADLINE, exchange).await.map_err(|late| unreached(&late))?
+        tokio::time::timeout(REQUEST_TIMEOUT, exchange).await.map_err(|late| no_response_error(&late))?
     }
 }
 
-impl Answer {
+impl ProviderResponse {
     /// Returns the body if the status is a success.
-    pub(crate) fn accepted(self) -> Result<Value, WalletError> {
+    pub(crate) fn into_success_body(self) -> Result<Value, WalletError> {
         if self.status.is_success() {
             return Ok(self.body);
         }
-        Err(WalletError::Refused(self.status, self.body.to_string().chars().take(TOLD_CHARS_MAX).collect()))
+        Err(WalletError::Refused(
+            self.status,
+            self.body.to_string().chars().take(LOGGED_ERROR_CHARS_MAX).collect(),
+        ))
     }
 }
 
-fn unreached(error: &(dyn Error + 'static)) -> WalletError {
+fn no_response_error(error: &(dyn Error + 'static)) -> WalletError {
     let causes: Vec<_> =
         std::iter::successors(Some(error), |&error| error.source()).map(ToString::to_string).collect();
     WalletError::Unreached(format!("no response: {}", causes.join(": ")))

@@ -14,25 +14,25 @@ use serde_json::{Value, json};
 
 use crate::SetupError::{self, Unfit};
 use crate::WalletError;
-use crate::client::{self, Answer, Client};
-use crate::key::Key;
-use crate::pass::{Occasion, Pass, local};
+use crate::client::{self, Client, ProviderResponse};
+use crate::key::RsaSigningKey;
+use crate::pass::{Pass, PassPerformance, format_local_time};
 
 const API_URL: &str = "https://walletobjects.googleapis.com";
 const SAVE_URL: &str = "https://pay.google.com/gp/v/save";
-const SCOPE: &str = "https://www.googleapis.com/auth/wallet_object.issuer";
-const GRANT: &str = "urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer";
-const ASSERTION_SECONDS: i64 = 600;
-const CLASSES: &str = "eventTicketClass";
-const OBJECTS: &str = "eventTicketObject";
+const OAUTH_SCOPE: &str = "https://www.googleapis.com/auth/wallet_object.issuer";
+const JWT_GRANT_TYPE: &str = "urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer";
+const JWT_LIFETIME_SECONDS: i64 = 600;
+const CLASS_RESOURCE: &str = "eventTicketClass";
+const OBJECT_RESOURCE: &str = "eventTicketObject";
 
 /// Creates and updates the passes of one issuer.
-pub struct Google {
+pub struct GoogleWalletClient {
     issuer: String,
     url: String,
     email: String,
     token_url: String,
-    key: Key,
+    key: RsaSigningKey,
     client: Client,
     /// The cached access token and when to stop using it, in Unix seconds.
     access: Mutex<Option<(String, i64)>>,
@@ -45,7 +45,7 @@ struct ServiceAccount {
     token_uri: String,
 }
 
-impl Google {
+impl GoogleWalletClient {
     pub(crate) fn new(settings: &GoogleWallet) -> Result<Self, SetupError> {
         // Discard the parser's error, which could quote the key.
         let account: ServiceAccount = serde_json::from_str(settings.service_account.read()?.expose())
@@ -53,10 +53,11 @@ impl Google {
         Ok(Self {
             issuer: settings.issuer.clone(),
             url: settings.url.as_ref().map_or(API_URL, PublicUrl::as_str).to_owned(),
-            key: Key::read(&account.private_key).ok_or(Unfit("google.service_account has no RSA key"))?,
+            key: RsaSigningKey::from_pem(&account.private_key)
+                .ok_or(Unfit("google.service_account has no RSA key"))?,
             email: account.client_email,
             token_url: account.token_uri,
-            client: Client::new(client::tls()?.with_webpki_roots().with_no_client_auth()),
+            client: Client::new(client::tls_config_builder()?.with_webpki_roots().with_no_client_auth()),
             access: Mutex::default(),
         })
     }
@@ -65,23 +66,24 @@ impl Google {
     ///
     /// # Errors
     /// Fails if Google rejects the request or does not respond.
-    pub async fn write_class(&self, occasion: &Occasion, now: Timestamp) -> Result<(), WalletError> {
-        let (class, path) = (self.class(occasion), format!("{CLASSES}/{}", self.id(&occasion.id)));
-        let known = self.call(Method::GET, &path, None, now).await?;
+    pub async fn write_class(&self, occasion: &PassPerformance, now: Timestamp) -> Result<(), WalletError> {
+        let (class, path) =
+            (self.class_json(occasion), format!("{CLASS_RESOURCE}/{}", self.resource_id(&occasion.id)));
+        let known = self.call_api(Method::GET, &path, None, now).await?;
         if known.status == StatusCode::NOT_FOUND {
-            return self.insert(CLASSES, &class, now).await;
+            return self.create_resource(CLASS_RESOURCE, &class, now).await;
         }
         let start = |class: &Value| class["dateTime"]["start"].as_str()?.parse::<Timestamp>().ok();
-        if start(&known.accepted()?) != start(&class) {
+        if start(&known.into_success_body()?) != start(&class) {
             let mut announced = class.clone();
             announced["notifyPreference"] = "NOTIFY_ON_UPDATE".into();
-            let answer = self.call(Method::PATCH, &path, Some(&announced), now).await?;
+            let answer = self.call_api(Method::PATCH, &path, Some(&announced), now).await?;
             // Google allows three notifications a day. Beyond that, update the start without one.
             if !answer.status.is_client_error() {
-                return answer.accepted().map(drop);
+                return answer.into_success_body().map(drop);
             }
         }
-        self.call(Method::PATCH, &path, Some(&class), now).await?.accepted().map(drop)
+        self.call_api(Method::PATCH, &path, Some(&class), now).await?.into_success_body().map(drop)
     }
 
     /// Creates or fully replaces a pass's object, so that a voided pass loses its code. Its class must exist.
@@ -89,60 +91,62 @@ impl Google {
     /// # Errors
     /// Fails if Google rejects the request or does not respond.
     pub async fn write_object(&self, pass: &Pass, now: Timestamp) -> Result<(), WalletError> {
-        let (object, path) = (self.object(pass), format!("{OBJECTS}/{}", self.id(&pass.id)));
-        let answer = self.call(Method::PUT, &path, Some(&object), now).await?;
+        let (object, path) =
+            (self.object_json(pass), format!("{OBJECT_RESOURCE}/{}", self.resource_id(&pass.id)));
+        let answer = self.call_api(Method::PUT, &path, Some(&object), now).await?;
         if answer.status == StatusCode::NOT_FOUND {
-            return self.insert(OBJECTS, &object, now).await;
+            return self.create_resource(OBJECT_RESOURCE, &object, now).await;
         }
-        answer.accepted().map(drop)
+        answer.into_success_body().map(drop)
     }
 
     /// Returns the URL that saves a previously written pass to a wallet.
     ///
     /// # Errors
     /// Fails if the link cannot be signed.
-    pub fn link(&self, pass: &Pass, now: Timestamp) -> Result<String, WalletError> {
-        let object = json!({"id": self.id(&pass.id), "classId": self.id(&pass.occasion.id)});
+    pub fn save_link(&self, pass: &Pass, now: Timestamp) -> Result<String, WalletError> {
+        let object =
+            json!({"id": self.resource_id(&pass.id), "classId": self.resource_id(&pass.occasion.id)});
         let claims = json!({
             "iss": self.email, "aud": "google", "typ": "savetowallet", "iat": now.as_second(), "origins": [],
             "payload": {"eventTicketObjects": [object]},
         });
-        Ok(format!("{SAVE_URL}/{}", self.jwt(&claims)?))
+        Ok(format!("{SAVE_URL}/{}", self.sign_jwt(&claims)?))
     }
 
-    fn id(&self, own: &str) -> String {
+    fn resource_id(&self, own: &str) -> String {
         format!("{}.{own}", self.issuer)
     }
 
-    fn class(&self, occasion: &Occasion) -> Value {
+    fn class_json(&self, occasion: &PassPerformance) -> Value {
         // Names are not translated, but the API requires a language.
-        let name = |text| localized("en", text);
+        let name = |text| localized_string("en", text);
         json!({
-            "id": self.id(&occasion.id),
+            "id": self.resource_id(&occasion.id),
             "issuerName": occasion.seller,
             // Send `UNDER_REVIEW` even for an approved class, because only Google may set `APPROVED`.
             "reviewStatus": "UNDER_REVIEW",
             "eventName": name(&occasion.title),
             "venue": {"name": name(&occasion.venue), "address": name(&occasion.address)},
-            "dateTime": {"start": local(&occasion.starts_at), "doorsOpen": occasion.doors_at.as_ref().map(local)},
+            "dateTime": {"start": format_local_time(&occasion.starts_at), "doorsOpen": occasion.doors_at.as_ref().map(format_local_time)},
             "hexBackgroundColor": "#9c1c3c",
             "multipleDevicesAndHoldersAllowedStatus": "ONE_USER_ALL_DEVICES",
         })
     }
 
-    fn object(&self, pass: &Pass) -> Value {
+    fn object_json(&self, pass: &Pass) -> Value {
         let place = [("section", &pass.section), ("row", &pass.row), ("seat", &pass.seat)].into_iter();
-        let place =
-            place.filter_map(|(key, part)| Some((key, localized(&pass.language, &part.as_ref()?.value))));
+        let place = place
+            .filter_map(|(key, part)| Some((key, localized_string(&pass.language, &part.as_ref()?.value))));
         let notes = std::iter::once(&pass.status).chain(&pass.notes);
         let notes = notes.map(|note| json!({"header": note.label, "body": note.value}));
         let mut object = json!({
-            "id": self.id(&pass.id),
-            "classId": self.id(&pass.occasion.id),
+            "id": self.resource_id(&pass.id),
+            "classId": self.resource_id(&pass.occasion.id),
             "state": if pass.code.is_some() { "ACTIVE" } else { "INACTIVE" },
             "seatInfo": place.collect::<Value>(),
             "textModulesData": notes.collect::<Value>(),
-            "validTimeInterval": {"end": {"date": local(&pass.occasion.expires_at)}},
+            "validTimeInterval": {"end": {"date": format_local_time(&pass.occasion.expires_at)}},
         });
         if let Some(code) = &pass.code {
             // Without an alternate text, the whole code would be printed below the QR code.
@@ -151,19 +155,19 @@ impl Google {
         object
     }
 
-    async fn insert(&self, kind: &str, resource: &Value, now: Timestamp) -> Result<(), WalletError> {
-        let answer = self.call(Method::POST, kind, Some(resource), now).await?;
+    async fn create_resource(&self, kind: &str, resource: &Value, now: Timestamp) -> Result<(), WalletError> {
+        let answer = self.call_api(Method::POST, kind, Some(resource), now).await?;
         // A conflict means that a concurrent request created it.
-        if answer.status == StatusCode::CONFLICT { Ok(()) } else { answer.accepted().map(drop) }
+        if answer.status == StatusCode::CONFLICT { Ok(()) } else { answer.into_success_body().map(drop) }
     }
 
-    async fn call(
+    async fn call_api(
         &self,
         method: Method,
         path: &str,
         body: Option<&Value>,
         now: Timestamp,
-    ) -> Result<Answer, WalletError> {
+    ) -> Result<ProviderResponse, WalletError> {
         let token = self.access_token(now.as_second()).await?;
         let request = Request::builder()
             .method(method)
@@ -183,13 +187,13 @@ impl Google {
         if let Some((token, _until)) = kept.filter(|(_token, until)| second < *until) {
             return Ok(token);
         }
-        let assertion = self.jwt(&json!({
-            "iss": self.email, "aud": self.token_url, "scope": SCOPE, "iat": second, "exp": second + ASSERTION_SECONDS,
+        let assertion = self.sign_jwt(&json!({
+            "iss": self.email, "aud": self.token_url, "scope": OAUTH_SCOPE, "iat": second, "exp": second + JWT_LIFETIME_SECONDS,
         }))?;
         let request =
             Request::post(&self.token_url).header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
-        let Answer { status, body } =
-            self.client.send(request, format!("grant_type={GRANT}&assertion={assertion}")).await?;
+        let ProviderResponse { status, body } =
+            self.client.send(request, format!("grant_type={JWT_GRANT_TYPE}&assertion={assertion}")).await?;
         let Some(token) = body["access_token"].as_str() else {
             let why = &body["error_description"];
             return Err(WalletError::Unreached(format!(
@@ -200,7 +204,7 @@ impl Google {
         Ok(token.to_owned())
     }
 
-    fn jwt(&self, claims: &Value) -> Result<String, WalletError> {
+    fn sign_jwt(&self, claims: &Value) -> Result<String, WalletError> {
         let head = json!({"alg": "RS256", "typ": "JWT"});
         let signed =
             [&head, claims].map(|part| BASE64URL_NOPAD.encode(part.to_string().as_bytes())).join(".");
@@ -208,6 +212,6 @@ impl Google {
     }
 }
 
-fn localized(language: &str, text: &str) -> Value {
+fn localized_string(language: &str, text: &str) -> Value {
     json!({"defaultValue": {"language": language, "value": text}})
 }

@@ -7,14 +7,14 @@ use rustls::pki_types::pem::PemObject;
 
 use crate::WalletError;
 
-pub(crate) struct Key {
+pub(crate) struct RsaSigningKey {
     pair: RsaKeyPair,
     pub(crate) der: PrivateKeyDer<'static>,
 }
 
-impl Key {
+impl RsaSigningKey {
     /// Parses a PKCS #8 or PKCS #1 key. Returns `None` if it is not RSA or is password-protected.
-    pub(crate) fn read(pem: &str) -> Option<Self> {
+    pub(crate) fn from_pem(pem: &str) -> Option<Self> {
         let der = PrivateKeyDer::from_pem_slice(pem.as_bytes()).ok()?;
         let bytes = der.secret_der();
         let pair = RsaKeyPair::from_pkcs8(bytes).or_else(|_other| RsaKeyPair::from_der(bytes)).ok()?;
@@ -22,7 +22,7 @@ impl Key {
     }
 
     /// Returns the public key as encoded in a certificate.
-    pub(crate) fn public(&self) -> &[u8] {
+    pub(crate) fn public_key(&self) -> &[u8] {
         self.pair.public().as_ref()
     }
 

@@ -1,7 +1,7 @@
 //! Tickets as Apple Wallet and Google Wallet passes.
 //!
-//! A [`Pass`] is a snapshot of a ticket's display text. For [`Apple`] it becomes a signed file, which the
-//! phone fetches again after a push notification. For [`Google`] it becomes an object on Google's servers, in
+//! A [`Pass`] is a snapshot of a ticket's display text. For [`AppleWalletClient`] it becomes a signed file, which the
+//! phone fetches again after a push notification. For [`GoogleWalletClient`] it becomes an object on Google's servers, in
 //! the class of its performance, and a signed link to that object.
 //!
 //! **Architecture invariant**: this crate has no orders, translations, clock or storage. The caller decides
@@ -9,23 +9,26 @@
 
 mod apple;
 mod client;
+mod compat;
 mod google;
 mod key;
 mod pass;
 
 use std::time::Duration;
 
-pub use apple::{Apple, Pushed};
-pub use google::Google;
+#[doc(hidden)]
+pub use crate::compat::*;
+pub use apple::{AppleWalletClient, PushOutcome};
+pub use google::GoogleWalletClient;
 use http::StatusCode;
-pub use pass::{Field, Occasion, Pass};
+pub use pass::{Pass, PassField, PassPerformance};
 
 /// The configured wallet providers.
 pub struct Providers {
     /// Apple Wallet.
-    pub apple: Option<Apple>,
+    pub apple: Option<AppleWalletClient>,
     /// Google Wallet.
-    pub google: Option<Google>,
+    pub google: Option<GoogleWalletClient>,
     /// How often passes are compared with their tickets.
     pub recheck: Duration,
 }
@@ -37,8 +40,8 @@ impl Providers {
     /// Fails on the first invalid setting.
     pub fn new(settings: &marquee_config::Wallets) -> Result<Self, SetupError> {
         Ok(Self {
-            apple: settings.apple.as_ref().map(Apple::new).transpose()?,
-            google: settings.google.as_ref().map(Google::new).transpose()?,
+            apple: settings.apple.as_ref().map(AppleWalletClient::new).transpose()?,
+            google: settings.google.as_ref().map(GoogleWalletClient::new).transpose()?,
             recheck: settings.recheck,
         })
     }

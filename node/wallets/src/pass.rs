@@ -12,19 +12,19 @@ pub struct Pass {
     /// Language of the texts, as a BCP 47 tag.
     pub language: String,
     /// The performance.
-    pub occasion: Occasion,
+    pub occasion: PassPerformance,
     /// Content of the QR code scanned at the door. A pass without one is void.
     pub code: Option<String>,
     /// States that the ticket is valid, or why it is not.
-    pub status: Field,
+    pub status: PassField,
     /// The section, or the general admission area.
-    pub section: Option<Field>,
+    pub section: Option<PassField>,
     /// The row. `None` for general admission.
-    pub row: Option<Field>,
+    pub row: Option<PassField>,
     /// The seat. `None` for general admission.
-    pub seat: Option<Field>,
+    pub seat: Option<PassField>,
     /// Fields on the back of the pass.
-    pub notes: Vec<Field>,
+    pub notes: Vec<PassField>,
     /// Label of the start time.
     pub start_label: String,
     /// Label of the venue.
@@ -35,7 +35,7 @@ pub struct Pass {
 
 /// Performance data shared by all of its passes, in every language.
 #[derive(Clone, Serialize)]
-pub struct Occasion {
+pub struct PassPerformance {
     /// The performance's id.
     pub id: String,
     /// Name of the seller.
@@ -56,7 +56,7 @@ pub struct Occasion {
 
 /// A labeled value.
 #[derive(Clone, Serialize)]
-pub struct Field {
+pub struct PassField {
     /// Such as "Row".
     pub label: String,
     /// Such as "M".
@@ -74,6 +74,6 @@ impl Pass {
 }
 
 /// Formats a local time with its UTC offset, as both wallets expect.
-pub(crate) fn local(at: &ZonedDateTime) -> String {
+pub(crate) fn format_local_time(at: &ZonedDateTime) -> String {
     at.strftime("%Y-%m-%dT%H:%M:%S%:z").to_string()
 }

@@ -10,17 +10,17 @@ use hyper_rustls::HttpsConnector;
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
-use marquee_payments::http::{connector_by, with_sources};
+use marquee_payments::http::{connector_with_resolver, format_error_chain};
 use url::Url;
 
-use crate::address::{Reach, Resolver, UnfitUrl, check, resolver};
+use crate::ssrf::{DestinationPolicy, FilteringResolver, ForbiddenUrl, check_url, filtering_resolver};
 
 const REDIRECTS_MAX: usize = 5;
 
 /// An HTTP client for downloading files.
 pub struct Downloader {
-    client: Client<HttpsConnector<HttpConnector<Resolver>>, Empty<Bytes>>,
-    reach: Reach,
+    client: Client<HttpsConnector<HttpConnector<FilteringResolver>>, Empty<Bytes>>,
+    reach: DestinationPolicy,
     deadline: Duration,
 }
 
@@ -32,7 +32,7 @@ pub enum DownloadError {
     NoUrl,
     /// The URL or a redirect target is not allowed and was not requested.
     #[error("the URL {0}")]
-    Unfit(UnfitUrl),
+    Unfit(ForbiddenUrl),
     /// The download timed out. A retry may succeed.
     #[error("the download did not finish within {0:?}")]
     Late(Duration),
@@ -53,8 +53,8 @@ pub enum DownloadError {
 impl Downloader {
     /// Creates a downloader. `deadline` limits each download from the first connection to the last byte.
     #[must_use]
-    pub fn new(reach: Reach, deadline: Duration) -> Self {
-        let connector = connector_by(resolver(reach), deadline);
+    pub fn new(reach: DestinationPolicy, deadline: Duration) -> Self {
+        let connector = connector_with_resolver(filtering_resolver(reach), deadline);
         let client = Client::builder(TokioExecutor::new()).pool_max_idle_per_host(0).build(connector);
         Self { client, reach, deadline }
     }
@@ -68,11 +68,12 @@ impl Downloader {
         bytes_max: usize,
     ) -> Result<Bytes, DownloadError> {
         let url = Url::parse(url).map_err(|_garbage| DownloadError::NoUrl)?;
-        let followed = tokio::time::timeout(self.deadline, self.follow(url, accept, bytes_max)).await;
+        let followed =
+            tokio::time::timeout(self.deadline, self.fetch_with_redirects(url, accept, bytes_max)).await;
         followed.unwrap_or(Err(DownloadError::Late(self.deadline)))
     }
 
-    async fn follow(
+    async fn fetch_with_redirects(
         &self,
         mut url: Url,
         accept: &'static str,
@@ -80,12 +81,12 @@ impl Downloader {
     ) -> Result<Bytes, DownloadError> {
         for _hop in 0..=REDIRECTS_MAX {
             let mut request = Request::new(Empty::new());
-            *request.uri_mut() = target(url.clone(), self.reach)?;
+            *request.uri_mut() = checked_uri(url.clone(), self.reach)?;
             request.headers_mut().insert(header::ACCEPT, HeaderValue::from_static(accept));
             request.headers_mut().insert(header::USER_AGENT, HeaderValue::from_static("Marquee/1"));
             let response = self.client.request(request).await;
             let (head, body) =
-                response.map_err(|error| DownloadError::Failed(with_sources(&error)))?.into_parts();
+                response.map_err(|error| DownloadError::Failed(format_error_chain(&error)))?.into_parts();
             if head.status.is_success() {
                 return match Limited::new(body, bytes_max).collect().await {
                     Ok(file) => Ok(file.to_bytes()),
@@ -101,15 +102,15 @@ impl Downloader {
     }
 }
 
-/// Returns the checked URI to request. With [`Reach::Public`], upgrades `http` to `https`, because old event
+/// Returns the checked URI to request. With [`DestinationPolicy::Public`], upgrades `http` to `https`, because old event
 /// listings often link to sites that have since moved to `https`.
-fn target(mut url: Url, reach: Reach) -> Result<Uri, DownloadError> {
-    if reach == Reach::Public && url.scheme() == "http" {
+fn checked_uri(mut url: Url, reach: DestinationPolicy) -> Result<Uri, DownloadError> {
+    if reach == DestinationPolicy::Public && url.scheme() == "http" {
         url.set_scheme("https").map_err(|()| DownloadError::NoUrl)?;
     }
-    check(url.as_str(), reach).map_err(|unfit| match unfit {
-        UnfitUrl::NoUrl | UnfitUrl::Plain => DownloadError::NoUrl,
-        UnfitUrl::Credentials | UnfitUrl::Private => DownloadError::Unfit(unfit),
+    check_url(url.as_str(), reach).map_err(|unfit| match unfit {
+        ForbiddenUrl::NoUrl | ForbiddenUrl::Plain => DownloadError::NoUrl,
+        ForbiddenUrl::Credentials | ForbiddenUrl::Private => DownloadError::Unfit(unfit),
     })
 }
 
@@ -120,15 +121,16 @@ mod tests {
     #[test]
     fn redirect_to_private_address_is_rejected() {
         let from = Url::parse("https://example.com/a/b.jpg").unwrap();
-        let hop =
-            |location: &str| target(from.join(location).unwrap(), Reach::Public).map(|uri| uri.to_string());
+        let hop = |location: &str| {
+            checked_uri(from.join(location).unwrap(), DestinationPolicy::Public).map(|uri| uri.to_string())
+        };
         assert_eq!(hop("../Bühne 1.jpg").unwrap(), "https://example.com/B%C3%BChne%201.jpg");
         assert_eq!(hop("http://example.org/c").unwrap(), "https://example.org/c");
         assert_eq!(hop("file:///poster.jpg"), Err(DownloadError::NoUrl));
         for inside in
             ["//10.0.0.1/", "http://LOCALHOST/", "//0x7f.1/", "//2130706433/", "//[::ffff:10.0.0.1]/"]
         {
-            assert_eq!(hop(inside), Err(DownloadError::Unfit(UnfitUrl::Private)), "{inside}");
+            assert_eq!(hop(inside), Err(DownloadError::Unfit(ForbiddenUrl::Private)), "{inside}");
         }
     }
 }

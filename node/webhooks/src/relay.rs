@@ -8,22 +8,22 @@ use marquee_payments::{Secret, StandardWebhook};
 use serde::Serialize;
 use serde_json::json;
 
-use crate::address::{Reach, UnfitUrl, check};
-use crate::sender::{Answer, Sender, Unanswered};
+use crate::sender::{NoResponseError, ReceiverResponse, WebhookClient};
+use crate::ssrf::{DestinationPolicy, ForbiddenUrl, check_url};
 
 /// A client for the relay. The operator configures its URL, so it may be in a private network.
-pub struct Relay {
-    sender: Sender,
+pub struct SmsPushRelay {
+    sender: WebhookClient,
     uri: Uri,
     key: StandardWebhook,
 }
 
 /// The reason the relay's settings are invalid.
 #[derive(Debug, thiserror::Error)]
-pub enum InvalidRelay {
+pub enum RelayConfigError {
     /// The URL is invalid.
     #[error("url {0}")]
-    Url(UnfitUrl),
+    Url(ForbiddenUrl),
     /// The signing secret is invalid.
     #[error(
         "secret must be whsec_ followed by at least 24 bytes in base64; generate one with: echo \
@@ -34,7 +34,7 @@ pub enum InvalidRelay {
 
 /// An SMS or push message, as sent to the relay.
 #[derive(Clone, PartialEq, Eq, Serialize)]
-pub struct Dispatch {
+pub struct RelayMessage {
     /// The recipient's account id.
     pub account_id: String,
     /// The phone number, for SMS.
@@ -53,13 +53,13 @@ pub struct Dispatch {
     pub url: Option<String>,
 }
 
-impl Relay {
+impl SmsPushRelay {
     /// Creates the client. `deadline` limits each request, including connecting.
-    pub fn new(url: &str, secret: &Secret, deadline: Duration) -> Result<Self, InvalidRelay> {
+    pub fn new(url: &str, secret: &Secret, deadline: Duration) -> Result<Self, RelayConfigError> {
         Ok(Self {
-            uri: check(url, Reach::Any).map_err(InvalidRelay::Url)?,
-            key: StandardWebhook::new(secret).map_err(|_unfit| InvalidRelay::Secret)?,
-            sender: Sender::new(Reach::Any, deadline),
+            uri: check_url(url, DestinationPolicy::Any).map_err(RelayConfigError::Url)?,
+            key: StandardWebhook::new(secret).map_err(|_unfit| RelayConfigError::Secret)?,
+            sender: WebhookClient::new(DestinationPolicy::Any, deadline),
         })
     }
 
@@ -69,9 +69,9 @@ impl Relay {
         &self,
         id: &str,
         channel: &str,
-        dispatch: &Dispatch,
+        dispatch: &RelayMessage,
         now: Timestamp,
-    ) -> Result<Answer, Unanswered> {
+    ) -> Result<ReceiverResponse, NoResponseError> {
         let body = json!({"type": channel, "timestamp": now, "data": dispatch}).to_string().into_bytes();
         self.sender.post(self.uri.clone(), self.key.sign(id, &body, now), body).await
     }

@@ -11,29 +11,29 @@ use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use jiff::Timestamp;
-use marquee_payments::http::{connector_by, with_sources};
+use marquee_payments::http::{connector_with_resolver, format_error_chain};
 use marquee_payments::{Secret, StandardWebhook};
 
-use crate::address::{Reach, Resolver, UnfitUrl, check, resolver};
-use crate::notice::Notice;
+use crate::payload::WebhookPayload;
+use crate::ssrf::{DestinationPolicy, FilteringResolver, ForbiddenUrl, check_url, filtering_resolver};
 
 /// The maximum number of bytes read from a response body.
-const ANSWER_BYTES_MAX: usize = 4 << 10;
+const RESPONSE_BYTES_MAX: usize = 4 << 10;
 /// The timeout for idle connections, and their maximum number per host.
-const IDLE: Duration = Duration::from_secs(30);
-const IDLE_MAX: usize = 4;
-const SIGNATURE: &str = "webhook-signature";
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
+const IDLE_CONNECTIONS_MAX: usize = 4;
+const SIGNATURE_HEADER: &str = "webhook-signature";
 
 /// An HTTP client that delivers webhooks.
-pub struct Sender {
-    client: Client<HttpsConnector<HttpConnector<Resolver>>, Full<Bytes>>,
-    reach: Reach,
+pub struct WebhookClient {
+    client: Client<HttpsConnector<HttpConnector<FilteringResolver>>, Full<Bytes>>,
+    reach: DestinationPolicy,
     deadline: Duration,
 }
 
 /// A webhook endpoint and its signing secrets.
 #[derive(Clone)]
-pub struct Receiver {
+pub struct WebhookTarget {
     /// The endpoint's URL.
     pub url: String,
     /// The signing secrets: two during a rotation, otherwise one.
@@ -42,7 +42,7 @@ pub struct Receiver {
 
 /// An endpoint's response.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Answer {
+pub struct ReceiverResponse {
     /// The HTTP status.
     pub status: StatusCode,
     /// The start of the response body.
@@ -51,10 +51,10 @@ pub struct Answer {
 
 /// The reason a request got no response.
 #[derive(Debug, thiserror::Error)]
-pub enum Unanswered {
+pub enum NoResponseError {
     /// Nothing was sent because the URL is not an allowed destination.
     #[error("nothing is sent: the address {0}")]
-    Unfit(#[from] UnfitUrl),
+    Unfit(#[from] ForbiddenUrl),
     /// The request timed out.
     #[error("no answer within {0:?}")]
     Late(Duration),
@@ -65,19 +65,19 @@ pub enum Unanswered {
 
 /// Formats a secret as it is shown to the endpoint's owner: `whsec_` followed by base64.
 #[must_use]
-pub fn secret_text(secret: &[u8; 32]) -> String {
+pub fn format_secret(secret: &[u8; 32]) -> String {
     format!("whsec_{}", BASE64.encode(secret))
 }
 
-impl Sender {
+impl WebhookClient {
     /// Creates a sender restricted to `reach`. `deadline` limits each request, including connecting.
     #[must_use]
-    pub fn new(reach: Reach, deadline: Duration) -> Self {
+    pub fn new(reach: DestinationPolicy, deadline: Duration) -> Self {
         let client = Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE)
-            .pool_max_idle_per_host(IDLE_MAX)
-            .build(connector_by(resolver(reach), deadline));
+            .pool_idle_timeout(IDLE_TIMEOUT)
+            .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)
+            .build(connector_with_resolver(filtering_resolver(reach), deadline));
         Self { client, reach, deadline }
     }
 
@@ -87,14 +87,14 @@ impl Sender {
     /// If there is no response.
     pub async fn send(
         &self,
-        receiver: &Receiver,
-        notice: &Notice,
+        receiver: &WebhookTarget,
+        notice: &WebhookPayload,
         now: Timestamp,
-    ) -> Result<Answer, Unanswered> {
-        let uri = check(&receiver.url, self.reach)?;
+    ) -> Result<ReceiverResponse, NoResponseError> {
+        let uri = check_url(&receiver.url, self.reach)?;
         // Serializing strings and numbers cannot fail.
         let body = serde_json::to_vec(notice).unwrap_or_default();
-        self.post(uri, signed(&receiver.secrets, &notice.id, &body, now), body).await
+        self.post(uri, signature_headers(&receiver.secrets, &notice.id, &body, now), body).await
     }
 
     /// Posts JSON to a URL that the caller has already checked.
@@ -103,7 +103,7 @@ impl Sender {
         uri: Uri,
         signature: HeaderMap,
         body: Vec<u8>,
-    ) -> Result<Answer, Unanswered> {
+    ) -> Result<ReceiverResponse, NoResponseError> {
         let mut request = Request::post(uri);
         if let Some(headers) = request.headers_mut() {
             headers.extend(signature);
@@ -111,39 +111,39 @@ impl Sender {
             headers.insert(header::USER_AGENT, HeaderValue::from_static("Marquee-Webhooks/1"));
         }
         let request =
-            request.body(Full::from(body)).map_err(|error| Unanswered::Failed(error.to_string()))?;
-        let exchanged = tokio::time::timeout(self.deadline, self.exchange(request)).await;
-        exchanged.unwrap_or(Err(Unanswered::Late(self.deadline)))
+            request.body(Full::from(body)).map_err(|error| NoResponseError::Failed(error.to_string()))?;
+        let exchanged = tokio::time::timeout(self.deadline, self.send_request(request)).await;
+        exchanged.unwrap_or(Err(NoResponseError::Late(self.deadline)))
     }
 
-    async fn exchange(&self, request: Request<Full<Bytes>>) -> Result<Answer, Unanswered> {
+    async fn send_request(&self, request: Request<Full<Bytes>>) -> Result<ReceiverResponse, NoResponseError> {
         let response = self.client.request(request).await;
-        let response = response.map_err(|error| Unanswered::Failed(with_sources(&error)))?;
+        let response = response.map_err(|error| NoResponseError::Failed(format_error_chain(&error)))?;
         let (head, mut body) = response.into_parts();
         let mut text = Vec::new();
         // Only the status matters, so a response whose body is cut off still counts.
         while let Some(Ok(frame)) = body.frame().await {
             let Ok(data) = frame.into_data() else { continue };
-            text.extend_from_slice(&data[..data.len().min(ANSWER_BYTES_MAX - text.len())]);
-            if text.len() == ANSWER_BYTES_MAX {
+            text.extend_from_slice(&data[..data.len().min(RESPONSE_BYTES_MAX - text.len())]);
+            if text.len() == RESPONSE_BYTES_MAX {
                 break;
             }
         }
-        Ok(Answer { status: head.status, text: String::from_utf8_lossy(&text).into_owned() })
+        Ok(ReceiverResponse { status: head.status, text: String::from_utf8_lossy(&text).into_owned() })
     }
 }
 
 /// Returns the signature headers, with one signature per secret.
-fn signed(secrets: &[[u8; 32]], id: &str, body: &[u8], now: Timestamp) -> HeaderMap {
+fn signature_headers(secrets: &[[u8; 32]], id: &str, body: &[u8], now: Timestamp) -> HeaderMap {
     let keys =
-        secrets.iter().filter_map(|secret| StandardWebhook::new(&Secret::new(secret_text(secret))).ok());
+        secrets.iter().filter_map(|secret| StandardWebhook::new(&Secret::new(format_secret(secret))).ok());
     let mut all: Vec<HeaderMap> = keys.map(|key| key.sign(id, body, now)).collect();
     let signatures: Vec<&str> =
-        all.iter().filter_map(|headers| headers.get(SIGNATURE)?.to_str().ok()).collect();
+        all.iter().filter_map(|headers| headers.get(SIGNATURE_HEADER)?.to_str().ok()).collect();
     let signatures = HeaderValue::try_from(signatures.join(" ")).ok();
     let mut headers = all.pop().unwrap_or_default();
     if let Some(signatures) = signatures {
-        headers.insert(SIGNATURE, signatures);
+        headers.insert(SIGNATURE_HEADER, signatures);
     }
     headers
 }
@@ -154,16 +154,21 @@ mod tests {
     use tokio::net::TcpListener;
 
     use super::*;
-    use crate::notice::Data;
+    use crate::payload::PayloadData;
 
     const NOW: Timestamp = Timestamp::UNIX_EPOCH;
 
-    fn notice() -> Notice {
-        Notice { id: "whd_1".to_owned(), r#type: "test", timestamp: NOW, data: Data::default() }
+    fn sample_payload() -> WebhookPayload {
+        WebhookPayload {
+            id: "whd_1".to_owned(),
+            r#type: "test",
+            timestamp: NOW,
+            data: PayloadData::default(),
+        }
     }
 
     /// Starts an endpoint that responds to one request with `answer`. Its task returns the request.
-    async fn program(answer: Vec<u8>) -> (Receiver, tokio::task::JoinHandle<String>) {
+    async fn spawn_endpoint(answer: Vec<u8>) -> (WebhookTarget, tokio::task::JoinHandle<String>) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/hook", listener.local_addr().unwrap());
         let asked = tokio::spawn(async move {
@@ -177,14 +182,14 @@ mod tests {
             let _ = stream.write_all(&answer).await;
             String::from_utf8_lossy(&asked[..length]).into_owned()
         });
-        (Receiver { url, secrets: vec![[7; 32], [8; 32]] }, asked)
+        (WebhookTarget { url, secrets: vec![[7; 32], [8; 32]] }, asked)
     }
 
     #[tokio::test]
     async fn both_secrets_sign_during_rotation() {
-        let (receiver, asked) = program(b"HTTP/1.1 204 No Content\r\n\r\n".to_vec()).await;
-        let sender = Sender::new(Reach::Any, Duration::from_secs(10));
-        let answer = sender.send(&receiver, &notice(), NOW).await.unwrap();
+        let (receiver, asked) = spawn_endpoint(b"HTTP/1.1 204 No Content\r\n\r\n".to_vec()).await;
+        let sender = WebhookClient::new(DestinationPolicy::Any, Duration::from_secs(10));
+        let answer = sender.send(&receiver, &sample_payload(), NOW).await.unwrap();
         assert_eq!(answer.status, StatusCode::NO_CONTENT);
         let asked = asked.await.unwrap();
         let (head, body) = asked.split_once("\r\n\r\n").unwrap();
@@ -195,7 +200,7 @@ mod tests {
         }
         assert_eq!(headers["webhook-id"], "whd_1");
         for (secret, is_believed) in [([7; 32], true), ([8; 32], true), ([9; 32], false)] {
-            let key = StandardWebhook::new(&Secret::new(secret_text(&secret))).unwrap();
+            let key = StandardWebhook::new(&Secret::new(format_secret(&secret))).unwrap();
             assert_eq!(key.verify(&headers, body.as_bytes(), NOW).is_ok(), is_believed);
         }
     }
@@ -204,10 +209,10 @@ mod tests {
     async fn only_start_of_response_is_read() {
         let mut long = b"HTTP/1.1 500 Oops\r\ncontent-length: 900000000\r\n\r\n".to_vec();
         long.extend(std::iter::repeat_n(b'x', 1 << 20));
-        let (receiver, _asked) = program(long).await;
-        let sender = Sender::new(Reach::Any, Duration::from_secs(10));
-        let answer = sender.send(&receiver, &notice(), NOW).await.unwrap();
-        assert_eq!((answer.status.as_u16(), answer.text.len()), (500, ANSWER_BYTES_MAX));
+        let (receiver, _asked) = spawn_endpoint(long).await;
+        let sender = WebhookClient::new(DestinationPolicy::Any, Duration::from_secs(10));
+        let answer = sender.send(&receiver, &sample_payload(), NOW).await.unwrap();
+        assert_eq!((answer.status.as_u16(), answer.text.len()), (500, RESPONSE_BYTES_MAX));
     }
 
     #[tokio::test]
@@ -215,10 +220,10 @@ mod tests {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
         let url = format!("https://{}/", listener.local_addr().unwrap());
-        let sender = Sender::new(Reach::Public, Duration::from_secs(10));
-        let receiver = Receiver { url, secrets: vec![[7; 32]] };
-        let refused = sender.send(&receiver, &notice(), NOW).await;
-        assert!(matches!(refused, Err(Unanswered::Unfit(UnfitUrl::Private))), "{refused:?}");
+        let sender = WebhookClient::new(DestinationPolicy::Public, Duration::from_secs(10));
+        let receiver = WebhookTarget { url, secrets: vec![[7; 32]] };
+        let refused = sender.send(&receiver, &sample_payload(), NOW).await;
+        assert!(matches!(refused, Err(NoResponseError::Unfit(ForbiddenUrl::Private))), "{refused:?}");
         let nobody = listener.accept().map(drop).map_err(|error| error.kind());
         assert_eq!(nobody, Err(std::io::ErrorKind::WouldBlock), "no connection should be made");
     }

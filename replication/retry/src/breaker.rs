@@ -49,13 +49,13 @@ pub struct Permit {
 #[derive(Debug)]
 pub struct Breaker {
     policy: BreakerPolicy,
-    phase: Phase,
+    phase: BreakerPhase,
     /// Counts changes of phase, so that calls permitted in an earlier phase can be ignored.
     generation: u64,
 }
 
 #[derive(Debug, Clone, Copy)]
-enum Phase {
+enum BreakerPhase {
     Closed { failures: u32 },
     Open { until: Instant, failed_probes: u32 },
     Probing { until: Option<Instant>, failed_probes: u32 },
@@ -65,7 +65,7 @@ impl Breaker {
     /// Creates a closed breaker, which permits calls.
     #[must_use]
     pub const fn new(policy: BreakerPolicy) -> Self {
-        Self { policy, phase: Phase::Closed { failures: 0 }, generation: 0 }
+        Self { policy, phase: BreakerPhase::Closed { failures: 0 }, generation: 0 }
     }
 
     /// Returns the current state. A breaker reports `Open` even after its delay has passed, until the next
@@ -73,9 +73,9 @@ impl Breaker {
     #[must_use]
     pub const fn state(&self) -> BreakerState {
         match self.phase {
-            Phase::Closed { .. } => BreakerState::Closed,
-            Phase::Open { .. } => BreakerState::Open,
-            Phase::Probing { .. } => BreakerState::Probing,
+            BreakerPhase::Closed { .. } => BreakerState::Closed,
+            BreakerPhase::Open { .. } => BreakerState::Open,
+            BreakerPhase::Probing { .. } => BreakerState::Probing,
         }
     }
 
@@ -83,11 +83,13 @@ impl Breaker {
     #[must_use]
     pub fn retry_after(&self, now: Instant) -> Option<Duration> {
         match self.phase {
-            Phase::Closed { .. } => None,
-            Phase::Open { until, .. } | Phase::Probing { until: Some(until), .. } => {
+            BreakerPhase::Closed { .. } => None,
+            BreakerPhase::Open { until, .. } | BreakerPhase::Probing { until: Some(until), .. } => {
                 (now < until).then(|| until - now)
             }
-            Phase::Probing { until: None, failed_probes } => Some(self.policy.open_for.delay(failed_probes)),
+            BreakerPhase::Probing { until: None, failed_probes } => {
+                Some(self.policy.open_for.delay(failed_probes))
+            }
         }
     }
 
@@ -100,9 +102,11 @@ impl Breaker {
         if let Some(wait) = self.retry_after(now) {
             return Err(wait);
         }
-        if let Phase::Open { failed_probes, .. } | Phase::Probing { failed_probes, .. } = self.phase {
+        if let BreakerPhase::Open { failed_probes, .. } | BreakerPhase::Probing { failed_probes, .. } =
+            self.phase
+        {
             let until = self.policy.probe_timeout.map(|timeout| now + timeout);
-            self.enter(Phase::Probing { until, failed_probes });
+            self.enter_phase(BreakerPhase::Probing { until, failed_probes });
         }
         Ok(Permit { generation: self.generation })
     }
@@ -117,26 +121,31 @@ impl Breaker {
     /// Records an outcome for a caller that does not keep its permit. An open breaker ignores it.
     pub fn record(&mut self, outcome: CallOutcome, now: Instant) {
         let BreakerPolicy { failures_to_open, open_for, .. } = self.policy;
-        let open = |failed_probes| Phase::Open { until: now + open_for.delay(failed_probes), failed_probes };
+        let open =
+            |failed_probes| BreakerPhase::Open { until: now + open_for.delay(failed_probes), failed_probes };
         match (self.phase, outcome) {
-            (Phase::Closed { .. }, CallOutcome::Answered) => self.phase = Phase::Closed { failures: 0 },
-            (Phase::Closed { failures }, CallOutcome::Failed) if failures + 1 < failures_to_open => {
-                self.phase = Phase::Closed { failures: failures + 1 };
+            (BreakerPhase::Closed { .. }, CallOutcome::Answered) => {
+                self.phase = BreakerPhase::Closed { failures: 0 }
             }
-            (Phase::Closed { .. }, CallOutcome::Failed) => self.enter(open(0)),
-            (Phase::Probing { .. }, CallOutcome::Answered) => self.enter(Phase::Closed { failures: 0 }),
-            (Phase::Probing { failed_probes, .. }, CallOutcome::Failed) => {
-                self.enter(open(failed_probes.saturating_add(1)));
+            (BreakerPhase::Closed { failures }, CallOutcome::Failed) if failures + 1 < failures_to_open => {
+                self.phase = BreakerPhase::Closed { failures: failures + 1 };
+            }
+            (BreakerPhase::Closed { .. }, CallOutcome::Failed) => self.enter_phase(open(0)),
+            (BreakerPhase::Probing { .. }, CallOutcome::Answered) => {
+                self.enter_phase(BreakerPhase::Closed { failures: 0 })
+            }
+            (BreakerPhase::Probing { failed_probes, .. }, CallOutcome::Failed) => {
+                self.enter_phase(open(failed_probes.saturating_add(1)));
             }
             // The probe gave no result, so reopen without a delay and let the next call be the probe.
-            (Phase::Probing { failed_probes, .. }, CallOutcome::Abandoned) => {
-                self.enter(Phase::Open { until: now, failed_probes });
+            (BreakerPhase::Probing { failed_probes, .. }, CallOutcome::Abandoned) => {
+                self.enter_phase(BreakerPhase::Open { until: now, failed_probes });
             }
-            (Phase::Closed { .. }, CallOutcome::Abandoned) | (Phase::Open { .. }, _) => {}
+            (BreakerPhase::Closed { .. }, CallOutcome::Abandoned) | (BreakerPhase::Open { .. }, _) => {}
         }
     }
 
-    const fn enter(&mut self, phase: Phase) {
+    const fn enter_phase(&mut self, phase: BreakerPhase) {
         self.phase = phase;
         self.generation += 1;
     }
@@ -147,14 +156,14 @@ mod tests {
     use super::CallOutcome::{Abandoned, Answered, Failed};
     use super::*;
 
-    const DELAY: Duration = Duration::from_secs(2);
+    const OPEN_DURATION: Duration = Duration::from_secs(2);
     const POLICY: BreakerPolicy = BreakerPolicy {
         failures_to_open: 3,
-        open_for: Backoff::exponential(DELAY, DELAY),
+        open_for: Backoff::exponential(OPEN_DURATION, OPEN_DURATION),
         probe_timeout: None,
     };
 
-    fn opened(policy: BreakerPolicy, now: Instant) -> Breaker {
+    fn tripped_breaker(policy: BreakerPolicy, now: Instant) -> Breaker {
         let mut breaker = Breaker::new(policy);
         (0..policy.failures_to_open).for_each(|_failure| breaker.record(Failed, now));
         breaker
@@ -169,7 +178,7 @@ mod tests {
             breaker.end(permit, outcome, now);
         }
         assert_eq!(breaker.state(), BreakerState::Open);
-        assert_eq!(breaker.begin(now + DELAY / 2).unwrap_err(), DELAY / 2);
+        assert_eq!(breaker.begin(now + OPEN_DURATION / 2).unwrap_err(), OPEN_DURATION / 2);
     }
 
     #[test]
@@ -178,9 +187,13 @@ mod tests {
         for (outcome, state) in
             [(Answered, BreakerState::Closed), (Failed, BreakerState::Open), (Abandoned, BreakerState::Open)]
         {
-            let (mut breaker, later) = (opened(POLICY, now), now + DELAY);
+            let (mut breaker, later) = (tripped_breaker(POLICY, now), now + OPEN_DURATION);
             let probe = breaker.begin(later).unwrap();
-            assert_eq!(breaker.begin(later + 9 * DELAY).unwrap_err(), DELAY, "a call during the probe");
+            assert_eq!(
+                breaker.begin(later + 9 * OPEN_DURATION).unwrap_err(),
+                OPEN_DURATION,
+                "a call during the probe"
+            );
             breaker.end(probe, outcome, later);
             assert_eq!(breaker.state(), state);
             assert_eq!(breaker.begin(later).is_ok(), outcome != Failed, "{outcome:?}");
@@ -195,10 +208,10 @@ mod tests {
         breaker.end(first, Failed, now);
         breaker.end(second, Answered, now);
         assert_eq!(breaker.state(), BreakerState::Open);
-        let probe = breaker.begin(now + DELAY).unwrap();
-        breaker.end(second, Failed, now + DELAY);
+        let probe = breaker.begin(now + OPEN_DURATION).unwrap();
+        breaker.end(second, Failed, now + OPEN_DURATION);
         assert_eq!(breaker.state(), BreakerState::Probing);
-        breaker.end(probe, Answered, now + DELAY);
+        breaker.end(probe, Answered, now + OPEN_DURATION);
         assert_eq!(breaker.state(), BreakerState::Closed);
     }
 
@@ -208,7 +221,7 @@ mod tests {
         let at = |after| start + seconds(after);
         let open_for = Backoff::exponential(seconds(30), seconds(100));
         let mut breaker =
-            opened(BreakerPolicy { open_for, probe_timeout: Some(seconds(10)), ..POLICY }, start);
+            tripped_breaker(BreakerPolicy { open_for, probe_timeout: Some(seconds(10)), ..POLICY }, start);
         breaker.record(Failed, at(1));
         breaker.record(Answered, at(1));
         assert_eq!(breaker.retry_after(at(29)), Some(seconds(1)), "an open breaker ignores outcomes");

@@ -1,6 +1,6 @@
 //! Errors of the feed store.
 
-use super::record::Damaged;
+use super::record::CorruptRecord;
 use crate::store::StoreError;
 
 /// An error using the feed's file. No data is lost, because the rest of the cluster has a copy.
@@ -20,14 +20,14 @@ pub enum FeedStoreError {
     Closed,
 }
 
-impl From<Damaged> for FeedStoreError {
-    fn from(_damaged: Damaged) -> Self {
+impl From<CorruptRecord> for FeedStoreError {
+    fn from(_damaged: CorruptRecord) -> Self {
         Self::Damaged
     }
 }
 
 impl FeedStoreError {
-    pub(super) fn database(error: impl Into<redb::Error>) -> Self {
+    pub(super) fn from_database_error(error: impl Into<redb::Error>) -> Self {
         Self::Database(Box::new(error.into()))
     }
 }
@@ -36,7 +36,7 @@ macro_rules! from_database {
     ($($error:ty),*) => {
         $(impl From<$error> for FeedStoreError {
             fn from(error: $error) -> Self {
-                Self::database(error)
+                Self::from_database_error(error)
             }
         })*
     };

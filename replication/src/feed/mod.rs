@@ -49,9 +49,9 @@
 //! **Architecture invariant**: the feed only handles keys, versions and bytes. All randomness comes from the
 //! seed and all time from tokio's clock. With an in-memory store, everything runs on the caller's thread.
 
-mod desk;
+mod ephemeral;
 mod error;
-mod fleeting;
+mod inbox;
 mod object;
 mod pull;
 mod record;
@@ -75,20 +75,22 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
-use self::desk::Desk;
 pub use self::error::FeedStoreError;
+use self::inbox::FeedInbox;
 pub use self::object::{
-    BODY_BYTES_MAX, FLEETING_BYTES_MAX, FeedKey, FeedObject, FeedSink, FeedState, FeedVersion,
-    FleetingObject, ID_BYTES_MAX,
+    BODY_BYTES_MAX, EPHEMERAL_BYTES_MAX, EphemeralObject, FeedKey, FeedObject, FeedSink, FeedState,
+    FeedVersion, ID_BYTES_MAX,
 };
 pub use self::store::{FeedStore, FeedStoreOptions};
-use self::task::Task;
+use self::task::FeedTask;
+#[doc(hidden)]
+pub use crate::compat::feed::*;
 use crate::gossip::Gossip;
 use crate::identity::{GroupId, NodeId};
-use crate::transport::{Kind, Switch, Transport};
+use crate::transport::{Dispatcher, TrafficKind, Transport};
 
 /// The capacity of the queue of incoming messages.
-const MESSAGES_MAX: usize = 512;
+const MESSAGE_QUEUE_CAPACITY: usize = 512;
 
 /// A node's feed settings.
 #[derive(Clone, Debug)]
@@ -137,7 +139,7 @@ pub struct FeedMetrics {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Counts {
+pub(crate) struct FeedCounters {
     refused: AtomicU64,
     dropped: AtomicU64,
     broadcasts: AtomicU64,
@@ -147,23 +149,23 @@ pub(crate) struct Counts {
     rebuilds: AtomicU64,
 }
 
-impl Counts {
-    fn add(count: &AtomicU64) {
+impl FeedCounters {
+    fn increment(count: &AtomicU64) {
         count.fetch_add(1, Ordering::Relaxed);
     }
 }
 
 /// For each group, the last time this node was known to be up to date with the leader.
-type Heard = Arc<Mutex<BTreeMap<GroupId, Instant>>>;
+type LastSyncTimes = Arc<Mutex<BTreeMap<GroupId, Instant>>>;
 
 /// A handle to the running feed. Clones share one instance, which stops when the last is dropped.
 #[derive(Clone)]
 pub struct Feed {
     node: NodeId,
-    desk: Arc<Desk>,
+    desk: Arc<FeedInbox>,
     store: FeedStore,
-    heard: Heard,
-    counts: Arc<Counts>,
+    heard: LastSyncTimes,
+    counts: Arc<FeedCounters>,
     rebuild: watch::Receiver<u64>,
     stop: CancellationToken,
     task: Arc<tokio::sync::Mutex<Option<AbortOnDropHandle<()>>>>,
@@ -176,32 +178,32 @@ impl fmt::Debug for Feed {
 }
 
 impl Feed {
-    /// Registers handlers for [`Kind::FeedBroadcast`] and [`Kind::FeedPull`] and starts the feed.
+    /// Registers handlers for [`TrafficKind::FeedBroadcast`] and [`TrafficKind::FeedPull`] and starts the feed.
     #[must_use]
     pub fn start(
         transport: Arc<dyn Transport>,
-        switch: &Switch,
+        switch: &Dispatcher,
         store: FeedStore,
         gossip: Gossip,
         options: FeedOptions,
     ) -> Self {
         let node = transport.node();
-        let (messages, incoming) = mpsc::channel(MESSAGES_MAX);
-        let counts = Arc::<Counts>::default();
-        let desk = Arc::<Desk>::default();
-        let heard = Heard::default();
+        let (messages, incoming) = mpsc::channel(MESSAGE_QUEUE_CAPACITY);
+        let counts = Arc::<FeedCounters>::default();
+        let desk = Arc::<FeedInbox>::default();
+        let heard = LastSyncTimes::default();
         let stop = CancellationToken::new();
         let (rebuild_wanted, rebuild) = watch::channel(0);
-        switch.on_message(Kind::FeedBroadcast, {
+        switch.on_message(TrafficKind::FeedBroadcast, {
             let counts = Arc::clone(&counts);
             move |from, payload| {
                 if messages.try_send((from, payload)).is_err() {
-                    Counts::add(&counts.dropped);
+                    FeedCounters::increment(&counts.dropped);
                 }
             }
         });
         serve_pulls(switch, &store, &counts, &stop);
-        let task = Task::new(
+        let task = FeedTask::new(
             transport,
             store.clone(),
             gossip,
@@ -222,35 +224,35 @@ impl Feed {
     /// Until [`replace_all`](Self::replace_all) has been called for the group, its objects are stored, but
     /// its head (the log position up to which the local copy is complete) does not advance.
     pub fn publish(&self, group: GroupId, head: FeedVersion, objects: Vec<FeedObject>, is_home: bool) {
-        let objects = self.within_limits(objects);
+        let objects = self.drop_oversized(objects);
         self.desk.publish(group, head, objects, is_home);
     }
 
-    /// Publishes a replica's full state. Call this at startup, whenever [`rebuild`](Self::rebuild) changes,
-    /// and after [`reopen`](Self::reopen). Unchanged objects keep their version. The group's objects up to
+    /// Publishes a replica's full state. Call this at startup, whenever [`watch_rebuilds`](Self::watch_rebuilds) changes,
+    /// and after [`mark_state_replaced`](Self::mark_state_replaced). Unchanged objects keep their version. The group's objects up to
     /// the head that are missing from the state become tombstones. Nothing is broadcast: peers see the higher
     /// head and pull. Objects published in the meantime that are newer than the head are kept.
     pub fn replace_all(&self, group: GroupId, state: FeedState, is_home: bool) {
-        let state = FeedState { objects: self.within_limits(state.objects), ..state };
+        let state = FeedState { objects: self.drop_oversized(state.objects), ..state };
         self.desk.replace_all(group, state, is_home);
     }
 
     /// Signals that the group's state was replaced by a snapshot, so changes may be missing between the last
     /// publication and the next. Publications do not advance the head until the next
     /// [`replace_all`](Self::replace_all).
-    pub fn reopen(&self, group: GroupId) {
-        self.desk.reopen(group);
+    pub fn mark_state_replaced(&self, group: GroupId) {
+        self.desk.mark_state_replaced(group);
     }
 
     /// Publishes an ephemeral value, which is not stored on disk. `seq` must increase. An empty body means
     /// that there is no value.
-    pub fn publish_fleeting(&self, group: GroupId, key: FeedKey, seq: (u64, u64), body: Bytes) {
-        self.desk.publish_fleeting(group, key, seq, body);
+    pub fn publish_ephemeral(&self, group: GroupId, key: FeedKey, seq: (u64, u64), body: Bytes) {
+        self.desk.publish_ephemeral(group, key, seq, body);
     }
 
     /// Sets whether this node is a group's leader. Call this when leadership changes without a commit.
-    pub fn set_home(&self, group: GroupId, is_home: bool) {
-        self.desk.set_home(group, is_home);
+    pub fn set_leader(&self, group: GroupId, is_home: bool) {
+        self.desk.set_leader(group, is_home);
     }
 
     /// Adds a sink, which receives all stored objects and then every change.
@@ -277,7 +279,7 @@ impl Feed {
     /// Returns each group's head: the log position up to which the local copy has all of the group's changes.
     #[must_use]
     pub fn heads(&self) -> BTreeMap<GroupId, FeedVersion> {
-        self.store.heads().into_iter().map(|(group, record)| (group, record.head)).collect()
+        self.store.group_heads().into_iter().map(|(group, record)| (group, record.head)).collect()
     }
 
     /// Returns the time since this node was last known to be up to date with the group's leader, or `None` if
@@ -291,7 +293,7 @@ impl Feed {
     /// then call [`replace_all`](Self::replace_all) for every locally replicated group. Other groups are
     /// pulled again automatically.
     #[must_use]
-    pub fn rebuild(&self) -> watch::Receiver<u64> {
+    pub fn watch_rebuilds(&self) -> watch::Receiver<u64> {
         self.rebuild.clone()
     }
 
@@ -321,12 +323,12 @@ impl Feed {
         self.store.close().await;
     }
 
-    fn within_limits(&self, mut objects: Vec<FeedObject>) -> Vec<FeedObject> {
+    fn drop_oversized(&self, mut objects: Vec<FeedObject>) -> Vec<FeedObject> {
         objects.retain(|object| {
             let is_within = object.is_within_limits();
             if !is_within {
-                Counts::add(&self.counts.refused);
-                tracing::error!(key = ?object.key, bytes = object.bytes(), "object is too large for the feed and was not published");
+                FeedCounters::increment(&self.counts.refused);
+                tracing::error!(key = ?object.key, bytes = object.size_bytes(), "object is too large for the feed and was not published");
             }
             is_within
         });
@@ -334,18 +336,18 @@ impl Feed {
     }
 }
 
-fn serve_pulls(switch: &Switch, store: &FeedStore, counts: &Arc<Counts>, stop: &CancellationToken) {
-    let answers = Arc::new(Semaphore::new(pull::ANSWERS_MAX));
+fn serve_pulls(switch: &Dispatcher, store: &FeedStore, counts: &Arc<FeedCounters>, stop: &CancellationToken) {
+    let answers = Arc::new(Semaphore::new(pull::SERVED_PULLS_MAX));
     let (store, counts, stop) = (store.clone(), Arc::clone(counts), stop.clone());
-    switch.on_stream(Kind::FeedPull, move |from, stream| {
-        let served = pull::serve(stream, store.clone(), Arc::clone(&answers));
+    switch.on_stream(TrafficKind::FeedPull, move |from, stream| {
+        let served = pull::serve_pull(stream, store.clone(), Arc::clone(&answers));
         let (counts, stop) = (Arc::clone(&counts), stop.clone());
         tokio::spawn(async move {
             tokio::select! {
                 biased;
                 () = stop.cancelled() => {}
                 is_sense = served => if !is_sense {
-                    Counts::add(&counts.refused);
+                    FeedCounters::increment(&counts.refused);
                     tracing::debug!(%from, "rejected a malformed feed pull request");
                 }
             }

@@ -12,7 +12,7 @@ pub const ID_BYTES_MAX: usize = 64;
 /// The maximum size of an object body, in bytes.
 pub const BODY_BYTES_MAX: usize = 16 << 20;
 /// The maximum size of an ephemeral object's body, in bytes.
-pub const FLEETING_BYTES_MAX: usize = 64 << 10;
+pub const EPHEMERAL_BYTES_MAX: usize = 64 << 10;
 
 /// The cluster-wide key of an object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -61,11 +61,11 @@ pub struct FeedObject {
 
 impl FeedObject {
     pub(super) fn is_within_limits(&self) -> bool {
-        self.key.id.len() <= ID_BYTES_MAX && self.bytes() <= BODY_BYTES_MAX + ID_BYTES_MAX
+        self.key.id.len() <= ID_BYTES_MAX && self.size_bytes() <= BODY_BYTES_MAX + ID_BYTES_MAX
     }
 
     /// Returns the approximate size in bytes.
-    pub(super) fn bytes(&self) -> usize {
+    pub(super) fn size_bytes(&self) -> usize {
         self.key.id.len() + self.body.as_ref().map_or(0, Bytes::len)
     }
 }
@@ -79,30 +79,30 @@ pub struct FeedState {
     pub objects: Vec<FeedObject>,
     /// The keys of immutable objects that [`Feed::object`](super::Feed::object) already has, whose content
     /// need not be repeated. If the local copy has lost one of them in the meantime, the state is not
-    /// considered complete and [`Feed::rebuild`](super::Feed::rebuild) increases.
+    /// considered complete and [`Feed::watch_rebuilds`](super::Feed::watch_rebuilds) increases.
     pub kept: Vec<FeedKey>,
 }
 
 /// An ephemeral value that is only useful while it is recent, such as the number of available seats. Not
 /// stored on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FleetingObject {
+pub struct EphemeralObject {
     /// The group that publishes it.
     pub group: GroupId,
     /// The object's key.
     pub key: FeedKey,
     /// The leader's term, and a sequence number that increases within it. The higher one wins.
     pub seq: (u64, u64),
-    /// The content, at most [`FLEETING_BYTES_MAX`] bytes. Empty if there is no longer a value.
+    /// The content, at most [`EPHEMERAL_BYTES_MAX`] bytes. Empty if there is no longer a value.
     pub body: Bytes,
 }
 
-impl FleetingObject {
+impl EphemeralObject {
     pub(super) fn is_within_limits(&self) -> bool {
-        self.key.id.len() <= ID_BYTES_MAX && self.body.len() <= FLEETING_BYTES_MAX
+        self.key.id.len() <= ID_BYTES_MAX && self.body.len() <= EPHEMERAL_BYTES_MAX
     }
 
-    pub(super) fn bytes(&self) -> usize {
+    pub(super) fn size_bytes(&self) -> usize {
         self.key.id.len() + self.body.len()
     }
 }
@@ -117,5 +117,5 @@ pub trait FeedSink: Send + Sync + 'static {
     fn take(&self, objects: &[FeedObject]);
 
     /// Receives ephemeral objects. Versions of a key only increase, except during a full resend.
-    fn take_fleeting(&self, objects: &[FleetingObject]);
+    fn take_fleeting(&self, objects: &[EphemeralObject]);
 }

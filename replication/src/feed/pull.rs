@@ -13,27 +13,27 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio::time::timeout;
 
 use super::object::{FeedKey, FeedObject, FeedVersion};
-use super::store::{Claim, FeedStore};
-use super::wire::{Answer, PIECE_BYTES, Question, decode, encode};
+use super::store::{CompleteRange, FeedStore};
+use super::wire::{CHUNK_BYTES, PullRequest, PullResponse, decode, encode};
 use crate::identity::{GroupId, NodeId};
-use crate::transport::{Duplex, Kind, Transport};
+use crate::transport::{DuplexStream, TrafficKind, Transport};
 
 /// The timeout for each frame.
-const DEADLINE: Duration = Duration::from_secs(10);
+const FRAME_TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum number of pulls that a node serves concurrently.
-pub(super) const ANSWERS_MAX: usize = 8;
+pub(super) const SERVED_PULLS_MAX: usize = 8;
 /// The maximum number of keys per lookup request.
-const LOOKUP_MAX: usize = 500;
+const LOOKUP_KEYS_MAX: usize = 500;
 
 /// A message from a pull to the feed task.
-pub(super) enum Pulled {
-    Piece { objects: Vec<FeedObject>, claim: Option<Claim> },
+pub(super) enum PullEvent {
+    Piece { objects: Vec<FeedObject>, claim: Option<CompleteRange> },
     Settled { group: GroupId, forget: Vec<FeedKey>, complete_to: FeedVersion, watermark: u64 },
     Ended { group: GroupId, peer: NodeId, failure: Option<&'static str> },
 }
 
 /// A pull of one group's objects from one peer.
-pub(super) struct Pull {
+pub(super) struct PullTask {
     pub(super) transport: Arc<dyn Transport>,
     pub(super) store: FeedStore,
     pub(super) peer: NodeId,
@@ -41,54 +41,55 @@ pub(super) struct Pull {
     /// The log position up to which this node already has the group's changes.
     pub(super) after: FeedVersion,
     /// Bounded, so that a peer cannot send faster than the feed can store.
-    pub(super) to_feed: mpsc::Sender<Pulled>,
+    pub(super) to_feed: mpsc::Sender<PullEvent>,
 }
 
 /// The reason a pull failed, for logging.
-type Failure = &'static str;
+type PullFailure = &'static str;
 
-impl Pull {
+impl PullTask {
     pub(super) async fn run(self) {
-        let result = match self.range().await {
+        let result = match self.pull_range().await {
             Ok(true) => Ok(()),
-            Ok(false) => self.snapshot().await,
+            Ok(false) => self.pull_snapshot().await,
             Err(failure) => Err(failure),
         };
-        let ended = Pulled::Ended { group: self.group, peer: self.peer, failure: result.err() };
+        let ended = PullEvent::Ended { group: self.group, peer: self.peer, failure: result.err() };
         // An error means that the feed has stopped.
         let _ = self.to_feed.send(ended).await;
     }
 
-    async fn ask(&self, question: &Question) -> Result<Duplex, Failure> {
-        let stream = self.transport.open(self.peer, Kind::FeedPull, DEADLINE).await;
+    async fn send_request(&self, question: &PullRequest) -> Result<DuplexStream, PullFailure> {
+        let stream = self.transport.open(self.peer, TrafficKind::FeedPull, FRAME_TIMEOUT).await;
         let mut stream = stream.map_err(|_error| "the peer is unreachable")?;
         if self.transport.is_confined(self.peer) {
             return Err("the peer is confined");
         }
-        let sent = timeout(DEADLINE, stream.sender.send(encode(question))).await;
+        let sent = timeout(FRAME_TIMEOUT, stream.sender.send(encode(question))).await;
         sent.map_err(|_late| "timed out sending the request")?.map_err(|_error| "the stream broke")?;
         stream.sender.finish().map_err(|_error| "the stream broke")?;
         Ok(stream)
     }
 
-    async fn send(&self, pulled: Pulled) -> Result<(), Failure> {
+    async fn send_event(&self, pulled: PullEvent) -> Result<(), PullFailure> {
         self.to_feed.send(pulled).await.map_err(|_gone| "the feed is closed")
     }
 
     /// Pulls the changes that the local copy is missing. Returns `false` if a snapshot is needed instead.
-    async fn range(&self) -> Result<bool, Failure> {
+    async fn pull_range(&self) -> Result<bool, PullFailure> {
         let group = self.group;
-        let mut stream = self.ask(&Question::Range { group, after: self.after }).await?;
+        let mut stream = self.send_request(&PullRequest::Range { group, after: self.after }).await?;
         let mut from = self.after;
         loop {
-            let (objects, to, is_end) = match answer(&mut stream).await? {
-                Answer::Piece { objects, complete_to } => (objects, complete_to, false),
-                Answer::End { complete_to, .. } => (Vec::new(), complete_to, true),
-                Answer::TakeSnapshot => return Ok(false),
-                Answer::NotAhead => return Err("the peer is not ahead"),
-                Answer::Busy => return Err("the peer is busy"),
+            let (objects, to, is_end) = match read_response(&mut stream).await? {
+                PullResponse::Piece { objects, complete_to } => (objects, complete_to, false),
+                PullResponse::End { complete_to, .. } => (Vec::new(), complete_to, true),
+                PullResponse::TakeSnapshot => return Ok(false),
+                PullResponse::NotAhead => return Err("the peer is not ahead"),
+                PullResponse::Busy => return Err("the peer is busy"),
             };
-            self.send(Pulled::Piece { objects, claim: Some(Claim { group, from, to }) }).await?;
+            self.send_event(PullEvent::Piece { objects, claim: Some(CompleteRange { group, from, to }) })
+                .await?;
             from = from.max(to);
             if is_end {
                 return Ok(true);
@@ -96,51 +97,53 @@ impl Pull {
         }
     }
 
-    async fn snapshot(&self) -> Result<(), Failure> {
+    async fn pull_snapshot(&self) -> Result<(), PullFailure> {
         let group = self.group;
-        let mut stream = self.ask(&Question::Snapshot { group }).await?;
+        let mut stream = self.send_request(&PullRequest::Snapshot { group }).await?;
         let mut seen = BTreeSet::new();
         let (complete_to, watermark) = loop {
-            match answer(&mut stream).await? {
-                Answer::Piece { objects, .. } => {
+            match read_response(&mut stream).await? {
+                PullResponse::Piece { objects, .. } => {
                     seen.extend(objects.iter().map(|object| object.key.clone()));
-                    self.send(Pulled::Piece { objects, claim: None }).await?;
+                    self.send_event(PullEvent::Piece { objects, claim: None }).await?;
                 }
-                Answer::End { complete_to, watermark } => break (complete_to, watermark),
-                Answer::NotAhead => return Err("the peer is not ahead"),
-                Answer::TakeSnapshot | Answer::Busy => return Err("the peer is busy"),
+                PullResponse::End { complete_to, watermark } => break (complete_to, watermark),
+                PullResponse::NotAhead => return Err("the peer is not ahead"),
+                PullResponse::TakeSnapshot | PullResponse::Busy => return Err("the peer is busy"),
             }
         };
         let index_max = if complete_to.epoch > self.after.epoch { u64::MAX } else { complete_to.index };
-        let others = self.store.read(move |reader| reader.others(group, index_max, &seen)).await;
+        let others = self.store.read(move |reader| reader.unseen_keys(group, index_max, &seen)).await;
         let others = others.map_err(|_error| "cannot read the local copy")?;
         // An object missing from the snapshot may have moved to another group. Look it up on the peer first,
         // so that it is not deleted while the other group has not been pulled yet.
         let mut forget = Vec::new();
-        for keys in others.chunks(LOOKUP_MAX) {
-            let found = self.look_up(keys).await?;
+        for keys in others.chunks(LOOKUP_KEYS_MAX) {
+            let found = self.look_up_keys(keys).await?;
             let found_keys: BTreeSet<&FeedKey> = found.iter().map(|object| &object.key).collect();
             forget.extend(keys.iter().filter(|key| !found_keys.contains(key)).cloned());
-            self.send(Pulled::Piece { objects: found, claim: None }).await?;
+            self.send_event(PullEvent::Piece { objects: found, claim: None }).await?;
         }
-        self.send(Pulled::Settled { group, forget, complete_to, watermark }).await
+        self.send_event(PullEvent::Settled { group, forget, complete_to, watermark }).await
     }
 
-    async fn look_up(&self, keys: &[FeedKey]) -> Result<Vec<FeedObject>, Failure> {
-        let mut stream = self.ask(&Question::Lookup { keys: keys.to_vec() }).await?;
+    async fn look_up_keys(&self, keys: &[FeedKey]) -> Result<Vec<FeedObject>, PullFailure> {
+        let mut stream = self.send_request(&PullRequest::Lookup { keys: keys.to_vec() }).await?;
         let mut found = Vec::new();
         loop {
-            match answer(&mut stream).await? {
-                Answer::Piece { objects, .. } => found.extend(objects),
-                Answer::End { .. } => return Ok(found),
-                Answer::TakeSnapshot | Answer::NotAhead | Answer::Busy => return Err("the peer is busy"),
+            match read_response(&mut stream).await? {
+                PullResponse::Piece { objects, .. } => found.extend(objects),
+                PullResponse::End { .. } => return Ok(found),
+                PullResponse::TakeSnapshot | PullResponse::NotAhead | PullResponse::Busy => {
+                    return Err("the peer is busy");
+                }
             }
         }
     }
 }
 
-async fn answer(stream: &mut Duplex) -> Result<Answer, Failure> {
-    let frame = timeout(DEADLINE, stream.receiver.receive())
+async fn read_response(stream: &mut DuplexStream) -> Result<PullResponse, PullFailure> {
+    let frame = timeout(FRAME_TIMEOUT, stream.receiver.receive())
         .await
         .map_err(|_late| "timed out waiting for the response")?;
     let frame = frame.map_err(|_error| "the stream broke")?.ok_or("the response ended early")?;
@@ -148,55 +151,67 @@ async fn answer(stream: &mut Duplex) -> Result<Answer, Failure> {
 }
 
 /// Serves a pull. Returns `false` if the request was malformed.
-pub(super) async fn serve(mut stream: Duplex, store: FeedStore, answers: Arc<Semaphore>) -> bool {
-    let question = match timeout(DEADLINE, stream.receiver.receive()).await {
-        Ok(Ok(Some(frame))) => decode::<Question>(&frame),
+pub(super) async fn serve_pull(mut stream: DuplexStream, store: FeedStore, answers: Arc<Semaphore>) -> bool {
+    let question = match timeout(FRAME_TIMEOUT, stream.receiver.receive()).await {
+        Ok(Ok(Some(frame))) => decode::<PullRequest>(&frame),
         Ok(Ok(None) | Err(_)) | Err(_) => return true,
     };
     let Some(question) = question else { return false };
     let Ok(_permit) = answers.try_acquire() else {
         // The peer may have stopped waiting.
-        let _ = finish(&mut stream, &Answer::Busy).await;
+        let _ = send_last_response(&mut stream, &PullResponse::Busy).await;
         return true;
     };
-    if let Err(reason) = serve_question(&mut stream, &store, question).await {
+    if let Err(reason) = serve_request(&mut stream, &store, question).await {
         tracing::debug!(reason, "failed to finish serving a feed pull");
     }
     true
 }
 
-async fn serve_question(stream: &mut Duplex, store: &FeedStore, question: Question) -> Result<(), Failure> {
+async fn serve_request(
+    stream: &mut DuplexStream,
+    store: &FeedStore,
+    question: PullRequest,
+) -> Result<(), PullFailure> {
     match question {
-        Question::Range { group, after } => {
-            let record = store.head(group);
+        PullRequest::Range { group, after } => {
+            let record = store.group_head(group);
             if record.head <= after {
-                return finish(stream, &Answer::NotAhead).await;
+                return send_last_response(stream, &PullResponse::NotAhead).await;
             }
             let is_other_log = after != FeedVersion::default() && after.epoch != record.head.epoch;
             if is_other_log || after.index < record.watermark {
-                return finish(stream, &Answer::TakeSnapshot).await;
+                return send_last_response(stream, &PullResponse::TakeSnapshot).await;
             }
-            serve_group(stream, store, group, after.index + 1).await
+            send_group_objects(stream, store, group, after.index + 1).await
         }
-        Question::Snapshot { group } => {
-            if store.head(group).head == FeedVersion::default() {
-                return finish(stream, &Answer::NotAhead).await;
+        PullRequest::Snapshot { group } => {
+            if store.group_head(group).head == FeedVersion::default() {
+                return send_last_response(stream, &PullResponse::NotAhead).await;
             }
-            serve_group(stream, store, group, 0).await
+            send_group_objects(stream, store, group, 0).await
         }
-        Question::Lookup { keys } => {
-            for keys in keys.chunks(LOOKUP_MAX.min(64)) {
+        PullRequest::Lookup { keys } => {
+            for keys in keys.chunks(LOOKUP_KEYS_MAX.min(64)) {
                 let keys = keys.to_vec();
                 let found = store.read(move |reader| {
                     let found = keys.iter().map(|key| reader.object(key).map(Option::into_iter));
                     Ok(found.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect::<Vec<_>>())
                 });
                 let found = found.await.map_err(|_error| "cannot read the local copy")?;
-                for objects in super::wire::pieces(found, FeedObject::bytes, PIECE_BYTES) {
-                    send(stream, &Answer::Piece { objects, complete_to: FeedVersion::default() }).await?;
+                for objects in super::wire::split_into_chunks(found, FeedObject::size_bytes, CHUNK_BYTES) {
+                    send_response(
+                        stream,
+                        &PullResponse::Piece { objects, complete_to: FeedVersion::default() },
+                    )
+                    .await?;
                 }
             }
-            finish(stream, &Answer::End { complete_to: FeedVersion::default(), watermark: 0 }).await
+            send_last_response(
+                stream,
+                &PullResponse::End { complete_to: FeedVersion::default(), watermark: 0 },
+            )
+            .await
         }
     }
 }
@@ -204,48 +219,48 @@ async fn serve_question(stream: &mut Duplex, store: &FeedStore, question: Questi
 /// Sends a group's objects, starting at index `first`. The response is complete up to the group's log
 /// position at the time the first chunk is read. Later changes have higher indexes and are left to the next
 /// pull.
-async fn serve_group(
-    stream: &mut Duplex,
+async fn send_group_objects(
+    stream: &mut DuplexStream,
     store: &FeedStore,
     group: GroupId,
     first: u64,
-) -> Result<(), Failure> {
+) -> Result<(), PullFailure> {
     let mut from = (first, Vec::new());
     let mut record = None;
     loop {
         let place = from;
-        let piece = store.read(move |reader| reader.piece(group, &place, PIECE_BYTES)).await;
+        let piece = store.read(move |reader| reader.read_chunk(group, &place, CHUNK_BYTES)).await;
         let piece = piece.map_err(|_error| "cannot read the local copy")?;
         let record = *record.get_or_insert(piece.head);
         if piece.head.watermark != record.watermark || piece.head.head < record.head {
             return Err("tombstones were pruned during the transfer");
         }
         if first > 0 && record.watermark >= first {
-            return finish(stream, &Answer::TakeSnapshot).await;
+            return send_last_response(stream, &PullResponse::TakeSnapshot).await;
         }
         if !piece.objects.is_empty() {
             let index =
                 piece.next.as_ref().map_or(record.head.index, |(index, _key)| index.saturating_sub(1));
             let complete_to = FeedVersion { index: index.min(record.head.index), ..record.head };
-            send(stream, &Answer::Piece { objects: piece.objects, complete_to }).await?;
+            send_response(stream, &PullResponse::Piece { objects: piece.objects, complete_to }).await?;
         }
         match piece.next {
             Some(next) => from = next,
             None => {
-                let end = Answer::End { complete_to: record.head, watermark: record.watermark };
-                return finish(stream, &end).await;
+                let end = PullResponse::End { complete_to: record.head, watermark: record.watermark };
+                return send_last_response(stream, &end).await;
             }
         }
     }
 }
 
-async fn send(stream: &mut Duplex, answer: &Answer) -> Result<(), Failure> {
+async fn send_response(stream: &mut DuplexStream, answer: &PullResponse) -> Result<(), PullFailure> {
     let frame: Bytes = encode(answer);
-    let sent = timeout(DEADLINE, stream.sender.send(frame)).await;
+    let sent = timeout(FRAME_TIMEOUT, stream.sender.send(frame)).await;
     sent.map_err(|_late| "timed out sending the response")?.map_err(|_error| "the stream broke")
 }
 
-async fn finish(stream: &mut Duplex, answer: &Answer) -> Result<(), Failure> {
-    send(stream, answer).await?;
+async fn send_last_response(stream: &mut DuplexStream, answer: &PullResponse) -> Result<(), PullFailure> {
+    send_response(stream, answer).await?;
     stream.sender.finish().map_err(|_error| "the stream broke")
 }

@@ -12,13 +12,13 @@ use bytes::Bytes;
 use super::object::{FeedKey, FeedObject, FeedVersion};
 use crate::identity::GroupId;
 
-const FORMAT: u8 = 1;
-const SUM: usize = 4;
+const FORMAT_VERSION: u8 = 1;
+const CHECKSUM_BYTES: usize = 4;
 
 /// A record is corrupt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a record is damaged")]
-pub(super) struct Damaged;
+pub(super) struct CorruptRecord;
 
 /// How far the local copy of a group is complete, and how far its tombstones have been pruned.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,31 +37,31 @@ impl FeedKey {
         bytes
     }
 
-    pub(super) fn decode(bytes: &[u8]) -> Result<Self, Damaged> {
-        let (kind, id) = bytes.split_first().ok_or(Damaged)?;
+    pub(super) fn decode(bytes: &[u8]) -> Result<Self, CorruptRecord> {
+        let (kind, id) = bytes.split_first().ok_or(CorruptRecord)?;
         Ok(Self { kind: *kind, id: Bytes::copy_from_slice(id) })
     }
 }
 
 pub(super) fn encode_object(key: &[u8], object: &FeedObject) -> Vec<u8> {
     let body = object.body.as_deref().unwrap_or_default();
-    let mut record = Vec::with_capacity(SUM + 26 + body.len());
-    record.extend_from_slice(&[0; SUM]);
-    record.push(FORMAT);
+    let mut record = Vec::with_capacity(CHECKSUM_BYTES + 26 + body.len());
+    record.extend_from_slice(&[0; CHECKSUM_BYTES]);
+    record.push(FORMAT_VERSION);
     record.push(u8::from(object.body.is_none()));
     for number in [object.group.0, object.version.epoch, object.version.index] {
         record.extend_from_slice(&number.to_le_bytes());
     }
     record.extend_from_slice(body);
-    seal(key, record)
+    write_checksum(key, record)
 }
 
-pub(super) fn decode_object(key: &[u8], record: &[u8]) -> Result<FeedObject, Damaged> {
-    let rest = unseal(key, record)?;
-    let ([FORMAT, is_tombstone], rest) = rest.split_first_chunk::<2>().ok_or(Damaged)? else {
-        return Err(Damaged);
+pub(super) fn decode_object(key: &[u8], record: &[u8]) -> Result<FeedObject, CorruptRecord> {
+    let rest = verify_checksum(key, record)?;
+    let ([FORMAT_VERSION, is_tombstone], rest) = rest.split_first_chunk::<2>().ok_or(CorruptRecord)? else {
+        return Err(CorruptRecord);
     };
-    let ([group, epoch, index], body) = numbers(rest)?;
+    let ([group, epoch, index], body) = read_three_u64(rest)?;
     Ok(FeedObject {
         key: FeedKey::decode(key)?,
         group: GroupId(group),
@@ -72,42 +72,42 @@ pub(super) fn decode_object(key: &[u8], record: &[u8]) -> Result<FeedObject, Dam
 
 impl HeadRecord {
     pub(super) fn encode(self, group: u64) -> Vec<u8> {
-        let mut record = vec![0; SUM];
-        record.push(FORMAT);
+        let mut record = vec![0; CHECKSUM_BYTES];
+        record.push(FORMAT_VERSION);
         for number in [self.head.epoch, self.head.index, self.watermark] {
             record.extend_from_slice(&number.to_le_bytes());
         }
-        seal(&group.to_le_bytes(), record)
+        write_checksum(&group.to_le_bytes(), record)
     }
 
-    pub(super) fn decode(group: u64, record: &[u8]) -> Result<Self, Damaged> {
-        let rest = unseal(&group.to_le_bytes(), record)?;
-        let ([FORMAT], rest) = rest.split_first_chunk::<1>().ok_or(Damaged)? else {
-            return Err(Damaged);
+    pub(super) fn decode(group: u64, record: &[u8]) -> Result<Self, CorruptRecord> {
+        let rest = verify_checksum(&group.to_le_bytes(), record)?;
+        let ([FORMAT_VERSION], rest) = rest.split_first_chunk::<1>().ok_or(CorruptRecord)? else {
+            return Err(CorruptRecord);
         };
-        let ([epoch, index, watermark], _rest) = numbers(rest)?;
+        let ([epoch, index, watermark], _rest) = read_three_u64(rest)?;
         Ok(Self { head: FeedVersion { epoch, index }, watermark })
     }
 }
 
-fn numbers(bytes: &[u8]) -> Result<([u64; 3], &[u8]), Damaged> {
-    let (head, rest) = bytes.split_first_chunk::<24>().ok_or(Damaged)?;
+fn read_three_u64(bytes: &[u8]) -> Result<([u64; 3], &[u8]), CorruptRecord> {
+    let (head, rest) = bytes.split_first_chunk::<24>().ok_or(CorruptRecord)?;
     let mut numbers = [0; 3];
     for (number, bytes) in numbers.iter_mut().zip(head.chunks_exact(8)) {
-        *number = u64::from_le_bytes(bytes.try_into().map_err(|_never| Damaged)?);
+        *number = u64::from_le_bytes(bytes.try_into().map_err(|_never| CorruptRecord)?);
     }
     Ok((numbers, rest))
 }
 
-fn seal(key: &[u8], mut record: Vec<u8>) -> Vec<u8> {
-    let sum = checksum(key, &record[SUM..]);
-    record[..SUM].copy_from_slice(&sum.to_le_bytes());
+fn write_checksum(key: &[u8], mut record: Vec<u8>) -> Vec<u8> {
+    let sum = checksum(key, &record[CHECKSUM_BYTES..]);
+    record[..CHECKSUM_BYTES].copy_from_slice(&sum.to_le_bytes());
     record
 }
 
-fn unseal<'a>(key: &[u8], record: &'a [u8]) -> Result<&'a [u8], Damaged> {
-    let (sum, rest) = record.split_first_chunk::<SUM>().ok_or(Damaged)?;
-    if u32::from_le_bytes(*sum) == checksum(key, rest) { Ok(rest) } else { Err(Damaged) }
+fn verify_checksum<'a>(key: &[u8], record: &'a [u8]) -> Result<&'a [u8], CorruptRecord> {
+    let (sum, rest) = record.split_first_chunk::<CHECKSUM_BYTES>().ok_or(CorruptRecord)?;
+    if u32::from_le_bytes(*sum) == checksum(key, rest) { Ok(rest) } else { Err(CorruptRecord) }
 }
 
 fn checksum(key: &[u8], rest: &[u8]) -> u32 {
@@ -131,10 +131,10 @@ mod tests {
         assert_eq!(decode_object(&key, &record).unwrap(), object);
         for bit in 0..record.len() * 8 {
             record[bit / 8] ^= 1 << (bit % 8);
-            assert_eq!(decode_object(&key, &record), Err(Damaged));
+            assert_eq!(decode_object(&key, &record), Err(CorruptRecord));
             record[bit / 8] ^= 1 << (bit % 8);
         }
-        assert_eq!(decode_object(b"\x03hail", &record), Err(Damaged));
+        assert_eq!(decode_object(b"\x03hail", &record), Err(CorruptRecord));
 
         let tombstone = FeedObject { body: None, ..object };
         assert_eq!(decode_object(&key, &encode_object(&key, &tombstone)).unwrap(), tombstone);
@@ -144,6 +144,6 @@ mod tests {
     fn head_record_round_trips() {
         let head = HeadRecord { head: FeedVersion { epoch: 2, index: 3 }, watermark: 1 };
         assert_eq!(HeadRecord::decode(9, &head.encode(9)), Ok(head));
-        assert_eq!(HeadRecord::decode(8, &head.encode(9)), Err(Damaged));
+        assert_eq!(HeadRecord::decode(8, &head.encode(9)), Err(CorruptRecord));
     }
 }

@@ -25,10 +25,12 @@ use tokio::sync::oneshot;
 use super::error::FeedStoreError;
 use super::object::{FeedKey, FeedObject, FeedState, FeedVersion};
 use super::record::{HeadRecord, decode_object};
-use super::tables::{CLOSED, HEADS, Heads, OBJECTS, ORDER, Tables};
+use super::tables::{
+    CLEAN_SHUTDOWN_TABLE, FeedTables, GroupHeads, HEADS_TABLE, LOG_ORDER_TABLE, OBJECTS_TABLE,
+};
 use crate::identity::GroupId;
 use crate::store::{
-    ChecksummedBackend, StorageKey, StoreError, StoreOptions, Volume, open_database, open_file,
+    ChecksummedBackend, DatabaseFile, StorageKey, StoreError, StoreOptions, open_database, open_file,
 };
 
 /// The location and settings of the local feed copy.
@@ -45,8 +47,8 @@ pub struct FeedStoreOptions {
 /// The local copy of the feed. Clones are handles to the same store.
 #[derive(Clone)]
 pub struct FeedStore {
-    keeper: Arc<Keeper>,
-    driver: Arc<Driver>,
+    keeper: Arc<FeedDatabase>,
+    driver: Arc<JobExecutor>,
 }
 
 impl fmt::Debug for FeedStore {
@@ -55,22 +57,22 @@ impl fmt::Debug for FeedStore {
     }
 }
 
-enum Driver {
+enum JobExecutor {
     /// Jobs run on a dedicated thread.
-    Thread { jobs: Mutex<Option<mpsc::Sender<Order>>>, thread: Mutex<Option<JoinHandle<()>>> },
+    Thread { jobs: Mutex<Option<mpsc::Sender<QueuedJob>>>, thread: Mutex<Option<JoinHandle<()>>> },
     /// Jobs run on the caller's thread.
     Inline,
 }
 
-struct Order {
-    job: Job,
-    done: oneshot::Sender<Result<Outcome, FeedStoreError>>,
+struct QueuedJob {
+    job: StoreJob,
+    done: oneshot::Sender<Result<JobOutcome, FeedStoreError>>,
 }
 
 /// A range of a group's log for which no change is missing: each is among the accompanying objects or was
 /// delivered earlier.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Claim {
+pub(super) struct CompleteRange {
     pub(super) group: GroupId,
     pub(super) from: FeedVersion,
     pub(super) to: FeedVersion,
@@ -78,9 +80,9 @@ pub(super) struct Claim {
 
 /// An operation on the local copy.
 #[derive(Debug)]
-pub(super) enum Job {
+pub(super) enum StoreJob {
     /// Stores the objects that are newer than the local ones.
-    Accept { objects: Vec<FeedObject>, claim: Option<Claim> },
+    Accept { objects: Vec<FeedObject>, claim: Option<CompleteRange> },
     /// Replaces a group's objects with those of a replica's state.
     Replace { group: GroupId, state: FeedState },
     /// Completes a snapshot pull. `forget` lists the keys that the peer has neither in the snapshot nor in
@@ -98,7 +100,7 @@ pub(super) enum Job {
 
 /// The result of a job.
 #[derive(Debug, Default)]
-pub(super) struct Outcome {
+pub(super) struct JobOutcome {
     /// The objects that changed, in order.
     pub(super) changes: Vec<FeedObject>,
     /// Whether the log position up to which the group's local copy is complete advanced.
@@ -108,14 +110,14 @@ pub(super) struct Outcome {
     pub(super) is_gap: bool,
 }
 
-struct Keeper {
+struct FeedDatabase {
     /// Whether the file was not closed cleanly, so that its most recent writes may be lost.
     is_in_doubt: bool,
     /// The groups whose full state has been published since the file was opened.
     told: Mutex<BTreeSet<GroupId>>,
     /// `None` when the store is closed.
     database: RwLock<Option<Arc<Database>>>,
-    heads: RwLock<Heads>,
+    heads: RwLock<GroupHeads>,
     /// `None` if the store is not backed by a file.
     file: Option<PathBuf>,
     is_dirty: AtomicBool,
@@ -134,13 +136,16 @@ impl FeedStore {
             key: options.key.clone(),
             ..StoreOptions::new(&options.data_dir)
         };
-        let file = options.data_dir.join(Volume::Feed.to_string());
-        let open = || -> Result<Keeper, FeedStoreError> {
-            let backend = open_file(&store_options, Volume::Feed)?;
-            Keeper::open(open_database(backend, &store_options, Volume::Feed)?, Some(file.clone()))
+        let file = options.data_dir.join(DatabaseFile::Feed.to_string());
+        let open = || -> Result<FeedDatabase, FeedStoreError> {
+            let backend = open_file(&store_options, DatabaseFile::Feed)?;
+            FeedDatabase::open(
+                open_database(backend, &store_options, DatabaseFile::Feed)?,
+                Some(file.clone()),
+            )
         };
         let keeper = match open() {
-            Err(FeedStoreError::Open(error)) if is_of_the_system(&error) => return Err(error.into()),
+            Err(FeedStoreError::Open(error)) if is_environment_error(&error) => return Err(error.into()),
             Err(error) => {
                 tracing::warn!(%error, "feed.redb is unusable; deleting it and rebuilding it from the cluster");
                 fs::remove_file(&file).map_err(|source| StoreError::Io { file: file.clone(), source })?;
@@ -154,10 +159,10 @@ impl FeedStore {
             let keeper = Arc::clone(&keeper);
             thread::Builder::new()
                 .name("marquee-feed".to_owned())
-                .spawn(move || keeper.work(&orders))
+                .spawn(move || keeper.process_jobs(&orders))
                 .map_err(|source| StoreError::Io { file, source })?
         };
-        let driver = Driver::Thread { jobs: Mutex::new(Some(jobs)), thread: Mutex::new(Some(thread)) };
+        let driver = JobExecutor::Thread { jobs: Mutex::new(Some(jobs)), thread: Mutex::new(Some(thread)) };
         Ok(Self { keeper, driver: Arc::new(driver) })
     }
 
@@ -178,25 +183,26 @@ impl FeedStore {
     pub fn open_with(backend: impl StorageBackend) -> Result<Self, FeedStoreError> {
         let mut builder = Builder::new();
         builder.set_cache_size(1 << 20);
-        let keeper = Keeper::open(builder.create_with_backend(ChecksummedBackend::new(backend))?, None)?;
-        Ok(Self { keeper: Arc::new(keeper), driver: Arc::new(Driver::Inline) })
+        let keeper =
+            FeedDatabase::open(builder.create_with_backend(ChecksummedBackend::new(backend))?, None)?;
+        Ok(Self { keeper: Arc::new(keeper), driver: Arc::new(JobExecutor::Inline) })
     }
 
     /// Returns whether the store has its own thread, in which case sinks get threads too.
     pub(super) fn has_thread(&self) -> bool {
         match *self.driver {
-            Driver::Thread { .. } => true,
-            Driver::Inline => false,
+            JobExecutor::Thread { .. } => true,
+            JobExecutor::Inline => false,
         }
     }
 
-    pub(super) async fn run(&self, job: Job) -> Result<Outcome, FeedStoreError> {
+    pub(super) async fn run_job(&self, job: StoreJob) -> Result<JobOutcome, FeedStoreError> {
         match &*self.driver {
-            Driver::Inline => self.keeper.execute(job),
-            Driver::Thread { jobs, .. } => {
+            JobExecutor::Inline => self.keeper.execute(job),
+            JobExecutor::Thread { jobs, .. } => {
                 let (done, outcome) = oneshot::channel();
                 let jobs = jobs.lock().clone().ok_or(FeedStoreError::Closed)?;
-                jobs.send(Order { job, done }).map_err(|_gone| FeedStoreError::Closed)?;
+                jobs.send(QueuedJob { job, done }).map_err(|_gone| FeedStoreError::Closed)?;
                 outcome.await.map_err(|_gone| FeedStoreError::Closed)?
             }
         }
@@ -205,40 +211,40 @@ impl FeedStore {
     /// Runs a read on the blocking thread pool, or inline if the store has no thread.
     pub(super) async fn read<T: Send + 'static>(
         &self,
-        read: impl FnOnce(&Reader) -> Result<T, FeedStoreError> + Send + 'static,
+        read: impl FnOnce(&FeedReader) -> Result<T, FeedStoreError> + Send + 'static,
     ) -> Result<T, FeedStoreError> {
         let reader = self.reader()?;
         match &*self.driver {
-            Driver::Inline => read(&reader),
-            Driver::Thread { .. } => tokio::task::spawn_blocking(move || read(&reader))
+            JobExecutor::Inline => read(&reader),
+            JobExecutor::Thread { .. } => tokio::task::spawn_blocking(move || read(&reader))
                 .await
                 .map_err(|_panicked| FeedStoreError::Closed)?,
         }
     }
 
-    pub(super) fn reader(&self) -> Result<Reader, FeedStoreError> {
+    pub(super) fn reader(&self) -> Result<FeedReader, FeedStoreError> {
         let database = self.keeper.database()?;
-        Ok(Reader { read: database.begin_read()?, keeper: Arc::clone(&self.keeper) })
+        Ok(FeedReader { read: database.begin_read()?, keeper: Arc::clone(&self.keeper) })
     }
 
-    pub(super) fn heads(&self) -> Heads {
+    pub(super) fn group_heads(&self) -> GroupHeads {
         self.keeper.heads.read().clone()
     }
 
-    pub(super) fn head(&self, group: GroupId) -> HeadRecord {
+    pub(super) fn group_head(&self, group: GroupId) -> HeadRecord {
         self.keeper.heads.read().get(&group).copied().unwrap_or_default()
     }
 
     /// Returns whether corruption was found since the last call.
-    pub(super) fn take_rot(&self) -> bool {
+    pub(super) fn take_corruption_flag(&self) -> bool {
         self.keeper.is_rotten.swap(false, Ordering::Relaxed)
     }
 
     /// Syncs to disk and closes the store. The file is released when the last reader is dropped.
     pub async fn close(&self) {
         // An error means that the file was already discarded, or that there is none.
-        let _ = self.run(Job::Close).await;
-        if let Driver::Thread { jobs, thread } = &*self.driver {
+        let _ = self.run_job(StoreJob::Close).await;
+        if let JobExecutor::Thread { jobs, thread } = &*self.driver {
             drop(jobs.lock().take());
             let thread = thread.lock().take();
             if let Some(thread) = thread {
@@ -252,11 +258,11 @@ impl FeedStore {
     }
 }
 
-impl Keeper {
+impl FeedDatabase {
     fn open(database: Database, file: Option<PathBuf>) -> Result<Self, FeedStoreError> {
         let write = database.begin_write()?;
-        drop(Tables::open(&write)?);
-        let was_closed = write.open_table(CLOSED)?.remove(0)?.is_some();
+        drop(FeedTables::open(&write)?);
+        let was_closed = write.open_table(CLEAN_SHUTDOWN_TABLE)?.remove(0)?.is_some();
         write.commit()?;
         let mut keeper = Self {
             is_in_doubt: false,
@@ -267,21 +273,21 @@ impl Keeper {
             is_dirty: AtomicBool::new(false),
             is_rotten: AtomicBool::new(false),
         };
-        keeper.check()?;
+        keeper.verify_records()?;
         keeper.is_in_doubt = !was_closed && !keeper.heads.read().is_empty();
         Ok(keeper)
     }
 
     /// Verifies every record at startup, so that corruption that occurred while the node was down is found
     /// immediately.
-    fn check(&self) -> Result<(), FeedStoreError> {
+    fn verify_records(&self) -> Result<(), FeedStoreError> {
         let read = self.database()?.begin_read()?;
-        for row in read.open_table(OBJECTS)?.iter()? {
+        for row in read.open_table(OBJECTS_TABLE)?.iter()? {
             let (key, record) = row?;
             decode_object(key.value(), record.value())?;
         }
         let mut heads = self.heads.write();
-        for row in read.open_table(HEADS)?.iter()? {
+        for row in read.open_table(HEADS_TABLE)?.iter()? {
             let (group, record) = row?;
             heads.insert(GroupId(group.value()), HeadRecord::decode(group.value(), record.value())?);
         }
@@ -292,40 +298,40 @@ impl Keeper {
         self.database.read().clone().ok_or(FeedStoreError::Closed)
     }
 
-    fn work(&self, orders: &mpsc::Receiver<Order>) {
-        while let Ok(Order { job, done }) = orders.recv() {
+    fn process_jobs(&self, orders: &mpsc::Receiver<QueuedJob>) {
+        while let Ok(QueuedJob { job, done }) = orders.recv() {
             // The caller may have stopped waiting.
             let _ = done.send(self.execute(job));
         }
     }
 
-    fn execute(&self, job: Job) -> Result<Outcome, FeedStoreError> {
+    fn execute(&self, job: StoreJob) -> Result<JobOutcome, FeedStoreError> {
         let result = match job {
-            Job::Sync => self.sync().map(|()| Outcome::default()),
-            Job::Close => self.sync_closed().map(|()| Outcome::default()),
-            Job::Accept { .. }
-            | Job::Replace { .. }
-            | Job::Settle { .. }
-            | Job::Prune { .. }
-            | Job::Distrust => self.write(job),
+            StoreJob::Sync => self.sync().map(|()| JobOutcome::default()),
+            StoreJob::Close => self.sync_and_mark_closed().map(|()| JobOutcome::default()),
+            StoreJob::Accept { .. }
+            | StoreJob::Replace { .. }
+            | StoreJob::Settle { .. }
+            | StoreJob::Prune { .. }
+            | StoreJob::Distrust => self.write(job),
         };
         if let Err(error) = &result {
             // Return early if the store is closed, so that it is not reopened in memory.
             self.database()?;
             tracing::error!(%error, "feed.redb failed; the feed continues in memory until the next start");
-            self.begin_anew()?;
+            self.reset_to_memory()?;
         }
         result
     }
 
-    fn write(&self, job: Job) -> Result<Outcome, FeedStoreError> {
+    fn write(&self, job: StoreJob) -> Result<JobOutcome, FeedStoreError> {
         let database = self.database()?;
         let mut write = database.begin_write()?;
         write.set_durability(Durability::None)?;
-        let mut tables = Tables::open(&write)?;
-        let replaced = if let Job::Replace { group, .. } = &job { Some(*group) } else { None };
+        let mut tables = FeedTables::open(&write)?;
+        let replaced = if let StoreJob::Replace { group, .. } = &job { Some(*group) } else { None };
         let has_lost = replaced.is_some_and(|group| self.is_in_doubt && !self.told.lock().contains(&group));
-        let outcome = apply(&mut tables, job, has_lost)?;
+        let outcome = apply_job(&mut tables, job, has_lost)?;
         if std::mem::take(&mut tables.is_rotten) {
             self.is_rotten.store(true, Ordering::Relaxed);
         }
@@ -350,24 +356,24 @@ impl Keeper {
     }
 
     /// Performs the final sync and marks the file as cleanly closed.
-    fn sync_closed(&self) -> Result<(), FeedStoreError> {
+    fn sync_and_mark_closed(&self) -> Result<(), FeedStoreError> {
         let mut write = self.database()?.begin_write()?;
         write.set_durability(Durability::Immediate)?;
         write.set_quick_repair(true);
-        write.open_table(CLOSED)?.insert(0, ())?;
+        write.open_table(CLEAN_SHUTDOWN_TABLE)?.insert(0, ())?;
         write.commit()?;
         Ok(())
     }
 
     /// Deletes the file and continues with an empty in-memory database.
-    fn begin_anew(&self) -> Result<(), FeedStoreError> {
+    fn reset_to_memory(&self) -> Result<(), FeedStoreError> {
         if let Some(file) = &self.file {
             // If this fails, the file is discarded on the next start.
             let _ = fs::remove_file(file);
         }
         let database = Builder::new().create_with_backend(InMemoryBackend::new())?;
         let write = database.begin_write()?;
-        drop(Tables::open(&write)?);
+        drop(FeedTables::open(&write)?);
         write.commit()?;
         *self.database.write() = Some(Arc::new(database));
         self.heads.write().clear();
@@ -377,7 +383,7 @@ impl Keeper {
 }
 
 /// Returns whether the error comes from the environment, so that recreating the file would not help.
-fn is_of_the_system(error: &StoreError) -> bool {
+fn is_environment_error(error: &StoreError) -> bool {
     match error {
         StoreError::InUse { .. } => true,
         StoreError::Io { source, .. } => source.kind() != std::io::ErrorKind::InvalidData,
@@ -390,15 +396,19 @@ fn is_of_the_system(error: &StoreError) -> bool {
     }
 }
 
-fn apply(tables: &mut Tables<'_>, job: Job, has_lost: bool) -> Result<Outcome, FeedStoreError> {
-    let mut outcome = Outcome::default();
+fn apply_job(
+    tables: &mut FeedTables<'_>,
+    job: StoreJob,
+    has_lost: bool,
+) -> Result<JobOutcome, FeedStoreError> {
+    let mut outcome = JobOutcome::default();
     match job {
-        Job::Accept { objects, claim } => {
+        StoreJob::Accept { objects, claim } => {
             for object in objects {
-                outcome.changes.extend(tables.offer(object)?);
+                outcome.changes.extend(tables.put_if_newer(object)?);
             }
-            if let Some(Claim { group, from, to }) = claim {
-                let head = tables.head(group)?;
+            if let Some(CompleteRange { group, from, to }) = claim {
+                let head = tables.group_head(group)?;
                 let is_contiguous = from.epoch == head.head.epoch && from.index <= head.head.index;
                 outcome.is_gap = !is_contiguous && to > head.head;
                 if is_contiguous && to > head.head {
@@ -407,14 +417,14 @@ fn apply(tables: &mut Tables<'_>, job: Job, has_lost: bool) -> Result<Outcome, F
                 }
             }
         }
-        Job::Replace { group, state } => {
+        StoreJob::Replace { group, state } => {
             let to = state.head;
             outcome.is_gap = !tables.has_all(&state.kept)?;
-            outcome.changes = tables.replace(group, state, has_lost)?;
+            outcome.changes = tables.replace_group(group, state, has_lost)?;
             if outcome.is_gap {
                 return Ok(outcome);
             }
-            let head = tables.head(group)?;
+            let head = tables.group_head(group)?;
             // Do not advance the head if no object changed, because that would make peers pull needlessly.
             let is_news = has_lost || !outcome.changes.is_empty() || head.head == FeedVersion::default();
             if to > head.head && (is_news || to.epoch > head.head.epoch) {
@@ -422,61 +432,61 @@ fn apply(tables: &mut Tables<'_>, job: Job, has_lost: bool) -> Result<Outcome, F
                 outcome.is_advanced = true;
             }
         }
-        Job::Settle { group, forget, complete_to, watermark } => {
-            outcome.changes = tables.forget(group, &forget, complete_to)?;
-            let head = tables.head(group)?;
+        StoreJob::Settle { group, forget, complete_to, watermark } => {
+            outcome.changes = tables.tombstone_missing(group, &forget, complete_to)?;
+            let head = tables.group_head(group)?;
             if complete_to > head.head {
                 let watermark = watermark.max(head.watermark);
                 tables.set_head(group, HeadRecord { head: complete_to, watermark })?;
                 outcome.is_advanced = true;
             }
         }
-        Job::Prune { below } => {
+        StoreJob::Prune { below } => {
             for (group, below) in below {
-                tables.prune(group, below)?;
+                tables.prune_tombstones(group, below)?;
             }
         }
-        Job::Distrust => tables.reset_heads()?,
-        Job::Sync | Job::Close => {}
+        StoreJob::Distrust => tables.reset_heads()?,
+        StoreJob::Sync | StoreJob::Close => {}
     }
     Ok(outcome)
 }
 
 /// A point-in-time view of the local copy.
-pub(super) struct Reader {
+pub(super) struct FeedReader {
     read: ReadTransaction,
-    keeper: Arc<Keeper>,
+    keeper: Arc<FeedDatabase>,
 }
 
 /// A chunk of a group's objects, in index order.
 #[derive(Debug)]
-pub(super) struct Piece {
+pub(super) struct ObjectChunk {
     pub(super) objects: Vec<FeedObject>,
     /// The start of the next chunk, or `None` after the last.
     pub(super) next: Option<(u64, Vec<u8>)>,
     pub(super) head: HeadRecord,
 }
 
-impl Reader {
+impl FeedReader {
     pub(super) fn object(&self, key: &FeedKey) -> Result<Option<FeedObject>, FeedStoreError> {
         let key = key.encode();
-        let objects = self.read.open_table(OBJECTS)?;
+        let objects = self.read.open_table(OBJECTS_TABLE)?;
         let record = objects.get(key.as_slice())?;
-        Ok(record.and_then(|record| self.decoded(&key, record.value())))
+        Ok(record.and_then(|record| self.decode_record(&key, record.value())))
     }
 
     /// Reads a group's objects starting at `from`, up to about `bytes_max` bytes but at least one object.
-    pub(super) fn piece(
+    pub(super) fn read_chunk(
         &self,
         group: GroupId,
         from: &(u64, Vec<u8>),
         bytes_max: usize,
-    ) -> Result<Piece, FeedStoreError> {
-        let objects = self.read.open_table(OBJECTS)?;
-        let order = self.read.open_table(ORDER)?;
-        let head = self.read.open_table(HEADS)?.get(group.0)?;
+    ) -> Result<ObjectChunk, FeedStoreError> {
+        let objects = self.read.open_table(OBJECTS_TABLE)?;
+        let order = self.read.open_table(LOG_ORDER_TABLE)?;
+        let head = self.read.open_table(HEADS_TABLE)?.get(group.0)?;
         let head = head.map(|head| HeadRecord::decode(group.0, head.value())).transpose()?;
-        let mut piece = Piece { objects: Vec::new(), next: None, head: head.unwrap_or_default() };
+        let mut piece = ObjectChunk { objects: Vec::new(), next: None, head: head.unwrap_or_default() };
         let mut bytes = 0;
         for row in order.range((group.0, from.0, from.1.as_slice())..)? {
             let row = row?.0;
@@ -485,12 +495,12 @@ impl Reader {
                 break;
             }
             let record = objects.get(key)?;
-            let object = record.and_then(|record| self.decoded(key, record.value()));
+            let object = record.and_then(|record| self.decode_record(key, record.value()));
             let Some(object) = object.filter(|object| object.group == group && object.version.index == index)
             else {
                 continue;
             };
-            bytes += object.bytes() + 64;
+            bytes += object.size_bytes() + 64;
             if bytes > bytes_max && !piece.objects.is_empty() {
                 piece.next = Some((index, key.to_vec()));
                 break;
@@ -501,7 +511,7 @@ impl Reader {
     }
 
     /// Returns the keys of a group's live objects up to `index_max` that are not in `seen`.
-    pub(super) fn others(
+    pub(super) fn unseen_keys(
         &self,
         group: GroupId,
         index_max: u64,
@@ -510,7 +520,7 @@ impl Reader {
         let mut others = Vec::new();
         let mut from = Some((0, Vec::new()));
         while let Some(place) = from {
-            let piece = self.piece(group, &place, 1 << 20)?;
+            let piece = self.read_chunk(group, &place, 1 << 20)?;
             let live = piece
                 .objects
                 .into_iter()
@@ -522,16 +532,16 @@ impl Reader {
     }
 
     /// Passes all objects to `take` in key order, in batches of about `bytes_max` bytes.
-    pub(super) fn all(
+    pub(super) fn for_each_batch(
         &self,
         bytes_max: usize,
         mut take: impl FnMut(&[FeedObject]),
     ) -> Result<(), FeedStoreError> {
         let (mut piece, mut bytes) = (Vec::new(), 0);
-        for row in self.read.open_table(OBJECTS)?.iter()? {
+        for row in self.read.open_table(OBJECTS_TABLE)?.iter()? {
             let (key, record) = row?;
-            let Some(object) = self.decoded(key.value(), record.value()) else { continue };
-            bytes += object.bytes() + 64;
+            let Some(object) = self.decode_record(key.value(), record.value()) else { continue };
+            bytes += object.size_bytes() + 64;
             piece.push(object);
             if bytes >= bytes_max {
                 take(&piece);
@@ -545,7 +555,7 @@ impl Reader {
         Ok(())
     }
 
-    fn decoded(&self, key: &[u8], record: &[u8]) -> Option<FeedObject> {
+    fn decode_record(&self, key: &[u8], record: &[u8]) -> Option<FeedObject> {
         let object = decode_object(key, record).ok();
         if object.is_none() {
             self.keeper.is_rotten.store(true, Ordering::Relaxed);

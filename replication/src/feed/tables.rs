@@ -20,42 +20,42 @@ use super::object::{FeedKey, FeedObject, FeedState, FeedVersion};
 use super::record::{HeadRecord, decode_object, encode_object};
 use crate::identity::GroupId;
 
-pub(super) type OrderKey = (u64, u64, &'static [u8]);
+pub(super) type LogOrderKey = (u64, u64, &'static [u8]);
 
-pub(super) const OBJECTS: TableDefinition<'static, &'static [u8], &'static [u8]> =
+pub(super) const OBJECTS_TABLE: TableDefinition<'static, &'static [u8], &'static [u8]> =
     TableDefinition::new("objects");
-pub(super) const ORDER: TableDefinition<'static, OrderKey, ()> = TableDefinition::new("order");
-const GRAVES: TableDefinition<'static, OrderKey, ()> = TableDefinition::new("graves");
-pub(super) const CLOSED: TableDefinition<'static, u64, ()> = TableDefinition::new("closed");
-pub(super) const HEADS: TableDefinition<'static, u64, &'static [u8]> = TableDefinition::new("heads");
+pub(super) const LOG_ORDER_TABLE: TableDefinition<'static, LogOrderKey, ()> = TableDefinition::new("order");
+const TOMBSTONES_TABLE: TableDefinition<'static, LogOrderKey, ()> = TableDefinition::new("graves");
+pub(super) const CLEAN_SHUTDOWN_TABLE: TableDefinition<'static, u64, ()> = TableDefinition::new("closed");
+pub(super) const HEADS_TABLE: TableDefinition<'static, u64, &'static [u8]> = TableDefinition::new("heads");
 
-pub(super) type Heads = BTreeMap<GroupId, HeadRecord>;
+pub(super) type GroupHeads = BTreeMap<GroupId, HeadRecord>;
 
 /// The tables, open for writing.
-pub(super) struct Tables<'t> {
+pub(super) struct FeedTables<'t> {
     objects: Table<'t, &'static [u8], &'static [u8]>,
-    order: Table<'t, OrderKey, ()>,
-    graves: Table<'t, OrderKey, ()>,
+    order: Table<'t, LogOrderKey, ()>,
+    graves: Table<'t, LogOrderKey, ()>,
     heads: Table<'t, u64, &'static [u8]>,
     /// The groups' head records that were written in this transaction.
-    pub(super) come: Heads,
+    pub(super) come: GroupHeads,
     /// Whether a corrupt record was found.
     pub(super) is_rotten: bool,
 }
 
-impl<'t> Tables<'t> {
+impl<'t> FeedTables<'t> {
     pub(super) fn open(write: &'t WriteTransaction) -> Result<Self, FeedStoreError> {
         Ok(Self {
-            objects: write.open_table(OBJECTS)?,
-            order: write.open_table(ORDER)?,
-            graves: write.open_table(GRAVES)?,
-            heads: write.open_table(HEADS)?,
-            come: Heads::new(),
+            objects: write.open_table(OBJECTS_TABLE)?,
+            order: write.open_table(LOG_ORDER_TABLE)?,
+            graves: write.open_table(TOMBSTONES_TABLE)?,
+            heads: write.open_table(HEADS_TABLE)?,
+            come: GroupHeads::new(),
             is_rotten: false,
         })
     }
 
-    fn find(&mut self, key: &[u8]) -> Result<Option<FeedObject>, FeedStoreError> {
+    fn find_object(&mut self, key: &[u8]) -> Result<Option<FeedObject>, FeedStoreError> {
         let Some(record) = self.objects.get(key)? else { return Ok(None) };
         match decode_object(key, record.value()) {
             Ok(object) => Ok(Some(object)),
@@ -66,7 +66,7 @@ impl<'t> Tables<'t> {
         }
     }
 
-    pub(super) fn head(&self, group: GroupId) -> Result<HeadRecord, FeedStoreError> {
+    pub(super) fn group_head(&self, group: GroupId) -> Result<HeadRecord, FeedStoreError> {
         let record = self.heads.get(group.0)?;
         Ok(record.map(|record| HeadRecord::decode(group.0, record.value())).transpose()?.unwrap_or_default())
     }
@@ -78,9 +78,9 @@ impl<'t> Tables<'t> {
     }
 
     /// Stores an object if it is newer than the stored one. Returns it if sinks must be notified.
-    pub(super) fn offer(&mut self, object: FeedObject) -> Result<Option<FeedObject>, FeedStoreError> {
+    pub(super) fn put_if_newer(&mut self, object: FeedObject) -> Result<Option<FeedObject>, FeedStoreError> {
         let key = object.key.encode();
-        let stored = self.find(&key)?;
+        let stored = self.find_object(&key)?;
         if stored.as_ref().is_some_and(|stored| object.version <= stored.version) {
             return Ok(None);
         }
@@ -112,7 +112,7 @@ impl<'t> Tables<'t> {
     /// kept. An unchanged object keeps its version, unless the copy may have lost writes (`has_lost`). In
     /// that case it gets a new version, because a lost write may have changed the object, and another node
     /// may still hold that content under a higher version.
-    pub(super) fn replace(
+    pub(super) fn replace_group(
         &mut self,
         group: GroupId,
         state: FeedState,
@@ -123,13 +123,13 @@ impl<'t> Tables<'t> {
         let mut there: BTreeSet<_> = kept.iter().map(FeedKey::encode).collect();
         for object in objects {
             there.insert(object.key.encode());
-            changes.extend(self.replace_one(head, object, has_lost)?);
+            changes.extend(self.replace_object(head, object, has_lost)?);
         }
-        let is_other_log = head.epoch > self.head(group)?.head.epoch;
+        let is_other_log = head.epoch > self.group_head(group)?.head.epoch;
         let index_max = if is_other_log { u64::MAX } else { head.index };
-        let gone = self.live(group, index_max)?;
+        let gone = self.live_keys(group, index_max)?;
         for key in gone.into_iter().filter(|key| !there.contains(key)) {
-            changes.extend(self.bury(group, &key, head.index)?);
+            changes.extend(self.write_tombstone(group, &key, head.index)?);
         }
         Ok(changes)
     }
@@ -137,21 +137,21 @@ impl<'t> Tables<'t> {
     /// Returns whether all these objects exist, in any group.
     pub(super) fn has_all(&mut self, keys: &[FeedKey]) -> Result<bool, FeedStoreError> {
         for key in keys {
-            if self.find(&key.encode())?.is_none_or(|object| object.body.is_none()) {
+            if self.find_object(&key.encode())?.is_none_or(|object| object.body.is_none()) {
                 return Ok(false);
             }
         }
         Ok(true)
     }
 
-    fn replace_one(
+    fn replace_object(
         &mut self,
         head: FeedVersion,
         mut object: FeedObject,
         has_lost: bool,
     ) -> Result<Option<FeedObject>, FeedStoreError> {
         let key = object.key.encode();
-        let stored = self.find(&key)?;
+        let stored = self.find_object(&key)?;
         if let Some(stored) = &stored {
             let is_elsewhere = stored.version.epoch > object.version.epoch
                 || (stored.group != object.group && stored.version > object.version);
@@ -174,7 +174,7 @@ impl<'t> Tables<'t> {
     }
 
     /// Returns the keys of the group's live objects up to `index_max`.
-    fn live(&mut self, group: GroupId, index_max: u64) -> Result<Vec<Vec<u8>>, FeedStoreError> {
+    fn live_keys(&mut self, group: GroupId, index_max: u64) -> Result<Vec<Vec<u8>>, FeedStoreError> {
         let mut keys = Vec::new();
         for row in self.order.range((group.0, 0, [].as_slice())..)? {
             let row = row?.0;
@@ -186,7 +186,7 @@ impl<'t> Tables<'t> {
         }
         let mut live = Vec::new();
         for (index, key) in keys {
-            let is_live = self.find(&key)?.is_some_and(|object| {
+            let is_live = self.find_object(&key)?.is_some_and(|object| {
                 object.group == group && object.version.index == index && object.body.is_some()
             });
             if is_live {
@@ -197,8 +197,13 @@ impl<'t> Tables<'t> {
     }
 
     /// Replaces a group's object with a tombstone.
-    fn bury(&mut self, group: GroupId, key: &[u8], index: u64) -> Result<Option<FeedObject>, FeedStoreError> {
-        let stored = self.find(key)?;
+    fn write_tombstone(
+        &mut self,
+        group: GroupId,
+        key: &[u8],
+        index: u64,
+    ) -> Result<Option<FeedObject>, FeedStoreError> {
+        let stored = self.find_object(key)?;
         let Some(object) = stored.clone().filter(|stored| stored.group == group && stored.body.is_some())
         else {
             return Ok(None);
@@ -208,28 +213,28 @@ impl<'t> Tables<'t> {
     }
 
     /// Replaces objects that were missing from a snapshot with tombstones.
-    pub(super) fn forget(
+    pub(super) fn tombstone_missing(
         &mut self,
         group: GroupId,
         keys: &[FeedKey],
         complete_to: FeedVersion,
     ) -> Result<Vec<FeedObject>, FeedStoreError> {
-        let is_other_log = complete_to.epoch > self.head(group)?.head.epoch;
+        let is_other_log = complete_to.epoch > self.group_head(group)?.head.epoch;
         let mut changes = Vec::new();
         for key in keys {
             let key = key.encode();
             let is_old = self
-                .find(&key)?
+                .find_object(&key)?
                 .is_some_and(|stored| is_other_log || stored.version.index <= complete_to.index);
             if is_old {
-                changes.extend(self.bury(group, &key, complete_to.index)?);
+                changes.extend(self.write_tombstone(group, &key, complete_to.index)?);
             }
         }
         Ok(changes)
     }
 
     /// Deletes the tombstones below an index, and records the highest deleted index as the group's watermark.
-    pub(super) fn prune(&mut self, group: GroupId, below: u64) -> Result<(), FeedStoreError> {
+    pub(super) fn prune_tombstones(&mut self, group: GroupId, below: u64) -> Result<(), FeedStoreError> {
         let mut rows = Vec::new();
         for row in self.graves.range((group.0, 0, [].as_slice())..(group.0, below, [].as_slice()))? {
             let row = row?.0;
@@ -240,7 +245,7 @@ impl<'t> Tables<'t> {
         for (index, key) in rows {
             let place = (group.0, index, key.as_slice());
             self.graves.remove(place)?;
-            let is_tombstone = self.find(&key)?.is_some_and(|object| {
+            let is_tombstone = self.find_object(&key)?.is_some_and(|object| {
                 object.group == group && object.version.index == index && object.body.is_none()
             });
             if is_tombstone {
@@ -249,7 +254,7 @@ impl<'t> Tables<'t> {
                 watermark = index;
             }
         }
-        let head = self.head(group)?;
+        let head = self.group_head(group)?;
         if watermark > head.watermark {
             self.set_head(group, HeadRecord { watermark, ..head })?;
         }
@@ -263,7 +268,7 @@ impl<'t> Tables<'t> {
             groups.push(GroupId(row?.0.value()));
         }
         for group in groups {
-            let watermark = self.head(group).map(|head| head.watermark).unwrap_or_default();
+            let watermark = self.group_head(group).map(|head| head.watermark).unwrap_or_default();
             self.set_head(group, HeadRecord { head: FeedVersion::default(), watermark })?;
         }
         Ok(())

@@ -4,20 +4,20 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::object::{FeedKey, FeedObject, FeedVersion, FleetingObject};
+use super::object::{EphemeralObject, FeedKey, FeedObject, FeedVersion};
 use crate::identity::{GroupId, NodeId};
 
 const VERSION: u8 = 1;
 /// The approximate total size of the objects in one message or frame, in bytes. A single object may be
 /// larger.
-pub(super) const PIECE_BYTES: usize = 1 << 20;
+pub(super) const CHUNK_BYTES: usize = 1 << 20;
 
-/// A message of [`Kind::FeedBroadcast`](crate::transport::Kind::FeedBroadcast).
+/// A message of [`TrafficKind::FeedBroadcast`](crate::transport::TrafficKind::FeedBroadcast).
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) enum Message {
+pub(super) enum FeedMessage {
     Broadcast(Broadcast),
-    Fleeting(Fleeting),
-    Summary(Summary),
+    Fleeting(EphemeralBroadcast),
+    Summary(HashSummary),
     Heads(HeadList),
 }
 
@@ -41,14 +41,14 @@ pub(super) struct Broadcast {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Fleeting {
-    pub(super) objects: Vec<FleetingObject>,
+pub(super) struct EphemeralBroadcast {
+    pub(super) objects: Vec<EphemeralObject>,
     pub(super) hops: u8,
 }
 
 /// A hash summary of a node's feed contents.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Summary {
+pub(super) struct HashSummary {
     /// The hashes of the groups' log positions, per bucket.
     pub(super) heads: Bytes,
     /// The hashes of the ephemeral objects, per bucket. Omitted from most summaries.
@@ -67,9 +67,9 @@ pub(super) struct HeadList {
     pub(super) asks: bool,
 }
 
-/// The first frame of a stream of [`Kind::FeedPull`](crate::transport::Kind::FeedPull).
+/// The first frame of a stream of [`TrafficKind::FeedPull`](crate::transport::TrafficKind::FeedPull).
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) enum Question {
+pub(super) enum PullRequest {
     /// Requests the changes after this log position.
     Range { group: GroupId, after: FeedVersion },
     /// Requests all of the group's objects.
@@ -80,7 +80,7 @@ pub(super) enum Question {
 
 /// A response frame of a pull.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) enum Answer {
+pub(super) enum PullResponse {
     /// A chunk of objects in index order. For a range request, everything up to `complete_to` has now been
     /// sent.
     Piece { objects: Vec<FeedObject>, complete_to: FeedVersion },
@@ -109,8 +109,12 @@ pub(super) fn decode<T: DeserializeOwned>(payload: &[u8]) -> Option<T> {
     }
 }
 
-/// Splits objects into chunks of about `bytes_max` bytes, such as [`PIECE_BYTES`].
-pub(super) fn pieces<T>(objects: Vec<T>, bytes: impl Fn(&T) -> usize, bytes_max: usize) -> Vec<Vec<T>> {
+/// Splits objects into chunks of about `bytes_max` bytes, such as [`CHUNK_BYTES`].
+pub(super) fn split_into_chunks<T>(
+    objects: Vec<T>,
+    bytes: impl Fn(&T) -> usize,
+    bytes_max: usize,
+) -> Vec<Vec<T>> {
     let mut pieces = Vec::new();
     let (mut piece, mut length) = (Vec::new(), 0);
     for object in objects {
@@ -133,20 +137,20 @@ mod tests {
 
     #[test]
     fn unknown_version_and_truncated_payload_are_rejected() {
-        let good = encode(&Message::Heads(HeadList { buckets: 1, heads: vec![(1, 2, 3)], asks: true }));
-        assert!(decode::<Message>(&good).is_some());
+        let good = encode(&FeedMessage::Heads(HeadList { buckets: 1, heads: vec![(1, 2, 3)], asks: true }));
+        assert!(decode::<FeedMessage>(&good).is_some());
         let mut other = good.to_vec();
         other[0] = 2;
-        assert!(decode::<Message>(&other).is_none());
+        assert!(decode::<FeedMessage>(&other).is_none());
         for length in 0..good.len() {
-            assert!(decode::<Message>(&good[..length]).is_none());
+            assert!(decode::<FeedMessage>(&good[..length]).is_none());
         }
     }
 
     #[test]
     fn chunks_contain_all_objects_in_order() {
         let objects: Vec<usize> = vec![10, 500, 10, 10, 2_000, 10];
-        let pieces = pieces(objects.clone(), |bytes| *bytes, 700);
+        let pieces = split_into_chunks(objects.clone(), |bytes| *bytes, 700);
         assert_eq!(pieces.concat(), objects);
         assert_eq!(pieces.len(), 4);
     }

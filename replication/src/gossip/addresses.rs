@@ -11,36 +11,36 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use crate::identity::NodeId;
 
 /// The port that nodes advertise.
-const ADVERTISED: u16 = 1;
+const ADVERTISED_PORT: u16 = 1;
 /// The port that marks an exchange as started by the gossip task rather than by chitchat's own loop.
-const CHOSEN: u16 = 2;
+const CHOSEN_PEER_PORT: u16 = 2;
 
-const PREFIX: u64 = 0xfd6d_7100_0000_0000;
+const IPV6_PREFIX: u64 = 0xfd6d_7100_0000_0000;
 
-pub(super) fn advertised(node: NodeId) -> SocketAddr {
-    address(node, ADVERTISED)
+pub(super) fn advertised_address(node: NodeId) -> SocketAddr {
+    encode_address(node, ADVERTISED_PORT)
 }
 
-pub(super) fn chosen(node: NodeId) -> SocketAddr {
-    address(node, CHOSEN)
+pub(super) fn chosen_peer_address(node: NodeId) -> SocketAddr {
+    encode_address(node, CHOSEN_PEER_PORT)
 }
 
 /// Returns the node id in an address, and whether the gossip task, rather than chitchat's own loop, selected
 /// that peer.
-pub(super) fn node(address: SocketAddr) -> (NodeId, bool) {
+pub(super) fn decode_address(address: SocketAddr) -> (NodeId, bool) {
     let number = match address {
         SocketAddr::V4(v4) => u64::from(u32::from(*v4.ip())),
         // Take the low 64 bits.
         SocketAddr::V6(v6) => u128::from(*v6.ip()) as u64,
     };
-    (NodeId(number), address.port() == CHOSEN)
+    (NodeId(number), address.port() == CHOSEN_PEER_PORT)
 }
 
-fn address(node: NodeId, port: u16) -> SocketAddr {
+fn encode_address(node: NodeId, port: u16) -> SocketAddr {
     match u32::try_from(node.0) {
         Ok(number) => SocketAddr::from((Ipv4Addr::from(number), port)),
         Err(_wide) => {
-            let bits = (u128::from(PREFIX) << 64) | u128::from(node.0);
+            let bits = (u128::from(IPV6_PREFIX) << 64) | u128::from(node.0);
             SocketAddr::from((Ipv6Addr::from(bits), port))
         }
     }
@@ -53,8 +53,8 @@ mod tests {
     #[test]
     fn address_round_trips_to_its_node_id() {
         for number in [0, 1, u64::from(u32::MAX), u64::from(u32::MAX) + 1, u64::MAX] {
-            assert_eq!(node(advertised(NodeId(number))), (NodeId(number), false));
-            assert_eq!(node(chosen(NodeId(number))), (NodeId(number), true));
+            assert_eq!(decode_address(advertised_address(NodeId(number))), (NodeId(number), false));
+            assert_eq!(decode_address(chosen_peer_address(NodeId(number))), (NodeId(number), true));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Gossip of per-node key-value pairs, implemented by chitchat (Scuttlebutt).
 //!
 //! Each node sets its own keys and can read those of every node. Two nodes compare digests and exchange what
-//! the other lacks, in [`Kind::Gossip`](crate::transport::Kind::Gossip) messages.
+//! the other lacks, in [`TrafficKind::Gossip`](crate::transport::TrafficKind::Gossip) messages.
 //!
 //! * **This module picks the peers and the timing**, from the seed and the [`Membership`]. Exchanges started
 //!   by chitchat's own loop, which uses unseeded randomness, are dropped. (chitchat still uses it in one
@@ -11,7 +11,7 @@
 //! * chitchat identifies peers by socket address, so it gets synthetic addresses that encode node ids; see
 //!   `addresses`.
 //! * A digest lists every node, so exchanges grow with the cluster. The interval between them grows
-//!   accordingly, starting at [`GossipOptions::interval`] (see [`pause`]). Bandwidth per node thus stays
+//!   accordingly, starting at [`GossipOptions::interval`] (see [`exchange_interval`]). Bandwidth per node thus stays
 //!   constant, and values spread more slowly in a large cluster. Nothing urgent depends on gossip: failures
 //!   spread through the membership protocol, the catalog through the feed, and leadership through the groups.
 //!   Gossip is how the rest of the cluster eventually learns about them.
@@ -21,7 +21,7 @@
 //! If chitchat's task exits unexpectedly, it is restarted with the next generation.
 
 mod addresses;
-mod hint;
+mod leader_hint;
 mod socket;
 mod task;
 
@@ -36,15 +36,17 @@ use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
-pub use self::hint::{HomeHint, home_hint, home_key, home_value};
-use self::socket::Post;
-use self::task::Task;
+pub use self::leader_hint::{LeaderHint, find_leader_hint, leader_hint_key, leader_hint_value};
+use self::socket::GossipTransport;
+use self::task::GossipTask;
+#[doc(hidden)]
+pub use crate::compat::gossip::*;
 use crate::identity::NodeId;
 use crate::membership::{Members, Membership};
-use crate::transport::{Switch, Transport};
+use crate::transport::{Dispatcher, Transport};
 
 /// The gossiped key-value pairs of each node.
-pub type Told = BTreeMap<NodeId, BTreeMap<String, String>>;
+pub type GossipValues = BTreeMap<NodeId, BTreeMap<String, String>>;
 
 /// A node's gossip settings.
 #[derive(Clone, Debug)]
@@ -65,7 +67,7 @@ pub struct GossipOptions {
 /// Returns the delay between the gossip exchanges that a node starts: `interval`, or 10 ms per node if that
 /// is longer.
 #[must_use]
-pub fn pause(interval: Duration, nodes: usize) -> Duration {
+pub fn exchange_interval(interval: Duration, nodes: usize) -> Duration {
     interval.max(Duration::from_millis(10).saturating_mul(u32::try_from(nodes).unwrap_or(u32::MAX)))
 }
 
@@ -83,7 +85,7 @@ pub struct GossipMetrics {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Counts {
+pub(crate) struct GossipCounters {
     refused: AtomicU64,
     dropped: AtomicU64,
     unsent: AtomicU64,
@@ -92,7 +94,7 @@ pub(crate) struct Counts {
 
 /// This node's own values, and the changes not yet passed to chitchat. A pending `None` removes the key.
 #[derive(Default)]
-struct Wishes {
+struct LocalValues {
     own: Mutex<BTreeMap<String, String>>,
     pending: Mutex<BTreeMap<String, Option<String>>>,
     woken: Notify,
@@ -102,10 +104,10 @@ struct Wishes {
 #[derive(Clone)]
 pub struct Gossip {
     node: NodeId,
-    wishes: Arc<Wishes>,
+    wishes: Arc<LocalValues>,
     members: watch::Receiver<Arc<Members>>,
-    told: watch::Receiver<Arc<Told>>,
-    counts: Arc<Counts>,
+    told: watch::Receiver<Arc<GossipValues>>,
+    counts: Arc<GossipCounters>,
     stop: CancellationToken,
     task: Arc<tokio::sync::Mutex<Option<AbortOnDropHandle<()>>>>,
 }
@@ -117,21 +119,21 @@ impl fmt::Debug for Gossip {
 }
 
 impl Gossip {
-    /// Registers a handler for [`Kind::Gossip`](crate::transport::Kind::Gossip) and starts gossiping.
+    /// Registers a handler for [`TrafficKind::Gossip`](crate::transport::TrafficKind::Gossip) and starts gossiping.
     #[must_use]
     pub fn start(
         transport: Arc<dyn Transport>,
-        switch: &Switch,
+        switch: &Dispatcher,
         options: GossipOptions,
         membership: &Membership,
     ) -> Self {
         let node = options.node;
-        let counts = Arc::<Counts>::default();
-        let wishes = Arc::<Wishes>::default();
-        let (sender, told) = watch::channel(Arc::new(Told::from([(node, BTreeMap::new())])));
+        let counts = Arc::<GossipCounters>::default();
+        let wishes = Arc::<LocalValues>::default();
+        let (sender, told) = watch::channel(Arc::new(GossipValues::from([(node, BTreeMap::new())])));
         let stop = CancellationToken::new();
-        let post = Post::new(transport, switch, Arc::clone(&counts));
-        let task = Task {
+        let post = GossipTransport::new(transport, switch, Arc::clone(&counts));
+        let task = GossipTask {
             options,
             post,
             members: membership.members(),
@@ -166,7 +168,7 @@ impl Gossip {
 
     /// Returns a watch on the values of all active members, including this node.
     #[must_use]
-    pub fn nodes(&self) -> watch::Receiver<Arc<Told>> {
+    pub fn watch_values(&self) -> watch::Receiver<Arc<GossipValues>> {
         self.told.clone()
     }
 

@@ -11,39 +11,43 @@ use chitchat::transport::{Socket, Transport as ChitchatTransport};
 use chitchat::{ChitchatMessage, Deserializable, Serializable};
 use tokio::sync::{Mutex, OwnedMutexGuard, Semaphore, mpsc};
 
-use super::{Counts, addresses};
+use super::{GossipCounters, addresses};
 use crate::identity::NodeId;
-use crate::transport::{Kind, Switch, Transport};
+use crate::transport::{Dispatcher, TrafficKind, Transport};
 
 /// The wire format version.
-const VERSION: u8 = 1;
-const PLAIN: u8 = 0;
-const COMPRESSED: u8 = 1;
+const PROTOCOL_VERSION: u8 = 1;
+const UNCOMPRESSED_TAG: u8 = 0;
+const COMPRESSED_TAG: u8 = 1;
 /// Shorter messages do not benefit from compression.
-const COMPRESS_FROM_BYTES: usize = 512;
+const COMPRESSION_THRESHOLD_BYTES: usize = 512;
 const COMPRESSION_LEVEL: i32 = 1;
 /// The maximum size of a chitchat message.
 const MESSAGE_BYTES_MAX: usize = 65_507;
 /// The timeout for sending a message.
-const DEADLINE: Duration = Duration::from_secs(5);
+const SEND_TIMEOUT: Duration = Duration::from_secs(5);
 /// The capacity of the queue of incoming messages.
-const INCOMING_MAX: usize = 256;
+const INCOMING_MESSAGES_MAX: usize = 256;
 /// The maximum number of outgoing messages in flight.
-const OUTGOING_MAX: usize = 32;
+const OUTGOING_MESSAGES_MAX: usize = 32;
 
 /// The transport given to chitchat. It is reopened when chitchat restarts.
 #[derive(Clone)]
-pub(super) struct Post {
+pub(super) struct GossipTransport {
     transport: Arc<dyn Transport>,
-    counts: Arc<Counts>,
+    counts: Arc<GossipCounters>,
     incoming: Arc<Mutex<mpsc::Receiver<(NodeId, Bytes)>>>,
     outgoing: Arc<Semaphore>,
 }
 
-impl Post {
-    pub(super) fn new(transport: Arc<dyn Transport>, switch: &Switch, counts: Arc<Counts>) -> Self {
-        let (sender, incoming) = mpsc::channel(INCOMING_MAX);
-        switch.on_message(Kind::Gossip, {
+impl GossipTransport {
+    pub(super) fn new(
+        transport: Arc<dyn Transport>,
+        switch: &Dispatcher,
+        counts: Arc<GossipCounters>,
+    ) -> Self {
+        let (sender, incoming) = mpsc::channel(INCOMING_MESSAGES_MAX);
+        switch.on_message(TrafficKind::Gossip, {
             let counts = Arc::clone(&counts);
             move |from, payload| {
                 if sender.try_send((from, payload)).is_err() {
@@ -52,7 +56,7 @@ impl Post {
             }
         });
         let incoming = Arc::new(Mutex::new(incoming));
-        Self { transport, counts, incoming, outgoing: Arc::new(Semaphore::new(OUTGOING_MAX)) }
+        Self { transport, counts, incoming, outgoing: Arc::new(Semaphore::new(OUTGOING_MESSAGES_MAX)) }
     }
 
     fn send(&self, to: NodeId, message: &ChitchatMessage) {
@@ -60,7 +64,7 @@ impl Post {
             self.counts.dropped.fetch_add(1, Ordering::Relaxed);
             return;
         };
-        let sent = self.transport.send_message(to, Kind::Gossip, encode(message), DEADLINE);
+        let sent = self.transport.send_message(to, TrafficKind::Gossip, encode(message), SEND_TIMEOUT);
         let counts = Arc::clone(&self.counts);
         tokio::spawn(async move {
             if let Err(error) = sent.await {
@@ -73,24 +77,24 @@ impl Post {
 }
 
 #[async_trait]
-impl ChitchatTransport for Post {
+impl ChitchatTransport for GossipTransport {
     async fn open(&self, _listen: SocketAddr) -> anyhow::Result<Box<dyn Socket>> {
         let incoming = Arc::clone(&self.incoming).lock_owned().await;
-        Ok(Box::new(PostSocket { post: self.clone(), incoming }))
+        Ok(Box::new(GossipSocket { post: self.clone(), incoming }))
     }
 }
 
 /// The socket given to chitchat. Any socket error stops chitchat permanently, so problems with a single peer
 /// are only counted and never returned as errors.
-struct PostSocket {
-    post: Post,
+struct GossipSocket {
+    post: GossipTransport,
     incoming: OwnedMutexGuard<mpsc::Receiver<(NodeId, Bytes)>>,
 }
 
 #[async_trait]
-impl Socket for PostSocket {
+impl Socket for GossipSocket {
     async fn send(&mut self, to: SocketAddr, message: ChitchatMessage) -> anyhow::Result<()> {
-        let (to, is_chosen) = addresses::node(to);
+        let (to, is_chosen) = addresses::decode_address(to);
         let is_first = match message {
             ChitchatMessage::Syn { .. } => true,
             ChitchatMessage::SynAck { .. } | ChitchatMessage::Ack { .. } | ChitchatMessage::BadCluster => {
@@ -110,7 +114,7 @@ impl Socket for PostSocket {
                 return std::future::pending().await;
             };
             match decode(&payload) {
-                Some(message) => return Ok((addresses::advertised(from), message)),
+                Some(message) => return Ok((addresses::advertised_address(from), message)),
                 None => {
                     self.post.counts.refused.fetch_add(1, Ordering::Relaxed);
                     tracing::debug!(%from, "rejected a malformed gossip message");
@@ -122,17 +126,17 @@ impl Socket for PostSocket {
 
 fn encode(message: &ChitchatMessage) -> Bytes {
     let plain = message.serialize_to_vec();
-    let compressed = if plain.len() >= COMPRESS_FROM_BYTES {
+    let compressed = if plain.len() >= COMPRESSION_THRESHOLD_BYTES {
         zstd::bulk::compress(&plain, COMPRESSION_LEVEL).ok()
     } else {
         None
     };
     let (sort, body) = match &compressed {
-        Some(compressed) if compressed.len() < plain.len() => (COMPRESSED, compressed),
-        Some(_) | None => (PLAIN, &plain),
+        Some(compressed) if compressed.len() < plain.len() => (COMPRESSED_TAG, compressed),
+        Some(_) | None => (UNCOMPRESSED_TAG, &plain),
     };
     let mut payload = BytesMut::with_capacity(2 + body.len());
-    payload.put_u8(VERSION);
+    payload.put_u8(PROTOCOL_VERSION);
     payload.put_u8(sort);
     payload.put_slice(body);
     payload.freeze()
@@ -140,9 +144,9 @@ fn encode(message: &ChitchatMessage) -> Bytes {
 
 fn decode(payload: &[u8]) -> Option<ChitchatMessage> {
     let plain = match payload.split_first_chunk::<2>()? {
-        ([VERSION, PLAIN], body) if body.len() <= MESSAGE_BYTES_MAX => body.to_vec(),
+        ([PROTOCOL_VERSION, UNCOMPRESSED_TAG], body) if body.len() <= MESSAGE_BYTES_MAX => body.to_vec(),
         // Do not trust the declared length: limit the decompressed size.
-        ([VERSION, COMPRESSED], body) => zstd::bulk::decompress(body, MESSAGE_BYTES_MAX).ok()?,
+        ([PROTOCOL_VERSION, COMPRESSED_TAG], body) => zstd::bulk::decompress(body, MESSAGE_BYTES_MAX).ok()?,
         (_, _) => return None,
     };
     let mut rest = plain.as_slice();
@@ -164,8 +168,8 @@ mod tests {
         for length in 0..good.len() {
             assert_eq!(decode(&good[..length]), None);
         }
-        assert_eq!(decode(&[VERSION, COMPRESSED, 1, 2, 3]), None);
+        assert_eq!(decode(&[PROTOCOL_VERSION, COMPRESSED_TAG, 1, 2, 3]), None);
         let bomb = zstd::bulk::compress(&vec![0; 16 << 20], 1).unwrap();
-        assert_eq!(decode(&[&[VERSION, COMPRESSED], bomb.as_slice()].concat()), None);
+        assert_eq!(decode(&[&[PROTOCOL_VERSION, COMPRESSED_TAG], bomb.as_slice()].concat()), None);
     }
 }

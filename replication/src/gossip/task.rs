@@ -12,50 +12,50 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
-use super::socket::Post;
-use super::{Counts, GossipOptions, Told, Wishes, addresses, pause};
+use super::socket::GossipTransport;
+use super::{GossipCounters, GossipOptions, GossipValues, LocalValues, addresses, exchange_interval};
 use crate::identity::NodeId;
 use crate::membership::Members;
 
 /// The number of low bits of a generation that count chitchat restarts since the process started.
-const RESTARTS_BITS: u32 = 16;
+const RESTART_COUNTER_BITS: u32 = 16;
 /// The interval of chitchat's own round, which is only used for garbage collection.
-const TIDY_INTERVAL: Duration = Duration::from_secs(30);
+const GC_INTERVAL: Duration = Duration::from_secs(30);
 /// How long removed keys and the state of departed nodes are retained.
-const REMEMBERED: Duration = Duration::from_secs(24 * 3_600);
+const TOMBSTONE_RETENTION: Duration = Duration::from_secs(24 * 3_600);
 /// The minimum time for which changes are batched before they are published.
-const TELL_AFTER: Duration = Duration::from_millis(100);
+const PUBLISH_DELAY: Duration = Duration::from_millis(100);
 /// The delay before restarting chitchat after a failure.
-const RESTART_AFTER: Duration = Duration::from_secs(1);
+const RESTART_DELAY: Duration = Duration::from_secs(1);
 
-pub(super) struct Task {
+pub(super) struct GossipTask {
     pub(super) options: GossipOptions,
-    pub(super) post: Post,
+    pub(super) post: GossipTransport,
     pub(super) members: watch::Receiver<Arc<Members>>,
-    pub(super) wishes: Arc<Wishes>,
-    pub(super) told: watch::Sender<Arc<Told>>,
-    pub(super) counts: Arc<Counts>,
+    pub(super) wishes: Arc<LocalValues>,
+    pub(super) told: watch::Sender<Arc<GossipValues>>,
+    pub(super) counts: Arc<GossipCounters>,
     pub(super) stop: CancellationToken,
 }
 
 /// The reason the task stopped driving a chitchat instance.
-enum End {
+enum StopReason {
     Stopped,
     Broken,
 }
 
-impl Task {
+impl GossipTask {
     pub(super) async fn run(mut self) {
         let mut random =
             Xoshiro256PlusPlus::seed_from_u64(self.options.seed ^ self.options.node.0.rotate_left(16));
         let mut restarts = 0;
         loop {
-            let generation = (self.options.generation << RESTARTS_BITS) + restarts;
-            match self.open(generation).await {
+            let generation = (self.options.generation << RESTART_COUNTER_BITS) + restarts;
+            match self.start_chitchat(generation).await {
                 Ok(chitchat) => {
                     let changed = Arc::new(Notify::new());
-                    let end = self.drive(&chitchat, &changed, &mut random).await;
-                    if let End::Stopped = end {
+                    let end = self.drive_chitchat(&chitchat, &changed, &mut random).await;
+                    if let StopReason::Stopped = end {
                         // Shutdown errors no longer matter.
                         let _ = chitchat.shutdown().await;
                         return;
@@ -70,27 +70,27 @@ impl Task {
             tokio::select! {
                 biased;
                 () = self.stop.cancelled() => return,
-                () = tokio::time::sleep(RESTART_AFTER) => {}
+                () = tokio::time::sleep(RESTART_DELAY) => {}
             }
         }
     }
 
-    async fn open(&self, generation: u64) -> anyhow::Result<ChitchatHandle> {
+    async fn start_chitchat(&self, generation: u64) -> anyhow::Result<ChitchatHandle> {
         let node = self.options.node;
-        let address = addresses::advertised(node);
+        let address = addresses::advertised_address(node);
         let config = ChitchatConfig {
             chitchat_id: ChitchatId::new(node.0.to_string(), generation, address),
             cluster_id: self.options.cluster.clone(),
-            gossip_interval: TIDY_INTERVAL,
+            gossip_interval: GC_INTERVAL,
             listen_addr: address,
             seed_nodes: Vec::new(),
             failure_detector_config: FailureDetectorConfig {
-                dead_node_grace_period: REMEMBERED,
-                max_interval: TIDY_INTERVAL * 10,
-                initial_interval: TIDY_INTERVAL,
+                dead_node_grace_period: TOMBSTONE_RETENTION,
+                max_interval: GC_INTERVAL * 10,
+                initial_interval: GC_INTERVAL,
                 ..FailureDetectorConfig::default()
             },
-            marked_for_deletion_grace_period: REMEMBERED,
+            marked_for_deletion_grace_period: TOMBSTONE_RETENTION,
             catchup_callback: None,
             extra_liveness_predicate: None,
         };
@@ -99,12 +99,12 @@ impl Task {
         spawn_chitchat(config, own.into_iter().collect(), &self.post).await
     }
 
-    async fn drive(
+    async fn drive_chitchat(
         &mut self,
         chitchat: &ChitchatHandle,
         changed: &Arc<Notify>,
         random: &mut Xoshiro256PlusPlus,
-    ) -> End {
+    ) -> StopReason {
         let shared = chitchat.chitchat();
         let _listening = {
             let changed = Arc::clone(changed);
@@ -120,17 +120,17 @@ impl Task {
             let mut is_news = false;
             tokio::select! {
                 biased;
-                () = self.stop.cancelled() => return End::Stopped,
-                _result = &mut broken => return End::Broken,
+                () = self.stop.cancelled() => return StopReason::Stopped,
+                _result = &mut broken => return StopReason::Broken,
                 () = self.wishes.woken.notified() => {
-                    self.grant(&mut *shared.lock().await);
+                    self.apply_local_changes(&mut *shared.lock().await);
                     is_news = true;
                 }
                 result = self.members.changed() => {
                     if result.is_err() {
                         // The membership protocol has stopped, so there are no peers.
                         self.stop.cancelled().await;
-                        return End::Stopped;
+                        return StopReason::Stopped;
                     }
                     is_news = true;
                 }
@@ -140,22 +140,24 @@ impl Task {
             let now = Instant::now();
             if is_news {
                 let nodes = self.members.borrow().len();
-                tell_at.get_or_insert(now + TELL_AFTER.max(pause(self.options.interval, nodes) / 10));
+                tell_at.get_or_insert(
+                    now + PUBLISH_DELAY.max(exchange_interval(self.options.interval, nodes) / 10),
+                );
             }
             if tell_at.is_some_and(|at| at <= now) {
                 tell_at = None;
-                self.tell(&*shared.lock().await);
+                self.publish_values(&*shared.lock().await);
             }
             if exchange_at <= now {
-                exchange_at = now + self.exchange(chitchat, random);
+                exchange_at = now + self.start_exchange(chitchat, random);
                 // chitchat emits no event when another node removes a key, so publish again after every
                 // exchange.
-                tell_at.get_or_insert(now + TELL_AFTER);
+                tell_at.get_or_insert(now + PUBLISH_DELAY);
             }
         }
     }
 
-    fn grant(&self, chitchat: &mut Chitchat) {
+    fn apply_local_changes(&self, chitchat: &mut Chitchat) {
         let own = chitchat.self_node_state();
         for (key, value) in std::mem::take(&mut *self.wishes.pending.lock()) {
             match value {
@@ -166,7 +168,7 @@ impl Task {
     }
 
     /// Starts an exchange with a random active peer, and returns the delay until the next one.
-    fn exchange(&self, chitchat: &ChitchatHandle, random: &mut Xoshiro256PlusPlus) -> Duration {
+    fn start_exchange(&self, chitchat: &ChitchatHandle, random: &mut Xoshiro256PlusPlus) -> Duration {
         let members = Arc::clone(&self.members.borrow());
         let peers: Vec<NodeId> = members
             .values()
@@ -176,20 +178,20 @@ impl Task {
         if !peers.is_empty() {
             let peer = peers[random.random_range(0..peers.len())];
             // This fails only if chitchat has exited, which the termination watcher detects.
-            let _ = chitchat.gossip(addresses::chosen(peer));
+            let _ = chitchat.gossip(addresses::chosen_peer_address(peer));
         }
-        let pause = pause(self.options.interval, peers.len());
+        let pause = exchange_interval(self.options.interval, peers.len());
         // Add jitter so that nodes that started together do not stay synchronized.
         pause.mul_f64(random.random_range(0.9..1.1))
     }
 
-    fn tell(&self, chitchat: &Chitchat) {
+    fn publish_values(&self, chitchat: &Chitchat) {
         let members = Arc::clone(&self.members.borrow());
-        let mut told = Told::new();
+        let mut told = GossipValues::new();
         // States are ordered by node and generation, so a node's latest generation wins.
         let mut generations: BTreeMap<NodeId, u64> = BTreeMap::new();
         for (id, state) in chitchat.node_states() {
-            let (node, _chosen) = addresses::node(id.gossip_advertise_addr);
+            let (node, _chosen) = addresses::decode_address(id.gossip_advertise_addr);
             let is_own = node == self.options.node;
             let is_active = members.get(&node).is_some_and(|member| member.state.is_active());
             let is_latest = generations.get(&node).is_none_or(|generation| *generation <= id.generation_id);

@@ -14,23 +14,23 @@ use redb::{Durability, ReadTransaction, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
 use super::Group;
-use super::consensus::{ConsensusVote, Leader, encode_membership, encode_vote, log_id};
-use super::snapshot::{Rows, SnapshotTable, TableHead, Tables, check_rows, tables_of};
+use super::consensus::{ConsensusLeaderId, ConsensusVote, encode_membership, encode_vote, to_log_id};
+use super::snapshot::{RowBuffer, SnapshotTable, SnapshotTables, TableHeader, check_rows, collect_tables};
 use crate::identity::{GroupId, Level, NodeId};
 use crate::machine::{Machine, MachineError};
 use crate::store::log::LogChange;
-use crate::store::progress::Progress;
+use crate::store::progress::ApplyProgress;
 use crate::store::record::LogPoint;
-use crate::store::{Files, StoreError, StoreOptions};
+use crate::store::{OfflineFiles, StoreError, StoreOptions};
 
 /// The approximate size of a chunk, in bytes. A larger row gets a chunk of its own.
-const PIECE_BYTES: usize = 1 << 20;
+const CHUNK_BYTES: usize = 1 << 20;
 /// The maximum number of unsynced row bytes during a restore.
 const UNSYNCED_BYTES_MAX: usize = 64 << 20;
 
 /// The header that precedes a group's rows in a backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BackupHead {
+pub struct BackupHeader {
     /// The group that was backed up.
     pub group: GroupId,
     /// The index of the last entry reflected in the rows.
@@ -40,12 +40,12 @@ pub struct BackupHead {
     pub now_ms: u64,
     /// The group's feature level.
     pub level: Level,
-    tables: Vec<TableHead>,
+    tables: Vec<TableHeader>,
 }
 
 /// Reads a group's rows in chunks.
 pub struct BackupReader {
-    head: BackupHead,
+    head: BackupHeader,
     tables: Vec<Arc<dyn SnapshotTable>>,
     table: usize,
     after: Option<Vec<u8>>,
@@ -60,8 +60,8 @@ impl<M: Machine> Group<M> {
     /// Fails if the state cannot be read.
     pub fn back_up(&self, state: &ReadTransaction) -> Result<Option<BackupReader>, MachineError> {
         let receiver = &self.inner.lasting.receiver;
-        let Progress { applied: Some(applied), now_ms, level, .. } =
-            Progress::read_at(state, receiver.group.0)?
+        let ApplyProgress { applied: Some(applied), now_ms, level, .. } =
+            ApplyProgress::read_from_snapshot(state, receiver.group.0)?
         else {
             return Ok(None);
         };
@@ -71,7 +71,7 @@ impl<M: Machine> Group<M> {
                 tables.push(Arc::clone(table));
             }
         }
-        let head = BackupHead {
+        let head = BackupHeader {
             group: receiver.group,
             index: applied.index,
             term: applied.term,
@@ -86,13 +86,13 @@ impl<M: Machine> Group<M> {
 impl BackupReader {
     /// Returns the header that precedes the rows.
     #[must_use]
-    pub const fn head(&self) -> &BackupHead {
+    pub const fn header(&self) -> &BackupHeader {
         &self.head
     }
 
     /// Returns the number of rows read so far.
     #[must_use]
-    pub const fn rows(&self) -> u64 {
+    pub const fn rows_read(&self) -> u64 {
         self.rows
     }
 
@@ -101,12 +101,12 @@ impl BackupReader {
     ///
     /// # Errors
     /// Fails if the state cannot be read.
-    pub fn next(&mut self, state: &ReadTransaction) -> Result<Option<Bytes>, MachineError> {
+    pub fn next_chunk(&mut self, state: &ReadTransaction) -> Result<Option<Bytes>, MachineError> {
         while let Some(table) = self.tables.get(self.table) {
-            let mut rows = Rows::default();
+            let mut rows = RowBuffer::default();
             // The table count always fits in a `u32`.
             rows.bytes.put_u32_le(u32::try_from(self.table).unwrap_or(u32::MAX));
-            self.after = table.read(state, self.after.as_deref(), &mut rows, PIECE_BYTES)?;
+            self.after = table.read(state, self.after.as_deref(), &mut rows, CHUNK_BYTES)?;
             if self.after.is_none() {
                 self.table += 1;
             }
@@ -156,7 +156,7 @@ pub enum RestoreError {
 
 /// A new set of store files into which groups are restored.
 pub struct Restoration {
-    files: Files,
+    files: OfflineFiles,
 }
 
 impl Restoration {
@@ -165,7 +165,7 @@ impl Restoration {
     /// # Errors
     /// Fails if the files already exist or cannot be created.
     pub fn begin(options: &StoreOptions) -> Result<Self, StoreError> {
-        Ok(Self { files: Files::create(options)? })
+        Ok(Self { files: OfflineFiles::create(options)? })
     }
 
     /// Starts restoring a group. `machine` must be a new state machine for that group.
@@ -173,9 +173,9 @@ impl Restoration {
     /// # Errors
     /// Fails if this version does not support the group's tables or feature level, or if the files cannot be
     /// written.
-    pub fn group<M: Machine>(
+    pub fn restore_group<M: Machine>(
         &self,
-        head: BackupHead,
+        head: BackupHeader,
         mut machine: M,
     ) -> Result<GroupRestoration<'_, M>, RestoreError> {
         let group = head.group;
@@ -184,13 +184,13 @@ impl Restoration {
         if head.level > machine.level_max() {
             return Err(too_new(""));
         }
-        let tables = self.write(Durability::None, |state| {
+        let tables = self.write_state(Durability::None, |state| {
             machine.open(state)?;
-            tables_of(&machine)
+            collect_tables(&machine)
         });
-        let own = tables.map_err(|failed| failed.of(group))?;
+        let own = tables.map_err(|failed| failed.into_restore_error(group))?;
         let known: BTreeMap<String, _> = own.iter().map(|table| (table.name().to_owned(), table)).collect();
-        let table = |wanted: &TableHead| {
+        let table = |wanted: &TableHeader| {
             let table = known.get(wanted.name()).filter(|table| table.head() == *wanted);
             table.map(|table| Arc::clone(table)).ok_or_else(|| too_new(wanted.name()))
         };
@@ -199,12 +199,12 @@ impl Restoration {
     }
 
     /// Runs `work` in its own write transaction on the state.
-    fn write<T>(
+    fn write_state<T>(
         &self,
         durability: Durability,
         work: impl FnOnce(&WriteTransaction) -> Result<T, MachineError>,
     ) -> Result<T, WriteError> {
-        let mut state = self.files.write_state()?;
+        let mut state = self.files.begin_state_write()?;
         state.set_durability(durability).map_err(|error| self.files.state_error(error))?;
         state.set_quick_repair(matches!(durability, Durability::Immediate));
         let done = work(&state).map_err(WriteError::Machine)?;
@@ -226,10 +226,10 @@ impl From<StoreError> for WriteError {
 }
 
 impl WriteError {
-    fn of(self, group: GroupId) -> RestoreError {
+    fn into_restore_error(self, group: GroupId) -> RestoreError {
         match self {
             Self::Store(error) => error.into(),
-            Self::Machine(error) => RestoreError::Machine { group, reason: error.chain() },
+            Self::Machine(error) => RestoreError::Machine { group, reason: error.format_chain() },
         }
     }
 }
@@ -237,10 +237,10 @@ impl WriteError {
 /// A group that is being restored.
 pub struct GroupRestoration<'r, M> {
     of: &'r Restoration,
-    head: BackupHead,
+    head: BackupHeader,
     machine: M,
     /// All tables of the state machine, including those that the backup does not contain.
-    own: Tables,
+    own: SnapshotTables,
     tables: Vec<Arc<dyn SnapshotTable>>,
     unsynced: usize,
 }
@@ -250,7 +250,7 @@ impl<M: Machine> GroupRestoration<'_, M> {
     ///
     /// # Errors
     /// Fails if the rows are malformed or cannot be written.
-    pub fn take(&mut self, mut rows: Bytes) -> Result<u64, RestoreError> {
+    pub fn write_chunk(&mut self, mut rows: Bytes) -> Result<u64, RestoreError> {
         let group = self.head.group;
         let damaged = || RestoreError::Damaged { group };
         if rows.len() < 4 {
@@ -265,8 +265,8 @@ impl<M: Machine> GroupRestoration<'_, M> {
         if matches!(durability, Durability::Immediate) {
             self.unsynced = 0;
         }
-        let written = self.of.write(durability, |state| table.insert_incoming(state, rows));
-        written.map_err(|failed| failed.of(group))?;
+        let written = self.of.write_state(durability, |state| table.insert_incoming(state, rows));
+        written.map_err(|failed| failed.into_restore_error(group))?;
         Ok(count)
     }
 
@@ -282,27 +282,29 @@ impl<M: Machine> GroupRestoration<'_, M> {
         let nodes = BTreeMap::from([(node, BasicNode::new(""))]);
         let members = Membership::new(vec![BTreeSet::from([node])], nodes)
             .map_err(|error| RestoreError::Machine { group, reason: error.to_string() })?;
-        let progress = Progress {
+        let progress = ApplyProgress {
             applied: Some(applied),
             now_ms: head.now_ms.max(now_ms),
             level: head.level,
-            membership: encode_membership(&StoredMembership::new(Some(log_id(applied)), members)),
+            membership: encode_membership(&StoredMembership::new(Some(to_log_id(applied)), members)),
             arrived: Some(applied),
             answered: 0,
         };
         // Write the log first. If the restore is interrupted, the log then starts after the end of the state,
         // so the incomplete restore is detected when the group is opened.
-        let leader_id = Leader { term: applied.term, voted_for: node };
+        let leader_id = ConsensusLeaderId { term: applied.term, voted_for: node };
         let vote = encode_vote(&ConsensusVote { leader_id, committed: false });
-        of.files
-            .change_log(&[(group.0, LogChange::Vote(vote)), (group.0, LogChange::Purge { upto: applied })])?;
-        let written = of.write(Durability::Immediate, |state| {
+        of.files.write_log_changes(&[
+            (group.0, LogChange::Vote(vote)),
+            (group.0, LogChange::Purge { upto: applied }),
+        ])?;
+        let written = of.write_state(Durability::Immediate, |state| {
             for table in own.iter() {
                 table.replace(state)?;
             }
             progress.write(state, group.0)?;
             machine.open(state)
         });
-        written.map_err(|failed| failed.of(group))
+        written.map_err(|failed| failed.into_restore_error(group))
     }
 }

@@ -16,16 +16,16 @@ use parking_lot::Mutex;
 use tokio::sync::{oneshot, watch};
 
 use super::consensus::{
-    Consensus, ConsensusEntry, ConsensusLogId, ConsensusVote, decode_vote, encode_vote, from_record, log_id,
-    point, to_record,
+    Consensus, ConsensusEntry, ConsensusLogId, ConsensusVote, decode_vote, encode_vote, entry_from_record,
+    entry_to_record, to_log_id, to_log_point,
 };
 use crate::identity::GroupId;
-use crate::store::log::{LogChange, LogFound, LogJob};
-use crate::store::record::{Damage, LogPoint};
+use crate::store::log::{LogChange, LogJob, LogMetadata};
+use crate::store::record::{LogPoint, RecordCorruption};
 use crate::store::{Store, StoreError};
 
 /// The maximum size of applied entries cached for lagging replicas, in bytes.
-const APPLIED_BYTES_MAX: usize = 16 << 20;
+const CACHED_BYTES_MAX: usize = 16 << 20;
 /// The maximum size of one replication read, in bytes. At least one entry is always returned.
 const READ_BYTES_MAX: usize = 4 << 20;
 
@@ -34,14 +34,14 @@ const READ_BYTES_MAX: usize = 4 << 20;
 pub(super) struct GroupLog {
     store: Store,
     group: GroupId,
-    ends: Arc<Mutex<Ends>>,
+    ends: Arc<Mutex<LogCache>>,
     /// Entries below this index are durable. The channel closes when the log can no longer be written.
     flushed: watch::Receiver<u64>,
     flushed_sender: Arc<Mutex<Option<watch::Sender<u64>>>>,
 }
 
 /// The in-memory view of the log.
-struct Ends {
+struct LogCache {
     vote: Option<ConsensusVote>,
     purged: Option<LogPoint>,
     last: Option<LogPoint>,
@@ -51,32 +51,32 @@ struct Ends {
     applied: (usize, usize),
 }
 
-impl Ends {
+impl LogCache {
     /// Evicts the oldest applied entries until they total at most `applied_bytes_max` bytes.
-    fn shrink(&mut self, applied_bytes_max: usize) {
+    fn evict_applied(&mut self, applied_bytes_max: usize) {
         while self.applied.1 > applied_bytes_max
             && let Some(entry) = self.recent.pop_front()
         {
             self.applied.0 -= 1;
-            self.applied.1 -= weight(&entry);
+            self.applied.1 -= entry_size(&entry);
         }
     }
 }
 
 /// Estimates an entry's memory use, in bytes.
-fn weight(entry: &ConsensusEntry) -> usize {
+fn entry_size(entry: &ConsensusEntry) -> usize {
     const FIXED: usize = 128;
     match &entry.payload {
-        EntryPayload::Normal(batch) => FIXED + batch.stored().len(),
+        EntryPayload::Normal(batch) => FIXED + batch.as_bytes().len(),
         EntryPayload::Blank | EntryPayload::Membership(_) => FIXED,
     }
 }
 
 impl GroupLog {
-    pub(super) fn new(store: Store, group: GroupId, found: &LogFound) -> Result<Self, Damage> {
+    pub(super) fn new(store: Store, group: GroupId, found: &LogMetadata) -> Result<Self, RecordCorruption> {
         let vote = found.vote.as_deref().map(decode_vote).transpose()?;
         let recent = VecDeque::new();
-        let ends = Ends { vote, purged: found.purged, last: found.last, recent, applied: (0, 0) };
+        let ends = LogCache { vote, purged: found.purged, last: found.last, recent, applied: (0, 0) };
         let (flushed_sender, flushed) = watch::channel(found.last.map_or(0, |last| last.index + 1));
         Ok(Self {
             store,
@@ -89,27 +89,27 @@ impl GroupLog {
 
     /// Waits until the log is durable up to this index. A quorum can commit an entry before this node has
     /// synced it. Applying it that early could leave the state ahead of the log after a crash.
-    pub(super) async fn flushed_upto(&self, index: u64) -> Result<(), StoreError> {
+    pub(super) async fn wait_until_flushed(&self, index: u64) -> Result<(), StoreError> {
         if *self.flushed.borrow() > index {
             return Ok(());
         }
         let mut flushed = self.flushed.clone();
         let waited = flushed.wait_for(|flushed| *flushed > index).await;
-        waited.map(|_flushed| ()).map_err(|_closed| self.store.stopped())
+        waited.map(|_flushed| ()).map_err(|_closed| self.store.stopped_error())
     }
 
     /// Records that entries up to `index` are applied and durable. They stay cached for lagging replicas if
     /// `has_replicas` is set, and are evicted otherwise.
-    pub(super) fn applied_upto(&self, index: u64, has_replicas: bool) {
+    pub(super) fn mark_applied(&self, index: u64, has_replicas: bool) {
         let mut ends = self.ends.lock();
         while let Some(entry) = ends.recent.get(ends.applied.0)
             && entry.log_id.index <= index
         {
-            let weight = weight(entry);
+            let weight = entry_size(entry);
             ends.applied.0 += 1;
             ends.applied.1 += weight;
         }
-        ends.shrink(if has_replicas { APPLIED_BYTES_MAX } else { 0 });
+        ends.evict_applied(if has_replicas { CACHED_BYTES_MAX } else { 0 });
     }
 
     pub(super) fn first_index(&self) -> u64 {
@@ -120,23 +120,27 @@ impl GroupLog {
         self.ends.lock().last.map_or(0, |last| last.index)
     }
 
-    async fn change(&self, change: LogChange) -> io::Result<()> {
+    async fn write_change(&self, change: LogChange) -> io::Result<()> {
         let (done, changed) = oneshot::channel();
-        self.send(
+        self.enqueue_change(
             change,
             Box::new(move |result| {
                 // Raft may have stopped waiting if it is shutting down.
                 let _ = done.send(result);
             }),
         )?;
-        changed.await.map_err(|_dropped| io::Error::other(self.store.stopped()))?
+        changed.await.map_err(|_dropped| io::Error::other(self.store.stopped_error()))?
     }
 
-    fn send(&self, change: LogChange, done: Box<dyn FnOnce(io::Result<()>) + Send>) -> io::Result<()> {
-        self.store.send_log(LogJob { group: self.group.0, change, done }).map_err(io::Error::other)
+    fn enqueue_change(
+        &self,
+        change: LogChange,
+        done: Box<dyn FnOnce(io::Result<()>) + Send>,
+    ) -> io::Result<()> {
+        self.store.submit_log_job(LogJob { group: self.group.0, change, done }).map_err(io::Error::other)
     }
 
-    fn note_flushed(sender: &Mutex<Option<watch::Sender<u64>>>, end: Option<u64>) {
+    fn mark_flushed(sender: &Mutex<Option<watch::Sender<u64>>>, end: Option<u64>) {
         let mut sender = sender.lock();
         match end {
             Some(end) => {
@@ -153,7 +157,7 @@ impl GroupLog {
     }
 
     /// Reads the entries in `first..end`, up to `bytes_max` bytes but at least one entry.
-    fn read(&self, first: u64, end: u64, bytes_max: usize) -> io::Result<Vec<ConsensusEntry>> {
+    fn read_entries(&self, first: u64, end: u64, bytes_max: usize) -> io::Result<Vec<ConsensusEntry>> {
         // Compute the bounds under the lock, then read the file without it. Entries below `recent` are in the
         // file and stay there while Raft needs them.
         let (first, in_file_end, in_memory) = {
@@ -169,7 +173,7 @@ impl GroupLog {
                 .take_while(|entry| entry.log_id.index < end)
                 .take_while(|entry| {
                     let is_first = bytes == 0;
-                    bytes += weight(entry);
+                    bytes += entry_size(entry);
                     is_first || bytes <= bytes_max
                 })
                 .cloned()
@@ -185,7 +189,7 @@ impl GroupLog {
         let mut entries = Vec::with_capacity(records.len() + in_memory.len());
         for record in records {
             let index = record.at.index;
-            let entry = from_record(record).map_err(|damage| {
+            let entry = entry_from_record(record).map_err(|damage| {
                 let group = self.group;
                 io::Error::other(format!("cannot read log entry {index} of group {group}: {damage}"))
             })?;
@@ -215,7 +219,7 @@ impl RaftLogReader<Consensus> for GroupLog {
             Bound::Excluded(end) => *end,
             Bound::Unbounded => u64::MAX,
         };
-        self.read(first, end, usize::MAX)
+        self.read_entries(first, end, usize::MAX)
     }
 
     async fn limited_get_log_entries(
@@ -223,7 +227,7 @@ impl RaftLogReader<Consensus> for GroupLog {
         start: u64,
         end: u64,
     ) -> Result<Vec<ConsensusEntry>, io::Error> {
-        self.read(start, end, READ_BYTES_MAX)
+        self.read_entries(start, end, READ_BYTES_MAX)
     }
 
     async fn read_vote(&mut self) -> Result<Option<ConsensusVote>, io::Error> {
@@ -236,7 +240,7 @@ impl RaftLogStorage<Consensus> for GroupLog {
 
     async fn get_log_state(&mut self) -> Result<LogState<Consensus>, io::Error> {
         let ends = self.ends.lock();
-        Ok(LogState { last_purged_log_id: ends.purged.map(log_id), last_log_id: ends.last.map(log_id) })
+        Ok(LogState { last_purged_log_id: ends.purged.map(to_log_id), last_log_id: ends.last.map(to_log_id) })
     }
 
     async fn get_log_reader(&mut self) -> Self::LogReader {
@@ -244,7 +248,7 @@ impl RaftLogStorage<Consensus> for GroupLog {
     }
 
     async fn save_vote(&mut self, vote: &ConsensusVote) -> Result<(), io::Error> {
-        self.change(LogChange::Vote(encode_vote(vote))).await?;
+        self.write_change(LogChange::Vote(encode_vote(vote))).await?;
         self.ends.lock().vote = Some(*vote);
         Ok(())
     }
@@ -258,24 +262,24 @@ impl RaftLogStorage<Consensus> for GroupLog {
         {
             let mut ends = self.ends.lock();
             for entry in entries {
-                records.push(to_record(&entry));
-                ends.last = Some(point(&entry.log_id));
+                records.push(entry_to_record(&entry));
+                ends.last = Some(to_log_point(&entry.log_id));
                 ends.recent.push_back(entry);
             }
         }
         let flushed = Arc::clone(&self.flushed_sender);
         let end = records.last().map_or(0, |last| last.at.index + 1);
-        self.send(
+        self.enqueue_change(
             LogChange::Append(records),
             Box::new(move |result| {
-                Self::note_flushed(&flushed, result.is_ok().then_some(end));
+                Self::mark_flushed(&flushed, result.is_ok().then_some(end));
                 callback.io_completed(result);
             }),
         )
     }
 
     async fn truncate_after(&mut self, last_log_id: Option<ConsensusLogId>) -> Result<(), io::Error> {
-        let last = last_log_id.as_ref().map(point);
+        let last = last_log_id.as_ref().map(to_log_point);
         let from = last.map_or(0, |last| last.index + 1);
         {
             let mut ends = self.ends.lock();
@@ -285,7 +289,7 @@ impl RaftLogStorage<Consensus> for GroupLog {
                 ends.recent.pop_back();
             }
         }
-        self.change(LogChange::Truncate { from }).await?;
+        self.write_change(LogChange::Truncate { from }).await?;
         // All earlier appends have reported their flush by now.
         if let Some(sender) = &*self.flushed_sender.lock() {
             sender.send_if_modified(|flushed| {
@@ -297,7 +301,7 @@ impl RaftLogStorage<Consensus> for GroupLog {
     }
 
     async fn purge(&mut self, upto: ConsensusLogId) -> Result<(), io::Error> {
-        let upto = point(&upto);
+        let upto = to_log_point(&upto);
         {
             let mut ends = self.ends.lock();
             ends.purged = ends.purged.max(Some(upto));
@@ -306,11 +310,11 @@ impl RaftLogStorage<Consensus> for GroupLog {
                 let Some(entry) = ends.recent.pop_front() else { break };
                 if ends.applied.0 > 0 {
                     ends.applied.0 -= 1;
-                    ends.applied.1 -= weight(&entry);
+                    ends.applied.1 -= entry_size(&entry);
                 }
             }
         }
-        Self::note_flushed(&self.flushed_sender, Some(upto.index + 1));
-        self.change(LogChange::Purge { upto }).await
+        Self::mark_flushed(&self.flushed_sender, Some(upto.index + 1));
+        self.write_change(LogChange::Purge { upto }).await
     }
 }

@@ -13,11 +13,11 @@ use super::options::GroupOptions;
 use super::state::GroupState;
 use crate::identity::{GroupId, NodeId};
 use crate::machine::{Machine, MachineError};
-use crate::store::progress::Progress;
+use crate::store::progress::ApplyProgress;
 use crate::store::{Store, StoreError};
 
 /// The maximum lag, in entries, at which a learner can be promoted to voter.
-const NEAR: u64 = 64;
+const PROMOTION_LAG_MAX: u64 = 64;
 
 /// The members of a Raft group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -41,7 +41,7 @@ impl Members {
         Self { voters, learners, is_changing }
     }
 
-    pub(super) fn has(&self, node: NodeId) -> bool {
+    pub(super) fn contains(&self, node: NodeId) -> bool {
         self.voters.contains(&node) || self.learners.contains(&node)
     }
 }
@@ -49,7 +49,7 @@ impl Members {
 /// An error changing a group's members. Completed steps are not rolled back: learners that were added remain
 /// learners.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum MembersError {
+pub enum MembershipChangeError {
     /// A group needs at least one voter.
     #[error("a group needs at least one voter; nothing was done")]
     NoVoters,
@@ -87,7 +87,7 @@ pub enum MembersError {
 
 /// An error transferring leadership.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum HandOverError {
+pub enum LeaderTransferError {
     /// Only a voter can become the leader.
     #[error("{to} is not a voter of this group")]
     NotVoter {
@@ -124,9 +124,9 @@ pub enum HandOverError {
 /// # Errors
 /// Fails if the state cannot be read.
 pub fn applied_index(state: &ReadTransaction, group: GroupId) -> Result<u64, StoreError> {
-    let progress = Progress::read_at(state, group.0);
-    let progress =
-        progress.map_err(|error| StoreError::Damaged { file: "state.redb".into(), damage: error.chain() })?;
+    let progress = ApplyProgress::read_from_snapshot(state, group.0);
+    let progress = progress
+        .map_err(|error| StoreError::Damaged { file: "state.redb".into(), damage: error.format_chain() })?;
     Ok(progress.applied.map_or(0, |at| at.index))
 }
 
@@ -136,9 +136,9 @@ pub fn applied_index(state: &ReadTransaction, group: GroupId) -> Result<u64, Sto
 ///
 /// # Errors
 /// Fails if the state cannot be read.
-pub fn votes_of(store: &Store, node: NodeId) -> Result<BTreeSet<GroupId>, MachineError> {
+pub fn groups_with_voter(store: &Store, node: NodeId) -> Result<BTreeSet<GroupId>, MachineError> {
     let mut groups = BTreeSet::new();
-    for (group, progress) in Progress::all_at(&store.snapshot()?)? {
+    for (group, progress) in ApplyProgress::read_all(&store.snapshot()?)? {
         if Members::new(&decode_membership(&progress)?).voters.contains(&node) {
             groups.insert(GroupId(group));
         }
@@ -154,62 +154,62 @@ pub(super) async fn set_members<M: Machine>(
     options: &GroupOptions,
     voters: BTreeSet<NodeId>,
     learners: BTreeSet<NodeId>,
-) -> Result<(), MembersError> {
+) -> Result<(), MembershipChangeError> {
     if voters.is_empty() {
-        return Err(MembersError::NoVoters);
+        return Err(MembershipChangeError::NoVoters);
     }
     if let Some(node) = voters.intersection(&learners).next() {
-        return Err(MembersError::VoterAndLearner { node: *node });
+        return Err(MembershipChangeError::VoterAndLearner { node: *node });
     }
     if !voters.contains(&options.node) {
-        return Err(MembersError::HomeWouldLeave);
+        return Err(MembershipChangeError::HomeWouldLeave);
     }
-    let current = effective(raft);
+    let current = effective_members(raft);
     let known: BTreeSet<NodeId> = current.voters.union(&current.learners).copied().collect();
     for node in voters.union(&learners).filter(|node| !known.contains(node)) {
         let joined = raft.add_learner(*node, BasicNode::new(""), false).await;
-        joined.map_err(change_error)?;
+        joined.map_err(to_membership_error)?;
     }
     let joining: BTreeSet<NodeId> = voters.difference(&current.voters).copied().collect();
-    wait_ready(raft, options, &voters, &joining).await?;
-    let current = effective(raft);
+    wait_for_catch_up(raft, options, &voters, &joining).await?;
+    let current = effective_members(raft);
     if current.is_changing || current.voters != voters {
         let changed = raft.change_membership(ChangeMembers::ReplaceAllVoters(voters.clone()), true).await;
-        changed.map_err(change_error)?;
+        changed.map_err(to_membership_error)?;
     }
     let leaving: BTreeSet<NodeId> =
-        effective(raft).learners.into_iter().filter(|node| !learners.contains(node)).collect();
+        effective_members(raft).learners.into_iter().filter(|node| !learners.contains(node)).collect();
     if !leaving.is_empty() {
         let changed = raft.change_membership(ChangeMembers::RemoveNodes(leaving), true).await;
-        changed.map_err(change_error)?;
+        changed.map_err(to_membership_error)?;
     }
     Ok(())
 }
 
 /// Returns the members according to the latest membership entry in the log.
-fn effective<M: Machine>(raft: &GroupRaft<M>) -> Members {
+fn effective_members<M: Machine>(raft: &GroupRaft<M>) -> Members {
     Members::new(&raft.server_metrics().borrow_watched().membership_config)
 }
 
 /// Waits until the joining nodes respond and have nearly caught up, and a majority of the new voters
 /// responds. Otherwise the change could not commit, and would stall a group that currently has a quorum.
-async fn wait_ready<M: Machine>(
+async fn wait_for_catch_up<M: Machine>(
     raft: &GroupRaft<M>,
     options: &GroupOptions,
     voters: &BTreeSet<NodeId>,
     joining: &BTreeSet<NodeId>,
-) -> Result<(), MembersError> {
+) -> Result<(), MembershipChangeError> {
     let mut metrics = raft.metrics();
     let began = tokio::time::Instant::now();
     loop {
         {
             let metrics = metrics.borrow_and_update();
-            let Some(lags) = lags(&metrics) else {
+            let Some(lags) = replica_lags(&metrics) else {
                 let home = metrics.current_leader;
-                return Err(MembersError::NotHome { home });
+                return Err(MembershipChangeError::NotHome { home });
             };
-            let is_near = |node: &NodeId| lags.get(node).is_some_and(|entries| *entries <= NEAR);
-            let answers = |node: &NodeId| *node == options.node || !is_silent(&metrics, options, *node);
+            let is_near = |node: &NodeId| lags.get(node).is_some_and(|entries| *entries <= PROMOTION_LAG_MAX);
+            let answers = |node: &NodeId| *node == options.node || !is_unresponsive(&metrics, options, *node);
             let answering = voters.iter().filter(|node| answers(node)).count();
             if joining.iter().all(|node| is_near(node) && answers(node)) && answering * 2 > voters.len() {
                 return Ok(());
@@ -218,41 +218,47 @@ async fn wait_ready<M: Machine>(
                 joining.iter().all(is_near) && began.elapsed() > options.timeouts.election_max
             });
         }
-        metrics.changed().await.map_err(|_stopped| MembersError::Stopped)?;
+        metrics.changed().await.map_err(|_stopped| MembershipChangeError::Stopped)?;
     }
 }
 
 /// Returns whether a replica has not responded to this leader within the maximum election timeout.
-pub(super) fn is_silent(metrics: &RaftMetrics<Consensus>, options: &GroupOptions, node: NodeId) -> bool {
+pub(super) fn is_unresponsive(
+    metrics: &RaftMetrics<Consensus>,
+    options: &GroupOptions,
+    node: NodeId,
+) -> bool {
     let heard = metrics.heartbeat.as_ref().and_then(|heard| heard.get(&node).copied().flatten());
     heard.is_none_or(|heard| heard.elapsed() > options.timeouts.election_max)
 }
 
 /// Returns each replica's lag in entries, or `None` if this node is not the leader.
-pub(super) fn lags(metrics: &RaftMetrics<Consensus>) -> Option<BTreeMap<NodeId, u64>> {
+pub(super) fn replica_lags(metrics: &RaftMetrics<Consensus>) -> Option<BTreeMap<NodeId, u64>> {
     let end = metrics.last_log_index.map_or(0, |last| last + 1);
     let replication = metrics.replication.as_ref()?;
-    let lag = |matched: &Option<_>| end.saturating_sub(matched_end(matched.as_ref()));
+    let lag = |matched: &Option<_>| end.saturating_sub(replicated_log_length(matched.as_ref()));
     Some(replication.iter().map(|(node, matched)| (*node, lag(matched))).collect())
 }
 
-fn matched_end(matched: Option<&super::consensus::ConsensusLogId>) -> u64 {
+fn replicated_log_length(matched: Option<&super::consensus::ConsensusLogId>) -> u64 {
     matched.map_or(0, |at| at.index + 1)
 }
 
-fn change_error(error: RaftError<Consensus, ClientWriteError<Consensus>>) -> MembersError {
+fn to_membership_error(error: RaftError<Consensus, ClientWriteError<Consensus>>) -> MembershipChangeError {
     match error {
-        RaftError::Fatal(Fatal::Stopped | Fatal::StorageError(_) | Fatal::Panicked) => MembersError::Stopped,
+        RaftError::Fatal(Fatal::Stopped | Fatal::StorageError(_) | Fatal::Panicked) => {
+            MembershipChangeError::Stopped
+        }
         RaftError::APIError(error) => match error {
             ClientWriteError::ForwardToLeader(to) | ClientWriteError::LogEntryDiscarded(to) => {
-                MembersError::NotHome { home: to.leader_id }
+                MembershipChangeError::NotHome { home: to.leader_id }
             }
             ClientWriteError::ChangeMembershipError(
                 ChangeMembershipError::InProgress(_) | ChangeMembershipError::UncommittedLeaderLog(_),
-            ) => MembersError::Busy,
+            ) => MembershipChangeError::Busy,
             other
             @ (ClientWriteError::ChangeMembershipError(_) | ClientWriteError::PreconditionFailed(_)) => {
-                MembersError::Refused { reason: other.to_string() }
+                MembershipChangeError::Refused { reason: other.to_string() }
             }
         },
     }

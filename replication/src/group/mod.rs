@@ -1,31 +1,31 @@
 //! Raft groups: replicated logs with a state machine on top, sharing the node's store.
 
 mod backup;
-mod barrier;
 mod batch;
-mod comparing;
 mod consensus;
+mod digest_majority;
 mod digests;
+mod disaster_recovery;
+mod diverged_states;
+mod divergence;
+mod divergence_check;
 mod error;
-mod hand_over;
-mod home;
-mod leftovers;
+mod leader;
+mod leader_transfer;
 mod log;
-mod logged;
 mod members;
 mod network;
-mod opening;
+mod offline_log;
 mod options;
 mod proposer;
-mod renewal;
-mod rescue;
+mod read_barrier;
 mod snapshot;
-mod standing;
+mod startup;
 mod state;
+mod state_recovery;
+mod state_replacement;
 mod stateless;
-mod survivor;
 mod time;
-mod verdict;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -42,35 +42,37 @@ use redb::ReadTransaction;
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 
-pub use self::backup::{BackupHead, BackupReader, GroupRestoration, Restoration, RestoreError};
-use self::barrier::Reader;
+pub use self::backup::{BackupHeader, BackupReader, GroupRestoration, Restoration, RestoreError};
 use self::consensus::Consensus;
-use self::digests::Digests;
+use self::digests::DigestReader;
+pub use self::disaster_recovery::{StrandedGroup, SurvivingNode};
+pub use self::diverged_states::DivergedState;
+use self::diverged_states::RemoveJob;
+pub use self::divergence::DivergenceStatus;
 pub use self::error::{GroupError, ProposeError};
-use self::home::Elsewhere;
-pub use self::home::HomeView;
-pub use self::leftovers::Leftover;
-use self::leftovers::RemoveJob;
+pub use self::leader::LeaderView;
+use self::leader::RemoteLeader;
 use self::log::GroupLog;
-pub use self::logged::{Logged, LoggedEntry};
-pub use self::members::{HandOverError, Members, MembersError, applied_index, votes_of};
+pub use self::members::{
+    LeaderTransferError, Members, MembershipChangeError, applied_index, groups_with_voter,
+};
 pub use self::network::{GroupNetwork, GroupNetworkMetrics};
-pub use self::options::{GroupOptions, Timeouts, Timing, timeouts};
-use self::proposer::{ProposerCounts, Waiting};
-use self::snapshot::Receiver;
-pub use self::standing::Standing;
-use self::state::{Gate, GroupState, Marks};
-pub use self::survivor::{Survivor, Widowed};
+pub use self::offline_log::{LogContents, LoggedEntry};
+pub use self::options::{ClockStatus, GroupOptions, Timeouts, timeouts_for_round_trip};
+use self::proposer::{ProposerCounters, QueuedCommand};
+use self::read_barrier::BarrierWaiter;
+use self::snapshot::SnapshotReceiver;
+use self::state::{GroupState, GroupStatus, WriteGate};
 use crate::identity::{GroupId, Level, NodeId};
 use crate::machine::{Machine, MachineError};
-use crate::store::progress::Progress;
+use crate::store::progress::ApplyProgress;
 use crate::store::{Store, StoreError};
 
 /// The maximum size of a command, in bytes: the largest request body plus a margin.
 const COMMAND_BYTES_MAX: usize = 16 << 20;
 
 /// How long a command waits for this node's clock to be verified before the command is rejected.
-const TIMING_MAX: Duration = Duration::from_secs(5);
+const CLOCK_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A group's current status, and its counters since it was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -102,18 +104,18 @@ pub struct GroupMetrics {
     /// Milliseconds since a quorum last acknowledged this leader. `None` on other replicas.
     pub quorum_silent_ms: Option<u64>,
     /// Whether this replica's state matches the other replicas.
-    pub standing: Standing,
+    pub standing: DivergenceStatus,
 }
 
 /// A replicated log with a state machine on top. Clones are handles to the same group.
 pub struct Group<M: Machine> {
-    inner: Arc<Inner<M>>,
+    inner: Arc<GroupInner<M>>,
 }
 
-struct Inner<M: Machine> {
-    lasting: Lasting<M>,
+struct GroupInner<M: Machine> {
+    lasting: GroupResources<M>,
     /// The running Raft instance.
-    engine: ArcSwap<Engine<M>>,
+    engine: ArcSwap<RaftEngine<M>>,
     /// Held while the Raft instance is being restarted or closed.
     changing: tokio::sync::Mutex<()>,
     /// The task that compares this replica's state with the other replicas.
@@ -121,34 +123,34 @@ struct Inner<M: Machine> {
 }
 
 /// The parts of a group that are retained when its Raft instance is restarted.
-struct Lasting<M: Machine> {
+struct GroupResources<M: Machine> {
     store: Store,
     network: Arc<GroupNetwork>,
     /// The snapshot receiver, which also owns the state machine.
-    receiver: Arc<Receiver<M>>,
-    digests: Digests,
-    marks: Arc<Marks>,
-    counts: Arc<ProposerCounts>,
-    durable: watch::Receiver<Progress>,
-    home: watch::Receiver<HomeView>,
+    receiver: Arc<SnapshotReceiver<M>>,
+    digests: DigestReader,
+    marks: Arc<GroupStatus>,
+    counts: Arc<ProposerCounters>,
+    durable: watch::Receiver<ApplyProgress>,
+    home: watch::Receiver<LeaderView>,
     /// The sender used by the task that tracks leadership. `None` once the group is closed.
-    home_sender: Mutex<Option<watch::Sender<HomeView>>>,
-    elsewhere: Arc<Elsewhere>,
+    home_sender: Mutex<Option<watch::Sender<LeaderView>>>,
+    elsewhere: Arc<RemoteLeader>,
 }
 
 /// A Raft instance and its supporting tasks.
-struct Engine<M: Machine> {
+struct RaftEngine<M: Machine> {
     options: GroupOptions,
     raft: Raft<Consensus, GroupState<M>>,
-    queue: mpsc::Sender<Waiting<M::Answer>>,
-    readers: mpsc::Sender<Reader>,
+    queue: mpsc::Sender<QueuedCommand<M::Answer>>,
+    readers: mpsc::Sender<BarrierWaiter>,
     closing: Arc<Notify>,
     finished: watch::Receiver<bool>,
     log: GroupLog,
-    gate: Arc<Gate>,
+    gate: Arc<WriteGate>,
 }
 
-impl<M: Machine> Engine<M> {
+impl<M: Machine> RaftEngine<M> {
     /// Stops accepting commands, responds to the queued ones, and shuts down.
     async fn close(&self) {
         self.closing.notify_one();
@@ -173,7 +175,7 @@ impl<M: Machine> fmt::Debug for Group<M> {
 impl<M: Machine> Group<M> {
     /// Opens the group from disk, applies the log entries that are newer than the state, and starts Raft. A
     /// group that has no members yet waits for a leader to add this node. When this returns, the node is the
-    /// leader only if it is the sole voter; otherwise watch [`home`](Self::home).
+    /// leader only if it is the sole voter; otherwise watch [`watch_leader`](Self::watch_leader).
     ///
     /// # Errors
     /// Fails if the files are corrupt or from different points in time, if the state machine cannot be
@@ -184,20 +186,20 @@ impl<M: Machine> Group<M> {
         options: GroupOptions,
         machine: M,
     ) -> Result<Self, GroupError> {
-        opening::open(store, network, options, machine, opening::When::Empty).await
+        startup::open_group(store, network, options, machine, startup::OpenMode::Empty).await
     }
 
     /// Opens the group, or creates it with this node as its only voter if it does not exist on disk.
     ///
     /// # Errors
     /// Same as [`open`](Self::open). Also fails if the group exists and this node is not a member.
-    pub async fn found(
+    pub async fn open_or_create(
         store: &Store,
         network: &Arc<GroupNetwork>,
         options: GroupOptions,
         machine: M,
     ) -> Result<Self, GroupError> {
-        opening::open(store, network, options, machine, opening::When::Found).await
+        startup::open_group(store, network, options, machine, startup::OpenMode::Found).await
     }
 
     /// Proposes a command and waits for its response. Dropping the future does not cancel the command.
@@ -214,16 +216,16 @@ impl<M: Machine> Group<M> {
     ///
     /// # Errors
     /// See [`ProposeError`].
-    pub async fn raise(&self, level: Level, command: Bytes) -> Result<M::Answer, ProposeError> {
+    pub async fn raise_level(&self, level: Level, command: Bytes) -> Result<M::Answer, ProposeError> {
         self.enqueue(command, Some(level)).await
     }
 
     /// Waits until this node's clock has been verified.
-    async fn timed(&self) -> Result<(), ProposeError> {
+    async fn wait_for_clock_check(&self) -> Result<(), ProposeError> {
         let mut timing = self.inner.engine.load().options.timing.clone();
-        let told = timing.wait_for(|timing| *timing != Timing::Comparing);
-        match tokio::time::timeout(TIMING_MAX, told).await {
-            Ok(Ok(timing)) if *timing == Timing::Sure => Ok(()),
+        let told = timing.wait_for(|timing| *timing != ClockStatus::Comparing);
+        match tokio::time::timeout(CLOCK_CHECK_TIMEOUT, told).await {
+            Ok(Ok(timing)) if *timing == ClockStatus::Sure => Ok(()),
             Ok(_) | Err(_) => Err(ProposeError::Untimed),
         }
     }
@@ -237,7 +239,7 @@ impl<M: Machine> Group<M> {
 
     /// Returns the latest timestamp that this replica has applied, or 0 if there is none.
     #[must_use]
-    pub fn stamped_ms(&self) -> u64 {
+    pub fn last_timestamp_ms(&self) -> u64 {
         self.inner.lasting.marks.now_ms.load(Ordering::Acquire)
     }
 
@@ -252,12 +254,12 @@ impl<M: Machine> Group<M> {
         if bytes > COMMAND_BYTES_MAX {
             return Err(ProposeError::TooLarge { bytes, bytes_max: COMMAND_BYTES_MAX });
         }
-        self.check_home()?;
-        if *self.inner.engine.load().options.timing.borrow() != Timing::Sure {
-            self.timed().await?;
+        self.check_leader()?;
+        if *self.inner.engine.load().options.timing.borrow() != ClockStatus::Sure {
+            self.wait_for_clock_check().await?;
         }
         let (answer, answered) = oneshot::channel();
-        self.inner.engine.load().queue.try_send(Waiting { command, raises_to, answer }).map_err(
+        self.inner.engine.load().queue.try_send(QueuedCommand { command, raises_to, answer }).map_err(
             |refused| match refused {
                 mpsc::error::TrySendError::Full(_) => ProposeError::Overloaded,
                 mpsc::error::TrySendError::Closed(_) => ProposeError::Stopped,
@@ -275,13 +277,13 @@ impl<M: Machine> Group<M> {
     /// [`ProposeError::NotHome`] if another node is the leader or too few voters respond;
     /// [`ProposeError::Overloaded`] if too many readers are waiting.
     pub async fn read_barrier(&self) -> Result<(), ProposeError> {
-        self.check_home()?;
+        self.check_leader()?;
         // Skip the quorum check: the group has no other replicas, so no other node can be the leader.
-        let Lasting { marks, home, store, .. } = &self.inner.lasting;
+        let GroupResources { marks, home, store, .. } = &self.inner.lasting;
         if !marks.has_replicas() && home.borrow().is_home {
             return Ok(());
         }
-        if store.sabotage().epoch_unchecked && home.borrow().is_home {
+        if store.injected_bugs().epoch_unchecked && home.borrow().is_home {
             return Ok(());
         }
         let (reader, read) = oneshot::channel();
@@ -290,14 +292,14 @@ impl<M: Machine> Group<M> {
             mpsc::error::TrySendError::Closed(_) => ProposeError::Stopped,
         })?;
         read.await.unwrap_or(Err(ProposeError::Stopped))?;
-        self.confirmed().await
+        self.wait_until_confirmed().await
     }
 
     /// Fails if another node is known to be the leader, or if this node must not serve as leader.
-    fn check_home(&self) -> Result<(), ProposeError> {
-        let Lasting { marks, elsewhere, .. } = &self.inner.lasting;
-        let home = elsewhere.home();
-        if home.is_some() || !marks.accord.agrees() || self.is_deserted() {
+    fn check_leader(&self) -> Result<(), ProposeError> {
+        let GroupResources { marks, elsewhere, .. } = &self.inner.lasting;
+        let home = elsewhere.leader_id();
+        if home.is_some() || !marks.accord.matches_majority() || self.has_lost_quorum() {
             return Err(ProposeError::NotHome { home });
         }
         Ok(())
@@ -305,39 +307,39 @@ impl<M: Machine> Group<M> {
 
     /// Returns whether this node is a leader that has lost contact with its quorum. Such a leader rejects new
     /// commands, which would only queue behind entries that it cannot commit.
-    fn is_deserted(&self) -> bool {
+    fn has_lost_quorum(&self) -> bool {
         let (marks, engine) = (&self.inner.lasting.marks, self.inner.engine.load());
-        if !marks.has_replicas() || marks.is_lone_voter(engine.options.node) {
+        if !marks.has_replicas() || marks.is_sole_voter(engine.options.node) {
             return false;
         }
         let acked = engine.raft.data_metrics().borrow_watched().last_quorum_acked;
-        acked.is_some_and(|acked| acked.elapsed() > engine.options.patience() * 2)
+        acked.is_some_and(|acked| acked.elapsed() > engine.options.response_timeout() * 2)
     }
 
     /// Waits until this leader's state is confirmed to match the majority.
-    async fn confirmed(&self) -> Result<(), ProposeError> {
-        let mut home = self.home();
+    async fn wait_until_confirmed(&self) -> Result<(), ProposeError> {
+        let mut home = self.watch_leader();
         if home.borrow().is_home {
             return Ok(());
         }
-        let patience = self.inner.engine.load().options.patience();
+        let patience = self.inner.engine.load().options.response_timeout();
         let is_home = home.wait_for(|view| view.is_home);
         match tokio::time::timeout(patience, is_home).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(_closed)) => Err(ProposeError::Stopped),
-            Err(_elapsed) => Err(ProposeError::NotHome { home: self.inner.lasting.elsewhere.home() }),
+            Err(_elapsed) => Err(ProposeError::NotHome { home: self.inner.lasting.elsewhere.leader_id() }),
         }
     }
 
     /// Returns a watch on the group's leader.
     #[must_use]
-    pub fn home(&self) -> watch::Receiver<HomeView> {
+    pub fn watch_leader(&self) -> watch::Receiver<LeaderView> {
         self.inner.lasting.home.clone()
     }
 
     /// Returns a watch on the index of the last entry that this node has applied.
     #[must_use]
-    pub fn applied(&self) -> watch::Receiver<u64> {
+    pub fn watch_applied_index(&self) -> watch::Receiver<u64> {
         self.inner.lasting.marks.applied.subscribe()
     }
 
@@ -352,12 +354,12 @@ impl<M: Machine> Group<M> {
     /// future to give up; calling again resumes an interrupted change.
     ///
     /// # Errors
-    /// See [`MembersError`].
+    /// See [`MembershipChangeError`].
     pub async fn set_members(
         &self,
         voters: BTreeSet<NodeId>,
         learners: BTreeSet<NodeId>,
-    ) -> Result<(), MembersError> {
+    ) -> Result<(), MembershipChangeError> {
         let engine = self.inner.engine.load_full();
         members::set_members(&engine.raft, &engine.options, voters, learners).await
     }
@@ -366,10 +368,10 @@ impl<M: Machine> Group<M> {
     /// transfer wait, and are then rejected with the id of the new leader.
     ///
     /// # Errors
-    /// See [`HandOverError`].
-    pub async fn hand_over(&self, to: NodeId) -> Result<(), HandOverError> {
+    /// See [`LeaderTransferError`].
+    pub async fn transfer_leadership(&self, to: NodeId) -> Result<(), LeaderTransferError> {
         let engine = self.inner.engine.load_full();
-        hand_over::hand_over(&engine.raft, &engine.options, self.home(), to).await
+        leader_transfer::transfer_leadership(&engine.raft, &engine.options, self.watch_leader(), to).await
     }
 
     /// Returns the heartbeat and election timeouts that this replica uses.
@@ -396,17 +398,17 @@ impl<M: Machine> Group<M> {
         if inner.lasting.home_sender.lock().is_none() {
             return Err(GroupError::Stopped { group, reason: "the group is closed".to_owned() });
         }
-        if inner.lasting.elsewhere.home().is_none() {
+        if inner.lasting.elsewhere.leader_id().is_none() {
             return Err(GroupError::NotFollowing { group });
         }
-        opening::restart(inner, timeouts, None).await
+        startup::restart_engine(inner, timeouts, None).await
     }
 
     /// Returns how many entries each other replica is behind. Empty unless this node is the leader.
     #[must_use]
-    pub fn lags(&self) -> BTreeMap<NodeId, u64> {
+    pub fn replica_lags(&self) -> BTreeMap<NodeId, u64> {
         let engine = self.inner.engine.load();
-        let mut lags = members::lags(&engine.raft.metrics().borrow_watched()).unwrap_or_default();
+        let mut lags = members::replica_lags(&engine.raft.metrics().borrow_watched()).unwrap_or_default();
         lags.remove(&engine.options.node);
         lags
     }
@@ -425,8 +427,8 @@ impl<M: Machine> Group<M> {
     /// own state aside and takes the chosen node's. Must be called on every replica. Returns `false`, and
     /// changes nothing, if there is no such conflict.
     #[must_use]
-    pub fn reconcile(&self, right: NodeId) -> bool {
-        self.inner.lasting.marks.accord.choose(right)
+    pub fn resolve_divergence(&self, right: NodeId) -> bool {
+        self.inner.lasting.marks.accord.set_authoritative_node(right)
     }
 
     /// Returns the groups in which this node is a voter according to its stored state, whether they are open
@@ -434,8 +436,8 @@ impl<M: Machine> Group<M> {
     ///
     /// # Errors
     /// Fails if the state cannot be read.
-    pub fn votes(&self) -> Result<BTreeSet<GroupId>, MachineError> {
-        votes_of(&self.inner.lasting.store, self.inner.engine.load().options.node)
+    pub fn voting_groups(&self) -> Result<BTreeSet<GroupId>, MachineError> {
+        groups_with_voter(&self.inner.lasting.store, self.inner.engine.load().options.node)
     }
 
     /// Returns the diverged states that this node has set aside. They are the only record of operations that
@@ -443,8 +445,8 @@ impl<M: Machine> Group<M> {
     ///
     /// # Errors
     /// Fails if the store is closed or has failed.
-    pub fn leftovers(&self) -> Result<Vec<Leftover>, MachineError> {
-        leftovers::list(&self.snapshot()?, self.inner.engine.load().options.id)
+    pub fn diverged_states(&self) -> Result<Vec<DivergedState>, MachineError> {
+        diverged_states::list_states(&self.snapshot()?, self.inner.engine.load().options.id)
     }
 
     /// Deletes an archived diverged state. Call this after an operator has resolved the operations that only
@@ -452,12 +454,12 @@ impl<M: Machine> Group<M> {
     ///
     /// # Errors
     /// Fails if the store is closed or has failed.
-    pub async fn remove_leftover(&self, number: u64) -> Result<(), StoreError> {
-        let Lasting { store, receiver, .. } = &self.inner.lasting;
+    pub async fn remove_diverged_state(&self, number: u64) -> Result<(), StoreError> {
+        let GroupResources { store, receiver, .. } = &self.inner.lasting;
         let (done, removed) = oneshot::channel();
         let (group, running) = (receiver.group, Arc::clone(&receiver.running));
-        store.send_state(Box::new(RemoveJob { group, number, running, done }))?;
-        removed.await.map_err(|_dropped| store.stopped())
+        store.submit_state_job(Box::new(RemoveJob { group, number, running, done }))?;
+        removed.await.map_err(|_dropped| store.stopped_error())
     }
 
     /// Returns the group's current metrics.
@@ -481,7 +483,7 @@ impl<M: Machine> Group<M> {
             home: home.home,
             is_home: home.is_home,
             quorum_silent_ms: silent,
-            standing: lasting.marks.accord.standing(),
+            standing: lasting.marks.accord.status(),
         }
     }
 
@@ -501,6 +503,6 @@ impl<M: Machine> Group<M> {
         drop(followed);
         let engine = self.inner.engine.load_full();
         engine.close().await;
-        lasting.store.forget_durable(engine.options.id.0);
+        lasting.store.unwatch_durable_progress(engine.options.id.0);
     }
 }

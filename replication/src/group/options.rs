@@ -24,7 +24,7 @@ pub struct GroupOptions {
     /// timestamps never decrease.
     pub clock: Arc<dyn Fn() -> u64 + Send + Sync>,
     /// Whether this node's wall clock has been verified. Commands are accepted only if it has.
-    pub timing: watch::Receiver<Timing>,
+    pub timing: watch::Receiver<ClockStatus>,
     /// The maximum number of commands in one entry.
     pub entry_commands_max: usize,
     /// The maximum total size of the commands in one entry, in bytes. A larger command gets an entry of its
@@ -35,13 +35,13 @@ pub struct GroupOptions {
     /// The number of entries that stay in the log after they have been applied and synced, so that a lagging
     /// replica can catch up without a snapshot.
     pub log_entries_kept: u64,
-    /// The heartbeat and election timeouts; see [`timeouts`].
+    /// The heartbeat and election timeouts; see [`timeouts_for_round_trip`].
     pub timeouts: Timeouts,
 }
 
 /// Whether a node's clock can be trusted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Timing {
+pub enum ClockStatus {
     /// The clock is trusted.
     Sure,
     /// The clock is being compared with the peers' clocks. Commands wait for the result.
@@ -75,7 +75,7 @@ pub struct Timeouts {
 /// Failover takes the lease (`election_max`), a random delay between the two election timeouts, and two round
 /// trips of voting: about 0.4 s within a region, and 1.6 s between continents that are 200 ms apart.
 #[must_use]
-pub fn timeouts(round_trip_max: Duration) -> Timeouts {
+pub fn timeouts_for_round_trip(round_trip_max: Duration) -> Timeouts {
     // Cap implausible round-trip times.
     let round_trip = round_trip_max.min(Duration::from_secs(60));
     Timeouts {
@@ -95,27 +95,27 @@ impl GroupOptions {
             commands_waiting_max: 16_384,
             clock,
             // The sender is dropped, so the value never changes.
-            timing: watch::channel(Timing::Sure).1,
+            timing: watch::channel(ClockStatus::Sure).1,
             entry_commands_max: 4096,
             entry_bytes_max: 1 << 20,
             entries_in_flight_max: 2,
             log_entries_kept: 256,
-            timeouts: timeouts(Duration::ZERO),
+            timeouts: timeouts_for_round_trip(Duration::ZERO),
         }
     }
 
     /// Returns how long a command waits for a leader to be elected, and how long to wait for a peer's
     /// response: twice the sum of a lease and an election timeout.
-    pub(super) fn patience(&self) -> Duration {
+    pub(super) fn response_timeout(&self) -> Duration {
         self.timeouts.election_max * 4
     }
 
-    pub(super) fn consensus(&self) -> Result<Config, GroupError> {
+    pub(super) fn raft_config(&self) -> Result<Config, GroupError> {
         let config = Config {
             cluster_name: self.id.to_string(),
-            heartbeat_interval: milliseconds(self.timeouts.heartbeat),
-            election_timeout_min: milliseconds(self.timeouts.election_min),
-            election_timeout_max: milliseconds(self.timeouts.election_max),
+            heartbeat_interval: to_millis(self.timeouts.heartbeat),
+            election_timeout_min: to_millis(self.timeouts.election_min),
+            election_timeout_max: to_millis(self.timeouts.election_max),
             // `GroupNetwork` triggers the heartbeats of all groups together.
             enable_heartbeat: false,
             // The durable state is the snapshot. The group triggers one after each sync.
@@ -135,7 +135,7 @@ impl fmt::Debug for GroupOptions {
     }
 }
 
-fn milliseconds(duration: Duration) -> u64 {
+fn to_millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
@@ -149,8 +149,8 @@ mod tests {
         for round_trip_ms in [0, 1, 20, 80, 200, 500, 10_000_000] {
             let mut options = GroupOptions::new(GroupId(1), NodeId(1), Arc::new(|| 0));
             let round_trip = Duration::from_millis(round_trip_ms);
-            options.timeouts = timeouts(round_trip);
-            options.consensus().unwrap();
+            options.timeouts = timeouts_for_round_trip(round_trip);
+            options.raft_config().unwrap();
             assert!(options.timeouts.heartbeat > round_trip.min(Duration::from_secs(60)));
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! The *proposer* creates an entry whenever the limit on entries in flight allows one. It acquires the permit
 //! first and drains the queue afterward, so the batch includes everything that arrived in the meantime. No
-//! timer delays a single command. A second task, [`Answerer`], delivers the responses in entry order. When
+//! timer delays a single command. A second task, [`ResponseDispatcher`], delivers the responses in entry order. When
 //! the queue is closed and empty, the proposer exits, followed by the second task, which shuts Raft down.
 
 use std::collections::VecDeque;
@@ -20,19 +20,19 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch}
 use tokio::time::Instant;
 
 use super::GroupOptions;
-use super::batch::{Batch, Stamp};
+use super::batch::{CommandBatch, EntryMetadata};
 use super::consensus::Consensus;
 use super::error::ProposeError;
 use super::network::GroupNetwork;
-use super::state::{Gate, GroupState, Marks};
+use super::state::{GroupState, GroupStatus, WriteGate};
 use crate::identity::{Level, NodeId};
 use crate::machine::Machine;
 
 /// The delay before resubmitting a batch while there is no leader.
-const HOMELESS_PAUSE: Duration = Duration::from_millis(2);
+const NO_LEADER_RETRY_DELAY: Duration = Duration::from_millis(2);
 
 /// A queued command with its response channel.
-pub(super) struct Waiting<A> {
+pub(super) struct QueuedCommand<A> {
     pub(super) command: Bytes,
     /// The feature level to which the command raises the group. Such a command gets an entry of its own.
     pub(super) raises_to: Option<Level>,
@@ -40,19 +40,19 @@ pub(super) struct Waiting<A> {
 }
 
 /// An entry that has been proposed and has not completed yet.
-pub(super) struct InFlight<A> {
-    batch: Batch,
+pub(super) struct InFlightEntry<A> {
+    batch: CommandBatch,
     callers: Vec<oneshot::Sender<Result<A, ProposeError>>>,
-    completion: Completion,
+    completion: WriteResultReceiver,
     permit: OwnedSemaphorePermit,
     since: Instant,
 }
 
-type Completion = oneshot::Receiver<ClientWriteResult<Consensus>>;
+type WriteResultReceiver = oneshot::Receiver<ClientWriteResult<Consensus>>;
 
 /// The proposer's counters.
 #[derive(Debug, Default)]
-pub(super) struct ProposerCounts {
+pub(super) struct ProposerCounters {
     pub(super) entries: AtomicU64,
     /// The number of completed entries. `answering_us` is their total latency in microseconds.
     pub(super) answered: AtomicU64,
@@ -63,11 +63,11 @@ pub(super) struct ProposerCounts {
 pub(super) struct Proposer<M: Machine> {
     pub(super) raft: Raft<Consensus, GroupState<M>>,
     pub(super) options: GroupOptions,
-    pub(super) marks: Arc<Marks>,
-    pub(super) counts: Arc<ProposerCounts>,
-    pub(super) queue: mpsc::Receiver<Waiting<M::Answer>>,
+    pub(super) marks: Arc<GroupStatus>,
+    pub(super) counts: Arc<ProposerCounters>,
+    pub(super) queue: mpsc::Receiver<QueuedCommand<M::Answer>>,
     pub(super) closing: Arc<Notify>,
-    pub(super) in_flight: mpsc::UnboundedSender<InFlight<M::Answer>>,
+    pub(super) in_flight: mpsc::UnboundedSender<InFlightEntry<M::Answer>>,
 }
 
 impl<M: Machine> Proposer<M> {
@@ -79,17 +79,17 @@ impl<M: Machine> Proposer<M> {
         let mut stamped_ms = 0;
         // The semaphore is never closed, so acquiring cannot fail.
         while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
-            if taken.is_empty() && !self.take_waiting(&mut taken).await {
+            if taken.is_empty() && !self.drain_queue(&mut taken).await {
                 return;
             }
-            let waiting = self.next_entry(&mut taken);
-            stamped_ms = self.stamp(stamped_ms);
+            let waiting = self.take_batch(&mut taken);
+            stamped_ms = self.next_timestamp(stamped_ms);
             self.propose(waiting, stamped_ms, permit).await;
         }
     }
 
     /// Waits for commands and takes all that are queued. Returns `false` when the queue is closed and empty.
-    async fn take_waiting(&mut self, taken: &mut VecDeque<Waiting<M::Answer>>) -> bool {
+    async fn drain_queue(&mut self, taken: &mut VecDeque<QueuedCommand<M::Answer>>) -> bool {
         let mut commands = Vec::new();
         let count = tokio::select! {
             biased;
@@ -105,7 +105,7 @@ impl<M: Machine> Proposer<M> {
 
     /// Takes the commands for the next entry: as many as the limits allow, but at least one. A command that
     /// raises the feature level gets an entry of its own.
-    fn next_entry(&self, taken: &mut VecDeque<Waiting<M::Answer>>) -> Vec<Waiting<M::Answer>> {
+    fn take_batch(&self, taken: &mut VecDeque<QueuedCommand<M::Answer>>) -> Vec<QueuedCommand<M::Answer>> {
         let mut bytes = 0;
         let mut count = 0;
         for waiting in taken.iter() {
@@ -123,25 +123,30 @@ impl<M: Machine> Proposer<M> {
 
     /// Returns the next entry's timestamp, which is never lower than one that this node has proposed or
     /// applied.
-    fn stamp(&self, stamped_ms: u64) -> u64 {
+    fn next_timestamp(&self, stamped_ms: u64) -> u64 {
         let state_ms = self.marks.now_ms.load(Ordering::Acquire);
         self.marks.time.now_ms((self.options.clock)(), state_ms).max(stamped_ms)
     }
 
-    async fn propose(&self, waiting: Vec<Waiting<M::Answer>>, now_ms: u64, permit: OwnedSemaphorePermit) {
+    async fn propose(
+        &self,
+        waiting: Vec<QueuedCommand<M::Answer>>,
+        now_ms: u64,
+        permit: OwnedSemaphorePermit,
+    ) {
         let raised = waiting.first().and_then(|waiting| waiting.raises_to);
         let level = raised.unwrap_or_else(|| self.marks.level());
-        let stamp = Stamp { now_ms, level, home: Some(self.options.node) };
-        let batch = Batch::new(stamp, waiting.iter().map(|waiting| &waiting.command));
+        let stamp = EntryMetadata { now_ms, level, home: Some(self.options.node) };
+        let batch = CommandBatch::new(stamp, waiting.iter().map(|waiting| &waiting.command));
         let callers = waiting.into_iter().map(|waiting| waiting.answer).collect();
         let since = Instant::now();
         self.counts.entries.fetch_add(1, Ordering::Relaxed);
-        match submit(&self.raft, &self.marks, &batch).await {
+        match submit_batch(&self.raft, &self.marks, &batch).await {
             Some(completion) => {
                 // This cannot fail: the receiving task exits only after the proposer.
-                let _ = self.in_flight.send(InFlight { batch, callers, completion, permit, since });
+                let _ = self.in_flight.send(InFlightEntry { batch, callers, completion, permit, since });
             }
-            None => refuse(callers, ProposeError::Stopped),
+            None => reject_all(callers, ProposeError::Stopped),
         }
     }
 }
@@ -149,12 +154,12 @@ impl<M: Machine> Proposer<M> {
 /// Submits a batch to Raft. Returns `None` if Raft has stopped and did not accept it. If this node is the
 /// leader but its state is not yet confirmed to match the majority, the batch is rejected as if there were no
 /// leader.
-async fn submit<M: Machine>(
+async fn submit_batch<M: Machine>(
     raft: &Raft<Consensus, GroupState<M>>,
-    marks: &Marks,
-    batch: &Batch,
-) -> Option<Completion> {
-    if leads_unconfirmed(raft, marks) {
+    marks: &GroupStatus,
+    batch: &CommandBatch,
+) -> Option<WriteResultReceiver> {
+    if is_unconfirmed_leader(raft, marks) {
         let (refusal, completion) = oneshot::channel();
         // This cannot fail: the receiver is still in scope.
         let _ = refusal.send(Err(ClientWriteError::ForwardToLeader(ForwardToLeader::empty())));
@@ -166,15 +171,15 @@ async fn submit<M: Machine>(
 }
 
 /// Returns whether this node is the leader but its state is not yet confirmed to match the majority.
-fn leads_unconfirmed<M: Machine>(raft: &Raft<Consensus, GroupState<M>>, marks: &Marks) -> bool {
+fn is_unconfirmed_leader<M: Machine>(raft: &Raft<Consensus, GroupState<M>>, marks: &GroupStatus) -> bool {
     let server = raft.server_metrics();
     let server = server.borrow_watched();
     server.state == ServerState::Leader
-        && !marks.accord.lets_serve(server.vote.leader_id.term)
-        && !marks.is_lone_voter(server.id)
+        && !marks.accord.may_serve(server.vote.leader_id.term)
+        && !marks.is_sole_voter(server.id)
 }
 
-fn refuse<A>(callers: Vec<oneshot::Sender<Result<A, ProposeError>>>, why: ProposeError) {
+fn reject_all<A>(callers: Vec<oneshot::Sender<Result<A, ProposeError>>>, why: ProposeError) {
     for caller in callers {
         // The caller may have stopped waiting.
         let _ = caller.send(Err(why));
@@ -182,36 +187,36 @@ fn refuse<A>(callers: Vec<oneshot::Sender<Result<A, ProposeError>>>, why: Propos
 }
 
 /// The task that delivers responses in entry order.
-pub(super) struct Answerer<M: Machine> {
+pub(super) struct ResponseDispatcher<M: Machine> {
     pub(super) raft: Raft<Consensus, GroupState<M>>,
-    pub(super) gate: Arc<Gate>,
-    pub(super) marks: Arc<Marks>,
-    pub(super) counts: Arc<ProposerCounts>,
+    pub(super) gate: Arc<WriteGate>,
+    pub(super) marks: Arc<GroupStatus>,
+    pub(super) counts: Arc<ProposerCounters>,
     pub(super) network: Arc<GroupNetwork>,
     pub(super) options: GroupOptions,
-    pub(super) in_flight: mpsc::UnboundedReceiver<InFlight<M::Answer>>,
+    pub(super) in_flight: mpsc::UnboundedReceiver<InFlightEntry<M::Answer>>,
     pub(super) readers_closing: Arc<Notify>,
     pub(super) finished: watch::Sender<bool>,
 }
 
-impl<M: Machine> Answerer<M> {
+impl<M: Machine> ResponseDispatcher<M> {
     pub(super) async fn run(mut self) {
         while let Some(in_flight) = self.in_flight.recv().await {
-            self.answer(in_flight).await;
+            self.deliver_responses(in_flight).await;
         }
-        self.network.leave(self.options.id);
+        self.network.unregister_group(self.options.id);
         self.readers_closing.notify_one();
         if let Err(error) = self.raft.shutdown().await {
             tracing::warn!(group = %self.options.id, %error, "Raft did not shut down cleanly");
         }
         // Raft's shutdown does not wait for its state machine worker.
-        self.gate.shut().await;
+        self.gate.close().await;
         self.finished.send_replace(true);
     }
 
-    async fn answer(&self, in_flight: InFlight<M::Answer>) {
-        let InFlight { batch, callers, completion, permit, since } = in_flight;
-        let outcome = self.outcome(&batch, completion).await;
+    async fn deliver_responses(&self, in_flight: InFlightEntry<M::Answer>) {
+        let InFlightEntry { batch, callers, completion, permit, since } = in_flight;
+        let outcome = self.wait_for_responses(&batch, completion).await;
         drop(permit);
         match outcome {
             Ok(answers) => {
@@ -224,22 +229,22 @@ impl<M: Machine> Answerer<M> {
                     let _ = caller.send(Ok(answer));
                 }
             }
-            Err(why) => refuse(callers, why),
+            Err(why) => reject_all(callers, why),
         }
     }
 
     /// Waits for an entry's responses. While there is no leader, Raft rejects the batch without appending it,
     /// so the batch is resubmitted for as long as an election may take.
-    async fn outcome(
+    async fn wait_for_responses(
         &self,
-        batch: &Batch,
-        mut completion: Completion,
+        batch: &CommandBatch,
+        mut completion: WriteResultReceiver,
     ) -> Result<Vec<M::Answer>, ProposeError> {
         let mut homeless_since: Option<Instant> = None;
         loop {
-            let refusal = match self.completed(&mut completion).await {
-                Some(Ok(Ok(written))) if self.is_answered(written.log_id.leader_id.term) => {
-                    return Ok(written.data.take());
+            let refusal = match self.wait_for_raft(&mut completion).await {
+                Some(Ok(Ok(written))) if self.may_respond(written.log_id.leader_id.term) => {
+                    return Ok(written.data.into_vec());
                 }
                 Some(Ok(Err(ClientWriteError::ForwardToLeader(refusal)))) => refusal,
                 Some(Ok(Ok(_)))
@@ -253,43 +258,43 @@ impl<M: Machine> Answerer<M> {
             };
             let elsewhere: Option<NodeId> = refusal.leader_id.filter(|home| *home != self.options.node);
             let since = *homeless_since.get_or_insert_with(Instant::now);
-            if elsewhere.is_some() || since.elapsed() > self.options.patience() {
+            if elsewhere.is_some() || since.elapsed() > self.options.response_timeout() {
                 return Err(ProposeError::NotHome { home: elsewhere });
             }
-            tokio::time::sleep(HOMELESS_PAUSE).await;
-            completion = submit(&self.raft, &self.marks, batch).await.ok_or(ProposeError::Stopped)?;
+            tokio::time::sleep(NO_LEADER_RETRY_DELAY).await;
+            completion = submit_batch(&self.raft, &self.marks, batch).await.ok_or(ProposeError::Stopped)?;
         }
     }
 
     /// Returns whether the responses to an entry of this term come from a state that matches the majority.
     /// The check is needed because an entry can be submitted just after this node is elected, before its
     /// state has been compared.
-    fn is_answered(&self, term: u64) -> bool {
-        self.marks.accord.lets_serve(term) || self.marks.is_lone_voter(self.options.node)
+    fn may_respond(&self, term: u64) -> bool {
+        self.marks.accord.may_serve(term) || self.marks.is_sole_voter(self.options.node)
     }
 
     /// Waits for Raft's result for an entry. Returns `None` on a timeout if no quorum acknowledges this node
     /// as leader. The entry then stays in the log, and may be applied once this node reaches its peers again.
-    async fn completed(
+    async fn wait_for_raft(
         &self,
-        completion: &mut Completion,
+        completion: &mut WriteResultReceiver,
     ) -> Option<Result<ClientWriteResult<Consensus>, oneshot::error::RecvError>> {
         loop {
-            match tokio::time::timeout(self.options.patience(), &mut *completion).await {
+            match tokio::time::timeout(self.options.response_timeout(), &mut *completion).await {
                 Ok(completed) => return Some(completed),
-                Err(_elapsed) if self.is_followed() => {}
+                Err(_elapsed) if self.has_quorum() => {}
                 Err(_elapsed) => return None,
             }
         }
     }
 
     /// Returns whether this node is the leader and a quorum has acknowledged it recently.
-    fn is_followed(&self) -> bool {
-        if !self.marks.has_replicas() || self.marks.is_lone_voter(self.options.node) {
+    fn has_quorum(&self) -> bool {
+        if !self.marks.has_replicas() || self.marks.is_sole_voter(self.options.node) {
             return true;
         }
         let is_home = self.raft.server_metrics().borrow_watched().state == ServerState::Leader;
         let acked = self.raft.data_metrics().borrow_watched().last_quorum_acked;
-        is_home && acked.is_some_and(|acked| acked.elapsed() < self.options.patience())
+        is_home && acked.is_some_and(|acked| acked.elapsed() < self.options.response_timeout())
     }
 }

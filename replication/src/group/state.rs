@@ -18,25 +18,25 @@ use redb::WriteTransaction;
 use tokio::sync::{oneshot, watch};
 
 use super::consensus::{
-    Answers, CommittedLeader, Consensus, ConsensusEntry, ConsensusLogId, ConsensusMembership,
-    decode_membership, encode_membership, log_id, point,
+    CommittedLeaderId, Consensus, ConsensusEntry, ConsensusLogId, ConsensusMembership, EntryResponses,
+    decode_membership, encode_membership, to_log_id, to_log_point,
 };
+use super::divergence::DivergenceTracker;
 use super::log::GroupLog;
 use super::members::Members;
-use super::snapshot::{Export, GroupSnapshot, Place, Tables, tables_of};
-use super::standing::Accord;
+use super::snapshot::{GroupSnapshot, SnapshotExport, SnapshotInstaller, SnapshotTables, collect_tables};
 use super::time::GroupTime;
 use crate::identity::{GroupId, Level, NodeId};
-use crate::machine::{Machine, MachineError, Position};
-use crate::store::progress::Progress;
+use crate::machine::{EntryPosition, Machine, MachineError};
+use crate::store::progress::ApplyProgress;
 use crate::store::state::{GroupProgress, StateJob};
-use crate::store::{Sabotage, Store, StoreError};
+use crate::store::{InjectedBugs, Store, StoreError};
 
 /// The state machine and its progress. Only jobs on the state thread hold the lock for long, and they run one
 /// at a time, so it is not contended.
-pub(super) struct Running<M> {
+pub(super) struct RunningMachine<M> {
     pub(super) machine: M,
-    pub(super) progress: Progress,
+    pub(super) progress: ApplyProgress,
 }
 
 /// A group's state, to which Raft applies entries.
@@ -45,24 +45,24 @@ pub(super) struct GroupState<M: Machine> {
     pub(super) group: GroupId,
     pub(super) node: NodeId,
     pub(super) log: GroupLog,
-    pub(super) running: Arc<Mutex<Running<M>>>,
-    pub(super) tables: Tables,
-    pub(super) durable: watch::Receiver<Progress>,
-    pub(super) marks: Arc<Marks>,
-    pub(super) gate: Arc<Gate>,
+    pub(super) running: Arc<Mutex<RunningMachine<M>>>,
+    pub(super) tables: SnapshotTables,
+    pub(super) durable: watch::Receiver<ApplyProgress>,
+    pub(super) marks: Arc<GroupStatus>,
+    pub(super) gate: Arc<WriteGate>,
 }
 
 /// Guards all state writes of one Raft instance. Once the gate is shut, no write is in progress and none can
 /// start, so another Raft instance can take over.
 #[derive(Debug, Default)]
-pub(super) struct Gate {
+pub(super) struct WriteGate {
     is_shut: tokio::sync::RwLock<bool>,
     is_frozen: AtomicBool,
 }
 
-impl Gate {
+impl WriteGate {
     /// Admits a write, which counts as in progress while the guard is held.
-    async fn pass(&self) -> Result<tokio::sync::RwLockReadGuard<'_, bool>, io::Error> {
+    async fn admit_write(&self) -> Result<tokio::sync::RwLockReadGuard<'_, bool>, io::Error> {
         let is_shut = self.is_shut.read().await;
         if *is_shut { Err(io::Error::other("the group is closed")) } else { Ok(is_shut) }
     }
@@ -74,14 +74,14 @@ impl Gate {
     }
 
     /// Waits for writes in progress, then rejects all further ones.
-    pub(super) async fn shut(&self) {
+    pub(super) async fn close(&self) {
         *self.is_shut.write().await = true;
     }
 }
 
 /// A summary of the group's state that other tasks read without locking the state machine.
 #[derive(Debug, Default)]
-pub(super) struct Marks {
+pub(super) struct GroupStatus {
     /// The index of the last applied entry.
     pub(super) applied: watch::Sender<u64>,
     /// The latest applied timestamp. Later entries never have a lower one.
@@ -90,18 +90,18 @@ pub(super) struct Marks {
     level: AtomicU16,
     pub(super) commands: AtomicU64,
     pub(super) members: Mutex<Arc<Members>>,
-    pub(super) accord: Accord,
+    pub(super) accord: DivergenceTracker,
     has_replicas: AtomicBool,
 }
 
-impl Marks {
+impl GroupStatus {
     /// Returns whether the group has members other than this node.
     pub(super) fn has_replicas(&self) -> bool {
         self.has_replicas.load(Ordering::Acquire)
     }
 
     /// Returns whether this node is the only voter.
-    pub(super) fn is_lone_voter(&self, node: NodeId) -> bool {
+    pub(super) fn is_sole_voter(&self, node: NodeId) -> bool {
         self.members.lock().voters.iter().eq([&node])
     }
 
@@ -112,13 +112,13 @@ impl Marks {
 
     /// Records the timestamp and feature level of the last applied entry. Later entries never have lower
     /// values.
-    pub(super) fn note(&self, progress: &Progress) {
+    pub(super) fn record_progress(&self, progress: &ApplyProgress) {
         self.now_ms.store(progress.now_ms, Ordering::Release);
         self.level.store(progress.level.0, Ordering::Release);
     }
 
     /// Records the group's members according to the applied state.
-    pub(super) fn note_members(&self, members: Members, node: NodeId) {
+    pub(super) fn record_members(&self, members: Members, node: NodeId) {
         let has_replicas = members.voters.iter().chain(&members.learners).any(|member| *member != node);
         self.has_replicas.store(has_replicas, Ordering::Release);
         *self.members.lock() = Arc::new(members);
@@ -128,7 +128,7 @@ impl Marks {
 /// The state machine did not return exactly one response per command.
 #[derive(Debug, thiserror::Error)]
 #[error("the state machine returned {answers} responses for the {commands} commands of entry {index}")]
-struct AnswerCount {
+struct ResponseCountMismatch {
     answers: usize,
     commands: usize,
     index: u64,
@@ -137,7 +137,7 @@ struct AnswerCount {
 /// An entry's commands cannot be decoded.
 #[derive(Debug, thiserror::Error)]
 #[error("entry {index} cannot be read: {reason}")]
-struct EntryDamaged {
+struct CorruptEntry {
     index: u64,
     reason: String,
 }
@@ -148,7 +148,7 @@ struct EntryDamaged {
     "group {group} is at feature level {level}, but this version of the node only supports levels up to \
      {known}: install the version that the group's other replicas run; no data is lost"
 )]
-struct TooNew {
+struct UnsupportedLevel {
     group: GroupId,
     level: Level,
     known: Level,
@@ -157,7 +157,7 @@ struct TooNew {
 /// Fails if the state machine does not support `level`.
 fn check_level<M: Machine>(machine: &M, group: GroupId, level: Level) -> Result<(), MachineError> {
     let known = machine.level_max();
-    if level > known { Err(TooNew { group, level, known }.into()) } else { Ok(()) }
+    if level > known { Err(UnsupportedLevel { group, level, known }.into()) } else { Ok(()) }
 }
 
 /// Opens the state machine on the state thread.
@@ -165,12 +165,12 @@ pub(super) async fn open_machine<M: Machine>(
     store: &Store,
     group: GroupId,
     machine: M,
-) -> Result<(Arc<Mutex<Running<M>>>, Progress, Tables), StoreError> {
-    let running = Arc::new(Mutex::new(Running { machine, progress: Progress::default() }));
+) -> Result<(Arc<Mutex<RunningMachine<M>>>, ApplyProgress, SnapshotTables), StoreError> {
+    let running = Arc::new(Mutex::new(RunningMachine { machine, progress: ApplyProgress::default() }));
     let (done, opened) = oneshot::channel();
     let job = OpenJob { group, running: Arc::clone(&running), tables: None, done };
-    store.send_state(Box::new(job))?;
-    let (progress, tables) = opened.await.map_err(|_dropped| store.stopped())?;
+    store.submit_state_job(Box::new(job))?;
+    let (progress, tables) = opened.await.map_err(|_dropped| store.stopped_error())?;
     // Sync first, because the returned progress is treated as durable.
     store.sync_state().await?;
     Ok((running, progress, tables))
@@ -178,19 +178,19 @@ pub(super) async fn open_machine<M: Machine>(
 
 struct OpenJob<M> {
     group: GroupId,
-    running: Arc<Mutex<Running<M>>>,
-    tables: Option<Tables>,
-    done: oneshot::Sender<(Progress, Tables)>,
+    running: Arc<Mutex<RunningMachine<M>>>,
+    tables: Option<SnapshotTables>,
+    done: oneshot::Sender<(ApplyProgress, SnapshotTables)>,
 }
 
 impl<M: Machine> StateJob for OpenJob<M> {
     fn apply(&mut self, state: &WriteTransaction) -> Result<GroupProgress, MachineError> {
-        let progress = Progress::read(state, self.group.0)?;
+        let progress = ApplyProgress::read(state, self.group.0)?;
         let mut running = self.running.lock();
         check_level(&running.machine, self.group, progress.level)?;
         running.machine.open(state)?;
         running.progress = progress.clone();
-        let tables = tables_of(&running.machine)?;
+        let tables = collect_tables(&running.machine)?;
         for table in tables.iter() {
             // Remove any incomplete snapshot left by a crash.
             table.clear_incoming(state)?;
@@ -213,11 +213,11 @@ struct ApplyJob<M: Machine> {
     group: GroupId,
     node: NodeId,
     members: Option<Members>,
-    running: Arc<Mutex<Running<M>>>,
-    marks: Arc<Marks>,
+    running: Arc<Mutex<RunningMachine<M>>>,
+    marks: Arc<GroupStatus>,
     entries: Vec<EntryResponder<Consensus>>,
-    answered: Vec<(ApplyResponder<Consensus>, Answers)>,
-    sabotage: Sabotage,
+    answered: Vec<(ApplyResponder<Consensus>, EntryResponses)>,
+    sabotage: InjectedBugs,
     done: oneshot::Sender<()>,
 }
 
@@ -254,11 +254,11 @@ impl<M: Machine> StateJob for ApplyJob<M> {
     fn committed(self: Box<Self>) {
         let mut running = self.running.lock();
         running.machine.committed();
-        self.marks.note(&running.progress);
+        self.marks.record_progress(&running.progress);
         let applied = running.progress.applied.map_or(0, |at| at.index);
         drop(running);
         if let Some(members) = self.members {
-            self.marks.note_members(members, self.node);
+            self.marks.record_members(members, self.node);
         }
         self.marks.applied.send_replace(applied);
         for (responder, answers) in self.answered {
@@ -269,27 +269,27 @@ impl<M: Machine> StateJob for ApplyJob<M> {
     }
 }
 
-impl<M: Machine> Running<M> {
+impl<M: Machine> RunningMachine<M> {
     fn apply(
         &mut self,
         state: &WriteTransaction,
         (group, node): (GroupId, NodeId),
         entry: &ConsensusEntry,
-        marks: &Marks,
+        marks: &GroupStatus,
         leaves_out: bool,
-    ) -> Result<Answers, MachineError> {
-        let at = point(&entry.log_id);
+    ) -> Result<EntryResponses, MachineError> {
+        let at = to_log_point(&entry.log_id);
         let answers = match &entry.payload {
-            EntryPayload::Blank => Answers::none(),
+            EntryPayload::Blank => EntryResponses::empty(),
             EntryPayload::Membership(members) => {
-                let membership = StoredMembership::new(Some(log_id(at)), members.clone());
+                let membership = StoredMembership::new(Some(to_log_id(at)), members.clone());
                 self.progress.membership = encode_membership(&membership);
-                Answers::none()
+                EntryResponses::empty()
             }
             EntryPayload::Normal(batch) => {
                 let (stamp, mut commands) = batch
-                    .read()
-                    .map_err(|damage| EntryDamaged { index: at.index, reason: damage.to_string() })?;
+                    .decode()
+                    .map_err(|damage| CorruptEntry { index: at.index, reason: damage.to_string() })?;
                 check_level(&self.machine, group, stamp.level)?;
                 // The timestamp and feature level must never decrease. The leader already ensures this, but
                 // every replica enforces it too.
@@ -301,16 +301,16 @@ impl<M: Machine> Running<M> {
                 if leaves_out {
                     commands.pop();
                 }
-                let Progress { now_ms, level, .. } = self.progress;
-                let position = Position { index: at.index, now_ms, level };
+                let ApplyProgress { now_ms, level, .. } = self.progress;
+                let position = EntryPosition { index: at.index, now_ms, level };
                 let mut answers = Vec::with_capacity(commands.len());
                 self.machine.apply(state, position, &commands, &mut answers)?;
                 if answers.len() != commands.len() {
                     let (answers, commands) = (answers.len(), commands.len());
-                    return Err(AnswerCount { answers, commands, index: at.index }.into());
+                    return Err(ResponseCountMismatch { answers, commands, index: at.index }.into());
                 }
                 marks.commands.fetch_add(commands.len() as u64, Ordering::Relaxed);
-                Answers::new(answers)
+                EntryResponses::new(answers)
             }
         };
         self.progress.applied = Some(at);
@@ -319,19 +319,19 @@ impl<M: Machine> Running<M> {
 }
 
 impl<M: Machine> GroupState<M> {
-    pub(super) fn stopped(&self) -> io::Error {
-        io::Error::other(self.store.stopped())
+    pub(super) fn stopped_error(&self) -> io::Error {
+        io::Error::other(self.store.stopped_error())
     }
 }
 
 impl<M: Machine> RaftStateMachine<Consensus> for GroupState<M> {
     type SnapshotData = GroupSnapshot;
-    type SnapshotBuilder = DurableTeller;
+    type SnapshotBuilder = DurableSnapshotBuilder;
 
     async fn applied_state(&mut self) -> Result<(Option<ConsensusLogId>, ConsensusMembership), io::Error> {
         let running = self.running.lock();
         let membership = decode_membership(&running.progress).map_err(io::Error::other)?;
-        Ok((running.progress.applied.map(log_id), membership))
+        Ok((running.progress.applied.map(to_log_id), membership))
     }
 
     async fn apply<Strm>(&mut self, mut entries: Strm) -> Result<(), io::Error>
@@ -345,15 +345,15 @@ impl<M: Machine> RaftStateMachine<Consensus> for GroupState<M> {
         let Some(last) = waiting.last().map(|(entry, _)| entry.log_id.index) else {
             return Ok(());
         };
-        let _passing = self.gate.pass().await?;
+        let _passing = self.gate.admit_write().await?;
         if self.gate.is_frozen.load(Ordering::Acquire) {
             // Dropping the responders signals to waiting callers that no response will come.
             drop(waiting);
-            self.log.applied_upto(last, self.marks.has_replicas());
+            self.log.mark_applied(last, self.marks.has_replicas());
             return Ok(());
         }
         // The state must never be ahead of the durable log; see `flushed_upto`.
-        self.log.flushed_upto(last).await.map_err(|_closed| self.stopped())?;
+        self.log.wait_until_flushed(last).await.map_err(|_closed| self.stopped_error())?;
         let (done, applied) = oneshot::channel();
         let job = ApplyJob {
             group: self.group,
@@ -363,35 +363,35 @@ impl<M: Machine> RaftStateMachine<Consensus> for GroupState<M> {
             marks: Arc::clone(&self.marks),
             answered: Vec::with_capacity(waiting.len()),
             entries: waiting,
-            sabotage: self.store.sabotage(),
+            sabotage: self.store.injected_bugs(),
             done,
         };
-        self.store.send_state(Box::new(job)).map_err(|_closed| self.stopped())?;
-        applied.await.map_err(|_dropped| self.stopped())?;
-        self.log.applied_upto(last, self.marks.has_replicas());
+        self.store.submit_state_job(Box::new(job)).map_err(|_closed| self.stopped_error())?;
+        applied.await.map_err(|_dropped| self.stopped_error())?;
+        self.log.mark_applied(last, self.marks.has_replicas());
         Ok(())
     }
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self::SnapshotBuilder> {
         let nothing = self.durable.borrow().applied.is_none();
-        (force || !nothing).then(|| DurableTeller(self.durable.clone()))
+        (force || !nothing).then(|| DurableSnapshotBuilder(self.durable.clone()))
     }
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
-        DurableTeller(self.durable.clone())
+        DurableSnapshotBuilder(self.durable.clone())
     }
 
     async fn install_snapshot(
         &mut self,
-        meta: &SnapshotMeta<CommittedLeader, NodeId, BasicNode>,
+        meta: &SnapshotMeta<CommittedLeaderId, NodeId, BasicNode>,
         snapshot: GroupSnapshot,
     ) -> Result<(), io::Error> {
         match snapshot {
             GroupSnapshot::Arrived(progress, parted) => {
                 let gate = Arc::clone(&self.gate);
-                let _passing = gate.pass().await?;
+                let _passing = gate.admit_write().await?;
                 let Self { store, group, node, running, tables, marks, .. } = self;
-                let place = Place { store, group: *group, node: *node, running, tables, marks };
+                let place = SnapshotInstaller { store, group: *group, node: *node, running, tables, marks };
                 place.install(progress, parted).await
             }
             GroupSnapshot::Durable | GroupSnapshot::Export(_) => Err(io::Error::other(format!(
@@ -402,10 +402,10 @@ impl<M: Machine> RaftStateMachine<Consensus> for GroupState<M> {
 
     async fn get_current_snapshot(
         &mut self,
-    ) -> Result<Option<Snapshot<CommittedLeader, NodeId, BasicNode, GroupSnapshot>>, io::Error> {
+    ) -> Result<Option<Snapshot<CommittedLeaderId, NodeId, BasicNode, GroupSnapshot>>, io::Error> {
         let state = self.store.snapshot().map_err(io::Error::other)?;
-        let chain = |error: MachineError| io::Error::other(error.chain());
-        let export = Export::new(state, self.group, &self.tables).map_err(chain)?;
+        let chain = |error: MachineError| io::Error::other(error.format_chain());
+        let export = SnapshotExport::new(state, self.group, &self.tables).map_err(chain)?;
         export
             .map(|export| {
                 Ok(Snapshot { meta: export.meta().map_err(chain)?, snapshot: GroupSnapshot::Export(export) })
@@ -415,20 +415,20 @@ impl<M: Machine> RaftStateMachine<Consensus> for GroupState<M> {
 }
 
 /// A snapshot builder that only reports the durable state to Raft.
-pub(super) struct DurableTeller(pub(super) watch::Receiver<Progress>);
+pub(super) struct DurableSnapshotBuilder(pub(super) watch::Receiver<ApplyProgress>);
 
-impl RaftSnapshotBuilder<Consensus> for DurableTeller {
+impl RaftSnapshotBuilder<Consensus> for DurableSnapshotBuilder {
     type SnapshotData = GroupSnapshot;
 
     async fn build_snapshot(
         &mut self,
-    ) -> Result<Snapshot<CommittedLeader, NodeId, BasicNode, GroupSnapshot>, io::Error> {
+    ) -> Result<Snapshot<CommittedLeaderId, NodeId, BasicNode, GroupSnapshot>, io::Error> {
         let progress = self.0.borrow().clone();
         let Some(applied) = progress.applied else {
             return Err(io::Error::other("none of this group's state has been synced to disk yet"));
         };
         let last_membership = decode_membership(&progress).map_err(io::Error::other)?;
-        let meta = SnapshotMeta { last_log_id: Some(log_id(applied)), last_membership };
+        let meta = SnapshotMeta { last_log_id: Some(to_log_id(applied)), last_membership };
         Ok(Snapshot { meta, snapshot: GroupSnapshot::Durable })
     }
 }

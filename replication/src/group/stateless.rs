@@ -11,33 +11,35 @@ use openraft::storage::{EntryResponder, RaftStateMachine, Snapshot, SnapshotMeta
 use openraft::{BasicNode, StoredMembership};
 use tokio::sync::watch;
 
-use super::consensus::{CommittedLeader, Consensus, ConsensusLogId, ConsensusMembership, log_id, point};
+use super::consensus::{
+    CommittedLeaderId, Consensus, ConsensusLogId, ConsensusMembership, to_log_id, to_log_point,
+};
 use super::log::GroupLog;
 use super::snapshot::GroupSnapshot;
-use super::state::DurableTeller;
+use super::state::DurableSnapshotBuilder;
 use crate::identity::NodeId;
-use crate::store::progress::Progress;
+use crate::store::progress::ApplyProgress;
 use crate::store::record::LogPoint;
 
 /// A state machine that reports entries as applied and discards them.
-pub(super) struct Stateless {
+pub(super) struct NoopStateMachine {
     log: GroupLog,
     applied: Option<LogPoint>,
 }
 
-impl Stateless {
+impl NoopStateMachine {
     /// Starts at the log's purge point, so that Raft finds no gap.
     pub(super) const fn new(log: GroupLog, purged: Option<LogPoint>) -> Self {
         Self { log, applied: purged }
     }
 }
 
-impl RaftStateMachine<Consensus> for Stateless {
+impl RaftStateMachine<Consensus> for NoopStateMachine {
     type SnapshotData = GroupSnapshot;
-    type SnapshotBuilder = DurableTeller;
+    type SnapshotBuilder = DurableSnapshotBuilder;
 
     async fn applied_state(&mut self) -> Result<(Option<ConsensusLogId>, ConsensusMembership), io::Error> {
-        Ok((self.applied.map(log_id), StoredMembership::default()))
+        Ok((self.applied.map(to_log_id), StoredMembership::default()))
     }
 
     async fn apply<Strm>(&mut self, mut entries: Strm) -> Result<(), io::Error>
@@ -45,24 +47,24 @@ impl RaftStateMachine<Consensus> for Stateless {
         Strm: Stream<Item = Result<EntryResponder<Consensus>, io::Error>> + Unpin + OptionalSend,
     {
         while let Some((entry, _nobody)) = entries.try_next().await? {
-            self.applied = Some(point(&entry.log_id));
-            self.log.applied_upto(entry.log_id.index, true);
+            self.applied = Some(to_log_point(&entry.log_id));
+            self.log.mark_applied(entry.log_id.index, true);
         }
         Ok(())
     }
 
-    async fn try_create_snapshot_builder(&mut self, _force: bool) -> Option<DurableTeller> {
+    async fn try_create_snapshot_builder(&mut self, _force: bool) -> Option<DurableSnapshotBuilder> {
         Some(self.get_snapshot_builder().await)
     }
 
-    async fn get_snapshot_builder(&mut self) -> DurableTeller {
-        let progress = Progress { applied: self.applied, ..Progress::default() };
-        DurableTeller(watch::channel(progress).1)
+    async fn get_snapshot_builder(&mut self) -> DurableSnapshotBuilder {
+        let progress = ApplyProgress { applied: self.applied, ..ApplyProgress::default() };
+        DurableSnapshotBuilder(watch::channel(progress).1)
     }
 
     async fn install_snapshot(
         &mut self,
-        meta: &SnapshotMeta<CommittedLeader, NodeId, BasicNode>,
+        meta: &SnapshotMeta<CommittedLeaderId, NodeId, BasicNode>,
         _snapshot: GroupSnapshot,
     ) -> Result<(), io::Error> {
         Err(io::Error::other(format!(
@@ -72,7 +74,7 @@ impl RaftStateMachine<Consensus> for Stateless {
 
     async fn get_current_snapshot(
         &mut self,
-    ) -> Result<Option<Snapshot<CommittedLeader, NodeId, BasicNode, GroupSnapshot>>, io::Error> {
+    ) -> Result<Option<Snapshot<CommittedLeaderId, NodeId, BasicNode, GroupSnapshot>>, io::Error> {
         Ok(None)
     }
 }

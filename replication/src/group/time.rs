@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 /// The largest lag of the wall clock behind the group's last timestamp, in milliseconds, for which timestamps
 /// simply stall until the clock catches up. With a larger lag, they advance without the clock.
-const BEHIND_MS: u64 = 5_000;
+const CLOCK_LAG_MS_MAX: u64 = 5_000;
 
 /// The source of a group's timestamps. While the wall clock is far behind, it holds the timestamp and the
 /// monotonic instant from which elapsed time is counted.
@@ -21,7 +21,7 @@ impl GroupTime {
     /// Returns the next timestamp, given the wall clock and the latest timestamp in the state.
     pub(super) fn now_ms(&self, clock_ms: u64, state_ms: u64) -> u64 {
         let mut by_itself = self.0.lock();
-        if clock_ms.saturating_add(BEHIND_MS) >= state_ms {
+        if clock_ms.saturating_add(CLOCK_LAG_MS_MAX) >= state_ms {
             *by_itself = None;
             return clock_ms.max(state_ms);
         }

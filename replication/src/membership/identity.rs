@@ -8,11 +8,11 @@ use super::{Liveness, Member, MembershipOptions};
 use crate::identity::NodeId;
 
 /// The number of low bits of an incarnation that count rejoins since the process started.
-const RETURNS_BITS: u32 = 20;
+const REJOIN_COUNTER_BITS: u32 = 20;
 
 /// One incarnation of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Identity {
+pub(super) struct MemberIdentity {
     pub(super) node: NodeId,
     pub(super) address: SocketAddr,
     pub(super) incarnation: u64,
@@ -20,31 +20,31 @@ pub(super) struct Identity {
     pub(super) is_leaving: bool,
 }
 
-impl Identity {
-    pub(super) fn first(node: NodeId, options: &MembershipOptions) -> Self {
+impl MemberIdentity {
+    pub(super) fn initial(node: NodeId, options: &MembershipOptions) -> Self {
         Self {
             node,
             address: options.address,
-            incarnation: options.incarnation << RETURNS_BITS,
+            incarnation: options.incarnation << REJOIN_COUNTER_BITS,
             is_leaving: false,
         }
     }
 
     /// Creates the identity of a node of which only the id and socket address are known.
-    pub(super) const fn unknown(node: NodeId, address: SocketAddr) -> Self {
+    pub(super) const fn from_address(node: NodeId, address: SocketAddr) -> Self {
         Self { node, address, incarnation: 0, is_leaving: false }
     }
 
-    pub(super) fn leaving(&self) -> Self {
+    pub(super) fn to_leaving(&self) -> Self {
         Self { incarnation: self.incarnation + 1, is_leaving: true, ..self.clone() }
     }
 
-    pub(super) fn member(&self, state: Liveness) -> Member {
+    pub(super) fn to_member(&self, state: Liveness) -> Member {
         Member { id: self.node, address: self.address, state, incarnation: self.incarnation }
     }
 }
 
-impl foca::Identity for Identity {
+impl foca::Identity for MemberIdentity {
     type Addr = NodeId;
 
     fn renew(&self) -> Option<Self> {

@@ -12,7 +12,7 @@
 //! | region | every 350 ms | 120 ms | 0.9 s on average, n × 350 ms at worst | 2 s × log₁₀ of the members (at least 2 s) |
 //! | WAN | every 1 s | 450 ms; a response within the period counts | 2.6 s on average, n × 1 s at worst | 3 s × log₁₀ of the members (at least 3 s) |
 //!
-//! In addition, a node monitors up to [`NEIGHBOURS_MAX`] nearby peers, whose round-trip time as measured by
+//! In addition, a node monitors up to [`NEIGHBORS_MAX`] nearby peers, whose round-trip time as measured by
 //! the transport is at most 60 ms. It pings them five times a second and reports a suspicion to foca after
 //! 800 ms of silence. A dead neighbor is therefore suspected within a second, however widely the cluster is
 //! spread, while slow links keep their longer timeouts. A live node refutes a suspicion and is not declared
@@ -28,9 +28,9 @@
 //! **Architecture invariant**: a single task owns foca. Its queue is bounded, and overflow is dropped and
 //! counted, like packet loss. All randomness comes from the seed, and all time from tokio's clock.
 
-mod compare;
+mod anti_entropy;
 mod identity;
-mod neighbours;
+mod neighbors;
 mod settings;
 mod task;
 #[cfg(test)]
@@ -47,14 +47,16 @@ use bytes::Bytes;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::task::AbortOnDropHandle;
 
-use self::identity::Identity;
-pub use self::neighbours::NEIGHBOURS_MAX;
-use self::task::{Input, Task};
+use self::identity::MemberIdentity;
+pub use self::neighbors::NEIGHBORS_MAX;
+use self::task::{MembershipTask, TaskInput};
+#[doc(hidden)]
+pub use crate::compat::membership::*;
 use crate::identity::NodeId;
-use crate::transport::{Kind, Switch, Transport};
+use crate::transport::{Dispatcher, TrafficKind, Transport};
 
 /// The capacity of the task's input queue.
-const INPUTS_MAX: usize = 1_024;
+const INPUT_QUEUE_CAPACITY: usize = 1_024;
 
 /// All members known to this node, including itself.
 pub type Members = BTreeMap<NodeId, Member>;
@@ -122,7 +124,7 @@ pub struct MembershipMetrics {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Counts {
+pub(crate) struct MembershipCounters {
     refused: AtomicU64,
     dropped: AtomicU64,
     rejoined: AtomicU64,
@@ -133,9 +135,9 @@ pub(crate) struct Counts {
 #[derive(Clone)]
 pub struct Membership {
     node: NodeId,
-    inputs: mpsc::Sender<Input>,
+    inputs: mpsc::Sender<TaskInput>,
     members: watch::Receiver<Arc<Members>>,
-    counts: Arc<Counts>,
+    counts: Arc<MembershipCounters>,
     _task: Arc<AbortOnDropHandle<()>>,
 }
 
@@ -146,25 +148,25 @@ impl fmt::Debug for Membership {
 }
 
 impl Membership {
-    /// Registers a handler for [`Kind::Membership`] and starts the protocol. The node has no peers until it
+    /// Registers a handler for [`TrafficKind::Membership`] and starts the protocol. The node has no peers until it
     /// calls [`announce`](Self::announce) or another node announces itself to it.
     #[must_use]
-    pub fn start(transport: Arc<dyn Transport>, switch: &Switch, options: MembershipOptions) -> Self {
+    pub fn start(transport: Arc<dyn Transport>, switch: &Dispatcher, options: MembershipOptions) -> Self {
         let node = transport.node();
-        let identity = Identity::first(node, &options);
-        let (inputs, receiver) = mpsc::channel(INPUTS_MAX);
-        let counts = Arc::<Counts>::default();
-        let own = BTreeMap::from([(node, identity.member(Liveness::Alive))]);
+        let identity = MemberIdentity::initial(node, &options);
+        let (inputs, receiver) = mpsc::channel(INPUT_QUEUE_CAPACITY);
+        let counts = Arc::<MembershipCounters>::default();
+        let own = BTreeMap::from([(node, identity.to_member(Liveness::Alive))]);
         let (sender, members) = watch::channel(Arc::new(own));
-        switch.on_datagram(Kind::Membership, {
+        switch.on_datagram(TrafficKind::Membership, {
             let (inputs, counts) = (inputs.clone(), Arc::clone(&counts));
             move |from: NodeId, payload: Bytes| {
-                if inputs.try_send(Input::Datagram { from, payload }).is_err() {
+                if inputs.try_send(TaskInput::Datagram { from, payload }).is_err() {
                     counts.dropped.fetch_add(1, Ordering::Relaxed);
                 }
             }
         });
-        let task = Task::new(transport, identity, &options, sender, Arc::clone(&counts));
+        let task = MembershipTask::new(transport, identity, &options, sender, Arc::clone(&counts));
         let task = AbortOnDropHandle::new(tokio::spawn(task.run(receiver)));
         Self { node, inputs, members, counts, _task: Arc::new(task) }
     }
@@ -174,7 +176,7 @@ impl Membership {
     /// met yet.
     pub fn announce(&self, seeds: &[(NodeId, SocketAddr)]) {
         let seeds = seeds.iter().filter(|(id, _address)| *id != self.node).copied().collect();
-        if self.inputs.try_send(Input::Announce { seeds }).is_err() {
+        if self.inputs.try_send(TaskInput::Announce { seeds }).is_err() {
             self.counts.dropped.fetch_add(1, Ordering::Relaxed);
         }
     }
@@ -188,7 +190,7 @@ impl Membership {
     /// Leaves the cluster gracefully and stops. Peers see the node as [`Liveness::Left`].
     pub async fn leave(&self) {
         let (said, heard) = oneshot::channel();
-        if self.inputs.send(Input::Leave { said }).await.is_ok() {
+        if self.inputs.send(TaskInput::Leave { said }).await.is_ok() {
             // An error means that the task has already stopped.
             let _ = heard.await;
         }

@@ -13,64 +13,64 @@ use rand::{RngExt, SeedableRng};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep_until};
 
-use super::compare;
-use super::identity::Identity;
-use super::neighbours::{Neighbours, PING_INTERVAL};
-use super::settings::{HEAD_BYTES, patience, settings};
-use super::timers::Timers;
-use super::{Counts, Liveness, Members, MembershipOptions};
+use super::anti_entropy;
+use super::identity::MemberIdentity;
+use super::neighbors::{NeighborMonitor, PING_INTERVAL};
+use super::settings::{HEADER_BYTES, foca_config, suspicion_timeout};
+use super::timers::TimerQueue;
+use super::{Liveness, Members, MembershipCounters, MembershipOptions};
 use crate::identity::NodeId;
-use crate::transport::{Kind, Transport};
+use crate::transport::{TrafficKind, Transport};
 
 /// The wire format version.
-const VERSION: u8 = 1;
+const PROTOCOL_VERSION: u8 = 1;
 /// Message type: a foca packet.
-const PACKET: u8 = 0;
+const FOCA_MESSAGE_TAG: u8 = 0;
 /// Message type: a ping to a neighbor.
-const PING: u8 = 1;
+const PING_MESSAGE_TAG: u8 = 1;
 /// Message type: the reply to a ping.
-const PONG: u8 = 2;
+const PONG_MESSAGE_TAG: u8 = 2;
 
 /// Message type: a summary of the sender's member list.
-const SUMMARY: u8 = 3;
+const SUMMARY_MESSAGE_TAG: u8 = 3;
 /// Message type: the members that differ from a summary.
-const MEMBERS: u8 = 4;
+const MEMBERS_MESSAGE_TAG: u8 = 4;
 
 /// How long member list changes are batched before they are published.
-const TELL_AFTER: Duration = Duration::from_millis(50);
+const PUBLISH_DELAY: Duration = Duration::from_millis(50);
 /// The interval at which the member list is republished if it changed, since foca's notifications can be
 /// missed. The configuration is adjusted to the cluster size at the same time.
-const COMPARE_INTERVAL: Duration = Duration::from_secs(2);
+const REPUBLISH_INTERVAL: Duration = Duration::from_secs(2);
 /// The interval at which the member list is compared with a peer's.
-const ASK_INTERVAL: Duration = Duration::from_secs(5);
+const ANTI_ENTROPY_INTERVAL: Duration = Duration::from_secs(5);
 /// The interval at which a node without peers announces itself.
 const ANNOUNCE_INTERVAL: Duration = Duration::from_millis(500);
 /// The number of ping rounds after which neighbors are reselected.
-const CHOOSE_EVERY: u64 = 5;
+const NEIGHBOR_RESELECT_ROUNDS: u64 = 5;
 /// The number of gossip rounds that announce that this node is leaving.
-const GOODBYES: usize = 3;
+const LEAVE_GOSSIP_ROUNDS: usize = 3;
 
 /// A message to the membership task.
-pub(super) enum Input {
+pub(super) enum TaskInput {
     Datagram { from: NodeId, payload: Bytes },
     Announce { seeds: Vec<(NodeId, SocketAddr)> },
     Leave { said: oneshot::Sender<()> },
 }
 
-type Swim = Foca<Identity, PostcardCodec, Xoshiro256PlusPlus, NoCustomBroadcast>;
+type SwimProtocol = Foca<MemberIdentity, PostcardCodec, Xoshiro256PlusPlus, NoCustomBroadcast>;
 
 /// The foca runtime: transport, timers and notifications.
-struct Outside {
+struct FocaRuntime {
     transport: Arc<dyn Transport>,
-    timers: Timers,
+    timers: TimerQueue,
     /// The socket address of each peer's highest known incarnation.
     addresses: BTreeMap<NodeId, (u64, SocketAddr)>,
-    counts: Arc<Counts>,
+    counts: Arc<MembershipCounters>,
     has_news: bool,
 }
 
-impl Outside {
-    fn locate(&mut self, peer: &Identity) {
+impl FocaRuntime {
+    fn update_address(&mut self, peer: &MemberIdentity) {
         let known = self.addresses.get(&peer.node);
         let is_news = known.is_none_or(|(incarnation, address)| {
             peer.incarnation >= *incarnation && peer.address != *address
@@ -84,16 +84,16 @@ impl Outside {
     }
 
     fn send(&self, to: NodeId, what: u8, data: &[u8]) {
-        let mut payload = BytesMut::with_capacity(HEAD_BYTES + data.len());
-        payload.put_u8(VERSION);
+        let mut payload = BytesMut::with_capacity(HEADER_BYTES + data.len());
+        payload.put_u8(PROTOCOL_VERSION);
         payload.put_u8(what);
         payload.put_slice(data);
-        self.transport.send_datagram(to, Kind::Membership, payload.freeze());
+        self.transport.send_datagram(to, TrafficKind::Membership, payload.freeze());
     }
 }
 
-impl foca::Runtime<Identity> for Outside {
-    fn notify(&mut self, notification: Notification<'_, Identity>) {
+impl foca::Runtime<MemberIdentity> for FocaRuntime {
+    fn notify(&mut self, notification: Notification<'_, MemberIdentity>) {
         self.has_news = true;
         if let Notification::Rejoin(identity) = notification {
             self.counts.rejoined.fetch_add(1, Ordering::Relaxed);
@@ -104,24 +104,24 @@ impl foca::Runtime<Identity> for Outside {
         }
     }
 
-    fn send_to(&mut self, to: Identity, data: &[u8]) {
-        self.locate(&to);
-        self.send(to.node, PACKET, data);
+    fn send_to(&mut self, to: MemberIdentity, data: &[u8]) {
+        self.update_address(&to);
+        self.send(to.node, FOCA_MESSAGE_TAG, data);
     }
 
-    fn submit_after(&mut self, timer: Timer<Identity>, after: Duration) {
+    fn submit_after(&mut self, timer: Timer<MemberIdentity>, after: Duration) {
         self.timers.add(Instant::now() + after, timer);
     }
 }
 
-pub(super) struct Task {
-    foca: Swim,
-    outside: Outside,
+pub(super) struct MembershipTask {
+    foca: SwimProtocol,
+    outside: FocaRuntime,
     wan: bool,
     /// Picks the peer to compare member lists with.
     random: Xoshiro256PlusPlus,
     seeds: Vec<(NodeId, SocketAddr)>,
-    neighbours: Neighbours,
+    neighbours: NeighborMonitor,
     members: watch::Sender<Arc<Members>>,
     /// When pending member list changes will be published.
     tell_at: Option<Instant>,
@@ -129,37 +129,37 @@ pub(super) struct Task {
     set_for: usize,
     /// Suspected members, with the deadline at which each is declared down unless it refutes the suspicion.
     /// foca only sets timers for suspicions that result from its own probes.
-    suspicions: Vec<(Instant, foca::Member<Identity>)>,
+    suspicions: Vec<(Instant, foca::Member<MemberIdentity>)>,
     /// The number of ping rounds so far.
     pings: u64,
     /// A checksum of the set of suspected members.
     suspects: u64,
 }
 
-impl Task {
+impl MembershipTask {
     pub(super) fn new(
         transport: Arc<dyn Transport>,
-        identity: Identity,
+        identity: MemberIdentity,
         options: &MembershipOptions,
         members: watch::Sender<Arc<Members>>,
-        counts: Arc<Counts>,
+        counts: Arc<MembershipCounters>,
     ) -> Self {
         let mut random = Xoshiro256PlusPlus::seed_from_u64(options.seed ^ identity.node.0.rotate_left(32));
         let foca_random = Xoshiro256PlusPlus::seed_from_u64(random.random());
-        let outside = Outside {
+        let outside = FocaRuntime {
             transport,
-            timers: Timers::default(),
+            timers: TimerQueue::default(),
             addresses: BTreeMap::new(),
             counts,
             has_news: false,
         };
         Self {
-            foca: Foca::new(identity, settings(options.wan, 1), foca_random, PostcardCodec),
+            foca: Foca::new(identity, foca_config(options.wan, 1), foca_random, PostcardCodec),
             outside,
             wan: options.wan,
             random,
             seeds: Vec::new(),
-            neighbours: Neighbours::default(),
+            neighbours: NeighborMonitor::default(),
             members,
             tell_at: None,
             set_for: 1,
@@ -169,26 +169,26 @@ impl Task {
         }
     }
 
-    pub(super) async fn run(mut self, mut inputs: mpsc::Receiver<Input>) {
+    pub(super) async fn run(mut self, mut inputs: mpsc::Receiver<TaskInput>) {
         let start = Instant::now();
         let mut announce_at = start;
-        let mut compare_at = start + COMPARE_INTERVAL;
+        let mut compare_at = start + REPUBLISH_INTERVAL;
         let mut ping_at = start + PING_INTERVAL;
         let mut ask_at = start;
         loop {
             let mut due = announce_at.min(compare_at).min(ping_at).min(ask_at);
-            for other in [self.outside.timers.next(), self.tell_at].into_iter().flatten() {
+            for other in [self.outside.timers.next_deadline(), self.tell_at].into_iter().flatten() {
                 due = due.min(other);
             }
             tokio::select! {
                 biased;
                 input = inputs.recv() => match input {
-                    Some(Input::Datagram { from, payload }) => self.receive(from, &payload),
-                    Some(Input::Announce { seeds }) => {
+                    Some(TaskInput::Datagram { from, payload }) => self.receive(from, &payload),
+                    Some(TaskInput::Announce { seeds }) => {
                         self.seeds = seeds;
                         announce_at = Instant::now();
                     }
-                    Some(Input::Leave { said }) => {
+                    Some(TaskInput::Leave { said }) => {
                         self.leave();
                         // The caller may have stopped waiting.
                         let _ = said.send(());
@@ -199,8 +199,8 @@ impl Task {
                 () = sleep_until(due) => {}
             }
             let now = Instant::now();
-            while let Some(timer) = self.outside.timers.take(now) {
-                self.deliver(timer);
+            while let Some(timer) = self.outside.timers.pop_due(now) {
+                self.fire_timer(timer);
             }
             if announce_at <= now {
                 announce_at = now + ANNOUNCE_INTERVAL;
@@ -208,29 +208,29 @@ impl Task {
             }
             if ask_at <= now {
                 // Retry sooner while there are no peers.
-                ask_at = now + if self.ask() { ASK_INTERVAL } else { ANNOUNCE_INTERVAL };
-                self.seek_unmet();
+                ask_at = now + if self.send_summary() { ANTI_ENTROPY_INTERVAL } else { ANNOUNCE_INTERVAL };
+                self.contact_unmet_seed();
             }
             if ping_at <= now {
                 ping_at = now + PING_INTERVAL;
-                self.watch_neighbours(now);
+                self.probe_neighbors(now);
             }
             if compare_at <= now {
-                compare_at = now + COMPARE_INTERVAL;
-                self.fit_settings();
-                self.confront_suspects(now);
-                self.tell();
+                compare_at = now + REPUBLISH_INTERVAL;
+                self.rescale_config();
+                self.notify_suspects(now);
+                self.publish_members();
             }
             if std::mem::take(&mut self.outside.has_news) | self.suspects_changed() {
-                self.tell_at.get_or_insert(now + TELL_AFTER);
+                self.tell_at.get_or_insert(now + PUBLISH_DELAY);
             }
             if self.tell_at.is_some_and(|at| at <= now) {
-                self.tell();
+                self.publish_members();
             }
         }
     }
 
-    fn deliver(&mut self, timer: Timer<Identity>) {
+    fn fire_timer(&mut self, timer: Timer<MemberIdentity>) {
         if let Timer::ChangeSuspectToDown { member_id, incarnation, .. } = &timer {
             // foca 2.0 notifies a member that it is down even if it refuted the suspicion in time, which
             // makes it rejoin under a new identity needlessly. Deliver this timer only if the suspicion is
@@ -245,7 +245,7 @@ impl Task {
             }
         }
         let result = self.foca.handle_timer(timer, &mut self.outside);
-        self.note(result);
+        self.log_error(result);
     }
 
     /// Returns whether the set of suspected members changed since the last call. foca has no notification for
@@ -258,68 +258,72 @@ impl Task {
     }
 
     fn receive(&mut self, from: NodeId, payload: &Bytes) {
-        match payload.split_first_chunk::<HEAD_BYTES>() {
-            Some(([VERSION, PACKET], packet)) => self.receive_packet(from, packet),
-            Some(([VERSION, PING], [])) => {
-                self.neighbours.heard(Instant::now(), from);
-                self.outside.send(from, PONG, &[]);
+        match payload.split_first_chunk::<HEADER_BYTES>() {
+            Some(([PROTOCOL_VERSION, FOCA_MESSAGE_TAG], packet)) => self.receive_packet(from, packet),
+            Some(([PROTOCOL_VERSION, PING_MESSAGE_TAG], [])) => {
+                self.neighbours.mark_seen(Instant::now(), from);
+                self.outside.send(from, PONG_MESSAGE_TAG, &[]);
             }
-            Some(([VERSION, SUMMARY], summary)) => self.answer(from, summary),
-            Some(([VERSION, MEMBERS], members)) => self.learn(from, members),
-            Some(([VERSION, PONG], [])) => self.neighbours.heard(Instant::now(), from),
-            Some(_) | None => self.refuse(from, "unknown version or message type"),
+            Some(([PROTOCOL_VERSION, SUMMARY_MESSAGE_TAG], summary)) => self.handle_summary(from, summary),
+            Some(([PROTOCOL_VERSION, MEMBERS_MESSAGE_TAG], members)) => self.merge_members(from, members),
+            Some(([PROTOCOL_VERSION, PONG_MESSAGE_TAG], [])) => {
+                self.neighbours.mark_seen(Instant::now(), from)
+            }
+            Some(_) | None => self.reject_datagram(from, "unknown version or message type"),
         }
     }
 
     fn receive_packet(&mut self, from: NodeId, packet: &[u8]) {
-        let header: Result<foca::Header<Identity>, _> = PostcardCodec.decode_header(packet);
+        let header: Result<foca::Header<MemberIdentity>, _> = PostcardCodec.decode_header(packet);
         match header {
-            Err(_damaged) => self.refuse(from, "damaged"),
-            Ok(header) if header.src.node != from => self.refuse(from, "claims to be from another node"),
+            Err(_damaged) => self.reject_datagram(from, "damaged"),
+            Ok(header) if header.src.node != from => {
+                self.reject_datagram(from, "claims to be from another node")
+            }
             Ok(header) => {
-                self.outside.locate(&header.src);
-                self.neighbours.heard(Instant::now(), from);
+                self.outside.update_address(&header.src);
+                self.neighbours.mark_seen(Instant::now(), from);
                 let result = self.foca.handle_data(packet, &mut self.outside);
                 if result.is_err() {
-                    self.refuse(from, "protocol violation");
+                    self.reject_datagram(from, "protocol violation");
                 }
             }
         }
     }
 
     /// Sends a summary of the member list to a random peer. Returns `false` if there are no peers.
-    fn ask(&mut self) -> bool {
+    fn send_summary(&mut self) -> bool {
         let peers: Vec<NodeId> = self.foca.iter_members().map(|member| member.id().node).collect();
         if peers.is_empty() {
             return false;
         }
         let peer = peers[self.random.random_range(0..peers.len())];
-        let summary = compare::summary(self.list().iter()).encode();
-        self.outside.send(peer, SUMMARY, &summary);
+        let summary = anti_entropy::summarize_members(self.all_members().iter()).encode();
+        self.outside.send(peer, SUMMARY_MESSAGE_TAG, &summary);
         true
     }
 
     /// Returns all members, including this node, which foca's list omits.
-    fn list(&self) -> Vec<foca::Member<Identity>> {
+    fn all_members(&self) -> Vec<foca::Member<MemberIdentity>> {
         let own = foca::Member::alive(self.foca.identity().clone());
         self.foca.iter_membership_state().cloned().chain([own]).collect()
     }
 
-    fn answer(&mut self, from: NodeId, summary: &[u8]) {
-        let list = self.list();
-        match compare::summary(list.iter()).differing(summary) {
+    fn handle_summary(&mut self, from: NodeId, summary: &[u8]) {
+        let list = self.all_members();
+        match anti_entropy::summarize_members(list.iter()).diff_mask(summary) {
             Some(differing) => {
-                for datagram in compare::answer(list.iter(), differing) {
-                    self.outside.send(from, MEMBERS, &datagram);
+                for datagram in anti_entropy::encode_members(list.iter(), differing) {
+                    self.outside.send(from, MEMBERS_MESSAGE_TAG, &datagram);
                 }
             }
-            None => self.refuse(from, "malformed summary"),
+            None => self.reject_datagram(from, "malformed summary"),
         }
     }
 
-    fn learn(&mut self, from: NodeId, members: &[u8]) {
-        let Some(members) = compare::members(members) else {
-            return self.refuse(from, "malformed member list");
+    fn merge_members(&mut self, from: NodeId, members: &[u8]) {
+        let Some(members) = anti_entropy::decode_members(members) else {
+            return self.reject_datagram(from, "malformed member list");
         };
         tracing::trace!(target: "probe", suspicion_from_member_list = {
             let mut alive = self.foca.iter_members().filter(|known| known.state() == State::Alive);
@@ -327,15 +331,15 @@ impl Task {
         });
         // Do not rebroadcast: other nodes run their own comparisons.
         let result = self.foca.apply_many(members.into_iter(), false, &mut self.outside);
-        self.note(result);
+        self.log_error(result);
     }
 
-    fn refuse(&self, from: NodeId, what: &str) {
+    fn reject_datagram(&self, from: NodeId, what: &str) {
         self.outside.counts.refused.fetch_add(1, Ordering::Relaxed);
         tracing::debug!(%from, what, "rejected a membership datagram");
     }
 
-    fn note(&self, result: Result<(), foca::Error>) {
+    fn log_error(&self, result: Result<(), foca::Error>) {
         if let Err(error) = result {
             tracing::debug!(node = %self.foca.identity().node, %error, "membership");
         }
@@ -347,15 +351,15 @@ impl Task {
             return;
         }
         for (node, address) in self.seeds.clone() {
-            let result = self.foca.announce(Identity::unknown(node, address), &mut self.outside);
-            self.note(result);
+            let result = self.foca.announce(MemberIdentity::from_address(node, address), &mut self.outside);
+            self.log_error(result);
         }
     }
 
     /// Announces this node to one seed that it has neither met nor learned about since it started. Otherwise,
     /// nodes that started during a network partition would find peers on their own side and never look for
     /// the other side.
-    fn seek_unmet(&mut self) {
+    fn contact_unmet_seed(&mut self) {
         let met: BTreeSet<NodeId> =
             self.foca.iter_membership_state().map(|member| member.id().node).collect();
         let unmet: Vec<_> = self.seeds.iter().filter(|(node, _address)| !met.contains(node)).collect();
@@ -363,54 +367,54 @@ impl Task {
             return;
         }
         let (node, address) = *unmet[self.random.random_range(0..unmet.len())];
-        let result = self.foca.announce(Identity::unknown(node, address), &mut self.outside);
-        self.note(result);
+        let result = self.foca.announce(MemberIdentity::from_address(node, address), &mut self.outside);
+        self.log_error(result);
     }
 
-    fn watch_neighbours(&mut self, now: Instant) {
-        for silent in self.neighbours.silent(now) {
-            self.suspect(now, silent);
+    fn probe_neighbors(&mut self, now: Instant) {
+        for silent in self.neighbours.take_silent_peers(now) {
+            self.mark_suspect(now, silent);
         }
-        self.close_suspicions(now);
+        self.expire_suspicions(now);
         self.pings += 1;
-        if self.pings.is_multiple_of(CHOOSE_EVERY) {
-            self.choose_neighbours(now);
+        if self.pings.is_multiple_of(NEIGHBOR_RESELECT_ROUNDS) {
+            self.select_neighbors(now);
         }
-        for peer in self.neighbours.all() {
-            self.outside.send(peer, PING, &[]);
+        for peer in self.neighbours.monitored_peers() {
+            self.outside.send(peer, PING_MESSAGE_TAG, &[]);
         }
     }
 
-    fn choose_neighbours(&mut self, now: Instant) {
+    fn select_neighbors(&mut self, now: Instant) {
         let transport = &self.outside.transport;
         let alive = self.foca.iter_members().filter(|member| member.state() == State::Alive);
         let mut peers: Vec<_> = alive.map(|member| member.id().node).collect();
         peers.sort_unstable();
-        self.neighbours.choose(
+        self.neighbours.select_nearest(
             now,
             self.foca.identity().node,
             peers.into_iter().map(|peer| (peer, transport.round_trip(peer))),
         );
     }
 
-    fn suspect(&mut self, now: Instant, peer: NodeId) {
+    fn mark_suspect(&mut self, now: Instant, peer: NodeId) {
         let member = self.foca.iter_members().find(|member| member.id().node == peer);
         if let Some(member) = member.filter(|member| member.state() == State::Alive) {
             let suspect = foca::Member::new(member.id().clone(), member.incarnation(), State::Suspect);
-            let down_at = now + patience(self.wan, self.set_for);
+            let down_at = now + suspicion_timeout(self.wan, self.set_for);
             self.suspicions.push((down_at, suspect.clone()));
-            self.spread(suspect);
+            self.gossip_update(suspect);
         }
     }
 
-    fn close_suspicions(&mut self, now: Instant) {
+    fn expire_suspicions(&mut self, now: Instant) {
         let (due, open) = std::mem::take(&mut self.suspicions).into_iter().partition(|(at, _)| *at <= now);
         self.suspicions = open;
-        let due: Vec<(Instant, foca::Member<Identity>)> = due;
+        let due: Vec<(Instant, foca::Member<MemberIdentity>)> = due;
         for (_at, suspect) in due {
             if self.foca.iter_members().any(|member| *member == suspect) {
                 let down = foca::Member::new(suspect.id().clone(), suspect.incarnation(), State::Down);
-                self.spread(down);
+                self.gossip_update(down);
             }
         }
     }
@@ -418,37 +422,37 @@ impl Task {
     /// Notifies suspected members of the suspicion, and sets a deadline for every suspicion, whatever its
     /// origin. Without this, a member would stay suspected forever if the suspicion never reached it or its
     /// refutation never reached this node.
-    fn confront_suspects(&mut self, now: Instant) {
+    fn notify_suspects(&mut self, now: Instant) {
         let suspects = self.foca.iter_members().filter(|member| member.state() == State::Suspect);
         for suspect in suspects.cloned().collect::<Vec<_>>() {
-            for datagram in compare::answer(std::iter::once(&suspect), u64::MAX) {
-                self.outside.send(suspect.id().node, MEMBERS, &datagram);
+            for datagram in anti_entropy::encode_members(std::iter::once(&suspect), u64::MAX) {
+                self.outside.send(suspect.id().node, MEMBERS_MESSAGE_TAG, &datagram);
             }
             if !self.suspicions.iter().any(|(_at, known)| *known == suspect) {
-                self.suspicions.push((now + patience(self.wan, self.set_for), suspect));
+                self.suspicions.push((now + suspicion_timeout(self.wan, self.set_for), suspect));
             }
         }
     }
 
-    fn spread(&mut self, news: foca::Member<Identity>) {
+    fn gossip_update(&mut self, news: foca::Member<MemberIdentity>) {
         let result = self.foca.apply_many(std::iter::once(news), true, &mut self.outside);
-        self.note(result);
+        self.log_error(result);
         let result = self.foca.gossip(&mut self.outside);
-        self.note(result);
+        self.log_error(result);
         self.outside.has_news = true;
     }
 
-    fn fit_settings(&mut self) {
+    fn rescale_config(&mut self) {
         let members = self.foca.num_members() + 1;
         if members.abs_diff(self.set_for) * 5 > self.set_for {
             self.set_for = members;
             // The periods stay the same, because foca rejects changes to them.
-            let result = self.foca.set_config(settings(self.wan, members));
-            self.note(result);
+            let result = self.foca.set_config(foca_config(self.wan, members));
+            self.log_error(result);
         }
     }
 
-    fn tell(&mut self) {
+    fn publish_members(&mut self) {
         self.tell_at = None;
         let mut members = Members::new();
         for member in self.foca.iter_membership_state() {
@@ -460,12 +464,12 @@ impl Task {
                 State::Down => Liveness::Down,
             };
             if state.is_active() {
-                self.outside.locate(identity);
+                self.outside.update_address(identity);
             }
-            members.insert(identity.node, identity.member(state));
+            members.insert(identity.node, identity.to_member(state));
         }
         let own = self.foca.identity();
-        members.insert(own.addr(), own.member(Liveness::Alive));
+        members.insert(own.addr(), own.to_member(Liveness::Alive));
         let is_news = self.members.send_if_modified(|told| {
             let is_changed = **told != members;
             if is_changed {
@@ -474,26 +478,26 @@ impl Task {
             is_changed
         });
         if is_news {
-            self.choose_neighbours(Instant::now());
+            self.select_neighbors(Instant::now());
         }
     }
 
     fn leave(&mut self) {
-        let leaving = self.foca.identity().leaving();
+        let leaving = self.foca.identity().to_leaving();
         let result = self.foca.change_identity(leaving, &mut self.outside);
-        self.note(result);
+        self.log_error(result);
         let result = self.foca.leave_cluster(&mut self.outside);
-        self.note(result);
-        for _ in 0..GOODBYES {
+        self.log_error(result);
+        for _ in 0..LEAVE_GOSSIP_ROUNDS {
             let result = self.foca.gossip(&mut self.outside);
-            self.note(result);
+            self.log_error(result);
         }
     }
 }
 
 /// Encodes a member list datagram that contains one member.
 #[cfg(test)]
-pub(super) fn members_datagram(member: &foca::Member<Identity>) -> Bytes {
-    let list = compare::answer(std::iter::once(member), u64::MAX).remove(0);
-    [&[VERSION, MEMBERS][..], &list].concat().into()
+pub(super) fn members_datagram(member: &foca::Member<MemberIdentity>) -> Bytes {
+    let list = anti_entropy::encode_members(std::iter::once(member), u64::MAX).remove(0);
+    [&[PROTOCOL_VERSION, MEMBERS_MESSAGE_TAG][..], &list].concat().into()
 }

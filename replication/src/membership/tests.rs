@@ -8,12 +8,12 @@ use super::task::members_datagram;
 use super::*;
 use crate::transport::MemoryNetwork;
 
-fn address(node: u64) -> SocketAddr {
+fn node_address(node: u64) -> SocketAddr {
     SocketAddr::from(([10, 0, 0, 1], 4_430 + u16::try_from(node).unwrap()))
 }
 
 /// Waits until node 1 sees node 2 in the given state.
-async fn until(members: &mut watch::Receiver<Arc<Members>>, state: Liveness) {
+async fn wait_for_liveness(members: &mut watch::Receiver<Arc<Members>>, state: Liveness) {
     let is_so = |members: &Arc<Members>| members.get(&NodeId(2)).is_some_and(|known| known.state == state);
     let waited = tokio::time::timeout(Duration::from_secs(10), members.wait_for(is_so)).await;
     waited.unwrap_or_else(|_elapsed| panic!("node 2 did not become {state:?}")).unwrap();
@@ -23,22 +23,22 @@ async fn until(members: &mut watch::Receiver<Arc<Members>>, state: Liveness) {
 async fn member_suspected_by_a_third_party_is_notified_and_refutes() {
     let network = MemoryNetwork::new();
     let start = |node| {
-        let switch = Switch::new();
+        let switch = Dispatcher::new();
         let transport = network.join(NodeId(node), Arc::clone(&switch));
-        let options = MembershipOptions { address: address(node), incarnation: 1, seed: 7, wan: false };
+        let options = MembershipOptions { address: node_address(node), incarnation: 1, seed: 7, wan: false };
         (Membership::start(transport, &switch, options), switch)
     };
     let ((first, _), (second, _)) = (start(1), start(2));
-    second.announce(&[(NodeId(1), address(1))]);
+    second.announce(&[(NodeId(1), node_address(1))]);
     let mut members = first.members();
-    until(&mut members, Liveness::Alive).await;
+    wait_for_liveness(&mut members, Liveness::Alive).await;
 
     // Node 3 sends a list with a stale suspicion, which no node gossips.
-    let options = MembershipOptions { address: address(2), incarnation: 1, seed: 7, wan: false };
-    let suspect = foca::Member::new(Identity::first(NodeId(2), &options), 0, State::Suspect);
-    let third = network.join(NodeId(3), Switch::new());
-    third.send_datagram(NodeId(1), Kind::Membership, members_datagram(&suspect));
-    until(&mut members, Liveness::Suspect).await;
-    until(&mut members, Liveness::Alive).await;
+    let options = MembershipOptions { address: node_address(2), incarnation: 1, seed: 7, wan: false };
+    let suspect = foca::Member::new(MemberIdentity::initial(NodeId(2), &options), 0, State::Suspect);
+    let third = network.join(NodeId(3), Dispatcher::new());
+    third.send_datagram(NodeId(1), TrafficKind::Membership, members_datagram(&suspect));
+    wait_for_liveness(&mut members, Liveness::Suspect).await;
+    wait_for_liveness(&mut members, Liveness::Alive).await;
     assert_eq!(second.metrics().rejoined, 0, "node 2 should never have been declared down");
 }

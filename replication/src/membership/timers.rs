@@ -5,28 +5,28 @@ use std::collections::BTreeMap;
 use foca::Timer;
 use tokio::time::Instant;
 
-use super::identity::Identity;
+use super::identity::MemberIdentity;
 
 /// Timers ordered by deadline, then by insertion order.
 #[derive(Default)]
-pub(super) struct Timers {
-    waiting: BTreeMap<(Instant, u64), Timer<Identity>>,
+pub(super) struct TimerQueue {
+    waiting: BTreeMap<(Instant, u64), Timer<MemberIdentity>>,
     asked: u64,
 }
 
-impl Timers {
-    pub(super) fn add(&mut self, due: Instant, timer: Timer<Identity>) {
+impl TimerQueue {
+    pub(super) fn add(&mut self, due: Instant, timer: Timer<MemberIdentity>) {
         self.asked += 1;
         self.waiting.insert((due, self.asked), timer);
     }
 
     /// Returns the earliest deadline.
-    pub(super) fn next(&self) -> Option<Instant> {
+    pub(super) fn next_deadline(&self) -> Option<Instant> {
         self.waiting.first_key_value().map(|((due, _asked), _timer)| *due)
     }
 
     /// Removes and returns the earliest timer if it is due.
-    pub(super) fn take(&mut self, now: Instant) -> Option<Timer<Identity>> {
+    pub(super) fn pop_due(&mut self, now: Instant) -> Option<Timer<MemberIdentity>> {
         let first = self.waiting.first_entry()?;
         (first.key().0 <= now).then(|| first.remove())
     }

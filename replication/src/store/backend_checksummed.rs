@@ -32,42 +32,42 @@ use parking_lot::Mutex;
 use redb::StorageBackend;
 use twox_hash::XxHash3_64;
 
+use super::corruption::CorruptionFlag;
+use super::file_mismatch::FileMismatch;
 use super::locks::delegate_locks;
 use super::parity::{self, Parity};
-use super::refusal::FileRefusal;
-use super::rotten::RotFound;
 
-pub(super) const PAGE: usize = 4096;
-const PAGE_U64: u64 = PAGE as u64;
-const SUM: usize = 8;
+pub(super) const PAGE_BYTES: usize = 4096;
+const PAGE_BYTES_U64: u64 = PAGE_BYTES as u64;
+const CHECKSUM_BYTES: usize = 8;
 const MAGIC: &[u8; 11] = b"MARQUEE-SUM";
-const VERSION: u8 = 1;
+const FORMAT_VERSION: u8 = 1;
 /// The number of copies of the version byte, so that a bit flip cannot change the version.
-const VERSIONS: usize = 3;
+const VERSION_COPIES: usize = 3;
 
-/// The number of pages that are overwritten in place. Each occupies `IN_PLACE_SPAN` file pages.
-const IN_PLACE: u64 = 2;
-const IN_PLACE_SPAN: u64 = 2;
-const SECTOR: usize = 512;
-const SECTOR_CONTENT: usize = SECTOR - SUM;
-const SECTORS: usize = PAGE.div_ceil(SECTOR_CONTENT);
+/// The number of pages that are overwritten in place. Each occupies `IN_PLACE_SPAN_PAGES` file pages.
+const IN_PLACE_PAGES: u64 = 2;
+const IN_PLACE_SPAN_PAGES: u64 = 2;
+const SECTOR_BYTES: usize = 512;
+const SECTOR_PAYLOAD_BYTES: usize = SECTOR_BYTES - CHECKSUM_BYTES;
+const SECTORS_PER_PAGE: usize = PAGE_BYTES.div_ceil(SECTOR_PAYLOAD_BYTES);
 
 /// The number of data pages in a page group, excluding its checksum page.
-const GROUP: u64 = (PAGE / SUM) as u64;
+const PAGES_PER_GROUP: u64 = (PAGE_BYTES / CHECKSUM_BYTES) as u64;
 /// The offset of the first page group, in pages.
-const GROUPS_BEGIN: u64 = 1 + IN_PLACE * IN_PLACE_SPAN;
+const FIRST_GROUP_PAGE: u64 = 1 + IN_PLACE_PAGES * IN_PLACE_SPAN_PAGES;
 
 /// The maximum number of page groups whose checksums are cached, not counting checksums that still have to be
 /// written. A full cache takes 16 MiB and covers 8 GiB of pages.
-const GROUPS_KEPT: usize = 4096;
+const CACHED_GROUPS_MAX: usize = 4096;
 
 /// The maximum number of damaged pages in a page group for which the slow search for a single-bit error is
 /// run. More damaged pages than this usually result from a crash, not from bit flips.
-const SEARCHED_MAX: usize = 8;
+const BIT_SEARCH_PAGES_MAX: usize = 8;
 /// The OS error for an unreadable sector (`EIO`).
-const UNREADABLE: i32 = 5;
+const EIO_ERRNO: i32 = 5;
 
-type Sums = Box<[u64; PAGE / SUM]>;
+type GroupChecksums = Box<[u64; PAGE_BYTES / CHECKSUM_BYTES]>;
 
 /// Returns whether this is the header of a file written by [`ChecksummedBackend`], tolerating one flipped
 /// bit.
@@ -83,23 +83,23 @@ pub(crate) struct ChecksummedBackend<B> {
     has_sums: OnceLock<bool>,
     /// The logical length in bytes, excluding checksums.
     length: AtomicU64,
-    table: Mutex<Table>,
+    table: Mutex<ChecksumCache>,
     /// Held during the read-modify-write of a partial page.
     part_of_page: Mutex<()>,
     parity: Option<Parity>,
-    rot: RotFound,
+    rot: CorruptionFlag,
 }
 
 /// The cached checksums of recently used page groups.
 #[derive(Default)]
-struct Table {
-    groups: BTreeMap<u64, Sums>,
+struct ChecksumCache {
+    groups: BTreeMap<u64, GroupChecksums>,
     /// The groups whose checksums have not been written yet.
     unwritten: BTreeSet<u64>,
 }
 
 /// The result of reading and repairing a whole page group.
-struct Scrubbed {
+struct ScrubResult {
     pages: Vec<u8>,
     /// The number of damaged pages that were repaired.
     mended: usize,
@@ -109,7 +109,7 @@ struct Scrubbed {
 
 /// The result of verifying bytes against their checksum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Compared {
+enum ChecksumResult {
     Sound,
     /// A single-bit error was corrected.
     Mended,
@@ -133,7 +133,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
             table: Mutex::default(),
             part_of_page: Mutex::new(()),
             parity: None,
-            rot: RotFound::default(),
+            rot: CorruptionFlag::default(),
         }
     }
 
@@ -143,49 +143,49 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
     }
 
     /// Sets the flag to raise when a read fails because of a corrupt page.
-    pub(super) fn telling(self, rot: RotFound) -> Self {
+    pub(super) fn with_corruption_flag(self, rot: CorruptionFlag) -> Self {
         Self { rot, ..self }
     }
 
-    fn has_sums(&self) -> io::Result<bool> {
+    fn has_checksums(&self) -> io::Result<bool> {
         if let Some(has_sums) = self.has_sums.get() {
             return Ok(*has_sums);
         }
         let has_sums = self.check_or_write_header()?;
         if has_sums {
-            self.length.store(length_without_sums(self.inner.len()?), Ordering::Release);
+            self.length.store(logical_length(self.inner.len()?), Ordering::Release);
         }
         Ok(*self.has_sums.get_or_init(|| has_sums))
     }
 
     fn check_or_write_header(&self) -> io::Result<bool> {
         let length = self.inner.len()?;
-        let mut header = [0; MAGIC.len() + VERSIONS];
+        let mut header = [0; MAGIC.len() + VERSION_COPIES];
         if length >= header.len() as u64 {
             self.inner.read(0, &mut header)?;
         }
         if is_checksummed(&header) {
             let versions = &header[MAGIC.len()..];
-            let same = versions.iter().filter(|version| **version == VERSION).count();
-            if 2 * same > VERSIONS {
+            let same = versions.iter().filter(|version| **version == FORMAT_VERSION).count();
+            if 2 * same > VERSION_COPIES {
                 return Ok(true);
             }
-            return Err(FileRefusal::LaterVersion(versions[0]).into());
+            return Err(FileMismatch::LaterVersion(versions[0]).into());
         }
         // An all-zero header in a short file means that the file is new, or its creation was interrupted.
-        if length > PAGE_U64 || header != [0; MAGIC.len() + VERSIONS] {
+        if length > PAGE_BYTES_U64 || header != [0; MAGIC.len() + VERSION_COPIES] {
             return Ok(false);
         }
-        let mut page = vec![0; PAGE];
+        let mut page = vec![0; PAGE_BYTES];
         page[..MAGIC.len()].copy_from_slice(MAGIC);
-        page[MAGIC.len()..][..VERSIONS].fill(VERSION);
-        self.inner.set_len(PAGE_U64)?;
+        page[MAGIC.len()..][..VERSION_COPIES].fill(FORMAT_VERSION);
+        self.inner.set_len(PAGE_BYTES_U64)?;
         self.inner.write(0, &page)?;
         self.inner.sync_data()?;
         Ok(true)
     }
 
-    fn check_end(&self, offset: u64, length: usize) -> io::Result<()> {
+    fn check_bounds(&self, offset: u64, length: usize) -> io::Result<()> {
         if offset + length as u64 > self.length.load(Ordering::Acquire) {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
@@ -195,40 +195,40 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
     /// Reads consecutive whole pages.
     fn read_pages(&self, first: u64, out: &mut [u8]) -> io::Result<()> {
         let mut rest = out;
-        for run in runs(first, rest.len()) {
-            let (pages, behind) = rest.split_at_mut(run.bytes());
+        for run in split_into_runs(first, rest.len()) {
+            let (pages, behind) = rest.split_at_mut(run.size_bytes());
             rest = behind;
             match run {
-                Run::InPlace(page) => self.read_in_place(page, pages)?,
-                Run::Grouped { group, pages: numbers } => self.read_grouped(group, numbers, pages)?,
+                PageRun::InPlace(page) => self.read_in_place_page(page, pages)?,
+                PageRun::Grouped { group, pages: numbers } => self.read_group_pages(group, numbers, pages)?,
             }
         }
         Ok(())
     }
 
-    fn read_grouped(&self, group: u64, numbers: Range<u64>, out: &mut [u8]) -> io::Result<()> {
-        let is_readable = match self.inner.read(place(group, numbers.start), out) {
-            Err(error) if error.raw_os_error() == Some(UNREADABLE) => false,
+    fn read_group_pages(&self, group: u64, numbers: Range<u64>, out: &mut [u8]) -> io::Result<()> {
+        let is_readable = match self.inner.read(page_offset(group, numbers.start), out) {
+            Err(error) if error.raw_os_error() == Some(EIO_ERRNO) => false,
             read => read.map(|()| true)?,
         };
-        let sums = self.group(&mut self.table.lock(), group)?[within(&numbers)].to_vec();
-        for ((page, sum), number) in out.chunks_exact_mut(PAGE).zip(sums).zip(numbers) {
-            let logical = logical(group, number);
-            let compared = if is_readable || self.inner.read(place(group, number), page).is_ok() {
-                compare(page, logical, sum)
+        let sums = self.load_checksums(&mut self.table.lock(), group)?[to_usize_range(&numbers)].to_vec();
+        for ((page, sum), number) in out.chunks_exact_mut(PAGE_BYTES).zip(sums).zip(numbers) {
+            let logical = logical_page(group, number);
+            let compared = if is_readable || self.inner.read(page_offset(group, number), page).is_ok() {
+                verify_and_repair(page, logical, sum)
             } else {
-                Compared::Damaged
+                ChecksumResult::Damaged
             };
             match compared {
-                Compared::Sound => {}
-                Compared::Mended => self.rewrite(place(group, number), page, logical),
-                Compared::SumRotted => {
+                ChecksumResult::Sound => {}
+                ChecksumResult::Mended => self.write_repaired_page(page_offset(group, number), page, logical),
+                ChecksumResult::SumRotted => {
                     tracing::warn!(page = logical, "repaired a flipped bit in a page checksum");
-                    self.set_sums(group, number, [sum_of(page, logical)])?;
+                    self.set_checksums(group, number, [page_checksum(page, logical)])?;
                 }
-                Compared::Damaged => match self.computed(group, number, sum)? {
+                ChecksumResult::Damaged => match self.reconstruct_page(group, number, sum)? {
                     Some(computed) => page.copy_from_slice(&computed),
-                    None => return Err(self.refuse(logical)),
+                    None => return Err(self.report_corrupt_page(logical)),
                 },
             }
         }
@@ -236,95 +236,97 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
     }
 
     /// Reconstructs a damaged page from parity.
-    fn computed(&self, group: u64, number: u64, sum: u64) -> io::Result<Option<Vec<u8>>> {
+    fn reconstruct_page(&self, group: u64, number: u64, sum: u64) -> io::Result<Option<Vec<u8>>> {
         let Some(parity) = &self.parity else { return Ok(None) };
         let covered = parity.covered.lock();
-        let Scrubbed { pages, .. } = self.mend_group(parity, group)?;
+        let ScrubResult { pages, .. } = self.repair_group(parity, group)?;
         drop(covered);
-        let page = pages.chunks_exact(PAGE).nth(number as usize);
-        let page = page.filter(|page| fits(page, logical(group, number), sum));
+        let page = pages.chunks_exact(PAGE_BYTES).nth(number as usize);
+        let page = page.filter(|page| matches_checksum(page, logical_page(group, number), sum));
         if page.is_some() {
-            tracing::warn!(page = logical(group, number), "repaired a damaged page");
+            tracing::warn!(page = logical_page(group, number), "repaired a damaged page");
         }
         Ok(page.map(<[u8]>::to_vec))
     }
 
     /// Reads a page group and repairs as many of its damaged pages as possible.
-    fn mend_group(&self, parity: &Parity, group: u64) -> io::Result<Scrubbed> {
-        let end = self.length.load(Ordering::Acquire) / PAGE_U64;
-        let count = end.saturating_sub(logical(group, 0)).min(GROUP) as usize;
-        let mut pages = vec![0; count * PAGE];
-        if self.inner.read(place(group, 0), &mut pages).is_err() {
-            for (page, number) in pages.chunks_exact_mut(PAGE).zip(0..) {
-                match self.inner.read(place(group, number), page) {
-                    Err(error) if error.raw_os_error() == Some(UNREADABLE) => page.fill(0),
+    fn repair_group(&self, parity: &Parity, group: u64) -> io::Result<ScrubResult> {
+        let end = self.length.load(Ordering::Acquire) / PAGE_BYTES_U64;
+        let count = end.saturating_sub(logical_page(group, 0)).min(PAGES_PER_GROUP) as usize;
+        let mut pages = vec![0; count * PAGE_BYTES];
+        if self.inner.read(page_offset(group, 0), &mut pages).is_err() {
+            for (page, number) in pages.chunks_exact_mut(PAGE_BYTES).zip(0..) {
+                match self.inner.read(page_offset(group, number), page) {
+                    Err(error) if error.raw_os_error() == Some(EIO_ERRNO) => page.fill(0),
                     read => read?,
                 }
             }
         }
-        let sums = self.group(&mut self.table.lock(), group)?.to_vec();
-        let is_damaged =
-            |number: usize, page: &[u8]| !fits(page, logical(group, number as u64), sums[number]);
+        let sums = self.load_checksums(&mut self.table.lock(), group)?.to_vec();
+        let is_damaged = |number: usize, page: &[u8]| {
+            !matches_checksum(page, logical_page(group, number as u64), sums[number])
+        };
         let mut damaged: Vec<usize> = (0..count).collect();
-        damaged.retain(|number| is_damaged(*number, &pages[number * PAGE..][..PAGE]));
+        damaged.retain(|number| is_damaged(*number, &pages[number * PAGE_BYTES..][..PAGE_BYTES]));
         let found = damaged.len();
-        if found <= SEARCHED_MAX {
+        if found <= BIT_SEARCH_PAGES_MAX {
             damaged.retain(|number| {
-                let (page, logical) = (&mut pages[number * PAGE..][..PAGE], logical(group, *number as u64));
-                let compared = compare(page, logical, sums[*number]);
-                if compared == Compared::Mended {
-                    self.rewrite(place(group, *number as u64), page, logical);
+                let (page, logical) =
+                    (&mut pages[number * PAGE_BYTES..][..PAGE_BYTES], logical_page(group, *number as u64));
+                let compared = verify_and_repair(page, logical, sums[*number]);
+                if compared == ChecksumResult::Mended {
+                    self.write_repaired_page(page_offset(group, *number as u64), page, logical);
                 }
-                compared == Compared::Damaged
+                compared == ChecksumResult::Damaged
             });
         }
-        if damaged.is_empty() || !parity.is_kept() {
-            return Ok(Scrubbed { pages, mended: found - damaged.len(), damaged });
+        if damaged.is_empty() || !parity.is_stored() {
+            return Ok(ScrubResult { pages, mended: found - damaged.len(), damaged });
         }
         let parity = parity.read(group)?;
         damaged.retain(|number| {
-            let computed = parity::computed(&pages, *number, &parity);
+            let computed = parity::reconstruct_page(&pages, *number, &parity);
             if is_damaged(*number, &computed) {
                 return true;
             }
-            pages[number * PAGE..][..PAGE].copy_from_slice(&computed);
+            pages[number * PAGE_BYTES..][..PAGE_BYTES].copy_from_slice(&computed);
             // If the write fails, the page is reconstructed again on the next read.
-            let _ = self.inner.write(place(group, *number as u64), &computed);
+            let _ = self.inner.write(page_offset(group, *number as u64), &computed);
             false
         });
-        Ok(Scrubbed { pages, mended: found - damaged.len(), damaged })
+        Ok(ScrubResult { pages, mended: found - damaged.len(), damaged })
     }
 
     /// Scrubs the next page groups: reads them, repairs corruption, and updates their parity.
-    fn cover(&self) {
+    fn scrub_due_groups(&self) {
         let Some(parity) = &self.parity else { return };
-        let pages = (self.length.load(Ordering::Acquire) / PAGE_U64).saturating_sub(IN_PLACE);
+        let pages = (self.length.load(Ordering::Acquire) / PAGE_BYTES_U64).saturating_sub(IN_PLACE_PAGES);
         let mut covered = parity.covered.lock();
-        for group in covered.due(pages.div_ceil(GROUP), Instant::now()) {
-            match self.cover_group(parity, group, covered.has(group)) {
+        for group in covered.next_groups_to_scrub(pages.div_ceil(PAGES_PER_GROUP), Instant::now()) {
+            match self.scrub_group(parity, group, covered.is_covered(group)) {
                 Ok(0) => {}
-                Ok(pages) if covered.has(group) => {
+                Ok(pages) if covered.is_covered(group) => {
                     tracing::warn!(group, pages, "repaired damaged pages");
                 }
                 Ok(pages) => {
                     tracing::info!(group, pages, "repaired pages that were corrupt or torn by a crash");
                 }
-                Err(error) => return covered.give_up(&error),
+                Err(error) => return covered.disable(&error),
             }
-            covered.add(group);
+            covered.mark_covered(group);
         }
     }
 
-    fn cover_group(&self, parity: &Parity, group: u64, is_covered: bool) -> io::Result<usize> {
-        let Scrubbed { pages, mended, damaged } = self.mend_group(parity, group)?;
-        if !parity.is_kept() {
+    fn scrub_group(&self, parity: &Parity, group: u64, is_covered: bool) -> io::Result<usize> {
+        let ScrubResult { pages, mended, damaged } = self.repair_group(parity, group)?;
+        if !parity.is_stored() {
             return Ok(mended);
         }
-        let (known, mut sum) = (parity.read(group)?, parity::of(&pages));
+        let (known, mut sum) = (parity.read(group)?, parity::compute_parity(&pages));
         if is_covered {
             // Keep the old parity pages that cover damaged data pages. If one of two damaged pages with the
             // same parity page becomes readable again, the other can then be reconstructed.
-            for lane in damaged.into_iter().map(parity::lane_of) {
+            for lane in damaged.into_iter().map(parity::lane_range) {
                 sum[lane.clone()].copy_from_slice(&known[lane]);
             }
         }
@@ -334,8 +336,8 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         Ok(mended)
     }
 
-    fn refuse(&self, page: u64) -> io::Error {
-        self.rot.note();
+    fn report_corrupt_page(&self, page: u64) -> io::Error {
+        self.rot.set();
         io::Error::new(
             io::ErrorKind::InvalidData,
             format!("page {page} is damaged: its checksum does not match"),
@@ -344,38 +346,40 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
 
     /// Reads bytes that are needed to return `page` but are not protected by parity: its checksum page or its
     /// in-place sectors. An unreadable sector counts as corruption of that page.
-    fn read_for(&self, page: u64, begin: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read_without_parity(&self, page: u64, begin: u64, out: &mut [u8]) -> io::Result<()> {
         match self.inner.read(begin, out) {
-            Err(error) if error.raw_os_error() == Some(UNREADABLE) => Err(self.refuse(page)),
+            Err(error) if error.raw_os_error() == Some(EIO_ERRNO) => Err(self.report_corrupt_page(page)),
             read => read,
         }
     }
 
-    fn read_in_place(&self, page: u64, out: &mut [u8]) -> io::Result<()> {
-        let begin = place_in_place(page);
-        let mut sectors = [0; SECTORS * SECTOR];
-        self.read_for(page, begin, &mut sectors)?;
+    fn read_in_place_page(&self, page: u64, out: &mut [u8]) -> io::Result<()> {
+        let begin = in_place_offset(page);
+        let mut sectors = [0; SECTORS_PER_PAGE * SECTOR_BYTES];
+        self.read_without_parity(page, begin, &mut sectors)?;
         let mut has_rotted = false;
-        for (sector, content) in sectors.chunks_exact_mut(SECTOR).zip(out.chunks_mut(SECTOR_CONTENT)) {
-            let (sum, bytes) = sector.split_at_mut(SUM);
-            match compare(bytes, page, read_sum(sum)) {
-                Compared::Sound => {}
-                Compared::Mended | Compared::SumRotted => {
-                    sum.copy_from_slice(&sum_of(bytes, page).to_le_bytes());
+        for (sector, content) in
+            sectors.chunks_exact_mut(SECTOR_BYTES).zip(out.chunks_mut(SECTOR_PAYLOAD_BYTES))
+        {
+            let (sum, bytes) = sector.split_at_mut(CHECKSUM_BYTES);
+            match verify_and_repair(bytes, page, read_checksum(sum)) {
+                ChecksumResult::Sound => {}
+                ChecksumResult::Mended | ChecksumResult::SumRotted => {
+                    sum.copy_from_slice(&page_checksum(bytes, page).to_le_bytes());
                     has_rotted = true;
                 }
-                Compared::Damaged => return Err(self.refuse(page)),
+                ChecksumResult::Damaged => return Err(self.report_corrupt_page(page)),
             }
             content.copy_from_slice(&bytes[..content.len()]);
         }
         if has_rotted {
-            self.rewrite(begin, &sectors, page);
+            self.write_repaired_page(begin, &sectors, page);
         }
         Ok(())
     }
 
     /// Writes a corrected page back. If that fails, the bit is corrected again on the next read.
-    fn rewrite(&self, begin: u64, bytes: &[u8], page: u64) {
+    fn write_repaired_page(&self, begin: u64, bytes: &[u8], page: u64) {
         tracing::trace!(target: "probe", bit_flip_repaired = true);
         match self.inner.write(begin, bytes) {
             Ok(()) => tracing::warn!(page, "repaired a flipped bit in a page"),
@@ -388,42 +392,46 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
 
     fn write_pages(&self, first: u64, data: &[u8]) -> io::Result<()> {
         let mut rest = data;
-        for run in runs(first, data.len()) {
-            let (pages, behind) = rest.split_at(run.bytes());
+        for run in split_into_runs(first, data.len()) {
+            let (pages, behind) = rest.split_at(run.size_bytes());
             rest = behind;
             match run {
-                Run::InPlace(page) => self.inner.write(place_in_place(page), &in_sectors(page, pages))?,
-                Run::Grouped { group, pages: numbers } => self.write_grouped(group, numbers.start, pages)?,
+                PageRun::InPlace(page) => {
+                    self.inner.write(in_place_offset(page), &encode_sectors(page, pages))?
+                }
+                PageRun::Grouped { group, pages: numbers } => {
+                    self.write_group_pages(group, numbers.start, pages)?
+                }
             }
         }
         Ok(())
     }
 
-    fn write_grouped(&self, group: u64, first: u64, pages: &[u8]) -> io::Result<()> {
+    fn write_group_pages(&self, group: u64, first: u64, pages: &[u8]) -> io::Result<()> {
         let write = || {
-            self.inner.write(place(group, first), pages)?;
-            let numbered = pages.chunks_exact(PAGE).zip(logical(group, first)..);
-            self.set_sums(group, first, numbered.map(|(page, number)| sum_of(page, number)))
+            self.inner.write(page_offset(group, first), pages)?;
+            let numbered = pages.chunks_exact(PAGE_BYTES).zip(logical_page(group, first)..);
+            self.set_checksums(group, first, numbered.map(|(page, number)| page_checksum(page, number)))
         };
         let Some(parity) = &self.parity else { return write() };
         let mut covered = parity.covered.lock();
-        if !parity.is_kept() || !covered.has(group) {
+        if !parity.is_stored() || !covered.is_covered(group) {
             return write();
         }
         let mut before = vec![0; pages.len()];
-        let is_known = self.inner.read(place(group, first), &mut before).is_ok();
+        let is_known = self.inner.read(page_offset(group, first), &mut before).is_ok();
         write()?;
         if !is_known {
-            covered.end_before(group);
-        } else if let Err(error) = parity.change(group, first, &before, pages) {
-            covered.give_up(&error);
+            covered.invalidate_from(group);
+        } else if let Err(error) = parity.update(group, first, &before, pages) {
+            covered.disable(&error);
         }
         Ok(())
     }
 
-    fn set_sums(&self, group: u64, first: u64, sums: impl IntoIterator<Item = u64>) -> io::Result<()> {
+    fn set_checksums(&self, group: u64, first: u64, sums: impl IntoIterator<Item = u64>) -> io::Result<()> {
         let mut table = self.table.lock();
-        let known = self.group(&mut table, group)?;
+        let known = self.load_checksums(&mut table, group)?;
         for (known, sum) in known.iter_mut().skip(first as usize).zip(sums) {
             *known = sum;
         }
@@ -432,30 +440,34 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
     }
 
     /// Returns a page group's checksums, loading them on first use.
-    fn group<'t>(&self, table: &'t mut Table, group: u64) -> io::Result<&'t mut Sums> {
-        let Table { groups, unwritten } = table;
+    fn load_checksums<'t>(
+        &self,
+        table: &'t mut ChecksumCache,
+        group: u64,
+    ) -> io::Result<&'t mut GroupChecksums> {
+        let ChecksumCache { groups, unwritten } = table;
         if !groups.contains_key(&group) {
-            if groups.len() >= GROUPS_KEPT {
+            if groups.len() >= CACHED_GROUPS_MAX {
                 groups.retain(|group, _sums| unwritten.contains(group));
             }
-            let mut page = [0; PAGE];
-            self.read_for(logical(group, 0), place_of_sums(group), &mut page)?;
-            let mut sums = Box::new([0; PAGE / SUM]);
-            for (sum, bytes) in sums.iter_mut().zip(page.chunks_exact(SUM)) {
-                *sum = read_sum(bytes);
+            let mut page = [0; PAGE_BYTES];
+            self.read_without_parity(logical_page(group, 0), checksums_offset(group), &mut page)?;
+            let mut sums = Box::new([0; PAGE_BYTES / CHECKSUM_BYTES]);
+            for (sum, bytes) in sums.iter_mut().zip(page.chunks_exact(CHECKSUM_BYTES)) {
+                *sum = read_checksum(bytes);
             }
             groups.insert(group, sums);
         }
         groups.get_mut(&group).ok_or_else(|| io::ErrorKind::NotFound.into())
     }
 
-    fn write_sums(&self) -> io::Result<()> {
+    fn flush_checksums(&self) -> io::Result<()> {
         let mut table = self.table.lock();
-        let Table { groups, unwritten } = &mut *table;
+        let ChecksumCache { groups, unwritten } = &mut *table;
         while let Some(group) = unwritten.first().copied() {
             if let Some(sums) = groups.get(&group) {
                 let page: Vec<u8> = sums.iter().flat_map(|sum| sum.to_le_bytes()).collect();
-                self.inner.write(place_of_sums(group), &page)?;
+                self.inner.write(checksums_offset(group), &page)?;
             }
             unwritten.remove(&group);
         }
@@ -463,11 +475,11 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
     }
 
     /// Discards the checksums of pages beyond the new end when the file shrinks.
-    fn forget_behind(&self, pages: u64) -> io::Result<()> {
-        let grouped = pages.saturating_sub(IN_PLACE);
-        let (last, left) = (grouped / GROUP, grouped % GROUP);
+    fn truncate_checksums(&self, pages: u64) -> io::Result<()> {
+        let grouped = pages.saturating_sub(IN_PLACE_PAGES);
+        let (last, left) = (grouped / PAGES_PER_GROUP, grouped % PAGES_PER_GROUP);
         if left > 0 {
-            self.set_sums(last, left, (left..GROUP).map(|_page| 0))?;
+            self.set_checksums(last, left, (left..PAGES_PER_GROUP).map(|_page| 0))?;
         }
         let mut table = self.table.lock();
         let end = if left > 0 { last + 1 } else { last };
@@ -479,72 +491,72 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
 
 impl<B: StorageBackend> StorageBackend for ChecksummedBackend<B> {
     fn len(&self) -> io::Result<u64> {
-        if self.has_sums()? { Ok(self.length.load(Ordering::Acquire)) } else { self.inner.len() }
+        if self.has_checksums()? { Ok(self.length.load(Ordering::Acquire)) } else { self.inner.len() }
     }
 
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        if !self.has_sums()? {
+        if !self.has_checksums()? {
             return self.inner.read(offset, out);
         }
-        self.check_end(offset, out.len())?;
-        if is_whole(offset, out.len()) {
-            return self.read_pages(offset / PAGE_U64, out);
+        self.check_bounds(offset, out.len())?;
+        if is_page_aligned(offset, out.len()) {
+            return self.read_pages(offset / PAGE_BYTES_U64, out);
         }
-        let (begin, mut pages) = around(offset, out.len());
-        self.read_pages(offset / PAGE_U64, &mut pages)?;
+        let (begin, mut pages) = page_aligned_buffer(offset, out.len());
+        self.read_pages(offset / PAGE_BYTES_U64, &mut pages)?;
         out.copy_from_slice(&pages[begin..][..out.len()]);
         Ok(())
     }
 
     fn set_len(&self, length: u64) -> io::Result<()> {
-        if !self.has_sums()? {
+        if !self.has_checksums()? {
             return self.inner.set_len(length);
         }
-        if !length.is_multiple_of(PAGE_U64) {
+        if !length.is_multiple_of(PAGE_BYTES_U64) {
             return Err(io::Error::new(
                 io::ErrorKind::InvalidInput,
                 "the database length must be a multiple of the page size",
             ));
         }
-        let pages = length / PAGE_U64;
+        let pages = length / PAGE_BYTES_U64;
         // Prevent page repairs while the file is being truncated.
         let mut covered = self.parity.as_ref().map(|parity| parity.covered.lock());
         if length < self.length.load(Ordering::Acquire) {
             if let Some(covered) = &mut covered {
-                covered.end_before(pages.saturating_sub(IN_PLACE) / GROUP);
+                covered.invalidate_from(pages.saturating_sub(IN_PLACE_PAGES) / PAGES_PER_GROUP);
             }
-            self.forget_behind(pages)?;
+            self.truncate_checksums(pages)?;
         }
-        self.inner.set_len(pages_with_sums(pages) * PAGE_U64)?;
+        self.inner.set_len(physical_page_count(pages) * PAGE_BYTES_U64)?;
         self.length.store(length, Ordering::Release);
         Ok(())
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.write_sums()?;
+        self.flush_checksums()?;
         self.inner.sync_data()?;
-        self.cover();
+        self.scrub_due_groups();
         Ok(())
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        if !self.has_sums()? {
+        if !self.has_checksums()? {
             return self.inner.write(offset, data);
         }
-        self.check_end(offset, data.len())?;
-        let first = offset / PAGE_U64;
-        if is_whole(offset, data.len()) {
+        self.check_bounds(offset, data.len())?;
+        let first = offset / PAGE_BYTES_U64;
+        if is_page_aligned(offset, data.len()) {
             return self.write_pages(first, data);
         }
         let _guard = self.part_of_page.lock();
-        let (begin, mut pages) = around(offset, data.len());
+        let (begin, mut pages) = page_aligned_buffer(offset, data.len());
         self.read_pages(first, &mut pages)?;
         pages[begin..][..data.len()].copy_from_slice(data);
         self.write_pages(first, &pages)
     }
 
     fn close(&self) -> io::Result<()> {
-        let written = self.write_sums();
+        let written = self.flush_checksums();
         self.inner.close()?;
         written
     }
@@ -553,7 +565,7 @@ impl<B: StorageBackend> StorageBackend for ChecksummedBackend<B> {
 }
 
 /// A run of pages that is contiguous in the file.
-enum Run {
+enum PageRun {
     InPlace(u64),
     /// Page numbers relative to the group.
     Grouped {
@@ -562,123 +574,124 @@ enum Run {
     },
 }
 
-impl Run {
-    fn bytes(&self) -> usize {
+impl PageRun {
+    fn size_bytes(&self) -> usize {
         match self {
-            Self::InPlace(_) => PAGE,
-            Self::Grouped { pages, .. } => within(pages).len() * PAGE,
+            Self::InPlace(_) => PAGE_BYTES,
+            Self::Grouped { pages, .. } => to_usize_range(pages).len() * PAGE_BYTES,
         }
     }
 }
 
 /// Splits consecutive logical pages into runs that are contiguous in the file.
-fn runs(first: u64, bytes: usize) -> impl Iterator<Item = Run> {
-    let end = first + (bytes / PAGE) as u64;
+fn split_into_runs(first: u64, bytes: usize) -> impl Iterator<Item = PageRun> {
+    let end = first + (bytes / PAGE_BYTES) as u64;
     let mut next = first;
     std::iter::from_fn(move || {
         if next == end {
             return None;
         }
-        let Some(grouped) = next.checked_sub(IN_PLACE) else {
+        let Some(grouped) = next.checked_sub(IN_PLACE_PAGES) else {
             next += 1;
-            return Some(Run::InPlace(next - 1));
+            return Some(PageRun::InPlace(next - 1));
         };
-        let (group, begin) = (grouped / GROUP, grouped % GROUP);
-        let count = (end - next).min(GROUP - begin);
+        let (group, begin) = (grouped / PAGES_PER_GROUP, grouped % PAGES_PER_GROUP);
+        let count = (end - next).min(PAGES_PER_GROUP - begin);
         next += count;
-        Some(Run::Grouped { group, pages: begin..begin + count })
+        Some(PageRun::Grouped { group, pages: begin..begin + count })
     })
 }
 
-fn within(pages: &Range<u64>) -> Range<usize> {
+fn to_usize_range(pages: &Range<u64>) -> Range<usize> {
     pages.start as usize..pages.end as usize
 }
 
 /// Converts a page number within a group to a logical page number.
-fn logical(group: u64, page: u64) -> u64 {
-    IN_PLACE + group * GROUP + page
+fn logical_page(group: u64, page: u64) -> u64 {
+    IN_PLACE_PAGES + group * PAGES_PER_GROUP + page
 }
 
-fn place_in_place(page: u64) -> u64 {
-    (1 + page * IN_PLACE_SPAN) * PAGE_U64
+fn in_place_offset(page: u64) -> u64 {
+    (1 + page * IN_PLACE_SPAN_PAGES) * PAGE_BYTES_U64
 }
 
-fn place_of_sums(group: u64) -> u64 {
-    (GROUPS_BEGIN + group * (1 + GROUP)) * PAGE_U64
+fn checksums_offset(group: u64) -> u64 {
+    (FIRST_GROUP_PAGE + group * (1 + PAGES_PER_GROUP)) * PAGE_BYTES_U64
 }
 
-fn place(group: u64, page: u64) -> u64 {
-    place_of_sums(group) + (1 + page) * PAGE_U64
+fn page_offset(group: u64, page: u64) -> u64 {
+    checksums_offset(group) + (1 + page) * PAGE_BYTES_U64
 }
 
 /// Returns the file length, in pages, for a database of `pages` pages.
-fn pages_with_sums(pages: u64) -> u64 {
-    match pages.checked_sub(IN_PLACE) {
-        None => 1 + pages * IN_PLACE_SPAN,
-        Some(grouped) => GROUPS_BEGIN + grouped + grouped.div_ceil(GROUP),
+fn physical_page_count(pages: u64) -> u64 {
+    match pages.checked_sub(IN_PLACE_PAGES) {
+        None => 1 + pages * IN_PLACE_SPAN_PAGES,
+        Some(grouped) => FIRST_GROUP_PAGE + grouped + grouped.div_ceil(PAGES_PER_GROUP),
     }
 }
 
-fn length_without_sums(file: u64) -> u64 {
-    let file = file / PAGE_U64;
-    let pages = match file.checked_sub(GROUPS_BEGIN) {
-        None => file.saturating_sub(1) / IN_PLACE_SPAN,
-        Some(grouped) => IN_PLACE + grouped - grouped.div_ceil(1 + GROUP),
+fn logical_length(file: u64) -> u64 {
+    let file = file / PAGE_BYTES_U64;
+    let pages = match file.checked_sub(FIRST_GROUP_PAGE) {
+        None => file.saturating_sub(1) / IN_PLACE_SPAN_PAGES,
+        Some(grouped) => IN_PLACE_PAGES + grouped - grouped.div_ceil(1 + PAGES_PER_GROUP),
     };
-    pages * PAGE_U64
+    pages * PAGE_BYTES_U64
 }
 
-fn is_whole(offset: u64, length: usize) -> bool {
-    offset.is_multiple_of(PAGE_U64) && length.is_multiple_of(PAGE)
+fn is_page_aligned(offset: u64, length: usize) -> bool {
+    offset.is_multiple_of(PAGE_BYTES_U64) && length.is_multiple_of(PAGE_BYTES)
 }
 
 /// Returns the offset of a byte range within its first page, and a buffer for the whole pages that it spans.
-fn around(offset: u64, length: usize) -> (usize, Vec<u8>) {
-    let begin = (offset % PAGE_U64) as usize;
-    (begin, vec![0; (begin + length).next_multiple_of(PAGE)])
+fn page_aligned_buffer(offset: u64, length: usize) -> (usize, Vec<u8>) {
+    let begin = (offset % PAGE_BYTES_U64) as usize;
+    (begin, vec![0; (begin + length).next_multiple_of(PAGE_BYTES)])
 }
 
-fn in_sectors(page: u64, content: &[u8]) -> Vec<u8> {
-    let mut sectors = vec![0; SECTORS * SECTOR];
-    for (sector, content) in sectors.chunks_exact_mut(SECTOR).zip(content.chunks(SECTOR_CONTENT)) {
-        let (sum, bytes) = sector.split_at_mut(SUM);
+fn encode_sectors(page: u64, content: &[u8]) -> Vec<u8> {
+    let mut sectors = vec![0; SECTORS_PER_PAGE * SECTOR_BYTES];
+    for (sector, content) in sectors.chunks_exact_mut(SECTOR_BYTES).zip(content.chunks(SECTOR_PAYLOAD_BYTES))
+    {
+        let (sum, bytes) = sector.split_at_mut(CHECKSUM_BYTES);
         bytes[..content.len()].copy_from_slice(content);
-        sum.copy_from_slice(&sum_of(bytes, page).to_le_bytes());
+        sum.copy_from_slice(&page_checksum(bytes, page).to_le_bytes());
     }
     sectors
 }
 
-fn read_sum(bytes: &[u8]) -> u64 {
+fn read_checksum(bytes: &[u8]) -> u64 {
     bytes.first_chunk().map_or(0, |sum| u64::from_le_bytes(*sum))
 }
 
 /// Computes a page's checksum. The page number is the seed, so a misdirected write is detected too.
-fn sum_of(bytes: &[u8], page: u64) -> u64 {
+fn page_checksum(bytes: &[u8], page: u64) -> u64 {
     XxHash3_64::oneshot_with_seed(page, bytes)
 }
 
-fn fits(bytes: &[u8], page: u64, sum: u64) -> bool {
-    sum == 0 && [0; PAGE].starts_with(bytes) || sum_of(bytes, page) == sum
+fn matches_checksum(bytes: &[u8], page: u64, sum: u64) -> bool {
+    sum == 0 && [0; PAGE_BYTES].starts_with(bytes) || page_checksum(bytes, page) == sum
 }
 
 /// Verifies bytes against their checksum, correcting a single-bit error.
-fn compare(bytes: &mut [u8], page: u64, sum: u64) -> Compared {
-    let found = sum_of(bytes, page);
+fn verify_and_repair(bytes: &mut [u8], page: u64, sum: u64) -> ChecksumResult {
+    let found = page_checksum(bytes, page);
     let is_unwritten = bytes.iter().all(|byte| *byte == 0);
     if found == sum || is_unwritten && sum == 0 {
-        return Compared::Sound;
+        return ChecksumResult::Sound;
     }
     if (found ^ sum).count_ones() == 1 || is_unwritten && sum.count_ones() == 1 {
-        return Compared::SumRotted;
+        return ChecksumResult::SumRotted;
     }
     for bit in 0..bytes.len() * 8 {
         bytes[bit / 8] ^= 1 << (bit % 8);
-        if sum_of(bytes, page) == sum {
-            return Compared::Mended;
+        if page_checksum(bytes, page) == sum {
+            return ChecksumResult::Mended;
         }
         bytes[bit / 8] ^= 1 << (bit % 8);
     }
-    Compared::Damaged
+    ChecksumResult::Damaged
 }
 
 #[cfg(test)]

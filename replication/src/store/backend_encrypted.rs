@@ -28,18 +28,18 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::Mutex;
 use redb::StorageBackend;
 
-use super::Volume;
+use super::DatabaseFile;
+use super::file_mismatch::FileMismatch;
 use super::key::StorageKey;
 use super::locks::delegate_locks;
-use super::refusal::FileRefusal;
-use super::xts::{BLOCK, Xts};
+use super::xts::{BLOCK_BYTES, XtsCipher};
 
-const SECTOR: usize = 4096;
-const SECTOR_U64: u64 = SECTOR as u64;
+const SECTOR_BYTES: usize = 4096;
+const SECTOR_BYTES_U64: u64 = SECTOR_BYTES as u64;
 const MAGIC: &[u8; 11] = b"MARQUEE-XTS";
-const VERSION: u8 = 1;
-const CHECK_TEXT: &[u8; BLOCK] = b"marquee at rest.";
-const CHECK_SECTOR: u64 = u64::MAX;
+const FORMAT_VERSION: u8 = 1;
+const KEY_CHECK_PLAINTEXT: &[u8; BLOCK_BYTES] = b"marquee at rest.";
+const KEY_CHECK_SECTOR: u64 = u64::MAX;
 /// The magic number of an unencrypted redb file.
 const REDB_MAGIC: &[u8; 4] = b"redb";
 
@@ -51,8 +51,8 @@ pub(crate) fn is_encrypted(beginning: &[u8]) -> bool {
 /// A storage backend that wraps another and encrypts its contents.
 pub(crate) struct EncryptedBackend<B> {
     inner: B,
-    cipher: Xts,
-    volume: Volume,
+    cipher: XtsCipher,
+    volume: DatabaseFile,
     /// Set once the header has been checked or written. That happens on first use, when the database holds
     /// the file lock.
     ready: OnceLock<()>,
@@ -69,10 +69,10 @@ impl<B> fmt::Debug for EncryptedBackend<B> {
 }
 
 impl<B: StorageBackend> EncryptedBackend<B> {
-    pub(crate) fn new(inner: B, key: &StorageKey, volume: Volume) -> Self {
+    pub(crate) fn new(inner: B, key: &StorageKey, volume: DatabaseFile) -> Self {
         Self {
             inner,
-            cipher: Xts::new(key),
+            cipher: XtsCipher::new(key),
             volume,
             ready: OnceLock::new(),
             length: AtomicU64::new(0),
@@ -80,10 +80,10 @@ impl<B: StorageBackend> EncryptedBackend<B> {
         }
     }
 
-    fn ready(&self) -> io::Result<()> {
+    fn ensure_initialized(&self) -> io::Result<()> {
         if self.ready.get().is_none() {
             self.check_or_write_header()?;
-            self.length.store(plain_length(self.inner.len()?), Ordering::Release);
+            self.length.store(plaintext_length(self.inner.len()?), Ordering::Release);
             let _ = self.ready.set(());
         }
         Ok(())
@@ -91,86 +91,86 @@ impl<B: StorageBackend> EncryptedBackend<B> {
 
     fn check_or_write_header(&self) -> io::Result<()> {
         // A file without data sectors is empty, and its creation may have been interrupted at any point.
-        if self.inner.len()? <= SECTOR_U64 {
-            self.refuse_plain_beginning()?;
-            self.inner.set_len(SECTOR_U64)?;
+        if self.inner.len()? <= SECTOR_BYTES_U64 {
+            self.reject_unencrypted_file()?;
+            self.inner.set_len(SECTOR_BYTES_U64)?;
             self.inner.write(0, &self.header())?;
             return self.inner.sync_data();
         }
-        let mut header = [0; MAGIC.len() + 1 + BLOCK];
+        let mut header = [0; MAGIC.len() + 1 + BLOCK_BYTES];
         self.inner.read(0, &mut header)?;
         if !is_encrypted(&header) {
             let refusal = if header.starts_with(REDB_MAGIC) {
-                FileRefusal::NotEncrypted
+                FileMismatch::NotEncrypted
             } else {
-                FileRefusal::WrongKey
+                FileMismatch::WrongKey
             };
             return Err(refusal.into());
         }
         let version = header[MAGIC.len()];
-        if version != VERSION {
-            return Err(FileRefusal::LaterVersion(version).into());
+        if version != FORMAT_VERSION {
+            return Err(FileMismatch::LaterVersion(version).into());
         }
-        if header[MAGIC.len() + 1..] != self.check_block() {
-            return Err(FileRefusal::WrongKey.into());
+        if header[MAGIC.len() + 1..] != self.key_check_block() {
+            return Err(FileMismatch::WrongKey.into());
         }
         Ok(())
     }
 
-    fn refuse_plain_beginning(&self) -> io::Result<()> {
+    fn reject_unencrypted_file(&self) -> io::Result<()> {
         if self.inner.len()? >= REDB_MAGIC.len() as u64 {
             let mut beginning = [0; REDB_MAGIC.len()];
             self.inner.read(0, &mut beginning)?;
             if &beginning == REDB_MAGIC {
-                return Err(FileRefusal::NotEncrypted.into());
+                return Err(FileMismatch::NotEncrypted.into());
             }
         }
         Ok(())
     }
 
     fn header(&self) -> Vec<u8> {
-        let mut header = vec![0; SECTOR];
+        let mut header = vec![0; SECTOR_BYTES];
         header[..MAGIC.len()].copy_from_slice(MAGIC);
-        header[MAGIC.len()] = VERSION;
-        header[MAGIC.len() + 1..][..BLOCK].copy_from_slice(&self.check_block());
+        header[MAGIC.len()] = FORMAT_VERSION;
+        header[MAGIC.len() + 1..][..BLOCK_BYTES].copy_from_slice(&self.key_check_block());
         header
     }
 
-    fn check_block(&self) -> [u8; BLOCK] {
-        let mut block = *CHECK_TEXT;
-        self.cipher.encrypt(&mut block, self.tweak(CHECK_SECTOR));
+    fn key_check_block(&self) -> [u8; BLOCK_BYTES] {
+        let mut block = *KEY_CHECK_PLAINTEXT;
+        self.cipher.encrypt(&mut block, self.tweak(KEY_CHECK_SECTOR));
         block
     }
 
-    fn tweak(&self, sector: u64) -> [u8; BLOCK] {
-        let mut tweak = [0; BLOCK];
+    fn tweak(&self, sector: u64) -> [u8; BLOCK_BYTES] {
+        let mut tweak = [0; BLOCK_BYTES];
         tweak[..8].copy_from_slice(&sector.to_le_bytes());
-        tweak[8..].copy_from_slice(&self.volume.number().to_le_bytes());
+        tweak[8..].copy_from_slice(&self.volume.encryption_tweak_id().to_le_bytes());
         tweak
     }
 
     fn encrypt(&self, first_sector: u64, sectors: &mut [u8]) {
-        for (sector, number) in sectors.chunks_exact_mut(SECTOR).zip(first_sector..) {
+        for (sector, number) in sectors.chunks_exact_mut(SECTOR_BYTES).zip(first_sector..) {
             self.cipher.encrypt(sector, self.tweak(number));
         }
     }
 
     fn decrypt(&self, first_sector: u64, sectors: &mut [u8]) {
-        for (sector, number) in sectors.chunks_exact_mut(SECTOR).zip(first_sector..) {
-            let zeros = zero_blocks(sector);
-            if zeros.len() == SECTOR / BLOCK {
+        for (sector, number) in sectors.chunks_exact_mut(SECTOR_BYTES).zip(first_sector..) {
+            let zeros = find_zero_blocks(sector);
+            if zeros.len() == SECTOR_BYTES / BLOCK_BYTES {
                 continue;
             }
             self.cipher.decrypt(sector, self.tweak(number));
             for block in zeros {
-                sector[block * BLOCK..][..BLOCK].fill(0);
+                sector[block * BLOCK_BYTES..][..BLOCK_BYTES].fill(0);
             }
         }
     }
 
     /// Reads and decrypts whole sectors.
     fn read_sectors(&self, first: u64, out: &mut [u8]) -> io::Result<()> {
-        self.inner.read(place(first), out)?;
+        self.inner.read(sector_offset(first), out)?;
         self.decrypt(first, out);
         Ok(())
     }
@@ -178,10 +178,10 @@ impl<B: StorageBackend> EncryptedBackend<B> {
     /// Encrypts and writes whole sectors.
     fn write_sectors(&self, first: u64, mut sectors: Vec<u8>) -> io::Result<()> {
         self.encrypt(first, &mut sectors);
-        self.inner.write(place(first), &sectors)
+        self.inner.write(sector_offset(first), &sectors)
     }
 
-    fn check_end(&self, offset: u64, length: usize) -> io::Result<()> {
+    fn check_bounds(&self, offset: u64, length: usize) -> io::Result<()> {
         if offset + length as u64 > self.length.load(Ordering::Acquire) {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
@@ -190,13 +190,13 @@ impl<B: StorageBackend> EncryptedBackend<B> {
 
     /// Zeroes the rest of the last sector when the file shrinks, so that it reads as zeros after growing
     /// again.
-    fn clear_behind(&self, end: u64) -> io::Result<()> {
-        let within = (end % SECTOR_U64) as usize;
+    fn zero_sector_tail(&self, end: u64) -> io::Result<()> {
+        let within = (end % SECTOR_BYTES_U64) as usize;
         if within == 0 {
             return Ok(());
         }
-        let number = end / SECTOR_U64;
-        let mut sector = vec![0; SECTOR];
+        let number = end / SECTOR_BYTES_U64;
+        let mut sector = vec![0; SECTOR_BYTES];
         self.read_sectors(number, &mut sector)?;
         sector[within..].fill(0);
         self.write_sectors(number, sector)
@@ -205,31 +205,31 @@ impl<B: StorageBackend> EncryptedBackend<B> {
 
 impl<B: StorageBackend> StorageBackend for EncryptedBackend<B> {
     fn len(&self) -> io::Result<u64> {
-        self.ready()?;
+        self.ensure_initialized()?;
         Ok(self.length.load(Ordering::Acquire))
     }
 
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        self.ready()?;
-        let first = offset / SECTOR_U64;
-        self.check_end(offset, out.len())?;
-        if is_whole(offset, out.len()) {
+        self.ensure_initialized()?;
+        let first = offset / SECTOR_BYTES_U64;
+        self.check_bounds(offset, out.len())?;
+        if is_sector_aligned(offset, out.len()) {
             return self.read_sectors(first, out);
         }
-        let mut sectors = vec![0; span(offset, out.len())];
+        let mut sectors = vec![0; aligned_length(offset, out.len())];
         self.read_sectors(first, &mut sectors)?;
-        let within = (offset % SECTOR_U64) as usize;
+        let within = (offset % SECTOR_BYTES_U64) as usize;
         out.copy_from_slice(&sectors[within..within + out.len()]);
         Ok(())
     }
 
     fn set_len(&self, length: u64) -> io::Result<()> {
-        self.ready()?;
+        self.ensure_initialized()?;
         let _guard = self.part_of_sector.lock();
         if length < self.length.load(Ordering::Acquire) {
-            self.clear_behind(length)?;
+            self.zero_sector_tail(length)?;
             // Truncate to whole sectors first, so that the trailing bytes added next are zeros.
-            self.inner.set_len(place(length.div_ceil(SECTOR_U64)))?;
+            self.inner.set_len(sector_offset(length.div_ceil(SECTOR_BYTES_U64)))?;
         }
         self.inner.set_len(file_length(length))?;
         self.length.store(length, Ordering::Release);
@@ -241,16 +241,16 @@ impl<B: StorageBackend> StorageBackend for EncryptedBackend<B> {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.ready()?;
-        self.check_end(offset, data.len())?;
-        let first = offset / SECTOR_U64;
-        if is_whole(offset, data.len()) {
+        self.ensure_initialized()?;
+        self.check_bounds(offset, data.len())?;
+        let first = offset / SECTOR_BYTES_U64;
+        if is_sector_aligned(offset, data.len()) {
             return self.write_sectors(first, data.to_vec());
         }
         let _guard = self.part_of_sector.lock();
-        let mut sectors = vec![0; span(offset, data.len())];
+        let mut sectors = vec![0; aligned_length(offset, data.len())];
         self.read_sectors(first, &mut sectors)?;
-        let within = (offset % SECTOR_U64) as usize;
+        let within = (offset % SECTOR_BYTES_U64) as usize;
         sectors[within..within + data.len()].copy_from_slice(data);
         self.write_sectors(first, sectors)
     }
@@ -263,37 +263,37 @@ impl<B: StorageBackend> StorageBackend for EncryptedBackend<B> {
 }
 
 /// Returns the indexes of the sector's all-zero blocks.
-fn zero_blocks(sector: &[u8]) -> Vec<usize> {
+fn find_zero_blocks(sector: &[u8]) -> Vec<usize> {
     sector
-        .chunks_exact(BLOCK)
+        .chunks_exact(BLOCK_BYTES)
         .enumerate()
-        .filter(|(_, block)| *block == [0; BLOCK])
+        .filter(|(_, block)| *block == [0; BLOCK_BYTES])
         .map(|(number, _)| number)
         .collect()
 }
 
 /// Returns the file offset of a sector.
-fn place(sector: u64) -> u64 {
-    (sector + 1) * SECTOR_U64
+fn sector_offset(sector: u64) -> u64 {
+    (sector + 1) * SECTOR_BYTES_U64
 }
 
-fn is_whole(offset: u64, length: usize) -> bool {
-    offset.is_multiple_of(SECTOR_U64) && length.is_multiple_of(SECTOR)
+fn is_sector_aligned(offset: u64, length: usize) -> bool {
+    offset.is_multiple_of(SECTOR_BYTES_U64) && length.is_multiple_of(SECTOR_BYTES)
 }
 
 /// Returns the total size of the sectors that a byte range spans.
-fn span(offset: u64, length: usize) -> usize {
-    ((offset % SECTOR_U64) as usize + length).next_multiple_of(SECTOR)
+fn aligned_length(offset: u64, length: usize) -> usize {
+    ((offset % SECTOR_BYTES_U64) as usize + length).next_multiple_of(SECTOR_BYTES)
 }
 
 fn file_length(plain: u64) -> u64 {
-    SECTOR_U64 + plain.next_multiple_of(SECTOR_U64) + plain % SECTOR_U64
+    SECTOR_BYTES_U64 + plain.next_multiple_of(SECTOR_BYTES_U64) + plain % SECTOR_BYTES_U64
 }
 
-fn plain_length(file: u64) -> u64 {
-    let sectors = file.saturating_sub(SECTOR_U64);
-    let remainder = sectors % SECTOR_U64;
-    if remainder == 0 { sectors } else { sectors - SECTOR_U64 }
+fn plaintext_length(file: u64) -> u64 {
+    let sectors = file.saturating_sub(SECTOR_BYTES_U64);
+    let remainder = sectors % SECTOR_BYTES_U64;
+    if remainder == 0 { sectors } else { sectors - SECTOR_BYTES_U64 }
 }
 
 #[cfg(test)]

@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use super::Volume;
-use super::log::REMEDY;
-use super::refusal::FileRefusal;
+use super::DatabaseFile;
+use super::file_mismatch::FileMismatch;
+use super::log::RECOVERY_ADVICE;
 
 /// An error opening, reading or closing a store or one of its files.
 #[derive(Debug, thiserror::Error)]
@@ -27,7 +27,7 @@ pub enum StoreError {
         /// The path of the file.
         file: PathBuf,
         /// The reason it was rejected.
-        refusal: FileRefusal,
+        refusal: FileMismatch,
     },
     /// A record is corrupt.
     #[error("{file}: {damage}")]
@@ -62,16 +62,16 @@ pub enum StoreError {
 }
 
 impl StoreError {
-    pub(crate) fn database(file: PathBuf, error: impl Into<redb::Error>) -> Self {
+    pub(crate) fn from_database_error(file: PathBuf, error: impl Into<redb::Error>) -> Self {
         let error = error.into();
         if matches!(error, redb::Error::DatabaseAlreadyOpen) {
             return Self::InUse { file };
         }
         if let redb::Error::Corrupted(how) = &error {
-            return Self::Damaged { file, damage: format!("it is damaged ({how}); {REMEDY}") };
+            return Self::Damaged { file, damage: format!("it is damaged ({how}); {RECOVERY_ADVICE}") };
         }
         if let redb::Error::Io(io) = error {
-            let refusal = io.get_ref().and_then(|inner| inner.downcast_ref::<FileRefusal>());
+            let refusal = io.get_ref().and_then(|inner| inner.downcast_ref::<FileMismatch>());
             return match refusal {
                 Some(refusal) => Self::Refused { file, refusal: *refusal },
                 None => Self::Io { file, source: io },
@@ -88,7 +88,7 @@ pub enum StoreFailure {
     #[error("storage failed at {volume}: {reason}")]
     Storage {
         /// The affected file.
-        volume: Volume,
+        volume: DatabaseFile,
         /// The database or I/O error message.
         reason: String,
     },
@@ -102,6 +102,6 @@ pub enum StoreFailure {
     #[error("the thread of {volume} panicked")]
     Panicked {
         /// The file that the thread serves.
-        volume: Volume,
+        volume: DatabaseFile,
     },
 }

@@ -5,7 +5,7 @@ use std::thread;
 
 use tokio::sync::watch;
 
-use super::Volume;
+use super::DatabaseFile;
 use super::error::StoreFailure;
 
 /// The store's failure, if any. Only the first one is retained.
@@ -34,7 +34,7 @@ impl FailureFlag {
         self.0.borrow().clone()
     }
 
-    pub(super) async fn raised(&self) -> StoreFailure {
+    pub(super) async fn wait_until_raised(&self) -> StoreFailure {
         let mut flag = self.0.subscribe();
         // The sender lives as long as `self`, so the wait only ends with a failure.
         match flag.wait_for(Option::is_some).await.map(|failure| failure.clone()) {
@@ -44,15 +44,15 @@ impl FailureFlag {
     }
 
     /// Returns a guard that raises a failure if the thread holding it panics.
-    pub(super) fn guard(&self, volume: Volume) -> PanicGuard {
+    pub(super) fn panic_guard(&self, volume: DatabaseFile) -> PanicGuard {
         PanicGuard { flag: self.clone(), volume }
     }
 }
 
-/// See [`FailureFlag::guard`].
+/// See [`FailureFlag::panic_guard`].
 pub(super) struct PanicGuard {
     flag: FailureFlag,
-    volume: Volume,
+    volume: DatabaseFile,
 }
 
 impl Drop for PanicGuard {

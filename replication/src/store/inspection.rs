@@ -7,28 +7,30 @@ use redb::{Database, ReadTransaction, ReadableDatabase};
 
 use super::error::StoreError;
 use super::log::{self, LogReadError};
-use super::record::{Damage, LogRecord};
-use super::{StoreOptions, Volume, open_volume};
+use super::record::{LogRecord, RecordCorruption};
+use super::{DatabaseFile, StoreOptions, open_database_file};
 
 /// The open `state.redb` of a stopped node. The node cannot start while it is held.
-pub struct Inspection {
+pub struct StateInspection {
     state: Database,
     options: StoreOptions,
 }
 
-impl fmt::Debug for Inspection {
+impl fmt::Debug for StateInspection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Inspection({})", self.options.data_dir.display())
     }
 }
 
-impl Inspection {
+impl StateInspection {
     /// Begins a read transaction on the state of all groups.
     ///
     /// # Errors
     /// Returns the database's error.
     pub fn begin_read(&self) -> Result<ReadTransaction, StoreError> {
-        self.state.begin_read().map_err(|error| StoreError::database(self.options.file(Volume::State), error))
+        self.state.begin_read().map_err(|error| {
+            StoreError::from_database_error(self.options.file_path(DatabaseFile::State), error)
+        })
     }
 }
 
@@ -40,8 +42,8 @@ impl Inspection {
 /// # Errors
 /// [`StoreError::InUse`] if the node is running, [`StoreError::Missing`] if the file does not exist,
 /// [`StoreError::Refused`] if the key is wrong.
-pub fn inspect(options: &StoreOptions) -> Result<Inspection, StoreError> {
-    Ok(Inspection { state: open(options, Volume::State)?, options: options.clone() })
+pub fn inspect_state(options: &StoreOptions) -> Result<StateInspection, StoreError> {
+    Ok(StateInspection { state: open_existing(options, DatabaseFile::State)?, options: options.clone() })
 }
 
 /// The open `log.redb` of a stopped node. The node cannot start while it is held.
@@ -59,30 +61,31 @@ impl fmt::Debug for LogInspection {
 impl LogInspection {
     /// Returns the first index that a group's log may contain, and all of its entries.
     pub(crate) fn records(&self, group: u64) -> Result<(u64, Vec<LogRecord<Bytes>>), StoreError> {
-        let failed = |error: LogReadError| error.told(self.options.file(Volume::Log));
-        let found = log::find(&self.log, group).map_err(failed)?;
+        let failed = |error: LogReadError| error.into_store_error(self.options.file_path(DatabaseFile::Log));
+        let found = log::read_metadata(&self.log, group).map_err(failed)?;
         let first = found.purged.map_or(0, |purged| purged.index + 1);
         let end = found.last.map_or(0, |last| last.index + 1);
-        Ok((first, log::read(&self.log, group, first, end, usize::MAX).map_err(failed)?))
+        Ok((first, log::read_entries(&self.log, group, first, end, usize::MAX).map_err(failed)?))
     }
 
-    pub(crate) fn damaged(&self, group: u64, index: u64, damage: Damage) -> StoreError {
-        LogReadError::EntryDamaged { group, index, damage }.told(self.options.file(Volume::Log))
+    pub(crate) fn corruption_error(&self, group: u64, index: u64, damage: RecordCorruption) -> StoreError {
+        LogReadError::EntryDamaged { group, index, damage }
+            .into_store_error(self.options.file_path(DatabaseFile::Log))
     }
 }
 
 /// Opens the log of a stopped node for reading.
 ///
 /// # Errors
-/// Same as [`inspect`].
+/// Same as [`inspect_state`].
 pub fn inspect_log(options: &StoreOptions) -> Result<LogInspection, StoreError> {
-    Ok(LogInspection { log: open(options, Volume::Log)?, options: options.clone() })
+    Ok(LogInspection { log: open_existing(options, DatabaseFile::Log)?, options: options.clone() })
 }
 
-fn open(options: &StoreOptions, volume: Volume) -> Result<Database, StoreError> {
-    let file = options.file(volume);
+fn open_existing(options: &StoreOptions, volume: DatabaseFile) -> Result<Database, StoreError> {
+    let file = options.file_path(volume);
     if !file.exists() {
         return Err(StoreError::Missing { file });
     }
-    open_volume(options, volume)
+    open_database_file(options, volume)
 }

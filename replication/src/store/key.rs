@@ -15,11 +15,11 @@ impl StorageKey {
     /// Creates a key from these bytes. XTS requires the two halves to differ.
     ///
     /// # Errors
-    /// [`WeakKey`] if the halves are equal.
-    pub fn new(bytes: [u8; Self::LENGTH]) -> Result<Self, WeakKey> {
+    /// [`WeakKeyError`] if the halves are equal.
+    pub fn new(bytes: [u8; Self::LENGTH]) -> Result<Self, WeakKeyError> {
         let bytes = Zeroizing::new(bytes);
         if bytes[..32] == bytes[32..] {
-            return Err(WeakKey);
+            return Err(WeakKeyError);
         }
         Ok(Self(bytes))
     }
@@ -45,4 +45,4 @@ impl fmt::Debug for StorageKey {
 /// The two halves of a key are equal, which weakens XTS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the two halves of the storage key are equal; generate a key of 64 random bytes")]
-pub struct WeakKey;
+pub struct WeakKeyError;

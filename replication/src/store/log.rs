@@ -28,34 +28,34 @@ use redb::{
     WriteTransaction,
 };
 
-use super::Volume;
-use super::drive::{Drive, Jobs, Step};
+use super::DatabaseFile;
+use super::commit_witness::{self, CommitWitness};
 use super::error::{StoreError, StoreFailure};
+use super::executor::{JobReceiver, PipelineExecutor, PipelineStep};
 use super::failure::FailureFlag;
-use super::record::{Damage, LogPoint, LogRecord, read_u64, seal, unseal};
-use super::witness::{self, Witness};
+use super::record::{LogPoint, LogRecord, RecordCorruption, add_checksum, read_u64, verify_checksum};
 
-const ENTRIES: TableDefinition<'_, (u64, u64), &[u8]> = TableDefinition::new("log.entries");
-const VOTES: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.votes");
-const PURGED: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.purged");
-const FILES: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.files");
+const ENTRIES_TABLE: TableDefinition<'_, (u64, u64), &[u8]> = TableDefinition::new("log.entries");
+const VOTES_TABLE: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.votes");
+const PURGE_POINTS_TABLE: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.purged");
+const FILES_ID_TABLE: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.files");
 
-const HEADS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.heads");
-/// The key of the commit counter in [`HEADS`]. The counter is stored there because every commit writes to
+const SUMMARIES_TABLE: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.heads");
+/// The key of the commit counter in [`SUMMARIES_TABLE`]. The counter is stored there because every commit writes to
 /// that table anyway, so it costs no extra page write.
-const COMMITS: u64 = u64::MAX;
+const COMMIT_COUNT_KEY: u64 = u64::MAX;
 
 /// The maximum number of jobs per transaction, which bounds memory use and latency.
-const JOBS_MAX: usize = 1024;
+const BATCH_JOBS_MAX: usize = 1024;
 
 /// Called on the log thread when the job is durable or has failed.
-pub(crate) type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
+pub(crate) type CompletionCallback = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 /// A pending write to a group's log.
 pub(crate) struct LogJob {
     pub(crate) group: u64,
     pub(crate) change: LogChange,
-    pub(crate) done: Done,
+    pub(crate) done: CompletionCallback,
 }
 
 pub(crate) enum LogChange {
@@ -73,38 +73,38 @@ pub(crate) enum LogChange {
 
 /// A group's stored vote, last purged entry and last entry, as read from the log file.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LogFound {
+pub(crate) struct LogMetadata {
     pub(crate) vote: Option<Vec<u8>>,
     pub(crate) purged: Option<LogPoint>,
     pub(crate) last: Option<LogPoint>,
 }
 
 /// The advice appended to errors about a corrupt file.
-pub(super) const REMEDY: &str =
+pub(super) const RECOVERY_ADVICE: &str =
     "join this node to its cluster again, or restore a backup if it is a standalone node";
 
 /// An error reading the log.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum LogReadError {
-    #[error("entry {index} of the log of group g{group} is damaged: {damage}; {REMEDY}")]
-    EntryDamaged { group: u64, index: u64, damage: Damage },
-    #[error("the log of group g{group} is missing entry {index}; {REMEDY}")]
+    #[error("entry {index} of the log of group g{group} is damaged: {damage}; {RECOVERY_ADVICE}")]
+    EntryDamaged { group: u64, index: u64, damage: RecordCorruption },
+    #[error("the log of group g{group} is missing entry {index}; {RECOVERY_ADVICE}")]
     EntryMissing { group: u64, index: u64 },
-    #[error("the {what} of group g{group} is damaged: {damage}; {REMEDY}")]
-    RowDamaged { group: u64, what: &'static str, damage: Damage },
-    #[error("the log of group g{group} has lost its {what}; {REMEDY}")]
+    #[error("the {what} of group g{group} is damaged: {damage}; {RECOVERY_ADVICE}")]
+    RowDamaged { group: u64, what: &'static str, damage: RecordCorruption },
+    #[error("the log of group g{group} has lost its {what}; {RECOVERY_ADVICE}")]
     Lost { group: u64, what: &'static str },
-    #[error("the id of the data files is damaged: {damage}; {REMEDY}")]
-    NumberDamaged { damage: Damage },
+    #[error("the id of the data files is damaged: {damage}; {RECOVERY_ADVICE}")]
+    NumberDamaged { damage: RecordCorruption },
     #[error("the log cannot be read: {0}")]
     Database(#[from] redb::Error),
 }
 
 impl LogReadError {
     /// Converts this to the store's public error type.
-    pub(super) fn told(self, file: PathBuf) -> StoreError {
+    pub(super) fn into_store_error(self, file: PathBuf) -> StoreError {
         match self {
-            Self::Database(error) => StoreError::database(file, error),
+            Self::Database(error) => StoreError::from_database_error(file, error),
             Self::EntryDamaged { .. }
             | Self::EntryMissing { .. }
             | Self::Lost { .. }
@@ -116,14 +116,14 @@ impl LogReadError {
 
 /// A summary of what a group's log must contain, used to detect lost rows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Head {
+struct LogSummary {
     /// The index after the last entry.
     end: u64,
     /// Whether a vote is stored.
     has_vote: bool,
 }
 
-impl Head {
+impl LogSummary {
     fn encode(self) -> [u8; 9] {
         let mut bytes = [0; 9];
         bytes[..8].copy_from_slice(&self.end.to_le_bytes());
@@ -131,49 +131,50 @@ impl Head {
         bytes
     }
 
-    fn decode(bytes: &[u8]) -> Result<Self, Damage> {
-        Ok(Self { end: read_u64(bytes)?, has_vote: *bytes.get(8).ok_or(Damage::Length)? != 0 })
+    fn decode(bytes: &[u8]) -> Result<Self, RecordCorruption> {
+        Ok(Self { end: read_u64(bytes)?, has_vote: *bytes.get(8).ok_or(RecordCorruption::Length)? != 0 })
     }
 }
 
 /// The log thread's counters.
 #[derive(Debug, Default)]
-pub(super) struct LogCounts {
+pub(super) struct LogCounters {
     pub(super) commits: AtomicU64,
 }
 
 /// The worker that writes `log.redb`.
-pub(super) struct LogWork {
+pub(super) struct LogWriter {
     pub(super) database: Arc<Database>,
     pub(super) failure: FailureFlag,
-    pub(super) counts: Arc<LogCounts>,
-    pub(super) drive: Drive,
+    pub(super) counts: Arc<LogCounters>,
+    pub(super) drive: PipelineExecutor,
     /// `None` if the store is not backed by files.
-    pub(super) witness: Option<Witness>,
+    pub(super) witness: Option<CommitWitness>,
 }
 
-impl LogWork {
+impl LogWriter {
     /// Runs until all senders are dropped or a write fails.
-    pub(super) async fn run(self, mut jobs: Jobs<LogJob>) {
-        while let Some(first) = jobs.next().await {
-            let batch = take_waiting(first, &mut jobs);
+    pub(super) async fn run(self, mut jobs: JobReceiver<LogJob>) {
+        while let Some(first) = jobs.recv().await {
+            let batch = collect_batch(first, &mut jobs);
             let (changes, answers): (Vec<_>, Vec<_>) =
                 batch.into_iter().map(|job| ((job.group, job.change), job.done)).unzip();
             // If the write panics, record the failure before the waiting senders are dropped.
-            let _guard = self.failure.guard(Volume::Log);
-            self.drive.reached(Step::LogTaken).await;
+            let _guard = self.failure.panic_guard(DatabaseFile::Log);
+            self.drive.pause_at(PipelineStep::LogTaken).await;
             match self.write(&changes) {
                 Ok(()) => {
                     self.counts.commits.fetch_add(1, Ordering::Relaxed);
-                    self.drive.reached(Step::LogWritten).await;
+                    self.drive.pause_at(PipelineStep::LogWritten).await;
                     for done in answers {
                         done(Ok(()));
-                        self.drive.reached(Step::LogTold).await;
+                        self.drive.pause_at(PipelineStep::LogTold).await;
                     }
                 }
                 Err(error) => {
                     let reason = error.to_string();
-                    self.failure.raise(StoreFailure::Storage { volume: Volume::Log, reason: reason.clone() });
+                    self.failure
+                        .raise(StoreFailure::Storage { volume: DatabaseFile::Log, reason: reason.clone() });
                     for done in answers {
                         done(Err(io::Error::other(reason.clone())));
                     }
@@ -185,41 +186,41 @@ impl LogWork {
 
     fn write(&self, changes: &[(u64, LogChange)]) -> Result<(), redb::Error> {
         let mut transaction = self.database.begin_write()?;
-        if self.drive.sabotage().log_unsynced {
+        if self.drive.injected_bugs().log_unsynced {
             transaction.set_durability(Durability::None)?;
         }
         write_changes(&transaction, changes)?;
         let Some(witness) = &self.witness else { return Ok(transaction.commit()?) };
-        let mut heads = transaction.open_table(HEADS)?;
-        let commits = commits_in(&heads)? + 1;
-        heads.insert(COMMITS, witness::record(commits).as_slice())?;
+        let mut heads = transaction.open_table(SUMMARIES_TABLE)?;
+        let commits = read_commit_count(&heads)? + 1;
+        heads.insert(COMMIT_COUNT_KEY, commit_witness::encode_count(commits).as_slice())?;
         drop(heads);
         transaction.commit()?;
         // Ignore write errors: a witness file with too low a count never causes a false corruption report.
-        let _ = witness.note(commits);
+        let _ = witness.write_count(commits);
         Ok(())
     }
 }
 
 /// Returns the number of commits that the log thread has made to this file.
-pub(super) fn commits(database: &Database) -> Result<u64, redb::Error> {
-    commits_in(&database.begin_read()?.open_table(HEADS)?)
+pub(super) fn commit_count(database: &Database) -> Result<u64, redb::Error> {
+    read_commit_count(&database.begin_read()?.open_table(SUMMARIES_TABLE)?)
 }
 
-fn commits_in(heads: &impl ReadableTable<u64, &'static [u8]>) -> Result<u64, redb::Error> {
-    Ok(heads.get(COMMITS)?.and_then(|row| witness::commits_in(row.value())).unwrap_or(0))
+fn read_commit_count(heads: &impl ReadableTable<u64, &'static [u8]>) -> Result<u64, redb::Error> {
+    Ok(heads.get(COMMIT_COUNT_KEY)?.and_then(|row| commit_witness::decode_count(row.value())).unwrap_or(0))
 }
 
 /// Returns the groups that have a log.
-pub(super) fn groups(database: &Database) -> Result<Vec<u64>, redb::Error> {
-    let heads = database.begin_read()?.open_table(HEADS)?;
-    heads.range(..COMMITS)?.map(|row| Ok(row?.0.value())).collect()
+pub(super) fn group_ids(database: &Database) -> Result<Vec<u64>, redb::Error> {
+    let heads = database.begin_read()?.open_table(SUMMARIES_TABLE)?;
+    heads.range(..COMMIT_COUNT_KEY)?.map(|row| Ok(row?.0.value())).collect()
 }
 
-fn take_waiting(first: LogJob, jobs: &mut Jobs<LogJob>) -> Vec<LogJob> {
+fn collect_batch(first: LogJob, jobs: &mut JobReceiver<LogJob>) -> Vec<LogJob> {
     let mut batch = vec![first];
-    while batch.len() < JOBS_MAX {
-        let Some(job) = jobs.waiting() else {
+    while batch.len() < BATCH_JOBS_MAX {
+        let Some(job) = jobs.try_recv() else {
             break;
         };
         batch.push(job);
@@ -231,22 +232,24 @@ pub(super) fn write_changes(
     transaction: &WriteTransaction,
     changes: &[(u64, LogChange)],
 ) -> Result<(), redb::Error> {
-    let mut entries = transaction.open_table(ENTRIES)?;
-    let mut table = transaction.open_table(HEADS)?;
+    let mut entries = transaction.open_table(ENTRIES_TABLE)?;
+    let mut table = transaction.open_table(SUMMARIES_TABLE)?;
     let mut heads = BTreeMap::new();
     for (group, change) in changes {
         let head = match heads.entry(*group) {
             Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(unknown) => unknown.insert(head_of(&table, *group)?),
+            Entry::Vacant(unknown) => unknown.insert(read_summary(&table, *group)?),
         };
         match change {
             LogChange::Append(records) => {
-                append(&mut entries, *group, records)?;
+                append_records(&mut entries, *group, records)?;
                 head.end = records.last().map_or(head.end, |last| last.at.index + 1);
             }
             LogChange::Vote(vote) => {
                 head.has_vote = true;
-                transaction.open_table(VOTES)?.insert(group, seal(*group, 0, vote).as_slice())?;
+                transaction
+                    .open_table(VOTES_TABLE)?
+                    .insert(group, add_checksum(*group, 0, vote).as_slice())?;
             }
             LogChange::Truncate { from } => {
                 entries.retain_in((*group, *from)..=(*group, u64::MAX), |_, _| false)?;
@@ -254,27 +257,30 @@ pub(super) fn write_changes(
             }
             LogChange::Purge { upto } => {
                 entries.retain_in((*group, 0)..=(*group, upto.index), |_, _| false)?;
-                let sealed = seal(*group, 0, &upto.encode());
-                transaction.open_table(PURGED)?.insert(group, sealed.as_slice())?;
+                let sealed = add_checksum(*group, 0, &upto.encode());
+                transaction.open_table(PURGE_POINTS_TABLE)?.insert(group, sealed.as_slice())?;
                 head.end = head.end.max(upto.index + 1);
             }
         }
     }
     for (group, head) in heads {
-        table.insert(group, seal(group, 0, &head.encode()).as_slice())?;
+        table.insert(group, add_checksum(group, 0, &head.encode()).as_slice())?;
     }
     Ok(())
 }
 
-/// Reads a group's [`Head`] record before its log is changed. A corrupt record is ignored here; corruption is
+/// Reads a group's [`LogSummary`] record before its log is changed. A corrupt record is ignored here; corruption is
 /// checked when the group is opened.
-fn head_of(heads: &impl ReadableTable<u64, &'static [u8]>, group: u64) -> Result<Head, redb::Error> {
+fn read_summary(
+    heads: &impl ReadableTable<u64, &'static [u8]>,
+    group: u64,
+) -> Result<LogSummary, redb::Error> {
     let head = heads.get(group)?;
-    let head = head.and_then(|row| unseal(group, 0, row.value()).and_then(Head::decode).ok());
+    let head = head.and_then(|row| verify_checksum(group, 0, row.value()).and_then(LogSummary::decode).ok());
     Ok(head.unwrap_or_default())
 }
 
-fn append(
+fn append_records(
     entries: &mut Table<'_, (u64, u64), &'static [u8]>,
     group: u64,
     records: &[LogRecord<Bytes>],
@@ -289,48 +295,48 @@ fn append(
 /// Creates the tables, so that readers can open them.
 pub(super) fn create_tables(database: &Database) -> Result<(), redb::Error> {
     let transaction = database.begin_write()?;
-    transaction.open_table(ENTRIES)?;
-    transaction.open_table(VOTES)?;
-    transaction.open_table(PURGED)?;
-    if !transaction.list_tables()?.any(|table| table.name() == HEADS.name()) {
-        add_heads(&transaction)?;
+    transaction.open_table(ENTRIES_TABLE)?;
+    transaction.open_table(VOTES_TABLE)?;
+    transaction.open_table(PURGE_POINTS_TABLE)?;
+    if !transaction.list_tables()?.any(|table| table.name() == SUMMARIES_TABLE.name()) {
+        backfill_summaries(&transaction)?;
     }
     transaction.commit()?;
     Ok(())
 }
 
-/// Adds a [`Head`] record for each group to a file written by an older version.
-fn add_heads(transaction: &WriteTransaction) -> Result<(), redb::Error> {
-    let mut heads = BTreeMap::<u64, Head>::new();
-    for row in transaction.open_table(VOTES)?.iter()? {
+/// Adds a [`LogSummary`] record for each group to a file written by an older version.
+fn backfill_summaries(transaction: &WriteTransaction) -> Result<(), redb::Error> {
+    let mut heads = BTreeMap::<u64, LogSummary>::new();
+    for row in transaction.open_table(VOTES_TABLE)?.iter()? {
         heads.entry(row?.0.value()).or_default().has_vote = true;
     }
-    for row in transaction.open_table(PURGED)?.iter()? {
+    for row in transaction.open_table(PURGE_POINTS_TABLE)?.iter()? {
         let (group, row) = row?;
-        let purged = unseal(group.value(), 0, row.value()).and_then(LogPoint::decode);
+        let purged = verify_checksum(group.value(), 0, row.value()).and_then(LogPoint::decode);
         heads.entry(group.value()).or_default().end = purged.map_or(0, |purged| purged.index + 1);
     }
-    for row in transaction.open_table(ENTRIES)?.iter()? {
+    for row in transaction.open_table(ENTRIES_TABLE)?.iter()? {
         let (group, index) = row?.0.value();
         heads.entry(group).or_default().end = index + 1;
     }
-    let mut table = transaction.open_table(HEADS)?;
+    let mut table = transaction.open_table(SUMMARIES_TABLE)?;
     for (group, head) in heads {
-        table.insert(group, seal(group, 0, &head.encode()).as_slice())?;
+        table.insert(group, add_checksum(group, 0, &head.encode()).as_slice())?;
     }
     Ok(())
 }
 
 /// Returns the unique id of this node's data files. If they have none yet, stores and returns `fresh`.
-pub(super) fn files_id(database: &Database, fresh: u64) -> Result<u64, LogReadError> {
+pub(super) fn get_or_init_files_id(database: &Database, fresh: u64) -> Result<u64, LogReadError> {
     let transaction = database.begin_write().map_err(redb::Error::from)?;
     let known = {
-        let mut files = transaction.open_table(FILES).map_err(redb::Error::from)?;
+        let mut files = transaction.open_table(FILES_ID_TABLE).map_err(redb::Error::from)?;
         let known = files.get(0).map_err(redb::Error::from)?;
-        let known = known.map(|row| unseal(0, 0, row.value()).and_then(read_u64));
+        let known = known.map(|row| verify_checksum(0, 0, row.value()).and_then(read_u64));
         let known = known.transpose().map_err(|damage| LogReadError::NumberDamaged { damage })?;
         if known.is_none() {
-            let sealed = seal(0, 0, &fresh.to_le_bytes());
+            let sealed = add_checksum(0, 0, &fresh.to_le_bytes());
             files.insert(0, sealed.as_slice()).map_err(redb::Error::from)?;
         }
         known
@@ -339,50 +345,51 @@ pub(super) fn files_id(database: &Database, fresh: u64) -> Result<u64, LogReadEr
     Ok(known.unwrap_or(fresh))
 }
 
-/// Reads a group's vote, last purged entry and last entry. Checks them against its [`Head`] record to detect
+/// Reads a group's vote, last purged entry and last entry. Checks them against its [`LogSummary`] record to detect
 /// lost rows.
-pub(super) fn find(database: &Database, group: u64) -> Result<LogFound, LogReadError> {
+pub(super) fn read_metadata(database: &Database, group: u64) -> Result<LogMetadata, LogReadError> {
     let transaction = database.begin_read().map_err(redb::Error::from)?;
-    let votes = transaction.open_table(VOTES).map_err(redb::Error::from)?;
-    let purged = transaction.open_table(PURGED).map_err(redb::Error::from)?;
-    let entries = transaction.open_table(ENTRIES).map_err(redb::Error::from)?;
+    let votes = transaction.open_table(VOTES_TABLE).map_err(redb::Error::from)?;
+    let purged = transaction.open_table(PURGE_POINTS_TABLE).map_err(redb::Error::from)?;
+    let entries = transaction.open_table(ENTRIES_TABLE).map_err(redb::Error::from)?;
 
     let vote = votes.get(group).map_err(redb::Error::from)?;
     let vote = vote
-        .map(|row| unseal(group, 0, row.value()).map(<[u8]>::to_vec))
+        .map(|row| verify_checksum(group, 0, row.value()).map(<[u8]>::to_vec))
         .transpose()
         .map_err(|damage| LogReadError::RowDamaged { group, what: "vote", damage })?;
 
     let purged = purged.get(group).map_err(redb::Error::from)?;
     let purged = purged
-        .map(|row| unseal(group, 0, row.value()).and_then(LogPoint::decode))
+        .map(|row| verify_checksum(group, 0, row.value()).and_then(LogPoint::decode))
         .transpose()
         .map_err(|damage| LogReadError::RowDamaged { group, what: "purge mark", damage })?;
 
     let mut range = entries.range((group, 0)..=(group, u64::MAX)).map_err(redb::Error::from)?;
     let last = match range.next_back().transpose().map_err(redb::Error::from)? {
-        Some((key, row)) => Some(decode(group, key.value().1, row.value())?.at),
+        Some((key, row)) => Some(decode_entry(group, key.value().1, row.value())?.at),
         None => purged,
     };
-    let heads = match transaction.open_table(HEADS) {
+    let heads = match transaction.open_table(SUMMARIES_TABLE) {
         // The file is from an older version and is only being inspected.
-        Err(TableError::TableDoesNotExist(_)) => return Ok(LogFound { vote, purged, last }),
+        Err(TableError::TableDoesNotExist(_)) => return Ok(LogMetadata { vote, purged, last }),
         heads => heads.map_err(redb::Error::from)?,
     };
     let head = heads.get(group).map_err(redb::Error::from)?;
-    let head = head.map(|row| unseal(group, 0, row.value()).and_then(Head::decode)).transpose();
+    let head =
+        head.map(|row| verify_checksum(group, 0, row.value()).and_then(LogSummary::decode)).transpose();
     let head = head.map_err(|damage| LogReadError::RowDamaged { group, what: "head", damage })?;
     let lost = |what| Err(LogReadError::Lost { group, what });
     match head {
         None if vote.is_some() || last.is_some() => lost("head"),
         Some(head) if head.has_vote && vote.is_none() => lost("vote"),
         Some(head) if last.map_or(0, |last| last.index + 1) < head.end => lost("last entries"),
-        Some(_) | None => Ok(LogFound { vote, purged, last }),
+        Some(_) | None => Ok(LogMetadata { vote, purged, last }),
     }
 }
 
 /// Reads the entries in `first..end`, up to `bytes_max` bytes but at least one entry.
-pub(super) fn read(
+pub(super) fn read_entries(
     database: &Database,
     group: u64,
     first: u64,
@@ -390,7 +397,7 @@ pub(super) fn read(
     bytes_max: usize,
 ) -> Result<Vec<LogRecord<Bytes>>, LogReadError> {
     let transaction = database.begin_read().map_err(redb::Error::from)?;
-    let entries = transaction.open_table(ENTRIES).map_err(redb::Error::from)?;
+    let entries = transaction.open_table(ENTRIES_TABLE).map_err(redb::Error::from)?;
     let mut records = Vec::new();
     let mut next = first;
     let mut bytes = 0;
@@ -400,7 +407,7 @@ pub(super) fn read(
         if index != next {
             return Err(LogReadError::EntryMissing { group, index: next });
         }
-        let record = decode(group, index, row.value())?;
+        let record = decode_entry(group, index, row.value())?;
         bytes += record.body.len();
         if bytes > bytes_max && !records.is_empty() {
             return Ok(records);
@@ -415,7 +422,7 @@ pub(super) fn read(
     Ok(records)
 }
 
-fn decode(group: u64, index: u64, stored: &[u8]) -> Result<LogRecord<&[u8]>, LogReadError> {
+fn decode_entry(group: u64, index: u64, stored: &[u8]) -> Result<LogRecord<&[u8]>, LogReadError> {
     LogRecord::decode(group, index, stored).map_err(|damage| LogReadError::EntryDamaged {
         group,
         index,

@@ -5,24 +5,24 @@
 //! [`log`] and [`state`] for details.
 
 mod backend_checksummed;
-mod backend_created;
 mod backend_encrypted;
-mod drive;
+mod commit_witness;
+mod corruption;
 mod error;
+mod executor;
 mod failure;
-mod files;
+mod file_mismatch;
 mod inspection;
+mod interrupted_creation;
 mod key;
 mod locks;
 pub(crate) mod log;
+mod offline_files;
 mod parity;
 pub(crate) mod progress;
 pub(crate) mod record;
-mod refusal;
-mod rotten;
 pub(crate) mod state;
 mod upgrade;
-mod witness;
 mod xts;
 
 use std::fmt;
@@ -41,27 +41,27 @@ use redb::{Builder, Database, ReadTransaction, ReadableDatabase, StorageBackend}
 use tokio::sync::{oneshot, watch};
 
 pub(crate) use self::backend_checksummed::ChecksummedBackend;
-use self::backend_created::CreatedBackend;
 use self::backend_encrypted::EncryptedBackend;
-use self::drive::{Drive, JobSender, Jobs, Worker};
-pub use self::drive::{Pace, Sabotage, Step, Tasks};
+use self::commit_witness::CommitWitness;
+pub use self::corruption::{CorruptionFlag, QuarantinedFile, quarantine_corrupt_state};
 pub use self::error::{StoreError, StoreFailure};
+pub use self::executor::{InjectedBugs, PipelinePacer, PipelineStep, SimulationOptions};
+use self::executor::{JobReceiver, JobSender, PipelineExecutor, WorkerHandle};
 use self::failure::FailureFlag;
-pub(crate) use self::files::Files;
-pub use self::inspection::{Inspection, LogInspection, inspect, inspect_log};
-pub use self::key::{StorageKey, WeakKey};
-use self::log::{LogCounts, LogFound, LogJob, LogReadError, LogWork};
+pub use self::file_mismatch::FileMismatch;
+pub use self::inspection::{LogInspection, StateInspection, inspect_log, inspect_state};
+use self::interrupted_creation::CreationRecoveryBackend;
+pub use self::key::{StorageKey, WeakKeyError};
+use self::log::{LogCounters, LogJob, LogMetadata, LogReadError, LogWriter};
+pub(crate) use self::offline_files::OfflineFiles;
 use self::parity::Parity;
-use self::progress::Progress;
+use self::progress::ApplyProgress;
 use self::record::LogRecord;
-pub use self::refusal::FileRefusal;
-pub use self::rotten::{PutAside, RotFound, put_rotten_state_aside};
-use self::state::{DurableWatches, StateCounts, StateJob, StateMessage, StateWork};
-use self::witness::Witness;
+use self::state::{DurableProgressSenders, StateCounters, StateJob, StateMessage, StateWriter};
 
 /// The total cache size is divided by this number to get the cache of `log.redb`. The log needs little,
 /// because it is only read after a restart and for lagging replicas.
-const LOG_CACHE_SHARE: usize = 8;
+const LOG_CACHE_DIVISOR: usize = 8;
 
 /// The location and settings of a store.
 #[derive(Clone, Debug)]
@@ -79,7 +79,7 @@ pub struct StoreOptions {
     /// up to 10%, and is meant for nodes that have no peers to fetch the state from.
     pub has_parity: bool,
     /// Set when corruption is found in the state. Shared between clones of the options.
-    pub rot: RotFound,
+    pub rot: CorruptionFlag,
 }
 
 impl StoreOptions {
@@ -93,27 +93,27 @@ impl StoreOptions {
             key: None,
             sync_interval: Duration::from_secs(1),
             has_parity: true,
-            rot: RotFound::default(),
+            rot: CorruptionFlag::default(),
         }
     }
 
-    fn file(&self, volume: Volume) -> PathBuf {
+    fn file_path(&self, volume: DatabaseFile) -> PathBuf {
         self.data_dir.join(volume.file_name())
     }
 
-    fn cache_bytes(&self, volume: Volume) -> usize {
-        let log = self.cache_bytes / LOG_CACHE_SHARE;
+    fn cache_bytes(&self, volume: DatabaseFile) -> usize {
+        let log = self.cache_bytes / LOG_CACHE_DIVISOR;
         match volume {
-            Volume::Log => log,
-            Volume::State => self.cache_bytes - log,
-            Volume::Feed => self.cache_bytes,
+            DatabaseFile::Log => log,
+            DatabaseFile::State => self.cache_bytes - log,
+            DatabaseFile::Feed => self.cache_bytes,
         }
     }
 }
 
 /// One of a node's database files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Volume {
+pub enum DatabaseFile {
     /// `log.redb`.
     Log,
     /// `state.redb`.
@@ -122,7 +122,7 @@ pub enum Volume {
     Feed,
 }
 
-impl Volume {
+impl DatabaseFile {
     fn file_name(self) -> &'static str {
         match self {
             Self::Log => "log.redb",
@@ -133,7 +133,7 @@ impl Volume {
 
     /// Returns the number that identifies this file in the XTS encryption tweak, so that equal data encrypts
     /// differently in each file. These values must never change.
-    fn number(self) -> u64 {
+    fn encryption_tweak_id(self) -> u64 {
         match self {
             Self::Log => 1,
             Self::State => 2,
@@ -142,7 +142,7 @@ impl Volume {
     }
 }
 
-impl fmt::Display for Volume {
+impl fmt::Display for DatabaseFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.file_name())
     }
@@ -162,22 +162,22 @@ pub struct StoreMetrics {
 /// An open store. Clones are handles to the same store.
 #[derive(Clone)]
 pub struct Store {
-    inner: Arc<Inner>,
+    inner: Arc<StoreInner>,
 }
 
-struct Inner {
+struct StoreInner {
     options: StoreOptions,
     /// `None` when the store is closed.
-    open: RwLock<Option<Open>>,
-    drive: Drive,
-    workers: Mutex<Vec<Worker>>,
+    open: RwLock<Option<OpenDatabases>>,
+    drive: PipelineExecutor,
+    workers: Mutex<Vec<WorkerHandle>>,
     failure: FailureFlag,
-    durable: DurableWatches,
-    log_counts: Arc<LogCounts>,
-    state_counts: Arc<StateCounts>,
+    durable: DurableProgressSenders,
+    log_counts: Arc<LogCounters>,
+    state_counts: Arc<StateCounters>,
 }
 
-struct Open {
+struct OpenDatabases {
     log: Arc<Database>,
     state: Arc<Database>,
     log_jobs: JobSender<LogJob>,
@@ -198,14 +198,15 @@ impl Store {
     /// or database error.
     pub fn open(options: StoreOptions) -> Result<Self, StoreError> {
         // Open the log first: its file lock guards the whole data folder.
-        let log = open_volume(&options, Volume::Log)?;
-        upgrade::add_checksums(&options, Volume::State)?;
-        let state = open_volume(&options, Volume::State)?;
+        let log = open_database_file(&options, DatabaseFile::Log)?;
+        upgrade::add_checksums(&options, DatabaseFile::State)?;
+        let state = open_database_file(&options, DatabaseFile::State)?;
         sync_folder(&options.data_dir)?;
-        let commits = log::create_tables(&log).and_then(|()| log::commits(&log));
-        let commits = commits.map_err(|error| StoreError::database(options.file(Volume::Log), error))?;
-        let witness = Witness::open(&options, commits)?;
-        Self::start(log, state, Some(witness), options, Drive::Threads)
+        let commits = log::create_tables(&log).and_then(|()| log::commit_count(&log));
+        let commits = commits
+            .map_err(|error| StoreError::from_database_error(options.file_path(DatabaseFile::Log), error))?;
+        let witness = CommitWitness::open(&options, commits)?;
+        Self::start(log, state, Some(witness), options, PipelineExecutor::Threads)
     }
 
     /// Opens a store on these backends instead of files, for fault injection or simulation. The data folder
@@ -218,7 +219,7 @@ impl Store {
         state: impl StorageBackend,
         options: StoreOptions,
     ) -> Result<Self, StoreError> {
-        Self::start_over(log, state, options, Drive::Threads)
+        Self::start_on_backends(log, state, options, PipelineExecutor::Threads)
     }
 
     /// Opens a store on these backends and runs its pipeline as tasks on the current runtime, for
@@ -226,52 +227,53 @@ impl Store {
     ///
     /// # Errors
     /// Same as [`open`](Self::open).
-    pub fn simulate(
+    pub fn open_simulated(
         log: impl StorageBackend,
         state: impl StorageBackend,
         options: StoreOptions,
-        tasks: Tasks,
+        tasks: SimulationOptions,
     ) -> Result<Self, StoreError> {
-        Self::start_over(log, state, options, Drive::Tasks(tasks))
+        Self::start_on_backends(log, state, options, PipelineExecutor::Tasks(tasks))
     }
 
-    fn start_over(
+    fn start_on_backends(
         log: impl StorageBackend,
         state: impl StorageBackend,
         options: StoreOptions,
-        drive: Drive,
+        drive: PipelineExecutor,
     ) -> Result<Self, StoreError> {
-        let log = open_database(log, &options, Volume::Log)?;
-        let state = match drive.sabotage().pages_unchecked {
-            true => open_above(state, &options, Volume::State)?,
-            false => open_database(state, &options, Volume::State)?,
+        let log = open_database(log, &options, DatabaseFile::Log)?;
+        let state = match drive.injected_bugs().pages_unchecked {
+            true => open_without_checksums(state, &options, DatabaseFile::State)?,
+            false => open_database(state, &options, DatabaseFile::State)?,
         };
-        log::create_tables(&log).map_err(|error| StoreError::database(options.file(Volume::Log), error))?;
+        log::create_tables(&log)
+            .map_err(|error| StoreError::from_database_error(options.file_path(DatabaseFile::Log), error))?;
         Self::start(log, state, None, options, drive)
     }
 
     fn start(
         log: Database,
         state: Database,
-        witness: Option<Witness>,
+        witness: Option<CommitWitness>,
         options: StoreOptions,
-        drive: Drive,
+        drive: PipelineExecutor,
     ) -> Result<Self, StoreError> {
         let (log, state) = (Arc::new(log), Arc::new(state));
 
-        let (log_jobs, log_receiver) = drive.channel();
-        let (state_messages, state_receiver) = drive.channel();
-        let inner = Inner {
+        let (log_jobs, log_receiver) = drive.job_channel();
+        let (state_messages, state_receiver) = drive.job_channel();
+        let inner = StoreInner {
             options,
-            open: RwLock::new(Some(Open { log, state, log_jobs, state_messages })),
+            open: RwLock::new(Some(OpenDatabases { log, state, log_jobs, state_messages })),
             drive,
             workers: Mutex::default(),
             failure: FailureFlag::new(),
-            durable: DurableWatches::default(),
+            durable: DurableProgressSenders::default(),
             log_counts: Arc::default(),
             state_counts: Arc::default(),
         };
-        inner.start(log_receiver, state_receiver, witness)?;
+        inner.start_workers(log_receiver, state_receiver, witness)?;
         Ok(Self { inner: Arc::new(inner) })
     }
 
@@ -280,8 +282,8 @@ impl Store {
     /// # Errors
     /// [`StoreError::Closed`] after [`close`](Self::close).
     pub fn snapshot(&self) -> Result<ReadTransaction, StoreError> {
-        let state = self.with_open(|open| Arc::clone(&open.state))?;
-        state.begin_read().map_err(|error| self.database_error(Volume::State, error))
+        let state = self.with_databases(|open| Arc::clone(&open.state))?;
+        state.begin_read().map_err(|error| self.database_error(DatabaseFile::State, error))
     }
 
     /// Returns the unique id of this node's data files. If they have none yet, durably stores and returns
@@ -291,14 +293,14 @@ impl Store {
     /// # Errors
     /// Fails if the log is closed or cannot be read or written.
     pub fn files_id(&self, fresh: u64) -> Result<u64, StoreError> {
-        let log = self.with_open(|open| Arc::clone(&open.log))?;
-        log::files_id(&log, fresh).map_err(|error| self.log_error(error))
+        let log = self.with_databases(|open| Arc::clone(&open.log))?;
+        log::get_or_init_files_id(&log, fresh).map_err(|error| self.log_error(error))
     }
 
     /// Resolves when storage or a state machine fails. The node must then stop. Acknowledged commands are in
     /// the log and are replayed on the next start.
-    pub async fn failed(&self) -> StoreFailure {
-        self.inner.failure.raised().await
+    pub async fn wait_for_failure(&self) -> StoreFailure {
+        self.inner.failure.wait_until_raised().await
     }
 
     /// Returns the current counters.
@@ -320,16 +322,16 @@ impl Store {
     pub async fn close(self) -> Result<(), StoreError> {
         drop(self.inner.open.write().take());
         let workers = std::mem::take(&mut *self.inner.workers.lock());
-        Worker::join_all(workers).await;
+        WorkerHandle::join_all(workers).await;
         match self.inner.failure.reason() {
             None => Ok(()),
             Some(failure) => Err(failure.into()),
         }
     }
 
-    pub(crate) fn find_log(&self, group: u64) -> Result<LogFound, StoreError> {
-        let log = self.with_open(|open| Arc::clone(&open.log))?;
-        log::find(&log, group).map_err(|error| self.log_error(error))
+    pub(crate) fn log_metadata(&self, group: u64) -> Result<LogMetadata, StoreError> {
+        let log = self.with_databases(|open| Arc::clone(&open.log))?;
+        log::read_metadata(&log, group).map_err(|error| self.log_error(error))
     }
 
     pub(crate) fn read_log(
@@ -339,40 +341,44 @@ impl Store {
         end: u64,
         bytes_max: usize,
     ) -> Result<Vec<LogRecord<Bytes>>, StoreError> {
-        let log = self.with_open(|open| Arc::clone(&open.log))?;
-        log::read(&log, group, first, end, bytes_max).map_err(|error| self.log_error(error))
+        let log = self.with_databases(|open| Arc::clone(&open.log))?;
+        log::read_entries(&log, group, first, end, bytes_max).map_err(|error| self.log_error(error))
     }
 
-    pub(crate) fn send_log(&self, job: LogJob) -> Result<(), StoreError> {
-        self.sent(|open| open.log_jobs.send(job))
+    pub(crate) fn submit_log_job(&self, job: LogJob) -> Result<(), StoreError> {
+        self.submit_job(|open| open.log_jobs.send(job))
     }
 
-    pub(crate) fn send_state(&self, job: Box<dyn StateJob>) -> Result<(), StoreError> {
-        self.sent(|open| open.state_messages.send(StateMessage::Job(job)))
+    pub(crate) fn submit_state_job(&self, job: Box<dyn StateJob>) -> Result<(), StoreError> {
+        self.submit_job(|open| open.state_messages.send(StateMessage::Job(job)))
     }
 
     /// Syncs the state to disk immediately.
     pub(crate) async fn sync_state(&self) -> Result<(), StoreError> {
         let (done, synced) = oneshot::channel();
-        self.sent(|open| open.state_messages.send(StateMessage::Sync(done)))?;
-        synced.await.map_err(|_dropped| self.stopped())
+        self.submit_job(|open| open.state_messages.send(StateMessage::Sync(done)))?;
+        synced.await.map_err(|_dropped| self.stopped_error())
     }
 
     /// Returns a watch on the group's durable progress, starting at `from`.
-    pub(crate) fn watch_durable(&self, group: u64, from: Progress) -> watch::Receiver<Progress> {
+    pub(crate) fn watch_durable_progress(
+        &self,
+        group: u64,
+        from: ApplyProgress,
+    ) -> watch::Receiver<ApplyProgress> {
         let (sender, receiver) = watch::channel(from);
         self.inner.durable.lock().insert(group, sender);
         receiver
     }
 
-    /// Removes the watch created by [`watch_durable`](Self::watch_durable).
-    pub(crate) fn forget_durable(&self, group: u64) {
+    /// Removes the watch created by [`watch_durable_progress`](Self::watch_durable_progress).
+    pub(crate) fn unwatch_durable_progress(&self, group: u64) {
         self.inner.durable.lock().remove(&group);
     }
 
     /// Returns the bugs that are injected into this store's groups.
-    pub(crate) fn sabotage(&self) -> Sabotage {
-        self.inner.drive.sabotage()
+    pub(crate) fn injected_bugs(&self) -> InjectedBugs {
+        self.inner.drive.injected_bugs()
     }
 
     pub(crate) fn failure(&self) -> Option<StoreFailure> {
@@ -380,47 +386,47 @@ impl Store {
     }
 
     /// Returns the error for a job that will not be processed: the store has failed or is closed.
-    pub(crate) fn stopped(&self) -> StoreError {
+    pub(crate) fn stopped_error(&self) -> StoreError {
         self.failure().map_or(StoreError::Closed, StoreError::Broken)
     }
 
-    fn sent(&self, send: impl FnOnce(&Open) -> bool) -> Result<(), StoreError> {
-        if self.with_open(send)? { Ok(()) } else { Err(self.stopped()) }
+    fn submit_job(&self, send: impl FnOnce(&OpenDatabases) -> bool) -> Result<(), StoreError> {
+        if self.with_databases(send)? { Ok(()) } else { Err(self.stopped_error()) }
     }
 
-    fn with_open<T>(&self, take: impl FnOnce(&Open) -> T) -> Result<T, StoreError> {
-        self.inner.open.read().as_ref().map(take).ok_or_else(|| self.stopped())
+    fn with_databases<T>(&self, take: impl FnOnce(&OpenDatabases) -> T) -> Result<T, StoreError> {
+        self.inner.open.read().as_ref().map(take).ok_or_else(|| self.stopped_error())
     }
 
     fn log_error(&self, error: LogReadError) -> StoreError {
-        error.told(self.inner.options.file(Volume::Log))
+        error.into_store_error(self.inner.options.file_path(DatabaseFile::Log))
     }
 
-    fn database_error(&self, volume: Volume, error: impl Into<redb::Error>) -> StoreError {
-        StoreError::database(self.inner.options.file(volume), error)
+    fn database_error(&self, volume: DatabaseFile, error: impl Into<redb::Error>) -> StoreError {
+        StoreError::from_database_error(self.inner.options.file_path(volume), error)
     }
 }
 
-impl Inner {
-    fn start(
+impl StoreInner {
+    fn start_workers(
         &self,
-        log_jobs: Jobs<LogJob>,
-        state_messages: Jobs<StateMessage>,
-        witness: Option<Witness>,
+        log_jobs: JobReceiver<LogJob>,
+        state_messages: JobReceiver<StateMessage>,
+        witness: Option<CommitWitness>,
     ) -> Result<(), StoreError> {
         let open = self.open.read();
         // The store was just opened and is not shared yet, so it cannot be closed.
         let Some(open) = open.as_ref() else {
             return Err(StoreError::Closed);
         };
-        let log = LogWork {
+        let log = LogWriter {
             database: Arc::clone(&open.log),
             failure: self.failure.clone(),
             counts: Arc::clone(&self.log_counts),
             witness,
             drive: self.drive.clone(),
         };
-        let state = StateWork {
+        let state = StateWriter {
             database: Arc::clone(&open.state),
             failure: self.failure.clone(),
             durable: Arc::clone(&self.durable),
@@ -429,44 +435,44 @@ impl Inner {
             drive: self.drive.clone(),
         };
         let mut workers = self.workers.lock();
-        workers.push(self.spawn("marquee-log", Volume::Log, log.run(log_jobs))?);
-        workers.push(self.spawn("marquee-state", Volume::State, state.run(state_messages))?);
+        workers.push(self.spawn_worker("marquee-log", DatabaseFile::Log, log.run(log_jobs))?);
+        workers.push(self.spawn_worker("marquee-state", DatabaseFile::State, state.run(state_messages))?);
         Ok(())
     }
 
-    fn spawn(
+    fn spawn_worker(
         &self,
         name: &str,
-        volume: Volume,
+        volume: DatabaseFile,
         work: impl Future<Output = ()> + Send + 'static,
-    ) -> Result<Worker, StoreError> {
+    ) -> Result<WorkerHandle, StoreError> {
         self.drive
-            .start(name, volume, &self.failure, work)
+            .spawn_worker(name, volume, &self.failure, work)
             .map_err(|source| StoreError::Io { file: self.options.data_dir.clone(), source })
     }
 }
 
-pub(crate) fn open_file(options: &StoreOptions, volume: Volume) -> Result<FileBackend, StoreError> {
+pub(crate) fn open_file(options: &StoreOptions, volume: DatabaseFile) -> Result<FileBackend, StoreError> {
     let io_error = |file: &Path| {
         let file = file.to_owned();
         move |source| StoreError::Io { file, source }
     };
     fs::create_dir_all(&options.data_dir).map_err(io_error(&options.data_dir))?;
-    let path = options.file(volume);
+    let path = options.file_path(volume);
     let file = open_path(&path).map_err(io_error(&path))?;
-    FileBackend::new(file).map_err(|error| StoreError::database(path, error))
+    FileBackend::new(file).map_err(|error| StoreError::from_database_error(path, error))
 }
 
 fn open_path(path: &Path) -> io::Result<File> {
     let file =
         OpenOptions::new().read(true).write(true).create(true).truncate(false).mode(0o600).open(path)?;
-    close_to_others(&file)?;
+    restrict_permissions(&file)?;
     Ok(file)
 }
 
 /// Removes the permissions for other users from a file created by an older version, because it contains
 /// personal data.
-fn close_to_others(file: &File) -> io::Result<()> {
+fn restrict_permissions(file: &File) -> io::Result<()> {
     let mode = file.metadata()?.permissions().mode();
     if mode & 0o007 == 0 {
         return Ok(());
@@ -486,23 +492,26 @@ fn sync_folder(folder: &Path) -> Result<(), StoreError> {
 }
 
 /// Opens one of the files, creating it if needed.
-fn open_volume(options: &StoreOptions, volume: Volume) -> Result<Database, StoreError> {
+fn open_database_file(options: &StoreOptions, volume: DatabaseFile) -> Result<Database, StoreError> {
     let backend = open_file(options, volume)?;
-    if volume == Volume::State {
-        return open_above(checksummed_state(backend, options), options, volume);
+    if volume == DatabaseFile::State {
+        return open_without_checksums(checksummed_state_backend(backend, options), options, volume);
     }
     open_database(backend, options, volume)
 }
 
 /// Wraps the state file in page checksums, below the database and its encryption. If the parity file cannot
 /// be opened, the state still works, but damaged pages cannot be reconstructed.
-fn checksummed_state(backend: FileBackend, options: &StoreOptions) -> ChecksummedBackend<FileBackend> {
+fn checksummed_state_backend(
+    backend: FileBackend,
+    options: &StoreOptions,
+) -> ChecksummedBackend<FileBackend> {
     let file = options.data_dir.join("state.parity");
-    let checksummed = ChecksummedBackend::new(backend).telling(options.rot.clone());
+    let checksummed = ChecksummedBackend::new(backend).with_corruption_flag(options.rot.clone());
     if !options.has_parity {
         // Remove any existing parity file, since it would become stale.
         let _ = fs::remove_file(file);
-        return checksummed.with_parity(Some(Parity::unkept()));
+        return checksummed.with_parity(Some(Parity::scrub_only()));
     }
     let parity = Parity::open(&file);
     let parity = parity
@@ -514,32 +523,33 @@ fn checksummed_state(backend: FileBackend, options: &StoreOptions) -> Checksumme
 pub(crate) fn open_database(
     backend: impl StorageBackend,
     options: &StoreOptions,
-    volume: Volume,
+    volume: DatabaseFile,
 ) -> Result<Database, StoreError> {
     match volume {
         // The log needs no page checksums, because its record checksums cover their keys. They would also
         // break crash recovery: a power failure can tear a log commit, and the database must be able to read
         // the torn pages to roll that commit back.
-        Volume::Log => open_above(backend, options, volume),
-        Volume::State => {
-            open_above(ChecksummedBackend::new(backend).telling(options.rot.clone()), options, volume)
-        }
-        Volume::Feed => open_above(ChecksummedBackend::new(backend), options, volume),
+        DatabaseFile::Log => open_without_checksums(backend, options, volume),
+        DatabaseFile::State => open_without_checksums(
+            ChecksummedBackend::new(backend).with_corruption_flag(options.rot.clone()),
+            options,
+            volume,
+        ),
+        DatabaseFile::Feed => open_without_checksums(ChecksummedBackend::new(backend), options, volume),
     }
 }
 
-fn open_above(
+fn open_without_checksums(
     backend: impl StorageBackend,
     options: &StoreOptions,
-    volume: Volume,
+    volume: DatabaseFile,
 ) -> Result<Database, StoreError> {
     let mut builder = Builder::new();
     builder.set_cache_size(options.cache_bytes(volume));
     let database = match &options.key {
-        None => builder.create_with_backend(CreatedBackend::new(backend)),
-        Some(key) => {
-            builder.create_with_backend(CreatedBackend::new(EncryptedBackend::new(backend, key, volume)))
-        }
+        None => builder.create_with_backend(CreationRecoveryBackend::new(backend)),
+        Some(key) => builder
+            .create_with_backend(CreationRecoveryBackend::new(EncryptedBackend::new(backend, key, volume))),
     };
-    database.map_err(|error| StoreError::database(options.file(volume), error))
+    database.map_err(|error| StoreError::from_database_error(options.file_path(volume), error))
 }

@@ -14,7 +14,7 @@
 //! * A reconstructed page is used only if it matches the page's checksum. Parity that is stale or belongs to
 //!   another file is useless but harmless, so the file is not synced and can be deleted.
 //! * Parity is not trusted after a restart. The groups are scrubbed one by one while the file is in use, and
-//!   are [covered](Covered) from then on: every page write also updates the parity.
+//!   are [covered](ParityCoverage) from then on: every page write also updates the parity.
 
 use std::fs::File;
 use std::io;
@@ -25,17 +25,17 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-use super::backend_checksummed::PAGE;
+use super::backend_checksummed::PAGE_BYTES;
 use super::open_path;
 
 /// The number of parity pages per group.
-const LANES: usize = 8;
-const GROUP_BYTES: u64 = (LANES * PAGE) as u64;
+const PARITY_PAGES_PER_GROUP: usize = 8;
+const PARITY_BYTES_PER_GROUP: u64 = (PARITY_PAGES_PER_GROUP * PAGE_BYTES) as u64;
 
 /// The number of page groups scrubbed on each sync, until all have up-to-date parity.
-const COVERED_AT_SYNC: u64 = 4;
+const GROUPS_SCRUBBED_PER_SYNC: u64 = 4;
 /// Once all page groups have up-to-date parity, one group is scrubbed per interval.
-const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+const SCRUB_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The parity of a file's pages.
 pub(super) struct Parity {
@@ -43,12 +43,12 @@ pub(super) struct Parity {
     /// page groups are scrubbed in turn and single-bit errors are repaired.
     file: Option<File>,
     /// Held while pages are written or repaired, to keep pages, checksums and parity consistent.
-    pub(super) covered: Mutex<Covered>,
+    pub(super) covered: Mutex<ParityCoverage>,
 }
 
 /// Tracks the page groups whose parity is up to date.
 #[derive(Debug, Default)]
-pub(super) struct Covered {
+pub(super) struct ParityCoverage {
     /// All page groups with a lower number have up-to-date parity.
     upto: u64,
     /// The next page group to scrub in rotation, once all have up-to-date parity.
@@ -58,25 +58,25 @@ pub(super) struct Covered {
     is_given_up: bool,
 }
 
-impl Covered {
-    pub(super) fn has(&self, group: u64) -> bool {
+impl ParityCoverage {
+    pub(super) fn is_covered(&self, group: u64) -> bool {
         group < self.upto
     }
 
     /// Marks the parity of this page group and all later ones as out of date.
-    pub(super) fn end_before(&mut self, group: u64) {
+    pub(super) fn invalidate_from(&mut self, group: u64) {
         self.upto = self.upto.min(group);
     }
 
     /// Returns the groups to scrub at this sync, out of `groups` in total.
-    pub(super) fn due(&mut self, groups: u64, now: Instant) -> Range<u64> {
+    pub(super) fn next_groups_to_scrub(&mut self, groups: u64, now: Instant) -> Range<u64> {
         if self.is_given_up || groups == 0 {
             return 0..0;
         }
         if self.upto < groups {
-            return self.upto..groups.min(self.upto + COVERED_AT_SYNC);
+            return self.upto..groups.min(self.upto + GROUPS_SCRUBBED_PER_SYNC);
         }
-        if self.checked_at.is_some_and(|checked| now.duration_since(checked) < CHECK_INTERVAL) {
+        if self.checked_at.is_some_and(|checked| now.duration_since(checked) < SCRUB_INTERVAL) {
             return 0..0;
         }
         self.checked_at = Some(now);
@@ -86,11 +86,11 @@ impl Covered {
     }
 
     /// Marks a group as scrubbed, with up-to-date parity.
-    pub(super) fn add(&mut self, group: u64) {
+    pub(super) fn mark_covered(&mut self, group: u64) {
         self.upto = self.upto.max(group + 1);
     }
 
-    pub(super) fn give_up(&mut self, error: &io::Error) {
+    pub(super) fn disable(&mut self, error: &io::Error) {
         tracing::warn!(%error, "failed to check state.redb for corruption or to update state.parity; both are disabled until \
          the next start");
         (self.upto, self.is_given_up) = (0, true);
@@ -103,11 +103,14 @@ impl Parity {
     }
 
     /// Returns an instance that only scrubs and stores no parity.
-    pub(super) fn unkept() -> Self {
-        Self { file: None, covered: Mutex::new(Covered { upto: u64::MAX, ..Covered::default() }) }
+    pub(super) fn scrub_only() -> Self {
+        Self {
+            file: None,
+            covered: Mutex::new(ParityCoverage { upto: u64::MAX, ..ParityCoverage::default() }),
+        }
     }
 
-    pub(super) const fn is_kept(&self) -> bool {
+    pub(super) const fn is_stored(&self) -> bool {
         self.file.is_some()
     }
 
@@ -117,26 +120,27 @@ impl Parity {
 
     /// Reads a group's parity. Parity that was never written reads as zeros.
     pub(super) fn read(&self, group: u64) -> io::Result<Vec<u8>> {
-        let mut parity = vec![0; LANES * PAGE];
-        self.read_at(&mut parity, group * GROUP_BYTES)?;
+        let mut parity = vec![0; PARITY_PAGES_PER_GROUP * PAGE_BYTES];
+        self.read_at(&mut parity, group * PARITY_BYTES_PER_GROUP)?;
         Ok(parity)
     }
 
     pub(super) fn write(&self, group: u64, parity: &[u8]) -> io::Result<()> {
-        self.file()?.write_all_at(parity, group * GROUP_BYTES)
+        self.file()?.write_all_at(parity, group * PARITY_BYTES_PER_GROUP)
     }
 
     /// Updates a page group's parity after its pages, starting at `first`, changed from `before` to `after`.
     /// The parity must have been up to date.
-    pub(super) fn change(&self, group: u64, first: u64, before: &[u8], after: &[u8]) -> io::Result<()> {
-        let mut parity = [0; PAGE];
+    pub(super) fn update(&self, group: u64, first: u64, before: &[u8], after: &[u8]) -> io::Result<()> {
+        let mut parity = [0; PAGE_BYTES];
         for (number, (before, after)) in
-            (first as usize..).zip(before.chunks_exact(PAGE).zip(after.chunks_exact(PAGE)))
+            (first as usize..).zip(before.chunks_exact(PAGE_BYTES).zip(after.chunks_exact(PAGE_BYTES)))
         {
-            let place = group * GROUP_BYTES + (number % LANES * PAGE) as u64;
+            let place =
+                group * PARITY_BYTES_PER_GROUP + (number % PARITY_PAGES_PER_GROUP * PAGE_BYTES) as u64;
             self.read_at(&mut parity, place)?;
-            add(&mut parity, before);
-            add(&mut parity, after);
+            xor_into(&mut parity, before);
+            xor_into(&mut parity, after);
             self.file()?.write_all_at(&parity, place)?;
         }
         Ok(())
@@ -162,33 +166,35 @@ impl Parity {
 }
 
 /// Computes the parity of a group's pages.
-pub(super) fn of(pages: &[u8]) -> Vec<u8> {
-    let mut parity = vec![0; LANES * PAGE];
-    for pages in pages.chunks(LANES * PAGE) {
-        add(&mut parity[..pages.len()], pages);
+pub(super) fn compute_parity(pages: &[u8]) -> Vec<u8> {
+    let mut parity = vec![0; PARITY_PAGES_PER_GROUP * PAGE_BYTES];
+    for pages in pages.chunks(PARITY_PAGES_PER_GROUP * PAGE_BYTES) {
+        xor_into(&mut parity[..pages.len()], pages);
     }
     parity
 }
 
 /// Returns the byte range, within a page group's parity, of the parity page that covers this data page.
-pub(super) const fn lane_of(number: usize) -> Range<usize> {
-    number % LANES * PAGE..(number % LANES + 1) * PAGE
+pub(super) const fn lane_range(number: usize) -> Range<usize> {
+    number % PARITY_PAGES_PER_GROUP * PAGE_BYTES..(number % PARITY_PAGES_PER_GROUP + 1) * PAGE_BYTES
 }
 
 /// Reconstructs a page. The result is correct if its parity page and the other data pages covered by that
 /// parity page are intact.
-pub(super) fn computed(pages: &[u8], number: usize, parity: &[u8]) -> Vec<u8> {
-    let lane = number % LANES;
-    let mut page = parity[lane_of(number)].to_vec();
-    for (other, bytes) in pages.chunks_exact(PAGE).enumerate().skip(lane).step_by(LANES) {
+pub(super) fn reconstruct_page(pages: &[u8], number: usize, parity: &[u8]) -> Vec<u8> {
+    let lane = number % PARITY_PAGES_PER_GROUP;
+    let mut page = parity[lane_range(number)].to_vec();
+    for (other, bytes) in
+        pages.chunks_exact(PAGE_BYTES).enumerate().skip(lane).step_by(PARITY_PAGES_PER_GROUP)
+    {
         if other != number {
-            add(&mut page, bytes);
+            xor_into(&mut page, bytes);
         }
     }
     page
 }
 
-fn add(to: &mut [u8], bytes: &[u8]) {
+fn xor_into(to: &mut [u8], bytes: &[u8]) {
     for (to, byte) in to.iter_mut().zip(bytes) {
         *to ^= byte;
     }
@@ -200,18 +206,18 @@ mod tests {
 
     #[test]
     fn scrubbing_covers_all_groups_and_then_cycles() {
-        let (mut covered, begin) = (Covered::default(), Instant::now());
-        assert!(covered.due(0, begin).is_empty());
+        let (mut covered, begin) = (ParityCoverage::default(), Instant::now());
+        assert!(covered.next_groups_to_scrub(0, begin).is_empty());
         let mut read = Vec::new();
         for half_second in 0..8 {
-            for group in covered.due(6, begin + half_second * CHECK_INTERVAL / 2) {
-                covered.add(group);
+            for group in covered.next_groups_to_scrub(6, begin + half_second * SCRUB_INTERVAL / 2) {
+                covered.mark_covered(group);
                 read.push(group);
             }
         }
         assert_eq!(read, [0, 1, 2, 3, 4, 5, 0, 1, 2]);
-        covered.end_before(4);
-        assert!(covered.has(3) && !covered.has(4));
-        assert_eq!(covered.due(6, begin), 4..6);
+        covered.invalidate_from(4);
+        assert!(covered.is_covered(3) && !covered.is_covered(4));
+        assert_eq!(covered.next_groups_to_scrub(6, begin), 4..6);
     }
 }

@@ -16,19 +16,19 @@
 use bytes::Bytes;
 use redb::{ReadTransaction, ReadableTable, TableDefinition, TableError, WriteTransaction};
 
-use super::log::REMEDY;
-use super::record::{Damage, LogPoint, read_u16, read_u64, seal, unseal};
+use super::log::RECOVERY_ADVICE;
+use super::record::{LogPoint, RecordCorruption, add_checksum, read_u16, read_u64, verify_checksum};
 use crate::identity::Level;
 use crate::machine::MachineError;
 
-const PROGRESS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("replication.progress");
-const FIRST_LEVEL: u8 = 1;
-const LEVELLED: u8 = 2;
-const POINT_LENGTH: usize = 17;
+const PROGRESS_TABLE: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("replication.progress");
+const FORMAT_WITHOUT_LEVEL: u8 = 1;
+const FORMAT_WITH_LEVEL: u8 = 2;
+const LOG_POINT_BYTES: usize = 17;
 
 /// The apply progress of a group's state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Progress {
+pub(crate) struct ApplyProgress {
     /// The last applied entry.
     pub(crate) applied: Option<LogPoint>,
     /// The last applied timestamp. Later timestamps are never lower.
@@ -47,60 +47,64 @@ pub(crate) struct Progress {
 
 /// A group's progress row is corrupt.
 #[derive(Debug, thiserror::Error)]
-#[error("the progress of group g{group} is damaged: {damage}; {REMEDY}")]
-pub(crate) struct ProgressDamaged {
+#[error("the progress of group g{group} is damaged: {damage}; {RECOVERY_ADVICE}")]
+pub(crate) struct CorruptProgress {
     group: u64,
-    damage: Damage,
+    damage: RecordCorruption,
 }
 
-impl Progress {
+impl ApplyProgress {
     /// Reads a group's progress. Returns the initial progress if it has no row.
     pub(crate) fn read(state: &WriteTransaction, group: u64) -> Result<Self, MachineError> {
-        Self::read_in(&state.open_table(PROGRESS)?, group)
+        Self::read_from_table(&state.open_table(PROGRESS_TABLE)?, group)
     }
 
     /// Like [`read`](Self::read), but from a read transaction.
-    pub(crate) fn read_at(state: &ReadTransaction, group: u64) -> Result<Self, MachineError> {
-        match state.open_table(PROGRESS) {
+    pub(crate) fn read_from_snapshot(state: &ReadTransaction, group: u64) -> Result<Self, MachineError> {
+        match state.open_table(PROGRESS_TABLE) {
             Err(TableError::TableDoesNotExist(_)) => Ok(Self::default()),
-            table => Self::read_in(&table?, group),
+            table => Self::read_from_table(&table?, group),
         }
     }
 
     /// Reads the progress of all groups.
-    pub(crate) fn all_at(state: &ReadTransaction) -> Result<Vec<(u64, Self)>, MachineError> {
-        let table = match state.open_table(PROGRESS) {
+    pub(crate) fn read_all(state: &ReadTransaction) -> Result<Vec<(u64, Self)>, MachineError> {
+        let table = match state.open_table(PROGRESS_TABLE) {
             Err(TableError::TableDoesNotExist(_)) => return Ok(Vec::new()),
             table => table?,
         };
         let mut all = Vec::new();
         for row in table.iter()? {
             let (group, row) = row?;
-            all.push((group.value(), Self::read_row(group.value(), row.value())?));
+            all.push((group.value(), Self::decode_row(group.value(), row.value())?));
         }
         Ok(all)
     }
 
-    fn read_in(table: &impl ReadableTable<u64, &'static [u8]>, group: u64) -> Result<Self, MachineError> {
+    fn read_from_table(
+        table: &impl ReadableTable<u64, &'static [u8]>,
+        group: u64,
+    ) -> Result<Self, MachineError> {
         let Some(row) = table.get(group)? else {
             return Ok(Self::default());
         };
-        Ok(Self::read_row(group, row.value())?)
+        Ok(Self::decode_row(group, row.value())?)
     }
 
-    fn read_row(group: u64, row: &[u8]) -> Result<Self, ProgressDamaged> {
-        let progress = unseal(group, 0, row).and_then(Self::decode);
-        progress.map_err(|damage| ProgressDamaged { group, damage })
+    fn decode_row(group: u64, row: &[u8]) -> Result<Self, CorruptProgress> {
+        let progress = verify_checksum(group, 0, row).and_then(Self::decode);
+        progress.map_err(|damage| CorruptProgress { group, damage })
     }
 
     pub(crate) fn write(&self, state: &WriteTransaction, group: u64) -> Result<(), MachineError> {
-        let mut table = state.open_table(PROGRESS)?;
-        table.insert(group, seal(group, 0, &self.encode()).as_slice())?;
+        let mut table = state.open_table(PROGRESS_TABLE)?;
+        table.insert(group, add_checksum(group, 0, &self.encode()).as_slice())?;
         Ok(())
     }
 
     fn encode(&self) -> Vec<u8> {
-        let mut bytes = if self.level == Level::FIRST { vec![FIRST_LEVEL] } else { vec![LEVELLED] };
+        let mut bytes =
+            if self.level == Level::FIRST { vec![FORMAT_WITHOUT_LEVEL] } else { vec![FORMAT_WITH_LEVEL] };
         if self.level != Level::FIRST {
             bytes.extend_from_slice(&self.level.0.to_le_bytes());
             bytes.extend_from_slice(&self.answered.to_le_bytes());
@@ -114,23 +118,23 @@ impl Progress {
         bytes
     }
 
-    fn decode(bytes: &[u8]) -> Result<Self, Damage> {
-        let (format, rest) = bytes.split_first().ok_or(Damage::Length)?;
+    fn decode(bytes: &[u8]) -> Result<Self, RecordCorruption> {
+        let (format, rest) = bytes.split_first().ok_or(RecordCorruption::Length)?;
         let (level, answered, bytes) = match *format {
-            FIRST_LEVEL => (Level::FIRST, None, rest),
-            LEVELLED => (Level(read_u16(rest)?), Some(read_u64(&rest[2..])?), &rest[10..]),
-            other => return Err(Damage::Format(other)),
+            FORMAT_WITHOUT_LEVEL => (Level::FIRST, None, rest),
+            FORMAT_WITH_LEVEL => (Level(read_u16(rest)?), Some(read_u64(&rest[2..])?), &rest[10..]),
+            other => return Err(RecordCorruption::Format(other)),
         };
         let now_ms = read_u64(bytes)?;
-        let (points, mut rest) = bytes[8..].split_first().ok_or(Damage::Length)?;
+        let (points, mut rest) = bytes[8..].split_first().ok_or(RecordCorruption::Length)?;
         if *points > 3 {
-            return Err(Damage::Content);
+            return Err(RecordCorruption::Content);
         }
-        let mut take_point = |has: bool| -> Result<Option<LogPoint>, Damage> {
+        let mut take_point = |has: bool| -> Result<Option<LogPoint>, RecordCorruption> {
             if !has {
                 return Ok(None);
             }
-            let (point, after) = rest.split_at_checked(POINT_LENGTH).ok_or(Damage::Length)?;
+            let (point, after) = rest.split_at_checked(LOG_POINT_BYTES).ok_or(RecordCorruption::Length)?;
             rest = after;
             LogPoint::decode(point).map(Some)
         };
@@ -152,8 +156,8 @@ mod tests {
             [(None, None, 0, 0), (point, None, 0, 40), (point, None, 1, 0), (point, point, 300, 39)]
         {
             let (membership, level) = (Bytes::from_static(b"who"), Level(level));
-            let progress = Progress { applied, now_ms: 17, level, membership, arrived, answered };
-            assert_eq!(Progress::decode(&progress.encode()), Ok(progress));
+            let progress = ApplyProgress { applied, now_ms: 17, level, membership, arrived, answered };
+            assert_eq!(ApplyProgress::decode(&progress.encode()), Ok(progress));
         }
     }
 }

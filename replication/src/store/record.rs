@@ -25,7 +25,7 @@ pub(crate) struct LogRecord<B> {
 
 /// The way in which a record is corrupt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Damage {
+pub(crate) enum RecordCorruption {
     #[error("its checksum does not match")]
     Checksum,
     #[error("it is too short")]
@@ -36,32 +36,32 @@ pub(crate) enum Damage {
     Content,
 }
 
-const FORMAT: u8 = 1;
-const SUM: usize = 4;
-const ENTRY_HEAD: usize = 1 + 1 + 8;
+const FORMAT_VERSION: u8 = 1;
+const CHECKSUM_BYTES: usize = 4;
+const ENTRY_HEADER_BYTES: usize = 1 + 1 + 8;
 
 impl<B: AsRef<[u8]>> LogRecord<B> {
     pub(crate) fn encoded_length(&self) -> usize {
-        SUM + ENTRY_HEAD + self.body.as_ref().len()
+        CHECKSUM_BYTES + ENTRY_HEADER_BYTES + self.body.as_ref().len()
     }
 
     /// Writes the record into `out`, which must be [`encoded_length`](Self::encoded_length) bytes long.
     pub(crate) fn encode(&self, group: u64, out: &mut [u8]) {
-        let (sum, bytes) = out.split_at_mut(SUM);
-        bytes[0] = FORMAT;
+        let (sum, bytes) = out.split_at_mut(CHECKSUM_BYTES);
+        bytes[0] = FORMAT_VERSION;
         bytes[1] = self.kind;
-        bytes[2..ENTRY_HEAD].copy_from_slice(&self.at.term.to_le_bytes());
-        bytes[ENTRY_HEAD..].copy_from_slice(self.body.as_ref());
+        bytes[2..ENTRY_HEADER_BYTES].copy_from_slice(&self.at.term.to_le_bytes());
+        bytes[ENTRY_HEADER_BYTES..].copy_from_slice(self.body.as_ref());
         sum.copy_from_slice(&checksum(group, self.at.index, bytes).to_le_bytes());
     }
 }
 
 impl<'a> LogRecord<&'a [u8]> {
-    pub(crate) fn decode(group: u64, index: u64, stored: &'a [u8]) -> Result<Self, Damage> {
-        let bytes = unseal(group, index, stored)?;
-        let (head, body) = bytes.split_at_checked(ENTRY_HEAD).ok_or(Damage::Length)?;
-        if head[0] != FORMAT {
-            return Err(Damage::Format(head[0]));
+    pub(crate) fn decode(group: u64, index: u64, stored: &'a [u8]) -> Result<Self, RecordCorruption> {
+        let bytes = verify_checksum(group, index, stored)?;
+        let (head, body) = bytes.split_at_checked(ENTRY_HEADER_BYTES).ok_or(RecordCorruption::Length)?;
+        if head[0] != FORMAT_VERSION {
+            return Err(RecordCorruption::Format(head[0]));
         }
         let term = read_u64(&head[2..])?;
         Ok(Self { at: LogPoint { term, index }, kind: head[1], body })
@@ -70,53 +70,56 @@ impl<'a> LogRecord<&'a [u8]> {
 
 impl LogPoint {
     pub(crate) fn encode(self) -> Vec<u8> {
-        let mut bytes = vec![FORMAT];
+        let mut bytes = vec![FORMAT_VERSION];
         bytes.extend_from_slice(&self.term.to_le_bytes());
         bytes.extend_from_slice(&self.index.to_le_bytes());
         bytes
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, Damage> {
-        let (format, numbers) = bytes.split_first().ok_or(Damage::Length)?;
-        if *format != FORMAT {
-            return Err(Damage::Format(*format));
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, RecordCorruption> {
+        let (format, numbers) = bytes.split_first().ok_or(RecordCorruption::Length)?;
+        if *format != FORMAT_VERSION {
+            return Err(RecordCorruption::Format(*format));
         }
-        Ok(Self { term: read_u64(numbers)?, index: read_u64(numbers.get(8..).ok_or(Damage::Length)?)? })
+        Ok(Self {
+            term: read_u64(numbers)?,
+            index: read_u64(numbers.get(8..).ok_or(RecordCorruption::Length)?)?,
+        })
     }
 }
 
 /// Prefixes the bytes with their checksum.
-pub(crate) fn seal(group: u64, place: u64, bytes: &[u8]) -> Vec<u8> {
-    let mut sealed = Vec::with_capacity(SUM + bytes.len());
+pub(crate) fn add_checksum(group: u64, place: u64, bytes: &[u8]) -> Vec<u8> {
+    let mut sealed = Vec::with_capacity(CHECKSUM_BYTES + bytes.len());
     sealed.extend_from_slice(&checksum(group, place, bytes).to_le_bytes());
     sealed.extend_from_slice(bytes);
     sealed
 }
 
 /// Verifies a record's checksum and returns the bytes after it.
-pub(crate) fn unseal(group: u64, place: u64, stored: &[u8]) -> Result<&[u8], Damage> {
-    let (sum, bytes) = stored.split_at_checked(SUM).ok_or(Damage::Length)?;
+pub(crate) fn verify_checksum(group: u64, place: u64, stored: &[u8]) -> Result<&[u8], RecordCorruption> {
+    let (sum, bytes) = stored.split_at_checked(CHECKSUM_BYTES).ok_or(RecordCorruption::Length)?;
     if sum != checksum(group, place, bytes).to_le_bytes() {
-        return Err(Damage::Checksum);
+        return Err(RecordCorruption::Checksum);
     }
     Ok(bytes)
 }
 
 /// Reads a little-endian `u64` from the start of the bytes.
-pub(crate) fn read_u64(bytes: &[u8]) -> Result<u64, Damage> {
-    let (number, _) = bytes.split_first_chunk::<8>().ok_or(Damage::Length)?;
+pub(crate) fn read_u64(bytes: &[u8]) -> Result<u64, RecordCorruption> {
+    let (number, _) = bytes.split_first_chunk::<8>().ok_or(RecordCorruption::Length)?;
     Ok(u64::from_le_bytes(*number))
 }
 
 /// Reads a little-endian `u16` from the start of the bytes.
-pub(crate) fn read_u16(bytes: &[u8]) -> Result<u16, Damage> {
-    let (number, _) = bytes.split_first_chunk::<2>().ok_or(Damage::Length)?;
+pub(crate) fn read_u16(bytes: &[u8]) -> Result<u16, RecordCorruption> {
+    let (number, _) = bytes.split_first_chunk::<2>().ok_or(RecordCorruption::Length)?;
     Ok(u16::from_le_bytes(*number))
 }
 
 /// Reads a little-endian `u32` from the start of the bytes.
-pub(crate) fn read_u32(bytes: &[u8]) -> Result<u32, Damage> {
-    let (number, _) = bytes.split_first_chunk::<4>().ok_or(Damage::Length)?;
+pub(crate) fn read_u32(bytes: &[u8]) -> Result<u32, RecordCorruption> {
+    let (number, _) = bytes.split_first_chunk::<4>().ok_or(RecordCorruption::Length)?;
     Ok(u32::from_le_bytes(*number))
 }
 
@@ -139,7 +142,7 @@ mod tests {
         assert_eq!(LogRecord::decode(7, 9, &stored).unwrap().body, b"seats");
         for bit in 0..stored.len() * 8 {
             stored[bit / 8] ^= 1 << (bit % 8);
-            assert_eq!(LogRecord::decode(7, 9, &stored).unwrap_err(), Damage::Checksum);
+            assert_eq!(LogRecord::decode(7, 9, &stored).unwrap_err(), RecordCorruption::Checksum);
             stored[bit / 8] ^= 1 << (bit % 8);
         }
     }

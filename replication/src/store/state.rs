@@ -16,18 +16,18 @@ use redb::{Database, Durability, WriteTransaction};
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
-use super::Volume;
-use super::drive::{Drive, Jobs, Next, Step};
+use super::DatabaseFile;
 use super::error::StoreFailure;
+use super::executor::{JobReceiver, NextJob, PipelineExecutor, PipelineStep};
 use super::failure::FailureFlag;
-use super::progress::Progress;
+use super::progress::ApplyProgress;
 use crate::machine::MachineError;
 
 /// The maximum number of jobs per transaction, which bounds latency.
-const JOBS_MAX: usize = 1024;
+const BATCH_JOBS_MAX: usize = 1024;
 
 /// A write to a group's state. A job that is dropped without a call to [`committed`](Self::committed) has
-/// failed: its waiter sees the channel close, and [`Store::stopped`](super::Store::stopped) returns the
+/// failed: its waiter sees the channel close, and [`Store::stopped_error`](super::Store::stopped_error) returns the
 /// reason.
 pub(crate) trait StateJob: Send {
     /// Writes to the transaction, including the group's progress, and returns that progress.
@@ -40,15 +40,15 @@ pub(crate) trait StateJob: Send {
 /// The progress of one group.
 pub(crate) struct GroupProgress {
     pub(crate) group: u64,
-    pub(crate) progress: Progress,
+    pub(crate) progress: ApplyProgress,
 }
 
 /// The watch channels that publish each group's durable progress.
-pub(super) type DurableWatches = Arc<Mutex<BTreeMap<u64, watch::Sender<Progress>>>>;
+pub(super) type DurableProgressSenders = Arc<Mutex<BTreeMap<u64, watch::Sender<ApplyProgress>>>>;
 
 /// The state thread's counters.
 #[derive(Debug, Default)]
-pub(super) struct StateCounts {
+pub(super) struct StateCounters {
     pub(super) commits: AtomicU64,
     pub(super) syncs: AtomicU64,
 }
@@ -61,18 +61,18 @@ pub(crate) enum StateMessage {
 }
 
 /// The worker that writes `state.redb`.
-pub(super) struct StateWork {
+pub(super) struct StateWriter {
     pub(super) database: Arc<Database>,
     pub(super) failure: FailureFlag,
-    pub(super) durable: DurableWatches,
-    pub(super) counts: Arc<StateCounts>,
+    pub(super) durable: DurableProgressSenders,
+    pub(super) counts: Arc<StateCounters>,
     pub(super) sync_interval: Duration,
-    pub(super) drive: Drive,
+    pub(super) drive: PipelineExecutor,
 }
 
 /// Messages that have been dequeued but not completed.
 #[derive(Default)]
-struct Taken {
+struct MessageBatch {
     jobs: Vec<Box<dyn StateJob>>,
     /// The callers waiting for a sync.
     syncs: Vec<oneshot::Sender<()>>,
@@ -80,40 +80,40 @@ struct Taken {
 
 /// Progress that is committed but not yet synced.
 #[derive(Default)]
-struct Unsynced {
-    progress: BTreeMap<u64, Progress>,
+struct UnsyncedProgress {
+    progress: BTreeMap<u64, ApplyProgress>,
     /// The deadline for the next sync.
     due: Option<Instant>,
 }
 
-impl StateWork {
+impl StateWriter {
     /// Runs until all senders are dropped, then syncs to disk. Stops early if a transaction fails.
-    pub(super) async fn run(self, mut messages: Jobs<StateMessage>) {
-        let mut unsynced = Unsynced::default();
+    pub(super) async fn run(self, mut messages: JobReceiver<StateMessage>) {
+        let mut unsynced = UnsyncedProgress::default();
         // A waiter looks up the failure as soon as its job is dropped. Declare `taken` before the guard, so
         // that jobs are dropped after the failure is recorded, even on a panic.
-        let mut taken = Taken::default();
-        let _guard = self.failure.guard(Volume::State);
-        if let Err(failure) = self.work(&mut messages, &mut taken, &mut unsynced).await {
+        let mut taken = MessageBatch::default();
+        let _guard = self.failure.panic_guard(DatabaseFile::State);
+        if let Err(failure) = self.process_messages(&mut messages, &mut taken, &mut unsynced).await {
             self.failure.raise(failure);
         }
     }
 
-    async fn work(
+    async fn process_messages(
         &self,
-        messages: &mut Jobs<StateMessage>,
-        taken: &mut Taken,
-        unsynced: &mut Unsynced,
+        messages: &mut JobReceiver<StateMessage>,
+        taken: &mut MessageBatch,
+        unsynced: &mut UnsyncedProgress,
     ) -> Result<(), StoreFailure> {
         loop {
             let next = match unsynced.due {
-                None => messages.next().await.map_or(Next::End, Next::Job),
-                Some(due) => messages.next_until(due).await,
+                None => messages.recv().await.map_or(NextJob::End, NextJob::Job),
+                Some(due) => messages.recv_until(due).await,
             };
             match next {
-                Next::Job(message) => self.take(message, messages, taken, unsynced).await?,
-                Next::Due => self.sync(unsynced).await?,
-                Next::End => return self.sync(unsynced).await,
+                NextJob::Job(message) => self.process_batch(message, messages, taken, unsynced).await?,
+                NextJob::Due => self.sync(unsynced).await?,
+                NextJob::End => return self.sync(unsynced).await,
             }
             if unsynced.due.is_some_and(|due| due <= Instant::now()) {
                 self.sync(unsynced).await?;
@@ -121,29 +121,29 @@ impl StateWork {
         }
     }
 
-    async fn take(
+    async fn process_batch(
         &self,
         first: StateMessage,
-        messages: &mut Jobs<StateMessage>,
-        taken: &mut Taken,
-        unsynced: &mut Unsynced,
+        messages: &mut JobReceiver<StateMessage>,
+        taken: &mut MessageBatch,
+        unsynced: &mut UnsyncedProgress,
     ) -> Result<(), StoreFailure> {
-        let Taken { jobs, syncs } = taken;
+        let MessageBatch { jobs, syncs } = taken;
         let mut next = Some(first);
         while let Some(message) = next {
             match message {
                 StateMessage::Job(job) => jobs.push(job),
                 StateMessage::Sync(done) => syncs.push(done),
             }
-            next = if jobs.len() < JOBS_MAX { messages.waiting() } else { None };
+            next = if jobs.len() < BATCH_JOBS_MAX { messages.try_recv() } else { None };
         }
         if !jobs.is_empty() {
-            self.drive.reached(Step::StateTaken).await;
+            self.drive.pause_at(PipelineStep::StateTaken).await;
             self.commit(jobs, unsynced)?;
-            self.drive.reached(Step::StateCommitted).await;
+            self.drive.pause_at(PipelineStep::StateCommitted).await;
             for job in jobs.drain(..) {
                 job.committed();
-                self.drive.reached(Step::StateTold).await;
+                self.drive.pause_at(PipelineStep::StateTold).await;
             }
         }
         if !syncs.is_empty() {
@@ -156,16 +156,20 @@ impl StateWork {
         Ok(())
     }
 
-    fn commit(&self, jobs: &mut [Box<dyn StateJob>], unsynced: &mut Unsynced) -> Result<(), StoreFailure> {
-        let mut state = self.database.begin_write().map_err(broken)?;
-        state.set_durability(Durability::None).map_err(broken)?;
+    fn commit(
+        &self,
+        jobs: &mut [Box<dyn StateJob>],
+        unsynced: &mut UnsyncedProgress,
+    ) -> Result<(), StoreFailure> {
+        let mut state = self.database.begin_write().map_err(storage_failure)?;
+        state.set_durability(Durability::None).map_err(storage_failure)?;
         let mut come = Vec::with_capacity(jobs.len());
         for job in jobs {
             let progress =
-                job.apply(&state).map_err(|error| StoreFailure::Machine { reason: error.chain() })?;
+                job.apply(&state).map_err(|error| StoreFailure::Machine { reason: error.format_chain() })?;
             come.push(progress);
         }
-        state.commit().map_err(broken)?;
+        state.commit().map_err(storage_failure)?;
         self.counts.commits.fetch_add(1, Ordering::Relaxed);
         for GroupProgress { group, progress } in come {
             unsynced.progress.insert(group, progress);
@@ -175,17 +179,17 @@ impl StateWork {
     }
 
     /// Syncs the committed state to disk and notifies the groups.
-    async fn sync(&self, unsynced: &mut Unsynced) -> Result<(), StoreFailure> {
+    async fn sync(&self, unsynced: &mut UnsyncedProgress) -> Result<(), StoreFailure> {
         if unsynced.due.take().is_none() {
             return Ok(());
         }
-        self.drive.reached(Step::StateSyncing).await;
-        let mut state = self.database.begin_write().map_err(broken)?;
-        state.set_durability(Durability::Immediate).map_err(broken)?;
+        self.drive.pause_at(PipelineStep::StateSyncing).await;
+        let mut state = self.database.begin_write().map_err(storage_failure)?;
+        state.set_durability(Durability::Immediate).map_err(storage_failure)?;
         state.set_quick_repair(true);
-        state.commit().map_err(broken)?;
+        state.commit().map_err(storage_failure)?;
         self.counts.syncs.fetch_add(1, Ordering::Relaxed);
-        self.drive.reached(Step::StateSynced).await;
+        self.drive.pause_at(PipelineStep::StateSynced).await;
         let watches = self.durable.lock();
         for (group, progress) in std::mem::take(&mut unsynced.progress) {
             if let Some(watch) = watches.get(&group) {
@@ -196,8 +200,8 @@ impl StateWork {
     }
 }
 
-fn broken(error: impl Into<redb::Error>) -> StoreFailure {
-    StoreFailure::Storage { volume: Volume::State, reason: error.into().to_string() }
+fn storage_failure(error: impl Into<redb::Error>) -> StoreFailure {
+    StoreFailure::Storage { volume: DatabaseFile::State, reason: error.into().to_string() }
 }
 
 #[cfg(test)]
@@ -206,13 +210,13 @@ mod tests {
     use crate::store::{Store, StoreError, StoreOptions};
 
     /// A job that fails, and looks up the store's failure when it is dropped.
-    struct Failing {
+    struct FailingJob {
         panics: bool,
         store: Store,
         told: Option<oneshot::Sender<StoreError>>,
     }
 
-    impl StateJob for Failing {
+    impl StateJob for FailingJob {
         fn apply(&mut self, _state: &WriteTransaction) -> Result<GroupProgress, MachineError> {
             assert!(!self.panics, "it panics");
             Err(std::io::Error::other("it fails").into())
@@ -221,9 +225,9 @@ mod tests {
         fn committed(self: Box<Self>) {}
     }
 
-    impl Drop for Failing {
+    impl Drop for FailingJob {
         fn drop(&mut self) {
-            let told = self.told.take().map(|told| told.send(self.store.stopped()));
+            let told = self.told.take().map(|told| told.send(self.store.stopped_error()));
             assert!(told.is_some_and(|told| told.is_ok()), "the test should still be waiting");
         }
     }
@@ -234,8 +238,8 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let store = Store::open(StoreOptions::new(folder.path())).unwrap();
             let (told, reasons) = oneshot::channel();
-            let job = Failing { panics, store: store.clone(), told: Some(told) };
-            store.send_state(Box::new(job)).unwrap();
+            let job = FailingJob { panics, store: store.clone(), told: Some(told) };
+            store.submit_state_job(Box::new(job)).unwrap();
             let found = reasons.await.unwrap().to_string();
             assert!(found.contains(reason), "{found}");
             let closed = store.close().await.unwrap_err().to_string();

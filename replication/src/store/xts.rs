@@ -9,15 +9,15 @@ use aes::cipher::{Array, Block, BlockCipherDecrypt, BlockCipherEncrypt, KeyInit}
 use super::key::StorageKey;
 
 /// The length of a cipher block, in bytes.
-pub(super) const BLOCK: usize = 16;
+pub(super) const BLOCK_BYTES: usize = 16;
 
 /// The data cipher and the tweak cipher of XTS.
-pub(super) struct Xts {
+pub(super) struct XtsCipher {
     data: Aes256,
     tweak: Aes256,
 }
 
-impl Xts {
+impl XtsCipher {
     pub(super) fn new(key: &StorageKey) -> Self {
         let (data, tweak) = key.halves();
         let cipher = |half: &[u8]| {
@@ -27,39 +27,39 @@ impl Xts {
         Self { data: cipher(data), tweak: cipher(tweak) }
     }
 
-    /// Encrypts a sector in place. Its length must be a multiple of [`BLOCK`].
-    pub(super) fn encrypt(&self, sector: &mut [u8], tweak: [u8; BLOCK]) {
-        let first = self.first_mask(tweak);
-        let blocks = whole_blocks(sector);
-        mask(blocks, first);
+    /// Encrypts a sector in place. Its length must be a multiple of [`BLOCK_BYTES`].
+    pub(super) fn encrypt(&self, sector: &mut [u8], tweak: [u8; BLOCK_BYTES]) {
+        let first = self.encrypt_tweak(tweak);
+        let blocks = as_blocks(sector);
+        xor_tweaks(blocks, first);
         self.data.encrypt_blocks(blocks);
-        mask(blocks, first);
+        xor_tweaks(blocks, first);
     }
 
-    /// Decrypts a sector in place. Its length must be a multiple of [`BLOCK`].
-    pub(super) fn decrypt(&self, sector: &mut [u8], tweak: [u8; BLOCK]) {
-        let first = self.first_mask(tweak);
-        let blocks = whole_blocks(sector);
-        mask(blocks, first);
+    /// Decrypts a sector in place. Its length must be a multiple of [`BLOCK_BYTES`].
+    pub(super) fn decrypt(&self, sector: &mut [u8], tweak: [u8; BLOCK_BYTES]) {
+        let first = self.encrypt_tweak(tweak);
+        let blocks = as_blocks(sector);
+        xor_tweaks(blocks, first);
         self.data.decrypt_blocks(blocks);
-        mask(blocks, first);
+        xor_tweaks(blocks, first);
     }
 
-    fn first_mask(&self, tweak: [u8; BLOCK]) -> u128 {
+    fn encrypt_tweak(&self, tweak: [u8; BLOCK_BYTES]) -> u128 {
         let mut block = Array(tweak);
         self.tweak.encrypt_block(&mut block);
         u128::from_le_bytes(block.into())
     }
 }
 
-fn whole_blocks(sector: &mut [u8]) -> &mut [Block<Aes256>] {
+fn as_blocks(sector: &mut [u8]) -> &mut [Block<Aes256>] {
     let (blocks, rest) = Block::<Aes256>::slice_as_chunks_mut(sector);
     assert!(rest.is_empty(), "a sector must consist of whole blocks");
     blocks
 }
 
 /// XORs each block with its tweak: `first` multiplied by successive powers of α in GF(2¹²⁸).
-fn mask(blocks: &mut [Block<Aes256>], first: u128) {
+fn xor_tweaks(blocks: &mut [Block<Aes256>], first: u128) {
     let mut tweak = first;
     for block in blocks {
         let masked = u128::from_le_bytes((*block).into()) ^ tweak;
@@ -79,13 +79,13 @@ mod tests {
     proptest! {
         #[test]
         fn output_matches_the_xts_mode_crate(
-            key in any::<[u8; 32]>(), other in any::<[u8; 32]>(), tweak in any::<[u8; BLOCK]>(),
+            key in any::<[u8; 32]>(), other in any::<[u8; 32]>(), tweak in any::<[u8; BLOCK_BYTES]>(),
             seed in any::<u8>(), blocks in 1_usize..257,
         ) {
             prop_assume!(key != other);
-            let plain: Vec<u8> = (0..blocks * BLOCK).map(|place| seed.wrapping_add((place * 7) as u8)).collect();
+            let plain: Vec<u8> = (0..blocks * BLOCK_BYTES).map(|place| seed.wrapping_add((place * 7) as u8)).collect();
             let storage_key = StorageKey::new([key, other].concat().try_into().unwrap()).unwrap();
-            let xts = Xts::new(&storage_key);
+            let xts = XtsCipher::new(&storage_key);
             let mut ours = plain.clone();
             xts.encrypt(&mut ours, tweak);
             let mut theirs = plain.clone();

@@ -5,9 +5,9 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::Transport;
-use super::duplex::Duplex;
+use super::duplex::DuplexStream;
 use super::error::TransportError;
-use super::kind::Kind;
+use super::kind::TrafficKind;
 use crate::identity::NodeId;
 
 /// Sends a request to a peer and waits for the response. `deadline` limits the whole call.
@@ -17,7 +17,7 @@ use crate::identity::NodeId;
 pub async fn call(
     transport: &dyn Transport,
     to: NodeId,
-    kind: Kind,
+    kind: TrafficKind,
     question: Bytes,
     deadline: Duration,
 ) -> Result<Bytes, TransportError> {
@@ -40,8 +40,8 @@ pub async fn call(
 ///
 /// # Errors
 /// Fails if the stream breaks or ends without a request.
-pub async fn answer_call<F>(
-    mut stream: Duplex,
+pub async fn serve_call<F>(
+    mut stream: DuplexStream,
     from: NodeId,
     answer: impl FnOnce(Bytes) -> F,
 ) -> Result<(), TransportError>

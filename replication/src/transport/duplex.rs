@@ -9,7 +9,7 @@ use super::error::TransportError;
 
 /// A bidirectional stream of frames. Dropping an unfinished half resets it, which the peer sees as a broken
 /// stream.
-pub struct Duplex {
+pub struct DuplexStream {
     /// Sends frames to the peer.
     pub sender: Box<dyn FrameSender>,
     /// Receives frames from the peer.
@@ -32,7 +32,7 @@ pub trait FrameReceiver: Send {
     fn receive(&mut self) -> BoxFuture<'_, Result<Option<Bytes>, TransportError>>;
 }
 
-impl fmt::Debug for Duplex {
+impl fmt::Debug for DuplexStream {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Duplex")
     }

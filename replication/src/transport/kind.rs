@@ -4,7 +4,7 @@
 /// versions communicate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
-pub enum Kind {
+pub enum TrafficKind {
     /// Raft votes, appends and leadership transfers.
     Consensus = 1,
     /// Snapshots of a group's state, sent to lagging replicas.
@@ -29,7 +29,7 @@ pub enum Kind {
     Pictures = 11,
 }
 
-impl Kind {
+impl TrafficKind {
     /// All kinds.
     pub const ALL: [Self; 11] = [
         Self::Consensus,

@@ -7,21 +7,21 @@
 //! | message | one frame on its own stream; delivered whole or not at all, in any order | gossip, broadcasts |
 //! | stream | frames in both directions, in order, with backpressure | consensus, pulls, subscriptions, forwarded requests |
 //!
-//! All traffic is tagged with a [`Kind`], which also sets its priority. A node registers its handlers in a
-//! [`Switch`] before starting its transport. Two implementations pass the same test suite: one over
+//! All traffic is tagged with a [`TrafficKind`], which also sets its priority. A node registers its handlers in a
+//! [`Dispatcher`] before starting its transport. Two implementations pass the same test suite: one over
 //! [QUIC](QuicTransport), and one [in memory](MemoryNetwork) for simulation.
 //!
 //! **Architecture invariant**: the transport never interprets frame contents, and no call waits longer than
 //! its deadline.
 
 mod call;
+mod dispatcher;
 mod duplex;
 mod error;
 mod kind;
 mod memory;
 mod quic;
-mod starts;
-mod switch;
+mod restart_tracking;
 
 use std::fmt;
 use std::net::SocketAddr;
@@ -30,14 +30,18 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 
-pub use self::call::{answer_call, call};
-pub use self::duplex::{Duplex, FrameReceiver, FrameSender};
+pub use self::call::{call, serve_call};
+pub use self::dispatcher::Dispatcher;
+pub use self::duplex::{DuplexStream, FrameReceiver, FrameSender};
 pub use self::error::TransportError;
-pub use self::kind::Kind;
-pub use self::memory::{IDLE_TIMEOUT, Link, MemoryNetwork, MemoryTransport, Weather};
-pub use self::quic::{Barred, BindError, QuicMetrics, QuicOptions, QuicTransport, Refusal, join_call};
-pub use self::starts::{Standing, Starts};
-pub use self::switch::Switch;
+pub use self::kind::TrafficKind;
+pub use self::memory::{IDLE_TIMEOUT, LinkConditions, MemoryNetwork, MemoryTransport, NetworkConditions};
+pub use self::quic::{
+    BanNotice, BindError, QuicMetrics, QuicOptions, QuicTransport, RejectionReason, send_join_request,
+};
+pub use self::restart_tracking::{PeerStarts, StartComparison};
+#[doc(hidden)]
+pub use crate::compat::transport::*;
 use crate::identity::NodeId;
 
 /// The maximum size of a datagram in bytes, excluding its kind. This fits in a QUIC datagram on any path.
@@ -62,13 +66,13 @@ pub trait Transport: fmt::Debug + Send + Sync + 'static {
 
     /// Sends a datagram on a best-effort basis. Never blocks; a datagram that cannot be sent is dropped and
     /// counted.
-    fn send_datagram(&self, to: NodeId, kind: Kind, payload: Bytes);
+    fn send_datagram(&self, to: NodeId, kind: TrafficKind, payload: Bytes);
 
     /// Sends one frame on its own stream. Resolves when the transport has accepted it.
     fn send_message(
         &self,
         to: NodeId,
-        kind: Kind,
+        kind: TrafficKind,
         payload: Bytes,
         deadline: Duration,
     ) -> BoxFuture<'static, Result<(), TransportError>>;
@@ -77,9 +81,9 @@ pub trait Transport: fmt::Debug + Send + Sync + 'static {
     fn open(
         &self,
         to: NodeId,
-        kind: Kind,
+        kind: TrafficKind,
         deadline: Duration,
-    ) -> BoxFuture<'static, Result<Duplex, TransportError>>;
+    ) -> BoxFuture<'static, Result<DuplexStream, TransportError>>;
 
     /// Returns the measured round-trip time to a peer, or `None` if there is no connection.
     fn round_trip(&self, peer: NodeId) -> Option<Duration>;

@@ -12,17 +12,17 @@ use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 use zeroize::{Zeroize, Zeroizing};
 
 use super::Fingerprint;
+use super::certificate_names::{CONFINED_ORG_UNIT, ClusterName, read_cluster_name};
 use super::credentials::{NodeIdentity, private_key_pem};
 use super::error::TrustError;
-use super::name::{CONFINED, ClusterName, cluster_of};
-use crate::identity::{NodeId, Start};
+use crate::identity::{NodeId, NodeStart};
 
 /// The lifetime of an authority. It is never renewed, because all nodes and join tokens pin this exact
 /// certificate.
-const LIFETIME: Duration = Duration::from_secs(50 * 365 * 24 * 3600);
+const AUTHORITY_LIFETIME: Duration = Duration::from_secs(50 * 365 * 24 * 3600);
 /// The tolerated clock skew between the node that issues a certificate and the one that verifies it. A node
 /// with a wrong clock must be able to reach its peers to find out that it is wrong.
-const CLOCKS_APART: Duration = Duration::from_secs(365 * 24 * 3600);
+const CLOCK_SKEW_MAX: Duration = Duration::from_secs(365 * 24 * 3600);
 
 /// The certificate authority that signs the certificates of a cluster's nodes.
 ///
@@ -51,13 +51,16 @@ impl Validity {
     /// Returns a period that ends `lifetime` after `now`, and starts a year before `now` to tolerate clock
     /// skew.
     #[must_use]
-    pub fn starting(now: SystemTime, lifetime: Duration) -> Self {
-        Self { from: now.checked_sub(CLOCKS_APART).unwrap_or(SystemTime::UNIX_EPOCH), until: now + lifetime }
+    pub fn starting_at(now: SystemTime, lifetime: Duration) -> Self {
+        Self {
+            from: now.checked_sub(CLOCK_SKEW_MAX).unwrap_or(SystemTime::UNIX_EPOCH),
+            until: now + lifetime,
+        }
     }
 
     /// Returns the time from issuance to expiry.
     pub(super) fn lifetime(self) -> Duration {
-        self.until.duration_since(self.from + CLOCKS_APART).unwrap_or_default()
+        self.until.duration_since(self.from + CLOCK_SKEW_MAX).unwrap_or_default()
     }
 }
 
@@ -69,7 +72,7 @@ impl ClusterAuthority {
     pub fn create(cluster: &str, now: SystemTime) -> Result<Self, TrustError> {
         let cluster = ClusterName::parse(cluster)?;
         let mut key = KeyPair::generate_for(&PKCS_ED25519).map_err(TrustError::Issue)?;
-        let mut params = params(Validity::starting(now, LIFETIME), cluster.as_str());
+        let mut params = certificate_params(Validity::starting_at(now, AUTHORITY_LIFETIME), cluster.as_str());
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
         let certificate = params.self_signed(&key).map_err(TrustError::Issue);
@@ -88,10 +91,11 @@ impl ClusterAuthority {
         let key = PrivatePkcs8KeyDer::from_pem_slice(pem.as_bytes())
             .map_err(|_not_there| TrustError::Missing("authority's private key"))?;
         let key = Zeroizing::new(key.secret_pkcs8_der().to_vec());
-        let authority = Self { cluster: cluster_of(&certificate)?, certificate, key };
+        let authority = Self { cluster: read_cluster_name(&certificate)?, certificate, key };
         // Check that the key matches the certificate. Otherwise it would sign certificates that no node
         // trusts.
-        let probe = Validity { from: SystemTime::UNIX_EPOCH, until: SystemTime::UNIX_EPOCH + LIFETIME };
+        let probe =
+            Validity { from: SystemTime::UNIX_EPOCH, until: SystemTime::UNIX_EPOCH + AUTHORITY_LIFETIME };
         authority.issue(NodeId(1), probe)?.check_signature()?;
         Ok(authority)
     }
@@ -112,7 +116,7 @@ impl ClusterAuthority {
     /// Returns the fingerprint that identifies this authority. Join tokens pin it.
     #[must_use]
     pub fn fingerprint(&self) -> Fingerprint {
-        Fingerprint::of(&self.certificate)
+        Fingerprint::from_certificate(&self.certificate)
     }
 
     /// Returns the cluster name.
@@ -127,7 +131,7 @@ impl ClusterAuthority {
     /// Fails if the operating system provides no randomness, or for the reserved node id 0.
     pub fn issue(&self, node: NodeId, validity: Validity) -> Result<NodeIdentity, TrustError> {
         let key = KeyPair::generate_for(&PKCS_ED25519).map_err(TrustError::Issue)?;
-        self.sign(node, validity, None, key)
+        self.build_identity(node, validity, None, key)
     }
 
     /// Issues a certificate for one run of a node's process, identified by `start`. It reuses the node's
@@ -136,13 +140,18 @@ impl ClusterAuthority {
     ///
     /// # Errors
     /// Same as [`issue`](Self::issue).
-    pub fn issue_for(
+    pub fn issue_for_start(
         &self,
         before: &NodeIdentity,
-        start: Start,
+        start: NodeStart,
         validity: Validity,
     ) -> Result<NodeIdentity, TrustError> {
-        self.sign(before.node(), validity, Some(start), signing_key(before.key(), "node's private key")?)
+        self.build_identity(
+            before.node(),
+            validity,
+            Some(start),
+            signing_key(before.private_key(), "node's private key")?,
+        )
     }
 
     /// Issues a certificate for the public Ed25519 key of a confined node (one with restricted trust).
@@ -156,32 +165,33 @@ impl ClusterAuthority {
         key: [u8; 32],
         validity: Validity,
     ) -> Result<String, TrustError> {
-        let certificate = self.certify(node, validity, Some(CONFINED.to_owned()), &PublicKey(key))?;
+        let certificate =
+            self.sign_certificate(node, validity, Some(CONFINED_ORG_UNIT.to_owned()), &PublicKey(key))?;
         Ok(super::credentials::certificate_pem(&certificate) + &self.certificate_pem())
     }
 
-    fn sign(
+    fn build_identity(
         &self,
         node: NodeId,
         validity: Validity,
-        start: Option<Start>,
+        start: Option<NodeStart>,
         mut key: KeyPair,
     ) -> Result<NodeIdentity, TrustError> {
-        let certificate = self.certify(node, validity, start.map(|start| start.to_string()), &key);
+        let certificate = self.sign_certificate(node, validity, start.map(|start| start.to_string()), &key);
         let kept = Zeroizing::new(key.serialize_der());
         key.zeroize();
         NodeIdentity::new(certificate?, self.certificate.clone(), kept)
     }
 
-    fn certify(
+    fn sign_certificate(
         &self,
         node: NodeId,
         validity: Validity,
         unit: Option<String>,
         key: &impl PublicKeyData,
     ) -> Result<CertificateDer<'static>, TrustError> {
-        let name = self.cluster.of_node(node);
-        let mut params = params(validity, &name);
+        let name = self.cluster.node_dns_name(node);
+        let mut params = certificate_params(validity, &name);
         if let Some(unit) = unit {
             params.distinguished_name.push(DnType::OrganizationalUnitName, unit);
         }
@@ -214,7 +224,7 @@ fn signing_key(key: &[u8], what: &'static str) -> Result<KeyPair, TrustError> {
         .map_err(|error| TrustError::Damaged { what, reason: error.to_string() })
 }
 
-fn params(validity: Validity, common_name: &str) -> CertificateParams {
+fn certificate_params(validity: Validity, common_name: &str) -> CertificateParams {
     let mut params = CertificateParams::default();
     let since_1970 = |at: SystemTime| at.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let start = rcgen::date_time_ymd(1970, 1, 1);

@@ -12,13 +12,13 @@ use zeroize::Zeroizing;
 
 use super::Fingerprint;
 use super::authority::Validity;
+use super::certificate_names::{ClusterName, NodeCertificate, read_cluster_name};
 use super::error::TrustError;
-use super::name::{ClusterName, NodeCertificate, cluster_of};
 use super::tls;
-use crate::identity::{NodeId, Start};
+use crate::identity::{NodeId, NodeStart};
 
 /// The PKCS #8 prefix that precedes the 32 bytes of a private Ed25519 key (RFC 8410, section 7).
-const PKCS8_HEAD: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
+const PKCS8_PREFIX: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
 
 /// A node's certificate and private key, and its authority's certificate.
 #[derive(Clone)]
@@ -26,7 +26,7 @@ pub struct NodeIdentity {
     node: NodeId,
     cluster: ClusterName,
     validity: Validity,
-    start: Option<Start>,
+    start: Option<NodeStart>,
     certificate: CertificateDer<'static>,
     authority: CertificateDer<'static>,
     /// The private key, in PKCS #8.
@@ -40,7 +40,7 @@ impl NodeIdentity {
         key: Zeroizing<Vec<u8>>,
     ) -> Result<Self, TrustError> {
         let said = NodeCertificate::read(&certificate)?;
-        if said.cluster != cluster_of(&authority)? {
+        if said.cluster != read_cluster_name(&authority)? {
             return Err(TrustError::Nameless);
         }
         let at = |seconds| SystemTime::UNIX_EPOCH + Duration::from_secs(seconds);
@@ -76,7 +76,7 @@ impl NodeIdentity {
     /// # Errors
     /// Same as [`from_pem`](Self::from_pem).
     pub fn from_issued(certificates: &str, key: &[u8; 32]) -> Result<Self, TrustError> {
-        let key = private_key_pem(&Zeroizing::new([&PKCS8_HEAD[..], key].concat()));
+        let key = private_key_pem(&Zeroizing::new([&PKCS8_PREFIX[..], key].concat()));
         Self::from_pem(&Zeroizing::new([certificates, key.as_str()].concat()))
     }
 
@@ -109,7 +109,7 @@ impl NodeIdentity {
     /// Returns the fingerprint of the issuing authority.
     #[must_use]
     pub fn fingerprint(&self) -> Fingerprint {
-        Fingerprint::of(&self.authority)
+        Fingerprint::from_certificate(&self.authority)
     }
 
     /// Returns the certificate chain and key in the form that rustls uses.
@@ -124,18 +124,18 @@ impl NodeIdentity {
         Ok(Arc::new(certified))
     }
 
-    pub(super) fn key(&self) -> &[u8] {
+    pub(super) fn private_key(&self) -> &[u8] {
         &self.key
     }
 
     /// Returns the restart counter and nonce of the process that the certificate was issued for, if it has
     /// them.
     #[must_use]
-    pub const fn start(&self) -> Option<Start> {
+    pub const fn start(&self) -> Option<NodeStart> {
         self.start
     }
 
-    pub(crate) const fn authority(&self) -> &CertificateDer<'static> {
+    pub(crate) const fn authority_certificate(&self) -> &CertificateDer<'static> {
         &self.authority
     }
 

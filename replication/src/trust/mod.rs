@@ -21,9 +21,9 @@
 //! TLS (1.3 only, on `ring`). This module only decides which names are acceptable.
 
 mod authority;
+mod certificate_names;
 mod credentials;
 mod error;
-mod name;
 mod renewal;
 mod store;
 mod token;
@@ -42,7 +42,7 @@ pub(crate) mod tls;
 pub struct Fingerprint(pub [u8; 32]);
 
 impl Fingerprint {
-    pub(crate) fn of(certificate: &[u8]) -> Self {
+    pub(crate) fn from_certificate(certificate: &[u8]) -> Self {
         use sha2::Digest;
         Self(sha2::Sha256::digest(certificate).into())
     }

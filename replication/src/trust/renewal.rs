@@ -43,7 +43,7 @@ pub async fn renew_when_due(
         let wait = match store.renewal_due_at().duration_since(now) {
             Ok(left) if !left.is_zero() && !is_of_future => left.min(options.interval),
             Ok(_) | Err(_) => {
-                renew(&store, Validity::starting(now, options.lifetime), &mut issue);
+                renew(&store, Validity::starting_at(now, options.lifetime), &mut issue);
                 options.interval
             }
         };

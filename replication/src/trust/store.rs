@@ -20,15 +20,15 @@ use crate::identity::NodeId;
 pub struct IdentityStore {
     node: NodeId,
     authority: Fingerprint,
-    current: ArcSwap<Installed>,
+    current: ArcSwap<ActiveIdentity>,
 }
 
-struct Installed {
+struct ActiveIdentity {
     identity: NodeIdentity,
     certified: Arc<CertifiedKey>,
 }
 
-impl Installed {
+impl ActiveIdentity {
     fn new(identity: NodeIdentity) -> Result<Arc<Self>, TrustError> {
         let certified = identity.certified_key()?;
         Ok(Arc::new(Self { identity, certified }))
@@ -42,7 +42,7 @@ impl IdentityStore {
     /// Fails if the key does not match the certificate.
     pub fn new(identity: NodeIdentity) -> Result<Arc<Self>, TrustError> {
         let (node, authority) = (identity.node(), identity.fingerprint());
-        let current = ArcSwap::new(Installed::new(identity)?);
+        let current = ArcSwap::new(ActiveIdentity::new(identity)?);
         Ok(Arc::new(Self { node, authority, current }))
     }
 
@@ -78,7 +78,7 @@ impl IdentityStore {
         if identity.node() != self.node || identity.fingerprint() != self.authority {
             return Err(TrustError::Foreign { expected: self.node, found: identity.node() });
         }
-        self.current.store(Installed::new(identity)?);
+        self.current.store(ActiveIdentity::new(identity)?);
         Ok(())
     }
 
@@ -90,24 +90,24 @@ impl IdentityStore {
     }
 
     /// Returns the name that another node's certificate must have.
-    pub(crate) fn name_of(&self, node: NodeId) -> String {
-        self.current.load().identity.cluster_name().of_node(node)
+    pub(crate) fn node_dns_name(&self, node: NodeId) -> String {
+        self.current.load().identity.cluster_name().node_dns_name(node)
     }
 
-    fn certified(&self) -> Arc<CertifiedKey> {
+    fn certified_key(&self) -> Arc<CertifiedKey> {
         Arc::clone(&self.current.load().certified)
     }
 }
 
 impl ResolvesServerCert for IdentityStore {
     fn resolve(&self, _client_hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(self.certified())
+        Some(self.certified_key())
     }
 }
 
 impl ResolvesClientCert for IdentityStore {
     fn resolve(&self, _root_hints: &[&[u8]], _schemes: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
-        Some(self.certified())
+        Some(self.certified_key())
     }
 
     fn has_certs(&self) -> bool {

@@ -15,29 +15,32 @@ use rustls::{
 };
 
 use super::Fingerprint;
+use super::certificate_names::{ClusterName, NodeCertificate};
 use super::error::TrustError;
-use super::name::{ClusterName, NodeCertificate};
 use super::store::IdentityStore;
-use crate::identity::{NodeId, Start};
+use crate::identity::{NodeId, NodeStart};
 
 /// The ALPN protocol id. The handshake fails if a peer does not support it.
-const PROTOCOL: &[u8] = b"marquee/1";
+const ALPN_PROTOCOL: &[u8] = b"marquee/1";
 /// The server name used by a joining node, which does not know any node's name yet.
-pub(crate) const JOIN_NAME: &str = "join.marquee";
+pub(crate) const JOIN_SERVER_NAME: &str = "join.marquee";
 
 /// Returns the server configuration, which presents this node's certificate and verifies the client's if it
 /// has one.
 pub(crate) fn server_config(identity: &Arc<IdentityStore>) -> Result<ServerConfig, TrustError> {
     let current = identity.identity();
-    let chain = WebPkiClientVerifier::builder_with_provider(roots(current.authority())?, provider())
-        .allow_unauthenticated()
-        .build()?;
+    let chain = WebPkiClientVerifier::builder_with_provider(
+        root_store(current.authority_certificate())?,
+        crypto_provider(),
+    )
+    .allow_unauthenticated()
+    .build()?;
     let verifier = MemberVerifier { chain, cluster: current.cluster_name().clone() };
-    let mut config = ServerConfig::builder_with_provider(provider())
+    let mut config = ServerConfig::builder_with_provider(crypto_provider())
         .with_protocol_versions(&[&rustls::version::TLS13])?
         .with_client_cert_verifier(Arc::new(verifier))
         .with_cert_resolver(Arc::clone(identity) as _);
-    config.alpn_protocols = vec![PROTOCOL.to_vec()];
+    config.alpn_protocols = vec![ALPN_PROTOCOL.to_vec()];
     // Disable resumption, because a resumed session could outlive its certificate.
     config.session_storage = Arc::new(NoServerSessionStorage {});
     config.send_tls13_tickets = 0;
@@ -47,33 +50,37 @@ pub(crate) fn server_config(identity: &Arc<IdentityStore>) -> Result<ServerConfi
 /// Returns the client configuration, which presents this node's certificate and verifies that the server is
 /// the node that was dialed.
 pub(crate) fn client_config(identity: &Arc<IdentityStore>) -> Result<ClientConfig, TrustError> {
-    let verifier =
-        WebPkiServerVerifier::builder_with_provider(roots(identity.identity().authority())?, provider())
-            .build()?;
-    let mut config = ClientConfig::builder_with_provider(provider())
+    let verifier = WebPkiServerVerifier::builder_with_provider(
+        root_store(identity.identity().authority_certificate())?,
+        crypto_provider(),
+    )
+    .build()?;
+    let mut config = ClientConfig::builder_with_provider(crypto_provider())
         .with_protocol_versions(&[&rustls::version::TLS13])?
         .with_webpki_verifier(verifier)
         .with_client_cert_resolver(Arc::clone(identity) as _);
-    config.alpn_protocols = vec![PROTOCOL.to_vec()];
+    config.alpn_protocols = vec![ALPN_PROTOCOL.to_vec()];
     config.resumption = Resumption::disabled();
     Ok(config)
 }
 
 /// Returns the client configuration of a joining node, which has no certificate and only pins the authority.
 pub(crate) fn joiner_config(authority: Fingerprint) -> Result<ClientConfig, TrustError> {
-    let verifier = PinnedVerifier { authority, provider: provider() };
-    let mut config = ClientConfig::builder_with_provider(provider())
+    let verifier = PinnedVerifier { authority, provider: crypto_provider() };
+    let mut config = ClientConfig::builder_with_provider(crypto_provider())
         .with_protocol_versions(&[&rustls::version::TLS13])?
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(verifier))
         .with_no_client_auth();
-    config.alpn_protocols = vec![PROTOCOL.to_vec()];
+    config.alpn_protocols = vec![ALPN_PROTOCOL.to_vec()];
     config.resumption = Resumption::disabled();
     Ok(config)
 }
 
 /// Returns the node id in a verified certificate, and its restart counter and nonce if it has them.
-pub(crate) fn node_named_by(certificate: &CertificateDer<'_>) -> Result<(NodeId, Option<Start>), TrustError> {
+pub(crate) fn node_from_certificate(
+    certificate: &CertificateDer<'_>,
+) -> Result<(NodeId, Option<NodeStart>), TrustError> {
     NodeCertificate::read(certificate).map(|said| (said.node, said.start))
 }
 
@@ -91,20 +98,20 @@ pub(super) fn check_chain(
     let since_1970 = instant.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     rustls::client::verify_server_cert_signed_by_trust_anchor(
         &ParsedCertificate::try_from(certificate)?,
-        &*roots(authority)?,
+        &*root_store(authority)?,
         &[],
         UnixTime::since_unix_epoch(since_1970),
-        provider().signature_verification_algorithms.all,
+        crypto_provider().signature_verification_algorithms.all,
     )
 }
 
-fn roots(authority: &CertificateDer<'_>) -> Result<Arc<RootCertStore>, rustls::Error> {
+fn root_store(authority: &CertificateDer<'_>) -> Result<Arc<RootCertStore>, rustls::Error> {
     let mut roots = RootCertStore::empty();
     roots.add(authority.clone().into_owned())?;
     Ok(Arc::new(roots))
 }
 
-fn provider() -> Arc<CryptoProvider> {
+fn crypto_provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
@@ -182,11 +189,11 @@ impl ServerCertVerifier for PinnedVerifier {
     ) -> Result<ServerCertVerified, rustls::Error> {
         let authority = intermediates
             .iter()
-            .find(|certificate| Fingerprint::of(certificate) == self.authority)
+            .find(|certificate| Fingerprint::from_certificate(certificate) == self.authority)
             .ok_or(CertificateError::UnknownIssuer)?;
         rustls::client::verify_server_cert_signed_by_trust_anchor(
             &ParsedCertificate::try_from(end_entity)?,
-            &*roots(authority)?,
+            &*root_store(authority)?,
             &[],
             now,
             self.provider.signature_verification_algorithms.all,

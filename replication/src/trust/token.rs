@@ -16,7 +16,7 @@ const PREFIX: &str = "mqt1";
 const FINGERPRINT_BYTES: usize = 32;
 const SECRET_BYTES: usize = 16;
 const CHECKSUM_BYTES: usize = 4;
-const BYTES: usize = FINGERPRINT_BYTES + SECRET_BYTES + CHECKSUM_BYTES;
+const TOKEN_BYTES: usize = FINGERPRINT_BYTES + SECRET_BYTES + CHECKSUM_BYTES;
 
 /// A credential for joining a cluster: the fingerprint of the authority to trust, and a single-use secret.
 ///
@@ -61,11 +61,11 @@ impl JoinToken {
 
 impl fmt::Display for JoinToken {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut bytes = Zeroizing::new([0; BYTES]);
+        let mut bytes = Zeroizing::new([0; TOKEN_BYTES]);
         bytes[..FINGERPRINT_BYTES].copy_from_slice(&self.authority.0);
-        bytes[FINGERPRINT_BYTES..BYTES - CHECKSUM_BYTES].copy_from_slice(&self.secret.0);
-        let checksum = crc32c::crc32c(&bytes[..BYTES - CHECKSUM_BYTES]);
-        bytes[BYTES - CHECKSUM_BYTES..].copy_from_slice(&checksum.to_be_bytes());
+        bytes[FINGERPRINT_BYTES..TOKEN_BYTES - CHECKSUM_BYTES].copy_from_slice(&self.secret.0);
+        let checksum = crc32c::crc32c(&bytes[..TOKEN_BYTES - CHECKSUM_BYTES]);
+        bytes[TOKEN_BYTES - CHECKSUM_BYTES..].copy_from_slice(&checksum.to_be_bytes());
         let mut text = Zeroizing::new(BASE32_NOPAD.encode(&*bytes));
         text.make_ascii_lowercase();
         write!(f, "{PREFIX}{}", *text)
@@ -83,7 +83,7 @@ impl FromStr for JoinToken {
         }
         letters.make_ascii_uppercase();
         let body = letters.strip_prefix(&PREFIX.to_ascii_uppercase()).ok_or(TokenError::Prefix)?;
-        let expected = BASE32_NOPAD.encode_len(BYTES);
+        let expected = BASE32_NOPAD.encode_len(TOKEN_BYTES);
         if body.len() != expected {
             return Err(TokenError::Length {
                 found: body.len() + PREFIX.len(),
@@ -95,7 +95,7 @@ impl FromStr for JoinToken {
         }
         let bytes = BASE32_NOPAD.decode(body.as_bytes()).map(Zeroizing::new);
         let bytes = bytes.map_err(|_odd_bits| TokenError::Checksum)?;
-        let (body, checksum) = bytes.split_at(BYTES - CHECKSUM_BYTES);
+        let (body, checksum) = bytes.split_at(TOKEN_BYTES - CHECKSUM_BYTES);
         if crc32c::crc32c(body).to_be_bytes() != checksum {
             return Err(TokenError::Checksum);
         }
@@ -183,7 +183,7 @@ impl TokenRecord {
     ///
     /// # Errors
     /// Returns the reason for the rejection.
-    pub fn admits(&self, secret_hash: &[u8; 32], now_ms: u64) -> Result<(), TokenRefusal> {
+    pub fn verify(&self, secret_hash: &[u8; 32], now_ms: u64) -> Result<(), TokenRefusal> {
         if self.secret_hash != *secret_hash {
             return Err(TokenRefusal::Unknown);
         }

@@ -5,13 +5,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use marquee_replication::{GroupError, GroupId, NodeId, ProposeError, timeouts};
+use marquee_replication::{GroupError, GroupId, NodeId, ProposeError, timeouts_for_round_trip};
 
-use crate::cluster::{Cluster, guarded};
+use crate::cluster::{Cluster, with_timeout};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_nodes_have_the_same_state() {
-    let cluster = Cluster::of(3).await;
+    let cluster = Cluster::with_voters(3).await;
     let home = cluster.node(1);
     let callers = (0..32).map(|caller| async move {
         for number in 0..20 {
@@ -19,7 +19,7 @@ async fn three_nodes_have_the_same_state() {
         }
     });
     join_all(callers).await;
-    let lines = cluster.same_everywhere().await;
+    let lines = cluster.assert_converged().await;
     assert_eq!(lines.len(), 32 * 20);
     let metrics = home.group.metrics();
     assert!(metrics.entries < metrics.commands, "concurrent commands are batched");
@@ -30,69 +30,71 @@ async fn three_nodes_have_the_same_state() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn dead_leader_is_replaced_and_rejoins_as_a_follower() {
-    let mut cluster = Cluster::of(3).await;
+    let mut cluster = Cluster::with_voters(3).await;
     for number in 0..20 {
         cluster.write(&format!("before {number}")).await;
     }
     cluster.kill(1).await;
-    let home = cluster.home().await;
+    let home = cluster.wait_for_leader().await;
     assert_ne!(home, 1);
     for number in 0..20 {
         cluster.write(&format!("meanwhile {number}")).await;
     }
-    cluster.open(1).await;
+    cluster.start_node(1).await;
     cluster.write("after").await;
-    let lines = cluster.same_everywhere().await;
+    let lines = cluster.assert_converged().await;
     assert_eq!(lines.len(), 41);
-    let view = cluster.node(1).home_when(|view| view.home.is_some()).await;
+    let view = cluster.node(1).wait_for_leader_view(|view| view.home.is_some()).await;
     assert!(view.term > 1);
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn group_without_a_quorum_stalls_and_then_recovers() {
-    let mut cluster = Cluster::of(3).await;
+    let mut cluster = Cluster::with_voters(3).await;
     cluster.write("first").await;
     cluster.kill(2).await;
     cluster.kill(3).await;
-    let unanswered = guarded("a write without a quorum", cluster.node(1).propose("alone")).await.unwrap_err();
+    let unanswered =
+        with_timeout("a write without a quorum", cluster.node(1).propose("alone")).await.unwrap_err();
     assert!(
         matches!(unanswered, ProposeError::OutcomeUnknown | ProposeError::NotHome { .. }),
         "{unanswered}"
     );
-    let barrier = guarded("a barrier without a quorum", cluster.node(1).group.read_barrier()).await;
+    let barrier = with_timeout("a barrier without a quorum", cluster.node(1).group.read_barrier()).await;
     assert_eq!(barrier, Err(ProposeError::NotHome { home: None }));
-    cluster.open(2).await;
+    cluster.start_node(2).await;
     cluster.write("second").await;
-    cluster.open(3).await;
-    let lines = cluster.same_everywhere().await;
+    cluster.start_node(3).await;
+    let lines = cluster.assert_converged().await;
     assert!(lines.iter().any(|line| line.command == "second"));
     cluster.stop_all().await;
 }
 
 /// Partitions the leader with a command in flight, then checks its response and the failover.
-async fn cut_off(cut: impl Fn(&Cluster, u64, u64)) {
-    let cluster = Cluster::of(3).await;
+async fn check_leader_partition(cut: impl Fn(&Cluster, u64, u64)) {
+    let cluster = Cluster::with_voters(3).await;
     cluster.write("before").await;
-    let old = cluster.home().await;
+    let old = cluster.wait_for_leader().await;
     let others: Vec<u64> = [1, 2, 3].into_iter().filter(|id| *id != old).collect();
     for other in &others {
         cut(&cluster, old, *other);
     }
     let in_flight = cluster.node(old).propose("in flight");
     let go_on = async {
-        let new = cluster.home_among(&others).await;
+        let new = cluster.wait_for_leader_among(&others).await;
         cluster.node(new).propose("elsewhere").await.unwrap();
         cluster.node(new).group.read_barrier().await.unwrap();
     };
-    let (in_flight, ()) = tokio::join!(guarded("a command in flight", in_flight), go_on);
+    let (in_flight, ()) = tokio::join!(with_timeout("a command in flight", in_flight), go_on);
     // A command may be reported as not applied only if that is certain.
-    let barrier = guarded("a barrier on a partitioned leader", cluster.node(old).group.read_barrier()).await;
+    let barrier =
+        with_timeout("a barrier on a partitioned leader", cluster.node(old).group.read_barrier()).await;
     assert!(matches!(barrier, Err(ProposeError::NotHome { .. })), "{barrier:?}");
 
     cluster.links.heal();
     cluster.write("after").await;
-    let lines = cluster.same_everywhere().await;
+    let lines = cluster.assert_converged().await;
     let is_there = |command: &str| lines.iter().filter(|line| line.command == command).count();
     match in_flight {
         Ok(_) => assert_eq!(is_there("in flight"), 1, "an acknowledged command is applied"),
@@ -110,61 +112,61 @@ async fn cut_off(cut: impl Fn(&Cluster, u64, u64)) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn partitioned_leader_is_replaced_and_gives_no_wrong_response() {
-    cut_off(|cluster, home, other| {
-        cluster.links.cut(NodeId(home), NodeId(other));
-        cluster.links.cut(NodeId(other), NodeId(home));
+    check_leader_partition(|cluster, home, other| {
+        cluster.links.cut_link(NodeId(home), NodeId(other));
+        cluster.links.cut_link(NodeId(other), NodeId(home));
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leader_that_cannot_send_is_replaced() {
-    cut_off(|cluster, home, other| cluster.links.cut(NodeId(home), NodeId(other))).await;
+    check_leader_partition(|cluster, home, other| cluster.links.cut_link(NodeId(home), NodeId(other))).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leader_that_cannot_receive_is_replaced() {
-    cut_off(|cluster, home, other| cluster.links.cut(NodeId(other), NodeId(home))).await;
+    check_leader_partition(|cluster, home, other| cluster.links.cut_link(NodeId(other), NodeId(home))).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn partitioned_follower_does_not_disturb_the_leader() {
-    let cluster = Cluster::of(3).await;
-    let home = cluster.home().await;
+    let cluster = Cluster::with_voters(3).await;
+    let home = cluster.wait_for_leader().await;
     let term = cluster.node(home).group.metrics().term;
     let other = if home == 3 { 2 } else { 3 };
     for peer in (1..=3).filter(|peer| *peer != other) {
-        cluster.links.cut(NodeId(peer), NodeId(other));
-        cluster.links.cut(NodeId(other), NodeId(peer));
+        cluster.links.cut_link(NodeId(peer), NodeId(other));
+        cluster.links.cut_link(NodeId(other), NodeId(peer));
     }
     for number in 0..200 {
         cluster.node(home).propose(&number.to_string()).await.unwrap();
     }
     cluster.links.heal();
-    assert_eq!(cluster.same_everywhere().await.len(), 200);
+    assert_eq!(cluster.assert_converged().await.len(), 200);
     assert_eq!(cluster.node(home).group.metrics().term, term, "there was no needless election");
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn replicas_restart_one_by_one_and_all_together() {
-    let mut cluster = Cluster::of(3).await;
+    let mut cluster = Cluster::with_voters(3).await;
     for id in 1..=3 {
         cluster.write(&format!("with {id}")).await;
         cluster.stop(id).await;
         cluster.write(&format!("without {id}")).await;
-        cluster.open(id).await;
+        cluster.start_node(id).await;
     }
-    let before = cluster.same_everywhere().await;
+    let before = cluster.assert_converged().await;
     assert_eq!(before.len(), 6);
     for id in 1..=3 {
         cluster.stop(id).await;
     }
     for id in 1..=3 {
-        cluster.open(id).await;
+        cluster.start_node(id).await;
     }
     cluster.write("again").await;
-    let after = cluster.same_everywhere().await;
+    let after = cluster.assert_converged().await;
     assert_eq!(after[..6], before);
     assert_eq!(after.len(), 7);
     cluster.stop_all().await;
@@ -172,26 +174,26 @@ async fn replicas_restart_one_by_one_and_all_together() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn read_barrier_is_linearizable_on_the_leader_and_rejected_elsewhere() {
-    let cluster = Cluster::of(3).await;
+    let cluster = Cluster::with_voters(3).await;
     for number in 0..50 {
-        let home = cluster.home().await;
+        let home = cluster.wait_for_leader().await;
         let written = cluster.write(&number.to_string()).await;
         cluster.node(home).group.read_barrier().await.unwrap();
-        assert!(cluster.node(home).lines().len() as u64 > written.line);
+        assert!(cluster.node(home).journal_lines().len() as u64 > written.line);
         if number % 10 == 9 {
             let next = home % 3 + 1;
-            cluster.hand_over(home, next).await;
-            let new = cluster.home().await;
+            cluster.transfer_leadership(home, next).await;
+            let new = cluster.wait_for_leader().await;
             cluster.node(new).group.read_barrier().await.unwrap();
             assert!(
-                cluster.node(new).lines().len() as u64 > written.line,
+                cluster.node(new).journal_lines().len() as u64 > written.line,
                 "reads include writes acknowledged by earlier leaders"
             );
         }
     }
-    let home = cluster.home().await;
-    for node in cluster.running().filter(|node| node.id != NodeId(home)) {
-        node.home_when(|view| view.home == Some(NodeId(home))).await;
+    let home = cluster.wait_for_leader().await;
+    for node in cluster.running_nodes().filter(|node| node.id != NodeId(home)) {
+        node.wait_for_leader_view(|view| view.home == Some(NodeId(home))).await;
         let refused = Err(ProposeError::NotHome { home: Some(NodeId(home)) });
         assert_eq!(node.group.read_barrier().await, refused);
         assert_eq!(node.propose("there").await.map(|_| ()), refused);
@@ -201,7 +203,7 @@ async fn read_barrier_is_linearizable_on_the_leader_and_rejected_elsewhere() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn retried_commands_survive_repeated_leader_failures() {
-    let mut cluster = Cluster::of(3).await;
+    let mut cluster = Cluster::with_voters(3).await;
     let mut asked = BTreeMap::new();
     for round in 0..4 {
         for number in 0..5 {
@@ -209,14 +211,14 @@ async fn retried_commands_survive_repeated_leader_failures() {
             cluster.write(&command).await;
             asked.insert(command, ());
         }
-        let home = cluster.home().await;
+        let home = cluster.wait_for_leader().await;
         cluster.kill(home).await;
         let command = format!("{round}/without {home}");
         cluster.write(&command).await;
         asked.insert(command, ());
-        cluster.open(home).await;
+        cluster.start_node(home).await;
     }
-    let lines = cluster.same_everywhere().await;
+    let lines = cluster.assert_converged().await;
     for command in asked.keys() {
         assert!(lines.iter().any(|line| line.command == *command), "{command} was acknowledged");
     }
@@ -225,9 +227,9 @@ async fn retried_commands_survive_repeated_leader_failures() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unreachable_peer_is_retried_with_backoff() {
-    let mut cluster = Cluster::of(3).await;
+    let mut cluster = Cluster::with_voters(3).await;
     cluster.write("before").await;
-    let home = cluster.home().await;
+    let home = cluster.wait_for_leader().await;
     let down = home % 3 + 1;
     cluster.kill(down).await;
     let network = &cluster.node(home).network;
@@ -238,7 +240,7 @@ async fn unreachable_peer_is_retried_with_backoff() {
             cluster.write("meanwhile").await;
         }
     };
-    guarded("beating", writing).await;
+    with_timeout("beating", writing).await;
     let tried = network.metrics().append_streams - begin.append_streams;
     // Allow one attempt per heartbeat interval and peer. A loop without backoff would make thousands.
     assert!(tried <= 4 * beats, "{tried} streams in {beats} heartbeats");
@@ -248,10 +250,10 @@ async fn unreachable_peer_is_retried_with_backoff() {
 #[tokio::test]
 async fn heartbeats_of_many_groups_share_frames() {
     const GROUPS: u64 = 16;
-    let cluster = Cluster::of(2).await;
+    let cluster = Cluster::with_voters(2).await;
     let mut groups = Vec::new();
     for id in (2..2 + GROUPS).map(GroupId) {
-        let home = cluster.node(1).found_group(id).await;
+        let home = cluster.node(1).create_group(id).await;
         let replica = cluster.node(2).open_group(id).await;
         home.set_members([NodeId(1), NodeId(2)].into(), [].into()).await.unwrap();
         groups.extend([home, replica]);
@@ -260,7 +262,7 @@ async fn heartbeats_of_many_groups_share_frames() {
     for _round in 0..20 {
         // A read barrier sends a heartbeat on demand.
         let barriers = groups.iter().step_by(2).map(|home| home.read_barrier());
-        for barrier in guarded("beating", join_all(barriers)).await {
+        for barrier in with_timeout("beating", join_all(barriers)).await {
             barrier.unwrap();
         }
     }
@@ -277,9 +279,9 @@ async fn heartbeats_of_many_groups_share_frames() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn timeouts_can_be_changed_replica_by_replica_under_load() {
-    let mut cluster = Cluster::of(3).await;
+    let mut cluster = Cluster::with_voters(3).await;
     let home = cluster.node(1);
-    let other = timeouts(Duration::from_millis(40));
+    let other = timeouts_for_round_trip(Duration::from_millis(40));
     let refused = home.group.set_timeouts(other).await.unwrap_err();
     assert!(matches!(refused, GroupError::NotFollowing { .. }), "{refused}");
 
@@ -295,36 +297,36 @@ async fn timeouts_can_be_changed_replica_by_replica_under_load() {
     let changing = async {
         for round in 0..10 {
             for id in [2, 3] {
-                let timeouts = timeouts(Duration::from_millis(100 + round));
+                let timeouts = timeouts_for_round_trip(Duration::from_millis(100 + round));
                 let set = async {
                     // On a busy machine, a replica may briefly not know its leader. Nothing was changed, so
                     // retry.
                     while let Err(error) = cluster.node(id).group.set_timeouts(timeouts).await {
                         assert!(matches!(error, GroupError::NotFollowing { .. }), "{error}");
-                        cluster.node(id).home_when(|view| view.home == Some(NodeId(1))).await;
+                        cluster.node(id).wait_for_leader_view(|view| view.home == Some(NodeId(1))).await;
                     }
                 };
-                guarded("changing the timeouts", set).await;
-                cluster.node(id).home_when(|view| view.home == Some(NodeId(1))).await;
+                with_timeout("changing the timeouts", set).await;
+                cluster.node(id).wait_for_leader_view(|view| view.home == Some(NodeId(1))).await;
             }
         }
         is_done.store(true, Ordering::Relaxed);
     };
     let (count, ()) = tokio::join!(writing, changing);
-    assert_eq!(cluster.same_everywhere().await.len(), count);
+    assert_eq!(cluster.assert_converged().await.len(), count);
 
     // The leader transfers leadership before changing its own timeouts.
-    cluster.hand_over(1, 2).await;
-    cluster.node(1).home_when(|view| view.home == Some(NodeId(2))).await;
+    cluster.transfer_leadership(1, 2).await;
+    cluster.node(1).wait_for_leader_view(|view| view.home == Some(NodeId(2))).await;
     cluster.node(1).group.set_timeouts(other).await.unwrap();
     assert_eq!(cluster.node(1).group.timeouts(), other);
     cluster.write("after").await;
-    assert_eq!(cluster.same_everywhere().await.len(), count + 1);
+    assert_eq!(cluster.assert_converged().await.len(), count + 1);
 
     // Node 1 can still vote and become the leader after changing its timeouts.
     cluster.kill(3).await;
-    cluster.hand_over(2, 1).await;
+    cluster.transfer_leadership(2, 1).await;
     cluster.write("home again").await;
-    assert_eq!(cluster.same_everywhere().await.len(), count + 2);
+    assert_eq!(cluster.assert_converged().await.len(), count + 2);
     cluster.stop_all().await;
 }

@@ -5,19 +5,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use marquee_replication::testing::{Dice, Disk, Power};
-use marquee_replication::transport::Switch;
+use marquee_replication::testing::{PowerSupply, SeededRng, SimulatedDisk};
+use marquee_replication::transport::Dispatcher;
 use marquee_replication::{Group, GroupNetwork, NodeId, Store, StoreOptions};
 
-use crate::cluster::{Cluster, GROUP, guarded};
-use crate::journal::{Journal, Line, read_lines};
+use crate::cluster::{Cluster, GROUP_ID, with_timeout};
+use crate::journal::{JournalLine, JournalMachine, read_lines};
 
 /// Writes commands until the leader has purged every entry that its log had before the call.
 pub(crate) async fn write_until_purged(cluster: &Cluster, name: &str) {
-    let home = cluster.home().await;
+    let home = cluster.wait_for_leader().await;
     let begin = cluster.node(home).group.metrics().last_index;
     let mut number = 0;
-    guarded("purging", async {
+    with_timeout("purging", async {
         while cluster.node(home).group.metrics().first_index <= begin {
             cluster.write(&format!("{name} {number}")).await;
             number += 1;
@@ -28,67 +28,67 @@ pub(crate) async fn write_until_purged(cluster: &Cluster, name: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn learner_joins_through_a_snapshot_under_load() {
-    let mut cluster = Cluster::keeping(2);
-    cluster.found(1).await;
+    let mut cluster = Cluster::with_log_retention(2);
+    cluster.start_first_node(1).await;
     // Write enough for several chunks, in several tables.
     for number in 0..12_u8 {
         let long = vec![b'a' + number; 100 << 10];
         cluster.node(1).group.propose(Bytes::from(long)).await.unwrap();
     }
     write_until_purged(&cluster, "before").await;
-    cluster.open(2).await;
+    cluster.start_node(2).await;
     let joins = cluster.node(1).group.set_members([NodeId(1), NodeId(2)].into(), BTreeSet::new());
     let works = async {
         for number in 0..100 {
             cluster.node(1).propose(&format!("meanwhile {number}")).await.unwrap();
         }
     };
-    let (joined, ()) = tokio::join!(guarded("joining by a snapshot", joins), works);
+    let (joined, ()) = tokio::join!(with_timeout("joining by a snapshot", joins), works);
     joined.unwrap();
     cluster.write("after").await;
-    let lines = cluster.same_everywhere().await;
+    let lines = cluster.assert_converged().await;
     assert!(lines.len() > 113);
     assert!(cluster.node(2).group.metrics().first_index > 0, "the snapshot's entries are not in the log");
     // The state machine continues from the snapshot, including as the leader and after a restart.
-    cluster.hand_over(1, 2).await;
+    cluster.transfer_leadership(1, 2).await;
     let written = cluster.write("at the new home").await;
     assert_eq!(written.line, lines.len() as u64);
     cluster.stop(2).await;
-    cluster.open(2).await;
+    cluster.start_node(2).await;
     cluster.write("after a restart").await;
-    assert_eq!(cluster.same_everywhere().await.len(), lines.len() + 2);
+    assert_eq!(cluster.assert_converged().await.len(), lines.len() + 2);
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lagging_replica_gets_a_snapshot_over_its_old_state() {
-    let mut cluster = Cluster::keeping(2);
-    cluster.grow(3).await;
+    let mut cluster = Cluster::with_log_retention(2);
+    cluster.start_voters(3).await;
     cluster.write("before").await;
-    cluster.same_everywhere().await;
+    cluster.assert_converged().await;
     cluster.stop(3).await;
     write_until_purged(&cluster, "meanwhile").await;
-    cluster.open(3).await;
-    let lines = cluster.same_everywhere().await;
+    cluster.start_node(3).await;
+    let lines = cluster.assert_converged().await;
     cluster.stop(3).await;
-    cluster.open(3).await;
+    cluster.start_node(3).await;
     cluster.write("after").await;
-    assert_eq!(cluster.same_everywhere().await.len(), lines.len() + 1);
+    assert_eq!(cluster.assert_converged().await.len(), lines.len() + 1);
     cluster.stop_all().await;
 }
 
 /// A node on simulated disks that can lose power.
-struct Fragile {
-    log: Disk,
-    state: Disk,
+struct CrashableNode {
+    log: SimulatedDisk,
+    state: SimulatedDisk,
 }
 
-impl Fragile {
-    fn new(log: Vec<u8>, state: Vec<u8>, power: &Power) -> Self {
-        Self { log: Disk::new(log, power), state: Disk::new(state, power) }
+impl CrashableNode {
+    fn new(log: Vec<u8>, state: Vec<u8>, power: &PowerSupply) -> Self {
+        Self { log: SimulatedDisk::new(log, power), state: SimulatedDisk::new(state, power) }
     }
 
-    fn open(&self) -> Option<Store> {
+    fn open_store(&self) -> Option<Store> {
         let options = StoreOptions {
             cache_bytes: 8 << 20,
             sync_interval: Duration::from_millis(5),
@@ -98,20 +98,21 @@ impl Fragile {
     }
 
     /// Runs as node 2 until it has applied `upto` or the power fails.
-    async fn catch_up(&self, cluster: &Cluster, upto: u64) -> Option<Vec<Line>> {
-        let store = self.open()?;
-        let switch = Switch::new();
+    async fn catch_up(&self, cluster: &Cluster, upto: u64) -> Option<Vec<JournalLine>> {
+        let store = self.open_store()?;
+        let switch = Dispatcher::new();
         let transport = cluster.links.join(NodeId(2), Arc::clone(&switch));
         let network = GroupNetwork::new(transport, &switch);
-        let opened = Group::open(&store, &network, cluster.options(2), Journal::new(GROUP)).await;
+        let opened =
+            Group::open(&store, &network, cluster.group_options(2), JournalMachine::new(GROUP_ID)).await;
         let mut lines = None;
         if let Ok(group) = opened {
-            let mut applied = group.applied();
+            let mut applied = group.watch_applied_index();
             let wait = applied.wait_for(|applied| *applied >= upto);
-            guarded("waiting for a replica on failing disks", async {
+            with_timeout("waiting for a replica on failing disks", async {
                 tokio::select! {
-                    _ = wait => lines = group.snapshot().ok().map(|state| read_lines(&state, GROUP)),
-                    _ = store.failed() => {}
+                    _ = wait => lines = group.snapshot().ok().map(|state| read_lines(&state, GROUP_ID)),
+                    _ = store.wait_for_failure() => {}
                 }
             })
             .await;
@@ -127,54 +128,57 @@ impl Fragile {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_power_cut_while_a_snapshot_arrives_leaves_the_old_state_or_the_new_one() {
-    let mut cluster = Cluster::keeping(2);
-    cluster.found(1).await;
+    let mut cluster = Cluster::with_log_retention(2);
+    cluster.start_first_node(1).await;
     cluster.write("first").await;
     // Create a replica that has only the first entries.
-    let power = Power::default();
-    let young = Fragile::new(Vec::new(), Vec::new(), &power);
+    let power = PowerSupply::default();
+    let young = CrashableNode::new(Vec::new(), Vec::new(), &power);
     let learners = BTreeSet::from([NodeId(2)]);
     let set = cluster.node(1).group.set_members([NodeId(1)].into(), learners.clone());
-    guarded("adding a learner", set).await.unwrap();
+    with_timeout("adding a learner", set).await.unwrap();
     let upto = cluster.node(1).group.metrics().last_index;
     let old = young.catch_up(&cluster, upto).await.unwrap();
     assert_eq!(old.len(), 1);
     let (log, state) = (young.log.content(), young.state.content());
 
     write_until_purged(&cluster, "meanwhile").await;
-    let new = cluster.node(1).lines();
+    let new = cluster.node(1).journal_lines();
     let upto = cluster.node(1).group.metrics().last_index;
     cluster.stop(1).await;
-    cluster.open(1).await;
-    let measured = Power::default();
-    let whole = Fragile::new(log.clone(), state.clone(), &measured).catch_up(&cluster, upto).await;
+    cluster.start_node(1).await;
+    let measured = PowerSupply::default();
+    let whole = CrashableNode::new(log.clone(), state.clone(), &measured).catch_up(&cluster, upto).await;
     assert_eq!(whole.unwrap(), new);
-    let operations = measured.operations();
+    let operations = measured.operation_count();
     assert!(operations > 20, "{operations}");
 
     let mut was_new = 0;
     for cut in (0..operations).step_by(2) {
-        let mut dice = Dice::new(cut + 1);
+        let mut dice = SeededRng::new(cut + 1);
         // Restart the leader, because the replica's files are older than what it acknowledged in the previous
         // iteration.
         cluster.stop(1).await;
-        cluster.open(1).await;
-        let fragile = Fragile::new(log.clone(), state.clone(), &Power::cut_at(cut));
+        cluster.start_node(1).await;
+        let fragile = CrashableNode::new(log.clone(), state.clone(), &PowerSupply::cut_at(cut));
         fragile.catch_up(&cluster, upto).await;
-        let (log, state) = (fragile.log.survivors(&mut dice), fragile.state.survivors(&mut dice));
+        let (log, state) =
+            (fragile.log.content_after_crash(&mut dice), fragile.state.content_after_crash(&mut dice));
 
         // The surviving files must open on their own, with either the old or the new state.
-        let survived = Fragile::new(log.clone(), state.clone(), &Power::default());
-        let store = survived.open().unwrap();
-        let network = GroupNetwork::alone();
-        let group = Group::open(&store, &network, cluster.options(2), Journal::new(GROUP)).await.unwrap();
-        let lines = read_lines(&group.snapshot().unwrap(), GROUP);
+        let survived = CrashableNode::new(log.clone(), state.clone(), &PowerSupply::default());
+        let store = survived.open_store().unwrap();
+        let network = GroupNetwork::standalone();
+        let group = Group::open(&store, &network, cluster.group_options(2), JournalMachine::new(GROUP_ID))
+            .await
+            .unwrap();
+        let lines = read_lines(&group.snapshot().unwrap(), GROUP_ID);
         assert!(lines == old || new.starts_with(&lines), "cut at {cut}: {} lines", lines.len());
         was_new += u64::from(lines == new);
         group.close().await;
         store.close().await.unwrap();
 
-        let again = Fragile::new(log, state, &Power::default()).catch_up(&cluster, upto).await;
+        let again = CrashableNode::new(log, state, &PowerSupply::default()).catch_up(&cluster, upto).await;
         assert_eq!(again.unwrap(), new, "cut at {cut}");
     }
     assert!(was_new > 0, "some cuts came after the installation");

@@ -2,28 +2,28 @@
 
 #![allow(clippy::unwrap_used, reason = "tests panic on failure")]
 
-mod at_rest;
 mod cluster;
-mod comparing;
+mod corruption;
 mod crash;
+mod divergence;
+mod encryption_at_rest;
+mod feature_levels;
 mod feed;
 mod gossip;
+mod gossip_cluster;
 mod groups;
-mod groups_garbage;
+mod groups_malformed_input;
 mod groups_members;
 mod groups_snapshot;
 mod journal;
-mod levels;
 mod membership;
-mod memory;
+mod memory_network;
 mod pipeline;
-mod renewing;
-mod rescue;
 mod restart;
-mod rot;
-mod spreading;
+mod state_recovery;
+mod state_replacement;
 mod transport_connections;
-mod transport_intruders;
+mod transport_hostile_input;
 mod transport_networks;
 mod transport_suite;
 mod trust;
@@ -36,15 +36,15 @@ use marquee_replication::{GroupId, GroupOptions, NodeId, StoreOptions};
 
 /// A manual clock that only changes when it is set.
 #[derive(Clone, Default)]
-struct Clock(Arc<AtomicU64>);
+struct ManualClock(Arc<AtomicU64>);
 
-impl Clock {
+impl ManualClock {
     fn set(&self, now_ms: u64) {
         self.0.store(now_ms, Ordering::SeqCst);
     }
 }
 
-fn group_options(clock: &Clock) -> GroupOptions {
+fn group_options(clock: &ManualClock) -> GroupOptions {
     let clock = Arc::clone(&clock.0);
     GroupOptions::new(GroupId(1), NodeId(7), Arc::new(move || clock.load(Ordering::SeqCst)))
 }

@@ -7,12 +7,15 @@ use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 use marquee_replication::{
-    Group, GroupError, GroupId, GroupNetwork, GroupOptions, ProposeError, Store, StoreError, StoreFailure,
-    Volume, inspect,
+    DatabaseFile, Group, GroupError, GroupId, GroupNetwork, GroupOptions, ProposeError, Store, StoreError,
+    StoreFailure, inspect_state,
 };
 
-use crate::journal::{FAIL, FORGET, Gate, Journal, PANIC, read_lines, read_seen};
-use crate::{Clock, group_options, store_options};
+use crate::journal::{
+    ApplyGate, FAIL_COMMAND, JournalMachine, NO_RESPONSE_COMMAND, PANIC_COMMAND, read_apply_counts,
+    read_lines,
+};
+use crate::{ManualClock, group_options, store_options};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_command_gets_one_response_in_caller_order() {
@@ -20,11 +23,11 @@ async fn every_command_gets_one_response_in_caller_order() {
     const COMMANDS: u64 = 50;
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
-    let group = Group::found(
+    let group = Group::open_or_create(
         &store,
-        &GroupNetwork::alone(),
-        group_options(&Clock::default()),
-        Journal::new(GroupId(1)),
+        &GroupNetwork::standalone(),
+        group_options(&ManualClock::default()),
+        JournalMachine::new(GroupId(1)),
     )
     .await
     .unwrap();
@@ -65,11 +68,16 @@ async fn every_command_gets_one_response_in_caller_order() {
 async fn machine_is_notified_of_the_commit_before_the_caller() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
-    let machine = Journal::new(GroupId(1));
+    let machine = JournalMachine::new(GroupId(1));
     let committed_lines = std::sync::Arc::clone(&machine.committed_lines);
-    let group = Group::found(&store, &GroupNetwork::alone(), group_options(&Clock::default()), machine)
-        .await
-        .unwrap();
+    let group = Group::open_or_create(
+        &store,
+        &GroupNetwork::standalone(),
+        group_options(&ManualClock::default()),
+        machine,
+    )
+    .await
+    .unwrap();
     for number in 0..20_u64 {
         let written = group.propose(Bytes::from(number.to_string())).await.unwrap();
         assert_eq!(*committed_lines.lock().unwrap(), written.line + 1);
@@ -84,13 +92,13 @@ async fn full_queue_rejects_commands_without_loss_or_duplication() {
     let store = Store::open(store_options(folder.path())).unwrap();
     let (began, has_begun) = mpsc::channel();
     let (go, goes) = mpsc::channel();
-    let machine = Journal::gated(GroupId(1), Gate { began, go: goes });
+    let machine = JournalMachine::with_gate(GroupId(1), ApplyGate { began, go: goes });
     let options = GroupOptions {
         commands_waiting_max: 4,
         entries_in_flight_max: 1,
-        ..group_options(&Clock::default())
+        ..group_options(&ManualClock::default())
     };
-    let group = Group::found(&store, &GroupNetwork::alone(), options, machine).await.unwrap();
+    let group = Group::open_or_create(&store, &GroupNetwork::standalone(), options, machine).await.unwrap();
 
     let propose = |text: &'static str| Box::pin(group.propose(Bytes::from_static(text.as_bytes())));
     let mut first = propose("first");
@@ -129,11 +137,11 @@ async fn full_queue_rejects_commands_without_loss_or_duplication() {
 async fn closing_completes_queued_commands_and_rejects_later_ones() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
-    let group = Group::found(
+    let group = Group::open_or_create(
         &store,
-        &GroupNetwork::alone(),
-        group_options(&Clock::default()),
-        Journal::new(GroupId(1)),
+        &GroupNetwork::standalone(),
+        group_options(&ManualClock::default()),
+        JournalMachine::new(GroupId(1)),
     )
     .await
     .unwrap();
@@ -155,11 +163,11 @@ async fn closing_completes_queued_commands_and_rejects_later_ones() {
 async fn command_size_limit_is_enforced() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
-    let group = Group::found(
+    let group = Group::open_or_create(
         &store,
-        &GroupNetwork::alone(),
-        group_options(&Clock::default()),
-        Journal::new(GroupId(1)),
+        &GroupNetwork::standalone(),
+        group_options(&ManualClock::default()),
+        JournalMachine::new(GroupId(1)),
     )
     .await
     .unwrap();
@@ -184,8 +192,12 @@ async fn groups_sharing_a_store_are_isolated() {
     let store = Store::open(store_options(folder.path())).unwrap();
     let mut groups = Vec::new();
     for id in [GroupId(1), GroupId(2), GroupId(3)] {
-        let options = GroupOptions { id, ..group_options(&Clock::default()) };
-        groups.push(Group::found(&store, &GroupNetwork::alone(), options, Journal::new(id)).await.unwrap());
+        let options = GroupOptions { id, ..group_options(&ManualClock::default()) };
+        groups.push(
+            Group::open_or_create(&store, &GroupNetwork::standalone(), options, JournalMachine::new(id))
+                .await
+                .unwrap(),
+        );
     }
     let all = groups.iter().enumerate().flat_map(|(number, group)| {
         (0..40).map(move |command| group.propose(Bytes::from(format!("{number}/{command}"))))
@@ -198,7 +210,7 @@ async fn groups_sharing_a_store_are_isolated() {
         let commands: Vec<_> = read_lines(&state, id).into_iter().map(|line| line.command).collect();
         let own: Vec<_> = (0..40).map(|command| Bytes::from(format!("{number}/{command}"))).collect();
         assert_eq!(commands, own);
-        assert!(read_seen(&state, id).values().all(|times| *times == 1));
+        assert!(read_apply_counts(&state, id).values().all(|times| *times == 1));
     }
     drop(state);
     for group in groups {
@@ -209,20 +221,20 @@ async fn groups_sharing_a_store_are_isolated() {
 
 /// Proposes a command that breaks the state machine, checks the effect on callers and the store, and returns
 /// the failure.
-async fn break_by(command: &'static [u8]) -> StoreFailure {
+async fn trigger_failure(command: &'static [u8]) -> StoreFailure {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
-    let group = Group::found(
+    let group = Group::open_or_create(
         &store,
-        &GroupNetwork::alone(),
-        group_options(&Clock::default()),
-        Journal::new(GroupId(1)),
+        &GroupNetwork::standalone(),
+        group_options(&ManualClock::default()),
+        JournalMachine::new(GroupId(1)),
     )
     .await
     .unwrap();
     group.propose(Bytes::from_static(b"fine")).await.unwrap();
     assert_eq!(group.propose(Bytes::from_static(command)).await, Err(ProposeError::OutcomeUnknown));
-    let failure = store.failed().await;
+    let failure = store.wait_for_failure().await;
     let after = group.propose(Bytes::from_static(b"after")).await.unwrap_err();
     assert!(matches!(after, ProposeError::Stopped | ProposeError::OutcomeUnknown), "{after}");
     let commands: Vec<_> =
@@ -236,13 +248,13 @@ async fn break_by(command: &'static [u8]) -> StoreFailure {
 
 #[tokio::test]
 async fn machine_error_stops_the_store_with_its_reason() {
-    let failure = break_by(FAIL).await;
+    let failure = trigger_failure(FAIL_COMMAND).await;
     assert_eq!(failure, StoreFailure::Machine { reason: "injected journal failure".to_owned() });
 }
 
 #[tokio::test]
 async fn missing_response_stops_the_store() {
-    let StoreFailure::Machine { reason } = break_by(FORGET).await else {
+    let StoreFailure::Machine { reason } = trigger_failure(NO_RESPONSE_COMMAND).await else {
         panic!("expected a state machine failure")
     };
     assert!(
@@ -253,21 +265,21 @@ async fn missing_response_stops_the_store() {
 
 #[tokio::test]
 async fn a_machine_that_panics_stops_the_store() {
-    assert_eq!(break_by(PANIC).await, StoreFailure::Panicked { volume: Volume::State });
+    assert_eq!(trigger_failure(PANIC_COMMAND).await, StoreFailure::Panicked { volume: DatabaseFile::State });
 }
 
 #[tokio::test]
 async fn data_folder_can_only_be_opened_once_at_a_time() {
     let folder = tempfile::tempdir().unwrap();
     let options = store_options(folder.path());
-    assert!(matches!(inspect(&options), Err(StoreError::Missing { .. })));
+    assert!(matches!(inspect_state(&options), Err(StoreError::Missing { .. })));
     let store = Store::open(options.clone()).unwrap();
     let second = Store::open(options.clone()).unwrap_err();
     assert!(matches!(second, StoreError::InUse { .. }), "{second}");
-    let look = inspect(&options).unwrap_err();
+    let look = inspect_state(&options).unwrap_err();
     assert!(look.to_string().ends_with("is in use by a running node; stop that node first"), "{look}");
     store.close().await.unwrap();
-    let inspection = inspect(&options).unwrap();
+    let inspection = inspect_state(&options).unwrap();
     assert!(matches!(Store::open(options.clone()), Err(StoreError::InUse { .. })));
     drop(inspection);
     Store::open(options).unwrap().close().await.unwrap();
@@ -277,10 +289,12 @@ async fn data_folder_can_only_be_opened_once_at_a_time() {
 async fn inconsistent_timeouts_are_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
-    let mut options = group_options(&Clock::default());
+    let mut options = group_options(&ManualClock::default());
     options.timeouts.election_min = options.timeouts.heartbeat;
     let refused =
-        Group::found(&store, &GroupNetwork::alone(), options, Journal::new(GroupId(1))).await.unwrap_err();
+        Group::open_or_create(&store, &GroupNetwork::standalone(), options, JournalMachine::new(GroupId(1)))
+            .await
+            .unwrap_err();
     assert!(matches!(refused, GroupError::Timeouts { .. }), "{refused}");
     store.close().await.unwrap();
 }

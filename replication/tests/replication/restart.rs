@@ -3,24 +3,30 @@
 use std::fs;
 
 use bytes::Bytes;
-use marquee_replication::{Group, GroupError, GroupId, GroupNetwork, GroupOptions, NodeId, Store, inspect};
+use marquee_replication::{
+    Group, GroupError, GroupId, GroupNetwork, GroupOptions, NodeId, Store, inspect_state,
+};
 use redb::{Database, ReadableDatabase, ReadableTableMetadata, TableDefinition};
 
-use crate::journal::{Journal, read_lines, read_seen};
-use crate::{Clock, group_options, store_options};
+use crate::journal::{JournalMachine, read_apply_counts, read_lines};
+use crate::{ManualClock, group_options, store_options};
 
-const ENTRIES: TableDefinition<'_, (u64, u64), &[u8]> = TableDefinition::new("log.entries");
+const LOG_ENTRIES_TABLE: TableDefinition<'_, (u64, u64), &[u8]> = TableDefinition::new("log.entries");
 
 #[tokio::test]
 async fn restart_resumes_the_log_and_time_never_decreases() {
     let folder = tempfile::tempdir().unwrap();
-    let clock = Clock::default();
+    let clock = ManualClock::default();
     for (start, now_ms) in [500, 100, 700, 3].into_iter().enumerate() {
         let store = Store::open(store_options(folder.path())).unwrap();
-        let group =
-            Group::found(&store, &GroupNetwork::alone(), group_options(&clock), Journal::new(GroupId(1)))
-                .await
-                .unwrap();
+        let group = Group::open_or_create(
+            &store,
+            &GroupNetwork::standalone(),
+            group_options(&clock),
+            JournalMachine::new(GroupId(1)),
+        )
+        .await
+        .unwrap();
         clock.set(now_ms);
         for number in 0..10_u64 {
             let written = group.propose(Bytes::from(format!("{start}/{number}"))).await.unwrap();
@@ -29,7 +35,7 @@ async fn restart_resumes_the_log_and_time_never_decreases() {
         group.close().await;
         store.close().await.unwrap();
     }
-    let inspection = inspect(&store_options(folder.path())).unwrap();
+    let inspection = inspect_state(&store_options(folder.path())).unwrap();
     let lines = read_lines(&inspection.begin_read().unwrap(), GroupId(1));
     let times: Vec<_> = lines.iter().map(|line| line.now_ms).step_by(10).collect();
     assert_eq!(times, [500, 500, 700, 700]);
@@ -41,11 +47,11 @@ async fn group_can_be_reopened_on_the_same_store() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
     for round in 0..5_u64 {
-        let group = Group::found(
+        let group = Group::open_or_create(
             &store,
-            &GroupNetwork::alone(),
-            group_options(&Clock::default()),
-            Journal::new(GroupId(1)),
+            &GroupNetwork::standalone(),
+            group_options(&ManualClock::default()),
+            JournalMachine::new(GroupId(1)),
         )
         .await
         .unwrap();
@@ -72,10 +78,16 @@ async fn files_id_is_stable_and_differs_between_folders() {
 async fn log_is_purged_behind_the_durable_state() {
     const KEPT: u64 = 8;
     let folder = tempfile::tempdir().unwrap();
-    let options = || GroupOptions { log_entries_kept: KEPT, ..group_options(&Clock::default()) };
+    let options = || GroupOptions { log_entries_kept: KEPT, ..group_options(&ManualClock::default()) };
     let store = Store::open(store_options(folder.path())).unwrap();
-    let group =
-        Group::found(&store, &GroupNetwork::alone(), options(), Journal::new(GroupId(1))).await.unwrap();
+    let group = Group::open_or_create(
+        &store,
+        &GroupNetwork::standalone(),
+        options(),
+        JournalMachine::new(GroupId(1)),
+    )
+    .await
+    .unwrap();
     let mut commands = 0_u64;
     while group.metrics().first_index < 200 {
         group.propose(Bytes::from(commands.to_string())).await.unwrap();
@@ -88,7 +100,7 @@ async fn log_is_purged_behind_the_durable_state() {
     store.close().await.unwrap();
 
     let log = Database::open(folder.path().join("log.redb")).unwrap();
-    let entries = log.begin_read().unwrap().open_table(ENTRIES).unwrap();
+    let entries = log.begin_read().unwrap().open_table(LOG_ENTRIES_TABLE).unwrap();
     assert!(
         entries.len().unwrap() <= metrics.last_index - metrics.first_index + KEPT,
         "purged entries are gone"
@@ -96,11 +108,17 @@ async fn log_is_purged_behind_the_durable_state() {
     drop((entries, log));
 
     let store = Store::open(store_options(folder.path())).unwrap();
-    let group =
-        Group::found(&store, &GroupNetwork::alone(), options(), Journal::new(GroupId(1))).await.unwrap();
+    let group = Group::open_or_create(
+        &store,
+        &GroupNetwork::standalone(),
+        options(),
+        JournalMachine::new(GroupId(1)),
+    )
+    .await
+    .unwrap();
     assert!(group.metrics().first_index >= 200, "what was purged stays purged");
     assert_eq!(group.propose(Bytes::from_static(b"after")).await.unwrap().line, commands);
-    let seen = read_seen(&group.snapshot().unwrap(), GroupId(1));
+    let seen = read_apply_counts(&group.snapshot().unwrap(), GroupId(1));
     assert_eq!(seen.len() as u64, commands + 1);
     assert!(seen.values().all(|times| *times == 1));
     group.close().await;
@@ -112,11 +130,11 @@ async fn mismatched_log_and_state_files_are_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let run = async |command: &'static str| {
         let store = Store::open(store_options(folder.path())).unwrap();
-        let opened = Group::found(
+        let opened = Group::open_or_create(
             &store,
-            &GroupNetwork::alone(),
-            group_options(&Clock::default()),
-            Journal::new(GroupId(1)),
+            &GroupNetwork::standalone(),
+            group_options(&ManualClock::default()),
+            JournalMachine::new(GroupId(1)),
         )
         .await;
         let ran = match opened {
@@ -150,18 +168,20 @@ async fn mismatched_log_and_state_files_are_rejected() {
 async fn a_node_refuses_another_nodes_files() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
-    let group = Group::found(
+    let group = Group::open_or_create(
         &store,
-        &GroupNetwork::alone(),
-        group_options(&Clock::default()),
-        Journal::new(GroupId(1)),
+        &GroupNetwork::standalone(),
+        group_options(&ManualClock::default()),
+        JournalMachine::new(GroupId(1)),
     )
     .await
     .unwrap();
     group.close().await;
-    let options = GroupOptions { node: NodeId(8), ..group_options(&Clock::default()) };
+    let options = GroupOptions { node: NodeId(8), ..group_options(&ManualClock::default()) };
     let refused =
-        Group::found(&store, &GroupNetwork::alone(), options, Journal::new(GroupId(1))).await.unwrap_err();
+        Group::open_or_create(&store, &GroupNetwork::standalone(), options, JournalMachine::new(GroupId(1)))
+            .await
+            .unwrap_err();
     assert!(matches!(refused, GroupError::NotMember { node: NodeId(8), .. }), "{refused}");
     store.close().await.unwrap();
 }

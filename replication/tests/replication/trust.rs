@@ -12,27 +12,27 @@ use parking_lot::Mutex;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
-fn authority() -> ClusterAuthority {
+fn test_authority() -> ClusterAuthority {
     ClusterAuthority::create("box-office", SystemTime::now()).unwrap()
 }
 
-fn validity() -> Validity {
-    Validity::starting(SystemTime::now(), 90 * DAY)
+fn default_validity() -> Validity {
+    Validity::starting_at(SystemTime::now(), 90 * DAY)
 }
 
 #[test]
 fn authority_round_trips_through_pem() {
-    let authority = authority();
+    let authority = test_authority();
     let again = ClusterAuthority::from_pem(&authority.to_pem()).unwrap();
     assert_eq!((again.cluster(), again.fingerprint()), ("box-office", authority.fingerprint()));
     assert!(!authority.certificate_pem().contains("PRIVATE"));
-    let identity = again.issue(NodeId(7), validity()).unwrap();
+    let identity = again.issue(NodeId(7), default_validity()).unwrap();
     assert_eq!(identity.fingerprint(), authority.fingerprint());
 }
 
 #[test]
 fn identity_round_trips_through_pem() {
-    let identity = authority().issue(NodeId(7), validity()).unwrap();
+    let identity = test_authority().issue(NodeId(7), default_validity()).unwrap();
     let again = NodeIdentity::from_pem(&identity.to_pem()).unwrap();
     assert_eq!((again.node(), again.cluster()), (NodeId(7), "box-office"));
     assert_eq!(again.validity(), identity.validity());
@@ -41,7 +41,7 @@ fn identity_round_trips_through_pem() {
 
 #[test]
 fn incomplete_or_mismatched_pem_is_rejected() {
-    let (one, other) = (authority(), authority());
+    let (one, other) = (test_authority(), test_authority());
     let (certificate, key) = (one.certificate_pem(), other.to_pem());
     let key = key.split_once("-----BEGIN PRIVATE").unwrap().1;
     let mixed = format!("{certificate}-----BEGIN PRIVATE{key}");
@@ -49,8 +49,8 @@ fn incomplete_or_mismatched_pem_is_rejected() {
     assert!(matches!(ClusterAuthority::from_pem(&certificate), Err(TrustError::Missing(_))));
     assert!(ClusterAuthority::from_pem("").is_err());
 
-    let identity = one.issue(NodeId(7), validity()).unwrap().to_pem();
-    let foreign = other.issue(NodeId(7), validity()).unwrap().to_pem();
+    let identity = one.issue(NodeId(7), default_validity()).unwrap().to_pem();
+    let foreign = other.issue(NodeId(7), default_validity()).unwrap().to_pem();
     let parts = |text: &str| text.split_inclusive("-----\n").map(str::to_owned).collect::<Vec<_>>();
     let (identity, foreign) = (parts(&identity), parts(&foreign));
     let own_leaf = [&identity[..2], &foreign[2..]].concat().concat();
@@ -62,7 +62,7 @@ fn incomplete_or_mismatched_pem_is_rejected() {
 
 #[test]
 fn node_0_and_invalid_cluster_names_get_no_certificate() {
-    assert!(authority().issue(NodeId(0), validity()).is_err());
+    assert!(test_authority().issue(NodeId(0), default_validity()).is_err());
     for name in ["", "Box Office", "box.office", "-"] {
         let refused = ClusterAuthority::create(name, SystemTime::now());
         assert!(matches!(refused, Err(TrustError::ClusterName(_))), "{name:?}");
@@ -71,21 +71,21 @@ fn node_0_and_invalid_cluster_names_get_no_certificate() {
 
 #[test]
 fn identity_can_only_be_replaced_by_one_of_the_same_node() {
-    let authority = authority();
-    let store = IdentityStore::new(authority.issue(NodeId(7), validity()).unwrap()).unwrap();
-    let foreign = self::authority().issue(NodeId(7), validity()).unwrap();
+    let authority = test_authority();
+    let store = IdentityStore::new(authority.issue(NodeId(7), default_validity()).unwrap()).unwrap();
+    let foreign = self::test_authority().issue(NodeId(7), default_validity()).unwrap();
     assert!(matches!(store.replace(foreign), Err(TrustError::Foreign { .. })));
-    assert!(store.replace(authority.issue(NodeId(8), validity()).unwrap()).is_err());
+    assert!(store.replace(authority.issue(NodeId(8), default_validity()).unwrap()).is_err());
     let before = store.expires_at();
-    let longer = Validity::starting(SystemTime::now(), 100 * DAY);
+    let longer = Validity::starting_at(SystemTime::now(), 100 * DAY);
     store.replace(authority.issue(NodeId(7), longer).unwrap()).unwrap();
     assert!(store.expires_at() > before + 9 * DAY);
 }
 
 #[test]
 fn no_secret_is_printed() {
-    let authority = authority();
-    let identity = authority.issue(NodeId(7), validity()).unwrap();
+    let authority = test_authority();
+    let identity = authority.issue(NodeId(7), default_validity()).unwrap();
     let token = JoinToken::generate(authority.fingerprint()).unwrap();
     let secret = token.to_string();
     let printed = format!("{authority:?} {identity:?} {token:?} {:?}", token.secret());
@@ -95,10 +95,10 @@ fn no_secret_is_printed() {
 /// Runs renewal on a clock driven by the runtime's virtual time.
 #[tokio::test(start_paused = true)]
 async fn a_certificate_is_renewed_in_time_and_after_failures() {
-    let authority = Arc::new(authority());
+    let authority = Arc::new(test_authority());
     let start = (SystemTime::now(), tokio::time::Instant::now());
     let clock = move || start.0 + start.1.elapsed();
-    let validity = Validity::starting(start.0, 90 * DAY);
+    let validity = Validity::starting_at(start.0, 90 * DAY);
     let store = IdentityStore::new(authority.issue(NodeId(7), validity).unwrap()).unwrap();
     let first_end = store.expires_at();
     let asked = Arc::new(Mutex::new(Vec::new()));
@@ -129,7 +129,7 @@ async fn a_certificate_is_renewed_in_time_and_after_failures() {
 
 #[test]
 fn token_parsing_ignores_case_and_whitespace() {
-    let authority = authority();
+    let authority = test_authority();
     let token = JoinToken::generate(authority.fingerprint()).unwrap();
     let text = token.to_string();
     assert!(text.starts_with("mqt1") && text.len() == 88, "{text}");
@@ -144,7 +144,7 @@ fn token_parsing_ignores_case_and_whitespace() {
 
 #[test]
 fn every_mistyped_character_of_a_token_is_detected() {
-    let text = JoinToken::generate(authority().fingerprint()).unwrap().to_string();
+    let text = JoinToken::generate(test_authority().fingerprint()).unwrap().to_string();
     for place in 0..text.len() {
         for letter in ['a', 'q', '7', '0'] {
             let mut typed = text.clone();
@@ -159,21 +159,21 @@ fn every_mistyped_character_of_a_token_is_detected() {
 
 #[test]
 fn token_is_valid_until_it_is_used_or_expires() {
-    let fingerprint = authority().fingerprint();
+    let fingerprint = test_authority().fingerprint();
     let token = JoinToken::generate(fingerprint).unwrap();
     let stranger = JoinToken::generate(fingerprint).unwrap();
     let mut record = TokenRecord { secret_hash: token.secret_hash(), expires_at_ms: 1_000, used_by: None };
-    assert_eq!(record.admits(&token.secret_hash(), 999), Ok(()));
-    assert_eq!(record.admits(&token.secret_hash(), 1_000), Err(TokenRefusal::Expired));
-    assert_eq!(record.admits(&stranger.secret_hash(), 0), Err(TokenRefusal::Unknown));
+    assert_eq!(record.verify(&token.secret_hash(), 999), Ok(()));
+    assert_eq!(record.verify(&token.secret_hash(), 1_000), Err(TokenRefusal::Expired));
+    assert_eq!(record.verify(&stranger.secret_hash(), 0), Err(TokenRefusal::Unknown));
     record.used_by = Some(NodeId(3));
-    assert_eq!(record.admits(&token.secret_hash(), 0), Err(TokenRefusal::Used { node: NodeId(3) }));
+    assert_eq!(record.verify(&token.secret_hash(), 0), Err(TokenRefusal::Used { node: NodeId(3) }));
 }
 
 #[tokio::test(start_paused = true)]
 async fn certificate_issued_by_a_fast_clock_is_reissued() {
-    let (authority, now) = (authority(), SystemTime::now());
-    let early = authority.issue(NodeId(7), Validity::starting(now + 60 * DAY, 30 * DAY)).unwrap();
+    let (authority, now) = (test_authority(), SystemTime::now());
+    let early = authority.issue(NodeId(7), Validity::starting_at(now + 60 * DAY, 30 * DAY)).unwrap();
     let store = IdentityStore::new(early).unwrap();
     let options = RenewalOptions { lifetime: 30 * DAY, ..RenewalOptions::default() };
     let renewal =

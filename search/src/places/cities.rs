@@ -10,10 +10,10 @@ use crate::fold::fold;
 
 /// Subtracted from a city's logarithmic [size](Locality::size) if only an alternate name matches. The city
 /// then ranks as if it had a third of its population.
-const OTHER_NAME_LOSS: u8 = 5;
+const ALTERNATE_NAME_PENALTY: u8 = 5;
 
 /// Timestamps in January and July at which the offsets of two time zones are compared.
-const SEASONS_MS: [i64; 2] = [1_800_000_000_000, 1_815_000_000_000];
+const OFFSET_SAMPLE_TIMES_MS: [i64; 2] = [1_800_000_000_000, 1_815_000_000_000];
 
 /// A city name as entered by a user: `Portland, ME`, `Londres`, `Paris, France`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,41 +30,43 @@ impl CityName {
     /// Parses a city name, optionally followed by a comma and a state, region or country.
     #[must_use]
     pub fn new(text: &str) -> Self {
-        Self::with_cities(text).0
+        Self::parse_with_matches(text).0
     }
 
     /// Parses a name and also returns the matching cities, largest first.
-    pub(super) fn with_cities(text: &str) -> (Self, Vec<Locality>) {
+    pub(super) fn parse_with_matches(text: &str) -> (Self, Vec<Locality>) {
         let mut parts = text.split(',').map(fold);
         let (name, region) = (parts.next().unwrap_or_default(), parts.find(|part| !part.is_empty()));
-        let mut cities = named(&name);
-        cities.retain(|city| region.as_ref().is_none_or(|said| city.is_in(said)));
+        let mut cities = find_by_name(&name);
+        cities.retain(|city| region.as_ref().is_none_or(|said| city.is_in_region_or_country(said)));
         let known_as = cities.first().map(|city| (fold(&city.city), city.country));
         (Self { name, region, known_as }, cities)
     }
 
     /// Returns whether a venue is in this city. `names` are the folded names of the venue's city: its own
-    /// spelling and [the primary name](super::Address::first_name).
+    /// spelling and [the primary name](super::Address::primary_city_name).
     #[must_use]
-    pub fn fits(&self, names: &[&str], region: &str, country: &str) -> bool {
+    pub fn matches_venue(&self, names: &[&str], region: &str, country: &str) -> bool {
         let country = Country::new(country);
         let is_known =
             |(name, of): &(String, Country)| names.contains(&name.as_str()) && country == Some(*of);
         let is_known = self.known_as.as_ref().is_some_and(is_known);
         // A venue's region is optional.
-        let is_there = |said: &String| is_in(said, region, country) || is_known && region.is_empty();
+        let is_there =
+            |said: &String| matches_region_or_country(said, region, country) || is_known && region.is_empty();
         (is_known || names.contains(&self.name.as_str())) && self.region.as_ref().is_none_or(is_there)
     }
 }
 
 /// Returns the cities with a folded name, largest first.
-pub(crate) fn named(name: &str) -> Vec<Locality> {
+pub(crate) fn find_by_name(name: &str) -> Vec<Locality> {
     let mut cities: Vec<Locality> = Vec::new();
-    let spellings = spellings(name);
-    let of_tables = table::all().flat_map(|table| spellings.iter().flat_map(move |name| table.rows(name)));
-    for mut city in of_tables.chain(us::localities(name)) {
+    let spellings = saint_spellings(name);
+    let of_tables =
+        table::all_tables().flat_map(|table| spellings.iter().flat_map(move |name| table.rows_for_key(name)));
+    for mut city in of_tables.chain(us::city_localities(name)) {
         if !spellings.contains(&fold(&city.city)) {
-            city.size = city.size.saturating_sub(OTHER_NAME_LOSS);
+            city.size = city.size.saturating_sub(ALTERNATE_NAME_PENALTY);
         }
         cities.push(city);
     }
@@ -72,7 +74,7 @@ pub(crate) fn named(name: &str) -> Vec<Locality> {
     let mut distinct: Vec<Locality> = Vec::new();
     for city in cities {
         let is_same = |known: &Locality| {
-            known.is_beside(&city) && (known.region == city.region || city.country != Country::US)
+            known.is_near(&city) && (known.region == city.region || city.country != Country::US)
         };
         if !distinct.iter().any(is_same) {
             distinct.push(city);
@@ -83,23 +85,27 @@ pub(crate) fn named(name: &str) -> Vec<Locality> {
 
 /// Returns whether the tables disagree on the time zone of a US town. Each table has errors near zone
 /// boundaries.
-pub(super) fn is_zone_disputed(place: &Locality) -> bool {
+pub(super) fn has_conflicting_time_zones(place: &Locality) -> bool {
     let clocks = |town: &Locality| {
         let zone = TimeZone::get(town.zone.as_ref()?).ok()?;
-        Some(SEASONS_MS.map(|ms| Timestamp::from_millisecond(ms).ok().map(|at| zone.to_offset(at))))
+        Some(
+            OFFSET_SAMPLE_TIMES_MS
+                .map(|ms| Timestamp::from_millisecond(ms).ok().map(|at| zone.to_offset(at))),
+        )
     };
     if place.country != Country::US {
         return false;
     }
     let (name, own) = (fold(&place.city), clocks(place));
-    let towns = table::all().flat_map(|table| table.rows(&name)).chain(us::localities(&name));
-    let same = towns.filter(|town| town.region == place.region && town.is_beside(place));
+    let towns =
+        table::all_tables().flat_map(|table| table.rows_for_key(&name)).chain(us::city_localities(&name));
+    let same = towns.filter(|town| town.region == place.region && town.is_near(place));
     same.filter_map(|town| clocks(&town)).any(|other| Some(other) != own)
 }
 
 /// Returns the largest cities that have a name with this prefix, labeled with that name.
-pub(crate) fn beginning_with(folded: &str, most: usize) -> Vec<String> {
-    let mut found: Vec<_> = table::all().flat_map(|table| table.beginning_with(folded)).collect();
+pub(crate) fn find_by_prefix(folded: &str, most: usize) -> Vec<String> {
+    let mut found: Vec<_> = table::all_tables().flat_map(|table| table.rows_with_prefix(folded)).collect();
     found.retain(|(_, city)| city.is_well_known());
     found.sort_by_key(|(_, city)| Reverse(city.size));
     found.dedup_by(|(_, a), (_, b)| a.point == b.point);
@@ -107,14 +113,14 @@ pub(crate) fn beginning_with(folded: &str, most: usize) -> Vec<String> {
 }
 
 /// Returns whether `said`, which is folded user input, is a name or code of `region` or `country`.
-pub(super) fn is_in(said: &str, region: &str, country: Option<Country>) -> bool {
+pub(super) fn matches_region_or_country(said: &str, region: &str, country: Option<Country>) -> bool {
     fold(region) == said
         || state_code(said).is_some_and(|state| state_code(region) == Some(state))
-        || country.is_some_and(|country| regions::is_same(said, region, country))
-        || country.is_some() && Country::named(said) == country
+        || country.is_some_and(|country| regions::is_same_region(said, region, country))
+        || country.is_some() && Country::from_name(said) == country
 }
 
-fn spellings(name: &str) -> Vec<String> {
+fn saint_spellings(name: &str) -> Vec<String> {
     match name.split_once(' ') {
         Some(("st" | "saint" | "sankt", rest)) => {
             ["st", "saint", "sankt"].map(|saint| format!("{saint} {rest}")).into()

@@ -9,17 +9,17 @@ use crate::document::Currency;
 use crate::fold::fold;
 
 /// Index of the first name column.
-const NAMES: usize = 4;
+const FIRST_NAME_COLUMN: usize = 4;
 
-static ROWS: LazyLock<BTreeMap<Country, Vec<&str>>> = LazyLock::new(|| {
+static COUNTRY_ROWS: LazyLock<BTreeMap<Country, Vec<&str>>> = LazyLock::new(|| {
     let rows =
         include_str!("../../data/countries.tsv").lines().map(|line| line.split('\t').collect::<Vec<_>>());
     rows.filter_map(|row| Some((Country::new(row.first()?)?, row))).collect()
 });
 
 static BY_NAME: LazyLock<BTreeMap<String, Country>> = LazyLock::new(|| {
-    let named = ROWS.iter().flat_map(|(country, row)| {
-        row.iter().take(1).chain(row.iter().skip(NAMES)).map(|name| (fold(name), *country))
+    let named = COUNTRY_ROWS.iter().flat_map(|(country, row)| {
+        row.iter().take(1).chain(row.iter().skip(FIRST_NAME_COLUMN)).map(|name| (fold(name), *country))
     });
     named.collect()
 });
@@ -41,13 +41,13 @@ impl Country {
 
     /// Looks up a country by code or name: `de`, `Germany`, `Alemania`, `UK`.
     #[must_use]
-    pub fn named(text: &str) -> Option<Self> {
+    pub fn from_name(text: &str) -> Option<Self> {
         BY_NAME.get(&fold(text)).copied()
     }
 
     /// Returns all countries that have a town in the tables, ordered by code.
     pub fn all() -> impl Iterator<Item = Self> {
-        ROWS.keys().copied()
+        COUNTRY_ROWS.keys().copied()
     }
 
     /// Returns the uppercase code.
@@ -61,7 +61,7 @@ impl Country {
     #[must_use]
     pub fn name(&self, language: &str) -> &str {
         let nth = ["en", "de", "es"].iter().position(|known| *known == language).unwrap_or(0);
-        self.column(NAMES + nth).unwrap_or(self.code())
+        self.column(FIRST_NAME_COLUMN + nth).unwrap_or(self.code())
     }
 
     /// Returns the country's currency.
@@ -70,16 +70,16 @@ impl Country {
         Currency::new(self.column(1)?)
     }
 
-    pub(super) fn main_zone(self) -> Option<&'static str> {
+    pub(super) fn main_time_zone(self) -> Option<&'static str> {
         self.column(2)
     }
 
-    pub(super) fn only_zone(self) -> Option<&'static str> {
-        self.main_zone().filter(|_| self.column(3) == Some("one"))
+    pub(super) fn sole_time_zone(self) -> Option<&'static str> {
+        self.main_time_zone().filter(|_| self.column(3) == Some("one"))
     }
 
     fn column(self, nth: usize) -> Option<&'static str> {
-        ROWS.get(&self)?.get(nth).copied()
+        COUNTRY_ROWS.get(&self)?.get(nth).copied()
     }
 }
 

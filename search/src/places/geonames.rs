@@ -10,22 +10,24 @@ use std::path::{Path, PathBuf};
 use flate2::bufread::DeflateDecoder;
 use rawzip::{CompressionMethod, ZipArchive};
 
-use super::table::{IMPORTED, Table};
+use super::table::{IMPORTED_TABLE, PlaceTable};
 use super::{Country, Point, PostalCode};
+#[doc(hidden)]
+pub use crate::compat::places::geonames::*;
 use crate::fold::fold;
 
 /// File name of the table in the data folder.
-pub const FILE: &str = "places.bin";
+pub const TABLE_FILE_NAME: &str = "places.bin";
 /// Maximum number of codes and names per import. They are sorted in memory and take about 100 bytes each.
 pub const ROWS_MAX: usize = 8_000_000;
 /// Maximum line length. The longest column, alternate names, has up to 10,000 characters.
 const LINE_BYTES_MAX: u64 = 64 << 10;
 /// Minimum population for which alternate names are imported.
-const OTHER_NAMES_FROM: f64 = 15_000.0;
+const ALTERNATE_NAMES_POPULATION_MIN: f64 = 15_000.0;
 
 /// Line counts of an import.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Imported {
+pub struct ImportCounts {
     /// Lines with a postal code.
     pub codes: usize,
     /// Lines with a populated place.
@@ -37,7 +39,7 @@ pub struct Imported {
 /// Error from reading or writing a file. The existing table is unchanged.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot use {}", .path.display())]
-pub struct Unusable {
+pub struct PlacesFileError {
     path: PathBuf,
     source: io::Error,
 }
@@ -45,57 +47,58 @@ pub struct Unusable {
 /// Builds the table from `files` and replaces the previous one in the data folder.
 ///
 /// # Errors
-/// Returns [`Unusable`] with the file's path and, for a format error, the line number.
-pub fn import(files: &[PathBuf], folder: &Path) -> Result<Imported, Unusable> {
-    let mut rows = Rows::default();
+/// Returns [`PlacesFileError`] with the file's path and, for a format error, the line number.
+pub fn import(files: &[PathBuf], folder: &Path) -> Result<ImportCounts, PlacesFileError> {
+    let mut rows = TableBuilder::default();
     for path in files {
-        rows.file(path).map_err(|source| Unusable { path: path.clone(), source })?;
+        rows.add_file(path).map_err(|source| PlacesFileError { path: path.clone(), source })?;
     }
-    let Rows { mut lines, shapes, counts } = rows;
+    let TableBuilder { mut lines, shapes, counts } = rows;
     lines.extend(shapes);
-    let (path, beside) = (folder.join(FILE), folder.join("places.next"));
-    let written = Table::pack(lines).and_then(|bytes| {
+    let (path, beside) = (folder.join(TABLE_FILE_NAME), folder.join("places.next"));
+    let written = PlaceTable::pack(lines).and_then(|bytes| {
         let mut file = File::create(&beside)?;
         file.write_all(&bytes)?;
         file.sync_all()?;
         fs::rename(&beside, &path)
     });
-    written.map(|()| counts).map_err(|source| Unusable { path, source })
+    written.map(|()| counts).map_err(|source| PlacesFileError { path, source })
 }
 
 /// Loads the imported table from a data folder, if there is one. Only the first table loaded in a process is
 /// used.
 ///
 /// # Errors
-/// Returns [`Unusable`] if the table cannot be read. Only the built-in table is used in that case.
-pub fn load(folder: &Path) -> Result<(), Unusable> {
-    let path = folder.join(FILE);
+/// Returns [`PlacesFileError`] if the table cannot be read. Only the built-in table is used in that case.
+pub fn load(folder: &Path) -> Result<(), PlacesFileError> {
+    let path = folder.join(TABLE_FILE_NAME);
     let open = |bytes: Vec<u8>| {
-        Table::open(bytes.into()).ok_or_else(|| io::Error::other("the file is corrupt: run the import again"))
+        PlaceTable::open(bytes.into())
+            .ok_or_else(|| io::Error::other("the file is corrupt: run the import again"))
     };
     match fs::read(&path).and_then(open) {
-        Ok(table) => _ = IMPORTED.set(table),
+        Ok(table) => _ = IMPORTED_TABLE.set(table),
         Err(missing) if missing.kind() == io::ErrorKind::NotFound => {}
-        Err(source) => return Err(Unusable { path, source }),
+        Err(source) => return Err(PlacesFileError { path, source }),
     }
     Ok(())
 }
 
 #[derive(Default)]
-struct Rows {
+struct TableBuilder {
     lines: Vec<String>,
     shapes: BTreeSet<String>,
-    counts: Imported,
+    counts: ImportCounts,
 }
 
-impl Rows {
-    fn file(&mut self, path: &Path) -> io::Result<()> {
+impl TableBuilder {
+    fn add_file(&mut self, path: &Path) -> io::Result<()> {
         let before = self.lines.len();
         let mut file = BufReader::new(File::open(path)?);
         if file.fill_buf()?.starts_with(b"PK\x03\x04") {
-            self.archive(&fs::read(path)?)?;
+            self.add_zip_archive(&fs::read(path)?)?;
         } else {
-            self.text(file)?;
+            self.add_lines(file)?;
         }
         if self.lines.len() == before {
             Err(io::Error::other("the file contains no postal codes or cities"))
@@ -104,7 +107,7 @@ impl Rows {
         }
     }
 
-    fn archive(&mut self, bytes: &[u8]) -> io::Result<()> {
+    fn add_zip_archive(&mut self, bytes: &[u8]) -> io::Result<()> {
         let archive = ZipArchive::from_slice(bytes).map_err(io::Error::other)?;
         let mut entries = archive.entries();
         while let Some(header) = entries.next_entry().map_err(io::Error::other)? {
@@ -114,15 +117,15 @@ impl Rows {
             }
             let entry = archive.get_entry(header.wayfinder()).map_err(io::Error::other)?;
             if header.compression_method() == CompressionMethod::DEFLATE {
-                self.text(BufReader::new(entry.verifying_reader(DeflateDecoder::new(entry.data()))))?;
+                self.add_lines(BufReader::new(entry.verifying_reader(DeflateDecoder::new(entry.data()))))?;
             } else {
-                self.text(BufReader::new(entry.verifying_reader(entry.data())))?;
+                self.add_lines(BufReader::new(entry.verifying_reader(entry.data())))?;
             }
         }
         Ok(())
     }
 
-    fn text(&mut self, mut text: impl BufRead) -> io::Result<()> {
+    fn add_lines(&mut self, mut text: impl BufRead) -> io::Result<()> {
         let mut line = String::new();
         for number in 1_u64.. {
             let wrong = |what: String| io::Error::other(format!("line {number}: {what}"));
@@ -138,8 +141,8 @@ impl Rows {
             let columns: Vec<&str> = line.trim_start_matches('\u{feff}').split('\t').map(str::trim).collect();
             let taken = match columns.len() {
                 _ if line.trim().is_empty() => continue,
-                11 | 12 => self.code(&columns),
-                19 => self.city(&columns),
+                11 | 12 => self.add_postal_code(&columns),
+                19 => self.add_city(&columns),
                 count => {
                     return Err(wrong(format!(
                         "GeoNames has 12 or 19 tab-separated columns, but this line has {count}"
@@ -154,9 +157,9 @@ impl Rows {
         Ok(())
     }
 
-    fn code(&mut self, columns: &[&str]) -> Option<()> {
+    fn add_postal_code(&mut self, columns: &[&str]) -> Option<()> {
         let &[country, code, name, _, region, _, _, _, _, lat, lon, ..] = columns else { return None };
-        let place = place(name, region, country, lat, lon)?;
+        let place = format_place_columns(name, region, country, lat, lon)?;
         let country = Country::new(country)?;
         // Strip the extra parts of codes such as `75008 CEDEX 08` and `LV-1050`.
         let code =
@@ -164,24 +167,24 @@ impl Rows {
         let code = PostalCode::new(code)?;
         // Postal code files have no time zones.
         self.lines.push(format!("#{country} {}\t{place}\t\t?", code.as_str()));
-        self.shapes.insert(format!("%\t{}\t{country}", code.shape()));
+        self.shapes.insert(format!("%\t{}\t{country}", code.format_pattern()));
         self.counts.codes += 1;
         Some(())
     }
 
-    fn city(&mut self, columns: &[&str]) -> Option<()> {
+    fn add_city(&mut self, columns: &[&str]) -> Option<()> {
         let &[_, name, plain, others, lat, lon, "P", _, country, _, region, _, _, _, people, _, _, zone, _] =
             columns
         else {
             return None;
         };
-        let place = place(name, region, country, lat, lon)?;
+        let place = format_place_columns(name, region, country, lat, lon)?;
         let people = people.parse().unwrap_or(0.0_f64).clamp(10.0, 1e8);
         let zone = if zone.is_empty() { "?" } else { zone };
         // All-uppercase names are airport codes.
-        let others = others
-            .split(',')
-            .filter(|other| people >= OTHER_NAMES_FROM && !other.bytes().all(|b| b.is_ascii_uppercase()));
+        let others = others.split(',').filter(|other| {
+            people >= ALTERNATE_NAMES_POPULATION_MIN && !other.bytes().all(|b| b.is_ascii_uppercase())
+        });
         let keys: BTreeSet<String> =
             others.chain([name, plain]).map(fold).filter(|key| !key.is_empty()).collect();
         self.lines
@@ -192,7 +195,7 @@ impl Rows {
 }
 
 /// Formats the table columns from name to longitude.
-fn place(name: &str, region: &str, country: &str, lat: &str, lon: &str) -> Option<String> {
+fn format_place_columns(name: &str, region: &str, country: &str, lat: &str, lon: &str) -> Option<String> {
     let (country, point) = (Country::new(country)?, Point::new(lat.parse().ok()?, lon.parse().ok()?)?);
     // Outside the US, regions are numeric codes that street addresses do not use.
     let region = if country == Country::US { region } else { "" };

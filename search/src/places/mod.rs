@@ -1,6 +1,6 @@
 //! Geocoding for postal codes and cities worldwide, with points and distances.
 //!
-//! A [`Reader`] resolves user input to a place. A postal code is matched against [`Listed`] venues first,
+//! A [`PlaceResolver`] resolves user input to a place. A postal code is matched against [`VenueLocations`] venues first,
 //! then the tables, then its longest known prefix. An [`Address`] derives a venue's country, time zone and
 //! coordinates. The tables are embedded in the binary (credits are in `data/README.md`), are searched in
 //! place, and can be extended with [`geonames`].
@@ -10,32 +10,37 @@
 
 mod address;
 pub(crate) mod cities;
-mod codes;
 mod countries;
 pub mod geonames;
-mod reader;
+mod postal_codes;
 mod regions;
+mod resolver;
 mod table;
 mod us;
 
-pub use address::{Address, Unsure};
+#[doc(hidden)]
+pub use crate::compat::places::*;
+pub use address::{Address, AddressResolutionError};
 pub use cities::CityName;
-pub use codes::PostalCode;
 pub use countries::Country;
-pub use reader::{Listed, Located, Reader, UnknownPlace, home};
-pub use us::{City, NotAZip, Place, UnknownZip, Zip, all, by_city, by_zip, nearest, state_code, state_name};
+pub use postal_codes::PostalCode;
+pub use resolver::{PlaceResolver, ResolvedPlace, UnknownPlace, VenueLocations, resolve_account_postal_code};
+pub use us::{
+    City, NotAZip, UnknownZip, Zip, ZipLocation, all_zips, by_city, by_zip, nearest_zip, state_code,
+    state_name,
+};
 
 /// Mean radius of the Earth, in kilometers (IUGG).
 const EARTH_RADIUS_KM: f64 = 6_371.008_8;
 
 /// The [size](Locality::size) assumed for a town whose population is unknown: 2,000 inhabitants.
-const TOWN_SIZE: u8 = 33;
+const DEFAULT_TOWN_SIZE: u8 = 33;
 /// The [size](Locality::size) from which a city counts as internationally known: 50,000 inhabitants.
-const WELL_KNOWN_SIZE: u8 = 47;
+const WELL_KNOWN_CITY_SIZE: u8 = 47;
 
 /// Maximum distance at which two entries, such as a city and one of its postal codes, count as the same
 /// place.
-const BESIDE_KM: f64 = 50.0;
+const SAME_PLACE_KM_MAX: f64 = 50.0;
 
 /// Geographic coordinates.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -96,12 +101,12 @@ pub struct Locality {
     /// Ten times the base-10 logarithm of the population: 60 for a million.
     pub size: u8,
     /// Origin of this entry.
-    pub source: Source,
+    pub source: LocalitySource,
 }
 
 /// Origin of a locality, from most to least reliable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Source {
+pub enum LocalitySource {
     /// The locality comes from the street address of a venue in the catalog.
     Venues,
     /// A geographic table has an exact entry.
@@ -113,10 +118,19 @@ pub enum Source {
 impl Locality {
     fn new(city: &str, region: &str, country: Country, point: Option<Point>) -> Self {
         let (code, city, region) = (String::new(), city.to_owned(), region.to_owned());
-        Self { code, city, region, country, point, zone: None, size: TOWN_SIZE, source: Source::Table }
+        Self {
+            code,
+            city,
+            region,
+            country,
+            point,
+            zone: None,
+            size: DEFAULT_TOWN_SIZE,
+            source: LocalitySource::Table,
+        }
     }
 
-    /// Returns a label that a [`Reader`] resolves back to this place: `Chicago, IL`, `01067 Dresden, DE`.
+    /// Returns a label that a [`PlaceResolver`] resolves back to this place: `Chicago, IL`, `01067 Dresden, DE`.
     #[must_use]
     pub fn label(&self) -> String {
         // Use the province for Canada, because `London, CA` would be parsed as a city in California.
@@ -127,22 +141,22 @@ impl Locality {
     }
 
     pub(crate) fn is_well_known(&self) -> bool {
-        self.size >= WELL_KNOWN_SIZE
+        self.size >= WELL_KNOWN_CITY_SIZE
     }
 
     /// Returns whether the tables have a population figure, as they do for towns of 5,000 or more.
-    pub(crate) fn is_counted(&self) -> bool {
-        self.size > TOWN_SIZE
+    pub(crate) fn has_known_population(&self) -> bool {
+        self.size > DEFAULT_TOWN_SIZE
     }
 
-    fn is_beside(&self, other: &Self) -> bool {
+    fn is_near(&self, other: &Self) -> bool {
         self.country == other.country
-            && self.point.zip(other.point).is_some_and(|(a, b)| a.distance_km(b) <= BESIDE_KM)
+            && self.point.zip(other.point).is_some_and(|(a, b)| a.distance_km(b) <= SAME_PLACE_KM_MAX)
     }
 
     /// Returns whether a folded text names this locality's region or country.
-    fn is_in(&self, said: &str) -> bool {
-        cities::is_in(said, &self.region, Some(self.country))
+    fn is_in_region_or_country(&self, said: &str) -> bool {
+        cities::matches_region_or_country(said, &self.region, Some(self.country))
     }
 }
 

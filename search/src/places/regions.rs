@@ -4,7 +4,7 @@ use super::{Country, Locality, state_name};
 use crate::fold::fold;
 
 /// Country, folded region code and folded region name.
-const NAMES: [(&str, &str, &str); 21] = [
+const REGION_NAMES: [(&str, &str, &str); 21] = [
     ("CA", "ab", "alberta"),
     ("CA", "bc", "british columbia"),
     ("CA", "mb", "manitoba"),
@@ -30,18 +30,18 @@ const NAMES: [(&str, &str, &str); 21] = [
 
 /// Returns whether the folded text `said` and `region` are the same Canadian or Australian region. Each may
 /// be a code or a name.
-pub(super) fn is_same(said: &str, region: &str, country: Country) -> bool {
-    name(said, country).is_some_and(|said| name(&fold(region), country) == Some(said))
+pub(super) fn is_same_region(said: &str, region: &str, country: Country) -> bool {
+    canonical_name(said, country).is_some_and(|said| canonical_name(&fold(region), country) == Some(said))
 }
 
 /// Returns whether the folded text `said` could be the place's region. If the region's name is known, this
 /// accepts abbreviations (`Tex.`, `N.H.`), text that contains the name, and counties. Other regions have too
 /// many names to check, so any text is accepted unless the place is a village.
-pub(super) fn may_hold(said: &str, place: &Locality) -> bool {
+pub(super) fn could_be_region_of(said: &str, place: &Locality) -> bool {
     let state = state_name(&place.region).filter(|_name| place.country == Country::US).map(fold);
     let code = fold(&place.region);
-    let Some(name) = state.as_deref().or_else(|| name(&code, place.country)) else {
-        return place.is_counted() || place.is_in(said);
+    let Some(name) = state.as_deref().or_else(|| canonical_name(&code, place.country)) else {
+        return place.has_known_population() || place.is_in_region_or_country(said);
     };
     let mut letters = name.chars();
     let is_short = said.chars().next() == name.chars().next()
@@ -49,11 +49,12 @@ pub(super) fn may_hold(said: &str, place: &Locality) -> bool {
     is_short
         || said.contains(name)
         || said.split(' ').any(|word| word == code || matches!(word, "county" | "parish"))
-        || place.is_in(said)
+        || place.is_in_region_or_country(said)
 }
 
-fn name(folded: &str, country: Country) -> Option<&'static str> {
-    let found =
-        NAMES.iter().find(|(of, code, name)| *of == country.code() && [*code, *name].contains(&folded));
+fn canonical_name(folded: &str, country: Country) -> Option<&'static str> {
+    let found = REGION_NAMES
+        .iter()
+        .find(|(of, code, name)| *of == country.code() && [*code, *name].contains(&folded));
     found.map(|(_of, _code, name)| *name)
 }

@@ -27,28 +27,28 @@ use super::{Country, Locality, Point};
 const MAGIC: &[u8] = b"marquee places 1\n";
 const BLOCK_BYTES: usize = 8_192;
 
-static SHIPPED: LazyLock<Table> = LazyLock::new(|| {
+static BUILT_IN_TABLE: LazyLock<PlaceTable> = LazyLock::new(|| {
     // Cannot fail: tests parse the same bytes.
-    Table::open(Cow::Borrowed(include_bytes!("../../data/places.bin")))
+    PlaceTable::open(Cow::Borrowed(include_bytes!("../../data/places.bin")))
         .expect("the shipped table is well formed")
 });
 
 /// The table imported by the operator. Like the time zone database, it is global to the process.
-pub(super) static IMPORTED: OnceLock<Table> = OnceLock::new();
+pub(super) static IMPORTED_TABLE: OnceLock<PlaceTable> = OnceLock::new();
 
 /// Returns the tables in order of precedence.
-pub(super) fn all() -> impl Iterator<Item = &'static Table> {
-    IMPORTED.get().into_iter().chain([&*SHIPPED])
+pub(super) fn all_tables() -> impl Iterator<Item = &'static PlaceTable> {
+    IMPORTED_TABLE.get().into_iter().chain([&*BUILT_IN_TABLE])
 }
 
-pub(super) struct Table {
+pub(super) struct PlaceTable {
     bytes: Cow<'static, [u8]>,
     /// First key of each block, and the block's range in `bytes`.
     blocks: Vec<(Box<str>, Range<usize>)>,
     shapes: Vec<(String, Country)>,
 }
 
-impl Table {
+impl PlaceTable {
     /// Parses a table. Returns `None` if the bytes are malformed or truncated.
     pub(super) fn open(bytes: Cow<'static, [u8]>) -> Option<Self> {
         let (length, rest) = bytes.strip_prefix(MAGIC)?.split_first_chunk()?;
@@ -66,7 +66,7 @@ impl Table {
             let (shape, country) = line.strip_prefix("%\t")?.split_once('\t')?;
             Some((shape.to_owned(), Country::new(country)?))
         };
-        table.shapes = table.block(table.block_of("%")).lines().filter_map(shape).collect();
+        table.shapes = table.decompress_block(table.block_index("%")).lines().filter_map(shape).collect();
         Some(table)
     }
 
@@ -75,14 +75,14 @@ impl Table {
         lines.sort_unstable();
         lines.dedup();
         let (mut index, mut packed, mut block) = (Vec::new(), Vec::new(), String::new());
-        let mut keys = lines.chunk_by(|a, b| key_of(a) == key_of(b)).peekable();
+        let mut keys = lines.chunk_by(|a, b| line_key(a) == line_key(b)).peekable();
         while let Some(lines) = keys.next() {
             block.extend(lines.iter().flat_map(|line| [line.as_str(), "\n"]));
             if block.len() >= BLOCK_BYTES || keys.peek().is_none() {
                 let mut encoder = ZlibEncoder::new(Vec::new(), Compression::default());
                 encoder.write_all(block.as_bytes())?;
                 let small = encoder.finish()?;
-                writeln!(index, "{}\t{}", key_of(&block), small.len())?;
+                writeln!(index, "{}\t{}", line_key(&block), small.len())?;
                 packed.extend(small);
                 block.clear();
             }
@@ -92,49 +92,49 @@ impl Table {
     }
 
     /// Returns the countries that use a postal code pattern.
-    pub(super) fn countries_with(&self, shape: &str) -> impl Iterator<Item = Country> {
+    pub(super) fn countries_with_pattern(&self, shape: &str) -> impl Iterator<Item = Country> {
         self.shapes.iter().filter(move |(known, _)| known == shape).map(|(_, country)| *country)
     }
 
-    pub(super) fn rows(&self, key: &str) -> Vec<Locality> {
+    pub(super) fn rows_for_key(&self, key: &str) -> Vec<Locality> {
         let beginning = format!("{key}\t");
-        self.block(self.block_of(key))
+        self.decompress_block(self.block_index(key))
             .lines()
             .filter(|line| line.starts_with(&beginning))
-            .filter_map(row)
+            .filter_map(parse_row)
             .collect()
     }
 
     /// Returns the keys and rows with a key prefix. Reads at most two blocks.
-    pub(super) fn beginning_with(&self, beginning: &str) -> Vec<(String, Locality)> {
-        let nth = self.block_of(beginning);
-        let mut text = self.block(nth);
+    pub(super) fn rows_with_prefix(&self, beginning: &str) -> Vec<(String, Locality)> {
+        let nth = self.block_index(beginning);
+        let mut text = self.decompress_block(nth);
         if self.blocks.get(nth + 1).is_some_and(|(first, _)| first.starts_with(beginning)) {
-            text += &self.block(nth + 1);
+            text += &self.decompress_block(nth + 1);
         }
-        text.lines().filter(|line| line.starts_with(beginning)).filter_map(keyed).collect()
+        text.lines().filter(|line| line.starts_with(beginning)).filter_map(parse_keyed_row).collect()
     }
 
     /// Returns the last row at or before `key` and the first row after it. No other key has a longer common
     /// prefix with `key`.
-    pub(super) fn around(&self, key: &str) -> impl Iterator<Item = (String, Locality)> + use<> {
-        let nth = self.block_of(key);
-        let text = self.block(nth);
+    pub(super) fn neighboring_rows(&self, key: &str) -> impl Iterator<Item = (String, Locality)> + use<> {
+        let nth = self.block_index(key);
+        let text = self.decompress_block(nth);
         let lines: Vec<&str> = text.lines().collect();
-        let (before, behind) = lines.split_at(lines.partition_point(|line| key_of(line) <= key));
+        let (before, behind) = lines.split_at(lines.partition_point(|line| line_key(line) <= key));
         let behind = match behind.first() {
-            Some(line) => keyed(line),
-            None => self.block(nth + 1).lines().next().and_then(keyed),
+            Some(line) => parse_keyed_row(line),
+            None => self.decompress_block(nth + 1).lines().next().and_then(parse_keyed_row),
         };
-        before.last().and_then(|line| keyed(line)).into_iter().chain(behind)
+        before.last().and_then(|line| parse_keyed_row(line)).into_iter().chain(behind)
     }
 
-    fn block_of(&self, key: &str) -> usize {
+    fn block_index(&self, key: &str) -> usize {
         self.blocks.partition_point(|(first, _)| **first <= *key).saturating_sub(1)
     }
 
     /// Decompresses a block. Returns an empty string if it does not exist or its checksum is wrong.
-    fn block(&self, nth: usize) -> String {
+    fn decompress_block(&self, nth: usize) -> String {
         let Some((_, range)) = self.blocks.get(nth) else { return String::new() };
         let mut text = String::with_capacity(2 * BLOCK_BYTES);
         if ZlibDecoder::new(&self.bytes[range.clone()]).read_to_string(&mut text).is_err() {
@@ -145,7 +145,7 @@ impl Table {
 }
 
 /// Capitalizes each word of a folded name.
-fn with_capitals(folded: &str) -> String {
+fn capitalize_words(folded: &str) -> String {
     let before = std::iter::once(' ').chain(folded.chars());
     folded
         .chars()
@@ -154,24 +154,24 @@ fn with_capitals(folded: &str) -> String {
         .collect()
 }
 
-fn key_of(line: &str) -> &str {
+fn line_key(line: &str) -> &str {
     line.split_once('\t').map_or(line, |(key, _)| key)
 }
 
-fn keyed(line: &str) -> Option<(String, Locality)> {
-    Some((key_of(line).to_owned(), row(line)?))
+fn parse_keyed_row(line: &str) -> Option<(String, Locality)> {
+    Some((line_key(line).to_owned(), parse_row(line)?))
 }
 
-fn row(line: &str) -> Option<Locality> {
+fn parse_row(line: &str) -> Option<Locality> {
     let mut fields = line.split('\t');
     let [key, name, region, country, lat, lon, size, zone] =
         [(); 8].map(|()| fields.next().unwrap_or_default());
     let country = Country::new(country)?;
-    let name = if name.is_empty() { with_capitals(key) } else { name.to_owned() };
+    let name = if name.is_empty() { capitalize_words(key) } else { name.to_owned() };
     let point = Point::new(lat.parse().ok()?, lon.parse().ok()?);
     let zone = match zone {
-        "" => country.main_zone(),
-        "?" => country.only_zone(),
+        "" => country.main_time_zone(),
+        "?" => country.sole_time_zone(),
         zone => Some(zone),
     };
     let town = Locality::new(&name, region, country, point);
@@ -187,20 +187,20 @@ mod tests {
     fn neighbors_are_found_across_blocks_and_truncated_file_is_rejected() {
         let key = |nth: u32| format!("#DE {nth:05}");
         let lines = (0..120).map(|nth| format!("{}\t{}\t\tDE\t50\t10", key(2 * nth), "x".repeat(200)));
-        let bytes = Table::pack(lines.collect()).unwrap();
-        assert!(Table::open(bytes[..bytes.len() - 1].to_vec().into()).is_none());
-        let table = Table::open(bytes.into()).unwrap();
+        let bytes = PlaceTable::pack(lines.collect()).unwrap();
+        assert!(PlaceTable::open(bytes[..bytes.len() - 1].to_vec().into()).is_none());
+        let table = PlaceTable::open(bytes.into()).unwrap();
         assert!(table.blocks.len() > 2);
         for nth in 0..238 {
-            let found: Vec<String> = table.around(&key(nth)).map(|(key, _)| key).collect();
+            let found: Vec<String> = table.neighboring_rows(&key(nth)).map(|(key, _)| key).collect();
             assert_eq!(found, [key(nth / 2 * 2), key(nth / 2 * 2 + 2)]);
         }
     }
 
     #[test]
     fn shipped_table_is_sorted_and_folded() {
-        assert!(SHIPPED.blocks.is_sorted_by(|a, b| a.0 < b.0));
-        for (key, _) in SHIPPED.blocks.iter().filter(|(key, _)| !key.starts_with(['#', '%'])) {
+        assert!(BUILT_IN_TABLE.blocks.is_sorted_by(|a, b| a.0 < b.0));
+        for (key, _) in BUILT_IN_TABLE.blocks.iter().filter(|(key, _)| !key.starts_with(['#', '%'])) {
             assert_eq!(fold(key), **key);
         }
     }

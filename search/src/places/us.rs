@@ -11,7 +11,7 @@ use super::{Country, Locality, Point};
 use crate::fold::fold;
 
 /// Number of similar codes suggested for an unknown ZIP code.
-const NEAR_ZIPS: usize = 4;
+const SUGGESTED_ZIPS: usize = 4;
 
 /// A five-digit US ZIP code.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -75,7 +75,7 @@ pub struct City {
 
 /// Location of a ZIP code.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Place {
+pub struct ZipLocation {
     /// The ZIP code.
     pub zip: Zip,
     /// The city that the ZIP code belongs to.
@@ -88,12 +88,14 @@ pub struct Place {
 ///
 /// # Errors
 /// Returns [`UnknownZip`] with similar codes if it does not exist.
-pub fn by_zip(zip: Zip) -> Result<Place, UnknownZip> {
-    let table = &*TABLE;
+pub fn by_zip(zip: Zip) -> Result<ZipLocation, UnknownZip> {
+    let table = &*ZIP_TABLE;
     let at = table.zips.partition_point(|row| row.zip < zip);
     match table.zips.get(at) {
-        Some(row) if row.zip == zip => Ok(Place { zip, city: table.cities[row.city].city, point: row.point }),
-        Some(_) | None => Err(UnknownZip { zip, near: table.near(at, zip) }),
+        Some(row) if row.zip == zip => {
+            Ok(ZipLocation { zip, city: table.cities[row.city].city, point: row.point })
+        }
+        Some(_) | None => Err(UnknownZip { zip, near: table.similar_zips(at, zip) }),
     }
 }
 
@@ -106,7 +108,7 @@ pub fn by_city(name: &str) -> Vec<City> {
         None => (name, None),
     };
     let folded = fold(name);
-    let table = &*TABLE;
+    let table = &*ZIP_TABLE;
     let from = table.cities.partition_point(|row| row.folded < folded.as_str());
     let mut found: Vec<City> = table.cities[from..]
         .iter()
@@ -190,32 +192,36 @@ const STATES: &[(&str, &str)] = &[
 
 /// Returns the ZIP code nearest to `point`, if there is one within `within_km`.
 #[must_use]
-pub fn nearest(point: Point, within_km: f64) -> Option<Place> {
-    let table = &*TABLE;
+pub fn nearest_zip(point: Point, within_km: f64) -> Option<ZipLocation> {
+    let table = &*ZIP_TABLE;
     let near = table.zips.iter().filter_map(|row| Some((row, row.point?.distance_km(point))));
     let (row, _) = near.filter(|(_, km)| *km <= within_km).min_by(|(_, a), (_, b)| a.total_cmp(b))?;
-    Some(Place { zip: row.zip, city: table.cities[row.city].city, point: row.point })
+    Some(ZipLocation { zip: row.zip, city: table.cities[row.city].city, point: row.point })
 }
 
 /// Returns all ZIP codes with their locations, in ascending order.
-pub fn all() -> impl Iterator<Item = Place> {
-    let table = &*TABLE;
-    table.zips.iter().map(|row| Place { zip: row.zip, city: table.cities[row.city].city, point: row.point })
+pub fn all_zips() -> impl Iterator<Item = ZipLocation> {
+    let table = &*ZIP_TABLE;
+    table.zips.iter().map(|row| ZipLocation {
+        zip: row.zip,
+        city: table.cities[row.city].city,
+        point: row.point,
+    })
 }
 
-pub(super) fn locality(zip: Zip) -> Option<Locality> {
-    let row = &TABLE.zips[TABLE.zips.binary_search_by_key(&zip, |row| row.zip).ok()?];
-    Some(Locality { point: row.point, ..TABLE.cities[row.city].locality() })
+pub(super) fn zip_locality(zip: Zip) -> Option<Locality> {
+    let row = &ZIP_TABLE.zips[ZIP_TABLE.zips.binary_search_by_key(&zip, |row| row.zip).ok()?];
+    Some(Locality { point: row.point, ..ZIP_TABLE.cities[row.city].locality() })
 }
 
 /// Returns the cities with this folded name that have coordinates.
-pub(super) fn localities(folded: &str) -> impl Iterator<Item = Locality> {
-    let from = TABLE.cities.partition_point(|row| row.folded < folded);
-    let named = TABLE.cities[from..].iter().take_while(move |row| row.folded == folded);
+pub(super) fn city_localities(folded: &str) -> impl Iterator<Item = Locality> {
+    let from = ZIP_TABLE.cities.partition_point(|row| row.folded < folded);
+    let named = ZIP_TABLE.cities[from..].iter().take_while(move |row| row.folded == folded);
     named.filter(|row| row.city.point.is_some()).map(CityRow::locality)
 }
 
-struct Table {
+struct ZipTable {
     /// Sorted by ZIP code.
     zips: Vec<ZipRow>,
     /// Sorted by folded name and state.
@@ -224,7 +230,7 @@ struct Table {
 
 struct ZipRow {
     zip: Zip,
-    /// Index into [`Table::cities`].
+    /// Index into [`ZipTable::cities`].
     city: usize,
     point: Option<Point>,
 }
@@ -244,8 +250,8 @@ impl CityRow {
     }
 }
 
-static TABLE: LazyLock<Table> = LazyLock::new(|| {
-    let table = Table::read(
+static ZIP_TABLE: LazyLock<ZipTable> = LazyLock::new(|| {
+    let table = ZipTable::parse(
         include_str!(concat!(env!("OUT_DIR"), "/zips.tsv")),
         include_str!(concat!(env!("OUT_DIR"), "/cities.tsv")),
     );
@@ -253,9 +259,9 @@ static TABLE: LazyLock<Table> = LazyLock::new(|| {
     table.expect("the table of places is well formed")
 });
 
-impl Table {
+impl ZipTable {
     /// Parses the two files described in `build.rs`. Returns `None` if they are malformed.
-    fn read(zips: &'static str, cities: &'static str) -> Option<Self> {
+    fn parse(zips: &'static str, cities: &'static str) -> Option<Self> {
         let point = |lat: &str, lon: &str| Point::new(lat.parse().ok()?, lon.parse().ok()?);
         let cities: Option<Vec<CityRow>> = cities
             .lines()
@@ -285,11 +291,11 @@ impl Table {
     }
 
     /// Returns the codes numerically closest to `zip`, whose insertion index is `at`.
-    fn near(&self, at: usize, zip: Zip) -> Vec<Zip> {
-        let around = at.saturating_sub(NEAR_ZIPS)..(at + NEAR_ZIPS).min(self.zips.len());
+    fn similar_zips(&self, at: usize, zip: Zip) -> Vec<Zip> {
+        let around = at.saturating_sub(SUGGESTED_ZIPS)..(at + SUGGESTED_ZIPS).min(self.zips.len());
         let mut near: Vec<Zip> = self.zips[around].iter().map(|row| row.zip).collect();
         near.sort_by_key(|other| other.0.abs_diff(zip.0));
-        near.truncate(NEAR_ZIPS);
+        near.truncate(SUGGESTED_ZIPS);
         near.sort_unstable();
         near
     }
@@ -299,14 +305,14 @@ impl Table {
 mod tests {
     use super::*;
 
-    fn zip(text: &str) -> Zip {
+    fn parse_zip(text: &str) -> Zip {
         text.parse().unwrap()
     }
 
     #[test]
     fn zip_codes_are_five_digits() {
-        assert_eq!(zip("00501").to_string(), "00501");
-        assert_eq!(zip(" 94612-1234 "), zip("94612"));
+        assert_eq!(parse_zip("00501").to_string(), "00501");
+        assert_eq!(parse_zip(" 94612-1234 "), parse_zip("94612"));
         for text in ["", "9461", "946122", "9461a", "94612-", "94612-12", "+9461", "９４６１２"] {
             assert_eq!(text.parse::<Zip>(), Err(NotAZip), "for {text:?}");
         }
@@ -314,23 +320,23 @@ mod tests {
 
     #[test]
     fn a_zip_code_has_a_city_and_a_point() {
-        let oakland = by_zip(zip("94612")).unwrap();
+        let oakland = by_zip(parse_zip("94612")).unwrap();
         assert_eq!((oakland.city.name, oakland.city.state), ("Oakland", "CA"));
         let fox_theatre = Point::new(37.8080, -122.2700).unwrap();
         assert!(oakland.point.unwrap().distance_km(fox_theatre) < 2.0);
         // A military post office has no coordinates, rather than 0°, 0°.
-        assert_eq!(by_zip(zip("09002")).unwrap().point, None);
+        assert_eq!(by_zip(parse_zip("09002")).unwrap().point, None);
     }
 
     #[test]
     fn unknown_zip_code_suggests_similar_codes() {
-        let unknown = by_zip(zip("94600")).unwrap_err();
-        assert_eq!(unknown.near.len(), NEAR_ZIPS);
+        let unknown = by_zip(parse_zip("94600")).unwrap_err();
+        assert_eq!(unknown.near.len(), SUGGESTED_ZIPS);
         assert!(unknown.near.is_sorted());
-        assert!(unknown.near.contains(&zip("94601")), "{unknown}");
+        assert!(unknown.near.contains(&parse_zip("94601")), "{unknown}");
         assert!(unknown.to_string().starts_with("there is no zip code 94600; similar codes are 94"));
-        assert_eq!(by_zip(zip("00000")).unwrap_err().near.len(), NEAR_ZIPS);
-        assert_eq!(by_zip(zip("99999")).unwrap_err().near.len(), NEAR_ZIPS);
+        assert_eq!(by_zip(parse_zip("00000")).unwrap_err().near.len(), SUGGESTED_ZIPS);
+        assert_eq!(by_zip(parse_zip("99999")).unwrap_err().near.len(), SUGGESTED_ZIPS);
     }
 
     #[test]
@@ -357,15 +363,15 @@ mod tests {
     #[test]
     fn nearest_zip_code_respects_distance_limit() {
         let fox_theatre = Point::new(37.8080, -122.2700).unwrap();
-        assert_eq!(nearest(fox_theatre, 10.0).unwrap().city.name, "Oakland");
-        assert_eq!(nearest(Point::new(0.0, 0.0).unwrap(), 500.0), None);
-        assert_eq!(all().count(), TABLE.zips.len());
+        assert_eq!(nearest_zip(fox_theatre, 10.0).unwrap().city.name, "Oakland");
+        assert_eq!(nearest_zip(Point::new(0.0, 0.0).unwrap(), 500.0), None);
+        assert_eq!(all_zips().count(), ZIP_TABLE.zips.len());
     }
 
     #[test]
     fn table_is_sorted_for_binary_search() {
-        assert!(TABLE.zips.len() > 40_000);
-        assert!(TABLE.zips.is_sorted_by(|a, b| a.zip < b.zip));
-        assert!(TABLE.cities.is_sorted_by_key(|row| row.folded));
+        assert!(ZIP_TABLE.zips.len() > 40_000);
+        assert!(ZIP_TABLE.zips.is_sorted_by(|a, b| a.zip < b.zip));
+        assert!(ZIP_TABLE.cities.is_sorted_by_key(|row| row.folded));
     }
 }

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use marquee_search::document::{Document, Key, Kind, Place, Rating};
+use marquee_search::document::{Document, DocumentKey, Kind, Rating, VenueLocation};
 use marquee_search::fold::fold;
 use marquee_search::index::{Index, Options};
 use marquee_search::places::Point;
@@ -18,8 +18,8 @@ static INDEX: LazyLock<Index> = LazyLock::new(|| {
     for (id, title) in
         (1..).zip(["Jazz at Noon", "Midnight in Paris", "AC/DC", "It", "東京 Nights", "Ünïcödé"])
     {
-        let mut document = Document::new(Key::engagement(id, id), Kind::Concert, title);
-        document.place = Some(Place {
+        let mut document = Document::new(DocumentKey::event_at_venue(id, id), Kind::Concert, title);
+        document.place = Some(VenueLocation {
             venue: "Hall".to_owned(),
             city: "Chicago".to_owned(),
             region: "IL".to_owned(),
@@ -35,7 +35,7 @@ static INDEX: LazyLock<Index> = LazyLock::new(|| {
 });
 
 /// Generates text mostly from meaningful tokens, so that random input reaches the parsers' branches.
-fn text() -> impl Strategy<Value = String> {
+fn arbitrary_query_text() -> impl Strategy<Value = String> {
     let piece = prop_oneof![
         4 => prop::sample::select(vec![
             "jazz", "near", "in", "on", "60601", "00000", "paris", "chicago,", "il", "me", "this", "next", "weekend", "friday",
@@ -53,7 +53,7 @@ proptest! {
 
     #[test]
     fn any_text_is_answered_or_too_long(
-        text in text(),
+        text in arbitrary_query_text(),
         now_s in -60_000_000_000_i64..250_000_000_000,
         zone in prop::sample::select(vec!["UTC", "America/Chicago", "Pacific/Kiritimati", "Asia/Kathmandu"]),
         near in proptest::option::of((-90.0..=90.0_f64, -180.0..=180.0_f64)),
@@ -105,7 +105,7 @@ proptest! {
         rating in any::<f64>(),
         count: u64,
     ) {
-        let mut document = Document::new(Key::engagement(id, at), Kind::Other, title);
+        let mut document = Document::new(DocumentKey::event_at_venue(id, at), Kind::Other, title);
         document.people = texts.clone();
         document.genres = texts.clone();
         document.description = texts.concat();
@@ -113,7 +113,7 @@ proptest! {
         document.starts = second.iter().map(|second| Timestamp::from_second(*second).unwrap()).collect();
         document.popularity = popularity;
         document.rating = Rating { mean: rating, count };
-        document.place = texts.first().map(|text| Place {
+        document.place = texts.first().map(|text| VenueLocation {
             venue: text.clone(),
             city: text.clone(),
             region: text.clone(),

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use jiff::civil::date;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
-use marquee_search::document::{Class, Currency, Document, Key, Kind, Place, Prices, Rating};
+use marquee_search::document::{
+    Currency, Document, DocumentKey, EntityClass, Kind, PriceRange, Rating, VenueLocation,
+};
 use marquee_search::fold::fold;
 use marquee_search::places::{self, Point};
 
@@ -13,15 +15,15 @@ use marquee_search::places::{self, Point};
 pub(crate) const NOW: &str = "2026-12-02T16:00:00Z";
 
 /// The documents, and the names by which tests refer to their ids.
-pub(crate) struct Catalog {
+pub(crate) struct TestCatalog {
     pub(crate) documents: Vec<Document>,
-    names: BTreeMap<(Class, u128), String>,
+    names: BTreeMap<(EntityClass, u128), String>,
 }
 
-impl Catalog {
-    pub(crate) fn read() -> Self {
+impl TestCatalog {
+    pub(crate) fn load() -> Self {
         let mut catalog = Self { documents: Vec::new(), names: BTreeMap::new() };
-        let mut venues: BTreeMap<&str, (u128, Place)> = BTreeMap::new();
+        let mut venues: BTreeMap<&str, (u128, VenueLocation)> = BTreeMap::new();
         let mut people: BTreeMap<&str, u64> = BTreeMap::new();
         for line in include_str!("relevance/catalog.txt").lines() {
             if line.is_empty() || line.starts_with('#') {
@@ -31,9 +33,13 @@ impl Catalog {
             let fields: Vec<&str> = rest.split('|').map(str::trim).collect();
             match sort {
                 "venue" => {
-                    let place = place(&fields);
-                    let id = catalog.add_name(Class::Venue, format!("v:{}", fields[0]));
-                    let mut document = Document::new(Key::single(Class::Venue, id), Kind::Venue, fields[1]);
+                    let place = parse_venue_location(&fields);
+                    let id = catalog.add_name(EntityClass::Venue, format!("v:{}", fields[0]));
+                    let mut document = Document::new(
+                        DocumentKey::standalone(EntityClass::Venue, id),
+                        Kind::Venue,
+                        fields[1],
+                    );
                     document.place = Some(place.clone());
                     document.popularity = 500;
                     catalog.documents.push(document);
@@ -44,12 +50,13 @@ impl Catalog {
                         let known = people.entry(person).or_default();
                         *known = (*known).max(fields[6].parse().unwrap());
                     }
-                    let id = catalog.add_name(Class::Event, fields[0].to_owned());
-                    catalog.documents.extend(event(id, &fields, &venues));
+                    let id = catalog.add_name(EntityClass::Event, fields[0].to_owned());
+                    catalog.documents.extend(parse_event_documents(id, &fields, &venues));
                 }
                 "help" => {
-                    let id = catalog.add_name(Class::Help, format!("help:{}", fields[0]));
-                    let mut document = Document::new(Key::single(Class::Help, id), Kind::Help, fields[1]);
+                    let id = catalog.add_name(EntityClass::Help, format!("help:{}", fields[0]));
+                    let mut document =
+                        Document::new(DocumentKey::standalone(EntityClass::Help, id), Kind::Help, fields[1]);
                     document.description = fields[2].to_owned();
                     catalog.documents.push(document);
                 }
@@ -57,24 +64,25 @@ impl Catalog {
             }
         }
         for (person, popularity) in people {
-            let id = catalog.add_name(Class::Person, format!("p:{}", fold(person).replace(' ', "-")));
-            let mut document = Document::new(Key::single(Class::Person, id), Kind::Person, person);
+            let id = catalog.add_name(EntityClass::Person, format!("p:{}", fold(person).replace(' ', "-")));
+            let mut document =
+                Document::new(DocumentKey::standalone(EntityClass::Person, id), Kind::Person, person);
             document.popularity = popularity;
             catalog.documents.push(document);
         }
         catalog
     }
 
-    pub(crate) fn name(&self, key: Key) -> &str {
+    pub(crate) fn name_for_key(&self, key: DocumentKey) -> &str {
         &self.names[&(key.class, key.id)]
     }
 
-    pub(crate) fn has(&self, name: &str) -> bool {
+    pub(crate) fn contains_name(&self, name: &str) -> bool {
         self.names.values().any(|known| known == name)
     }
 
-    fn add_name(&mut self, class: Class, name: String) -> u128 {
-        assert!(!self.has(&name), "{name:?} occurs twice in the catalog");
+    fn add_name(&mut self, class: EntityClass, name: String) -> u128 {
+        assert!(!self.contains_name(&name), "{name:?} occurs twice in the catalog");
         // Scatter the ids like real ones.
         let id = (self.names.len() as u128 + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15_F39C_C060_5CED_C835);
         self.names.insert((class, id), name);
@@ -82,7 +90,7 @@ impl Catalog {
     }
 }
 
-fn place(fields: &[&str]) -> Place {
+fn parse_venue_location(fields: &[&str]) -> VenueLocation {
     let point = match fields.get(6) {
         Some(point) => {
             let (lat, lon) = point.split_once(',').unwrap();
@@ -90,7 +98,7 @@ fn place(fields: &[&str]) -> Place {
         }
         None => places::by_zip(fields[5].parse().unwrap()).unwrap().point,
     };
-    Place {
+    VenueLocation {
         venue: fields[1].to_owned(),
         city: fields[2].to_owned(),
         region: fields[3].to_owned(),
@@ -101,7 +109,11 @@ fn place(fields: &[&str]) -> Place {
 }
 
 /// Returns the engagements of an event, or a single document if it has no performances.
-fn event(id: u128, fields: &[&str], venues: &BTreeMap<&str, (u128, Place)>) -> Vec<Document> {
+fn parse_event_documents(
+    id: u128,
+    fields: &[&str],
+    venues: &BTreeMap<&str, (u128, VenueLocation)>,
+) -> Vec<Document> {
     let list = |text: &str, parted_by| {
         text.split(parted_by)
             .map(str::trim)
@@ -109,15 +121,18 @@ fn event(id: u128, fields: &[&str], venues: &BTreeMap<&str, (u128, Place)>) -> V
             .map(str::to_owned)
             .collect::<Vec<_>>()
     };
-    let mut document =
-        Document::new(Key::single(Class::Event, id), Kind::from_word(fields[1]).unwrap(), fields[2]);
+    let mut document = Document::new(
+        DocumentKey::standalone(EntityClass::Event, id),
+        Kind::from_word(fields[1]).unwrap(),
+        fields[2],
+    );
     document.people = list(fields[3], ';');
     document.genres = list(fields[4], ',');
     document.language = fields[5].to_owned();
     document.popularity = fields[6].parse().unwrap();
     let (mean, count) = fields[7].split_once('x').unwrap();
     document.rating = Rating { mean: mean.parse().unwrap(), count: count.parse().unwrap() };
-    document.prices = prices(fields[8]);
+    document.prices = parse_prices(fields[8]);
     document.description = fields[10].to_owned();
     let shows = list(fields[9], ';');
     if shows.is_empty() {
@@ -127,22 +142,26 @@ fn event(id: u128, fields: &[&str], venues: &BTreeMap<&str, (u128, Place)>) -> V
         let (venue, when) = show.split_once(' ').unwrap();
         let (venue_id, place) = venues.get(venue).unwrap_or_else(|| panic!("no venue {venue:?}"));
         let mut engagement = document.clone();
-        engagement.key = Key::engagement(id, *venue_id);
+        engagement.key = DocumentKey::event_at_venue(id, *venue_id);
         engagement.place = Some(place.clone());
-        engagement.starts = starts(when);
+        engagement.starts = parse_start_times(when);
         engagement
     };
     shows.iter().map(at_venue).collect()
 }
 
-fn prices(text: &str) -> Option<Prices> {
+fn parse_prices(text: &str) -> Option<PriceRange> {
     let (range, currency) = text.split_once(' ')?;
     let (min, max) = range.split_once('-').unwrap();
     let minor = |major: &str| major.parse::<u64>().unwrap() * 100;
-    Some(Prices { currency: Currency::new(currency).unwrap(), min_minor: minor(min), max_minor: minor(max) })
+    Some(PriceRange {
+        currency: Currency::new(currency).unwrap(),
+        min_minor: minor(min),
+        max_minor: minor(max),
+    })
 }
 
-fn starts(when: &str) -> Vec<Timestamp> {
+fn parse_start_times(when: &str) -> Vec<Timestamp> {
     let (days, hour) = when.split_once('@').unwrap();
     let zone = TimeZone::get("America/Chicago").unwrap();
     let mut starts = Vec::new();

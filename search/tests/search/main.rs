@@ -3,8 +3,8 @@
 #![allow(clippy::unwrap_used, reason = "tests fail by panicking")]
 
 mod any_text;
-mod asking;
 mod catalog;
-mod keeping;
+mod persistence;
 mod places;
+mod queries;
 mod relevance;

@@ -3,9 +3,12 @@
 use std::io::Write as _;
 use std::sync::LazyLock;
 
-use marquee_search::document::{Class, Document, Key, Kind, Place};
+use marquee_search::document::{Document, DocumentKey, EntityClass, Kind, VenueLocation};
 use marquee_search::index::{Index, Options};
-use marquee_search::places::{Address, Country, Locality, Reader, Source, Unsure, geonames, home};
+use marquee_search::places::{
+    Address, AddressResolutionError, Country, Locality, LocalitySource, PlaceResolver, geonames,
+    resolve_account_postal_code,
+};
 use marquee_search::query::Query;
 
 use crate::catalog::NOW;
@@ -18,31 +21,34 @@ static INDEX: LazyLock<Index> = LazyLock::new(|| {
         千と千尋の神隠し | Tokyo | JP | 107-8403
         霸王别姬 | Paris | FR | 75009
         !!! | München | DE | 80331";
-    for (id, [title, city, country, zip]) in (1..).zip(rows(shows)) {
+    for (id, [title, city, country, zip]) in (1..).zip(parse_table_rows(shows)) {
         let point = Address { city, region: "", country, zip }.point();
         let [venue, city, region, country, zip] = ["Hall", city, "", country, zip].map(str::to_owned);
-        let place = Some(Place { venue, city, region, country, zip, point });
+        let place = Some(VenueLocation { venue, city, region, country, zip, point });
         writer
-            .put(&Document { place, ..Document::new(Key::single(Class::Event, id), Kind::Concert, title) })
+            .put(&Document {
+                place,
+                ..Document::new(DocumentKey::standalone(EntityClass::Event, id), Kind::Concert, title)
+            })
             .unwrap();
     }
     writer.commit(b"").unwrap();
     index
 });
 
-fn rows<const N: usize>(table: &str) -> impl Iterator<Item = [&str; N]> {
+fn parse_table_rows<const N: usize>(table: &str) -> impl Iterator<Item = [&str; N]> {
     table.lines().map(|line| line.split('|').map(str::trim).collect::<Vec<_>>().try_into().unwrap())
 }
 
 /// Checks each row of a table. The last column is the expected result.
-fn check<const N: usize>(table: &str, tell: impl Fn([&str; N]) -> String) {
-    let told = rows(table).map(|row| (row, tell(row))).filter(|(row, told)| row[N - 1] != told);
+fn check_table<const N: usize>(table: &str, tell: impl Fn([&str; N]) -> String) {
+    let told = parse_table_rows(table).map(|row| (row, tell(row))).filter(|(row, told)| row[N - 1] != told);
     let wrong: Vec<String> = told.map(|(row, told)| format!("{row:?} is {told:?}")).collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-fn reader(country: &str) -> Reader {
-    Reader { country: Country::new(country), near: None }
+fn resolver_for_country(country: &str) -> PlaceResolver {
+    PlaceResolver { country: Country::new(country), near: None }
 }
 
 #[test]
@@ -84,18 +90,20 @@ fn venues_take_precedence_over_table_then_prefix() {
         00000            |    |
         Xyzzyville       |    |
         , - ,            |    |";
-    check(table, |[text, country, _]| {
-        let Ok(found) = reader(country).read(text, &*INDEX) else { return String::new() };
+    check_table(table, |[text, country, _]| {
+        let Ok(found) = resolver_for_country(country).resolve(text, &*INDEX) else { return String::new() };
         for place in found.others.iter().chain([&found.place]) {
-            let again =
-                reader(country).read(&place.label(), &*INDEX).ok().and_then(|found| found.place.point);
+            let again = resolver_for_country(country)
+                .resolve(&place.label(), &*INDEX)
+                .ok()
+                .and_then(|found| found.place.point);
             if again != place.point {
                 return format!("{} leads elsewhere", place.label());
             }
         }
         format!("{:?} {}", found.place.source, found.place.label())
     });
-    let others = reader("DE").read("10115", &*INDEX).unwrap().others;
+    let others = resolver_for_country("DE").resolve("10115", &*INDEX).unwrap().others;
     assert_eq!(others.iter().map(Locality::label).collect::<Vec<_>>(), ["10115 New York, NY"]);
 }
 
@@ -106,9 +114,9 @@ fn account_stores_country_for_ambiguous_postal_code() {
         75009   | US | 75009 in US
         01067   | US | 01067 DE in DE
         SW7 2AP |    | SW7 2AP in GB";
-    check(table, |[text, country, _]| {
-        let kept = reader(country).for_home(text, &*INDEX);
-        format!("{kept} in {}", home(&kept).unwrap().country)
+    check_table(table, |[text, country, _]| {
+        let kept = resolver_for_country(country).qualify_account_postal_code(text, &*INDEX);
+        format!("{kept} in {}", resolve_account_postal_code(&kept).unwrap().country)
     });
 }
 
@@ -150,11 +158,11 @@ fn address_determines_country_and_zone_or_is_ambiguous() {
         Springfield |    |          | US | several
         Córdoba     |    |          |    | several
         Xyzzyville  |    |          | US | unknown";
-    check(table, |[city, region, zip, country, _]| {
-        match (Address { city, region, country, zip }).complete(None, "") {
+    check_table(table, |[city, region, zip, country, _]| {
+        match (Address { city, region, country, zip }).resolve(None, "") {
             Ok(place) => format!("{} {}", place.country, place.zone.as_deref().unwrap_or("?")),
-            Err(Unsure::Several(_)) => "several".to_owned(),
-            Err(Unsure::Unknown) => "unknown".to_owned(),
+            Err(AddressResolutionError::Several(_)) => "several".to_owned(),
+            Err(AddressResolutionError::Unknown) => "unknown".to_owned(),
         }
     });
 }
@@ -175,7 +183,7 @@ fn places_and_names_are_found_in_a_text_and_suggested() {
         !!! in Munich         | !!!
         !!! in Dresden        |";
     let now = NOW.parse().unwrap();
-    check(table, |[text, _]| {
+    check_table(table, |[text, _]| {
         INDEX
             .search(&Query::new(text, now), None)
             .unwrap()
@@ -188,7 +196,7 @@ fn places_and_names_are_found_in_a_text_and_suggested() {
         Londre | London, GB
         munic  | München, DE
         01067  | 01067 Dresden, DE";
-    check(table, |[text, _]| {
+    check_table(table, |[text, _]| {
         INDEX.suggest(text, None, now).unwrap().into_iter().map(|one| one.text).collect()
     });
 }
@@ -203,7 +211,7 @@ fn small_town_matches_only_when_plausible() {
         jazz in English, IN          | English, IN
         jazz in Aspen                | Aspen, CO
         Konzerte in Kreischa         | Kreischa, DE";
-    check(table, |[text, _]| {
+    check_table(table, |[text, _]| {
         let told = INDEX.search(&Query::new(text, NOW.parse().unwrap()), None).unwrap().understood;
         told.place.map(|place| place.label).unwrap_or_default()
     });
@@ -214,7 +222,7 @@ fn dates_and_prices_use_local_zone_and_currency() {
     let table = "tomorrow in Tokyo under 5000 | US | 2026-12-03T15:00:00Z 5000 JPY
         4/6 in Dresden unter 30  | DE | 2027-06-03T22:00:00Z 3000 EUR
         4/6 in Dresden under $30 | US | 2027-04-05T22:00:00Z 3000 USD";
-    check(table, |[text, country, _]| {
+    check_table(table, |[text, country, _]| {
         let query = Query { country: Country::new(country), ..Query::new(text, NOW.parse().unwrap()) };
         let told = INDEX.search(&query, None).unwrap().understood;
         let most = told.price_max.unwrap();
@@ -247,10 +255,10 @@ fn geonames_import_adds_places_and_invalid_file_changes_nothing() {
     assert!(
         format!("{:?}", geonames::import(&[wrong], folder.path())).contains("line 1: GeoNames has 12 or 19")
     );
-    assert!(reader("").read("Quuxton", &()).is_err());
+    assert!(resolver_for_country("").resolve("Quuxton", &()).is_err());
     geonames::load(folder.path()).unwrap();
     for (text, zone) in [("00987654", "Africa/Nairobi"), ("Quuxton", "Australia/Perth")] {
-        let place = reader("").read(text, &()).unwrap().place;
-        assert_eq!((place.source, place.zone.as_deref()), (Source::Table, Some(zone)));
+        let place = resolver_for_country("").resolve(text, &()).unwrap().place;
+        assert_eq!((place.source, place.zone.as_deref()), (LocalitySource::Table, Some(zone)));
     }
 }

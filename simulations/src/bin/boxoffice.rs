@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use clap::{Parser, Subcommand, value_parser};
-use marquee_simulations::fleet::Program;
-use marquee_simulations::fleet::office::{self, VenueAt, cut, machine};
+use marquee_simulations::fleet::Executable;
+use marquee_simulations::fleet::office::{self, VenueLocation, partition, resources};
 use marquee_simulations::load::audit::Findings;
 use marquee_simulations::node;
 
@@ -25,7 +25,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 #[command(name = "boxoffice")]
 struct Options {
     #[command(subcommand)]
-    trial: Trial,
+    trial: BoxOfficeTest,
     /// Data directory for the nodes. Defaults to a temporary directory on disk that is removed afterward.
     #[arg(long, global = true, value_name = "DIR")]
     data: Option<PathBuf>,
@@ -35,12 +35,12 @@ struct Options {
 }
 
 #[derive(Debug, Subcommand)]
-enum Trial {
+enum BoxOfficeTest {
     /// Sell out a venue from both sides of a network partition, and scan at three gates, one of them offline.
     Cut {
         /// Where the venue is hosted. Each listed setup is run in turn.
         #[arg(long, value_delimiter = ',', default_value = "box-office,region")]
-        venue_at: Vec<VenueAt>,
+        venue_at: Vec<VenueLocation>,
         /// Number of single-seat sales. Half of them come from an allotment.
         #[arg(long, default_value_t = 2_000, value_parser = value_parser!(u32).range(50..=5_000))]
         sales: u32,
@@ -87,30 +87,30 @@ async fn run(options: Options) -> anyhow::Result<bool> {
     let folder = tempfile::Builder::new().prefix("marquee-boxoffice-").tempdir_in("/var/tmp")?;
     let data = options.data.as_deref().unwrap_or(folder.path());
     std::fs::create_dir_all(data)?;
-    let mut fleet = office::start(Program::this()?, data).await?;
+    let mut fleet = office::start(Executable::current()?, data).await?;
     ensure!(
-        fleet.ground().has_links(),
+        fleet.network().can_cut_links(),
         "simulating a network partition requires root, iproute2 and nftables"
     );
     let (mut out, mut is_right) = (std::io::stdout(), true);
     match options.trial {
-        Trial::Cut { venue_at, sales, scans, seconds } => {
-            let sizes = cut::Sizes { sales, scans, cut: Duration::from_secs(seconds.into()) };
+        BoxOfficeTest::Cut { venue_at, sales, scans, seconds } => {
+            let sizes = partition::RunSize { sales, scans, cut: Duration::from_secs(seconds.into()) };
             for venue_at in venue_at {
-                let report = cut::sell(&fleet, venue_at, sizes).await?;
-                is_right &= report.is_right();
+                let report = partition::sell_during_partition(&fleet, venue_at, sizes).await?;
+                is_right &= report.is_correct();
                 match options.json {
                     true => writeln!(out, "{}", serde_json::to_string(&report)?)?,
-                    false => write_cut(&report, scans, &mut out)?,
+                    false => write_partition_report(&report, scans, &mut out)?,
                 }
             }
         }
-        Trial::Machine { seats, rate } => {
-            let report = machine::measure(&mut fleet, seats, rate).await?;
+        BoxOfficeTest::Machine { seats, rate } => {
+            let report = resources::measure(&mut fleet, seats, rate).await?;
             is_right = report.findings.is_clean();
             match options.json {
                 true => writeln!(out, "{}", serde_json::to_string(&report)?)?,
-                false => write_machine(&report, rate, &mut out)?,
+                false => write_resource_report(&report, rate, &mut out)?,
             }
         }
     }
@@ -121,11 +121,16 @@ async fn run(options: Options) -> anyhow::Result<bool> {
     Ok(is_right)
 }
 
-fn write_cut(report: &cut::Report, scans: u32, out: &mut impl Write) -> std::io::Result<()> {
-    let cut::Report { cut_seconds, sold_by_venue, sold_by_branch, reported_late, misjudged, .. } = report;
+fn write_partition_report(
+    report: &partition::Report,
+    scans: u32,
+    out: &mut impl Write,
+) -> std::io::Result<()> {
+    let partition::Report { cut_seconds, sold_by_venue, sold_by_branch, reported_late, misjudged, .. } =
+        report;
     let arrangement = match report.venue_at {
-        VenueAt::BoxOffice => "venue at the box office, branch in a region",
-        VenueAt::Region => "venue in a region, branch at the box office",
+        VenueLocation::BoxOffice => "venue at the box office, branch in a region",
+        VenueLocation::Region => "venue in a region, branch at the box office",
     };
     writeln!(out, "{arrangement}; partitioned for {cut_seconds:.1} s")?;
     writeln!(out, "{sold_by_venue} sold by the venue, {sold_by_branch} by the branch")?;
@@ -142,7 +147,7 @@ fn write_cut(report: &cut::Report, scans: u32, out: &mut impl Write) -> std::io:
     write_findings(&report.findings, report.double as u64, out)
 }
 
-fn write_machine(report: &machine::Report, rate: u32, out: &mut impl Write) -> std::io::Result<()> {
+fn write_resource_report(report: &resources::Report, rate: u32, out: &mut impl Write) -> std::io::Result<()> {
     let ([median, p99, worst], scans) = (report.check_in_ms, report.scans);
     writeln!(out, "{scans} check-ins at {rate}/s: p50 {median:.1} ms, p99 {p99:.1} ms, max {worst:.1} ms")?;
     let ([joined, signed_in], peak) = (report.resident_mb_before, report.resident_mb_max);
@@ -151,7 +156,7 @@ fn write_machine(report: &machine::Report, rate: u32, out: &mut impl Write) -> s
         "peak resident memory {peak:.0} MB ({joined:.0} after joining, {signed_in:.0} after sign-in)\n"
     )?;
     writeln!(out, "restart after          first response   first sale  clock skew")?;
-    for machine::Restart { after, answer_ms, sale_ms, ahead_minutes } in &report.restarts {
+    for resources::RestartResult { after, answer_ms, sale_ms, ahead_minutes } in &report.restarts {
         writeln!(out, "{after:24} {answer_ms:>9} ms {sale_ms:>9} ms {ahead_minutes:>+7} min")?;
     }
     write_findings(&report.findings, 0, out)

@@ -13,7 +13,7 @@ use clap::{Parser, value_parser};
 use indicatif::{ProgressBar, ProgressStyle};
 use marquee_ledger::Command;
 use marquee_ledger::audit::audit;
-use marquee_simulations::pipeline::{KeySource, Pipeline, STADIUM_SEATS, Stadium, ask};
+use marquee_simulations::pipeline::{KeySource, Pipeline, STADIUM_SEATS, Stadium, propose};
 use serde::Serialize;
 use tokio::task::JoinSet;
 
@@ -21,7 +21,7 @@ use tokio::task::JoinSet;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Number of concurrent purchases while filling the ledger.
-const FILLERS: u32 = 2_048;
+const CONCURRENT_PURCHASES: u32 = 2_048;
 
 /// Books tickets through the commit pipeline, without HTTP. At each ticket count, measures holds per second
 /// with 1, 64 and 1,024 callers, the startup time and the size of the data directory.
@@ -51,7 +51,7 @@ struct Options {
 
 /// Measurements at one ticket count.
 #[derive(Debug, Serialize)]
-struct Measured {
+struct CapacityMeasurement {
     tickets: u64,
     /// Tickets booked per second while filling the ledger.
     booked_per_s: f64,
@@ -87,11 +87,11 @@ fn run(options: &Options) -> anyhow::Result<()> {
     let folder = given.context("no data directory")?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
-        let mut filler = Filler::open(folder, options.tickets_per_order).await?;
+        let mut filler = LedgerFiller::open(folder, options.tickets_per_order).await?;
         for tickets in &options.tickets {
             let measured;
             (filler, measured) = filler.measure(*tickets, options.holds).await?;
-            tell(&measured, options.json)?;
+            print_measurement(&measured, options.json)?;
         }
         filler.audit()?;
         filler.pipeline.close().await
@@ -99,7 +99,7 @@ fn run(options: &Options) -> anyhow::Result<()> {
 }
 
 /// Fills the ledger one stadium at a time.
-struct Filler {
+struct LedgerFiller {
     folder: PathBuf,
     pipeline: Pipeline,
     keys: Arc<KeySource>,
@@ -110,7 +110,7 @@ struct Filler {
     current: Option<(Stadium, u32)>,
 }
 
-impl Filler {
+impl LedgerFiller {
     async fn open(folder: &Path, tickets_per_order: u32) -> anyhow::Result<Self> {
         let pipeline = Pipeline::open(folder).await?;
         let keys = Arc::new(KeySource::new()?);
@@ -119,7 +119,7 @@ impl Filler {
     }
 
     /// Books tickets until the total reaches `tickets`, then takes the measurements.
-    async fn measure(mut self, tickets: u64, holds: u32) -> anyhow::Result<(Self, Measured)> {
+    async fn measure(mut self, tickets: u64, holds: u32) -> anyhow::Result<(Self, CapacityMeasurement)> {
         let (before, began) = (self.booked, Instant::now());
         self.fill(tickets).await?;
         let booked_per_s = (self.booked - before) as f64 / began.elapsed().as_secs_f64();
@@ -131,10 +131,10 @@ impl Filler {
         let began = Instant::now();
         let pipeline = Pipeline::open(&folder).await?;
         let nothing = Command::FinishTasks { tasks: Vec::new() };
-        ask(&pipeline.home(), None, nothing).await?;
+        propose(&pipeline.replica(), None, nothing).await?;
         let open_ms = began.elapsed().as_secs_f64() * 1_000.0;
-        let bytes = size(&folder)?;
-        let measured = Measured {
+        let bytes = directory_size(&folder)?;
+        let measured = CapacityMeasurement {
             tickets: self.booked,
             booked_per_s: booked_per_s.round(),
             holds_per_s_1: holds_per_s_1.round(),
@@ -149,9 +149,9 @@ impl Filler {
 
     /// Checks that the ledger is consistent and has exactly the tickets that were acknowledged.
     fn audit(&self) -> anyhow::Result<()> {
-        let replica = self.pipeline.home();
-        let report = audit(&replica.group().snapshot()?, &replica.id().namespace(), &mut |_progress| {})?;
-        anyhow::ensure!(report.is_whole(), "the ledger audit failed: {:?}", report.violations);
+        let replica = self.pipeline.replica();
+        let report = audit(&replica.group().snapshot()?, &replica.id().table_prefix(), &mut |_progress| {})?;
+        anyhow::ensure!(report.is_clean(), "the ledger audit failed: {:?}", report.violations);
         let (stored, booked) = (report.tickets_valid, self.booked);
         anyhow::ensure!(stored == booked, "{booked} tickets were acknowledged, but {stored} are stored");
         Ok(writeln!(std::io::stderr(), "audit passed: {stored} tickets")?)
@@ -166,12 +166,12 @@ impl Filler {
         while self.booked < tickets {
             let (stadium, first) = match self.current {
                 Some(current) => current,
-                None => (self.another_stadium().await?, 0),
+                None => (self.open_next_stadium().await?, 0),
             };
             let left = u32::try_from(tickets - self.booked).unwrap_or(u32::MAX);
             let orders = (left.min(STADIUM_SEATS - first)).div_ceil(self.tickets_per_order);
             let orders = orders.min((STADIUM_SEATS - first) / self.tickets_per_order);
-            self.book(stadium, first, orders, &bar).await?;
+            self.book_orders(stadium, first, orders, &bar).await?;
             let sold = orders * self.tickets_per_order;
             self.booked += u64::from(sold);
             let next = first + sold;
@@ -183,12 +183,18 @@ impl Filler {
     }
 
     /// Places `orders` orders for consecutive seats, starting at seat `first`.
-    async fn book(&self, stadium: Stadium, first: u32, orders: u32, bar: &ProgressBar) -> anyhow::Result<()> {
+    async fn book_orders(
+        &self,
+        stadium: Stadium,
+        first: u32,
+        orders: u32,
+        bar: &ProgressBar,
+    ) -> anyhow::Result<()> {
         let next = Arc::new(AtomicU32::new(0));
         let mut lanes = JoinSet::new();
-        for _filler in 0..FILLERS.min(orders) {
+        for _filler in 0..CONCURRENT_PURCHASES.min(orders) {
             let (home, keys, next, bar) =
-                (self.pipeline.home(), self.keys.clone(), next.clone(), bar.clone());
+                (self.pipeline.replica(), self.keys.clone(), next.clone(), bar.clone());
             let tickets = self.tickets_per_order;
             lanes.spawn(async move {
                 loop {
@@ -201,39 +207,39 @@ impl Filler {
                 }
             });
         }
-        all_well(lanes).await
+        try_join_tasks(lanes).await
     }
 
     /// Measures the hold rate in a new, empty stadium.
     async fn holds_per_second(&mut self, callers: u32, count: u32) -> anyhow::Result<f64> {
-        let stadium = self.another_stadium().await?;
+        let stadium = self.open_next_stadium().await?;
         let next = Arc::new(AtomicU32::new(0));
         let mut lanes = JoinSet::new();
         let began = Instant::now();
         for _caller in 0..callers {
-            let (home, keys, next) = (self.pipeline.home(), self.keys.clone(), next.clone());
+            let (home, keys, next) = (self.pipeline.replica(), self.keys.clone(), next.clone());
             lanes.spawn(async move {
                 loop {
                     let nth = next.fetch_add(1, Ordering::Relaxed);
                     if nth >= count {
                         return anyhow::Ok(());
                     }
-                    ask(&home, Some(keys.next()), stadium.hold_chosen(nth)).await?;
+                    propose(&home, Some(keys.next()), stadium.hold_chosen(nth)).await?;
                 }
             });
         }
-        all_well(lanes).await?;
+        try_join_tasks(lanes).await?;
         Ok(f64::from(count) / began.elapsed().max(Duration::from_nanos(1)).as_secs_f64())
     }
 
-    async fn another_stadium(&mut self) -> anyhow::Result<Stadium> {
-        let stadium = Stadium::open(&self.pipeline.home(), self.stadiums).await?;
+    async fn open_next_stadium(&mut self) -> anyhow::Result<Stadium> {
+        let stadium = Stadium::open(&self.pipeline.replica(), self.stadiums).await?;
         self.stadiums += 1;
         Ok(stadium)
     }
 }
 
-async fn all_well(mut lanes: JoinSet<anyhow::Result<()>>) -> anyhow::Result<()> {
+async fn try_join_tasks(mut lanes: JoinSet<anyhow::Result<()>>) -> anyhow::Result<()> {
     while let Some(lane) = lanes.join_next().await {
         lane??;
     }
@@ -241,27 +247,27 @@ async fn all_well(mut lanes: JoinSet<anyhow::Result<()>>) -> anyhow::Result<()> 
 }
 
 /// Returns the total size of the files in a directory tree, in bytes.
-fn size(folder: &Path) -> anyhow::Result<u64> {
+fn directory_size(folder: &Path) -> anyhow::Result<u64> {
     let mut bytes = 0;
     for entry in std::fs::read_dir(folder)? {
         let entry = entry?;
         let metadata = entry.metadata()?;
-        bytes += if metadata.is_dir() { size(&entry.path())? } else { metadata.len() };
+        bytes += if metadata.is_dir() { directory_size(&entry.path())? } else { metadata.len() };
     }
     Ok(bytes)
 }
 
-fn tell(measured: &Measured, json: bool) -> anyhow::Result<()> {
+fn print_measurement(measured: &CapacityMeasurement, json: bool) -> anyhow::Result<()> {
     let mut out = std::io::stdout().lock();
     if json {
         writeln!(out, "{}", serde_json::to_string(measured)?)?;
     } else {
-        let Measured { tickets, booked_per_s, bytes, bytes_per_ticket, .. } = measured;
+        let CapacityMeasurement { tickets, booked_per_s, bytes, bytes_per_ticket, .. } = measured;
         writeln!(
             out,
             "{tickets} tickets, booked at {booked_per_s}/s; {bytes} bytes, {bytes_per_ticket} per ticket"
         )?;
-        let Measured { holds_per_s_1, holds_per_s_64, holds_per_s_1024, open_ms, .. } = measured;
+        let CapacityMeasurement { holds_per_s_1, holds_per_s_64, holds_per_s_1024, open_ms, .. } = measured;
         writeln!(
             out,
             "  holds/s with 1, 64, 1,024 callers: {holds_per_s_1}, {holds_per_s_64}, {holds_per_s_1024}"

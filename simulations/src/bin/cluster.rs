@@ -13,9 +13,9 @@ use std::time::Duration;
 use anyhow::Context as _;
 use clap::{Parser, ValueEnum};
 use mad_turmoil::time::SimClocksGuard;
-use marquee_replication::Sabotage;
+use marquee_replication::InjectedBugs;
 use marquee_simulations::cluster::office::Scenario;
-use marquee_simulations::cluster::plan::Wishes;
+use marquee_simulations::cluster::plan::PlanConstraints;
 use marquee_simulations::cluster::situation::{self, Situation};
 use marquee_simulations::cluster::trace::now_ms;
 use marquee_simulations::cluster::world::{self, Outcome};
@@ -32,7 +32,7 @@ use tracing_subscriber::{EnvFilter, Layer as _};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Number of seeds within which `--prove` must catch each injected bug.
-const PROOF_SEEDS: u64 = 200;
+const SEEDS_PER_BUG_MAX: u64 = 200;
 /// Wall-clock seconds after which a run is considered stuck.
 const STUCK_AFTER_S: u32 = 300;
 
@@ -72,7 +72,7 @@ struct Options {
     log: Option<String>,
     /// Inject a bug into the nodes to confirm that the checks detect it.
     #[arg(long, value_enum)]
-    sabotage: Option<Mistake>,
+    sabotage: Option<InjectedBug>,
     /// Inject each bug in turn and run up to 200 seeds until one detects it.
     #[arg(long)]
     prove: bool,
@@ -87,8 +87,8 @@ struct Options {
 }
 
 impl Options {
-    const fn wishes(&self) -> Wishes {
-        Wishes { nodes: self.nodes, calm: self.calm }
+    const fn plan_constraints(&self) -> PlanConstraints {
+        PlanConstraints { nodes: self.nodes, calm: self.calm }
     }
 
     const fn seed_range(&self) -> std::ops::Range<u64> {
@@ -98,7 +98,7 @@ impl Options {
 
 /// A bug that can be injected into the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Mistake {
+enum InjectedBug {
     /// The log is not synced to disk.
     LogUnsynced,
     /// The applied index is not always written together with the state.
@@ -122,19 +122,19 @@ enum Mistake {
     SeizedByTimeout,
 }
 
-impl Mistake {
-    fn sabotage(self) -> Sabotage {
-        let none = Sabotage::default();
+impl InjectedBug {
+    fn to_sabotage(self) -> InjectedBugs {
+        let none = InjectedBugs::default();
         match self {
-            Self::LogUnsynced => Sabotage { log_unsynced: true, ..none },
-            Self::ProgressUnwritten => Sabotage { progress_unwritten: true, ..none },
-            Self::AppliedTwice => Sabotage { applied_twice: true, ..none },
-            Self::TermIgnored => Sabotage { term_ignored: true, ..none },
-            Self::EpochUnchecked => Sabotage { epoch_unchecked: true, ..none },
-            Self::Uncompared => Sabotage { uncompared: true, ..none },
-            Self::ClockUncompared => Sabotage { clock_uncompared: true, ..none },
-            Self::StartsUncompared => Sabotage { starts_uncompared: true, ..none },
-            Self::PagesUnchecked => Sabotage { pages_unchecked: true, ..none },
+            Self::LogUnsynced => InjectedBugs { log_unsynced: true, ..none },
+            Self::ProgressUnwritten => InjectedBugs { progress_unwritten: true, ..none },
+            Self::AppliedTwice => InjectedBugs { applied_twice: true, ..none },
+            Self::TermIgnored => InjectedBugs { term_ignored: true, ..none },
+            Self::EpochUnchecked => InjectedBugs { epoch_unchecked: true, ..none },
+            Self::Uncompared => InjectedBugs { uncompared: true, ..none },
+            Self::ClockUncompared => InjectedBugs { clock_uncompared: true, ..none },
+            Self::StartsUncompared => InjectedBugs { starts_uncompared: true, ..none },
+            Self::PagesUnchecked => InjectedBugs { pages_unchecked: true, ..none },
             Self::SeizedByTimeout => none,
         }
     }
@@ -147,9 +147,9 @@ impl Mistake {
 fn main() -> ExitCode {
     let options = Options::parse();
     let done = match options.alone {
-        Some(seed) => alone(seed, &options),
-        None if options.prove => prove(&options),
-        None if !options.reach.is_empty() => search(&options),
+        Some(seed) => run_in_process(seed, &options),
+        None if options.prove => prove_bugs_caught(&options),
+        None if !options.reach.is_empty() => search_seeds(&options),
         None => run_all(&options),
     };
     match done {
@@ -164,13 +164,13 @@ fn main() -> ExitCode {
 }
 
 /// Runs one seed in this process and returns whether it passed.
-fn alone(seed: u64, options: &Options) -> anyhow::Result<bool> {
+fn run_in_process(seed: u64, options: &Options) -> anyhow::Result<bool> {
     // Set up logging before the first random number is drawn, so that logging does not change the run.
     let filter = options.log.as_ref().map(EnvFilter::try_new).transpose().context("--log")?;
     let log = filter.map(|filter| {
-        tracing_subscriber::fmt::layer().with_timer(VirtualTime).with_ansi(false).with_filter(filter)
+        tracing_subscriber::fmt::layer().with_timer(VirtualTimeFormat).with_ansi(false).with_filter(filter)
     });
-    tracing_subscriber::registry().with(situation::probes()).with(log).init();
+    tracing_subscriber::registry().with(situation::probe_layer()).with(log).init();
     mad_turmoil::rand::set_rng(StdRng::seed_from_u64(seed));
     let _clocks = SimClocksGuard::init();
     std::thread::spawn(move || {
@@ -180,9 +180,9 @@ fn alone(seed: u64, options: &Options) -> anyhow::Result<bool> {
         let _written = writeln!(std::io::stderr(), "seed {seed} is stuck");
         std::process::exit(2);
     });
-    let wishes = options.wishes();
-    let sabotage = options.sabotage.map(Mistake::sabotage).unwrap_or_default();
-    let seizes_by_timeout = options.sabotage == Some(Mistake::SeizedByTimeout);
+    let wishes = options.plan_constraints();
+    let sabotage = options.sabotage.map(InjectedBug::to_sabotage).unwrap_or_default();
+    let seizes_by_timeout = options.sabotage == Some(InjectedBug::SeizedByTimeout);
     let office = (options.box_office || seizes_by_timeout).then_some(Scenario { seizes_by_timeout });
     let is_told = options.trace;
     // Use a new thread, so that its `HashMap` hash keys are drawn from the seeded generator.
@@ -191,20 +191,20 @@ fn alone(seed: u64, options: &Options) -> anyhow::Result<bool> {
         .stack_size(16 << 20)
         .spawn(move || world::run(seed, world::Options { wishes, sabotage, office, is_told }))?;
     let outcome = run.join().map_err(|_panicked| anyhow::anyhow!("the simulation panicked"))??;
-    tell(seed, &outcome)?;
+    print_outcome(seed, &outcome)?;
     Ok(outcome.violations.is_empty())
 }
 
 /// Formats log timestamps as simulated time.
-struct VirtualTime;
+struct VirtualTimeFormat;
 
-impl FormatTime for VirtualTime {
+impl FormatTime for VirtualTimeFormat {
     fn format_time(&self, writer: &mut Writer<'_>) -> std::fmt::Result {
         write!(writer, "{:>8}", now_ms())
     }
 }
 
-fn tell(seed: u64, outcome: &Outcome) -> anyhow::Result<()> {
+fn print_outcome(seed: u64, outcome: &Outcome) -> anyhow::Result<()> {
     let Outcome { violations, hash, lines, virtual_ms, nodes, crashes, counts, office, situations } = outcome;
     let mut out = std::io::stdout();
     for violation in violations {
@@ -213,7 +213,7 @@ fn tell(seed: u64, outcome: &Outcome) -> anyhow::Result<()> {
     if let Some(tally) = office {
         writeln!(out, "seed {seed}: {tally}")?;
     }
-    writeln!(out, "seed {seed}: {}", situation::report(situations))?;
+    writeln!(out, "seed {seed}: {}", situation::format_report(situations))?;
     let seconds = *virtual_ms as f64 / 1_000.0;
     writeln!(
         out,
@@ -231,10 +231,10 @@ fn tell(seed: u64, outcome: &Outcome) -> anyhow::Result<()> {
 }
 
 /// Builds the command that runs a seed in a child process.
-fn child(seed: u64, options: &Options, mistake: Option<Mistake>) -> anyhow::Result<Command> {
+fn child_command(seed: u64, options: &Options, mistake: Option<InjectedBug>) -> anyhow::Result<Command> {
     let mut command = Command::new(std::env::current_exe().context("failed to find the current executable")?);
     command.args(["--alone", &seed.to_string()]);
-    command.args(flags(options, mistake));
+    command.args(seed_flags(options, mistake));
     if options.trace {
         command.arg("--trace");
     }
@@ -245,7 +245,7 @@ fn child(seed: u64, options: &Options, mistake: Option<Mistake>) -> anyhow::Resu
 }
 
 /// Returns the flags that affect the outcome of a seed.
-fn flags(options: &Options, mistake: Option<Mistake>) -> Vec<String> {
+fn seed_flags(options: &Options, mistake: Option<InjectedBug>) -> Vec<String> {
     let mut flags = Vec::new();
     if let Some(nodes) = options.nodes {
         flags.extend(["--nodes".to_owned(), nodes.to_string()]);
@@ -263,13 +263,13 @@ fn flags(options: &Options, mistake: Option<Mistake>) -> Vec<String> {
 }
 
 /// Returns the shell command that replays a seed.
-fn replay(seed: u64, options: &Options) -> String {
+fn replay_command(seed: u64, options: &Options) -> String {
     // Use the same build profile, because debug assertions can make a run fail at a different point.
     let profile = if cfg!(debug_assertions) { "" } else { "--release " };
     let mut words = format!(
         "cargo run {profile}-p marquee-simulations --bin cluster -- --seeds 1 --first-seed {seed} --trace"
     );
-    for flag in flags(options, options.sabotage) {
+    for flag in seed_flags(options, options.sabotage) {
         words.push(' ');
         words.push_str(&flag);
     }
@@ -277,11 +277,11 @@ fn replay(seed: u64, options: &Options) -> String {
 }
 
 /// Returns the real monotonic time in seconds. In this program, the standard library's clock is simulated.
-fn seconds() -> u64 {
+fn real_time_seconds() -> u64 {
     u64::try_from(clock_gettime(ClockId::Monotonic).tv_sec).unwrap_or_default()
 }
 
-fn jobs(options: &Options) -> usize {
+fn job_count(options: &Options) -> usize {
     let cores = || std::thread::available_parallelism().map_or(1, usize::from);
     options.jobs.unwrap_or_else(cores).max(1)
 }
@@ -289,7 +289,7 @@ fn jobs(options: &Options) -> usize {
 /// Runs seeds in parallel until none are left or `is_enough` returns true, and passes each output to `take`.
 fn run_seeds(
     options: &Options,
-    mistake: Option<Mistake>,
+    mistake: Option<InjectedBug>,
     seeds: impl Iterator<Item = u64> + Send,
     is_enough: &(dyn Fn() -> bool + Sync),
     take: &(dyn Fn(u64, &Output) + Sync),
@@ -299,14 +299,15 @@ fn run_seeds(
     let work = || -> anyhow::Result<()> {
         while !is_enough() {
             let Some(seed) = seeds.lock().next() else { return Ok(()) };
-            let output =
-                child(seed, options, mistake)?.output().context("failed to run the process for a seed")?;
+            let output = child_command(seed, options, mistake)?
+                .output()
+                .context("failed to run the process for a seed")?;
             take(seed, &output);
         }
         Ok(())
     };
     std::thread::scope(|scope| {
-        for _job in 0..jobs(options) {
+        for _job in 0..job_count(options) {
             scope.spawn(|| {
                 if let Err(error) = work()
                     && let Ok(mut failed) = failed.lock()
@@ -321,7 +322,7 @@ fn run_seeds(
 
 /// Runs the requested seeds and returns whether all passed.
 fn run_all(options: &Options) -> anyhow::Result<bool> {
-    let (begin, limit) = (seconds(), options.time_limit);
+    let (begin, limit) = (real_time_seconds(), options.time_limit);
     let (ran, wrong) = (AtomicU64::new(0), Mutex::new(Vec::new()));
     let take = |seed: u64, output: &Output| {
         ran.fetch_add(1, Ordering::Relaxed);
@@ -329,26 +330,26 @@ fn run_all(options: &Options) -> anyhow::Result<bool> {
         let _written = std::io::stdout().write_all(&output.stdout);
         let _written = std::io::stderr().write_all(&output.stderr);
         if !output.status.success() {
-            let _written = writeln!(std::io::stdout(), "replay: {}", replay(seed, options));
+            let _written = writeln!(std::io::stdout(), "replay: {}", replay_command(seed, options));
             if let Ok(mut wrong) = wrong.lock() {
                 wrong.push(seed);
             }
         }
     };
-    let is_enough = || limit.is_some_and(|limit| seconds() - begin >= limit);
+    let is_enough = || limit.is_some_and(|limit| real_time_seconds() - begin >= limit);
     run_seeds(options, options.sabotage, options.seed_range(), &is_enough, &take)?;
     let mut wrong = wrong.into_inner().unwrap_or_default();
     wrong.sort_unstable();
-    let (ran, took) = (ran.into_inner(), seconds() - begin);
+    let (ran, took) = (ran.into_inner(), real_time_seconds() - begin);
     writeln!(std::io::stdout(), "{ran} seeds in {took} s, {} failed {wrong:?}", wrong.len())?;
     Ok(wrong.is_empty())
 }
 
 /// Runs promising seeds until each situation of `--reach` has one. Returns `false` if a situation is left without a seed.
-fn search(options: &Options) -> anyhow::Result<bool> {
-    let begin = seconds();
+fn search_seeds(options: &Options) -> anyhow::Result<bool> {
+    let begin = real_time_seconds();
     let wanted: BTreeSet<Situation> = options.reach.iter().copied().collect();
-    let candidates = situation::candidates(options.seed_range(), options.wishes(), &wanted);
+    let candidates = situation::candidate_seeds(options.seed_range(), options.plan_constraints(), &wanted);
     let missing = parking_lot::Mutex::new(wanted);
     let seeds = candidates.into_iter().filter(|(_seed, likely)| !likely.is_disjoint(&missing.lock()));
     let take = |seed: u64, output: &Output| {
@@ -357,14 +358,16 @@ fn search(options: &Options) -> anyhow::Result<bool> {
         let _written = std::io::stderr().write_all(&output.stderr);
         let reached = situation::parse_report(&String::from_utf8_lossy(&output.stdout)).unwrap_or_default();
         let is_useful = output.status.success() && !reached.is_disjoint(&missing.lock());
-        if is_useful && options.sabotage.is_none_or(|mistake| catches(seed, options, mistake)) {
+        if is_useful && options.sabotage.is_none_or(|mistake| seed_catches_bug(seed, options, mistake)) {
             for situation in missing.lock().extract_if(.., |situation| reached.contains(situation)) {
                 let _written = writeln!(std::io::stdout(), "found: {situation:?} in seed {seed}");
             }
         }
     };
-    let is_enough =
-        || missing.lock().is_empty() || options.time_limit.is_some_and(|limit| seconds() - begin >= limit);
+    let is_enough = || {
+        missing.lock().is_empty()
+            || options.time_limit.is_some_and(|limit| real_time_seconds() - begin >= limit)
+    };
     run_seeds(options, None, seeds.map(|(seed, _likely)| seed), &is_enough, &take)?;
     let missing = missing.into_inner();
     for situation in &missing {
@@ -374,8 +377,8 @@ fn search(options: &Options) -> anyhow::Result<bool> {
 }
 
 /// Runs a seed with an injected bug, prints the result, and returns whether a check failed.
-fn catches(seed: u64, options: &Options, mistake: Mistake) -> bool {
-    let output = child(seed, options, Some(mistake)).and_then(|mut child| Ok(child.output()?));
+fn seed_catches_bug(seed: u64, options: &Options, mistake: InjectedBug) -> bool {
+    let output = child_command(seed, options, Some(mistake)).and_then(|mut child| Ok(child.output()?));
     output.is_ok_and(|output| {
         // The reader may have closed the pipe.
         let _written = std::io::stdout().write_all(&output.stdout);
@@ -384,9 +387,9 @@ fn catches(seed: u64, options: &Options, mistake: Mistake) -> bool {
 }
 
 /// Injects each bug until a seed catches it. Returns whether all were caught.
-fn prove(options: &Options) -> anyhow::Result<bool> {
+fn prove_bugs_caught(options: &Options) -> anyhow::Result<bool> {
     let mut is_proven = true;
-    for mistake in Mistake::value_variants() {
+    for mistake in InjectedBug::value_variants() {
         let caught: Mutex<Option<(u64, String)>> = Mutex::default();
         let take = |seed: u64, output: &Output| {
             let text = String::from_utf8_lossy(&output.stdout).into_owned();
@@ -398,16 +401,16 @@ fn prove(options: &Options) -> anyhow::Result<bool> {
             }
         };
         let is_enough = || caught.lock().is_ok_and(|caught| caught.is_some());
-        let seeds = options.first_seed..options.first_seed + PROOF_SEEDS;
+        let seeds = options.first_seed..options.first_seed + SEEDS_PER_BUG_MAX;
         run_seeds(options, Some(*mistake), seeds, &is_enough, &take)?;
         let name = mistake.name();
         match caught.into_inner().ok().flatten() {
             Some((seed, how)) => {
                 let tried = seed - options.first_seed + 1;
-                writeln!(std::io::stdout(), "{name}: caught by seed {tried} of {PROOF_SEEDS}: {how}")?;
+                writeln!(std::io::stdout(), "{name}: caught by seed {tried} of {SEEDS_PER_BUG_MAX}: {how}")?;
             }
             None => {
-                writeln!(std::io::stdout(), "{name}: NOT CAUGHT by {PROOF_SEEDS} seeds")?;
+                writeln!(std::io::stdout(), "{name}: NOT CAUGHT by {SEEDS_PER_BUG_MAX} seeds")?;
                 is_proven = false;
             }
         }

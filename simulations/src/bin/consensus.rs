@@ -6,10 +6,10 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Parser;
-use marquee_simulations::consensus::Work;
-use marquee_simulations::consensus::etcd::{self, Etcd};
-use marquee_simulations::consensus::measure::Measured;
-use marquee_simulations::consensus::member::{self, Three};
+use marquee_simulations::consensus::Workload;
+use marquee_simulations::consensus::etcd::{self, EtcdCluster};
+use marquee_simulations::consensus::measure::Measurement;
+use marquee_simulations::consensus::member::{self, BenchCluster};
 use serde::Serialize;
 
 #[global_allocator]
@@ -30,9 +30,9 @@ struct Options {
     seconds: u64,
     /// Workloads to run on the Marquee replicas.
     #[arg(long, value_delimiter = ',', default_value = "record,hold")]
-    work: Vec<Work>,
+    work: Vec<Workload>,
     /// Stadiums of 50,000 seats to put on sale. Each hold takes one seat.
-    #[arg(long, default_value_t = member::STADIUMS)]
+    #[arg(long, default_value_t = member::DEFAULT_STADIUM_COUNT)]
     stadiums: u64,
     /// Print the results as JSON.
     #[arg(long)]
@@ -40,10 +40,10 @@ struct Options {
 }
 
 #[derive(Debug, Serialize)]
-struct Row {
+struct ResultRow {
     what: String,
     #[serde(flatten)]
-    measured: Measured,
+    measured: Measurement,
 }
 
 fn main() -> ExitCode {
@@ -55,7 +55,7 @@ fn main() -> ExitCode {
     match done {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            tell(&format!("consensus: {error:#}"));
+            print_to_stderr(&format!("consensus: {error:#}"));
             ExitCode::FAILURE
         }
     }
@@ -75,49 +75,49 @@ fn run(options: &Options) -> anyhow::Result<()> {
         "{:40} {:>8} {:>12} {:>10} {:>10}",
         "three members", "callers", "per second", "p50 ms", "p99 ms"
     )?;
-    for Row { what, measured } in rows {
-        let Measured { callers, per_second, p50_us, p99_us } = measured;
+    for ResultRow { what, measured } in rows {
+        let Measurement { callers, per_second, p50_us, p99_us } = measured;
         let (p50, p99) = (p50_us as f64 / 1000.0, p99_us as f64 / 1000.0);
         writeln!(out, "{what:40} {callers:>8} {per_second:>12.0} {p50:>10.2} {p99:>10.2}")?;
     }
     Ok(())
 }
 
-async fn measure_all(options: &Options, folder: &Path) -> anyhow::Result<Vec<Row>> {
+async fn measure_all(options: &Options, folder: &Path) -> anyhow::Result<Vec<ResultRow>> {
     let lasts = Duration::from_secs(options.seconds);
     let mut rows = Vec::new();
-    let mut add = |what: &str, measured: Measured| {
-        tell(&format!("{what}, {} callers: {:.0}/s", measured.callers, measured.per_second));
-        rows.push(Row { what: what.to_owned(), measured });
+    let mut add = |what: &str, measured: Measurement| {
+        print_to_stderr(&format!("{what}, {} callers: {:.0}/s", measured.callers, measured.per_second));
+        rows.push(ResultRow { what: what.to_owned(), measured });
     };
     match etcd::version() {
         Some(version) => {
             let folder = folder.join("etcd");
             std::fs::create_dir_all(&folder)?;
-            let etcd = Etcd::start(&folder).await?;
+            let etcd = EtcdCluster::start(&folder).await?;
             for callers in &options.callers {
                 add(&format!("etcd {version}: puts over gRPC"), etcd.measure(*callers, lasts).await?);
             }
         }
-        None => tell("etcd is not installed (Debian package etcd-server); measuring Marquee only"),
+        None => print_to_stderr("etcd is not installed (Debian package etcd-server); measuring Marquee only"),
     }
     for work in &options.work {
         let name = format!("{work:?}").to_lowercase();
         let folder = folder.join(&name);
-        let mut three = Three::start_with(&folder, *work, options.stadiums)?;
+        let mut three = BenchCluster::start_with(&folder, *work, options.stadiums)?;
         for callers in &options.callers {
-            add(&format!("marquee: {name}s, over QUIC"), three.measure_outside(*callers, lasts).await?);
-            let inside = tokio::task::block_in_place(|| three.measure_inside(*callers, lasts))?;
+            add(&format!("marquee: {name}s, over QUIC"), three.measure_over_quic(*callers, lasts).await?);
+            let inside = tokio::task::block_in_place(|| three.measure_in_leader(*callers, lasts))?;
             add(&format!("marquee: {name}s, callers in the leader"), inside);
         }
         let stored = tokio::task::block_in_place(|| three.audit())?;
-        tell(&format!("audit passed: {stored} {name}s on each replica"));
+        print_to_stderr(&format!("audit passed: {stored} {name}s on each replica"));
         three.stop()?;
     }
     Ok(rows)
 }
 
-fn tell(words: &str) {
+fn print_to_stderr(words: &str) {
     // If standard error is closed, there is nowhere to report that.
     let _written = writeln!(std::io::stderr().lock(), "{words}");
 }

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Parser;
-use marquee_simulations::fleet::Program;
-use marquee_simulations::fleet::sale::{Fault, Sold, sell};
+use marquee_simulations::fleet::Executable;
+use marquee_simulations::fleet::failover::{FailoverReport, Fault, sell_with_faults};
 use marquee_simulations::load::audit::Findings;
 use marquee_simulations::node;
 
@@ -52,16 +52,16 @@ fn main() -> ExitCode {
         return marquee_node::cli::run(as_marquee);
     }
     match run(&Options::parse()) {
-        Ok(sold) if sold.is_right() => ExitCode::SUCCESS,
+        Ok(sold) if sold.is_correct() => ExitCode::SUCCESS,
         Ok(_wrong) => ExitCode::FAILURE,
         Err(error) => {
-            tell(&format!("failover: {error:#}"));
+            print_to_stderr(&format!("failover: {error:#}"));
             ExitCode::from(2)
         }
     }
 }
 
-fn run(options: &Options) -> anyhow::Result<Sold> {
+fn run(options: &Options) -> anyhow::Result<FailoverReport> {
     // Unlike /tmp, /var/tmp is conventionally on disk, and the measurements should include disk writes.
     let folder = tempfile::Builder::new().prefix("marquee-failover-").tempdir_in("/var/tmp")?;
     let data = options.data.as_deref().unwrap_or(folder.path());
@@ -69,18 +69,20 @@ fn run(options: &Options) -> anyhow::Result<Sold> {
     let times = |fault: &Fault| if *fault == Fault::Kill { options.rounds } else { options.others };
     let faults: Vec<_> = options.faults.iter().map(|fault| (*fault, times(fault))).collect();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let selling = sell(Program::this()?, data, &faults, options.buyers, |words| tell(&words));
+    let selling = sell_with_faults(Executable::current()?, data, &faults, options.buyers, |words| {
+        print_to_stderr(&words)
+    });
     let sold = runtime.block_on(selling)?;
     let mut out = std::io::stdout().lock();
     if options.json {
         writeln!(out, "{}", serde_json::to_string(&sold)?)?;
     } else {
-        write(&sold, &mut out)?;
+        write_report(&sold, &mut out)?;
     }
     Ok(sold)
 }
 
-fn write(sold: &Sold, out: &mut impl std::io::Write) -> std::io::Result<()> {
+fn write_report(sold: &FailoverReport, out: &mut impl std::io::Write) -> std::io::Result<()> {
     let ground = if sold.has_links { "network namespaces" } else { "loopback addresses" };
     writeln!(out, "three nodes on {ground}, buyers on the same machine; times in ms after the fault\n")?;
     writeln!(out, "{:8} {:>6} {:>20} {:>20}", "", "", "first hold", "first booking")?;
@@ -116,7 +118,7 @@ fn median_and_worst(ms: &[u64]) -> [u64; 2] {
     [at(ms.len() / 2), at(ms.len().saturating_sub(1))]
 }
 
-fn tell(words: &str) {
+fn print_to_stderr(words: &str) {
     // If standard error is closed, there is nowhere to report that.
     let _written = writeln!(std::io::stderr().lock(), "{words}");
 }

@@ -8,16 +8,16 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use clap::{Parser, ValueEnum};
 use indicatif::{ProgressBar, ProgressStyle};
+use marquee_simulations::cpu;
 use marquee_simulations::load::audit::{self, Findings};
 use marquee_simulations::load::chart;
-use marquee_simulations::load::crowd::{Crowd, Outcome, Pace};
-use marquee_simulations::load::customer::{Errand, Wish};
-use marquee_simulations::load::meter::Counts;
-use marquee_simulations::load::report::{Report, Scenario};
+use marquee_simulations::load::customer::{CustomerTask, PurchaseParams};
+use marquee_simulations::load::generator::{ArrivalPattern, LoadGenerator, Outcome};
+use marquee_simulations::load::meter::LoadStats;
+use marquee_simulations::load::report::{Report, ScenarioReport};
 use marquee_simulations::load::session::Session;
-use marquee_simulations::node::{self, Login, OwnNode};
-use marquee_simulations::processor;
-use marquee_simulations::stage::{Hall, Stage};
+use marquee_simulations::node::{self, ChildNode, Login};
+use marquee_simulations::venue_setup::{Hall, LoadTestVenue};
 
 /// This program also runs the node, so it uses the same allocator as the `marquee` binary.
 #[global_allocator]
@@ -42,7 +42,7 @@ struct Options {
     organizer: Login,
     /// Scenarios to run.
     #[arg(long, value_delimiter = ',', default_value = "purchases,holds,half,rush")]
-    scenario: Vec<Kind>,
+    scenario: Vec<ScenarioKind>,
     /// Number of buyers in the purchases, half and rush scenarios.
     #[arg(long, default_value_t = 10_000)]
     buyers: u64,
@@ -91,7 +91,7 @@ struct Options {
 
 /// A load scenario.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum Kind {
+enum ScenarioKind {
     /// Complete purchases (hold, order, payment, ticket), each started as soon as the previous one ends.
     Purchases,
     /// Single-seat best-available holds on one performance.
@@ -102,7 +102,7 @@ enum Kind {
     Rush,
 }
 
-impl Kind {
+impl ScenarioKind {
     const fn name(self) -> &'static str {
         match self {
             Self::Purchases => "purchases",
@@ -112,10 +112,10 @@ impl Kind {
         }
     }
 
-    const fn errand(self) -> Errand {
+    const fn workload(self) -> CustomerTask {
         match self {
-            Self::Holds => Errand::Hold,
-            Self::Purchases | Self::Half | Self::Rush => Errand::Purchase,
+            Self::Holds => CustomerTask::Hold,
+            Self::Purchases | Self::Half | Self::Rush => CustomerTask::Purchase,
         }
     }
 }
@@ -126,21 +126,21 @@ fn main() -> ExitCode {
         let as_marquee = std::iter::once("marquee".into()).chain(arguments.into_iter().skip(2));
         return marquee_node::cli::run(as_marquee);
     }
-    match serve(Options::parse()) {
-        Ok(report) if report.is_right() => ExitCode::SUCCESS,
+    match run_load_test(Options::parse()) {
+        Ok(report) if report.is_correct() => ExitCode::SUCCESS,
         Ok(_wrong) => ExitCode::FAILURE,
         Err(error) => {
-            tell(&format!("onsale: {error:#}"));
+            print_to_stderr(&format!("onsale: {error:#}"));
             ExitCode::from(2)
         }
     }
 }
 
-fn serve(options: Options) -> anyhow::Result<Report> {
+fn run_load_test(options: Options) -> anyhow::Result<Report> {
     let sockets = node::raise_socket_limit();
     let needed = options.buyers + 1_000;
     anyhow::ensure!(
-        !options.scenario.contains(&Kind::Rush) || sockets >= needed,
+        !options.scenario.contains(&ScenarioKind::Rush) || sockets >= needed,
         "a rush of {} buyers needs {needed} open files, but the limit is {sockets}; raise `ulimit -n` or \
          lower --buyers",
         options.buyers
@@ -152,15 +152,15 @@ fn serve(options: Options) -> anyhow::Result<Report> {
     };
     let own = match (&options.url, &folder, &options.data) {
         (Some(_url), _, _) => None,
-        (None, Some(folder), _) => Some(OwnNode::start(&folder.path().join("data"))?),
-        (None, None, Some(data)) => Some(OwnNode::start(data)?),
+        (None, Some(folder), _) => Some(ChildNode::start(&folder.path().join("data"))?),
+        (None, None, Some(data)) => Some(ChildNode::start(data)?),
         (None, None, None) => None,
     };
-    let target = Target::of(&options, own.as_ref())?;
+    let target = TargetNode::from_options(&options, own.as_ref())?;
     let json = options.json;
     let svg = options.svg.clone();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let (report, counts) = runtime.block_on(Run::all(options, target))?;
+    let (report, counts) = runtime.block_on(LoadTest::run_all(options, target))?;
     if let Some(own) = own {
         own.stop().context("failed to stop the node after the run")?;
     }
@@ -178,23 +178,23 @@ fn serve(options: Options) -> anyhow::Result<Report> {
 }
 
 /// The node under test.
-struct Target {
+struct TargetNode {
     address: SocketAddr,
     organizer: Login,
     pid: Option<u32>,
 }
 
-impl Target {
-    fn of(options: &Options, own: Option<&OwnNode>) -> anyhow::Result<Self> {
+impl TargetNode {
+    fn from_options(options: &Options, own: Option<&ChildNode>) -> anyhow::Result<Self> {
         match (own, &options.url) {
             (Some(own), _) => {
                 let node = own.ready.nodes.first().context("the node did not report its URL")?;
                 let organizer = own.ready.accounts.iter().find(|login| login.role == "organizer");
                 let organizer = organizer.unwrap_or(&options.organizer).clone();
-                Ok(Self { address: node::address(&node.http)?, organizer, pid: Some(node.pid) })
+                Ok(Self { address: node::resolve_url(&node.http)?, organizer, pid: Some(node.pid) })
             }
             (None, Some(url)) => {
-                let address = node::address(url)?;
+                let address = node::resolve_url(url)?;
                 Ok(Self { address, organizer: options.organizer.clone(), pid: options.pid })
             }
             (None, None) => anyhow::bail!("no node to test"),
@@ -203,89 +203,94 @@ impl Target {
 }
 
 /// State shared by all scenarios of a run.
-struct Run {
+struct LoadTest {
     options: Options,
-    target: Target,
+    target: TargetNode,
     session: Session,
-    stage: Stage,
+    stage: LoadTestVenue,
     run: String,
     /// The hall shared by the `purchases` and `half` scenarios.
     hall: Option<Hall>,
     reached_per_second: Option<f64>,
 }
 
-impl Run {
-    async fn all(options: Options, target: Target) -> anyhow::Result<(Report, Vec<(&'static str, Counts)>)> {
-        let run = fresh_name()?;
+impl LoadTest {
+    async fn run_all(
+        options: Options,
+        target: TargetNode,
+    ) -> anyhow::Result<(Report, Vec<(&'static str, LoadStats)>)> {
+        let run = random_run_name()?;
         let mut session = Session::open(target.address, &target.organizer).await?;
-        let stage = Stage::build(&mut session, &run).await?;
+        let stage = LoadTestVenue::build(&mut session, &run).await?;
         let mut all = Self { options, target, session, stage, run, hall: None, reached_per_second: None };
         let (mut scenarios, mut counts) = (Vec::new(), Vec::new());
         for kind in all.options.scenario.clone() {
-            let (scenario, counted) = all.scenario(kind).await.with_context(|| kind.name())?;
+            let (scenario, counted) = all.run_scenario(kind).await.with_context(|| kind.name())?;
             scenarios.push(scenario);
             counts.push((kind.name(), counted));
         }
         Ok((Report::new(scenarios), counts))
     }
 
-    async fn scenario(&mut self, kind: Kind) -> anyhow::Result<(Scenario, Counts)> {
-        let crowd = self.crowd(kind).await?;
+    async fn run_scenario(&mut self, kind: ScenarioKind) -> anyhow::Result<(ScenarioReport, LoadStats)> {
+        let crowd = self.prepare_load(kind).await?;
         let (wish, customers) = (crowd.wish.clone(), crowd.customers);
-        let before = self.processor_time();
-        let bar = bar(kind.name(), customers);
+        let before = self.cpu_time();
+        let bar = progress_bar(kind.name(), customers);
         let Outcome { counts, possessions } = crowd.run(|done| bar.set_position(done)).await?;
         bar.finish_and_clear();
-        let after = self.processor_time();
-        if kind == Kind::Purchases {
+        let after = self.cpu_time();
+        if kind == ScenarioKind::Purchases {
             self.reached_per_second = Some(counts.per_second());
         }
         let reading = ["reading back ", kind.name()].concat();
-        let bar = self::bar(&reading, possessions.len() as u64);
-        let read = audit::read_back(&mut self.session, &wish, kind.errand(), possessions, |done| {
+        let bar = progress_bar(&reading, possessions.len() as u64);
+        let read = audit::read_back(&mut self.session, &wish, kind.workload(), possessions, |done| {
             bar.set_position(done);
         });
         let findings: Findings = read.await?;
         bar.finish_and_clear();
         let used = |after: Option<std::time::Duration>, before| Some(after?.saturating_sub(before?));
-        let scenario = Scenario::new(kind.name(), customers, &counts, findings)
+        let scenario = ScenarioReport::new(kind.name(), customers, &counts, findings)
             .with_processor_time(used(after.0, before.0), used(after.1, before.1));
         Ok((scenario, counts))
     }
 
     /// Puts seats on sale for a scenario and configures its buyers.
-    async fn crowd(&mut self, kind: Kind) -> anyhow::Result<Crowd> {
+    async fn prepare_load(&mut self, kind: ScenarioKind) -> anyhow::Result<LoadGenerator> {
         let options = &self.options;
         let (buyers, performances) = (options.buyers, options.performances);
         let (customers, connections, seats) = match kind {
-            Kind::Purchases => (buyers, options.connections, options.seats),
+            ScenarioKind::Purchases => (buyers, options.connections, options.seats),
             // Enough connections for the buyers that arrive during a one-second stall.
-            Kind::Half => (buyers, options.connections.max(2_048), options.seats),
-            Kind::Holds => (u64::from(options.holds), options.hold_connections, options.holds),
-            Kind::Rush => (buyers, usize::try_from(buyers)?, options.rush_seats),
+            ScenarioKind::Half => (buyers, options.connections.max(2_048), options.seats),
+            ScenarioKind::Holds => (u64::from(options.holds), options.hold_connections, options.holds),
+            ScenarioKind::Rush => (buyers, usize::try_from(buyers)?, options.rush_seats),
         };
         let (hall, performances) = match (kind, &self.hall) {
-            (Kind::Purchases | Kind::Half, Some(hall)) => (hall.clone(), performances),
-            (Kind::Purchases | Kind::Half, None) => {
-                let hall = self.stage.hall(&mut self.session, seats).await?;
+            (ScenarioKind::Purchases | ScenarioKind::Half, Some(hall)) => (hall.clone(), performances),
+            (ScenarioKind::Purchases | ScenarioKind::Half, None) => {
+                let hall = self.stage.add_hall(&mut self.session, seats).await?;
                 self.hall = Some(hall.clone());
                 (hall, performances)
             }
-            (Kind::Holds | Kind::Rush, _) => (self.stage.hall(&mut self.session, seats).await?, 1),
+            (ScenarioKind::Holds | ScenarioKind::Rush, _) => {
+                (self.stage.add_hall(&mut self.session, seats).await?, 1)
+            }
         };
-        let tickets = if kind == Kind::Holds { 1 } else { self.options.tickets };
-        let wish = Wish {
-            performances: self.stage.performances(&mut self.session, &hall, performances).await?,
+        let tickets = if kind == ScenarioKind::Holds { 1 } else { self.options.tickets };
+        let wish = PurchaseParams {
+            performances: self.stage.add_performances(&mut self.session, &hall, performances).await?,
             tickets,
             card: self.options.card.clone(),
             run: format!("{}-{}", self.run, kind.name()),
         };
         let pace = match kind {
-            Kind::Half => Pace::Scheduled { per_second: self.half_rate()? },
-            Kind::Purchases | Kind::Holds | Kind::Rush => Pace::AsAnswered,
+            ScenarioKind::Half => ArrivalPattern::Scheduled { per_second: self.half_rate()? },
+            ScenarioKind::Purchases | ScenarioKind::Holds | ScenarioKind::Rush => ArrivalPattern::AsAnswered,
         };
         let address = self.target.address;
-        Ok(Crowd { address, errand: kind.errand(), wish, customers, connections, pace })
+        Ok(LoadGenerator { address, errand: kind.workload(), wish, customers, connections, pace })
     }
 
     fn half_rate(&self) -> anyhow::Result<f64> {
@@ -295,26 +300,26 @@ impl Run {
     }
 
     /// Returns the CPU time used by the node and by this process.
-    fn processor_time(&self) -> (Option<std::time::Duration>, Option<std::time::Duration>) {
-        (self.target.pid.and_then(processor::time_used), processor::time_used(std::process::id()))
+    fn cpu_time(&self) -> (Option<std::time::Duration>, Option<std::time::Duration>) {
+        (self.target.pid.and_then(cpu::time_used), cpu::time_used(std::process::id()))
     }
 }
 
 /// Returns a random name that distinguishes this run's data from other runs on the same node.
-fn fresh_name() -> anyhow::Result<String> {
+fn random_run_name() -> anyhow::Result<String> {
     let mut bytes = [0; 4];
     getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("failed to get random bytes: {error}"))?;
     Ok(format!("{:08x}", u32::from_le_bytes(bytes)))
 }
 
-fn bar(name: &str, length: u64) -> ProgressBar {
+fn progress_bar(name: &str, length: u64) -> ProgressBar {
     // The template is a valid constant, so the fallback is never used.
     let style = ProgressStyle::with_template("{msg:24} {wide_bar} {pos}/{len} {per_sec} {eta}")
         .unwrap_or_else(|_error| ProgressStyle::default_bar());
     ProgressBar::new(length).with_style(style).with_message(name.to_owned())
 }
 
-fn tell(words: &str) {
+fn print_to_stderr(words: &str) {
     // If standard error is closed, there is nowhere to report that.
     let _written = writeln!(std::io::stderr().lock(), "{words}");
 }

@@ -6,8 +6,8 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::Parser;
-use marquee_replication::transport::Kind;
-use marquee_simulations::scale::cluster::{Measured, measure};
+use marquee_replication::transport::TrafficKind;
+use marquee_simulations::scale::cluster::{ScaleMeasurement, measure};
 use marquee_simulations::scale::plot;
 
 #[global_allocator]
@@ -42,17 +42,18 @@ fn main() -> ExitCode {
 
 fn run(options: &Options) -> anyhow::Result<()> {
     let mut out = std::io::stdout();
-    let mut measured: Vec<Measured> = Vec::new();
+    let mut measured: Vec<ScaleMeasurement> = Vec::new();
     for nodes in &options.nodes {
         let tell = |what: &str| {
             let _written = writeln!(std::io::stderr(), "{nodes}: {what}");
         };
         measured.push(measure(*nodes, options.seed, tell)?);
     }
-    writeln!(out, "{}", table(&measured))?;
+    writeln!(out, "{}", format_table(&measured))?;
     if let Some(folder) = &options.plots {
         std::fs::create_dir_all(folder)?;
-        for (name, svg) in [("times", plot::times(&measured)), ("bytes", plot::bytes(&measured))] {
+        for (name, svg) in [("times", plot::plot_times(&measured)), ("bytes", plot::plot_traffic(&measured))]
+        {
             let file = folder.join(format!("scale-{name}.svg"));
             std::fs::write(&file, svg).with_context(|| file.display().to_string())?;
         }
@@ -61,14 +62,14 @@ fn run(options: &Options) -> anyhow::Result<()> {
 }
 
 /// Formats the results as a Markdown table.
-fn table(measured: &[Measured]) -> String {
+fn format_table(measured: &[ScaleMeasurement]) -> String {
     let mut table = String::from(
         "| nodes | change reaches 50 % | 99 % | all | slowest of 10 | failure suspected | down at 99 % | \
          gossip reaches all | cluster formed | membership B/s | gossip B/s | feed B/s | bytes per change |\n\
          |---|---|---|---|---|---|---|---|---|---|---|---|---|\n",
     );
     for at in measured {
-        let rest = |kind: Kind| at.rest.get(&kind).copied().unwrap_or_default();
+        let rest = |kind: TrafficKind| at.rest.get(&kind).copied().unwrap_or_default();
         table.push_str(&format!(
             "| {} | {:.2} s | {:.2} s | {:.2} s | {:.2} s | {:.1} s | {:.1} s | {:.1} s | {:.1} s | {:.0} | {:.0} | {:.0} | {:.0} |\n",
             at.nodes,
@@ -80,9 +81,9 @@ fn table(measured: &[Measured]) -> String {
             at.down_s,
             at.told_s,
             at.formed_s,
-            rest(Kind::Membership),
-            rest(Kind::Gossip),
-            rest(Kind::FeedBroadcast) + rest(Kind::FeedPull),
+            rest(TrafficKind::Membership),
+            rest(TrafficKind::Gossip),
+            rest(TrafficKind::FeedBroadcast) + rest(TrafficKind::FeedPull),
             at.bytes_per_change,
         ));
     }

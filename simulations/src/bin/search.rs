@@ -4,11 +4,11 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 use clap::Parser;
-use marquee_simulations::search::catalog::{Catalog, Size};
-use marquee_simulations::search::measure::{Asked, ask, build};
-use marquee_simulations::search::over_http::{Answered, Stage, Way};
+use marquee_simulations::search::catalog::{Catalog, CatalogSize};
+use marquee_simulations::search::measure::{QueryKind, build_index, time_queries};
+use marquee_simulations::search::over_http::{RequestKind, RequestStats, SearchNode};
 use marquee_simulations::search::postgres;
-use marquee_simulations::search::questions::questions;
+use marquee_simulations::search::queries::generate_queries;
 use marquee_simulations::search::report::Report;
 
 #[global_allocator]
@@ -60,24 +60,24 @@ fn run(options: &Options) -> anyhow::Result<()> {
         let _written = writeln!(std::io::stderr(), "{what}");
     };
     let from = jiff::civil::date(2027, 1, 1).to_zoned_datetime(jiff::tz::TimeZone::UTC)?.timestamp();
-    let catalog = Catalog::new(Size {
+    let catalog = Catalog::new(CatalogSize {
         seed: options.seed,
         events: options.events,
         performances: options.performances,
         from,
     });
     if let Some(rate) = options.http {
-        return tokio::runtime::Runtime::new()?.block_on(over_http(options, &catalog, rate));
+        return tokio::runtime::Runtime::new()?.block_on(run_over_http(options, &catalog, rate));
     }
     let folder = tempfile::tempdir()?;
-    let (index, built) = build(&catalog, folder.path())?;
-    let (generated, indexed) = (built.documents, index.documents());
+    let (index, built) = build_index(&catalog, folder.path())?;
+    let (generated, indexed) = (built.documents, index.document_count());
     anyhow::ensure!(indexed == generated, "{generated} documents were generated, but {indexed} are indexed");
     tell("index built");
-    let questions = questions(&catalog, options.events, options.seed, options.questions as usize);
+    let questions = generate_queries(&catalog, options.events, options.seed, options.questions as usize);
     let mut asked = Vec::new();
-    for way in Asked::ALL {
-        let times = ask(&index, from, &questions, way)?;
+    for way in QueryKind::ALL {
+        let times = time_queries(&index, from, &questions, way)?;
         anyhow::ensure!(times.results > 0, "no results for any query of kind \"{}\"", way.name());
         asked.push((way, times));
         tell(way.name());
@@ -88,17 +88,17 @@ fn run(options: &Options) -> anyhow::Result<()> {
 }
 
 /// Sends each kind of query to a node, `rate` times a second.
-async fn over_http(options: &Options, catalog: &Catalog, rate: u32) -> anyhow::Result<()> {
+async fn run_over_http(options: &Options, catalog: &Catalog, rate: u32) -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
-    let stage = Stage::open(folder.path(), catalog).await?;
-    let questions = questions(catalog, options.events, options.seed, options.questions as usize);
+    let stage = SearchNode::open(folder.path(), catalog).await?;
+    let questions = generate_queries(catalog, options.events, options.seed, options.questions as usize);
     let mut out = std::io::stdout();
     writeln!(out, "the node indexed the catalog in {:.1} s", stage.filled_in.as_secs_f64())?;
     writeln!(out, "\n| {rate} requests per second | p50 | p99 | max | errors |\n|---|---|---|---|---|")?;
     let mut failed = 0;
-    for way in Way::ALL {
+    for way in RequestKind::ALL {
         let count = rate as usize * options.seconds;
-        let Answered { took_us, wrong } = stage.ask(way, &questions, rate, count).await?;
+        let RequestStats { took_us, wrong } = stage.send_requests(way, &questions, rate, count).await?;
         failed += wrong;
         let ms = |microseconds: u64| microseconds as f64 / 1_000.0;
         let (p50, p99) = (ms(took_us.value_at_quantile(0.5)), ms(took_us.value_at_quantile(0.99)));

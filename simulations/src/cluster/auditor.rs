@@ -17,30 +17,32 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use marquee_ledger::change::Task;
+use marquee_ledger::change::OutboxTask;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::read::Reader;
 use marquee_ledger::{Change, HoldId, Order, OrderId, PerformanceId, command, journal};
-use marquee_node::machine::Listener;
+use marquee_node::machine::CommitListener;
 use marquee_node::replica::{Failure, Replica};
-use marquee_replication::{GroupId, HomeView, NodeId};
+use marquee_replication::{GroupId, LeaderView, NodeId};
 use parking_lot::Mutex;
 
-use super::front::Got;
-use super::gateway::Moved;
-use super::history::{Operation, Reply, Wish, is_linearizable};
+use super::frontend::ClientResponse;
+use super::gateway::PaymentTotals;
+use super::history::{Operation, Reply, SeatAction, is_linearizable};
 use super::situation::Situation;
 use super::trace::{Trace, note};
+#[doc(hidden)]
+pub use crate::compat::cluster::auditor::*;
 
 /// Maximum number of violations recorded. One is enough to fail the run.
 const VIOLATIONS_MAX: usize = 20;
 /// How far a group's time may be ahead of real time, in milliseconds. Injected clock skew is a few seconds.
-const AHEAD_MS_MAX: u64 = 60_000;
+const CLOCK_AHEAD_MS_MAX: u64 = 60_000;
 
 /// A performance as its seller configured it.
 #[derive(Clone, Debug)]
-pub struct Show {
+pub struct PerformanceSpec {
     /// Id of the performance.
     pub performance: PerformanceId,
     /// Number of numbered seats.
@@ -54,7 +56,7 @@ pub struct Show {
 /// The auditor. Clones share the same records.
 #[derive(Clone)]
 pub struct Auditor {
-    books: Arc<Mutex<Books>>,
+    books: Arc<Mutex<AuditRecords>>,
     trace: Trace,
     /// The node that deliberately misapplies a log entry. Its replicas may diverge, as long as no request is
     /// served from the diverged state.
@@ -63,16 +65,16 @@ pub struct Auditor {
 
 /// The auditor's record of a sale.
 #[derive(Clone, Debug)]
-struct Sale {
+struct SaleRecord {
     hold: HoldId,
     performance: PerformanceId,
     seats: Vec<SeatIndex>,
-    standing: Standing,
+    standing: AcknowledgedStatus,
 }
 
 /// The last acknowledged status of an order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Standing {
+enum AcknowledgedStatus {
     /// The order was placed.
     Placed,
     /// The order was observed as booked.
@@ -84,16 +86,16 @@ enum Standing {
 }
 
 #[derive(Default)]
-struct Books {
+struct AuditRecords {
     violations: Vec<String>,
-    shows: BTreeMap<PerformanceId, Show>,
+    shows: BTreeMap<PerformanceId, PerformanceSpec>,
     /// The first response to each idempotency key.
-    answers: BTreeMap<u128, Got>,
+    answers: BTreeMap<u128, ClientResponse>,
     /// Number of tickets requested, keyed by the hold request's secret, which identifies the buyer.
     claims: BTreeMap<u128, u32>,
     /// Total number of standing tickets ever requested, by performance.
     area_asked: BTreeMap<PerformanceId, u32>,
-    sales: BTreeMap<OrderId, Sale>,
+    sales: BTreeMap<OrderId, SaleRecord>,
     holds: BTreeMap<HoldId, (PerformanceId, Vec<SeatIndex>)>,
     histories: BTreeMap<(PerformanceId, SeatIndex), Vec<Operation>>,
     moments: u64,
@@ -108,12 +110,12 @@ struct Books {
     terms: BTreeMap<GroupId, u64>,
     /// The last applied index observed on each replica.
     seen: BTreeMap<(NodeId, GroupId), u64>,
-    counts: Counts,
+    counts: AuditCounts,
 }
 
 /// Statistics on what was audited.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counts {
+pub struct AuditCounts {
     /// Responses checked.
     pub answers: u64,
     /// Sales observed as booked.
@@ -138,7 +140,7 @@ impl Auditor {
     }
 
     /// Records a violation.
-    pub fn violated(&self, what: String) {
+    pub fn record_violation(&self, what: String) {
         let mut books = self.books.lock();
         if books.violations.len() < VIOLATIONS_MAX {
             note!(self.trace, "VIOLATION {what}");
@@ -160,18 +162,18 @@ impl Auditor {
 
     /// Returns statistics on what was audited.
     #[must_use]
-    pub fn counts(&self) -> Counts {
+    pub fn counts(&self) -> AuditCounts {
         self.books.lock().counts
     }
 
     /// Records that a performance is on sale.
-    pub fn opened(&self, show: Show) {
+    pub fn record_on_sale(&self, show: PerformanceSpec) {
         self.books.lock().shows.insert(show.performance, show);
     }
 
     /// Records that a venue is about to be taken over from a replica of group `from`. From then on, the old
     /// and the new group number their changes independently.
-    pub fn forks(&self, venue: u32, from: GroupId) {
+    pub fn record_takeover(&self, venue: u32, from: GroupId) {
         let mut books = self.books.lock();
         books.forked = Some((venue, from));
         let changes = std::mem::take(&mut books.changes).into_iter();
@@ -181,13 +183,13 @@ impl Auditor {
 
     /// Returns the performances on sale.
     #[must_use]
-    pub fn shows(&self) -> Vec<Show> {
+    pub fn performance_specs(&self) -> Vec<PerformanceSpec> {
         self.books.lock().shows.values().cloned().collect()
     }
 
     /// Records that the hold request with this `secret` asked for `places` tickets. `of_area` is true for
     /// standing tickets.
-    pub fn claims(&self, secret: u128, performance: PerformanceId, places: u32, of_area: bool) {
+    pub fn record_request(&self, secret: u128, performance: PerformanceId, places: u32, of_area: bool) {
         let mut books = self.books.lock();
         *books.claims.entry(secret).or_default() += places;
         if of_area {
@@ -196,14 +198,14 @@ impl Auditor {
     }
 
     /// Records the response to an idempotency key and checks that it matches the first one.
-    pub fn answered(&self, key: u128, got: &Got) {
+    pub fn record_response(&self, key: u128, got: &ClientResponse) {
         let first = {
             let mut books = self.books.lock();
             books.counts.answers += 1;
             books.answers.entry(key).or_insert_with(|| got.clone()).clone()
         };
-        if !is_same(&first, got) {
-            self.violated(format!("idempotency key {key:x} first returned {first:?}, then {got:?}"));
+        if !is_same_response(&first, got) {
+            self.record_violation(format!("idempotency key {key:x} first returned {first:?}, then {got:?}"));
         }
     }
 
@@ -212,17 +214,16 @@ impl Auditor {
     /// A client that retries for a long time may learn of a hold that has since expired and whose seats were
     /// legitimately sold through a later hold. Hold ids are ordered by creation, so only sales from earlier
     /// holds count.
-    pub fn held(&self, hold: HoldId, performance: PerformanceId, places: &[command::PricedPlace]) {
-        let seats = seats_of(places);
+    pub fn record_hold(&self, hold: HoldId, performance: PerformanceId, places: &[command::PricedSeat]) {
+        let seats = seat_indexes(places);
         let taken: Vec<_> = {
             let mut books = self.books.lock();
-            let sales = books
-                .sales
-                .values()
-                .filter(|sale| sale.performance == performance && sale.standing == Standing::Booked);
+            let sales = books.sales.values().filter(|sale| {
+                sale.performance == performance && sale.standing == AcknowledgedStatus::Booked
+            });
             let is_resale =
-                |sale: &Sale| sale.hold > hold && sale.seats.iter().any(|seat| seats.contains(seat));
-            Situation::ExpiredHoldReported.reached_if(sales.clone().any(is_resale));
+                |sale: &SaleRecord| sale.hold > hold && sale.seats.iter().any(|seat| seats.contains(seat));
+            Situation::ExpiredHoldReported.record_if(sales.clone().any(is_resale));
             let sales = sales.filter(|sale| sale.hold < hold);
             let sold: BTreeSet<SeatIndex> = sales.flat_map(|sale| sale.seats.iter().copied()).collect();
             let taken = seats.iter().copied().filter(|seat| sold.contains(seat)).collect();
@@ -230,61 +231,68 @@ impl Auditor {
             taken
         };
         if !taken.is_empty() {
-            self.violated(format!(
+            self.record_violation(format!(
                 "{hold} was granted seats {taken:?} of {performance}, which are already sold"
             ));
         }
     }
 
     /// Records that an order was placed from a hold.
-    pub fn placed(&self, order: OrderId, hold: HoldId) {
+    pub fn record_order(&self, order: OrderId, hold: HoldId) {
         let mut books = self.books.lock();
         if let Some((performance, seats)) = books.holds.get(&hold).cloned() {
-            books.sales.entry(order).or_insert(Sale { hold, performance, seats, standing: Standing::Placed });
+            books.sales.entry(order).or_insert(SaleRecord {
+                hold,
+                performance,
+                seats,
+                standing: AcknowledgedStatus::Placed,
+            });
         }
     }
 
     /// Records that an order was observed as booked, and checks that no other booked order has its seats.
-    pub fn booked(&self, order: OrderId) {
+    pub fn record_booking(&self, order: OrderId) {
         let doubled = {
             let mut books = self.books.lock();
             let Some(sale) = books.sales.get(&order).cloned() else { return };
-            if sale.standing == Standing::Placed {
+            if sale.standing == AcknowledgedStatus::Placed {
                 books.counts.booked += 1;
                 if let Some(sale) = books.sales.get_mut(&order) {
-                    sale.standing = Standing::Booked;
+                    sale.standing = AcknowledgedStatus::Booked;
                 }
             }
             let others = books.sales.iter().filter(|(id, other)| {
-                **id != order && other.performance == sale.performance && other.standing == Standing::Booked
+                **id != order
+                    && other.performance == sale.performance
+                    && other.standing == AcknowledgedStatus::Booked
             });
             let mut doubled =
                 others.filter(|(_, other)| other.seats.iter().any(|seat| sale.seats.contains(seat)));
             doubled.next().map(|(id, other)| (*id, other.seats.clone(), sale.seats.clone()))
         };
         if let Some((other, theirs, ours)) = doubled {
-            self.violated(format!("double sale: {other} has seats {theirs:?}, {order} has {ours:?}"));
+            self.record_violation(format!("double sale: {other} has seats {theirs:?}, {order} has {ours:?}"));
         }
     }
 
     /// Records that a cancellation was requested. The order's status is unknown until the response arrives.
-    pub fn cancelling(&self, order: OrderId) {
+    pub fn record_cancel_request(&self, order: OrderId) {
         if let Some(sale) = self.books.lock().sales.get_mut(&order) {
-            sale.standing = Standing::Cancelling;
+            sale.standing = AcknowledgedStatus::Cancelling;
         }
     }
 
     /// Records whether a cancellation succeeded.
-    pub fn cancelled(&self, order: OrderId, is_done: bool) {
+    pub fn record_cancel_result(&self, order: OrderId, is_done: bool) {
         let mut books = self.books.lock();
         if let Some(sale) = books.sales.get_mut(&order) {
-            sale.standing = if is_done { Standing::Cancelled } else { Standing::Booked };
+            sale.standing = if is_done { AcknowledgedStatus::Cancelled } else { AcknowledgedStatus::Booked };
             books.counts.cancelled += u64::from(is_done);
         }
     }
 
     /// Records the start of an operation on a seat and returns its index in the seat's history.
-    pub fn begins(&self, place: (PerformanceId, SeatIndex), wish: Wish) -> usize {
+    pub fn begin_operation(&self, place: (PerformanceId, SeatIndex), wish: SeatAction) -> usize {
         let mut books = self.books.lock();
         books.moments += 1;
         let begun = books.moments;
@@ -295,7 +303,7 @@ impl Auditor {
     }
 
     /// Records the response to an operation on a seat.
-    pub fn ends(&self, place: (PerformanceId, SeatIndex), operation: usize, reply: Reply) {
+    pub fn end_operation(&self, place: (PerformanceId, SeatIndex), operation: usize, reply: Reply) {
         let mut books = self.books.lock();
         books.moments += 1;
         let moment = books.moments;
@@ -308,13 +316,13 @@ impl Auditor {
 
     /// Returns a listener that reports a replica's commits to the auditor.
     #[must_use]
-    pub fn witness(&self, node: NodeId, group: GroupId) -> Witness {
-        Witness { auditor: self.clone(), node, group }
+    pub fn commit_listener(&self, node: NodeId, group: GroupId) -> AuditListener {
+        AuditListener { auditor: self.clone(), node, group }
     }
 
     /// Records the leader and term that a replica has seen. A leader may respond and fail within
     /// milliseconds, and earlier leaders must not be expected to have what it acknowledged.
-    pub fn hear(&self, group: GroupId, view: HomeView) {
+    pub fn record_leader(&self, group: GroupId, view: LeaderView) {
         if view.home.is_some() {
             let mut books = self.books.lock();
             let latest = books.terms.entry(group).or_default();
@@ -327,16 +335,18 @@ impl Auditor {
     ///
     /// # Errors
     /// Fails if the replica's state cannot be read.
-    pub fn see(&self, node: NodeId, replica: &Replica, now_ms: u64) -> Result<(), Failure> {
-        let (group, applied) = (replica.id(), *replica.group().applied().borrow());
+    pub fn check_replica(&self, node: NodeId, replica: &Replica, now_ms: u64) -> Result<(), Failure> {
+        let (group, applied) = (replica.id(), *replica.group().watch_applied_index().borrow());
         if self.books.lock().seen.insert((node, group), applied) == Some(applied) {
             return Ok(());
         }
-        let ahead_ms = replica.decided_ms().saturating_sub(now_ms);
-        if ahead_ms > AHEAD_MS_MAX {
-            self.violated(format!("the time of entry {applied} in group {group} is {ahead_ms} ms ahead"));
+        let ahead_ms = replica.last_command_ms().saturating_sub(now_ms);
+        if ahead_ms > CLOCK_AHEAD_MS_MAX {
+            self.record_violation(format!(
+                "the time of entry {applied} in group {group} is {ahead_ms} ms ahead"
+            ));
         }
-        let Some((index, hashes)) = chains(replica)? else { return Ok(()) };
+        let Some((index, hashes)) = chain_heads(replica)? else { return Ok(()) };
         if self.mutant == Some(node) {
             let mut books = self.books.lock();
             let has_strayed = books.chains.get(&(group, index)).is_some_and(|first| *first != hashes);
@@ -345,7 +355,7 @@ impl Auditor {
         }
         let first = *self.books.lock().chains.entry((group, index)).or_insert(hashes);
         if first != hashes {
-            self.violated(format!(
+            self.record_violation(format!(
                 "the hashes of group {group} on node {node} differ from another replica's at entry {index}"
             ));
         }
@@ -353,7 +363,7 @@ impl Auditor {
     }
 
     /// Forgets the applied indexes observed on a node, because it is restarting.
-    pub fn forget(&self, node: NodeId) {
+    pub fn forget_node(&self, node: NodeId) {
         self.books.lock().seen.retain(|(seen, _group), _| *seen != node);
     }
 
@@ -362,31 +372,31 @@ impl Auditor {
     ///
     /// # Errors
     /// Fails if the replica's state cannot be read.
-    pub fn examine(&self, node: NodeId, replica: &Replica, term: u64) -> Result<(), Failure> {
+    pub fn check_leader(&self, node: NodeId, replica: &Replica, term: u64) -> Result<(), Failure> {
         let group = replica.id();
         {
             let mut books = self.books.lock();
-            Situation::DeposedLeaderWithoutSuccessor.reached_if(!books.is_latest(group, term));
-            if !books.is_latest(group, term) || !books.violations.is_empty() {
+            Situation::DeposedLeaderWithoutSuccessor.record_if(!books.is_latest_term(group, term));
+            if !books.is_latest_term(group, term) || !books.violations.is_empty() {
                 return Ok(());
             }
             books.counts.examined += 1;
         }
         let snapshot = replica.snapshot()?;
-        for what in self.examine_ledger(replica, &snapshot.ledger()?)? {
-            self.violated(format!("on node {node}, leader of group {group} in term {term}: {what}"));
+        for what in self.check_ledger(replica, &snapshot.ledger()?)? {
+            self.record_violation(format!("on node {node}, leader of group {group} in term {term}: {what}"));
         }
         Ok(())
     }
 
     /// Checks that no performance is sold by more than one group.
-    pub fn examine_owners(&self, homes: &BTreeMap<GroupId, (Replica, u64)>) {
+    pub fn check_single_owner(&self, homes: &BTreeMap<GroupId, (Replica, u64)>) {
         let mut wrong = Vec::new();
         {
             let books = self.books.lock();
             for performance in books.shows.keys() {
                 let owners = homes.iter().filter(|(group, (home, term))| {
-                    books.is_latest(**group, *term) && sells(home, *performance)
+                    books.is_latest_term(**group, *term) && sells_performance(home, *performance)
                 });
                 let owners: Vec<GroupId> = owners.map(|(group, _)| *group).collect();
                 if owners.len() > 1 {
@@ -394,21 +404,22 @@ impl Auditor {
                 }
             }
         }
-        wrong.into_iter().for_each(|what| self.violated(what));
+        wrong.into_iter().for_each(|what| self.record_violation(what));
     }
 
-    fn examine_ledger(&self, replica: &Replica, ledger: &Reader<'_>) -> Result<Vec<String>, Failure> {
+    fn check_ledger(&self, replica: &Replica, ledger: &Reader<'_>) -> Result<Vec<String>, Failure> {
         let books = self.books.lock();
-        let view = replica.context().views.now();
+        let view = replica.context().views.current();
         let mut wrong = Vec::new();
         // During a move, a venue briefly belongs to no group.
         let is_ours = |performance: &PerformanceId| {
-            view.group_of_venue(performance.partition()) == replica.id() && sells(replica, *performance)
+            view.group_of_venue(performance.partition()) == replica.id()
+                && sells_performance(replica, *performance)
         };
         let ours: BTreeSet<PerformanceId> = books.shows.keys().copied().filter(is_ours).collect();
         for show in books.shows.values().filter(|show| ours.contains(&show.performance)) {
-            let orders = ledger.orders_of(show.performance, None, usize::MAX)?;
-            books.check_claims(&orders, &mut wrong);
+            let orders = ledger.performance_orders(show.performance, None, usize::MAX)?;
+            books.check_ticket_counts(&orders, &mut wrong);
             books.check_seats(ledger, show, &orders, &mut wrong)?;
         }
         for (id, sale) in books.sales.iter().filter(|(_, sale)| ours.contains(&sale.performance)) {
@@ -424,38 +435,45 @@ impl Auditor {
             if !is_linearizable(&history) {
                 let told: Vec<_> = history.iter().map(|operation| format!("{operation:?}")).collect();
                 let told = told.join("\n    ");
-                self.violated(format!("seat {seat} of {performance} is not linearizable:\n    {told}"));
+                self.record_violation(format!(
+                    "seat {seat} of {performance} is not linearizable:\n    {told}"
+                ));
             }
         }
     }
 
     /// Checks the gateway's records against the orders.
-    pub fn check_money(&self, moved: &BTreeMap<String, Moved>, orders: &[Order]) {
+    pub fn check_money(&self, moved: &BTreeMap<String, PaymentTotals>, orders: &[Order]) {
         for order in orders {
             let moved = moved.get(&order.id.to_string()).copied().unwrap_or_default();
             let valid: i64 = order.valid_tickets().map(|(_, ticket)| ticket.place.price).sum();
             if moved.captured != 0 && moved.captured != order.total {
                 let (id, total) = (order.id, order.total);
-                self.violated(format!("{id} costs {total}, but the gateway charged {}", moved.captured));
+                self.record_violation(format!(
+                    "{id} costs {total}, but the gateway charged {}",
+                    moved.captured
+                ));
             }
             if moved.captured - moved.refunded != valid {
                 let id = order.id;
-                self.violated(format!("{id} has valid tickets worth {valid}, but the gateway has {moved:?}"));
+                self.record_violation(format!(
+                    "{id} has valid tickets worth {valid}, but the gateway has {moved:?}"
+                ));
             }
         }
     }
 }
 
-impl Books {
+impl AuditRecords {
     /// Returns whether no leader of the group was elected after `term`.
-    fn is_latest(&self, group: GroupId, term: u64) -> bool {
+    fn is_latest_term(&self, group: GroupId, term: u64) -> bool {
         self.terms.get(&group).is_none_or(|latest| *latest <= term)
     }
 
     /// Checks that nobody has more tickets than they requested.
-    fn check_claims(&self, orders: &[Order], wrong: &mut Vec<String>) {
+    fn check_ticket_counts(&self, orders: &[Order], wrong: &mut Vec<String>) {
         let mut live: BTreeMap<u128, u32> = BTreeMap::new();
-        for order in orders.iter().filter(|order| order.is_live()) {
+        for order in orders.iter().filter(|order| order.occupies_seats()) {
             *live.entry(order.secret.0).or_default() += order.tickets.len() as u32;
         }
         for (secret, places) in live {
@@ -470,7 +488,7 @@ impl Books {
     fn check_seats(
         &self,
         ledger: &Reader<'_>,
-        show: &Show,
+        show: &PerformanceSpec,
         orders: &[Order],
         wrong: &mut Vec<String>,
     ) -> Result<(), Failure> {
@@ -484,10 +502,10 @@ impl Books {
             wrong.push(format!("{name} has the counts {seats:?}, but its hall has {} seats", show.seats));
         }
         let mut owned: BTreeMap<SeatIndex, Vec<OrderId>> = BTreeMap::new();
-        for order in orders.iter().filter(|order| order.is_live()) {
+        for order in orders.iter().filter(|order| order.occupies_seats()) {
             let tickets = order.tickets.iter().filter(|ticket| ticket.status != TicketStatus::Cancelled);
             for ticket in tickets {
-                if let command::Place::Seat(seat) = ticket.place.place {
+                if let command::SeatOrArea::Seat(seat) = ticket.place.place {
                     owned.entry(seat).or_default().push(order.id);
                 }
             }
@@ -507,7 +525,7 @@ impl Books {
                 }
                 Some((Of::Held, hold)) => {
                     held += 1;
-                    let places = ledger.hold(HoldId(hold))?.map(|hold| seats_of(&hold.places));
+                    let places = ledger.hold(HoldId(hold))?.map(|hold| seat_indexes(&hold.places));
                     if places.is_none_or(|places| !places.contains(&seat)) {
                         wrong.push(format!("seat {seat} of {name} is held, but its hold does not list it"));
                     }
@@ -533,7 +551,7 @@ impl Books {
 
     fn check_area(
         &self,
-        show: &Show,
+        show: &PerformanceSpec,
         area: Option<&marquee_ledger::read::AreaCounts>,
         wrong: &mut Vec<String>,
     ) {
@@ -549,18 +567,18 @@ impl Books {
 }
 
 /// Checks that an acknowledged order exists with its acknowledged status.
-fn check_sale(id: OrderId, sale: &Sale, order: Option<&Order>, wrong: &mut Vec<String>) {
+fn check_sale(id: OrderId, sale: &SaleRecord, order: Option<&Order>, wrong: &mut Vec<String>) {
     let Some(order) = order else {
         wrong.push(format!("{id} was acknowledged but is missing from the ledger"));
         return;
     };
     let is_whole = match sale.standing {
-        Standing::Placed | Standing::Cancelling => true,
-        Standing::Booked => {
+        AcknowledgedStatus::Placed | AcknowledgedStatus::Cancelling => true,
+        AcknowledgedStatus::Booked => {
             order.status == OrderStatus::Booked
                 && order.tickets.iter().all(|ticket| ticket.status == TicketStatus::Valid)
         }
-        Standing::Cancelled => order.status == OrderStatus::Cancelled,
+        AcknowledgedStatus::Cancelled => order.status == OrderStatus::Cancelled,
     };
     if !is_whole {
         wrong.push(format!("{id} was acknowledged as {:?} but is {:?}", sale.standing, order.status));
@@ -568,52 +586,53 @@ fn check_sale(id: OrderId, sale: &Sale, order: Option<&Order>, wrong: &mut Vec<S
 }
 
 /// Compares two responses, ignoring the log position, which changes when a venue moves.
-fn is_same(first: &Got, later: &Got) -> bool {
+fn is_same_response(first: &ClientResponse, later: &ClientResponse) -> bool {
     match (first, later) {
-        (Got::Ledger(first), Got::Ledger(later)) => first.result == later.result,
+        (ClientResponse::Ledger(first), ClientResponse::Ledger(later)) => first.result == later.result,
         (first, later) => first == later,
     }
 }
 
 /// Returns whether a group has a performance and currently sells it.
-fn sells(replica: &Replica, performance: PerformanceId) -> bool {
+fn sells_performance(replica: &Replica, performance: PerformanceId) -> bool {
     let found = replica.snapshot().and_then(|state| {
         let ledger = state.ledger()?;
-        Ok(ledger.standing(performance.partition())?.sells() && ledger.performance(performance)?.is_some())
+        Ok(ledger.migration_state(performance.partition())?.is_selling()
+            && ledger.performance(performance)?.is_some())
     });
     found.unwrap_or(false)
 }
 
-fn seats_of(places: &[command::PricedPlace]) -> Vec<SeatIndex> {
-    let seat = |place: &command::PricedPlace| match place.place {
-        command::Place::Seat(seat) => Some(seat),
-        command::Place::Area(_) => None,
+fn seat_indexes(places: &[command::PricedSeat]) -> Vec<SeatIndex> {
+    let seat = |place: &command::PricedSeat| match place.place {
+        command::SeatOrArea::Seat(seat) => Some(seat),
+        command::SeatOrArea::Area(_) => None,
     };
     places.iter().filter_map(seat).collect()
 }
 
 /// Returns the highest log index in the replica's two hash chains (one for the ledger, one for all other
 /// state), and the head hashes of both, concatenated.
-fn chains(replica: &Replica) -> Result<Option<(u64, [u8; 64])>, Failure> {
+fn chain_heads(replica: &Replica) -> Result<Option<(u64, [u8; 64])>, Failure> {
     let state = replica.group().snapshot()?;
-    let namespace = replica.id().namespace();
+    let namespace = replica.id().table_prefix();
     let ledger = Reader::open(&state, &namespace)?.chain_head()?;
     let parts = journal::head(&state, &format!("{namespace}/parts_journal"))?;
     let Some(index) = ledger.iter().chain(&parts).map(|link| link.index).max() else { return Ok(None) };
     let mut hashes = [0; 64];
-    hashes[..32].copy_from_slice(&ledger.map_or(journal::GENESIS, |link| link.hash));
-    hashes[32..].copy_from_slice(&parts.map_or(journal::GENESIS, |link| link.hash));
+    hashes[..32].copy_from_slice(&ledger.map_or(journal::GENESIS_HASH, |link| link.hash));
+    hashes[32..].copy_from_slice(&parts.map_or(journal::GENESIS_HASH, |link| link.hash));
     Ok(Some((index, hashes)))
 }
 
 /// A listener that reports every commit of one replica to the auditor.
-pub struct Witness {
+pub struct AuditListener {
     auditor: Auditor,
     node: NodeId,
     group: GroupId,
 }
 
-impl Listener for Witness {
+impl CommitListener for AuditListener {
     fn ledger_changed(&self, changes: &[Change]) {
         if self.auditor.mutant == Some(self.node) {
             return;
@@ -632,8 +651,8 @@ impl Listener for Witness {
                             differs.push(place);
                         }
                     }
-                    Change::Task { task: Task::Charge { .. }, is_begun, .. } => {
-                        Situation::ChargeMovedWithVenue.reached_if(*is_begun);
+                    Change::Task { task: OutboxTask::Charge { .. }, is_begun, .. } => {
+                        Situation::ChargeMovedWithVenue.record_if(*is_begun);
                     }
                     Change::Performance(_)
                     | Change::Order { .. }
@@ -645,7 +664,7 @@ impl Listener for Witness {
         }
         for (performance, seq) in differs {
             let Self { node, group, .. } = self;
-            self.auditor.violated(format!(
+            self.auditor.record_violation(format!(
                 "change {seq} of {performance} in group {group} on node {node} differs from another replica's"
             ));
         }
@@ -660,9 +679,9 @@ mod tests {
     fn short_lived_leader_supersedes_its_predecessor() {
         let (auditor, group) = (Auditor::new(Trace::new(false), None), GroupId(2));
         let hear = |home: Option<u64>, term| {
-            auditor.hear(group, HomeView { home: home.map(NodeId), term, is_home: false });
+            auditor.record_leader(group, LeaderView { home: home.map(NodeId), term, is_home: false });
         };
-        let is_latest = |term| auditor.books.lock().is_latest(group, term);
+        let is_latest = |term| auditor.books.lock().is_latest_term(group, term);
         hear(Some(2), 2);
         hear(None, 3);
         assert!(is_latest(2), "a candidate does not supersede the leader");

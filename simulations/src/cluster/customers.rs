@@ -10,42 +10,44 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use marquee_ledger::command::{
-    AreaWish, BestAvailable, CancelGround, HoldRequest, Holder, OrderRequest, PaymentChoice, Secret,
+    AreaRequest, BestAvailable, CancellingParty, HoldRequest, Holder, OrderRequest, PaymentChoice, Secret,
     Selection,
 };
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::{Buyer, OrderStatus};
-use marquee_ledger::{Command, HoldId, Key, OrderId, Outcome, Refusal, Request};
+use marquee_ledger::{Command, HoldId, OrderId, Outcome, Refusal, Request, RequestKey};
 use marquee_replication::NodeId;
-use marquee_replication::testing::Dice;
+use marquee_replication::testing::SeededRng;
 use parking_lot::Mutex;
 use tokio::time::sleep;
 
-use super::auditor::{Auditor, Show};
-use super::front::{Asked, Doors, Got, Miss};
+use super::auditor::{Auditor, PerformanceSpec};
+use super::frontend::{ClientRequest, ClientResponse, NodeEndpoints, RequestError};
 use super::gateway::{CARD_DECLINED, CARD_OK, CARD_SLOW};
-use super::history::{Reply, Wish};
+use super::history::{Reply, SeatAction};
 use super::trace::{Trace, note};
+#[doc(hidden)]
+pub use crate::compat::cluster::customers::*;
 
 /// Number of past requests that a customer remembers in order to repeat them.
-const REMEMBERED_MAX: usize = 8;
+const PAST_REQUESTS_MAX: usize = 8;
 
 /// State shared by all simulated clients.
 #[derive(Clone)]
-pub struct Public {
+pub struct ClientContext {
     /// Entry points of the nodes.
-    pub doors: Doors,
+    pub doors: NodeEndpoints,
     /// The auditor that checks all responses.
     pub auditor: Auditor,
     /// The trace of the run.
     pub trace: Trace,
     /// The phase of the run.
-    pub stage: Arc<Stage>,
+    pub stage: Arc<RunPhase>,
 }
 
 /// The phase of a run, and the clients that are still busy.
 #[derive(Debug, Default)]
-pub struct Stage {
+pub struct RunPhase {
     /// Set when clients must start no new work.
     pub is_closing: AtomicBool,
     /// Set when clients must stop waiting for responses.
@@ -54,7 +56,7 @@ pub struct Stage {
     at_work: Mutex<BTreeMap<String, String>>,
 }
 
-impl Stage {
+impl RunPhase {
     /// Returns whether clients must start no new work.
     #[must_use]
     pub fn is_closing(&self) -> bool {
@@ -62,18 +64,18 @@ impl Stage {
     }
 
     /// Records a client's current activity.
-    pub fn begin(&self, who: &str, what: String) {
+    pub fn mark_busy(&self, who: &str, what: String) {
         self.at_work.lock().insert(who.to_owned(), what);
     }
 
     /// Records that a client is idle.
-    pub fn finish(&self, who: &str) {
+    pub fn mark_idle(&self, who: &str) {
         self.at_work.lock().remove(who);
     }
 
     /// Returns the busy clients and their activities.
     #[must_use]
-    pub fn waiting(&self) -> Vec<(String, String)> {
+    pub fn busy_clients(&self) -> Vec<(String, String)> {
         self.at_work.lock().iter().map(|(who, what)| (who.clone(), what.clone())).collect()
     }
 
@@ -83,11 +85,11 @@ impl Stage {
 }
 
 /// A client that sends requests and switches nodes when one does not respond.
-pub struct Visitor {
+pub struct SimClient {
     /// State shared by all clients.
-    pub public: Public,
+    pub public: ClientContext,
     /// The client's random number generator.
-    pub dice: Dice,
+    pub dice: SeededRng,
     /// The client's name in the trace.
     pub name: String,
     /// Returns whether the client can reach a node.
@@ -95,15 +97,15 @@ pub struct Visitor {
     node: Option<NodeId>,
 }
 
-impl Visitor {
+impl SimClient {
     /// Creates a client with the given name.
     #[must_use]
-    pub fn new(name: String, public: Public, dice: Dice) -> Self {
+    pub fn new(name: String, public: ClientContext, dice: SeededRng) -> Self {
         Self { public, dice, name, reaches: |_any| true, node: None }
     }
 
     /// Sleeps for a random time between `low` and `high` milliseconds.
-    pub async fn rest(&mut self, low: u64, high: u64) {
+    pub async fn sleep_between(&mut self, low: u64, high: u64) {
         sleep(Duration::from_millis(self.dice.between(low, high))).await;
     }
 
@@ -111,67 +113,69 @@ impl Visitor {
     ///
     /// # Errors
     /// Fails if there is no response.
-    pub async fn ask_once(&mut self, asked: Asked) -> Result<Got, Miss> {
-        self.rest(1, 12).await;
+    pub async fn send_once(&mut self, asked: ClientRequest) -> Result<ClientResponse, RequestError> {
+        self.sleep_between(1, 12).await;
         let nodes: Vec<NodeId> = self.public.doors.nodes().into_iter().filter(self.reaches).collect();
         let known = self.node.filter(|node| nodes.contains(node));
-        let node = known.or_else(|| self.dice.pick(&nodes).copied()).ok_or(Miss::NotDone)?;
+        let node = known.or_else(|| self.dice.pick(&nodes).copied()).ok_or(RequestError::NotDone)?;
         self.node = Some(node);
         let patience = Duration::from_millis(self.dice.between(300, 6_000));
-        let got = self.public.doors.ask(node, asked, patience).await;
+        let got = self.public.doors.send(node, asked, patience).await;
         match &got {
             Ok(_) => {}
-            Err(Miss::Broken(why)) => {
+            Err(RequestError::Broken(why)) => {
                 note!(self.public.trace, "{}: node {node} returned an error: {why}", self.name);
                 self.node = None;
             }
-            Err(Miss::NotDone | Miss::Unknown) => self.node = None,
+            Err(RequestError::NotDone | RequestError::Unknown) => self.node = None,
         }
         got
     }
 
     /// Retries a request until it gets a response. Returns `None` if the run ends first.
-    pub async fn ask(&mut self, asked: Asked) -> Option<Got> {
+    pub async fn send_with_retries(&mut self, asked: ClientRequest) -> Option<ClientResponse> {
         let mut pause_ms = 20;
-        self.public.stage.begin(&self.name, format!("{asked:?}"));
+        self.public.stage.mark_busy(&self.name, format!("{asked:?}"));
         loop {
-            if let Ok(got) = self.ask_once(asked.clone()).await {
+            if let Ok(got) = self.send_once(asked.clone()).await {
                 return Some(got);
             }
             if self.public.stage.is_over() {
                 return None;
             }
-            self.rest(pause_ms / 2, pause_ms).await;
+            self.sleep_between(pause_ms / 2, pause_ms).await;
             pause_ms = (pause_ms * 2).min(1_000);
         }
     }
 
     /// Sends a ledger command with a new idempotency key and retries until it gets a response.
-    pub async fn ask_ledger(&mut self, command: Command) -> Option<(Request, Result<Outcome, Refusal>)> {
-        let id = self.dice.number();
-        let request = Request { key: Some(Key { id, body: id }), command };
-        let result = self.ask_again(request.clone()).await?;
+    pub async fn send_command(&mut self, command: Command) -> Option<(Request, Result<Outcome, Refusal>)> {
+        let id = self.dice.next_u128();
+        let request = Request { key: Some(RequestKey { id, body: id }), command };
+        let result = self.send_ledger_request(request.clone()).await?;
         note!(self.public.trace, "{}: {:?} -> {result:?}", self.name, request.command);
         Some((request, result))
     }
 
     /// Sends a ledger request that may have been sent before.
-    async fn ask_again(&mut self, request: Request) -> Option<Result<Outcome, Refusal>> {
+    async fn send_ledger_request(&mut self, request: Request) -> Option<Result<Outcome, Refusal>> {
         let key = request.key.map(|key| key.id);
-        let got = self.ask(Asked::Ledger(request)).await?;
+        let got = self.send_with_retries(ClientRequest::Ledger(request)).await?;
         if let Some(key) = key {
-            self.public.auditor.answered(key, &got);
+            self.public.auditor.record_response(key, &got);
         }
         match got {
-            Got::Ledger(answer) => Some(answer.result),
-            Got::Catalog(_)
-            | Got::Directory(_)
-            | Got::Orders(_)
-            | Got::Seat(_)
-            | Got::Office(_)
-            | Got::Done
-            | Got::Status(_) => {
-                self.public.auditor.violated(format!("unexpected response to a ledger command: {got:?}"));
+            ClientResponse::Ledger(answer) => Some(answer.result),
+            ClientResponse::Catalog(_)
+            | ClientResponse::Directory(_)
+            | ClientResponse::Orders(_)
+            | ClientResponse::Seat(_)
+            | ClientResponse::Office(_)
+            | ClientResponse::Done
+            | ClientResponse::Status(_) => {
+                self.public
+                    .auditor
+                    .record_violation(format!("unexpected response to a ledger command: {got:?}"));
                 None
             }
         }
@@ -180,30 +184,30 @@ impl Visitor {
 
 /// A simulated customer.
 pub struct Customer {
-    visitor: Visitor,
+    visitor: SimClient,
     /// Zero-price performances, sold one seat at a time. Their seat histories are checked for
     /// linearizability.
-    plain: Vec<Show>,
+    plain: Vec<PerformanceSpec>,
     /// Paid performances with multi-seat holds, standing areas and holds that expire.
-    lively: Vec<Show>,
+    lively: Vec<PerformanceSpec>,
     remembered: Vec<Request>,
 }
 
 impl Customer {
     /// Creates a customer for the given performances.
     #[must_use]
-    pub fn new(name: String, public: Public, dice: Dice, shows: Vec<Show>) -> Self {
+    pub fn new(name: String, public: ClientContext, dice: SeededRng, shows: Vec<PerformanceSpec>) -> Self {
         let (plain, lively) = shows.into_iter().partition(|show| show.price == 0);
-        Self { visitor: Visitor::new(name, public, dice), plain, lively, remembered: Vec::new() }
+        Self { visitor: SimClient::new(name, public, dice), plain, lively, remembered: Vec::new() }
     }
 
     /// Keeps reading seats through one node, even if it fails, until the run enters its final phase.
-    pub async fn watch(mut self, node: NodeId) {
+    pub async fn poll_seats(mut self, node: NodeId) {
         let stage = Arc::clone(&self.visitor.public.stage);
         while !stage.is_closing() {
-            self.visitor.rest(10, 120).await;
+            self.visitor.sleep_between(10, 120).await;
             self.visitor.node = Some(node);
-            let _seen = self.look().await;
+            let _seen = self.read_random_seat().await;
         }
     }
 
@@ -211,31 +215,34 @@ impl Customer {
     pub async fn run(mut self) {
         let stage = Arc::clone(&self.visitor.public.stage);
         while !stage.is_closing() {
-            self.visitor.rest(5, 250).await;
-            stage.begin(&self.visitor.name, "choosing an action".to_owned());
-            let done = match self.visitor.dice.roll(100) {
-                0..45 => self.take_one().await,
-                45..65 => self.look().await,
-                65..90 => self.take_some().await,
-                90..96 => self.ask_again().await,
-                _ => self.hold_once().await,
+            self.visitor.sleep_between(5, 250).await;
+            stage.mark_busy(&self.visitor.name, "choosing an action".to_owned());
+            let done = match self.visitor.dice.next_below(100) {
+                0..45 => self.buy_single_seat().await,
+                45..65 => self.read_random_seat().await,
+                65..90 => self.buy_paid_tickets().await,
+                90..96 => self.repeat_request().await,
+                _ => self.hold_without_key().await,
             };
             if done.is_none() {
-                self.visitor.public.auditor.violated(format!("{} never got a response", self.visitor.name));
+                self.visitor
+                    .public
+                    .auditor
+                    .record_violation(format!("{} never got a response", self.visitor.name));
                 break;
             }
         }
-        stage.finish(&self.visitor.name);
+        stage.mark_idle(&self.visitor.name);
     }
 
-    fn show(&mut self, is_plain: bool) -> Option<Show> {
+    fn pick_performance(&mut self, is_plain: bool) -> Option<PerformanceSpec> {
         let shows = if is_plain { &self.plain } else { &self.lively };
         self.visitor.dice.pick(shows).cloned()
     }
 
-    async fn ask(&mut self, command: Command) -> Option<Result<Outcome, Refusal>> {
-        let (request, result) = self.visitor.ask_ledger(command).await?;
-        if self.remembered.len() == REMEMBERED_MAX {
+    async fn send_command(&mut self, command: Command) -> Option<Result<Outcome, Refusal>> {
+        let (request, result) = self.visitor.send_command(command).await?;
+        if self.remembered.len() == PAST_REQUESTS_MAX {
             self.remembered.remove(0);
         }
         self.remembered.push(request);
@@ -243,23 +250,25 @@ impl Customer {
     }
 
     /// Repeats an earlier request, which must get the same response.
-    async fn ask_again(&mut self) -> Option<()> {
+    async fn repeat_request(&mut self) -> Option<()> {
         if let Some(request) = self.visitor.dice.pick(&self.remembered).cloned() {
             self.visitor.node = None;
-            let _same = self.visitor.ask_again(request).await?;
+            let _same = self.visitor.send_ledger_request(request).await?;
         }
         Some(())
     }
 
     /// Reads a random seat.
-    async fn look(&mut self) -> Option<()> {
-        let Some(show) = self.show(true) else { return Some(()) };
-        let place = (show.performance, self.visitor.dice.roll(show.seats.into()) as SeatIndex);
+    async fn read_random_seat(&mut self) -> Option<()> {
+        let Some(show) = self.pick_performance(true) else { return Some(()) };
+        let place = (show.performance, self.visitor.dice.next_below(show.seats.into()) as SeatIndex);
         let auditor = self.visitor.public.auditor.clone();
-        let operation = auditor.begins(place, Wish::Look);
+        let operation = auditor.begin_operation(place, SeatAction::Look);
         // Unanswered reads are not retried.
-        if let Ok(Got::Seat(seat)) = self.visitor.ask_once(Asked::Seat(place.0, place.1)).await {
-            auditor.ends(place, operation, Reply::Seen(seat));
+        if let Ok(ClientResponse::Seat(seat)) =
+            self.visitor.send_once(ClientRequest::Seat(place.0, place.1)).await
+        {
+            auditor.end_operation(place, operation, Reply::Seen(seat));
             note!(self.visitor.public.trace, "{} reads seat {}: {seat:?}", self.visitor.name, place.1);
         }
         Some(())
@@ -267,50 +276,52 @@ impl Customer {
 
     /// Holds one seat of a zero-price performance, then books or releases it. Most bookings are later
     /// cancelled.
-    async fn take_one(&mut self) -> Option<()> {
-        let Some(show) = self.show(true) else { return Some(()) };
-        let seat = self.visitor.dice.roll(show.seats.into()) as SeatIndex;
-        let (place, claim) = ((show.performance, seat), self.visitor.dice.number());
+    async fn buy_single_seat(&mut self) -> Option<()> {
+        let Some(show) = self.pick_performance(true) else { return Some(()) };
+        let seat = self.visitor.dice.next_below(show.seats.into()) as SeatIndex;
+        let (place, claim) = ((show.performance, seat), self.visitor.dice.next_u128());
         let auditor = self.visitor.public.auditor.clone();
-        auditor.claims(claim, show.performance, 1, false);
+        auditor.record_request(claim, show.performance, 1, false);
         let hold = hold_request(&show, claim, Selection::Seats(vec![(seat, 0)]));
-        let operation = auditor.begins(place, Wish::Hold(claim));
-        let held = match self.ask(Command::Hold(hold)).await? {
+        let operation = auditor.begin_operation(place, SeatAction::Hold(claim));
+        let held = match self.send_command(Command::Hold(hold)).await? {
             Ok(Outcome::Held(held)) => held,
             other => {
-                self.ends_refused(place, operation, &other, |why| matches!(why, Refusal::SeatsTaken { .. }));
+                self.record_refusal(place, operation, &other, |why| {
+                    matches!(why, Refusal::SeatsTaken { .. })
+                });
                 return Some(());
             }
         };
-        auditor.ends(place, operation, Reply::Done);
-        auditor.held(held.hold, show.performance, &held.places);
-        self.visitor.rest(0, 150).await;
+        auditor.end_operation(place, operation, Reply::Done);
+        auditor.record_hold(held.hold, show.performance, &held.places);
+        self.visitor.sleep_between(0, 150).await;
         if self.visitor.dice.chance(250) {
-            let operation = auditor.begins(place, Wish::Release(claim));
+            let operation = auditor.begin_operation(place, SeatAction::Release(claim));
             let release = Command::ReleaseHold { hold: held.hold, secret: Secret(claim) };
-            let answer = self.ask(release).await?;
-            self.ends(place, operation, &answer, unknown_hold);
+            let answer = self.send_command(release).await?;
+            self.record_result(place, operation, &answer, is_unknown_hold);
             return Some(());
         }
-        let operation = auditor.begins(place, Wish::Book(claim));
-        let answer = self.ask(order(held.hold, claim, CARD_OK)).await?;
+        let operation = auditor.begin_operation(place, SeatAction::Book(claim));
+        let answer = self.send_command(order_command(held.hold, claim, CARD_OK)).await?;
         let Ok(Outcome::Ordered { order, .. }) = answer else {
-            self.ends_refused(place, operation, &answer, unknown_hold);
+            self.record_refusal(place, operation, &answer, is_unknown_hold);
             return Some(());
         };
-        auditor.ends(place, operation, Reply::Done);
-        auditor.placed(order, held.hold);
-        auditor.booked(order);
-        self.visitor.rest(0, 400).await;
+        auditor.end_operation(place, operation, Reply::Done);
+        auditor.record_order(order, held.hold);
+        auditor.record_booking(order);
+        self.visitor.sleep_between(0, 400).await;
         if self.visitor.dice.chance(800) {
-            let operation = auditor.begins(place, Wish::Cancel(claim));
+            let operation = auditor.begin_operation(place, SeatAction::Cancel(claim));
             let answer = self.cancel(order).await?;
-            self.ends(place, operation, &answer, not_booked);
+            self.record_result(place, operation, &answer, is_not_booked);
         }
         Some(())
     }
 
-    fn ends(
+    fn record_result(
         &self,
         place: (marquee_ledger::PerformanceId, SeatIndex),
         operation: usize,
@@ -318,14 +329,14 @@ impl Customer {
         is_fit: impl Fn(&Refusal) -> bool,
     ) {
         if answer.is_ok() {
-            self.visitor.public.auditor.ends(place, operation, Reply::Done);
+            self.visitor.public.auditor.end_operation(place, operation, Reply::Done);
         } else {
-            self.ends_refused(place, operation, answer, is_fit);
+            self.record_refusal(place, operation, answer, is_fit);
         }
     }
 
     /// Records a rejected seat operation. A rejection that `is_fit` does not accept is a violation.
-    fn ends_refused(
+    fn record_refusal(
         &self,
         place: (marquee_ledger::PerformanceId, SeatIndex),
         operation: usize,
@@ -334,67 +345,67 @@ impl Customer {
     ) {
         let auditor = &self.visitor.public.auditor;
         match answer {
-            Err(why) if is_fit(why) => auditor.ends(place, operation, Reply::Refused),
-            other => auditor.violated(format!("unexpected result for seat {}: {other:?}", place.1)),
+            Err(why) if is_fit(why) => auditor.end_operation(place, operation, Reply::Refused),
+            other => auditor.record_violation(format!("unexpected result for seat {}: {other:?}", place.1)),
         }
     }
 
     async fn cancel(&mut self, order: OrderId) -> Option<Result<Outcome, Refusal>> {
         let auditor = self.visitor.public.auditor.clone();
-        auditor.cancelling(order);
+        auditor.record_cancel_request(order);
         let reason = "as the customer wishes".to_owned();
         let cancel = Command::CancelTickets {
             order,
             tickets: Vec::new(),
-            ground: CancelGround::Seller,
+            ground: CancellingParty::Seller,
             reason,
             by: None,
         };
-        let answer = self.ask(cancel).await?;
-        auditor.cancelled(order, answer.is_ok());
+        let answer = self.send_command(cancel).await?;
+        auditor.record_cancel_result(order, answer.is_ok());
         Some(answer)
     }
 
     /// Holds several tickets, pays for them, and sometimes cancels.
-    async fn take_some(&mut self) -> Option<()> {
-        let Some(show) = self.show(false) else { return Some(()) };
-        let claim = self.visitor.dice.number();
+    async fn buy_paid_tickets(&mut self) -> Option<()> {
+        let Some(show) = self.pick_performance(false) else { return Some(()) };
+        let claim = self.visitor.dice.next_u128();
         let auditor = self.visitor.public.auditor.clone();
-        let hold = self.some_places(&show, claim);
-        let Ok(Outcome::Held(held)) = self.ask(Command::Hold(hold)).await? else { return Some(()) };
-        auditor.held(held.hold, show.performance, &held.places);
-        self.visitor.rest(0, 300).await;
-        match self.visitor.dice.roll(10) {
+        let hold = self.random_hold_request(&show, claim);
+        let Ok(Outcome::Held(held)) = self.send_command(Command::Hold(hold)).await? else { return Some(()) };
+        auditor.record_hold(held.hold, show.performance, &held.places);
+        self.visitor.sleep_between(0, 300).await;
+        match self.visitor.dice.next_below(10) {
             // Some customers leave and let their hold expire.
             0 => return Some(()),
             1 => {
                 let release = Command::ReleaseHold { hold: held.hold, secret: Secret(claim) };
-                return self.ask(release).await.map(|_answer| ());
+                return self.send_command(release).await.map(|_answer| ());
             }
             _ => {}
         }
         let card = *self.visitor.dice.pick(&[CARD_OK, CARD_OK, CARD_SLOW, CARD_DECLINED])?;
-        let answer = self.ask(order(held.hold, claim, card)).await?;
+        let answer = self.send_command(order_command(held.hold, claim, card)).await?;
         let Ok(Outcome::Ordered { order, .. }) = answer else { return Some(()) };
-        auditor.placed(order, held.hold);
-        if self.settled(&show, order).await? != OrderStatus::Booked {
+        auditor.record_order(order, held.hold);
+        if self.wait_for_payment(&show, order).await? != OrderStatus::Booked {
             return Some(());
         }
-        auditor.booked(order);
-        self.visitor.rest(0, 500).await;
+        auditor.record_booking(order);
+        self.visitor.sleep_between(0, 500).await;
         if self.visitor.dice.chance(600) {
             let _answer = self.cancel(order).await?;
         }
         Some(())
     }
 
-    fn some_places(&mut self, show: &Show, claim: u128) -> HoldRequest {
+    fn random_hold_request(&mut self, show: &PerformanceSpec, claim: u128) -> HoldRequest {
         let auditor = &self.visitor.public.auditor;
         let dice = &mut self.visitor.dice;
         let quantity = dice.between(1, 3) as u32;
-        let (selection, of_area) = match dice.roll(3) {
+        let (selection, of_area) = match dice.next_below(3) {
             0 => {
-                let first = dice.roll(u64::from(show.seats - quantity)) as SeatIndex;
+                let first = dice.next_below(u64::from(show.seats - quantity)) as SeatIndex;
                 (Selection::Seats((first..first + quantity).map(|seat| (seat, 0)).collect()), false)
             }
             1 => {
@@ -403,30 +414,32 @@ impl Customer {
                 (Selection::BestAvailable(best), false)
             }
             _ => {
-                let wish = AreaWish { area: 0, concession: 0, quantity: quantity as u16 };
+                let wish = AreaRequest { area: 0, concession: 0, quantity: quantity as u16 };
                 (Selection::Areas(vec![wish]), true)
             }
         };
-        auditor.claims(claim, show.performance, quantity, of_area);
+        auditor.record_request(claim, show.performance, quantity, of_area);
         hold_request(show, claim, selection)
     }
 
     /// Waits until an order's payment succeeds or fails.
-    async fn settled(&mut self, show: &Show, order: OrderId) -> Option<OrderStatus> {
+    async fn wait_for_payment(&mut self, show: &PerformanceSpec, order: OrderId) -> Option<OrderStatus> {
         loop {
-            let asked = Asked::Orders(show.performance, vec![order]);
-            if let Got::Orders(orders) = self.visitor.ask(asked).await? {
+            let asked = ClientRequest::Orders(show.performance, vec![order]);
+            if let ClientResponse::Orders(orders) = self.visitor.send_with_retries(asked).await? {
                 match orders.first() {
                     Some(order) if order.status == OrderStatus::AwaitingPayment => {}
                     Some(order) => return Some(order.status),
                     None => {
                         let auditor = &self.visitor.public.auditor;
-                        auditor.violated(format!("{order} was acknowledged but is missing at the leader"));
+                        auditor.record_violation(format!(
+                            "{order} was acknowledged but is missing at the leader"
+                        ));
                         return None;
                     }
                 }
             }
-            self.visitor.rest(100, 400).await;
+            self.visitor.sleep_between(100, 400).await;
             if self.visitor.public.stage.is_over() {
                 return None;
             }
@@ -434,27 +447,27 @@ impl Customer {
     }
 
     /// Sends a hold once, without an idempotency key. Its outcome is known only if the response arrives.
-    async fn hold_once(&mut self) -> Option<()> {
-        let Some(show) = self.show(false) else { return Some(()) };
-        let claim = self.visitor.dice.number();
-        self.visitor.public.auditor.claims(claim, show.performance, 1, true);
-        let wish = AreaWish { area: 0, concession: 0, quantity: 1 };
+    async fn hold_without_key(&mut self) -> Option<()> {
+        let Some(show) = self.pick_performance(false) else { return Some(()) };
+        let claim = self.visitor.dice.next_u128();
+        self.visitor.public.auditor.record_request(claim, show.performance, 1, true);
+        let wish = AreaRequest { area: 0, concession: 0, quantity: 1 };
         let command = Command::Hold(hold_request(&show, claim, Selection::Areas(vec![wish])));
-        let got = self.visitor.ask_once(Asked::Ledger(Request { key: None, command })).await;
+        let got = self.visitor.send_once(ClientRequest::Ledger(Request { key: None, command })).await;
         note!(self.visitor.public.trace, "{} sends a hold without retries: {got:?}", self.visitor.name);
         Some(())
     }
 }
 
-const fn unknown_hold(why: &Refusal) -> bool {
+const fn is_unknown_hold(why: &Refusal) -> bool {
     matches!(why, Refusal::UnknownHold | Refusal::HoldOrdered { .. })
 }
 
-const fn not_booked(why: &Refusal) -> bool {
+const fn is_not_booked(why: &Refusal) -> bool {
     matches!(why, Refusal::NotBooked | Refusal::UnknownTicket)
 }
 
-fn hold_request(show: &Show, claim: u128, selection: Selection) -> HoldRequest {
+fn hold_request(show: &PerformanceSpec, claim: u128, selection: Selection) -> HoldRequest {
     HoldRequest {
         performance: show.performance,
         holder: Holder::Guest(claim),
@@ -463,7 +476,7 @@ fn hold_request(show: &Show, claim: u128, selection: Selection) -> HoldRequest {
     }
 }
 
-fn order(hold: HoldId, claim: u128, card: &str) -> Command {
+fn order_command(hold: HoldId, claim: u128, card: &str) -> Command {
     // Half of the buyers set a language and therefore get e-mail.
     let language = if claim.is_multiple_of(2) { "de" } else { "" }.to_owned();
     let buyer =

@@ -4,14 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::cluster::gateway::*;
 use axum::http::HeaderMap;
 use futures_util::FutureExt as _;
 use jiff::Timestamp;
 use marquee_node::payments::{
-    Answer, ChargeRequest, GatewayError, GatewayEvent, Intent, IntentId, IntentStatus, PaymentGateway,
+    ChargeRequest, GatewayError, GatewayEvent, GatewayFuture, Intent, IntentId, IntentStatus, PaymentGateway,
     Refund, RefundId, RefundRequest, RefundStatus, WebhookError,
 };
-use marquee_replication::testing::Dice;
+use marquee_replication::testing::SeededRng;
 use parking_lot::Mutex;
 
 /// The payment method that succeeds.
@@ -22,35 +24,35 @@ pub const CARD_DECLINED: &str = "card_declined";
 pub const CARD_SLOW: &str = "card_slow";
 
 /// Number of requests after which a slow payment succeeds.
-const SLOW_ASKS: u32 = 2;
+const SLOW_PAYMENT_POLLS: u32 = 2;
 /// Maximum response time, in milliseconds.
-const ANSWER_MS_MAX: u64 = 80;
+const RESPONSE_MS_MAX: u64 = 80;
 
 /// The simulated gateway. Clones share its records.
 #[derive(Clone)]
-pub struct SimulatedGateway(Arc<Mutex<Book>>);
+pub struct SimulatedGateway(Arc<Mutex<GatewayState>>);
 
-struct Book {
-    dice: Dice,
+struct GatewayState {
+    dice: SeededRng,
     /// Calls lost per thousand. Half of them are lost after they took effect.
     lost_per_mille: u64,
-    intents: BTreeMap<String, Charged>,
-    refunds: BTreeMap<String, Paid>,
+    intents: BTreeMap<String, ChargeRecord>,
+    refunds: BTreeMap<String, RefundRecord>,
 }
 
-struct Charged {
+struct ChargeRecord {
     request: ChargeRequest,
     asks: u32,
     is_cancelled: bool,
 }
 
-struct Paid {
+struct RefundRecord {
     request: RefundRequest,
 }
 
 /// The amounts moved for an order, in minor units.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Moved {
+pub struct PaymentTotals {
     /// Amount charged.
     pub captured: i64,
     /// Amount refunded.
@@ -60,9 +62,9 @@ pub struct Moved {
 impl SimulatedGateway {
     /// Creates a gateway that loses `lost_per_mille` calls per thousand.
     #[must_use]
-    pub fn new(dice: Dice, lost_per_mille: u64) -> Self {
+    pub fn new(dice: SeededRng, lost_per_mille: u64) -> Self {
         let (intents, refunds) = (BTreeMap::new(), BTreeMap::new());
-        Self(Arc::new(Mutex::new(Book { dice, lost_per_mille, intents, refunds })))
+        Self(Arc::new(Mutex::new(GatewayState { dice, lost_per_mille, intents, refunds })))
     }
 
     /// Stops losing calls.
@@ -72,9 +74,9 @@ impl SimulatedGateway {
 
     /// Returns the amounts moved for each order, keyed by order id.
     #[must_use]
-    pub fn moved(&self) -> BTreeMap<String, Moved> {
+    pub fn totals_by_order(&self) -> BTreeMap<String, PaymentTotals> {
         let book = self.0.lock();
-        let mut moved: BTreeMap<String, Moved> = BTreeMap::new();
+        let mut moved: BTreeMap<String, PaymentTotals> = BTreeMap::new();
         for charged in book.intents.values() {
             if charged.status() == IntentStatus::Succeeded {
                 moved.entry(charged.request.order.clone()).or_default().captured +=
@@ -88,16 +90,16 @@ impl SimulatedGateway {
     }
 
     /// Runs `work` with a random delay, and may lose the request or the response.
-    fn answer<T: Send + 'static>(
+    fn simulate_call<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&mut Book) -> Result<T, GatewayError> + Send + 'static,
-    ) -> Answer<'_, T> {
+        work: impl FnOnce(&mut GatewayState) -> Result<T, GatewayError> + Send + 'static,
+    ) -> GatewayFuture<'_, T> {
         async move {
             let (there_ms, back_ms, is_lost, is_done) = {
                 let mut book = self.0.lock();
                 let lost_per_mille = book.lost_per_mille;
                 let is_lost = book.dice.chance(lost_per_mille);
-                let mut way = || book.dice.roll(ANSWER_MS_MAX / 2 + 1);
+                let mut way = || book.dice.next_below(RESPONSE_MS_MAX / 2 + 1);
                 (way(), way(), is_lost, book.dice.chance(500))
             };
             tokio::time::sleep(Duration::from_millis(there_ms)).await;
@@ -115,7 +117,7 @@ impl SimulatedGateway {
     }
 }
 
-impl Charged {
+impl ChargeRecord {
     fn status(&self) -> IntentStatus {
         match self.request.method.as_str() {
             CARD_DECLINED => IntentStatus::Failed {
@@ -123,7 +125,7 @@ impl Charged {
                 message: "The card was declined.".to_owned(),
             },
             _ if self.is_cancelled => IntentStatus::Canceled,
-            CARD_SLOW if self.asks < SLOW_ASKS => IntentStatus::Processing,
+            CARD_SLOW if self.asks < SLOW_PAYMENT_POLLS => IntentStatus::Processing,
             _ => IntentStatus::Succeeded,
         }
     }
@@ -138,8 +140,8 @@ impl Charged {
     }
 }
 
-impl Paid {
-    fn refund(&self) -> Refund {
+impl RefundRecord {
+    fn to_refund(&self) -> Refund {
         Refund {
             id: RefundId::new(self.request.key.clone()),
             intent: self.request.intent.clone(),
@@ -150,7 +152,7 @@ impl Paid {
     }
 }
 
-fn unknown(what: &str) -> GatewayError {
+fn not_found_error(what: &str) -> GatewayError {
     GatewayError::Refused { code: "unknown".to_owned(), message: what.to_owned() }
 }
 
@@ -159,58 +161,61 @@ impl PaymentGateway for SimulatedGateway {
         "sandbox"
     }
 
-    fn charge(&self, request: ChargeRequest) -> Answer<'_, Intent> {
-        self.answer(move |book| {
+    fn charge(&self, request: ChargeRequest) -> GatewayFuture<'_, Intent> {
+        self.simulate_call(move |book| {
             let key = request.key.clone();
-            let charged =
-                book.intents.entry(key).or_insert_with(|| Charged { request, asks: 0, is_cancelled: false });
+            let charged = book.intents.entry(key).or_insert_with(|| ChargeRecord {
+                request,
+                asks: 0,
+                is_cancelled: false,
+            });
             charged.asks += 1;
             tracing::debug!(order = charged.request.order, status = ?charged.status(), "payment requested");
             Ok(charged.intent())
         })
     }
 
-    fn intent(&self, intent: IntentId) -> Answer<'_, Intent> {
-        self.answer(move |book| {
-            let charged = book.intents.get_mut(intent.as_str()).ok_or_else(|| unknown("no such intent"))?;
+    fn intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
+        self.simulate_call(move |book| {
+            let charged = book.intents.get_mut(intent.as_str()).ok_or_else(|| not_found_error("no such intent"))?;
             charged.asks += 1;
             tracing::debug!(order = charged.request.order, status = ?charged.status(), "payment status requested");
             Ok(charged.intent())
         })
     }
 
-    fn find(&self, order: String) -> Answer<'_, Option<Intent>> {
-        self.answer(move |book| {
-            Ok(book.intents.values().find(|charged| charged.request.order == order).map(Charged::intent))
+    fn find(&self, order: String) -> GatewayFuture<'_, Option<Intent>> {
+        self.simulate_call(move |book| {
+            Ok(book.intents.values().find(|charged| charged.request.order == order).map(ChargeRecord::intent))
         })
     }
 
-    fn refund(&self, request: RefundRequest) -> Answer<'_, Refund> {
-        self.answer(move |book| {
+    fn refund(&self, request: RefundRequest) -> GatewayFuture<'_, Refund> {
+        self.simulate_call(move |book| {
             let key = request.key.clone();
-            Ok(book.refunds.entry(key).or_insert(Paid { request }).refund())
+            Ok(book.refunds.entry(key).or_insert(RefundRecord { request }).to_refund())
         })
     }
 
     fn search_lag(&self) -> Duration {
         // A request that is still in flight when its caller gives up never arrives.
-        Duration::from_millis(ANSWER_MS_MAX)
+        Duration::from_millis(RESPONSE_MS_MAX)
     }
 
-    fn find_refund(&self, _intent: IntentId, key: String) -> Answer<'_, Option<Refund>> {
-        self.answer(move |book| Ok(book.refunds.get(&key).map(Paid::refund)))
+    fn find_refund(&self, _intent: IntentId, key: String) -> GatewayFuture<'_, Option<Refund>> {
+        self.simulate_call(move |book| Ok(book.refunds.get(&key).map(RefundRecord::to_refund)))
     }
 
-    fn refund_status(&self, refund: RefundId) -> Answer<'_, Refund> {
-        self.answer(move |book| {
-            let paid = book.refunds.get(refund.as_str()).ok_or_else(|| unknown("no such refund"))?;
-            Ok(paid.refund())
+    fn refund_status(&self, refund: RefundId) -> GatewayFuture<'_, Refund> {
+        self.simulate_call(move |book| {
+            let paid = book.refunds.get(refund.as_str()).ok_or_else(|| not_found_error("no such refund"))?;
+            Ok(paid.to_refund())
         })
     }
 
-    fn cancel_intent(&self, intent: IntentId) -> Answer<'_, Intent> {
-        self.answer(move |book| {
-            let charged = book.intents.get_mut(intent.as_str()).ok_or_else(|| unknown("no such intent"))?;
+    fn cancel_intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
+        self.simulate_call(move |book| {
+            let charged = book.intents.get_mut(intent.as_str()).ok_or_else(|| not_found_error("no such intent"))?;
             if charged.status() != IntentStatus::Succeeded {
                 charged.is_cancelled = true;
             }

@@ -7,33 +7,35 @@
 //!
 //! An operation without a response may have taken effect at any time after its start, or not at all.
 
+#[doc(hidden)]
+pub use crate::compat::cluster::history::*;
 use std::collections::BTreeSet;
 
 /// Identifies the owner of a seat by the secret of the request that held it.
-pub type Claim = u128;
+pub type OwnerId = u128;
 
 /// A seat's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Seat {
+pub enum SeatState {
     /// Available for sale.
     Free,
     /// Held by the given owner.
-    Held(Claim),
+    Held(OwnerId),
     /// Sold to the given owner.
-    Booked(Claim),
+    Booked(OwnerId),
 }
 
 /// An operation requested on a seat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wish {
+pub enum SeatAction {
     /// Hold the seat for the given owner.
-    Hold(Claim),
+    Hold(OwnerId),
     /// Book the seat that the given owner holds.
-    Book(Claim),
+    Book(OwnerId),
     /// Release the given owner's hold.
-    Release(Claim),
+    Release(OwnerId),
     /// Cancel the given owner's booking.
-    Cancel(Claim),
+    Cancel(OwnerId),
     /// Read the seat's state.
     Look,
 }
@@ -46,7 +48,7 @@ pub enum Reply {
     /// The operation is not possible in the seat's state.
     Refused,
     /// The state returned by a read.
-    Seen(Seat),
+    Seen(SeatState),
 }
 
 /// One operation of a history.
@@ -57,18 +59,18 @@ pub struct Operation {
     /// Logical time and content of the response, or `None` if there was no response.
     pub answered: Option<(u64, Reply)>,
     /// The requested operation.
-    pub wish: Wish,
+    pub wish: SeatAction,
 }
 
-impl Wish {
+impl SeatAction {
     /// Returns the seat's next state, or `None` if `reply` is impossible in this state. A `reply` of `None`
     /// matches any outcome.
-    fn step(self, seat: Seat, reply: Option<Reply>) -> Option<Seat> {
+    fn next_state(self, seat: SeatState, reply: Option<Reply>) -> Option<SeatState> {
         let after = match (self, seat) {
-            (Self::Hold(claim), Seat::Free) => Some(Seat::Held(claim)),
-            (Self::Book(claim), Seat::Held(held)) if claim == held => Some(Seat::Booked(claim)),
-            (Self::Release(claim), Seat::Held(held)) if claim == held => Some(Seat::Free),
-            (Self::Cancel(claim), Seat::Booked(sold)) if claim == sold => Some(Seat::Free),
+            (Self::Hold(claim), SeatState::Free) => Some(SeatState::Held(claim)),
+            (Self::Book(claim), SeatState::Held(held)) if claim == held => Some(SeatState::Booked(claim)),
+            (Self::Release(claim), SeatState::Held(held)) if claim == held => Some(SeatState::Free),
+            (Self::Cancel(claim), SeatState::Booked(sold)) if claim == sold => Some(SeatState::Free),
             (Self::Hold(_) | Self::Book(_) | Self::Release(_) | Self::Cancel(_) | Self::Look, _) => None,
         };
         match reply {
@@ -85,39 +87,44 @@ impl Wish {
 pub fn is_linearizable(operations: &[Operation]) -> bool {
     let mut operations = operations.to_vec();
     // An unanswered read does not constrain the history.
-    operations.retain(|operation| operation.answered.is_some() || operation.wish != Wish::Look);
+    operations.retain(|operation| operation.answered.is_some() || operation.wish != SeatAction::Look);
     operations.sort_by_key(|operation| operation.begun);
-    let search = Search { operations: &operations };
+    let search = LinearizationSearch { operations: &operations };
     let mut tried = BTreeSet::new();
-    let mut stack = vec![(Done::new(operations.len()), Seat::Free)];
+    let mut stack = vec![(OperationSet::new(operations.len()), SeatState::Free)];
     while let Some((done, seat)) = stack.pop() {
-        if search.is_over(&done) {
+        if search.is_complete(&done) {
             return true;
         }
         if !tried.insert((done.clone(), seat)) {
             continue;
         }
-        search.push_next(&done, seat, &mut stack);
+        search.push_next_steps(&done, seat, &mut stack);
     }
     false
 }
 
-struct Search<'o> {
+struct LinearizationSearch<'o> {
     operations: &'o [Operation],
 }
 
-impl Search<'_> {
+impl LinearizationSearch<'_> {
     /// Returns whether every operation with a response has been linearized.
-    fn is_over(&self, done: &Done) -> bool {
+    fn is_complete(&self, done: &OperationSet) -> bool {
         let mut operations = self.operations.iter().enumerate();
-        operations.all(|(at, operation)| operation.answered.is_none() || done.has(at))
+        operations.all(|(at, operation)| operation.answered.is_none() || done.contains(at))
     }
 
     /// Pushes the possible next steps: operations that started before the earliest outstanding response. If
     /// one of them changes nothing and matches its response, it is linearized immediately and the
     /// alternatives are dropped.
-    fn push_next(&self, done: &Done, seat: Seat, stack: &mut Vec<(Done, Seat)>) {
-        let waiting = || self.operations.iter().enumerate().filter(|(at, _)| !done.has(*at));
+    fn push_next_steps(
+        &self,
+        done: &OperationSet,
+        seat: SeatState,
+        stack: &mut Vec<(OperationSet, SeatState)>,
+    ) {
+        let waiting = || self.operations.iter().enumerate().filter(|(at, _)| !done.contains(*at));
         let first_answer = waiting().filter_map(|(_, operation)| Some(operation.answered?.0)).min();
         let before = stack.len();
         for (at, operation) in waiting() {
@@ -125,7 +132,7 @@ impl Search<'_> {
                 break;
             }
             let reply = operation.answered.map(|(_, reply)| reply);
-            match operation.wish.step(seat, reply) {
+            match operation.wish.next_state(seat, reply) {
                 Some(after) if after != seat => stack.push((done.with(at), after)),
                 Some(_same) if reply.is_some() => {
                     stack.truncate(before);
@@ -140,14 +147,14 @@ impl Search<'_> {
 
 /// Bit set of the operations linearized so far.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Done(Vec<u64>);
+struct OperationSet(Vec<u64>);
 
-impl Done {
+impl OperationSet {
     fn new(count: usize) -> Self {
         Self(vec![0; count.div_ceil(64)])
     }
 
-    fn has(&self, at: usize) -> bool {
+    fn contains(&self, at: usize) -> bool {
         self.0[at / 64] & 1 << (at % 64) != 0
     }
 
@@ -162,106 +169,133 @@ impl Done {
 mod tests {
     use super::*;
 
-    const ANN: Claim = 1;
-    const BOB: Claim = 2;
+    const ANN: OwnerId = 1;
+    const BOB: OwnerId = 2;
 
-    fn answered(begun: u64, answered: u64, wish: Wish, reply: Reply) -> Operation {
+    fn with_reply(begun: u64, answered: u64, wish: SeatAction, reply: Reply) -> Operation {
         Operation { begun, answered: Some((answered, reply)), wish }
     }
 
-    fn lost(begun: u64, wish: Wish) -> Operation {
+    fn without_reply(begun: u64, wish: SeatAction) -> Operation {
         Operation { begun, answered: None, wish }
     }
 
-    fn done(begun: u64, end: u64, wish: Wish) -> Operation {
-        answered(begun, end, wish, Reply::Done)
+    fn successful_operation(begun: u64, end: u64, wish: SeatAction) -> Operation {
+        with_reply(begun, end, wish, Reply::Done)
     }
 
-    fn seen(begun: u64, end: u64, seat: Seat) -> Operation {
-        answered(begun, end, Wish::Look, Reply::Seen(seat))
+    fn read_operation(begun: u64, end: u64, seat: SeatState) -> Operation {
+        with_reply(begun, end, SeatAction::Look, Reply::Seen(seat))
     }
 
     #[test]
     fn sequential_history_is_linearizable() {
         assert!(is_linearizable(&[]));
         assert!(is_linearizable(&[
-            done(0, 1, Wish::Hold(ANN)),
-            answered(2, 3, Wish::Hold(BOB), Reply::Refused),
-            done(4, 5, Wish::Book(ANN)),
-            seen(6, 7, Seat::Booked(ANN)),
-            done(8, 9, Wish::Cancel(ANN)),
-            done(10, 11, Wish::Hold(BOB)),
-            done(12, 13, Wish::Release(BOB)),
-            seen(14, 15, Seat::Free),
+            successful_operation(0, 1, SeatAction::Hold(ANN)),
+            with_reply(2, 3, SeatAction::Hold(BOB), Reply::Refused),
+            successful_operation(4, 5, SeatAction::Book(ANN)),
+            read_operation(6, 7, SeatState::Booked(ANN)),
+            successful_operation(8, 9, SeatAction::Cancel(ANN)),
+            successful_operation(10, 11, SeatAction::Hold(BOB)),
+            successful_operation(12, 13, SeatAction::Release(BOB)),
+            read_operation(14, 15, SeatState::Free),
         ]));
     }
 
     #[test]
     fn overlapping_operations_may_take_effect_in_any_order() {
-        let hold = done(0, 10, Wish::Hold(ANN));
-        assert!(is_linearizable(&[hold, seen(1, 2, Seat::Free), seen(3, 4, Seat::Held(ANN))]));
-        assert!(is_linearizable(&[hold, answered(1, 5, Wish::Hold(BOB), Reply::Refused)]));
+        let hold = successful_operation(0, 10, SeatAction::Hold(ANN));
+        assert!(is_linearizable(&[
+            hold,
+            read_operation(1, 2, SeatState::Free),
+            read_operation(3, 4, SeatState::Held(ANN))
+        ]));
+        assert!(is_linearizable(&[hold, with_reply(1, 5, SeatAction::Hold(BOB), Reply::Refused)]));
     }
 
     #[test]
     fn two_owners_of_one_seat_are_rejected() {
-        assert!(!is_linearizable(&[done(0, 10, Wish::Hold(ANN)), done(1, 9, Wish::Hold(BOB))]));
         assert!(!is_linearizable(&[
-            done(0, 1, Wish::Hold(ANN)),
-            done(2, 3, Wish::Book(ANN)),
-            done(4, 5, Wish::Hold(BOB)),
+            successful_operation(0, 10, SeatAction::Hold(ANN)),
+            successful_operation(1, 9, SeatAction::Hold(BOB))
+        ]));
+        assert!(!is_linearizable(&[
+            successful_operation(0, 1, SeatAction::Hold(ANN)),
+            successful_operation(2, 3, SeatAction::Book(ANN)),
+            successful_operation(4, 5, SeatAction::Hold(BOB)),
         ]));
     }
 
     #[test]
     fn losing_an_acknowledged_sale_is_rejected() {
-        let sale = [done(0, 1, Wish::Hold(ANN)), done(2, 3, Wish::Book(ANN))];
-        assert!(!is_linearizable(&[&sale[..], &[seen(4, 5, Seat::Free)]].concat()));
-        assert!(!is_linearizable(&[&sale[..], &[seen(4, 5, Seat::Held(ANN))]].concat()));
-        assert!(!is_linearizable(&[&sale[..], &[done(4, 5, Wish::Hold(BOB))]].concat()));
+        let sale = [
+            successful_operation(0, 1, SeatAction::Hold(ANN)),
+            successful_operation(2, 3, SeatAction::Book(ANN)),
+        ];
+        assert!(!is_linearizable(&[&sale[..], &[read_operation(4, 5, SeatState::Free)]].concat()));
+        assert!(!is_linearizable(&[&sale[..], &[read_operation(4, 5, SeatState::Held(ANN))]].concat()));
+        assert!(!is_linearizable(
+            &[&sale[..], &[successful_operation(4, 5, SeatAction::Hold(BOB))]].concat()
+        ));
     }
 
     #[test]
     fn stale_read_is_rejected() {
-        assert!(!is_linearizable(&[done(0, 1, Wish::Hold(ANN)), seen(2, 3, Seat::Free)]));
+        assert!(!is_linearizable(&[
+            successful_operation(0, 1, SeatAction::Hold(ANN)),
+            read_operation(2, 3, SeatState::Free)
+        ]));
         // Once one read has seen the hold, every later read must see it too.
         assert!(!is_linearizable(&[
-            done(0, 10, Wish::Hold(ANN)),
-            seen(1, 2, Seat::Held(ANN)),
-            seen(3, 4, Seat::Free),
+            successful_operation(0, 10, SeatAction::Hold(ANN)),
+            read_operation(1, 2, SeatState::Held(ANN)),
+            read_operation(3, 4, SeatState::Free),
         ]));
     }
 
     #[test]
     fn unjustified_refusal_is_rejected() {
-        assert!(!is_linearizable(&[answered(0, 1, Wish::Hold(ANN), Reply::Refused)]));
+        assert!(!is_linearizable(&[with_reply(0, 1, SeatAction::Hold(ANN), Reply::Refused)]));
         assert!(!is_linearizable(&[
-            done(0, 1, Wish::Hold(ANN)),
-            answered(2, 3, Wish::Book(ANN), Reply::Refused),
+            successful_operation(0, 1, SeatAction::Hold(ANN)),
+            with_reply(2, 3, SeatAction::Book(ANN), Reply::Refused),
         ]));
     }
 
     #[test]
     fn booking_without_a_hold_is_rejected() {
-        assert!(!is_linearizable(&[done(0, 1, Wish::Book(ANN))]));
-        assert!(!is_linearizable(&[done(0, 1, Wish::Hold(ANN)), done(2, 3, Wish::Book(BOB))]));
+        assert!(!is_linearizable(&[successful_operation(0, 1, SeatAction::Book(ANN))]));
+        assert!(!is_linearizable(&[
+            successful_operation(0, 1, SeatAction::Hold(ANN)),
+            successful_operation(2, 3, SeatAction::Book(BOB))
+        ]));
     }
 
     #[test]
     fn unanswered_operation_may_take_effect_only_after_its_start() {
-        let hold = lost(2, Wish::Hold(ANN));
-        assert!(is_linearizable(&[hold, seen(4, 5, Seat::Free)]));
-        assert!(is_linearizable(&[hold, seen(4, 5, Seat::Held(ANN))]));
-        assert!(is_linearizable(&[hold, seen(4, 5, Seat::Free), seen(6, 7, Seat::Held(ANN))]));
-        assert!(!is_linearizable(&[hold, seen(0, 1, Seat::Held(ANN))]));
-        assert!(!is_linearizable(&[hold, seen(4, 5, Seat::Held(ANN)), seen(6, 7, Seat::Free)]));
+        let hold = without_reply(2, SeatAction::Hold(ANN));
+        assert!(is_linearizable(&[hold, read_operation(4, 5, SeatState::Free)]));
+        assert!(is_linearizable(&[hold, read_operation(4, 5, SeatState::Held(ANN))]));
+        assert!(is_linearizable(&[
+            hold,
+            read_operation(4, 5, SeatState::Free),
+            read_operation(6, 7, SeatState::Held(ANN))
+        ]));
+        assert!(!is_linearizable(&[hold, read_operation(0, 1, SeatState::Held(ANN))]));
+        assert!(!is_linearizable(&[
+            hold,
+            read_operation(4, 5, SeatState::Held(ANN)),
+            read_operation(6, 7, SeatState::Free)
+        ]));
     }
 
     #[test]
     fn many_concurrent_operations_are_checked_quickly() {
-        let mut history: Vec<Operation> =
-            (0..60).map(|at| answered(at, 1_000 + at, Wish::Hold(at.into()), Reply::Refused)).collect();
-        history.push(done(60, 1_100, Wish::Hold(60)));
+        let mut history: Vec<Operation> = (0..60)
+            .map(|at| with_reply(at, 1_000 + at, SeatAction::Hold(at.into()), Reply::Refused))
+            .collect();
+        history.push(successful_operation(60, 1_100, SeatAction::Hold(60)));
         assert!(is_linearizable(&history));
         history.pop();
         assert!(!is_linearizable(&history));

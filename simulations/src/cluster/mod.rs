@@ -9,7 +9,7 @@
 //! group leaders and the client that finds them, RPC, the rebalancer, venue migration, the outbox with its
 //! workers, and the timekeeper.
 //!
-//! The environment is simulated: [disks](marquee_replication::testing::Disk) that lose writes, tear them and
+//! The environment is simulated: [disks](marquee_replication::testing::SimulatedDisk) that lose writes, tear them and
 //! corrupt data; an in-memory network with unreliable links and partitions; a payment [gateway] that loses
 //! responses; clocks that jump; and [customers]. Each node has its own runtime, and a crash drops its tasks.
 //!
@@ -36,19 +36,21 @@
 //! binary does so. It also runs each seed in its own process, so that process-wide counters are the same in
 //! every run.
 
+pub mod admin;
 pub mod auditor;
-pub mod belonging;
-mod closing;
+mod convergence;
 pub mod customers;
-pub mod director;
 mod faults;
-pub mod front;
+pub mod frontend;
 pub mod gateway;
 pub mod history;
-pub mod life;
+pub mod identity_file;
 pub mod office;
-pub mod pace;
+pub mod pipeline_faults;
 pub mod plan;
+pub mod sim_node;
 pub mod situation;
 pub mod trace;
 pub mod world;
+#[doc(hidden)]
+pub use crate::compat::cluster::*;

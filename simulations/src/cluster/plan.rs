@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::cluster::plan::*;
 use marquee_node::levels;
-use marquee_replication::testing::Dice;
-use marquee_replication::transport::Link;
-use marquee_replication::{Level, NodeId, Step};
+use marquee_replication::testing::SeededRng;
+use marquee_replication::transport::LinkConditions;
+use marquee_replication::{Level, NodeId, PipelineStep};
 
 const HOUR_MS: i64 = 3_600_000;
 
@@ -21,7 +23,7 @@ pub struct Plan {
     /// Whether nodes use wide-area timeouts.
     pub wan: bool,
     /// Link properties in the absence of faults.
-    pub link: Link,
+    pub link: LinkConditions,
     /// Maximum time between syncs of the state to disk.
     pub sync_interval: Duration,
     /// Maximum delay per commit pipeline step, in milliseconds.
@@ -36,7 +38,7 @@ pub struct Plan {
     /// must tolerate this without any violation.
     pub keys_rot: bool,
     /// A node that misapplies one entry.
-    pub mutant: Option<Mutant>,
+    pub mutant: Option<DivergingNode>,
     /// Duration of the fault phase, in milliseconds.
     pub storm_ms: u64,
     /// The faults, each with its time from the start of the fault phase, in milliseconds.
@@ -81,7 +83,7 @@ pub enum Fault {
     /// Changes the properties of all links.
     Weather {
         /// The temporary link properties.
-        link: Link,
+        link: LinkConditions,
         /// Duration in milliseconds.
         for_ms: u64,
     },
@@ -90,7 +92,7 @@ pub enum Fault {
         /// Index of the node.
         node: u64,
         /// The point at which the node crashes.
-        how: Crash,
+        how: CrashPoint,
         /// Delay until the restart, in milliseconds.
         back_ms: u64,
     },
@@ -195,7 +197,7 @@ pub enum Fault {
 
 /// A node that skips one command of one log entry in every group that it does not lead at that time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Mutant {
+pub struct DivergingNode {
     /// The faulty node.
     pub node: NodeId,
     /// Index of the affected entry.
@@ -204,18 +206,18 @@ pub struct Mutant {
 
 /// The point at which a node crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Crash {
+pub enum CrashPoint {
     /// Immediately.
     Now,
     /// At a commit pipeline step, after passing it the given number of times.
-    AtStep(Step, u64),
+    AtStep(PipelineStep, u64),
     /// During a disk operation, after the given number of operations.
     AtOperation(u64),
 }
 
 /// Constraints on a generated plan.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Wishes {
+pub struct PlanConstraints {
     /// A fixed number of nodes.
     pub nodes: Option<u64>,
     /// Whether to omit all faults.
@@ -225,9 +227,9 @@ pub struct Wishes {
 impl Plan {
     /// Generates the plan for a seed.
     #[must_use]
-    pub fn new(seed: u64, wishes: Wishes) -> Self {
-        let mut dice = Dice::new(seed);
-        let nodes = wishes.nodes.unwrap_or(match dice.roll(10) {
+    pub fn new(seed: u64, wishes: PlanConstraints) -> Self {
+        let mut dice = SeededRng::new(seed);
+        let nodes = wishes.nodes.unwrap_or(match dice.next_below(10) {
             0..5 => 3,
             5..7 => 4,
             7..9 => 5,
@@ -235,27 +237,27 @@ impl Plan {
         });
         let replicas = if nodes >= 5 && dice.chance(400) { 5 } else { 3 };
         let wan = dice.chance(150);
-        let link = link(&mut dice, wan);
+        let link = random_link(&mut dice, wan);
         let storm_ms = dice.between(6_000, 16_000);
-        let begins_earlier = Dice::new(seed ^ 0x7e25_1040).chance(250);
+        let begins_earlier = SeededRng::new(seed ^ 0x7e25_1040).chance(250);
         let mut faults = Vec::new();
         if !wishes.calm {
             let mut at_ms = dice.between(50, 1_000);
             while at_ms < storm_ms {
-                faults.push((at_ms, fault(&mut dice)));
+                faults.push((at_ms, random_fault(&mut dice)));
                 at_ms += dice.between(50, 2_200);
             }
-            faults.extend(paces(seed, storm_ms, wan));
+            faults.extend(timeout_faults(seed, storm_ms, wan));
         }
         // Earlier versions do not compare states. If another node is permanently lost, there may be no
         // majority to identify the node that misapplied an entry.
         let can_compare =
             !wishes.calm && !begins_earlier && !faults.iter().any(|(_at, fault)| fault.loses_a_node());
-        let mutant = can_compare.then(|| mutant(seed, nodes)).flatten();
+        let mutant = can_compare.then(|| choose_diverging_node(seed, nodes)).flatten();
         if !wishes.calm && !begins_earlier {
-            faults.extend(wrong_clocks(seed, storm_ms));
+            faults.extend(clock_faults(seed, storm_ms));
             if mutant.is_none() {
-                faults.extend(old_disks(seed, storm_ms));
+                faults.extend(rollback_faults(seed, storm_ms));
             }
         }
         faults.sort_by_key(|(at_ms, _fault)| *at_ms);
@@ -266,9 +268,9 @@ impl Plan {
             wan,
             link,
             sync_interval: Duration::from_millis(*dice.pick(&[20, 100, 300, 1_000]).unwrap_or(&1_000)),
-            step_ms_max: dice.roll(4),
+            step_ms_max: dice.next_below(4),
             log_entries_kept: *dice.pick(&[4, 16, 64, 256]).unwrap_or(&256),
-            gateway_lost_per_mille: dice.roll(200),
+            gateway_lost_per_mille: dice.next_below(200),
             begins_earlier,
             keys_rot: !wishes.calm && seed % 8 == 5,
             mutant,
@@ -286,7 +288,7 @@ impl Plan {
     /// Returns a node's local ledger options for one start. They are random, except on the first node, whose
     /// options initialize the cluster. Nodes at the first feature level all need the same options.
     #[must_use]
-    pub fn ledger(&self, node: NodeId, mut dice: Dice) -> marquee_ledger::Options {
+    pub fn ledger_options(&self, node: NodeId, mut dice: SeededRng) -> marquee_ledger::Options {
         let usual = marquee_ledger::Options::default();
         if self.begins_earlier || node == NodeId(1) {
             return usual;
@@ -295,53 +297,58 @@ impl Plan {
             keys_max: dice.between(2, 4_000) as usize,
             seats_cached_max: dice.between(1, 4_000_000) as usize,
             places_per_hold_max: dice.between(1, 100) as u32,
-            holds_per_holder_max: dice.roll(4) as u32,
+            holds_per_holder_max: dice.next_below(4) as u32,
         }
     }
 }
 
-fn link(dice: &mut Dice, wan: bool) -> Link {
+fn random_link(dice: &mut SeededRng, wan: bool) -> LinkConditions {
     let delay_ms = if wan { dice.between(20, 90) } else { dice.between(1, 4) };
-    Link {
+    LinkConditions {
         delay: Duration::from_millis(delay_ms),
         jitter: Duration::from_millis(dice.between(0, delay_ms * 2)),
-        loss_per_mille: dice.roll(10) as u16,
-        doubled_per_mille: dice.roll(10) as u16,
+        loss_per_mille: dice.next_below(10) as u16,
+        doubled_per_mille: dice.next_below(10) as u16,
         bytes_per_second: 0,
     }
 }
 
-fn fault(dice: &mut Dice) -> Fault {
-    let node = dice.roll(1_000);
-    let short = |dice: &mut Dice| dice.between(50, 2_500);
-    match dice.roll(100) {
-        0..6 => Fault::Move { venue: node, to: dice.roll(1_000) },
-        6..14 => Fault::Cut { from: node, to: dice.roll(1_000), both: dice.chance(400), for_ms: long(dice) },
+fn random_fault(dice: &mut SeededRng) -> Fault {
+    let node = dice.next_below(1_000);
+    let short = |dice: &mut SeededRng| dice.between(50, 2_500);
+    match dice.next_below(100) {
+        0..6 => Fault::Move { venue: node, to: dice.next_below(1_000) },
+        6..14 => Fault::Cut {
+            from: node,
+            to: dice.next_below(1_000),
+            both: dice.chance(400),
+            for_ms: long_duration_ms(dice),
+        },
         14..26 => {
             let (out, inward) =
                 *dice.pick(&[(true, true), (true, false), (false, true)]).unwrap_or(&(true, true));
-            Fault::Isolate { node, out, inward, for_ms: long(dice) }
+            Fault::Isolate { node, out, inward, for_ms: long_duration_ms(dice) }
         }
-        26..32 => Fault::Split { sides: dice.roll(1 << 16), for_ms: long(dice) },
+        26..32 => Fault::Split { sides: dice.next_below(1 << 16), for_ms: long_duration_ms(dice) },
         32..38 => {
-            let link = Link {
+            let link = LinkConditions {
                 delay: Duration::from_millis(dice.between(1, 60)),
                 jitter: Duration::from_millis(dice.between(0, 120)),
-                loss_per_mille: dice.roll(150) as u16,
-                doubled_per_mille: dice.roll(150) as u16,
+                loss_per_mille: dice.next_below(150) as u16,
+                doubled_per_mille: dice.next_below(150) as u16,
                 bytes_per_second: if dice.chance(200) { 200_000 } else { 0 },
             };
-            Fault::Weather { link, for_ms: long(dice) }
+            Fault::Weather { link, for_ms: long_duration_ms(dice) }
         }
-        38..60 => Fault::Crash { node, how: crash(dice), back_ms: short(dice) },
+        38..60 => Fault::Crash { node, how: random_crash_point(dice), back_ms: short(dice) },
         60..64 => Fault::PowerCut { back_ms: short(dice) },
         64..67 => Fault::Rot { node, pages: dice.between(1, 6), back_ms: short(dice) },
         67..73 => Fault::Pause { node, for_ms: short(dice) },
         73..78 => Fault::Skew { node, by_ms: dice.between(0, 8_000) as i64 - 4_000 },
-        78..83 => Fault::SlowDisk { node, step_ms_max: dice.between(5, 120), for_ms: long(dice) },
-        83..88 => Fault::Drain { node, for_ms: long(dice) },
-        88..92 => Fault::Reshuffle { group: node, dice: dice.roll(1 << 32) },
-        92..97 => Fault::HandOver { group: node, to: dice.roll(1_000) },
+        78..83 => Fault::SlowDisk { node, step_ms_max: dice.between(5, 120), for_ms: long_duration_ms(dice) },
+        83..88 => Fault::Drain { node, for_ms: long_duration_ms(dice) },
+        88..92 => Fault::Reshuffle { group: node, dice: dice.next_below(1 << 32) },
+        92..97 => Fault::HandOver { group: node, to: dice.next_below(1_000) },
         97..98 => Fault::Join,
         _ => Fault::Replace { node },
     }
@@ -355,61 +362,62 @@ impl Fault {
 
 /// Chooses the node that misapplies an entry. Uses a separate random generator, so that the choice does not
 /// affect the rest of the plan.
-fn mutant(seed: u64, nodes: u64) -> Option<Mutant> {
-    let mut dice = Dice::new(seed ^ 0x0dd1_0000);
-    dice.chance(500).then(|| Mutant { node: NodeId(dice.between(1, nodes)), at: dice.between(20, 400) })
+fn choose_diverging_node(seed: u64, nodes: u64) -> Option<DivergingNode> {
+    let mut dice = SeededRng::new(seed ^ 0x0dd1_0000);
+    dice.chance(500)
+        .then(|| DivergingNode { node: NodeId(dice.between(1, nodes)), at: dice.between(20, 400) })
 }
 
 /// Generates timeout changes with a separate generator, so that they do not affect the rest of the plan.
-fn paces(seed: u64, storm_ms: u64, wan: bool) -> Vec<(u64, Fault)> {
-    let mut dice = Dice::new(seed ^ 0x50ac_e000);
-    let count = dice.roll(12);
+fn timeout_faults(seed: u64, storm_ms: u64, wan: bool) -> Vec<(u64, Fault)> {
+    let mut dice = SeededRng::new(seed ^ 0x50ac_e000);
+    let count = dice.next_below(12);
     let mut pace = |_nth| {
         let round_trip_ms = if wan { dice.between(100, 400) } else { dice.between(0, 60) };
-        (dice.between(500, storm_ms), Fault::Pace { node: dice.roll(1_000), round_trip_ms })
+        (dice.between(500, storm_ms), Fault::Pace { node: dice.next_below(1_000), round_trip_ms })
     };
     (0..count).map(&mut pace).collect()
 }
 
 /// Generates wrong-clock faults with a separate random generator, so that they do not affect the rest of the
 /// plan.
-fn wrong_clocks(seed: u64, storm_ms: u64) -> Vec<(u64, Fault)> {
-    let mut dice = Dice::new(seed ^ 0xc10c_0000);
-    let count = dice.roll(4);
+fn clock_faults(seed: u64, storm_ms: u64) -> Vec<(u64, Fault)> {
+    let mut dice = SeededRng::new(seed ^ 0xc10c_0000);
+    let count = dice.next_below(4);
     let mut wrong = |_nth| {
         let unit_ms = *dice.pick(&[HOUR_MS, 24 * HOUR_MS]).unwrap_or(&HOUR_MS);
         let by_ms = unit_ms * dice.between(1, 40) as i64;
         let by_ms = if dice.chance(500) { by_ms } else { -by_ms };
         let for_ms = dice.chance(500).then(|| dice.between(100, 10_000));
-        (dice.roll(storm_ms), Fault::WrongClock { node: dice.roll(1_000), by_ms, for_ms })
+        (dice.next_below(storm_ms), Fault::WrongClock { node: dice.next_below(1_000), by_ms, for_ms })
     };
     (0..count).map(&mut wrong).collect()
 }
 
 /// Generates disk rollbacks with a separate random generator, so that they do not affect the rest of the
 /// plan.
-fn old_disks(seed: u64, storm_ms: u64) -> Vec<(u64, Fault)> {
-    let mut dice = Dice::new(seed ^ 0x01dd_15c5);
-    let count = dice.roll(3);
+fn rollback_faults(seed: u64, storm_ms: u64) -> Vec<(u64, Fault)> {
+    let mut dice = SeededRng::new(seed ^ 0x01dd_15c5);
+    let count = dice.next_below(3);
     let mut put_back = |_nth| {
         let at_ms = dice.between(storm_ms / 4, storm_ms);
-        (at_ms, Fault::PutBack { node: dice.roll(1_000), back_ms: dice.between(50, 2_500) })
+        (at_ms, Fault::PutBack { node: dice.next_below(1_000), back_ms: dice.between(50, 2_500) })
     };
     (0..count).map(&mut put_back).collect()
 }
 
-fn long(dice: &mut Dice) -> u64 {
+fn long_duration_ms(dice: &mut SeededRng) -> u64 {
     dice.between(100, 5_000)
 }
 
-fn crash(dice: &mut Dice) -> Crash {
-    match dice.roll(10) {
-        0..2 => Crash::Now,
+fn random_crash_point(dice: &mut SeededRng) -> CrashPoint {
+    match dice.next_below(10) {
+        0..2 => CrashPoint::Now,
         2..7 => {
-            let step = dice.pick(&Step::ALL).copied().unwrap_or(Step::LogWritten);
-            Crash::AtStep(step, dice.roll(6))
+            let step = dice.pick(&PipelineStep::ALL).copied().unwrap_or(PipelineStep::LogWritten);
+            CrashPoint::AtStep(step, dice.next_below(6))
         }
-        _ => Crash::AtOperation(dice.roll(60)),
+        _ => CrashPoint::AtOperation(dice.next_below(60)),
     }
 }
 
@@ -419,14 +427,14 @@ mod tests {
 
     #[test]
     fn plans_depend_only_on_the_seed() {
-        let told = |seed| format!("{:?}", Plan::new(seed, Wishes::default()));
+        let told = |seed| format!("{:?}", Plan::new(seed, PlanConstraints::default()));
         assert_eq!(told(1), told(1));
         assert_ne!(told(1), told(2));
     }
 
     #[test]
     fn every_kind_of_fault_occurs() {
-        let plans = (0..200).map(|seed| Plan::new(seed, Wishes::default()));
+        let plans = (0..200).map(|seed| Plan::new(seed, PlanConstraints::default()));
         let faults: Vec<_> =
             plans.flat_map(|plan| plan.faults).map(|(_, fault)| format!("{fault:?}")).collect();
         for kind in [
@@ -452,7 +460,7 @@ mod tests {
         ] {
             assert!(faults.iter().any(|fault| fault.starts_with(kind)), "no plan contains {kind}");
         }
-        for step in Step::ALL {
+        for step in PipelineStep::ALL {
             assert!(
                 faults.iter().any(|fault| fault.contains(&format!("{step:?}"))),
                 "no plan crashes at {step:?}"

@@ -20,7 +20,7 @@ use std::fmt;
 use std::ops::Range;
 
 use clap::ValueEnum;
-use marquee_replication::{GroupId, Standing};
+use marquee_replication::{DivergenceStatus, GroupId};
 use tracing::field::{Field, Visit};
 use tracing::{Event, Level, Subscriber};
 use tracing_subscriber::Layer;
@@ -28,8 +28,10 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::Context;
 use tracing_subscriber::registry::LookupSpan;
 
-use super::plan::{Fault, Plan, Wishes};
-use super::world::{Homestead, World};
+use super::plan::{Fault, Plan, PlanConstraints};
+use super::world::{GroupLeader, World};
+#[doc(hidden)]
+pub use crate::compat::cluster::situation::*;
 
 /// Precedes the list of situations in the output of a run.
 const REPORT_PREFIX: &str = "reached [";
@@ -98,7 +100,7 @@ pub enum Situation {
 
 impl Situation {
     /// Records the situation for the current run if the condition holds.
-    pub(super) fn reached_if(self, condition: bool) {
+    pub(super) fn record_if(self, condition: bool) {
         if condition {
             REACHED.with_borrow_mut(|reached| reached.insert(self));
         }
@@ -200,12 +202,12 @@ impl fmt::Display for Situation {
 
 /// Formats situations for the output of a run.
 #[must_use]
-pub fn report(situations: &BTreeSet<Situation>) -> String {
+pub fn format_report(situations: &BTreeSet<Situation>) -> String {
     let names: Vec<String> = situations.iter().map(Situation::to_string).collect();
     format!("{REPORT_PREFIX}{}]", names.join(", "))
 }
 
-/// Extracts the situations from the output of a run. Returns `None` if the output has no valid [`report`].
+/// Extracts the situations from the output of a run. Returns `None` if the output has no valid [`format_report`].
 #[must_use]
 pub fn parse_report(output: &str) -> Option<BTreeSet<Situation>> {
     let (names, _rest) = output.rsplit_once(REPORT_PREFIX)?.1.split_once(']')?;
@@ -215,9 +217,9 @@ pub fn parse_report(output: &str) -> Option<BTreeSet<Situation>> {
 /// Returns the seeds that are likely to reach any of the `wanted` situations, each with those situations. Seeds with the most
 /// situations for their estimated cost come first.
 #[must_use]
-pub fn candidates(
+pub fn candidate_seeds(
     seeds: Range<u64>,
-    wishes: Wishes,
+    wishes: PlanConstraints,
     wanted: &BTreeSet<Situation>,
 ) -> Vec<(u64, BTreeSet<Situation>)> {
     let mut ranked = BTreeMap::new();
@@ -236,24 +238,24 @@ pub fn candidates(
 
 /// Returns the `tracing` layer that records the nodes' probes.
 #[must_use]
-pub fn probes<S: Subscriber + for<'a> LookupSpan<'a>>() -> impl Layer<S> {
-    Probes.with_filter(Targets::new().with_target("probe", Level::TRACE))
+pub fn probe_layer<S: Subscriber + for<'a> LookupSpan<'a>>() -> impl Layer<S> {
+    ProbeRecorder.with_filter(Targets::new().with_target("probe", Level::TRACE))
 }
 
-struct Probes;
+struct ProbeRecorder;
 
-impl<S: Subscriber> Layer<S> for Probes {
+impl<S: Subscriber> Layer<S> for ProbeRecorder {
     fn on_event(&self, event: &Event<'_>, _context: Context<'_, S>) {
         event.record(&mut Self);
     }
 }
 
-impl Visit for Probes {
+impl Visit for ProbeRecorder {
     fn record_bool(&mut self, field: &Field, condition: bool) {
         // A misspelled probe is a programming error. The panic fails the run.
         let situation =
             Situation::from_str(&field.name().replace('_', "-"), false).expect("a probe names a situation");
-        situation.reached_if(condition);
+        situation.record_if(condition);
     }
 
     fn record_debug(&mut self, _field: &Field, _value: &dyn fmt::Debug) {}
@@ -266,20 +268,20 @@ pub(super) fn take_reached() -> BTreeSet<Situation> {
 
 /// Detects the situations that are visible in the nodes' in-memory state. The simulation driver calls this
 /// periodically.
-pub(super) fn observe(world: &World, leaders: &BTreeMap<GroupId, Homestead>) {
+pub(super) fn detect_situations(world: &World, leaders: &BTreeMap<GroupId, GroupLeader>) {
     for (node, replica) in world.replicas() {
         let group = replica.group();
         let standing = group.metrics().standing;
-        Situation::ReplicaDiverged.reached_if(matches!(standing, Standing::Parted { .. }));
-        Situation::NoMajorityState.reached_if(matches!(standing, Standing::NoMajority { .. }));
+        Situation::ReplicaDiverged.record_if(matches!(standing, DivergenceStatus::Parted { .. }));
+        Situation::NoMajorityState.record_if(matches!(standing, DivergenceStatus::NoMajority { .. }));
         let Some(leader) = leaders.get(&replica.id()) else { continue };
         let is_too_slow = leader.replica.group().timeouts().heartbeat > group.timeouts().election_min;
         Situation::HeartbeatSlowerThanElection
-            .reached_if(is_too_slow && leader.replica.group().members().voters.contains(&node));
-        Situation::LeaderClockAhead.reached_if(node == leader.node && world.sites[&node].wrong_by_ms > 0);
+            .record_if(is_too_slow && leader.replica.group().members().voters.contains(&node));
+        Situation::LeaderClockAhead.record_if(node == leader.node && world.sites[&node].wrong_by_ms > 0);
     }
     let running = world.sites.values().filter_map(|site| site.life.as_ref());
     let parts: Vec<_> = running.map(|life| life.seen.known_nodes()).filter(|known| known.len() > 1).collect();
     Situation::DisjointMemberships
-        .reached_if(parts.iter().any(|one| parts.iter().any(|other| one.is_disjoint(other))));
+        .record_if(parts.iter().any(|one| parts.iter().any(|other| one.is_disjoint(other))));
 }

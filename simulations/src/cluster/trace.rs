@@ -18,9 +18,9 @@ pub fn now_ms() -> u64 {
 
 /// The trace of a run. Clones append to the same trace.
 #[derive(Clone)]
-pub struct Trace(Arc<Mutex<Inner>>);
+pub struct Trace(Arc<Mutex<TraceState>>);
 
-struct Inner {
+struct TraceState {
     hasher: blake3::Hasher,
     lines: u64,
     now_ms: u64,
@@ -32,7 +32,7 @@ impl Trace {
     #[must_use]
     pub fn new(is_told: bool) -> Self {
         let hasher = blake3::Hasher::new();
-        Self(Arc::new(Mutex::new(Inner { hasher, lines: 0, now_ms: 0, is_told })))
+        Self(Arc::new(Mutex::new(TraceState { hasher, lines: 0, now_ms: 0, is_told })))
     }
 
     /// Sets the timestamp for subsequent lines.

@@ -8,40 +8,42 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 
 use marquee_ledger::VenueId;
-use marquee_node::directory::{GroupKind, View};
+use marquee_node::directory::{DirectoryView, GroupKind};
 use marquee_node::outbox::Gateways;
 use marquee_node::replica::{Failure, Replica};
-use marquee_replication::testing::Dice;
-use marquee_replication::testing::{Disk, Power, rot};
-use marquee_replication::transport::{MemoryNetwork, Weather};
-use marquee_replication::{GroupId, NodeId, Sabotage, Standing};
+use marquee_replication::testing::SeededRng;
+use marquee_replication::testing::{PowerSupply, SimulatedDisk, corrupt_pages};
+use marquee_replication::transport::{MemoryNetwork, NetworkConditions};
+use marquee_replication::{DivergenceStatus, GroupId, InjectedBugs, NodeId};
 use parking_lot::Mutex;
 
-use super::auditor::{Auditor, Counts};
-use super::belonging::{Belonging, Kept};
-use super::closing;
-use super::customers::{Customer, Public, Stage, Visitor};
-use super::director::{Board, Director, Duty, START_MS};
-use super::faults::Ending;
-use super::front::Doors;
+use super::admin::{AdminClient, OperatorAction, START_MS, StatusBoard};
+use super::auditor::{AuditCounts, Auditor};
+use super::convergence;
+use super::customers::{ClientContext, Customer, RunPhase, SimClient};
+use super::faults::ScheduledAction;
+use super::frontend::NodeEndpoints;
 use super::gateway::SimulatedGateway;
-use super::life::{Disks, Life, Outside, Settings, Surroundings, name, usual_round_trip};
-use super::office::{self, Scenario, Tally};
-use super::pace::NodePace;
-use super::plan::{Plan, Wishes};
+use super::identity_file::{IdentityFile, StartRecords};
+use super::office::{self, OfficeStats, Scenario};
+use super::pipeline_faults::PipelineFaults;
+use super::plan::{Plan, PlanConstraints};
+use super::sim_node::{
+    ClientRuntime, Disks, NodeEnvironment, Settings, SimNode, default_round_trip, node_name,
+};
 use super::situation::{self, Situation};
 use super::trace::{Trace, note};
 
 /// Interval between cluster-wide checks, in milliseconds.
-const LOOK_MS: u64 = 20;
+const CHECK_INTERVAL_MS: u64 = 20;
 /// Timeout for setting up the cluster, in milliseconds.
-pub(super) const BUILD_MS_MAX: u64 = 60_000;
+pub(super) const SETUP_TIMEOUT_MS: u64 = 60_000;
 /// Timeout for convergence after the last fault, in milliseconds.
-pub(super) const CALM_MS_MAX: u64 = 90_000;
+pub(super) const CONVERGENCE_TIMEOUT_MS: u64 = 90_000;
 /// Time until the operator resolves a divergence that has no majority, in milliseconds.
-const SPLIT_MS_MAX: u64 = 5_000;
+const RECONCILE_DELAY_MS: u64 = 5_000;
 /// Number of earlier disk states retained per node.
-const COPIES_MAX: usize = 3;
+const DISK_COPIES_MAX: usize = 3;
 /// Minimum number of replicas that a group needs before it can lose one.
 pub(super) const REPLICAS_MIN: usize = 3;
 
@@ -52,9 +54,9 @@ static PANICS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Options {
     /// Constraints on the plan.
-    pub wishes: Wishes,
+    pub wishes: PlanConstraints,
     /// Bugs injected into the nodes to test the checks.
-    pub sabotage: Sabotage,
+    pub sabotage: InjectedBugs,
     /// If set, runs the box office scenario instead of the customer workload.
     pub office: Option<Scenario>,
     /// Whether to print the trace while running.
@@ -77,9 +79,9 @@ pub struct Outcome {
     /// Number of node crashes and shutdowns.
     pub crashes: u64,
     /// Statistics on what was audited.
-    pub counts: Counts,
+    pub counts: AuditCounts,
     /// Statistics of the box office scenario, if it ran.
-    pub office: Option<Tally>,
+    pub office: Option<OfficeStats>,
     /// The situations that the run reached.
     pub situations: BTreeSet<Situation>,
 }
@@ -93,13 +95,13 @@ pub fn run(seed: u64, options: Options) -> std::io::Result<Outcome> {
     std::panic::set_hook(Box::new(|panic| PANICS.lock().push(panic.to_string())));
     let trace = Trace::new(options.is_told);
     let plan = Plan::new(seed, options.wishes);
-    let plan = if options.office.is_some() { office::plan::fit(plan, seed) } else { plan };
+    let plan = if options.office.is_some() { office::plan::adapt_plan(plan, seed) } else { plan };
     note!(trace, "{plan:?}");
     let mut world = World::new(seed, plan, options.sabotage, trace)?;
     let mut office = None;
     match options.office {
-        Some(scenario) => office = office::play(&mut world, seed, scenario),
-        None => world.play(),
+        Some(scenario) => office = office::run_scenario(&mut world, seed, scenario),
+        None => world.run_scenario(),
     }
     let (hash, lines) = world.trace.hash();
     let (virtual_ms, counts) = (world.now_ms, world.auditor.counts());
@@ -118,11 +120,11 @@ pub fn run(seed: u64, options: Options) -> std::io::Result<Outcome> {
 }
 
 /// A node's machine, whether running or not.
-pub(super) struct Site {
-    pub(super) life: Option<Life>,
-    pub(super) content: Content,
+pub(super) struct Host {
+    pub(super) life: Option<SimNode>,
+    pub(super) content: DiskContents,
     /// Disk contents at earlier shutdowns, oldest first.
-    copies: VecDeque<Content>,
+    copies: VecDeque<DiskContents>,
     pub(super) starts: u64,
     pub(super) skew_ms: Arc<AtomicI64>,
     /// The part of `skew_ms` that comes from a wrong-clock fault of hours or days.
@@ -140,20 +142,20 @@ pub(super) struct Site {
     pub(super) is_given_up: bool,
 }
 
-impl Site {
+impl Host {
     /// Returns whether the disks were neither corrupted nor rolled back.
-    pub(super) const fn is_sound(&self) -> bool {
+    pub(super) const fn has_intact_disks(&self) -> bool {
         !self.is_rotten && !self.is_outdated
     }
 
     /// Returns the oldest retained disk state that peers would recognize as outdated.
-    pub(super) fn outdated(&self) -> Option<&Content> {
-        let latest = self.life.as_ref()?.disks.belonging.kept();
+    pub(super) fn outdated_disks(&self) -> Option<&DiskContents> {
+        let latest = self.life.as_ref()?.disks.belonging.contents();
         self.copies.iter().find(|copy| copy.kept.is_outdated_by(&latest))
     }
 
     /// Sets the clock error, replacing any previous one.
-    pub(super) fn set_wrong(&mut self, by_ms: i64) {
+    pub(super) fn set_clock_error(&mut self, by_ms: i64) {
         self.skew_ms.fetch_add(by_ms - self.wrong_by_ms, Ordering::Relaxed);
         self.wrong_by_ms = by_ms;
     }
@@ -161,7 +163,7 @@ impl Site {
 
 /// A node's disk contents while it is down.
 #[derive(Clone, Default)]
-pub(super) struct Content {
+pub(super) struct DiskContents {
     log: Vec<u8>,
     state: Vec<u8>,
     feed: Vec<u8>,
@@ -171,11 +173,11 @@ pub(super) struct Content {
     /// back. An acknowledged entry would then have one copy fewer than its quorum assumes. No replica can
     /// detect that after a power cut, because `log.witness` is not synced.
     log_latest: BTreeSet<usize>,
-    kept: Kept,
+    kept: StartRecords,
 }
 
 /// A group's leader with the highest term, as the simulation sees it.
-pub(super) struct Homestead {
+pub(super) struct GroupLeader {
     pub(super) node: NodeId,
     pub(super) replica: Replica,
     pub(super) term: u64,
@@ -184,21 +186,21 @@ pub(super) struct Homestead {
 /// The state of one simulation run.
 pub struct World {
     pub(super) plan: Plan,
-    sabotage: Sabotage,
+    sabotage: InjectedBugs,
     pub(super) trace: Trace,
-    pub(super) dice: Dice,
+    pub(super) dice: SeededRng,
     pub(super) now_ms: u64,
     clock_ms: Arc<AtomicU64>,
     pub(super) network: MemoryNetwork,
-    doors: Doors,
+    doors: NodeEndpoints,
     pub(super) gateway: SimulatedGateway,
     pub(super) auditor: Auditor,
-    pub(super) outside: Outside,
-    pub(super) public: Public,
-    pub(super) board: Board,
-    pub(super) sites: BTreeMap<NodeId, Site>,
+    pub(super) outside: ClientRuntime,
+    pub(super) public: ClientContext,
+    pub(super) board: StatusBoard,
+    pub(super) sites: BTreeMap<NodeId, Host>,
     /// Scheduled ends of temporary faults, ordered by time.
-    pub(super) endings: BTreeMap<(u64, u64), Ending>,
+    pub(super) endings: BTreeMap<(u64, u64), ScheduledAction>,
     pub(super) ended: u64,
     visitors: u64,
     crashes: u64,
@@ -214,14 +216,15 @@ pub struct World {
 }
 
 impl World {
-    pub(super) fn new(seed: u64, plan: Plan, sabotage: Sabotage, trace: Trace) -> std::io::Result<Self> {
-        let mut dice = Dice::new(seed ^ 0x5eed);
-        let network = MemoryNetwork::with_weather(Weather::new(seed, plan.link));
+    pub(super) fn new(seed: u64, plan: Plan, sabotage: InjectedBugs, trace: Trace) -> std::io::Result<Self> {
+        let mut dice = SeededRng::new(seed ^ 0x5eed);
+        let network = MemoryNetwork::with_conditions(NetworkConditions::new(seed, plan.link));
         let gateway = SimulatedGateway::new(dice.fork(1), plan.gateway_lost_per_mille);
         let auditor = Auditor::new(trace.clone(), plan.mutant.map(|mutant| mutant.node));
-        let doors = Doors::default();
-        let stage = Arc::<Stage>::default();
-        let public = Public { doors: doors.clone(), auditor: auditor.clone(), trace: trace.clone(), stage };
+        let doors = NodeEndpoints::default();
+        let stage = Arc::<RunPhase>::default();
+        let public =
+            ClientContext { doors: doors.clone(), auditor: auditor.clone(), trace: trace.clone(), stage };
         Ok(Self {
             plan,
             sabotage,
@@ -233,9 +236,9 @@ impl World {
             doors,
             gateway,
             auditor,
-            outside: Outside::new()?,
+            outside: ClientRuntime::new()?,
             public,
-            board: Board::default(),
+            board: StatusBoard::default(),
             sites: BTreeMap::new(),
             endings: BTreeMap::new(),
             ended: 0,
@@ -248,22 +251,22 @@ impl World {
         })
     }
 
-    fn play(&mut self) {
-        self.found(NodeId(1));
-        let director = self.director();
-        self.outside.spawn(director.build(self.plan.nodes));
-        if !self.run_while(BUILD_MS_MAX, |world| !world.board.is_on_sale()) {
-            self.auditor.violated("timed out setting up the cluster".to_owned());
+    fn run_scenario(&mut self) {
+        self.add_node(NodeId(1));
+        let director = self.new_admin_client();
+        self.outside.spawn(director.set_up_cluster(self.plan.nodes));
+        if !self.run_while(SETUP_TIMEOUT_MS, |world| !world.board.is_on_sale()) {
+            self.auditor.record_violation("timed out setting up the cluster".to_owned());
             return;
         }
         note!(self.trace, "customers start buying");
-        self.admit_customers();
-        self.storm();
-        closing::close(self);
+        self.spawn_customers();
+        self.run_fault_phase();
+        convergence::converge_and_check(self);
     }
 
-    fn admit_customers(&mut self) {
-        let shows = self.auditor.shows();
+    fn spawn_customers(&mut self) {
+        let shows = self.auditor.performance_specs();
         for number in 0..self.plan.customers {
             let customer = Customer::new(
                 format!("c{number}"),
@@ -281,16 +284,16 @@ impl World {
                 self.dice.fork(500 + node.0),
                 shows.clone(),
             );
-            self.outside.spawn(watcher.watch(node));
+            self.outside.spawn(watcher.poll_seats(node));
         }
-        let copy = self.homesteads().into_values().next().map(|at| Arc::clone(at.replica.catalog_copy()));
+        let copy = self.leaders().into_values().next().map(|at| Arc::clone(at.replica.catalog_cache()));
         let venues: Vec<VenueId> =
             copy.map(|copy| copy.read().venues_all().map(|venue| venue.id).collect()).unwrap_or_default();
-        let organizer = self.director();
-        self.outside.spawn(organizer.organize(venues));
+        let organizer = self.new_admin_client();
+        self.outside.spawn(organizer.edit_catalog(venues));
     }
 
-    fn storm(&mut self) {
+    fn run_fault_phase(&mut self) {
         let begin_ms = self.now_ms;
         let faults = self.plan.faults.clone();
         for (at_ms, fault) in faults {
@@ -298,23 +301,23 @@ impl World {
             if !self.auditor.violations().is_empty() {
                 return;
             }
-            self.strike(fault);
+            self.inject_fault(fault);
         }
         self.run_until(begin_ms + self.plan.storm_ms);
     }
 
     /// Creates a client that acts as the operator.
-    pub(super) fn director(&mut self) -> Director {
+    pub(super) fn new_admin_client(&mut self) -> AdminClient {
         self.visitors += 1;
         let dice = self.dice.fork(10_000 + self.visitors);
-        let visitor = Visitor::new(format!("operator {}", self.visitors), self.public.clone(), dice);
-        Director { visitor, board: self.board.clone() }
+        let visitor = SimClient::new(format!("operator {}", self.visitors), self.public.clone(), dice);
+        AdminClient { visitor, board: self.board.clone() }
     }
 
     /// Starts an operator action in the background.
-    pub(super) fn have_done(&mut self, duty: Duty) {
-        let director = self.director();
-        self.outside.spawn(director.carry_out(duty));
+    pub(super) fn spawn_operator_action(&mut self, duty: OperatorAction) {
+        let director = self.new_admin_client();
+        self.outside.spawn(director.perform(duty));
     }
 
     // Advancing time.
@@ -342,23 +345,23 @@ impl World {
         self.now_ms += 1;
         self.clock_ms.store(self.now_ms, Ordering::Relaxed);
         self.trace.set_now(self.now_ms);
-        self.end_faults();
-        self.obey_board();
-        self.start_again();
+        self.run_due_actions();
+        self.apply_node_changes();
+        self.start_due_nodes();
         let running: Vec<NodeId> =
             self.sites.iter().filter(|(_, site)| site.life.is_some()).map(|(node, _)| *node).collect();
-        let first = self.dice.roll(running.len().max(1) as u64) as usize;
+        let first = self.dice.next_below(running.len().max(1) as u64) as usize;
         for node in running.iter().cycle().skip(first).take(running.len()) {
-            self.work(*node);
+            self.step_node(*node);
         }
         self.outside.run_until(self.now_ms);
-        if self.now_ms.is_multiple_of(LOOK_MS) {
-            self.look();
+        if self.now_ms.is_multiple_of(CHECK_INTERVAL_MS) {
+            self.run_periodic_checks();
         }
     }
 
     /// Runs one node for a millisecond, then handles any crash or failure and audits its replicas.
-    fn work(&mut self, node: NodeId) {
+    fn step_node(&mut self, node: NodeId) {
         let Some(site) = self.sites.get_mut(&node) else { return };
         let Some(life) = &site.life else { return };
         if site.paused_until_ms > self.now_ms {
@@ -368,63 +371,68 @@ impl World {
         // Record the leaders even if the node has just crashed, because it may already have sent a response
         // as leader.
         for replica in life.seen.replicas() {
-            self.auditor.hear(replica.id(), *replica.watch().borrow());
+            self.auditor.record_leader(replica.id(), *replica.watch_leader().borrow());
         }
         let panics = std::mem::take(&mut *PANICS.lock());
         let failure = life.seen.failure().or_else(|| panics.into_iter().next());
         if life.pace.has_crashed() || life.power.is_off() {
             self.crash(node, "injected crash");
         } else if let Some(failure) = failure {
-            self.fail(node, &failure);
+            self.handle_node_failure(node, &failure);
         } else {
             let (auditor, replicas) = (self.auditor.clone(), life.seen.replicas());
             let now_ms = START_MS + self.now_ms;
-            self.read(node, || replicas.iter().try_for_each(|replica| auditor.see(node, replica, now_ms)));
+            self.read_node_state(node, || {
+                replicas.iter().try_for_each(|replica| auditor.check_replica(node, replica, now_ms))
+            });
         }
     }
 
     /// Reads a node's state. Corruption makes the read fail or the database panic. The node is then replaced,
     /// as an operator would do.
-    fn read(&mut self, node: NodeId, read: impl FnOnce() -> Result<(), Failure>) {
+    fn read_node_state(&mut self, node: NodeId, read: impl FnOnce() -> Result<(), Failure>) {
         match catch_unwind(AssertUnwindSafe(read)) {
             Ok(Ok(())) => {}
             Ok(Err(failure)) => {
                 let cause = failure.source().map(|cause| format!(": {cause}"));
-                self.fail(node, &format!("{failure}{}", cause.unwrap_or_default()));
+                self.handle_node_failure(node, &format!("{failure}{}", cause.unwrap_or_default()));
             }
             Err(_panicked) => {
                 let panics = std::mem::take(&mut *PANICS.lock());
-                self.fail(node, &panics.concat());
+                self.handle_node_failure(node, &panics.concat());
             }
         }
     }
 
     /// Handles a node that stopped by itself. This is a violation unless its disks were corrupted or rolled
     /// back, or it is the node that deliberately misapplies an entry.
-    fn fail(&mut self, node: NodeId, failure: &str) {
-        note!(self.trace, "{} failed: {failure}", name(node));
-        let is_sound = self.sites.get(&node).is_none_or(Site::is_sound);
+    fn handle_node_failure(&mut self, node: NodeId, failure: &str) {
+        note!(self.trace, "{} failed: {failure}", node_name(node));
+        let is_sound = self.sites.get(&node).is_none_or(Host::has_intact_disks);
         let is_mutant = self.plan.mutant.is_some_and(|mutant| mutant.node == node);
-        Situation::CorruptionStopsNode.reached_if(self.sites.get(&node).is_some_and(|site| site.is_rotten));
+        Situation::CorruptionStopsNode.record_if(self.sites.get(&node).is_some_and(|site| site.is_rotten));
         self.crash(node, "failure");
         if let Some(site) = self.sites.get_mut(&node) {
             site.is_given_up = true;
             site.back_at_ms = None;
         }
         if !is_sound || is_mutant {
-            self.have_done(Duty::Replace { node });
+            self.spawn_operator_action(OperatorAction::Replace { node });
         } else {
-            self.auditor.violated(format!("{} failed although its disks are intact: {failure}", name(node)));
+            self.auditor.record_violation(format!(
+                "{} failed although its disks are intact: {failure}",
+                node_name(node)
+            ));
         }
     }
 
     // Starting and stopping nodes.
 
     /// Adds a node and schedules its first start.
-    pub(super) fn found(&mut self, node: NodeId) {
-        let site = Site {
+    pub(super) fn add_node(&mut self, node: NodeId) {
+        let site = Host {
             life: None,
-            content: Content::default(),
+            content: DiskContents::default(),
             copies: VecDeque::new(),
             starts: 0,
             skew_ms: Arc::default(),
@@ -439,19 +447,19 @@ impl World {
         self.sites.insert(node, site);
     }
 
-    fn start_again(&mut self) {
-        let due = |site: &Site| site.life.is_none() && site.back_at_ms.is_some_and(|at| at <= self.now_ms);
+    fn start_due_nodes(&mut self) {
+        let due = |site: &Host| site.life.is_none() && site.back_at_ms.is_some_and(|at| at <= self.now_ms);
         let due: Vec<NodeId> =
             self.sites.iter().filter(|(_, site)| due(site)).map(|(node, _)| *node).collect();
         for node in due {
-            self.start(node);
+            self.start_node(node);
         }
     }
 
-    fn start(&mut self, node: NodeId) {
+    fn start_node(&mut self, node: NodeId) {
         let peers: Vec<NodeId> = self.sites.keys().copied().filter(|peer| *peer != node).collect();
-        let (seed, dice) = (self.dice.roll(1 << 40), self.dice.fork(node.0));
-        let ledger = self.plan.ledger(node, Dice::new(seed));
+        let (seed, dice) = (self.dice.next_below(1 << 40), self.dice.fork(node.0));
+        let ledger = self.plan.ledger_options(node, SeededRng::new(seed));
         let mutant = self.plan.mutant.filter(|mutant| mutant.node == node);
         let Some(site) = self.sites.get_mut(&node) else { return };
         site.starts += 1;
@@ -460,19 +468,19 @@ impl World {
         if self.plan.keys_rot && site.starts == 2 {
             let keys: Vec<_> =
                 self.auditor.performances().iter().map(|performance| performance.0.to_be_bytes()).collect();
-            note!(self.trace, "corrupted keys on {}", name(node));
-            rot_keys(&mut site.content.state, &keys);
+            note!(self.trace, "corrupted keys on {}", node_name(node));
+            corrupt_keys(&mut site.content.state, &keys);
         }
         if site.rots > 0 {
             let mut dice = dice.clone();
-            let Content { log, state, log_latest, .. } = &mut site.content;
+            let DiskContents { log, state, log_latest, .. } = &mut site.content;
             let spoiled = if dice.chance(500) {
-                rot(log, site.rots, log_latest, &mut dice)
+                corrupt_pages(log, site.rots, log_latest, &mut dice)
             } else {
-                rot(state, site.rots, &BTreeSet::new(), &mut dice)
+                corrupt_pages(state, site.rots, &BTreeSet::new(), &mut dice)
             };
             site.rots = 0;
-            note!(self.trace, "corrupted {spoiled} pages on {}", name(node));
+            note!(self.trace, "corrupted {spoiled} pages on {}", node_name(node));
         }
         let settings = Settings {
             node,
@@ -483,36 +491,38 @@ impl World {
             wan: self.plan.wan,
             sync_interval: self.plan.sync_interval,
             log_entries_kept: self.plan.log_entries_kept,
-            sabotage: Sabotage { leaves_out_at: mutant.map(|mutant| mutant.at), ..self.sabotage },
+            sabotage: InjectedBugs { leaves_out_at: mutant.map(|mutant| mutant.at), ..self.sabotage },
             level_max: self.plan.level_max(node, site.starts),
             ledger,
             has_offices: self.has_offices,
         };
         let gateways = Gateways::from([("sandbox".to_owned(), Arc::new(self.gateway.clone()) as _)]);
-        let surroundings = Surroundings {
+        let surroundings = NodeEnvironment {
             network: self.network.clone(),
             doors: self.doors.clone(),
             gateways,
             auditor: self.auditor.clone(),
         };
-        let power = Power::default();
+        let power = PowerSupply::default();
         let content = std::mem::take(&mut site.content);
         let disks = Disks {
-            log: Disk::new(content.log, &power),
-            state: Disk::new(content.state, &power),
-            feed: Disk::new(content.feed, &power),
-            belonging: Belonging::new(content.kept, &power),
+            log: SimulatedDisk::new(content.log, &power),
+            state: SimulatedDisk::new(content.state, &power),
+            feed: SimulatedDisk::new(content.feed, &power),
+            belonging: IdentityFile::new(content.kept, &power),
         };
-        let pace = NodePace::new(dice, self.plan.step_ms_max);
+        let pace = PipelineFaults::new(dice, self.plan.step_ms_max);
         let (world_ms, skew_ms) = (Arc::clone(&self.clock_ms), Arc::clone(&site.skew_ms));
         let clock = Arc::new(move || {
             let time_ms = START_MS + world_ms.load(Ordering::Relaxed);
             time_ms.saturating_add_signed(skew_ms.load(Ordering::Relaxed))
         });
-        note!(self.trace, "{} starts", name(node));
-        match Life::start(settings, surroundings, disks, (power, pace), (self.now_ms, clock)) {
+        note!(self.trace, "{} starts", node_name(node));
+        match SimNode::start(settings, surroundings, disks, (power, pace), (self.now_ms, clock)) {
             Ok(life) => site.life = Some(life),
-            Err(error) => self.auditor.violated(format!("{} cannot be started: {error}", name(node))),
+            Err(error) => {
+                self.auditor.record_violation(format!("{} cannot be started: {error}", node_name(node)))
+            }
         }
     }
 
@@ -521,23 +531,23 @@ impl World {
         let mut dice = self.dice.fork(node.0);
         let Some(site) = self.sites.get_mut(&node) else { return };
         let Some(life) = site.life.take() else { return };
-        note!(self.trace, "{} is down: {why}", name(node));
+        note!(self.trace, "{} is down: {why}", node_name(node));
         self.crashes += 1;
         self.network.leave(node);
         self.doors.close(node);
-        self.auditor.forget(node);
+        self.auditor.forget_node(node);
         let disks = life.crash();
         // Ignore panics caused by dropping the node's tasks.
         PANICS.lock().clear();
-        site.content = Content {
-            log: disks.log.survivors(&mut dice),
-            state: disks.state.survivors(&mut dice),
-            feed: disks.feed.survivors(&mut dice),
-            log_latest: disks.log.latest(),
-            kept: disks.belonging.kept(),
+        site.content = DiskContents {
+            log: disks.log.content_after_crash(&mut dice),
+            state: disks.state.content_after_crash(&mut dice),
+            feed: disks.feed.content_after_crash(&mut dice),
+            log_latest: disks.log.last_synced_pages(),
+            kept: disks.belonging.contents(),
         };
         site.copies.push_back(site.content.clone());
-        if site.copies.len() > COPIES_MAX {
+        if site.copies.len() > DISK_COPIES_MAX {
             site.copies.pop_front();
         }
         if !site.is_given_up && site.back_at_ms.is_none() {
@@ -545,13 +555,13 @@ impl World {
         }
     }
 
-    pub(super) fn is_on(&self, node: NodeId) -> bool {
+    pub(super) fn is_running(&self, node: NodeId) -> bool {
         self.sites.get(&node).is_some_and(|site| site.life.is_some())
     }
 
-    fn obey_board(&mut self) {
+    fn apply_node_changes(&mut self) {
         for node in self.board.take_starts() {
-            self.found(node);
+            self.add_node(node);
         }
         for node in self.board.take_removals() {
             if let Some(site) = self.sites.get_mut(&node) {
@@ -565,13 +575,13 @@ impl World {
     // Cluster-wide checks.
 
     /// Returns each group's leader with the highest term.
-    pub(super) fn homesteads(&self) -> BTreeMap<GroupId, Homestead> {
-        let mut homes: BTreeMap<GroupId, Homestead> = BTreeMap::new();
+    pub(super) fn leaders(&self) -> BTreeMap<GroupId, GroupLeader> {
+        let mut homes: BTreeMap<GroupId, GroupLeader> = BTreeMap::new();
         for (node, replica) in self.replicas() {
-            let view = *replica.watch().borrow();
+            let view = *replica.watch_leader().borrow();
             let is_later = homes.get(&replica.id()).is_none_or(|other| other.term < view.term);
             if view.is_home && is_later {
-                homes.insert(replica.id(), Homestead { node, replica, term: view.term });
+                homes.insert(replica.id(), GroupLeader { node, replica, term: view.term });
             }
         }
         homes
@@ -586,29 +596,29 @@ impl World {
     }
 
     /// Returns the directory as its leader sees it.
-    pub(super) fn view(&self) -> Option<Arc<View>> {
-        let homes = self.homesteads();
-        homes.get(&GroupId(1)).map(|at| at.replica.context().views.now())
+    pub(super) fn directory_view(&self) -> Option<Arc<DirectoryView>> {
+        let homes = self.leaders();
+        homes.get(&GroupId(1)).map(|at| at.replica.context().views.current())
     }
 
-    fn look(&mut self) {
+    fn run_periodic_checks(&mut self) {
         if self.is_healed {
             // Production nodes measure round-trip times and correct unsuitable timeouts whenever they are
             // followers.
-            let round_trip = usual_round_trip(self.plan.wan);
+            let round_trip = default_round_trip(self.plan.wan);
             self.sites
                 .values()
                 .filter_map(|site| site.life.as_ref())
-                .for_each(|life| life.take_peers_for(round_trip));
+                .for_each(|life| life.assume_round_trip(round_trip));
         }
-        self.reconcile();
-        let homes = self.homesteads();
-        situation::observe(self, &homes);
-        let view = homes.get(&GroupId(1)).map(|at| at.replica.context().views.now());
+        self.reconcile_diverged_groups();
+        let homes = self.leaders();
+        situation::detect_situations(self, &homes);
+        let view = homes.get(&GroupId(1)).map(|at| at.replica.context().views.current());
         let is_founded = view.as_ref().is_some_and(|view| !view.nodes().is_empty());
-        let is_settled = view.is_some_and(|view| self.unsettled(&view, &homes).is_none());
+        let is_settled = view.is_some_and(|view| self.unsettled_reason(&view, &homes).is_none());
         self.settled_at_ms = if is_settled { self.settled_at_ms.or(Some(self.now_ms)) } else { None };
-        self.board.tell(is_founded, is_settled);
+        self.board.set_status(is_founded, is_settled);
         if self.has_offices {
             // The box office scenario has its own audit.
             return;
@@ -616,21 +626,21 @@ impl World {
         let auditor = self.auditor.clone();
         for at in homes.values() {
             // Skip a node that failed during an earlier read in this loop.
-            if self.is_on(at.node) {
-                self.read(at.node, || auditor.examine(at.node, &at.replica, at.term));
+            if self.is_running(at.node) {
+                self.read_node_state(at.node, || auditor.check_leader(at.node, &at.replica, at.term));
             }
         }
-        let homes = homes.into_iter().filter(|(_, at)| self.is_on(at.node));
+        let homes = homes.into_iter().filter(|(_, at)| self.is_running(at.node));
         let homes = homes.map(|(group, at)| (group, (at.replica, at.term))).collect();
-        auditor.examine_owners(&homes);
+        auditor.check_single_owner(&homes);
     }
 
     /// Makes the operator choose the correct state for groups that have diverged without a majority. The
     /// operator knows which nodes had faulty memory or disks.
-    fn reconcile(&mut self) {
+    fn reconcile_diverged_groups(&mut self) {
         let mut split = BTreeMap::<GroupId, Vec<NodeId>>::new();
         for (node, replica) in self.replicas() {
-            if matches!(replica.group().metrics().standing, Standing::NoMajority { .. }) {
+            if matches!(replica.group().metrics().standing, DivergenceStatus::NoMajority { .. }) {
                 split.entry(replica.id()).or_default().push(node);
             }
         }
@@ -638,22 +648,26 @@ impl World {
         for (group, nodes) in split {
             let since_ms = *self.split.entry(group).or_insert(self.now_ms);
             let is_mutant = |node: &NodeId| self.plan.mutant.is_some_and(|mutant| mutant.node == *node);
-            let is_sound = |node: &NodeId| self.sites.get(node).is_none_or(Site::is_sound);
+            let is_sound = |node: &NodeId| self.sites.get(node).is_none_or(Host::has_intact_disks);
             let sound = nodes.iter().filter(|node| !is_mutant(node)).min_by_key(|node| !is_sound(node));
-            if let Some(right) = sound.copied().filter(|_| since_ms + SPLIT_MS_MAX <= self.now_ms) {
+            if let Some(right) = sound.copied().filter(|_| since_ms + RECONCILE_DELAY_MS <= self.now_ms) {
                 self.split.insert(group, self.now_ms);
-                self.have_done(Duty::Reconcile { group, right });
+                self.spawn_operator_action(OperatorAction::Reconcile { group, right });
             }
         }
     }
 
     /// Describes the first reason why the cluster is not settled: a node is down, a venue is moving, or a
     /// group lacks its leader or replicas.
-    pub(super) fn unsettled(&self, view: &View, homes: &BTreeMap<GroupId, Homestead>) -> Option<String> {
+    pub(super) fn unsettled_reason(
+        &self,
+        view: &DirectoryView,
+        homes: &BTreeMap<GroupId, GroupLeader>,
+    ) -> Option<String> {
         for node in view.members() {
             let life = self.sites.get(&node.id).and_then(|site| site.life.as_ref());
             if !life.is_some_and(|life| life.seen.is_open()) {
-                return Some(format!("{} is not running", name(node.id)));
+                return Some(format!("{} is not running", node_name(node.id)));
             }
         }
         if let Some(placement) = view.placements().values().find(|placement| placement.moving_to.is_some()) {
@@ -671,9 +685,9 @@ impl World {
                 return Some(format!(
                     "group {} (leader {}, term {}) should have replicas {wanted:?} but has {members:?}; lags {:?}",
                     group.id,
-                    name(at.node),
+                    node_name(at.node),
                     at.term,
-                    at.replica.group().lags(),
+                    at.replica.group().replica_lags(),
                 ));
             }
         }
@@ -682,15 +696,15 @@ impl World {
 
     /// Describes why the cluster is currently not settled, if it is not.
     pub(super) fn why_unsettled(&self) -> Option<String> {
-        match self.view() {
-            Some(view) => self.unsettled(&view, &self.homesteads()),
+        match self.directory_view() {
+            Some(view) => self.unsettled_reason(&view, &self.leaders()),
             None => Some("the directory has no leader".to_owned()),
         }
     }
 }
 
 /// In every page that contains one of the keys, flips the last bit of the first occurrence.
-fn rot_keys(state: &mut [u8], keys: &[[u8; 16]]) {
+fn corrupt_keys(state: &mut [u8], keys: &[[u8; 16]]) {
     for page in state.chunks_exact_mut(4_096).filter(|page| **page != [0; 4_096]) {
         if let Some(at) = page.array_windows().position(|bytes| keys.contains(bytes)) {
             page[at + 15] ^= 1;
@@ -700,14 +714,14 @@ fn rot_keys(state: &mut [u8], keys: &[[u8; 16]]) {
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::Broken;
+    use marquee_ledger::FatalError;
 
     use super::*;
 
-    fn world_of_one(is_rotten: bool) -> World {
-        let plan = Plan::new(1, Wishes { nodes: None, calm: true });
-        let mut world = World::new(1, plan, Sabotage::default(), Trace::new(false)).unwrap();
-        world.found(NodeId(1));
+    fn single_node_world(is_rotten: bool) -> World {
+        let plan = Plan::new(1, PlanConstraints { nodes: None, calm: true });
+        let mut world = World::new(1, plan, InjectedBugs::default(), Trace::new(false)).unwrap();
+        world.add_node(NodeId(1));
         world.sites.get_mut(&NodeId(1)).unwrap().is_rotten = is_rotten;
         world
     }
@@ -715,8 +729,9 @@ mod tests {
     #[test]
     fn read_failure_is_a_violation_only_on_healthy_disks() {
         for (is_rotten, violations) in [(true, 0), (false, 1)] {
-            let mut world = world_of_one(is_rotten);
-            world.read(NodeId(1), || Err(Broken::Damaged { what: "a seat".to_owned() }.into()));
+            let mut world = single_node_world(is_rotten);
+            world
+                .read_node_state(NodeId(1), || Err(FatalError::Damaged { what: "a seat".to_owned() }.into()));
             assert!(world.sites[&NodeId(1)].is_given_up);
             assert_eq!(world.auditor.violations().len(), violations);
         }

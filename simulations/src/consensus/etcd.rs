@@ -16,21 +16,23 @@ use hyper::client::conn::http2::{SendRequest, handshake};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 
 use super::COMMAND_BYTES;
-use super::measure::{Measured, measure};
+use super::measure::{Measurement, measure};
+#[doc(hidden)]
+pub use crate::compat::consensus::etcd::*;
 
-const MEMBERS: usize = 3;
+const MEMBER_COUNT: usize = 3;
 /// Maximum number of connections shared by the callers.
 const CONNECTIONS_MAX: usize = 16;
 const KEY_BYTES: usize = 8;
 /// Timeout for the first leader election.
-const READY_MAX: Duration = Duration::from_secs(30);
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 type Client = SendRequest<Full<Bytes>>;
 
 /// Three running etcd members. They are killed on drop.
 #[derive(Debug)]
-pub struct Etcd {
+pub struct EtcdCluster {
     members: Vec<Child>,
     leader: SocketAddr,
 }
@@ -43,17 +45,17 @@ pub fn version() -> Option<String> {
     text.lines().next()?.strip_prefix("etcd Version: ").map(str::to_owned)
 }
 
-impl Etcd {
+impl EtcdCluster {
     /// Starts three members in an empty directory and waits until they have a leader.
     ///
     /// # Errors
     /// Fails if a member cannot start or no leader is elected in time.
     pub async fn start(folder: &Path) -> anyhow::Result<Self> {
         let listeners =
-            (0..2 * MEMBERS).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>()?;
+            (0..2 * MEMBER_COUNT).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>()?;
         let addresses = listeners.iter().map(TcpListener::local_addr).collect::<Result<Vec<_>, _>>()?;
         drop(listeners);
-        let (peers, clients) = addresses.split_at(MEMBERS);
+        let (peers, clients) = addresses.split_at(MEMBER_COUNT);
         let cluster: Vec<_> =
             peers.iter().enumerate().map(|(nth, peer)| format!("m{nth}=http://{peer}")).collect();
         let cluster = cluster.join(",");
@@ -79,14 +81,15 @@ impl Etcd {
         let found = async {
             loop {
                 for client in clients {
-                    if leads(*client).await.unwrap_or(false) {
+                    if is_leader(*client).await.unwrap_or(false) {
                         return *client;
                     }
                 }
-                tokio::time::sleep(LOOK_AGAIN).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         };
-        etcd.leader = tokio::time::timeout(READY_MAX, found).await.context("etcd did not elect a leader")?;
+        etcd.leader =
+            tokio::time::timeout(ELECTION_TIMEOUT, found).await.context("etcd did not elect a leader")?;
         Ok(etcd)
     }
 
@@ -94,7 +97,7 @@ impl Etcd {
     ///
     /// # Errors
     /// Fails if a put is rejected.
-    pub async fn measure(&self, callers: usize, lasts: Duration) -> anyhow::Result<Measured> {
+    pub async fn measure(&self, callers: usize, lasts: Duration) -> anyhow::Result<Measurement> {
         let mut clients = Vec::new();
         for _ in 0..callers.min(CONNECTIONS_MAX) {
             clients.push(connect(self.leader).await?);
@@ -106,9 +109,9 @@ impl Etcd {
             let next = Arc::clone(&next);
             async move {
                 let mut message = BytesMut::with_capacity(COMMAND_BYTES + 8);
-                field(&mut message, 1, &next.fetch_add(1, Ordering::Relaxed).to_be_bytes());
-                field(&mut message, 2, &[7; COMMAND_BYTES - KEY_BYTES]);
-                ask(&mut client, &authority, "/etcdserverpb.KV/Put", &message).await?;
+                put_bytes_field(&mut message, 1, &next.fetch_add(1, Ordering::Relaxed).to_be_bytes());
+                put_bytes_field(&mut message, 2, &[7; COMMAND_BYTES - KEY_BYTES]);
+                call_grpc(&mut client, &authority, "/etcdserverpb.KV/Put", &message).await?;
                 Ok(())
             }
         })
@@ -116,7 +119,7 @@ impl Etcd {
     }
 }
 
-impl Drop for Etcd {
+impl Drop for EtcdCluster {
     fn drop(&mut self) {
         for member in &mut self.members {
             // Ignore errors: the process may already have exited.
@@ -136,7 +139,12 @@ async fn connect(address: SocketAddr) -> anyhow::Result<Client> {
 }
 
 /// Makes a unary gRPC call and returns the response message.
-async fn ask(client: &mut Client, authority: &str, path: &str, message: &[u8]) -> anyhow::Result<Bytes> {
+async fn call_grpc(
+    client: &mut Client,
+    authority: &str,
+    path: &str,
+    message: &[u8],
+) -> anyhow::Result<Bytes> {
     let mut body = BytesMut::with_capacity(5 + message.len());
     body.put_u8(0);
     body.put_u32(u32::try_from(message.len())?);
@@ -159,60 +167,61 @@ async fn ask(client: &mut Client, authority: &str, path: &str, message: &[u8]) -
 }
 
 /// Returns whether a member reports itself as the leader.
-async fn leads(address: SocketAddr) -> anyhow::Result<bool> {
+async fn is_leader(address: SocketAddr) -> anyhow::Result<bool> {
     let mut client = connect(address).await?;
-    let status = ask(&mut client, &address.to_string(), "/etcdserverpb.Maintenance/Status", &[]).await?;
+    let status =
+        call_grpc(&mut client, &address.to_string(), "/etcdserverpb.Maintenance/Status", &[]).await?;
     // `StatusResponse`: field 1 is the header, whose field 2 is the member's id. Field 4 is the leader's id.
-    let own = bytes_field(&status, 1).and_then(|header| number_field(header, 2));
-    let leader = number_field(&status, 4);
+    let own = find_bytes_field(&status, 1).and_then(|header| find_number_field(header, 2));
+    let leader = find_number_field(&status, 4);
     Ok(own.is_some() && own == leader && leader != Some(0))
 }
 
 /// Appends a bytes field to a protobuf message. `content` must be shorter than 128 bytes.
-fn field(message: &mut BytesMut, number: u8, content: &[u8]) {
+fn put_bytes_field(message: &mut BytesMut, number: u8, content: &[u8]) {
     debug_assert!(content.len() < 128, "the length must fit in one varint byte");
     message.put_u8(number << 3 | 2);
     message.put_u8(content.len() as u8);
     message.put_slice(content);
 }
 
-fn bytes_field(message: &[u8], wanted: u64) -> Option<&[u8]> {
-    fields(message).find_map(|(number, field)| match field {
-        Field::Bytes(bytes) if number == wanted => Some(bytes),
-        Field::Bytes(_) | Field::Number(_) => None,
+fn find_bytes_field(message: &[u8], wanted: u64) -> Option<&[u8]> {
+    parse_fields(message).find_map(|(number, field)| match field {
+        ProtobufField::Bytes(bytes) if number == wanted => Some(bytes),
+        ProtobufField::Bytes(_) | ProtobufField::Number(_) => None,
     })
 }
 
-fn number_field(message: &[u8], wanted: u64) -> Option<u64> {
-    fields(message).find_map(|(number, field)| match field {
-        Field::Number(value) if number == wanted => Some(value),
-        Field::Bytes(_) | Field::Number(_) => None,
+fn find_number_field(message: &[u8], wanted: u64) -> Option<u64> {
+    parse_fields(message).find_map(|(number, field)| match field {
+        ProtobufField::Number(value) if number == wanted => Some(value),
+        ProtobufField::Bytes(_) | ProtobufField::Number(_) => None,
     })
 }
 
-enum Field<'m> {
+enum ProtobufField<'m> {
     Number(u64),
     Bytes(&'m [u8]),
 }
 
 /// Iterates over a message's fields, stopping at the first that is neither a varint nor bytes.
-fn fields(mut message: &[u8]) -> impl Iterator<Item = (u64, Field<'_>)> {
+fn parse_fields(mut message: &[u8]) -> impl Iterator<Item = (u64, ProtobufField<'_>)> {
     std::iter::from_fn(move || {
-        let tag = varint(&mut message)?;
-        let value = varint(&mut message)?;
+        let tag = read_varint(&mut message)?;
+        let value = read_varint(&mut message)?;
         match tag & 7 {
-            0 => Some((tag >> 3, Field::Number(value))),
+            0 => Some((tag >> 3, ProtobufField::Number(value))),
             2 => {
                 let (bytes, rest) = message.split_at_checked(usize::try_from(value).ok()?)?;
                 message = rest;
-                Some((tag >> 3, Field::Bytes(bytes)))
+                Some((tag >> 3, ProtobufField::Bytes(bytes)))
             }
             _other => None,
         }
     })
 }
 
-fn varint(message: &mut &[u8]) -> Option<u64> {
+fn read_varint(message: &mut &[u8]) -> Option<u64> {
     let mut value = 0;
     for place in 0..10 {
         let (byte, rest) = message.split_first()?;
@@ -234,10 +243,10 @@ mod tests {
         let mut header = BytesMut::new();
         header.put_slice(&[2 << 3, 0xac, 0x02]);
         let mut message = BytesMut::new();
-        field(&mut message, 1, &header);
+        put_bytes_field(&mut message, 1, &header);
         message.put_slice(&[4 << 3, 0xac, 0x02]);
-        let inner = bytes_field(&message, 1).unwrap();
-        assert_eq!((number_field(inner, 2), number_field(&message, 4)), (Some(300), Some(300)));
-        assert_eq!(number_field(&message[..2], 4), None);
+        let inner = find_bytes_field(&message, 1).unwrap();
+        assert_eq!((find_number_field(inner, 2), find_number_field(&message, 4)), (Some(300), Some(300)));
+        assert_eq!(find_number_field(&message[..2], 4), None);
     }
 }

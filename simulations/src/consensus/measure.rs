@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+#[doc(hidden)]
+pub use crate::compat::consensus::measure::*;
 use anyhow::Context as _;
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
@@ -10,7 +12,7 @@ use tokio::task::JoinSet;
 
 /// Throughput and latency of one measurement.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub struct Measured {
+pub struct Measurement {
     /// Number of concurrent callers.
     pub callers: usize,
     /// Commands completed per second.
@@ -29,7 +31,7 @@ pub async fn measure<F>(
     callers: usize,
     lasts: Duration,
     ask: impl Fn(usize) -> F + Send + Sync + 'static,
-) -> anyhow::Result<Measured>
+) -> anyhow::Result<Measurement>
 where
     F: Future<Output = anyhow::Result<()>> + Send + 'static,
 {
@@ -58,7 +60,7 @@ where
     while let Some(ended) = running.join_next().await {
         all.add(ended.context("a caller panicked")??)?;
     }
-    Ok(Measured {
+    Ok(Measurement {
         callers,
         per_second: all.len() as f64 / from.elapsed().as_secs_f64(),
         p50_us: all.value_at_quantile(0.5),

@@ -12,43 +12,45 @@ use anyhow::{Context as _, bail};
 use bytes::Bytes;
 use marquee_ledger::audit::audit;
 use marquee_node::replica;
-use marquee_replication::testing::Recorder;
+use marquee_replication::testing::RecordingMachine;
 use marquee_replication::transport::{
-    Kind, QuicOptions, QuicTransport, Switch, Transport, answer_call, call,
+    Dispatcher, QuicOptions, QuicTransport, TrafficKind, Transport, call, serve_call,
 };
 use marquee_replication::trust::{ClusterAuthority, IdentityStore, NodeIdentity, Validity};
 use marquee_replication::{Group, GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use super::measure::{Measured, measure};
-use super::{COMMAND_BYTES, Work};
-use crate::pipeline::{Pipeline, STADIUM_SEATS, Stadium, ask};
+use super::measure::{Measurement, measure};
+use super::{COMMAND_BYTES, Workload};
+#[doc(hidden)]
+pub use crate::compat::consensus::member::*;
+use crate::pipeline::{Pipeline, STADIUM_SEATS, Stadium, propose};
 
-/// First argument that makes the program run as a member. Its [`Orders`] follow as JSON.
+/// First argument that makes the program run as a member. Its [`MemberConfig`] follow as JSON.
 pub const SUBCOMMAND: &str = "__member";
 
 /// Default number of stadiums on sale: enough seats for every hold of a full-size run.
-pub const STADIUMS: u64 = 200;
+pub const DEFAULT_STADIUM_COUNT: u64 = 200;
 
-const MEMBERS: u64 = 3;
+const MEMBER_COUNT: u64 = 3;
 /// Node id of the measuring process.
-const CALLER: u64 = 9;
-const DEADLINE: Duration = Duration::from_secs(60);
+const CALLER_NODE_ID: u64 = 9;
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Startup configuration of a member.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct Orders {
+pub struct MemberConfig {
     node: u64,
     folder: PathBuf,
     addresses: Vec<SocketAddr>,
-    work: Work,
+    work: Workload,
 }
 
 /// An instruction to a member, sent as one line of JSON. The response is also one line.
 #[derive(Debug, Serialize, Deserialize)]
-enum Question {
-    /// Makes all three members voters and, for [`Work::Hold`], puts `stadiums` stadiums on sale.
+enum MemberRequest {
+    /// Makes all three members voters and, for [`Workload::Hold`], puts `stadiums` stadiums on sale.
     Gather { stadiums: u64 },
     /// Returns the number of commands that this member acknowledged, and its last applied log index.
     Acknowledged,
@@ -60,38 +62,38 @@ enum Question {
 
 /// The measuring process's handle on three running members.
 #[derive(Debug)]
-pub struct Three {
+pub struct BenchCluster {
     members: Vec<(Child, ChildStdin, BufReader<ChildStdout>)>,
     transport: Arc<QuicTransport>,
-    _switch: Arc<Switch>,
+    _switch: Arc<Dispatcher>,
 }
 
-impl Three {
+impl BenchCluster {
     /// Starts three members in an empty directory. Must be called within a runtime.
     ///
     /// # Errors
     /// Fails if a member does not start.
-    pub fn start(folder: &Path, work: Work) -> anyhow::Result<Self> {
-        Self::start_with(folder, work, STADIUMS)
+    pub fn start(folder: &Path, work: Workload) -> anyhow::Result<Self> {
+        Self::start_with(folder, work, DEFAULT_STADIUM_COUNT)
     }
 
     /// Like [`Self::start`], with `stadiums` stadiums on sale.
     ///
     /// # Errors
     /// If a member fails to start.
-    pub fn start_with(folder: &Path, work: Work, stadiums: u64) -> anyhow::Result<Self> {
+    pub fn start_with(folder: &Path, work: Workload, stadiums: u64) -> anyhow::Result<Self> {
         let authority = ClusterAuthority::create("three", SystemTime::now())?;
         let issue = |node| {
-            authority.issue(NodeId(node), Validity::starting(SystemTime::now(), Validity::NODE_LIFETIME))
+            authority.issue(NodeId(node), Validity::starting_at(SystemTime::now(), Validity::NODE_LIFETIME))
         };
-        let addresses = free_addresses(MEMBERS)?;
+        let addresses = free_addresses(MEMBER_COUNT)?;
         let program = std::env::current_exe()?;
         let mut members = Vec::new();
-        for node in 1..=MEMBERS {
+        for node in 1..=MEMBER_COUNT {
             let folder = folder.join(node.to_string());
             std::fs::create_dir_all(&folder)?;
             std::fs::write(folder.join("node.pem"), issue(node)?.to_pem().as_bytes())?;
-            let orders = Orders { node, folder, addresses: addresses.clone(), work };
+            let orders = MemberConfig { node, folder, addresses: addresses.clone(), work };
             let mut child = Command::new(&program)
                 .args([SUBCOMMAND, &serde_json::to_string(&orders)?])
                 .stdin(Stdio::piped())
@@ -101,18 +103,18 @@ impl Three {
             let output = BufReader::new(child.stdout.take().context("the member has no standard output")?);
             members.push((child, input, output));
         }
-        let switch = Switch::new();
+        let switch = Dispatcher::new();
         let options = QuicOptions::new(([127, 0, 0, 1], 0).into());
         let transport =
-            QuicTransport::bind(options, Arc::clone(&switch), IdentityStore::new(issue(CALLER)?)?)?;
+            QuicTransport::bind(options, Arc::clone(&switch), IdentityStore::new(issue(CALLER_NODE_ID)?)?)?;
         for (node, address) in (1..).zip(addresses) {
             transport.set_address(NodeId(node), address);
         }
         let mut three = Self { members, transport, _switch: switch };
         for node in 0..three.members.len() {
-            three.answer::<()>(node)?;
+            three.read_response::<()>(node)?;
         }
-        three.ask::<()>(0, &Question::Gather { stadiums })?;
+        three.send_request::<()>(0, &MemberRequest::Gather { stadiums })?;
         Ok(three)
     }
 
@@ -120,21 +122,22 @@ impl Three {
     ///
     /// # Errors
     /// Fails if a command gets no response.
-    pub fn measure_inside(&mut self, callers: usize, lasts: Duration) -> anyhow::Result<Measured> {
-        self.ask(0, &Question::Run { callers, seconds: lasts.as_secs() })
+    pub fn measure_in_leader(&mut self, callers: usize, lasts: Duration) -> anyhow::Result<Measurement> {
+        self.send_request(0, &MemberRequest::Run { callers, seconds: lasts.as_secs() })
     }
 
     /// Measures callers in this process, which send each command over QUIC.
     ///
     /// # Errors
     /// Fails if a command gets no response.
-    pub async fn measure_outside(&self, callers: usize, lasts: Duration) -> anyhow::Result<Measured> {
+    pub async fn measure_over_quic(&self, callers: usize, lasts: Duration) -> anyhow::Result<Measurement> {
         let transport = Arc::clone(&self.transport);
         measure(callers, lasts, move |_caller| {
             let transport = Arc::clone(&transport);
             async move {
                 let command = Bytes::from_static(&[7; COMMAND_BYTES]);
-                let answer = call(&*transport, NodeId(1), Kind::Forward, command, DEADLINE).await?;
+                let answer =
+                    call(&*transport, NodeId(1), TrafficKind::Forward, command, RESPONSE_TIMEOUT).await?;
                 anyhow::ensure!(!answer.is_empty(), "a command was rejected");
                 Ok(())
             }
@@ -147,9 +150,9 @@ impl Three {
     /// # Errors
     /// If a member stores more or fewer, or its ledger fails the audit.
     pub fn audit(&mut self) -> anyhow::Result<u64> {
-        let (acknowledged, index): (u64, u64) = self.ask(0, &Question::Acknowledged)?;
+        let (acknowledged, index): (u64, u64) = self.send_request(0, &MemberRequest::Acknowledged)?;
         for member in 0..self.members.len() {
-            let stored: u64 = self.ask(member, &Question::Stored { index })?;
+            let stored: u64 = self.send_request(member, &MemberRequest::Stored { index })?;
             anyhow::ensure!(
                 stored == acknowledged,
                 "{acknowledged} commands were acknowledged, but member {} stores {stored}",
@@ -172,13 +175,17 @@ impl Three {
         Ok(())
     }
 
-    fn ask<T: for<'de> Deserialize<'de>>(&mut self, member: usize, question: &Question) -> anyhow::Result<T> {
+    fn send_request<T: for<'de> Deserialize<'de>>(
+        &mut self,
+        member: usize,
+        question: &MemberRequest,
+    ) -> anyhow::Result<T> {
         let (_child, input, _output) = &mut self.members[member];
         writeln!(input, "{}", serde_json::to_string(question)?)?;
-        self.answer(member)
+        self.read_response(member)
     }
 
-    fn answer<T: for<'de> Deserialize<'de>>(&mut self, member: usize) -> anyhow::Result<T> {
+    fn read_response<T: for<'de> Deserialize<'de>>(&mut self, member: usize) -> anyhow::Result<T> {
         let mut line = String::new();
         self.members[member].2.read_line(&mut line)?;
         serde_json::from_str(&line)
@@ -186,7 +193,7 @@ impl Three {
     }
 }
 
-impl Drop for Three {
+impl Drop for BenchCluster {
     fn drop(&mut self) {
         for (child, ..) in &mut self.members {
             // Ignore errors: the process may already have exited.
@@ -206,20 +213,20 @@ fn free_addresses(count: u64) -> anyhow::Result<Vec<SocketAddr>> {
 /// # Errors
 /// Fails if the replica cannot start or a command gets no response.
 pub fn run(orders: &str) -> anyhow::Result<()> {
-    let orders: Orders = serde_json::from_str(orders)?;
+    let orders: MemberConfig = serde_json::from_str(orders)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     runtime.block_on(Replica::serve(orders))
 }
 
 /// The state machine that commands are proposed to.
 #[derive(Clone)]
-enum Proposed {
-    Records { group: Group<Recorder>, next: Arc<AtomicU64> },
+enum ProposalTarget {
+    Records { group: Group<RecordingMachine>, next: Arc<AtomicU64> },
     Holds { home: replica::Replica, next: Arc<AtomicU64> },
 }
 
-impl Proposed {
-    async fn once(&self) -> anyhow::Result<()> {
+impl ProposalTarget {
+    async fn propose_one(&self) -> anyhow::Result<()> {
         match self {
             Self::Records { group, next } => {
                 next.fetch_add(1, Ordering::Relaxed);
@@ -230,40 +237,40 @@ impl Proposed {
                 let stadium = Stadium::nth(nth / u64::from(STADIUM_SEATS));
                 // The remainder is below `STADIUM_SEATS`, so it fits.
                 let seat = (nth % u64::from(STADIUM_SEATS)) as u32;
-                ask(home, None, stadium.hold_chosen(seat)).await?;
+                propose(home, None, stadium.hold_chosen(seat)).await?;
             }
         }
         Ok(())
     }
 
     /// Number of commands proposed here. A command that is not acknowledged ends the run.
-    fn count(&self) -> u64 {
+    fn proposed_count(&self) -> u64 {
         let (Self::Records { next, .. } | Self::Holds { next, .. }) = self;
         next.load(Ordering::Relaxed)
     }
 
-    fn applied(&self) -> watch::Receiver<u64> {
+    fn applied_index(&self) -> watch::Receiver<u64> {
         match self {
-            Self::Records { group, .. } => group.applied(),
-            Self::Holds { home, .. } => home.group().applied(),
+            Self::Records { group, .. } => group.watch_applied_index(),
+            Self::Holds { home, .. } => home.group().watch_applied_index(),
         }
     }
 
-    fn stored(&self) -> anyhow::Result<u64> {
+    fn stored_count(&self) -> anyhow::Result<u64> {
         match self {
-            Self::Records { group, .. } => {
-                Recorder::count(&group.snapshot()?).map_err(|error| anyhow::anyhow!(error.chain()))
-            }
+            Self::Records { group, .. } => RecordingMachine::count(&group.snapshot()?)
+                .map_err(|error| anyhow::anyhow!(error.format_chain())),
             Self::Holds { home, .. } => {
-                let report = audit(&home.group().snapshot()?, &home.id().namespace(), &mut |_progress| {})?;
-                anyhow::ensure!(report.is_whole(), "the ledger audit failed: {:?}", report.violations);
+                let report =
+                    audit(&home.group().snapshot()?, &home.id().table_prefix(), &mut |_progress| {})?;
+                anyhow::ensure!(report.is_clean(), "the ledger audit failed: {:?}", report.violations);
                 Ok(report.holds)
             }
         }
     }
 
     async fn set_voters(&self) -> anyhow::Result<()> {
-        let voters = (1..=MEMBERS).map(NodeId).collect();
+        let voters = (1..=MEMBER_COUNT).map(NodeId).collect();
         match self {
             Self::Records { group, .. } => group.set_members(voters, [].into()).await?,
             Self::Holds { home, .. } => home.group().set_members(voters, [].into()).await?,
@@ -273,16 +280,16 @@ impl Proposed {
 }
 
 struct Replica {
-    proposed: Proposed,
-    work: Work,
+    proposed: ProposalTarget,
+    work: Workload,
 }
 
 impl Replica {
-    async fn serve(orders: Orders) -> anyhow::Result<()> {
-        let Orders { node, folder, addresses, work } = orders;
+    async fn serve(orders: MemberConfig) -> anyhow::Result<()> {
+        let MemberConfig { node, folder, addresses, work } = orders;
         let own = addresses.get(usize::try_from(node - 1)?).context("no socket address for this member")?;
         let identity = NodeIdentity::from_pem(&std::fs::read_to_string(folder.join("node.pem"))?)?;
-        let switch = Switch::new();
+        let switch = Dispatcher::new();
         let transport =
             QuicTransport::bind(QuicOptions::new(*own), Arc::clone(&switch), IdentityStore::new(identity)?)?;
         for (peer, address) in (1..).zip(&addresses).filter(|(peer, _address)| *peer != node) {
@@ -292,38 +299,41 @@ impl Replica {
         let founds = node == 1;
         let store = Store::open(StoreOptions::new(&folder))?;
         let proposed = match work {
-            Work::Record => {
+            Workload::Record => {
                 let clock =
                     || SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64;
                 let options = GroupOptions::new(GroupId(1), NodeId(node), Arc::new(clock));
                 let group = match founds {
-                    true => Group::found(&store, &network, options, Recorder::default()).await?,
-                    false => Group::open(&store, &network, options, Recorder::default()).await?,
+                    true => {
+                        Group::open_or_create(&store, &network, options, RecordingMachine::default()).await?
+                    }
+                    false => Group::open(&store, &network, options, RecordingMachine::default()).await?,
                 };
-                Proposed::Records { group, next: Arc::default() }
+                ProposalTarget::Records { group, next: Arc::default() }
             }
-            Work::Hold => {
-                let pipeline = Pipeline::over(store, NodeId(node), network, founds).await?;
-                Proposed::Holds { home: pipeline.home(), next: Arc::default() }
+            Workload::Hold => {
+                let pipeline = Pipeline::with_store(store, NodeId(node), network, founds).await?;
+                ProposalTarget::Holds { home: pipeline.replica(), next: Arc::default() }
             }
         };
         let answering = proposed.clone();
-        switch.on_stream(Kind::Forward, move |from, stream| {
+        switch.on_stream(TrafficKind::Forward, move |from, stream| {
             let proposed = answering.clone();
             tokio::spawn(async move {
-                let answered = answer_call(stream, from, async |_command| match proposed.once().await {
-                    Ok(()) => Bytes::from_static(&[1]),
-                    Err(_refused) => Bytes::new(),
-                });
+                let answered =
+                    serve_call(stream, from, async |_command| match proposed.propose_one().await {
+                        Ok(()) => Bytes::from_static(&[1]),
+                        Err(_refused) => Bytes::new(),
+                    });
                 // Ignore errors: the caller may have disconnected.
                 let _ = answered.await;
             });
         });
-        Self { proposed, work }.obey().await
+        Self { proposed, work }.handle_requests().await
     }
 
     /// Executes instructions until standard input is closed.
-    async fn obey(self) -> anyhow::Result<()> {
+    async fn handle_requests(self) -> anyhow::Result<()> {
         let mut out = std::io::stdout();
         writeln!(out, "null")?;
         let (lines, mut questions) = tokio::sync::mpsc::channel(1);
@@ -337,26 +347,28 @@ impl Replica {
         });
         while let Some(line) = questions.recv().await {
             let answer = match serde_json::from_str(&line)? {
-                Question::Gather { stadiums } => {
+                MemberRequest::Gather { stadiums } => {
                     self.proposed.set_voters().await?;
-                    if self.work == Work::Hold {
+                    if self.work == Workload::Hold {
                         self.put_on_sale(stadiums).await?;
                     }
                     serde_json::Value::Null
                 }
-                Question::Acknowledged => {
-                    serde_json::to_value((self.proposed.count(), *self.proposed.applied().borrow()))?
+                MemberRequest::Acknowledged => serde_json::to_value((
+                    self.proposed.proposed_count(),
+                    *self.proposed.applied_index().borrow(),
+                ))?,
+                MemberRequest::Stored { index } => {
+                    let mut applied = self.proposed.applied_index();
+                    tokio::time::timeout(RESPONSE_TIMEOUT, applied.wait_for(|applied| *applied >= index))
+                        .await??;
+                    self.proposed.stored_count()?.into()
                 }
-                Question::Stored { index } => {
-                    let mut applied = self.proposed.applied();
-                    tokio::time::timeout(DEADLINE, applied.wait_for(|applied| *applied >= index)).await??;
-                    self.proposed.stored()?.into()
-                }
-                Question::Run { callers, seconds } => {
+                MemberRequest::Run { callers, seconds } => {
                     let proposed = self.proposed.clone();
                     let asked = move |_caller| {
                         let proposed = proposed.clone();
-                        async move { proposed.once().await }
+                        async move { proposed.propose_one().await }
                     };
                     serde_json::to_value(measure(callers, Duration::from_secs(seconds), asked).await?)?
                 }
@@ -367,7 +379,7 @@ impl Replica {
     }
 
     async fn put_on_sale(&self, stadiums: u64) -> anyhow::Result<()> {
-        let Proposed::Holds { home, .. } = &self.proposed else { bail!("this workload has no ledger") };
+        let ProposalTarget::Holds { home, .. } = &self.proposed else { bail!("this workload has no ledger") };
         for nth in 0..stadiums {
             Stadium::open(home, nth).await?;
         }

@@ -1,7 +1,7 @@
 //! Benchmarks the commit rate of three Marquee replicas in separate processes against etcd.
 //!
 //! Both systems run three members on this machine over loopback, and both fsync before responding. Marquee
-//! runs either a recorder, which stores each command under a sequence number, or the real ledger ([`Work`]).
+//! runs either a recorder, which stores each command under a sequence number, or the real ledger ([`Workload`]).
 //!
 //! Callers run either inside the leader's process, like a node's HTTP layer, or in the measuring process.
 //! From there they reach etcd over gRPC, like its own clients, and Marquee over one QUIC stream per command.
@@ -10,6 +10,8 @@ pub mod etcd;
 pub mod measure;
 pub mod member;
 
+#[doc(hidden)]
+pub use crate::compat::consensus::*;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
@@ -19,7 +21,7 @@ pub const COMMAND_BYTES: usize = 64;
 /// The workload that each command performs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Work {
+pub enum Workload {
     /// Store a record under the next sequence number.
     Record,
     /// Hold a stadium seat in the ledger.

@@ -8,23 +8,25 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use crate::load::answers::{Held, Order, problem_code};
+#[doc(hidden)]
+pub use crate::compat::fleet::buyer::*;
 use crate::load::connection::Connection;
-use crate::load::customer::{Possession, has_valid_tickets};
+use crate::load::customer::{AcquiredSeats, has_valid_tickets};
 use crate::load::request::Request;
+use crate::load::responses::{HoldResponse, Order, problem_code};
 
 /// Pause between two purchases.
-const THINKS: Duration = Duration::from_millis(20);
+const THINK_TIME: Duration = Duration::from_millis(20);
 /// Delay before a retry.
-const AGAIN: Duration = Duration::from_millis(5);
+const RETRY_DELAY: Duration = Duration::from_millis(5);
 /// Response timeout, after which a buyer tries another node.
-const ANSWER_MAX: Duration = Duration::from_secs(15);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A completed purchase and its timing.
 #[derive(Debug)]
-pub struct Bought {
+pub struct CompletedPurchase {
     /// The order and its seats.
-    pub possession: Possession,
+    pub possession: AcquiredSeats,
     /// Index of the node that responded.
     pub through: usize,
     /// When the hold was requested.
@@ -37,9 +39,9 @@ pub struct Bought {
 
 /// The record of all buyers' results.
 #[derive(Debug, Default)]
-pub struct Book {
+pub struct PurchaseLog {
     /// Purchases in order of acknowledgment.
-    pub bought: Vec<Bought>,
+    pub bought: Vec<CompletedPurchase>,
     /// Status and code of each definite rejection. There should be none.
     pub refused: Vec<String>,
     /// Number of retries after a lost, late or inconclusive response.
@@ -49,7 +51,7 @@ pub struct Book {
 /// A set of running buyers.
 #[derive(Debug)]
 pub struct Buyers {
-    book: Arc<Mutex<Book>>,
+    book: Arc<Mutex<PurchaseLog>>,
     tasks: JoinSet<()>,
     stop: CancellationToken,
 }
@@ -59,7 +61,7 @@ impl Buyers {
     /// idempotency keys unique.
     #[must_use]
     pub fn start(nodes: &[SocketAddr], each: usize, performance: &str, run: &str) -> Self {
-        let (book, stop) = (Arc::<Mutex<Book>>::default(), CancellationToken::new());
+        let (book, stop) = (Arc::<Mutex<PurchaseLog>>::default(), CancellationToken::new());
         let mut tasks = JoinSet::new();
         for buyer in 0..nodes.len() * each {
             let buyer = Buyer {
@@ -70,14 +72,14 @@ impl Buyers {
                 name: format!("{run}-{buyer}"),
                 book: Arc::clone(&book),
             };
-            tasks.spawn(buyer.buy(stop.clone()));
+            tasks.spawn(buyer.run(stop.clone()));
         }
         Self { book, tasks, stop }
     }
 
     /// Returns the number of completed purchases.
     #[must_use]
-    pub fn bought(&self) -> usize {
+    pub fn purchase_count(&self) -> usize {
         lock(&self.book).bought.len()
     }
 
@@ -88,14 +90,14 @@ impl Buyers {
     }
 
     /// Lets every buyer finish its current purchase and returns the results.
-    pub async fn stop(mut self) -> Book {
+    pub async fn stop(mut self) -> PurchaseLog {
         self.stop.cancel();
         while self.tasks.join_next().await.is_some() {}
         std::mem::take(&mut *lock(&self.book))
     }
 }
 
-fn lock(book: &Mutex<Book>) -> std::sync::MutexGuard<'_, Book> {
+fn lock(book: &Mutex<PurchaseLog>) -> std::sync::MutexGuard<'_, PurchaseLog> {
     book.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -105,11 +107,11 @@ struct Buyer {
     connection: Option<Connection>,
     performance: String,
     name: String,
-    book: Arc<Mutex<Book>>,
+    book: Arc<Mutex<PurchaseLog>>,
 }
 
 impl Buyer {
-    async fn buy(mut self, stop: CancellationToken) {
+    async fn run(mut self, stop: CancellationToken) {
         for nth in 0_u64.. {
             if stop.is_cancelled() {
                 return;
@@ -121,11 +123,11 @@ impl Buyer {
                     return;
                 }
             }
-            tokio::time::sleep(THINKS).await;
+            tokio::time::sleep(THINK_TIME).await;
         }
     }
 
-    async fn purchase(&mut self, nth: u64) -> Result<Bought, String> {
+    async fn purchase(&mut self, nth: u64) -> Result<CompletedPurchase, String> {
         let asked_at = Instant::now();
         let path = format!("/v1/performances/{}/holds", self.performance);
         let key = format!("{}-{nth}-hold", self.name);
@@ -136,9 +138,9 @@ impl Buyer {
             body: b"{\"best_available\":{\"quantity\":1}}",
             ..Request::default()
         };
-        let held = self.insist(&request, 201).await?;
+        let held = self.send_with_retries(&request, 201).await?;
         let held_at = Instant::now();
-        let held: Held<'_> = serde_json::from_slice(&held).map_err(|error| error.to_string())?;
+        let held: HoldResponse<'_> = serde_json::from_slice(&held).map_err(|error| error.to_string())?;
         let seats = held.seats.iter().map(|seat| seat.id.to_owned()).collect();
 
         let key = format!("{}-{nth}-order", self.name);
@@ -154,12 +156,12 @@ impl Buyer {
             body: body.as_bytes(),
             ..Request::default()
         };
-        let ordered = self.insist(&request, 201).await?;
+        let ordered = self.send_with_retries(&request, 201).await?;
         let order: Order<'_> = serde_json::from_slice(&ordered).map_err(|error| error.to_string())?;
         let (id, token) = (order.id.to_owned(), order.token.unwrap_or_default().to_owned());
         self.await_payment(&id, &token, &order).await?;
-        let possession = Possession { performance: 0, id, seats };
-        Ok(Bought { possession, through: self.at, asked_at, held_at, booked_at: Instant::now() })
+        let possession = AcquiredSeats { performance: 0, id, seats };
+        Ok(CompletedPurchase { possession, through: self.at, asked_at, held_at, booked_at: Instant::now() })
     }
 
     async fn await_payment(&mut self, id: &str, token: &str, order: &Order<'_>) -> Result<(), String> {
@@ -168,8 +170,8 @@ impl Buyer {
         let request = Request { method: "GET", path: &path, header, ..Request::default() };
         let mut is_booked = is_booked(order)?;
         while !is_booked {
-            tokio::time::sleep(AGAIN).await;
-            let seen = self.insist(&request, 200).await?;
+            tokio::time::sleep(RETRY_DELAY).await;
+            let seen = self.send_with_retries(&request, 200).await?;
             let order: Order<'_> = serde_json::from_slice(&seen).map_err(|error| error.to_string())?;
             is_booked = self::is_booked(&order)?;
         }
@@ -177,15 +179,15 @@ impl Buyer {
     }
 
     /// Retries until the response is definite. Returns the body if the status is `wanted`.
-    async fn insist(&mut self, request: &Request<'_>, wanted: u16) -> Result<Vec<u8>, String> {
+    async fn send_with_retries(&mut self, request: &Request<'_>, wanted: u16) -> Result<Vec<u8>, String> {
         loop {
-            match self.ask(request).await {
+            match self.send_once(request).await {
                 Some((status, body)) if status == wanted => return Ok(body),
                 // The request was not executed or its outcome is unknown. The idempotency key makes a retry
                 // safe.
                 Some((202 | 429 | 500..=599, _)) | None => {
                     lock(&self.book).asked_again += 1;
-                    tokio::time::sleep(AGAIN).await;
+                    tokio::time::sleep(RETRY_DELAY).await;
                 }
                 Some((status, body)) => {
                     return Err(format!("{status} {}", problem_code(status, &body)));
@@ -195,7 +197,7 @@ impl Buyer {
     }
 
     /// Sends the request once. If there is no response, returns `None` and switches to the next node.
-    async fn ask(&mut self, request: &Request<'_>) -> Option<(u16, Vec<u8>)> {
+    async fn send_once(&mut self, request: &Request<'_>) -> Option<(u16, Vec<u8>)> {
         let address = self.nodes[self.at];
         let asked = async {
             let mut connection = match self.connection.take() {
@@ -206,7 +208,7 @@ impl Buyer {
             let answered = (answer.status, answer.body.to_vec());
             Some((connection, answered))
         };
-        let answered = tokio::time::timeout(ANSWER_MAX, asked).await.ok().flatten();
+        let answered = tokio::time::timeout(RESPONSE_TIMEOUT, asked).await.ok().flatten();
         let Some((connection, answered)) = answered else {
             self.at = (self.at + 1) % self.nodes.len();
             return None;

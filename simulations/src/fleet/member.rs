@@ -11,32 +11,32 @@ use std::time::Duration;
 use anyhow::{Context as _, bail, ensure};
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::ground::Ground;
-use super::{Program, until};
+use super::network::FleetNetwork;
+use super::{Executable, poll_until};
 use crate::load::connection::Connection;
 use crate::load::request::Request;
 
 /// A process that runs at a member's IP address. It is killed on drop.
 #[derive(Debug)]
-pub(super) struct Member {
+pub(super) struct MemberProcess {
     child: Child,
     /// Standard input. Closing it shuts a node down gracefully.
     input: Option<ChildStdin>,
     log: PathBuf,
 }
 
-impl Member {
+impl MemberProcess {
     /// Runs `marquee` with the given arguments and appends its output to `log`.
     pub(super) fn spawn(
-        ground: &Ground,
-        program: &Program,
+        ground: &FleetNetwork,
+        program: &Executable,
         member: u8,
         arguments: &[&str],
         log: &Path,
     ) -> anyhow::Result<Self> {
         let errors = OpenOptions::new().create(true).append(true).open(log)?;
         let mut child = ground
-            .waiting()
+            .deferred_command()
             .arg(&program.file)
             .args(&program.before)
             .args(arguments.iter().map(OsStr::new))
@@ -56,8 +56,8 @@ impl Member {
         self.child.id()
     }
 
-    pub(super) async fn until_ready(&mut self, address: SocketAddr) -> anyhow::Result<()> {
-        let ready = until("the node's health check", async || {
+    pub(super) async fn wait_until_ready(&mut self, address: SocketAddr) -> anyhow::Result<()> {
+        let ready = poll_until("the node's health check", async || {
             match self.child.try_wait() {
                 Ok(None) => {}
                 Ok(Some(status)) => return Some(Err(status)),
@@ -85,8 +85,8 @@ impl Member {
     }
 
     /// Waits for the process to exit with an error, and returns the end of its log.
-    pub(super) async fn ended(mut self) -> anyhow::Result<String> {
-        let status = until("the process's exit", async || self.child.try_wait().transpose()).await??;
+    pub(super) async fn wait_for_failure(mut self) -> anyhow::Result<String> {
+        let status = poll_until("the process's exit", async || self.child.try_wait().transpose()).await??;
         ensure!(!status.success(), "the process exited successfully but was expected to fail");
         Ok(last_lines(&self.log))
     }
@@ -96,13 +96,13 @@ impl Member {
         if let Some(mut to) = self.input.take() {
             to.write_all(input.as_bytes())?;
         }
-        let status = until("the process's exit", async || self.child.try_wait().transpose()).await??;
+        let status = poll_until("the process's exit", async || self.child.try_wait().transpose()).await??;
         ensure!(status.success(), "{status}:\n{}", last_lines(&self.log));
         Ok(())
     }
 }
 
-impl Drop for Member {
+impl Drop for MemberProcess {
     fn drop(&mut self) {
         if matches!(self.child.try_wait(), Ok(None)) {
             // Nothing can be done if the process cannot be killed.

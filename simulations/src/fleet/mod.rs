@@ -7,12 +7,12 @@
 //! through the other nodes and record the responses.
 
 pub mod buyer;
-mod ground;
+pub mod failover;
 mod member;
-pub mod moving;
+mod network;
 pub mod office;
-pub mod sale;
 mod settings;
+pub mod venue_moves;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -24,34 +24,36 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
 
-pub use self::ground::Ground;
-use self::member::Member;
+use self::member::MemberProcess;
+pub use self::network::FleetNetwork;
+#[doc(hidden)]
+pub use crate::compat::fleet::*;
 use crate::load::session::Session;
 use crate::node::Login;
 
 /// Timeout for every wait.
-const PATIENCE: Duration = Duration::from_secs(120);
-const LOOK_AGAIN: Duration = Duration::from_millis(20);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const PASSWORD: &str = "correct horse battery";
-const OPERATOR: &str = "operator@fleet.example";
-const ORGANIZER: &str = "organizer@fleet.example";
+const OPERATOR_EMAIL: &str = "operator@fleet.example";
+const ORGANIZER_EMAIL: &str = "organizer@fleet.example";
 
 /// The command that runs `marquee`: an executable and leading arguments.
 #[derive(Debug, Clone)]
-pub struct Program {
+pub struct Executable {
     /// Path of the executable.
     pub file: PathBuf,
     /// Arguments placed before those of `marquee`.
     pub before: Vec<OsString>,
 }
 
-impl Program {
+impl Executable {
     /// Returns the current executable, which must handle [`SUBCOMMAND`](crate::node::SUBCOMMAND) as `onsale`
     /// does.
     ///
     /// # Errors
     /// Fails if the executable's path cannot be determined.
-    pub fn this() -> anyhow::Result<Self> {
+    pub fn current() -> anyhow::Result<Self> {
         let file = std::env::current_exe().context("cannot find the current executable")?;
         Ok(Self { file, before: vec![crate::node::SUBCOMMAND.into()] })
     }
@@ -60,10 +62,10 @@ impl Program {
 /// A running cluster. Its processes are killed on drop.
 #[derive(Debug)]
 pub struct Fleet {
-    ground: Ground,
-    program: Program,
+    ground: FleetNetwork,
+    program: Executable,
     folder: PathBuf,
-    members: BTreeMap<u8, Member>,
+    members: BTreeMap<u8, MemberProcess>,
     gateway: Option<Child>,
 }
 
@@ -83,35 +85,35 @@ impl Fleet {
     ///
     /// # Errors
     /// Fails if a node does not become ready. The error includes the end of its log.
-    pub async fn start(program: Program, nodes: u8, folder: &Path) -> anyhow::Result<Self> {
-        let ground = Ground::choose()?;
+    pub async fn start(program: Executable, nodes: u8, folder: &Path) -> anyhow::Result<Self> {
+        let ground = FleetNetwork::choose()?;
         let folder = folder.to_owned();
         let mut fleet = Self { ground, program, folder, members: BTreeMap::new(), gateway: None };
         fleet.start_gateway().await?;
-        fleet.found().await?;
+        fleet.init_cluster().await?;
         for member in 2..=nodes {
             fleet.join(member).await?;
         }
-        fleet.until_whole(nodes.into()).await?;
+        fleet.wait_until_replicated(nodes.into()).await?;
         Ok(fleet)
     }
 
     /// Returns the fleet's network.
     #[must_use]
-    pub const fn ground(&self) -> &Ground {
+    pub const fn network(&self) -> &FleetNetwork {
         &self.ground
     }
 
     /// Returns a member's HTTP socket address.
     #[must_use]
     pub fn address(&self, member: u8) -> SocketAddr {
-        settings::http(&self.ground, member)
+        settings::http_address(&self.ground, member)
     }
 
     /// Returns the socket address at which a member serves `/metrics` and `/readyz`.
     #[must_use]
-    pub fn monitor(&self, member: u8) -> SocketAddr {
-        settings::monitor(&self.ground, member)
+    pub fn monitor_address(&self, member: u8) -> SocketAddr {
+        settings::monitor_address(&self.ground, member)
     }
 
     /// Returns the numbers of the running members.
@@ -121,24 +123,24 @@ impl Fleet {
 
     /// Returns a member's data directory.
     #[must_use]
-    pub fn data(&self, member: u8) -> PathBuf {
-        settings::data(&self.folder, member)
+    pub fn data_dir(&self, member: u8) -> PathBuf {
+        settings::member_data_dir(&self.folder, member)
     }
 
     async fn start_gateway(&mut self) -> anyhow::Result<()> {
-        let address = settings::gateway(&self.ground);
+        let address = settings::gateway_address(&self.ground);
         let log = std::fs::File::create(self.folder.join("gateway.log"))?;
         let mut gateway = self.program.command();
         gateway.args(["gateway", "--listen", &address.to_string()]);
         self.gateway = Some(gateway.stdout(std::process::Stdio::null()).stderr(log).spawn()?);
-        until("the gateway", async || tokio::net::TcpStream::connect(address).await.ok()).await?;
+        poll_until("the gateway", async || tokio::net::TcpStream::connect(address).await.ok()).await?;
         Ok(())
     }
 
-    async fn found(&mut self) -> anyhow::Result<()> {
+    async fn init_cluster(&mut self) -> anyhow::Result<()> {
         let file = settings::write(&self.ground, &self.folder, 1, "")?;
         self.run(1, &["cluster", "init", "--name", "fleet", "--config", &file], "").await?;
-        for (email, role) in [(OPERATOR, "operator"), (ORGANIZER, "organizer")] {
+        for (email, role) in [(OPERATOR_EMAIL, "operator"), (ORGANIZER_EMAIL, "organizer")] {
             let make =
                 ["account", "create", "--config", &file, "--email", email, "--name", role, "--role", role];
             let make = [&make[..], &["--password-stdin"]].concat();
@@ -149,22 +151,22 @@ impl Fleet {
 
     /// Joins a new member through member 1 and starts it. Its data directory must be empty.
     pub async fn join(&mut self, member: u8) -> anyhow::Result<()> {
-        self.join_by(member, &json!({"lifetime_seconds": 600})).await
+        self.join_with_token(member, &json!({"lifetime_seconds": 600})).await
     }
 
     /// Like `join`, for a confined box office: it gets none of the cluster's secret keys, and its group has
     /// no automatic failover.
     pub async fn join_box_office(&mut self, member: u8) -> anyhow::Result<()> {
-        self.join_by(member, &json!({"lifetime_seconds": 600, "box_office": true})).await
+        self.join_with_token(member, &json!({"lifetime_seconds": 600, "box_office": true})).await
     }
 
     /// Joins a member with a token created from `form`.
-    async fn join_by(&mut self, member: u8, form: &Value) -> anyhow::Result<()> {
+    async fn join_with_token(&mut self, member: u8, form: &Value) -> anyhow::Result<()> {
         let file = settings::write(&self.ground, &self.folder, member, "")?;
-        let mut operator = self.sign_in(1, OPERATOR).await?;
+        let mut operator = self.sign_in(1, OPERATOR_EMAIL).await?;
         let made: Value = operator.call("POST", "/v1/cluster/tokens", Some(form)).await?;
         let token = made["token"].as_str().context("the response has no join token")?;
-        let at = settings::quic(&self.ground, 1).to_string();
+        let at = settings::quic_address(&self.ground, 1).to_string();
         let join = ["cluster", "join", &at, "--token", token, "--config", &file];
         self.run(member, &join, "").await?;
         self.restart(member).await
@@ -175,7 +177,7 @@ impl Fleet {
     ///
     /// # Errors
     /// Fails if the file cannot be written.
-    pub fn edit_selling(&self, member: u8, selling: &str) -> anyhow::Result<()> {
+    pub fn write_selling_settings(&self, member: u8, selling: &str) -> anyhow::Result<()> {
         settings::write(&self.ground, &self.folder, member, selling)?;
         Ok(())
     }
@@ -190,7 +192,7 @@ impl Fleet {
             "member {member} is running, so its IP address is in use"
         );
         let log = self.folder.join(format!("{member}.log"));
-        let running = Member::spawn(&self.ground, &self.program, member, arguments, &log)?;
+        let running = MemberProcess::spawn(&self.ground, &self.program, member, arguments, &log)?;
         running.finish(input).await.with_context(|| format!("marquee {}", arguments.join(" ")))
     }
 
@@ -200,7 +202,7 @@ impl Fleet {
     /// Fails if it does not become ready.
     pub async fn restart(&mut self, member: u8) -> anyhow::Result<()> {
         self.start_member(member)?;
-        self.until_ready(member).await
+        self.wait_until_ready(member).await
     }
 
     /// Starts a stopped member without waiting for it.
@@ -211,11 +213,11 @@ impl Fleet {
         self.start_member_as(member, &self.program.clone())
     }
 
-    fn start_member_as(&mut self, member: u8, program: &Program) -> anyhow::Result<()> {
-        let file = settings::file(&self.folder, member).display().to_string();
+    fn start_member_as(&mut self, member: u8, program: &Executable) -> anyhow::Result<()> {
+        let file = settings::file_path(&self.folder, member).display().to_string();
         let log = self.folder.join(format!("{member}.log"));
         let arguments = ["serve", "--stop-with-input", "--config", &file];
-        let running = Member::spawn(&self.ground, program, member, &arguments, &log)?;
+        let running = MemberProcess::spawn(&self.ground, program, member, &arguments, &log)?;
         self.members.insert(member, running);
         Ok(())
     }
@@ -224,10 +226,10 @@ impl Fleet {
     ///
     /// # Errors
     /// Fails if it times out or exits. The error includes the end of its log.
-    pub async fn until_ready(&mut self, member: u8) -> anyhow::Result<()> {
+    pub async fn wait_until_ready(&mut self, member: u8) -> anyhow::Result<()> {
         let address = self.address(member);
         let running = self.members.get_mut(&member).context("the member is not running")?;
-        running.until_ready(address).await
+        running.wait_until_ready(address).await
     }
 
     /// Kills a member with SIGKILL.
@@ -242,14 +244,14 @@ impl Fleet {
     ///
     /// # Errors
     /// Fails if it keeps running or exits successfully.
-    pub async fn ended(&mut self, member: u8) -> anyhow::Result<String> {
-        self.members.remove(&member).context("the member is not running")?.ended().await
+    pub async fn wait_for_failure(&mut self, member: u8) -> anyhow::Result<String> {
+        self.members.remove(&member).context("the member is not running")?.wait_for_failure().await
     }
 
     /// Returns the path of a member's settings file.
     #[must_use]
     pub fn settings(&self, member: u8) -> String {
-        settings::file(&self.folder, member).display().to_string()
+        settings::file_path(&self.folder, member).display().to_string()
     }
 
     /// Shuts a member down gracefully.
@@ -272,27 +274,27 @@ impl Fleet {
     ///
     /// # Errors
     /// Fails if the member is not running.
-    pub fn go_on(&self, member: u8) -> anyhow::Result<()> {
+    pub fn resume(&self, member: u8) -> anyhow::Result<()> {
         self.members.get(&member).context("the member is not running")?.signal(rustix::process::Signal::CONT)
     }
 
     /// Drops all packets from one member to another.
     ///
     /// # Errors
-    /// Fails if the [network](Ground) does not use namespaces.
-    pub fn cut(&self, from: u8, to: u8) -> anyhow::Result<()> {
+    /// Fails if the [network](FleetNetwork) does not use namespaces.
+    pub fn cut_link(&self, from: u8, to: u8) -> anyhow::Result<()> {
         let receiver = self.members.get(&to).context("the member is not running")?;
-        self.ground.cut(from, receiver.pid())
+        self.ground.cut_link(from, receiver.pid())
     }
 
     /// Partitions a member from all other members in both directions. Clients can still reach it.
     ///
     /// # Errors
-    /// Fails if the [network](Ground) does not use namespaces.
-    pub fn cut_off(&self, member: u8) -> anyhow::Result<()> {
+    /// Fails if the [network](FleetNetwork) does not use namespaces.
+    pub fn isolate(&self, member: u8) -> anyhow::Result<()> {
         for other in self.running().filter(|other| *other != member) {
-            self.cut(member, other)?;
-            self.cut(other, member)?;
+            self.cut_link(member, other)?;
+            self.cut_link(other, member)?;
         }
         Ok(())
     }
@@ -310,7 +312,7 @@ impl Fleet {
     /// # Errors
     /// Fails if signing in does not succeed in time.
     pub async fn organizer(&self, member: u8) -> anyhow::Result<Session> {
-        self.sign_in(member, ORGANIZER).await
+        self.sign_in(member, ORGANIZER_EMAIL).await
     }
 
     /// Signs in as the operator through a member.
@@ -318,14 +320,14 @@ impl Fleet {
     /// # Errors
     /// Fails if signing in does not succeed in time.
     pub async fn operator(&self, member: u8) -> anyhow::Result<Session> {
-        self.sign_in(member, OPERATOR).await
+        self.sign_in(member, OPERATOR_EMAIL).await
     }
 
     async fn sign_in(&self, member: u8, email: &str) -> anyhow::Result<Session> {
         let login = Login { role: String::new(), email: email.to_owned(), password: PASSWORD.to_owned() };
         let address = self.address(member);
         // Retry, because signing in fails while the account's group has no leader.
-        until("signing in", async || Session::open(address, &login).await.ok()).await
+        poll_until("signing in", async || Session::open(address, &login).await.ok()).await
     }
 
     /// Returns the status of all groups as a member reports it.
@@ -333,7 +335,7 @@ impl Fleet {
     /// # Errors
     /// Fails if the member does not respond.
     pub async fn groups(&self, member: u8) -> anyhow::Result<BTreeMap<String, GroupView>> {
-        let mut operator = self.sign_in(member, OPERATOR).await?;
+        let mut operator = self.sign_in(member, OPERATOR_EMAIL).await?;
         let cluster: Value = operator.call("GET", "/v1/cluster", None).await?;
         let groups = cluster["groups"].as_array().context("the cluster status lists no groups")?;
         let number = |node: &Value| node.as_str()?.strip_prefix('n')?.parse().ok();
@@ -355,7 +357,7 @@ impl Fleet {
     /// # Errors
     /// Fails if the member does not respond or does not know the venue.
     pub async fn group_of(&self, member: u8, venue: &str) -> anyhow::Result<String> {
-        let mut operator = self.sign_in(member, OPERATOR).await?;
+        let mut operator = self.sign_in(member, OPERATOR_EMAIL).await?;
         let cluster: Value = operator.call("GET", "/v1/cluster?venues=100000", None).await?;
         let venues = cluster["venues"].as_array().context("the cluster status lists no venues")?;
         let known = venues
@@ -369,26 +371,26 @@ impl Fleet {
     ///
     /// # Errors
     /// Fails on timeout.
-    pub async fn until_whole(&self, voters: usize) -> anyhow::Result<()> {
+    pub async fn wait_until_replicated(&self, voters: usize) -> anyhow::Result<()> {
         let member = self.running().next().context("no node is running")?;
         let is_whole = async || {
             let groups = self.groups(member).await.ok()?;
             let is_so = |view: &GroupView| view.home.is_some() && view.voters == voters && view.lag_max <= 64;
             (groups.len() >= voters && groups.values().all(is_so)).then_some(())
         };
-        until("full replication of all groups", is_whole).await
+        poll_until("full replication of all groups", is_whole).await
     }
 
     /// Waits until member `home` leads a group.
     ///
     /// # Errors
     /// Fails on timeout.
-    pub async fn until_home(&self, group: &str, home: u8) -> anyhow::Result<()> {
+    pub async fn wait_for_leader(&self, group: &str, home: u8) -> anyhow::Result<()> {
         let is_home = async || {
             let groups = self.groups(home).await.ok()?;
             (groups.get(group)?.home == Some(home)).then_some(())
         };
-        until("the expected group leader", is_home).await
+        poll_until("the expected group leader", is_home).await
     }
 
     /// Shuts all nodes down gracefully.
@@ -407,7 +409,7 @@ impl Fleet {
     /// # Errors
     /// Fails if verification fails.
     pub fn verify(&self, member: u8) -> anyhow::Result<Value> {
-        let file = settings::file(&self.folder, member);
+        let file = settings::file_path(&self.folder, member);
         let output =
             self.program.command().args(["ledger", "verify", "--json", "--config"]).arg(file).output()?;
         let text = String::from_utf8_lossy(&output.stdout);
@@ -420,7 +422,7 @@ impl Fleet {
     }
 }
 
-impl Program {
+impl Executable {
     fn command(&self) -> std::process::Command {
         let mut command = std::process::Command::new(&self.file);
         command.args(&self.before).stdin(std::process::Stdio::null());
@@ -442,15 +444,15 @@ impl Drop for Fleet {
 ///
 /// # Errors
 /// Fails on timeout.
-pub async fn until<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> anyhow::Result<T> {
+pub async fn poll_until<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> anyhow::Result<T> {
     let seen = async {
         loop {
             if let Some(seen) = look().await {
                 return seen;
             }
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
-    let waited = tokio::time::timeout(PATIENCE, seen).await;
-    waited.with_context(|| format!("timed out waiting for {what} after {} s", PATIENCE.as_secs()))
+    let waited = tokio::time::timeout(WAIT_TIMEOUT, seen).await;
+    waited.with_context(|| format!("timed out waiting for {what} after {} s", WAIT_TIMEOUT.as_secs()))
 }

@@ -4,42 +4,48 @@ use std::fmt::Write as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use super::ground::Ground;
+use super::network::FleetNetwork;
 
-const HTTP: u16 = 8_080;
-const MONITOR: u16 = 9_090;
-const QUIC: u16 = 7_400;
+const HTTP_PORT: u16 = 8_080;
+const MONITOR_PORT: u16 = 9_090;
+const QUIC_PORT: u16 = 7_400;
 /// Port of the payment gateway.
-pub(super) const GATEWAY: u16 = 8_081;
+pub(super) const GATEWAY_PORT: u16 = 8_081;
 
-pub(super) fn http(ground: &Ground, member: u8) -> SocketAddr {
-    (ground.address(member), HTTP).into()
+pub(super) fn http_address(ground: &FleetNetwork, member: u8) -> SocketAddr {
+    (ground.address(member), HTTP_PORT).into()
 }
 
-pub(super) fn monitor(ground: &Ground, member: u8) -> SocketAddr {
-    (ground.address(member), MONITOR).into()
+pub(super) fn monitor_address(ground: &FleetNetwork, member: u8) -> SocketAddr {
+    (ground.address(member), MONITOR_PORT).into()
 }
 
-pub(super) fn quic(ground: &Ground, member: u8) -> SocketAddr {
-    (ground.address(member), QUIC).into()
+pub(super) fn quic_address(ground: &FleetNetwork, member: u8) -> SocketAddr {
+    (ground.address(member), QUIC_PORT).into()
 }
 
-pub(super) fn gateway(ground: &Ground) -> SocketAddr {
-    (ground.host(), GATEWAY).into()
+pub(super) fn gateway_address(ground: &FleetNetwork) -> SocketAddr {
+    (ground.host(), GATEWAY_PORT).into()
 }
 
-pub(super) fn data(folder: &Path, member: u8) -> PathBuf {
+pub(super) fn member_data_dir(folder: &Path, member: u8) -> PathBuf {
     folder.join(member.to_string())
 }
 
-pub(super) fn file(folder: &Path, member: u8) -> PathBuf {
+pub(super) fn file_path(folder: &Path, member: u8) -> PathBuf {
     folder.join(format!("{member}.toml"))
 }
 
 /// Writes a member's settings, with `selling` under `[cluster.selling]`. Returns the file's path.
-pub(super) fn write(ground: &Ground, folder: &Path, member: u8, selling: &str) -> anyhow::Result<String> {
-    let (http, monitor, quic) = (http(ground, member), monitor(ground, member), quic(ground, member));
-    let data = data(folder, member).display().to_string();
+pub(super) fn write(
+    ground: &FleetNetwork,
+    folder: &Path,
+    member: u8,
+    selling: &str,
+) -> anyhow::Result<String> {
+    let (http, monitor, quic) =
+        (http_address(ground, member), monitor_address(ground, member), quic_address(ground, member));
+    let data = member_data_dir(folder, member).display().to_string();
     let mut text = format!(
         "[node]\nname = \"node-{member}\"\nzone = \"zone-{member}\"\n\n[http]\nlisten = \"{http}\"\nmonitor = \"{monitor}\"\n\n\
          [network]\nlisten = \"{quic}\"\n\n[storage]\ndata_dir = {data:?}\n\n[logging]\nfilter = \"info\"\n\n\
@@ -51,7 +57,7 @@ pub(super) fn write(ground: &Ground, folder: &Path, member: u8, selling: &str) -
     }
     writeln!(text, "\n[cluster.selling]\n{selling}")?;
     writeln!(text, "\n[cluster.payments]\ngateway = \"sandbox\"\nurl = \"http://{}\"", ground.gateway())?;
-    let file = file(folder, member);
+    let file = file_path(folder, member);
     std::fs::write(&file, text)?;
     Ok(file.display().to_string())
 }

@@ -11,11 +11,11 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use anyhow::Context as _;
 use tokio::task::JoinSet;
 
-use super::answers::{Order, SeatMap};
-use super::customer::{Errand, Possession, Wish, has_valid_tickets};
+use super::customer::{AcquiredSeats, CustomerTask, PurchaseParams, has_valid_tickets};
+use super::responses::{Order, SeatMap};
 use super::session::Session;
 
-const READERS: usize = 32;
+const CONCURRENT_READERS: usize = 32;
 
 /// Discrepancies found by the audit. All counts should be 0.
 #[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize)]
@@ -49,7 +49,7 @@ impl Findings {
         self.examples.truncate(5);
     }
 
-    fn tell(&mut self, example: impl FnOnce() -> String) {
+    fn add_example(&mut self, example: impl FnOnce() -> String) {
         if self.examples.len() < 5 {
             self.examples.push(example());
         }
@@ -62,16 +62,18 @@ impl Findings {
 /// Fails if the node does not respond. An incorrect order is a finding, not an error.
 pub async fn read_back(
     session: &mut Session,
-    wish: &Wish,
-    errand: Errand,
-    possessions: Vec<Possession>,
+    wish: &PurchaseParams,
+    errand: CustomerTask,
+    possessions: Vec<AcquiredSeats>,
     mut progress: impl FnMut(u64),
 ) -> anyhow::Result<Findings> {
     let mut findings = Findings::default();
     let possessions = Arc::new(possessions);
     let claims = match errand {
-        Errand::Hold => Vec::new(),
-        Errand::Purchase => read_orders(session, possessions.clone(), &mut findings, &mut progress).await?,
+        CustomerTask::Hold => Vec::new(),
+        CustomerTask::Purchase => {
+            read_orders(session, possessions.clone(), &mut findings, &mut progress).await?
+        }
     };
     for performance in 0..wish.performances.len() {
         let path = format!("/v1/performances/{}/seats", wish.performances[performance]);
@@ -80,8 +82,8 @@ pub async fn read_back(
         let map: SeatMap<'_> =
             serde_json::from_slice(body).context("the seat map has an unexpected shape")?;
         match errand {
-            Errand::Hold => compare_holds(performance, &possessions, &map, &mut findings),
-            Errand::Purchase => compare_orders(performance, &possessions, &claims, &map, &mut findings),
+            CustomerTask::Hold => compare_holds(performance, &possessions, &map, &mut findings),
+            CustomerTask::Purchase => compare_orders(performance, &possessions, &claims, &map, &mut findings),
         }
     }
     Ok(findings)
@@ -90,15 +92,15 @@ pub async fn read_back(
 /// Reads the acknowledged orders and returns their tickets' seats, each with the order's index.
 async fn read_orders(
     session: &Session,
-    possessions: Arc<Vec<Possession>>,
+    possessions: Arc<Vec<AcquiredSeats>>,
     findings: &mut Findings,
     progress: &mut impl FnMut(u64),
 ) -> anyhow::Result<Vec<(SeatName, usize)>> {
     let (next, done) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicU64::new(0)));
     let mut readers = JoinSet::new();
-    for _reader in 0..READERS.min(possessions.len()) {
-        let reader = session.another().await?;
-        readers.spawn(read_some(reader, possessions.clone(), next.clone(), done.clone()));
+    for _reader in 0..CONCURRENT_READERS.min(possessions.len()) {
+        let reader = session.open_another().await?;
+        readers.spawn(run_order_reader(reader, possessions.clone(), next.clone(), done.clone()));
     }
     let mut claims = Vec::with_capacity(possessions.len());
     let mut ticker = tokio::time::interval(std::time::Duration::from_millis(100));
@@ -115,9 +117,9 @@ async fn read_orders(
     }
 }
 
-async fn read_some(
+async fn run_order_reader(
     mut session: Session,
-    possessions: Arc<Vec<Possession>>,
+    possessions: Arc<Vec<AcquiredSeats>>,
     next: Arc<AtomicUsize>,
     done: Arc<AtomicU64>,
 ) -> anyhow::Result<(Vec<(SeatName, usize)>, Findings)> {
@@ -136,7 +138,8 @@ async fn read_some(
         });
         if !as_acknowledged {
             findings.lost += 1;
-            findings.tell(|| format!("GET {path} returned {status}: {}", String::from_utf8_lossy(body)));
+            findings
+                .add_example(|| format!("GET {path} returned {status}: {}", String::from_utf8_lossy(body)));
         }
         for ticket in order.iter().flat_map(|order| &order.tickets).filter(|ticket| ticket.status == "valid")
         {
@@ -153,7 +156,7 @@ async fn read_some(
 /// Checks that each seat is in one order only, and that exactly the ordered seats are booked.
 fn compare_orders(
     performance: usize,
-    possessions: &[Possession],
+    possessions: &[AcquiredSeats],
     claims: &[(SeatName, usize)],
     map: &SeatMap<'_>,
     findings: &mut Findings,
@@ -165,7 +168,7 @@ fn compare_orders(
             if let Some(other) = owners.insert(seat, *nth) {
                 findings.double_booked += 1;
                 let (one, two) = (&possessions[other].id, &possessions[*nth].id);
-                findings.tell(|| format!("{seat:?} is in both {one} and {two}"));
+                findings.add_example(|| format!("{seat:?} is in both {one} and {two}"));
             }
         }
     }
@@ -175,19 +178,24 @@ fn compare_orders(
         booked.insert(name);
         if !owners.contains_key(&name) {
             findings.unclaimed += 1;
-            findings.tell(|| format!("{} is booked without a buyer", seat.id));
+            findings.add_example(|| format!("{} is booked without a buyer", seat.id));
         }
     }
     let without_seat: HashSet<_> =
         owners.iter().filter(|(seat, _nth)| !booked.contains(*seat)).map(|(_seat, nth)| *nth).collect();
     findings.lost += without_seat.len() as u64;
     if let Some(nth) = without_seat.iter().next() {
-        findings.tell(|| format!("a seat of {} is not booked", possessions[*nth].id));
+        findings.add_example(|| format!("a seat of {} is not booked", possessions[*nth].id));
     }
 }
 
 /// Checks that each seat is in one hold only and is shown as held.
-fn compare_holds(performance: usize, possessions: &[Possession], map: &SeatMap<'_>, findings: &mut Findings) {
+fn compare_holds(
+    performance: usize,
+    possessions: &[AcquiredSeats],
+    map: &SeatMap<'_>,
+    findings: &mut Findings,
+) {
     let held: HashSet<_> =
         map.seats.iter().filter(|seat| seat.status == "held").map(|seat| seat.id).collect();
     let mut owners: HashMap<&str, &str> = HashMap::new();
@@ -195,12 +203,12 @@ fn compare_holds(performance: usize, possessions: &[Possession], map: &SeatMap<'
         for seat in &possession.seats {
             if let Some(other) = owners.insert(seat, &possession.id) {
                 findings.double_booked += 1;
-                findings.tell(|| format!("{seat} is in both {other} and {}", possession.id));
+                findings.add_example(|| format!("{seat} is in both {other} and {}", possession.id));
             }
         }
         if possession.seats.is_empty() || !possession.seats.iter().all(|seat| held.contains(seat.as_str())) {
             findings.lost += 1;
-            findings.tell(|| format!("a seat of {} is not held", possession.id));
+            findings.add_example(|| format!("a seat of {} is not held", possession.id));
         }
     }
 }
@@ -209,9 +217,9 @@ fn compare_holds(performance: usize, possessions: &[Possession], map: &SeatMap<'
 mod tests {
     use super::*;
 
-    fn map(statuses: &'static [&'static str]) -> SeatMap<'static> {
+    fn seat_map(statuses: &'static [&'static str]) -> SeatMap<'static> {
         const NUMBERS: [&str; 4] = ["0", "1", "2", "3"];
-        let seat = |(nth, status): (usize, &&'static str)| super::super::answers::Seat {
+        let seat = |(nth, status): (usize, &&'static str)| super::super::responses::Seat {
             id: NUMBERS[nth],
             section: "S".into(),
             row: "R".into(),
@@ -221,12 +229,15 @@ mod tests {
         SeatMap { seats: statuses.iter().enumerate().map(seat).collect() }
     }
 
-    fn possession(id: &str, seats: &[&str]) -> Possession {
+    fn acknowledged_order(id: &str, seats: &[&str]) -> AcquiredSeats {
         let seats = seats.iter().map(|seat| (*seat).to_owned()).collect();
-        Possession { performance: 0, id: id.to_owned(), seats }
+        AcquiredSeats { performance: 0, id: id.to_owned(), seats }
     }
 
-    fn orders(possessions: &[Possession], statuses: &'static [&'static str]) -> (u64, u64, u64) {
+    fn count_discrepancies(
+        possessions: &[AcquiredSeats],
+        statuses: &'static [&'static str],
+    ) -> (u64, u64, u64) {
         let name = |seat: &String| (0, "S".to_owned(), "R".to_owned(), seat.clone());
         let claims: Vec<_> = possessions
             .iter()
@@ -234,31 +245,31 @@ mod tests {
             .flat_map(|(nth, possession)| possession.seats.iter().map(move |seat| (name(seat), nth)))
             .collect();
         let mut findings = Findings::default();
-        compare_orders(0, possessions, &claims, &map(statuses), &mut findings);
+        compare_orders(0, possessions, &claims, &seat_map(statuses), &mut findings);
         (findings.double_booked, findings.lost, findings.unclaimed)
     }
 
     #[test]
     fn order_discrepancies_are_detected() {
-        let two = [possession("a", &["0"]), possession("b", &["1"])];
-        assert_eq!(orders(&two, &["booked", "booked", "free", "held"]), (0, 0, 0));
-        assert_eq!(orders(&two, &["booked", "free", "free", "free"]), (0, 1, 0));
-        assert_eq!(orders(&two, &["booked", "booked", "booked", "free"]), (0, 0, 1));
-        let same = [possession("a", &["0"]), possession("b", &["0"])];
-        assert_eq!(orders(&same, &["booked", "free", "free", "free"]), (1, 0, 0));
+        let two = [acknowledged_order("a", &["0"]), acknowledged_order("b", &["1"])];
+        assert_eq!(count_discrepancies(&two, &["booked", "booked", "free", "held"]), (0, 0, 0));
+        assert_eq!(count_discrepancies(&two, &["booked", "free", "free", "free"]), (0, 1, 0));
+        assert_eq!(count_discrepancies(&two, &["booked", "booked", "booked", "free"]), (0, 0, 1));
+        let same = [acknowledged_order("a", &["0"]), acknowledged_order("b", &["0"])];
+        assert_eq!(count_discrepancies(&same, &["booked", "free", "free", "free"]), (1, 0, 0));
     }
 
     #[test]
     fn hold_discrepancies_are_detected() {
-        let check = |possessions: &[Possession], statuses| {
+        let check = |possessions: &[AcquiredSeats], statuses| {
             let mut findings = Findings::default();
-            compare_holds(0, possessions, &map(statuses), &mut findings);
+            compare_holds(0, possessions, &seat_map(statuses), &mut findings);
             (findings.double_booked, findings.lost)
         };
-        let two = [possession("a", &["0", "1"]), possession("b", &["2"])];
+        let two = [acknowledged_order("a", &["0", "1"]), acknowledged_order("b", &["2"])];
         assert_eq!(check(&two, &["held", "held", "held", "free"]), (0, 0));
         assert_eq!(check(&two, &["held", "free", "held", "free"]), (0, 1));
-        let same = [possession("a", &["0", "1"]), possession("b", &["1"])];
+        let same = [acknowledged_order("a", &["0", "1"]), acknowledged_order("b", &["1"])];
         assert_eq!(check(&same, &["held", "held", "free", "free"]), (1, 0));
     }
 }

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use hdrhistogram::Histogram;
 
-use super::meter::Counts;
+use super::meter::LoadStats;
 
 const WIDTH: f64 = 860.0;
 const PANEL_HEIGHT: f64 = 240.0;
-const LEFT: f64 = 64.0;
-const RIGHT: f64 = 16.0;
-const TOP: f64 = 44.0;
-const BOTTOM: f64 = 36.0;
+const MARGIN_LEFT: f64 = 64.0;
+const MARGIN_RIGHT: f64 = 16.0;
+const MARGIN_TOP: f64 = 44.0;
+const MARGIN_BOTTOM: f64 = 36.0;
 
 /// Style sheet of all panels. Colors have a contrast of at least 4.5:1 with the background and also differ in
 /// lightness.
@@ -38,7 +38,7 @@ const LINES: [Line; 3] = [
 
 /// Returns an SVG chart of each scenario's latencies.
 #[must_use]
-pub fn draw(scenarios: &[(&str, &Counts)]) -> String {
+pub fn draw(scenarios: &[(&str, &LoadStats)]) -> String {
     let height = PANEL_HEIGHT * scenarios.len() as f64;
     let mut svg = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {height}\" role=\"img\" \
@@ -63,7 +63,7 @@ struct Panel {
 }
 
 impl Panel {
-    fn new(offset: f64, counts: &Counts) -> Self {
+    fn new(offset: f64, counts: &LoadStats) -> Self {
         let ms = |us: u64| us.max(1) as f64 / 1_000.0;
         let slices = counts.slices.iter().filter(|slice| !slice.is_empty());
         let (fastest, slowest) = slices
@@ -74,15 +74,15 @@ impl Panel {
         let lowest = fastest.log10().floor() as i32;
         let highest = (slowest.log10().ceil() as i32).max(lowest + 1);
         let seconds = (counts.slices.len() as f64 * counts.slice.as_secs_f64()).max(0.1);
-        Self { top: offset + TOP, seconds, lowest, highest }
+        Self { top: offset + MARGIN_TOP, seconds, lowest, highest }
     }
 
     fn height() -> f64 {
-        PANEL_HEIGHT - TOP - BOTTOM
+        PANEL_HEIGHT - MARGIN_TOP - MARGIN_BOTTOM
     }
 
     fn x(&self, seconds: f64) -> f64 {
-        LEFT + seconds / self.seconds * (WIDTH - LEFT - RIGHT)
+        MARGIN_LEFT + seconds / self.seconds * (WIDTH - MARGIN_LEFT - MARGIN_RIGHT)
     }
 
     fn y(&self, ms: f64) -> f64 {
@@ -90,34 +90,34 @@ impl Panel {
         self.top + Self::height() * (1.0 - share.clamp(0.0, 1.0))
     }
 
-    fn draw(&self, name: &str, counts: &Counts, svg: &mut String) {
+    fn draw(&self, name: &str, counts: &LoadStats, svg: &mut String) {
         let title_y = self.top - 22.0;
         let told = format!("{name}: {:.0}/s, latency in ms", counts.per_second());
-        text(svg, LEFT, title_y, "title", "start", &told);
+        draw_text(svg, MARGIN_LEFT, title_y, "title", "start", &told);
         for (nth, (line, class, _value)) in LINES.iter().enumerate() {
-            text(svg, WIDTH - RIGHT - 70.0 * (2 - nth) as f64, title_y, class, "end", line);
+            draw_text(svg, WIDTH - MARGIN_RIGHT - 70.0 * (2 - nth) as f64, title_y, class, "end", line);
         }
         for power in self.lowest..=self.highest {
             let ms = 10f64.powi(power);
             let y = self.y(ms);
-            grid(svg, LEFT, y, WIDTH - RIGHT, y);
-            text(svg, LEFT - 8.0, y + 4.0, "", "end", &ms.to_string());
+            draw_grid_line(svg, MARGIN_LEFT, y, WIDTH - MARGIN_RIGHT, y);
+            draw_text(svg, MARGIN_LEFT - 8.0, y + 4.0, "", "end", &ms.to_string());
         }
-        let step = step(self.seconds);
+        let step = tick_interval(self.seconds);
         let mut at = 0.0;
         while at <= self.seconds {
             let (x, bottom) = (self.x(at), self.top + Self::height());
-            grid(svg, x, self.top, x, bottom);
-            text(svg, x, bottom + 18.0, "", "middle", &format!("{} s", (at * 100.0).round() / 100.0));
+            draw_grid_line(svg, x, self.top, x, bottom);
+            draw_text(svg, x, bottom + 18.0, "", "middle", &format!("{} s", (at * 100.0).round() / 100.0));
             at += step;
         }
         for (_name, class, value) in LINES {
-            self.line(class, counts.slice, &counts.slices, value, svg);
+            self.draw_line(class, counts.slice, &counts.slices, value, svg);
         }
     }
 
     /// Draws a line through the slice midpoints, with a gap at each empty slice.
-    fn line(
+    fn draw_line(
         &self,
         class: &str,
         slice: Duration,
@@ -143,14 +143,14 @@ impl Panel {
 }
 
 /// Returns a round tick interval in seconds that gives at most ten ticks.
-fn step(seconds: f64) -> f64 {
+fn tick_interval(seconds: f64) -> f64 {
     let rough = seconds / 10.0;
     let power = 10f64.powf(rough.log10().floor());
     let fits = |factor: &f64| power * factor >= rough;
     power * [1.0, 2.0, 5.0, 10.0].into_iter().find(fits).unwrap_or(10.0)
 }
 
-pub(crate) fn text(svg: &mut String, x: f64, y: f64, class: &str, anchor: &str, words: &str) {
+pub(crate) fn draw_text(svg: &mut String, x: f64, y: f64, class: &str, anchor: &str, words: &str) {
     let words = words.replace('&', "&amp;").replace('<', "&lt;");
     // Writing to a string cannot fail.
     let _written = writeln!(
@@ -159,7 +159,7 @@ pub(crate) fn text(svg: &mut String, x: f64, y: f64, class: &str, anchor: &str, 
     );
 }
 
-pub(crate) fn grid(svg: &mut String, x1: f64, y1: f64, x2: f64, y2: f64) {
+pub(crate) fn draw_grid_line(svg: &mut String, x1: f64, y1: f64, x2: f64, y2: f64) {
     // Writing to a string cannot fail.
     let _written =
         writeln!(svg, "<line class=\"grid\" x1=\"{x1:.1}\" y1=\"{y1:.1}\" x2=\"{x2:.1}\" y2=\"{y2:.1}\"/>");
@@ -175,7 +175,7 @@ mod tests {
     #[test]
     fn every_scenario_has_a_panel_and_its_name_is_escaped() {
         let meter = Meter::start(Instant::now());
-        (0..100).for_each(|_nth| meter.succeed(Instant::now()));
+        (0..100).for_each(|_nth| meter.record_success(Instant::now()));
         let counts = meter.finish();
         let empty = Meter::start(Instant::now()).finish();
         let svg = draw(&[("half < full", &counts), ("rush", &empty)]);
@@ -187,7 +187,11 @@ mod tests {
     #[test]
     fn tick_intervals_are_round() {
         for (seconds, expected) in [(2.0, 0.2), (7.3, 1.0), (60.0, 10.0), (0.1, 0.01)] {
-            assert!((step(seconds) - expected).abs() < 1e-9, "{seconds}: {}", step(seconds));
+            assert!(
+                (tick_interval(seconds) - expected).abs() < 1e-9,
+                "{seconds}: {}",
+                tick_interval(seconds)
+            );
         }
     }
 }

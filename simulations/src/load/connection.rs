@@ -8,16 +8,18 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use super::request::Request;
+#[doc(hidden)]
+pub use crate::compat::load::connection::*;
 
 /// Response timeout.
-const PATIENCE: Duration = Duration::from_secs(60);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum size of the response headers.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
-const READ_BYTES: usize = 4 * 1024;
+const READ_BUFFER_BYTES: usize = 4 * 1024;
 
 /// The reason why a request got no response.
 #[derive(Debug, thiserror::Error)]
-pub enum Unanswered {
+pub enum ExchangeError {
     /// An I/O error occurred.
     #[error("the connection failed")]
     Broken(#[from] io::Error),
@@ -28,13 +30,13 @@ pub enum Unanswered {
     #[error("the response is not valid HTTP/1.1: {0}")]
     Garbled(&'static str),
     /// No response arrived within a minute.
-    #[error("no response within {} s", PATIENCE.as_secs())]
+    #[error("no response within {} s", RESPONSE_TIMEOUT.as_secs())]
     Late,
 }
 
 /// A response. Its body is valid until the next request.
 #[derive(Debug, Clone, Copy)]
-pub struct Answer<'a> {
+pub struct HttpResponse<'a> {
     /// The HTTP status.
     pub status: u16,
     /// The complete body.
@@ -73,18 +75,18 @@ impl Connection {
     /// Sends a request and waits for the complete response.
     ///
     /// # Errors
-    /// Returns [`Unanswered`] if there is no response. The request may or may not have been executed, and the
+    /// Returns [`ExchangeError`] if there is no response. The request may or may not have been executed, and the
     /// connection is no longer usable.
-    pub async fn exchange(&mut self, request: &Request<'_>) -> Result<Answer<'_>, Unanswered> {
+    pub async fn exchange(&mut self, request: &Request<'_>) -> Result<HttpResponse<'_>, ExchangeError> {
         request.write(&self.host, &mut self.output);
         self.usable = false;
         if self.was_closed() {
             self.stream = connect(self.address).await?;
         }
-        let exchanged = tokio::time::timeout(PATIENCE, self.send_and_receive()).await;
-        let head = exchanged.map_err(|_elapsed| Unanswered::Late)??;
+        let exchanged = tokio::time::timeout(RESPONSE_TIMEOUT, self.send_and_receive()).await;
+        let head = exchanged.map_err(|_elapsed| ExchangeError::Late)??;
         self.usable = head.keep_alive;
-        Ok(Answer { status: head.status, body: &self.input[head.body_from..head.body_until] })
+        Ok(HttpResponse { status: head.status, body: &self.input[head.body_from..head.body_until] })
     }
 
     /// Returns whether the node has closed the connection since the last response.
@@ -95,21 +97,21 @@ impl Connection {
         !matches!(read, Err(error) if error.kind() == io::ErrorKind::WouldBlock)
     }
 
-    async fn send_and_receive(&mut self) -> Result<Head, Unanswered> {
+    async fn send_and_receive(&mut self) -> Result<ResponseHead, ExchangeError> {
         self.stream.write_all(&self.output).await?;
         self.input.clear();
         let mut searched: usize = 0;
         let head_end = loop {
-            if let Some(at) = find(&self.input[searched..], b"\r\n\r\n") {
+            if let Some(at) = find_bytes(&self.input[searched..], b"\r\n\r\n") {
                 break searched + at + 4;
             }
             if self.input.len() > HEAD_BYTES_MAX {
-                return Err(Unanswered::Garbled("the headers are too long"));
+                return Err(ExchangeError::Garbled("the headers are too long"));
             }
             searched = self.input.len().saturating_sub(3);
             self.read_more().await?;
         };
-        let mut head = Head::parse(&self.input[..head_end])?;
+        let mut head = ResponseHead::parse(&self.input[..head_end])?;
         head.body_from = head_end;
         head.body_until = match head.framing {
             Framing::Length(length) => {
@@ -123,27 +125,27 @@ impl Connection {
         Ok(head)
     }
 
-    async fn read_more(&mut self) -> Result<(), Unanswered> {
+    async fn read_more(&mut self) -> Result<(), ExchangeError> {
         // Grow the buffer geometrically, so that a large seat map needs few reads.
-        self.input.reserve(READ_BYTES.max(self.input.len()));
+        self.input.reserve(READ_BUFFER_BYTES.max(self.input.len()));
         match self.stream.read_buf(&mut self.input).await? {
-            0 => Err(Unanswered::Closed),
+            0 => Err(ExchangeError::Closed),
             _some => Ok(()),
         }
     }
 
     /// Concatenates the chunks of a chunked body in place and returns the end offset.
-    async fn join_chunks(&mut self, body_from: usize) -> Result<usize, Unanswered> {
+    async fn join_chunks(&mut self, body_from: usize) -> Result<usize, ExchangeError> {
         let (mut joined, mut at) = (body_from, body_from);
         loop {
             let line = loop {
-                match find(&self.input[at..], b"\r\n") {
+                match find_bytes(&self.input[at..], b"\r\n") {
                     Some(end) => break &self.input[at..at + end],
                     None => self.read_more().await?,
                 }
             };
             let contents = at + line.len() + 2;
-            let size = chunk_size(line).ok_or(Unanswered::Garbled("a chunk's size is not a number"))?;
+            let size = chunk_size(line).ok_or(ExchangeError::Garbled("a chunk's size is not a number"))?;
             while self.input.len() < contents + size + 2 {
                 self.read_more().await?;
             }
@@ -170,7 +172,7 @@ enum Framing {
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Head {
+struct ResponseHead {
     status: u16,
     framing: Framing,
     keep_alive: bool,
@@ -178,14 +180,14 @@ struct Head {
     body_until: usize,
 }
 
-impl Head {
-    fn parse(bytes: &[u8]) -> Result<Self, Unanswered> {
+impl ResponseHead {
+    fn parse(bytes: &[u8]) -> Result<Self, ExchangeError> {
         let mut lines = bytes.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii);
         let status = lines
             .next()
             .and_then(|line| line.strip_prefix(b"HTTP/1.1 "))
-            .and_then(|rest| number(rest.get(..3)?, 10))
-            .ok_or(Unanswered::Garbled("the status line is missing"))?;
+            .and_then(|rest| parse_number(rest.get(..3)?, 10))
+            .ok_or(ExchangeError::Garbled("the status line is missing"))?;
         // Without framing headers, the body is empty, as for status 204.
         let mut framing = Framing::Length(0);
         let mut keep_alive = true;
@@ -193,8 +195,8 @@ impl Head {
             let colon = line.iter().position(|byte| *byte == b':').unwrap_or(line.len() - 1);
             let (name, value) = (&line[..colon], line[colon + 1..].trim_ascii());
             if name.eq_ignore_ascii_case(b"content-length") {
-                let length =
-                    number(value, 10).ok_or(Unanswered::Garbled("the content length is not a number"))?;
+                let length = parse_number(value, 10)
+                    .ok_or(ExchangeError::Garbled("the content length is not a number"))?;
                 framing = Framing::Length(length);
             } else if name.eq_ignore_ascii_case(b"transfer-encoding") {
                 framing = Framing::Chunks;
@@ -208,13 +210,13 @@ impl Head {
 }
 
 fn chunk_size(line: &[u8]) -> Option<usize> {
-    number(line.split(|byte| *byte == b';').next()?.trim_ascii(), 16)
+    parse_number(line.split(|byte| *byte == b';').next()?.trim_ascii(), 16)
 }
 
-fn number(digits: &[u8], radix: u32) -> Option<usize> {
+fn parse_number(digits: &[u8], radix: u32) -> Option<usize> {
     usize::from_str_radix(std::str::from_utf8(digits).ok()?, radix).ok()
 }
 
-fn find(bytes: &[u8], wanted: &[u8]) -> Option<usize> {
+fn find_bytes(bytes: &[u8], wanted: &[u8]) -> Option<usize> {
     bytes.windows(wanted.len()).position(|window| window == wanted)
 }

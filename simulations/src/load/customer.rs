@@ -3,18 +3,20 @@
 use std::fmt::Write as _;
 use std::time::{Duration, Instant};
 
-use super::answers::{Held, Order, problem_code};
-use super::connection::{Connection, Unanswered};
+use super::connection::{Connection, ExchangeError};
 use super::request::Request;
+use super::responses::{HoldResponse, Order, problem_code};
+#[doc(hidden)]
+pub use crate::compat::load::customer::*;
 
 /// How long an order may await payment before it counts as unanswered.
-const PAYMENT_PATIENCE: Duration = Duration::from_secs(30);
+const PAYMENT_TIMEOUT: Duration = Duration::from_secs(30);
 /// Polling interval for an order whose payment was still pending in the response.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The operation that each customer performs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Errand {
+pub enum CustomerTask {
     /// Only hold seats.
     Hold,
     /// Hold, order and pay, ending with valid tickets.
@@ -23,7 +25,7 @@ pub enum Errand {
 
 /// The parameters of each customer's purchase.
 #[derive(Debug, Clone)]
-pub struct Wish {
+pub struct PurchaseParams {
     /// Ids of the performances. Customers are assigned to them round-robin.
     pub performances: Vec<String>,
     /// Number of adjacent seats per customer.
@@ -36,9 +38,9 @@ pub struct Wish {
 
 /// The result of a customer's operation.
 #[derive(Debug)]
-pub enum Ended {
+pub enum CustomerResult {
     /// The operation succeeded.
-    Got(Possession),
+    Got(AcquiredSeats),
     /// The node rejected a request.
     Refused {
         /// The HTTP status.
@@ -52,8 +54,8 @@ pub enum Ended {
 
 /// An acknowledged hold or order.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Possession {
-    /// Index into the `performances` of the `Wish`.
+pub struct AcquiredSeats {
+    /// Index into the `performances` of the `PurchaseParams`.
     pub performance: usize,
     /// Id of the order, or of the hold if no order was placed.
     pub id: String,
@@ -64,7 +66,7 @@ pub struct Possession {
 /// A connection with reusable buffers, used by one customer at a time.
 #[derive(Debug)]
 pub struct Customer<'a> {
-    wish: &'a Wish,
+    wish: &'a PurchaseParams,
     connection: Connection,
     path: String,
     key: String,
@@ -76,7 +78,7 @@ pub struct Customer<'a> {
 impl<'a> Customer<'a> {
     /// Creates a customer on a connection.
     #[must_use]
-    pub fn new(wish: &'a Wish, connection: Connection) -> Self {
+    pub fn new(wish: &'a PurchaseParams, connection: Connection) -> Self {
         let [path, key, body, hold, token] = [const { String::new() }; 5];
         Self { wish, connection, path, key, body, hold, token }
     }
@@ -88,28 +90,30 @@ impl<'a> Customer<'a> {
     }
 
     /// Performs the operation of the run's `nth` customer.
-    pub async fn run(&mut self, nth: u64, errand: Errand) -> Ended {
+    pub async fn run(&mut self, nth: u64, errand: CustomerTask) -> CustomerResult {
         let held = match self.hold(nth).await {
             Ok(held) => held,
             Err(ended) => return ended,
         };
         match errand {
-            Errand::Hold => Ended::Got(Possession { id: std::mem::take(&mut self.hold), ..held }),
-            Errand::Purchase => match self.order(nth).await {
-                Ok(id) => Ended::Got(Possession { id, ..held }),
+            CustomerTask::Hold => {
+                CustomerResult::Got(AcquiredSeats { id: std::mem::take(&mut self.hold), ..held })
+            }
+            CustomerTask::Purchase => match self.order(nth).await {
+                Ok(id) => CustomerResult::Got(AcquiredSeats { id, ..held }),
                 Err(ended) => ended,
             },
         }
     }
 
     /// Holds seats and stores the hold's id and token in `self`.
-    async fn hold(&mut self, nth: u64) -> Result<Possession, Ended> {
-        let Wish { performances, tickets, run, .. } = self.wish;
+    async fn hold(&mut self, nth: u64) -> Result<AcquiredSeats, CustomerResult> {
+        let PurchaseParams { performances, tickets, run, .. } = self.wish;
         // The remainder is below the slice length, so it fits.
         let performance = (nth % performances.len() as u64) as usize;
-        set(&mut self.path, format_args!("/v1/performances/{}/holds", performances[performance]));
-        set(&mut self.key, format_args!("{run}-{nth}-hold"));
-        set(&mut self.body, format_args!("{{\"best_available\":{{\"quantity\":{tickets}}}}}"));
+        overwrite(&mut self.path, format_args!("/v1/performances/{}/holds", performances[performance]));
+        overwrite(&mut self.key, format_args!("{run}-{nth}-hold"));
+        overwrite(&mut self.body, format_args!("{{\"best_available\":{{\"quantity\":{tickets}}}}}"));
         let request = Request {
             method: "POST",
             path: &self.path,
@@ -117,22 +121,22 @@ impl<'a> Customer<'a> {
             body: self.body.as_bytes(),
             ..Request::default()
         };
-        let answer = self.connection.exchange(&request).await.map_err(unanswered)?;
+        let answer = self.connection.exchange(&request).await.map_err(no_response_result)?;
         if answer.status != 201 {
-            return Err(refused(answer.status, answer.body));
+            return Err(refusal_result(answer.status, answer.body));
         }
-        let held: Held<'_> = read(answer.body)?;
-        set(&mut self.hold, format_args!("{}", held.id));
-        set(&mut self.token, format_args!("{}", held.token));
+        let held: HoldResponse<'_> = parse_body(answer.body)?;
+        overwrite(&mut self.hold, format_args!("{}", held.id));
+        overwrite(&mut self.token, format_args!("{}", held.token));
         let seats = held.seats.iter().map(|seat| seat.id.to_owned()).collect();
-        Ok(Possession { performance, id: String::new(), seats })
+        Ok(AcquiredSeats { performance, id: String::new(), seats })
     }
 
     /// Orders the held seats and returns the order's id once it is booked.
-    async fn order(&mut self, nth: u64) -> Result<String, Ended> {
-        let Wish { card, run, .. } = self.wish;
-        set(&mut self.key, format_args!("{run}-{nth}-order"));
-        set(
+    async fn order(&mut self, nth: u64) -> Result<String, CustomerResult> {
+        let PurchaseParams { card, run, .. } = self.wish;
+        overwrite(&mut self.key, format_args!("{run}-{nth}-order"));
+        overwrite(
             &mut self.body,
             format_args!(
                 "{{\"hold_id\":\"{}\",\"payment\":{{\"method\":\"{card}\"}},\
@@ -148,56 +152,61 @@ impl<'a> Customer<'a> {
             body: self.body.as_bytes(),
             ..Request::default()
         };
-        let answer = self.connection.exchange(&request).await.map_err(unanswered)?;
+        let answer = self.connection.exchange(&request).await.map_err(no_response_result)?;
         if answer.status != 201 {
-            return Err(refused(answer.status, answer.body));
+            return Err(refusal_result(answer.status, answer.body));
         }
-        let order: Order<'_> = read(answer.body)?;
-        match Progress::of(&order) {
-            Progress::Booked => Ok(order.id.to_owned()),
-            Progress::Ended => Err(Ended::Refused { status: 201, code: format!("order-{}", order.status) }),
-            Progress::Awaited => {
+        let order: Order<'_> = parse_body(answer.body)?;
+        match OrderProgress::from_order(&order) {
+            OrderProgress::Booked => Ok(order.id.to_owned()),
+            OrderProgress::Ended => {
+                Err(CustomerResult::Refused { status: 201, code: format!("order-{}", order.status) })
+            }
+            OrderProgress::Awaited => {
                 let (id, token) = (order.id.to_owned(), order.token.unwrap_or_default().to_owned());
                 self.await_payment(id, &token).await
             }
         }
     }
 
-    async fn await_payment(&mut self, id: String, token: &str) -> Result<String, Ended> {
-        set(&mut self.path, format_args!("/v1/bookings/{id}"));
-        let until = Instant::now() + PAYMENT_PATIENCE;
+    async fn await_payment(&mut self, id: String, token: &str) -> Result<String, CustomerResult> {
+        overwrite(&mut self.path, format_args!("/v1/bookings/{id}"));
+        let until = Instant::now() + PAYMENT_TIMEOUT;
         while Instant::now() < until {
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             let header = Some(("x-order-token", token));
             let request = Request { method: "GET", path: &self.path, header, ..Request::default() };
-            let answer = self.connection.exchange(&request).await.map_err(unanswered)?;
+            let answer = self.connection.exchange(&request).await.map_err(no_response_result)?;
             if answer.status != 200 {
-                return Err(refused(answer.status, answer.body));
+                return Err(refusal_result(answer.status, answer.body));
             }
-            let order: Order<'_> = read(answer.body)?;
-            match Progress::of(&order) {
-                Progress::Booked => return Ok(id),
-                Progress::Ended => {
-                    return Err(Ended::Refused { status: 200, code: format!("order-{}", order.status) });
+            let order: Order<'_> = parse_body(answer.body)?;
+            match OrderProgress::from_order(&order) {
+                OrderProgress::Booked => return Ok(id),
+                OrderProgress::Ended => {
+                    return Err(CustomerResult::Refused {
+                        status: 200,
+                        code: format!("order-{}", order.status),
+                    });
                 }
-                Progress::Awaited => {}
+                OrderProgress::Awaited => {}
             }
         }
-        Err(Ended::Unanswered(format!(
+        Err(CustomerResult::Unanswered(format!(
             "order {id} was still awaiting payment after {} s",
-            PAYMENT_PATIENCE.as_secs()
+            PAYMENT_TIMEOUT.as_secs()
         )))
     }
 }
 
-enum Progress {
+enum OrderProgress {
     Awaited,
     Booked,
     Ended,
 }
 
-impl Progress {
-    fn of(order: &Order<'_>) -> Self {
+impl OrderProgress {
+    fn from_order(order: &Order<'_>) -> Self {
         match order.status {
             "awaiting_payment" => Self::Awaited,
             "booked" if has_valid_tickets(order) => Self::Booked,
@@ -211,28 +220,28 @@ impl Progress {
 /// Returns whether the order has tickets and all of them are valid and have a code.
 #[must_use]
 pub fn has_valid_tickets(order: &Order<'_>) -> bool {
-    let valid = |ticket: &super::answers::Ticket<'_>| {
+    let valid = |ticket: &super::responses::Ticket<'_>| {
         ticket.status == "valid" && ticket.code.as_deref().is_some_and(|code| !code.is_empty())
     };
     !order.tickets.is_empty() && order.tickets.iter().all(valid)
 }
 
-fn read<'a, T: serde::Deserialize<'a>>(body: &'a [u8]) -> Result<T, Ended> {
+fn parse_body<'a, T: serde::Deserialize<'a>>(body: &'a [u8]) -> Result<T, CustomerResult> {
     serde_json::from_slice(body)
-        .map_err(|error| Ended::Unanswered(format!("a response has an unexpected shape: {error}")))
+        .map_err(|error| CustomerResult::Unanswered(format!("a response has an unexpected shape: {error}")))
 }
 
-fn refused(status: u16, body: &[u8]) -> Ended {
-    Ended::Refused { status, code: problem_code(status, body) }
+fn refusal_result(status: u16, body: &[u8]) -> CustomerResult {
+    CustomerResult::Refused { status, code: problem_code(status, body) }
 }
 
-fn unanswered(why: Unanswered) -> Ended {
+fn no_response_result(why: ExchangeError) -> CustomerResult {
     // Include the whole error chain.
-    Ended::Unanswered(format!("{:#}", anyhow::Error::new(why)))
+    CustomerResult::Unanswered(format!("{:#}", anyhow::Error::new(why)))
 }
 
 /// Replaces the contents of a string and reuses its allocation.
-fn set(text: &mut String, with: std::fmt::Arguments<'_>) {
+fn overwrite(text: &mut String, with: std::fmt::Arguments<'_>) {
     text.clear();
     // Writing to a string cannot fail.
     let _written = text.write_fmt(with);

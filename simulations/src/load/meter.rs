@@ -5,23 +5,25 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+#[doc(hidden)]
+pub use crate::compat::load::meter::*;
 use hdrhistogram::Histogram;
 
 /// Maximum number of time slices.
 const SLICES_MAX: usize = 240;
-const FIRST_SLICE: Duration = Duration::from_millis(50);
+const INITIAL_SLICE_DURATION: Duration = Duration::from_millis(50);
 
 /// A recorder shared by all customers of a run.
 #[derive(Debug)]
 pub struct Meter {
     began: Instant,
     ended: AtomicU64,
-    counts: Mutex<Counts>,
+    counts: Mutex<LoadStats>,
 }
 
 /// The recorded outcomes and latencies.
 #[derive(Debug)]
-pub struct Counts {
+pub struct LoadStats {
     /// Latency of successful operations from their scheduled start, in microseconds.
     pub latency_us: Histogram<u64>,
     /// The same latencies, grouped into time slices by completion time.
@@ -52,10 +54,10 @@ impl Meter {
     /// Creates a meter for a run that starts at `began`.
     #[must_use]
     pub fn start(began: Instant) -> Self {
-        let counts = Counts {
+        let counts = LoadStats {
             latency_us: histogram(),
             slices: Vec::new(),
-            slice: FIRST_SLICE,
+            slice: INITIAL_SLICE_DURATION,
             succeeded: 0,
             refusals: BTreeMap::new(),
             status_5xx: 0,
@@ -68,25 +70,25 @@ impl Meter {
 
     /// Returns the start time of the run.
     #[must_use]
-    pub fn began(&self) -> Instant {
+    pub fn started_at(&self) -> Instant {
         self.began
     }
 
     /// Returns the number of customers that have finished, with any outcome.
     #[must_use]
-    pub fn ended(&self) -> u64 {
+    pub fn finished_count(&self) -> u64 {
         self.ended.load(Ordering::Relaxed)
     }
 
     /// Records a successful operation that was scheduled for `due`.
-    pub fn succeed(&self, due: Instant) {
+    pub fn record_success(&self, due: Instant) {
         let at = Instant::now();
         self.ended.fetch_add(1, Ordering::Relaxed);
-        self.counts().succeed(at.duration_since(due), at.duration_since(self.began));
+        self.counts().record_success(at.duration_since(due), at.duration_since(self.began));
     }
 
     /// Records a rejection with its status and problem code.
-    pub fn refuse(&self, status: u16, code: String) {
+    pub fn record_rejection(&self, status: u16, code: String) {
         self.ended.fetch_add(1, Ordering::Relaxed);
         let mut counts = self.counts();
         counts.status_5xx += u64::from(status >= 500);
@@ -94,7 +96,7 @@ impl Meter {
     }
 
     /// Records a request that got no response.
-    pub fn leave_unanswered(&self, because: impl FnOnce() -> String) {
+    pub fn record_no_response(&self, because: impl FnOnce() -> String) {
         self.ended.fetch_add(1, Ordering::Relaxed);
         let mut counts = self.counts();
         counts.unanswered += 1;
@@ -103,27 +105,27 @@ impl Meter {
 
     /// Returns the final results.
     #[must_use]
-    pub fn finish(self) -> Counts {
+    pub fn finish(self) -> LoadStats {
         self.counts.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn counts(&self) -> MutexGuard<'_, Counts> {
+    fn counts(&self) -> MutexGuard<'_, LoadStats> {
         // Updates cannot panic halfway, so a poisoned lock is still consistent.
         self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Counts {
-    fn succeed(&mut self, latency: Duration, at: Duration) {
+impl LoadStats {
+    fn record_success(&mut self, latency: Duration, at: Duration) {
         // A `u64` holds half a million years of microseconds. The histogram saturates at two minutes.
         let latency_us = latency.as_micros() as u64;
         self.succeeded += 1;
         self.span = self.span.max(at);
         self.latency_us.saturating_record(latency_us);
-        let mut nth = self.slice_of(at);
+        let mut nth = self.slice_index(at);
         while nth >= SLICES_MAX {
-            self.join_pairs();
-            nth = self.slice_of(at);
+            self.merge_slice_pairs();
+            nth = self.slice_index(at);
         }
         if self.slices.len() <= nth {
             self.slices.resize_with(nth + 1, histogram);
@@ -131,13 +133,13 @@ impl Counts {
         self.slices[nth].saturating_record(latency_us);
     }
 
-    fn slice_of(&self, at: Duration) -> usize {
+    fn slice_index(&self, at: Duration) -> usize {
         // There are far fewer than 2^32 slices.
         (at.as_nanos() / self.slice.as_nanos()) as usize
     }
 
     /// Doubles the slice duration by merging pairs, which bounds the number of slices in a long run.
-    fn join_pairs(&mut self) {
+    fn merge_slice_pairs(&mut self) {
         self.slice *= 2;
         let mut slices = std::mem::take(&mut self.slices).into_iter();
         while let Some(mut first) = slices.next() {
@@ -171,7 +173,7 @@ mod tests {
     fn quantiles_and_rates_are_computed_from_successes() {
         let mut counts = Meter::start(Instant::now()).finish();
         for nth in 1..=1_000u64 {
-            counts.succeed(Duration::from_micros(nth * 100), Duration::from_millis(nth * 2));
+            counts.record_success(Duration::from_micros(nth * 100), Duration::from_millis(nth * 2));
         }
         assert!((counts.per_second() - 500.0).abs() < 1e-9);
         assert!((counts.latency_ms(0.5) - 50.0).abs() < 1.0, "{}", counts.latency_ms(0.5));
@@ -182,11 +184,11 @@ mod tests {
     fn a_long_run_keeps_every_success_in_few_slices() {
         let mut counts = Meter::start(Instant::now()).finish();
         for second in 0..3_600 {
-            counts.succeed(Duration::from_millis(1), Duration::from_secs(second));
+            counts.record_success(Duration::from_millis(1), Duration::from_secs(second));
         }
         assert!(counts.slices.len() <= SLICES_MAX, "{}", counts.slices.len());
         assert_eq!(counts.slices.iter().map(Histogram::len).sum::<u64>(), 3_600);
-        assert_eq!(counts.slices[counts.slice_of(Duration::from_secs(3_599))].len(), {
+        assert_eq!(counts.slices[counts.slice_index(Duration::from_secs(3_599))].len(), {
             let in_last = counts.slice.as_secs_f64();
             (3_600.0 - (3_599.0 / in_last).floor() * in_last).round() as u64
         });
@@ -195,11 +197,11 @@ mod tests {
     #[test]
     fn rejections_are_counted_by_code_and_5xx_separately() {
         let meter = Meter::start(Instant::now());
-        meter.refuse(409, "seats-taken".to_owned());
-        meter.refuse(409, "seats-taken".to_owned());
-        meter.refuse(503, "overloaded".to_owned());
-        meter.leave_unanswered(|| "closed".to_owned());
-        assert_eq!(meter.ended(), 4);
+        meter.record_rejection(409, "seats-taken".to_owned());
+        meter.record_rejection(409, "seats-taken".to_owned());
+        meter.record_rejection(503, "overloaded".to_owned());
+        meter.record_no_response(|| "closed".to_owned());
+        assert_eq!(meter.finished_count(), 4);
         let counts = meter.finish();
         let expected = [("overloaded".to_owned(), 1), ("seats-taken".to_owned(), 2)];
         assert_eq!((counts.refusals, counts.status_5xx), (BTreeMap::from(expected), 1));

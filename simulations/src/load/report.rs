@@ -7,11 +7,13 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::audit::Findings;
-use super::meter::Counts;
+use super::meter::LoadStats;
+#[doc(hidden)]
+pub use crate::compat::load::report::*;
 
 /// Results of one scenario.
 #[derive(Debug, Clone, Serialize)]
-pub struct Scenario {
+pub struct ScenarioReport {
     /// Name of the scenario.
     pub name: &'static str,
     /// Number of customers.
@@ -73,22 +75,22 @@ pub struct Report {
     /// Total customers that got no response.
     pub unanswered: u64,
     /// Results of each scenario.
-    pub scenarios: Vec<Scenario>,
+    pub scenarios: Vec<ScenarioReport>,
 }
 
-impl Scenario {
+impl ScenarioReport {
     /// Builds a scenario's results from its counts and audit findings.
     #[must_use]
-    pub fn new(name: &'static str, customers: u64, counts: &Counts, findings: Findings) -> Self {
+    pub fn new(name: &'static str, customers: u64, counts: &LoadStats, findings: Findings) -> Self {
         Self {
             name,
             customers,
             succeeded: counts.succeeded,
-            per_second: rounded(counts.per_second()),
-            p50_ms: rounded(counts.latency_ms(0.5)),
-            p99_ms: rounded(counts.latency_ms(0.99)),
-            p999_ms: rounded(counts.latency_ms(0.999)),
-            max_ms: rounded(counts.latency_ms(1.0)),
+            per_second: round_to_thousandths(counts.per_second()),
+            p50_ms: round_to_thousandths(counts.latency_ms(0.5)),
+            p99_ms: round_to_thousandths(counts.latency_ms(0.99)),
+            p999_ms: round_to_thousandths(counts.latency_ms(0.999)),
+            max_ms: round_to_thousandths(counts.latency_ms(1.0)),
             status_5xx: counts.status_5xx,
             refusals: counts.refusals.clone(),
             unanswered: counts.unanswered,
@@ -102,7 +104,7 @@ impl Scenario {
     /// Adds the CPU time used during the scenario.
     #[must_use]
     pub fn with_processor_time(self, node: Option<Duration>, generator: Option<Duration>) -> Self {
-        let seconds = |time: Option<Duration>| time.map(|time| rounded(time.as_secs_f64()));
+        let seconds = |time: Option<Duration>| time.map(|time| round_to_thousandths(time.as_secs_f64()));
         Self { node_cpu_s: seconds(node), generator_cpu_s: seconds(generator), ..self }
     }
 }
@@ -110,10 +112,10 @@ impl Scenario {
 impl Report {
     /// Aggregates the results of the scenarios.
     #[must_use]
-    pub fn new(scenarios: Vec<Scenario>) -> Self {
+    pub fn new(scenarios: Vec<ScenarioReport>) -> Self {
         let find = |name: &str| scenarios.iter().find(|scenario| scenario.name == name);
         let latency = find("half").or_else(|| find("purchases"));
-        let sum = |of: fn(&Scenario) -> u64| scenarios.iter().map(of).sum();
+        let sum = |of: fn(&ScenarioReport) -> u64| scenarios.iter().map(of).sum();
         let mut refusals = BTreeMap::new();
         for (code, count) in scenarios.iter().flat_map(|scenario| &scenario.refusals) {
             *refusals.entry(code.clone()).or_default() += count;
@@ -137,7 +139,7 @@ impl Report {
     /// Returns whether the run was correct, regardless of speed: no audit findings, unanswered requests or
     /// server errors.
     #[must_use]
-    pub fn is_right(&self) -> bool {
+    pub fn is_correct(&self) -> bool {
         self.double_booked + self.lost + self.unclaimed + self.unanswered + self.status_5xx == 0
     }
 
@@ -198,7 +200,7 @@ impl Report {
 }
 
 /// Rounds to three decimals, because further digits are noise.
-fn rounded(value: f64) -> f64 {
+fn round_to_thousandths(value: f64) -> f64 {
     (value * 1_000.0).round() / 1_000.0
 }
 
@@ -209,11 +211,11 @@ mod tests {
     use super::super::meter::Meter;
     use super::*;
 
-    fn scenario(name: &'static str, findings: Findings) -> Scenario {
+    fn scenario(name: &'static str, findings: Findings) -> ScenarioReport {
         let meter = Meter::start(Instant::now());
-        meter.succeed(Instant::now());
-        meter.refuse(409, "seats-taken".to_owned());
-        Scenario::new(name, 2, &meter.finish(), findings)
+        meter.record_success(Instant::now());
+        meter.record_rejection(409, "seats-taken".to_owned());
+        ScenarioReport::new(name, 2, &meter.finish(), findings)
     }
 
     #[test]
@@ -223,14 +225,14 @@ mod tests {
         let report = Report::new(vec![scenario("purchases", Findings::default()), half]);
         assert_eq!((report.p99_ms, report.holds_per_s), (Some(77.0), None));
         assert_eq!(report.refusals["seats-taken"], 2);
-        assert!(report.is_right());
+        assert!(report.is_correct());
     }
 
     #[test]
     fn any_finding_fails_the_run() {
         let lost = Findings { lost: 1, examples: vec!["gone".to_owned()], ..Findings::default() };
         let report = Report::new(vec![scenario("rush", Findings::default()), scenario("holds", lost)]);
-        assert!(!report.is_right());
+        assert!(!report.is_correct());
         let mut told = Vec::new();
         report.write(&mut told).unwrap();
         let told = String::from_utf8(told).unwrap();

@@ -46,7 +46,7 @@ impl Session {
     ///
     /// # Errors
     /// Fails if the node is unreachable.
-    pub async fn another(&self) -> anyhow::Result<Self> {
+    pub async fn open_another(&self) -> anyhow::Result<Self> {
         let connection = Connection::open(self.address).await?;
         Ok(Self { address: self.address, connection, bearer: self.bearer.clone() })
     }
@@ -62,7 +62,7 @@ impl Session {
         body: Option<&Value>,
     ) -> anyhow::Result<T> {
         let body = body.map(Value::to_string).unwrap_or_default();
-        parse(method, path, self.exchange(method, path, body.as_bytes()).await?)
+        parse_response(method, path, self.exchange(method, path, body.as_bytes()).await?)
     }
 
     /// Posts an entity, and retries under the same idempotency key while the node returns 503, as it does during an election.
@@ -71,7 +71,7 @@ impl Session {
         for _retry in 0..RETRIES_MAX {
             match self.send("POST", path, Some(&key), body.as_bytes()).await? {
                 (503, _problem) => tokio::time::sleep(RETRY_DELAY).await,
-                response => return parse("POST", path, response),
+                response => return parse_response("POST", path, response),
             }
         }
         bail!("POST {path} returned 503 {RETRIES_MAX} times")
@@ -102,7 +102,11 @@ impl Session {
     }
 }
 
-fn parse<T: DeserializeOwned>(method: &str, path: &str, (status, body): (u16, &[u8])) -> anyhow::Result<T> {
+fn parse_response<T: DeserializeOwned>(
+    method: &str,
+    path: &str,
+    (status, body): (u16, &[u8]),
+) -> anyhow::Result<T> {
     let text = || String::from_utf8_lossy(body);
     if !(200..300).contains(&status) {
         bail!("{method} {path} returned {status}: {}", text());

@@ -7,32 +7,34 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use marquee_replication::feed::{
-    Feed, FeedKey, FeedObject, FeedOptions, FeedSink, FeedState, FeedStore, FeedVersion, FleetingObject,
+    EphemeralObject, Feed, FeedKey, FeedObject, FeedOptions, FeedSink, FeedState, FeedStore, FeedVersion,
 };
 use marquee_replication::gossip::{Gossip, GossipOptions};
 use marquee_replication::membership::{Liveness, Membership, MembershipOptions};
-use marquee_replication::transport::{Kind, Switch};
+use marquee_replication::transport::{Dispatcher, TrafficKind};
 use marquee_replication::{GroupId, NodeId};
 use tokio::time::{Instant, sleep};
 
 use super::network::WorldNetwork;
+#[doc(hidden)]
+pub use crate::compat::scale::cluster::*;
 
 /// Polling interval for conditions.
-const LOOK_INTERVAL: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Timeout for each phase.
-const PATIENCE: Duration = Duration::from_secs(600);
+const PHASE_TIMEOUT: Duration = Duration::from_secs(600);
 /// Duration of the idle traffic measurement.
-const REST: Duration = Duration::from_secs(30);
+const IDLE_DURATION: Duration = Duration::from_secs(30);
 /// Number of changes published. `CHANGE_INTERVAL` is the time allowed for each.
-const CHANGES: u64 = 10;
+const CHANGE_COUNT: u64 = 10;
 const CHANGE_INTERVAL: Duration = Duration::from_secs(6);
 /// Size of a change, roughly that of a performance with its prices.
-const BODY_BYTES: usize = 1_024;
+const CHANGE_BYTES: usize = 1_024;
 const GROUP: GroupId = GroupId(1);
 
 /// Results for one cluster size. Times are in seconds, and traffic is in bytes per node per second.
 #[derive(Clone, Debug)]
-pub struct Measured {
+pub struct ScaleMeasurement {
     /// Number of nodes.
     pub nodes: u64,
     /// Time until all nodes knew each other, after a simultaneous start.
@@ -52,7 +54,7 @@ pub struct Measured {
     /// Time from a node's failure until 99 % of the others marked it as down.
     pub down_s: f64,
     /// Idle traffic by message kind.
-    pub rest: BTreeMap<Kind, f64>,
+    pub rest: BTreeMap<TrafficKind, f64>,
     /// Feed bytes per node and change, in addition to idle traffic.
     pub bytes_per_change: f64,
 }
@@ -65,9 +67,9 @@ struct Node {
 
 /// Arrival times of each change at each node.
 #[derive(Default)]
-struct Arrivals(Mutex<BTreeMap<FeedKey, Vec<Instant>>>);
+struct ArrivalTimes(Mutex<BTreeMap<FeedKey, Vec<Instant>>>);
 
-impl FeedSink for Arrivals {
+impl FeedSink for ArrivalTimes {
     fn take(&self, objects: &[FeedObject]) {
         let mut arrivals = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for object in objects {
@@ -75,58 +77,62 @@ impl FeedSink for Arrivals {
         }
     }
 
-    fn take_fleeting(&self, _objects: &[FleetingObject]) {}
+    fn take_fleeting(&self, _objects: &[EphemeralObject]) {}
 }
 
 /// Measures a cluster of `nodes` nodes.
 ///
 /// # Errors
 /// Fails if a phase times out or a store cannot be created.
-pub fn measure(nodes: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Result<Measured> {
+pub fn measure(nodes: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Result<ScaleMeasurement> {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     let runtime = runtime.enable_time().start_paused(true).build()?;
     runtime.block_on(measure_all(nodes, seed, tell))
 }
 
-async fn measure_all(count: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Result<Measured> {
+async fn measure_all(count: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Result<ScaleMeasurement> {
     let network = WorldNetwork::new(seed);
     let delivery = tokio::spawn(network.clone().deliver());
-    let arrivals = Arc::<Arrivals>::default();
-    let mut nodes = start(&network, count, seed, &arrivals)?;
+    let arrivals = Arc::<ArrivalTimes>::default();
+    let mut nodes = start_nodes(&network, count, seed, &arrivals)?;
 
     let knows_all = |node: &Node| {
         let members = node.membership.members();
         let members = members.borrow();
         members.len() as u64 == count && members.values().all(|member| member.state.is_active())
     };
-    let formed = until("all nodes know each other", || nodes.values().all(knows_all)).await?;
+    let formed = wait_until("all nodes know each other", || nodes.values().all(knows_all)).await?;
     tell(&format!("{count} nodes know each other after {:.1} s", formed.as_secs_f64()));
     let told = measure_gossip(&nodes).await?;
     tell(&format!("gossip reaches all nodes after {:.1} s", told.as_secs_f64()));
 
     sleep(Duration::from_secs(10)).await;
-    let _until_now = network.take_bytes();
-    sleep(REST).await;
+    let _until_now = network.take_byte_counts();
+    sleep(IDLE_DURATION).await;
     let per_node = |bytes: u64, time: Duration| bytes as f64 / count as f64 / time.as_secs_f64();
-    let rest: BTreeMap<Kind, f64> =
-        network.take_bytes().into_iter().map(|(kind, bytes)| (kind, per_node(bytes, REST))).collect();
+    let rest: BTreeMap<TrafficKind, f64> = network
+        .take_byte_counts()
+        .into_iter()
+        .map(|(kind, bytes)| (kind, per_node(bytes, IDLE_DURATION)))
+        .collect();
     tell(&format!("idle traffic is {:.0} bytes per node per second", rest.values().sum::<f64>()));
 
     let spread = measure_changes(&nodes, &arrivals).await?;
-    let busy = network.take_bytes();
-    let time = CHANGE_INTERVAL * u32::try_from(CHANGES)?;
-    let feed = |kind: Kind| {
+    let busy = network.take_byte_counts();
+    let time = CHANGE_INTERVAL * u32::try_from(CHANGE_COUNT)?;
+    let feed = |kind: TrafficKind| {
         let at_rest = rest.get(&kind).copied().unwrap_or_default();
         per_node(busy.get(&kind).copied().unwrap_or_default(), time) - at_rest
     };
-    let bytes_per_change =
-        (feed(Kind::FeedBroadcast) + feed(Kind::FeedPull)) * time.as_secs_f64() / CHANGES as f64;
+    let bytes_per_change = (feed(TrafficKind::FeedBroadcast) + feed(TrafficKind::FeedPull))
+        * time.as_secs_f64()
+        / CHANGE_COUNT as f64;
     tell(&format!("a change reaches all nodes after {:.2} s", spread.all_s));
 
-    let (suspected, down) = measure_death(&network, &mut nodes, count).await?;
+    let (suspected, down) = measure_failure_detection(&network, &mut nodes, count).await?;
     tell(&format!("a failed node is suspected after {suspected:?} and marked down after {down:?}"));
     delivery.abort();
-    Ok(Measured {
+    Ok(ScaleMeasurement {
         nodes: count,
         formed_s: formed.as_secs_f64(),
         told_s: told.as_secs_f64(),
@@ -141,16 +147,16 @@ async fn measure_all(count: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Resu
     })
 }
 
-fn start(
+fn start_nodes(
     network: &WorldNetwork,
     count: u64,
     seed: u64,
-    arrivals: &Arc<Arrivals>,
+    arrivals: &Arc<ArrivalTimes>,
 ) -> anyhow::Result<BTreeMap<u64, Node>> {
     let mut nodes = BTreeMap::new();
     for number in 1..=count {
         let id = NodeId(number);
-        let switch = Switch::new();
+        let switch = Dispatcher::new();
         let transport = network.join(id, Arc::clone(&switch));
         let options = MembershipOptions { address: address(number), incarnation: 1, seed, wan: true };
         let membership = Membership::start(transport.clone(), &switch, options);
@@ -181,11 +187,14 @@ fn address(node: u64) -> SocketAddr {
 }
 
 /// Advances virtual time until `is_so` holds, and returns the elapsed time.
-async fn until(what: &str, is_so: impl Fn() -> bool) -> anyhow::Result<Duration> {
+async fn wait_until(what: &str, is_so: impl Fn() -> bool) -> anyhow::Result<Duration> {
     let start = Instant::now();
     while !is_so() {
-        anyhow::ensure!(start.elapsed() < PATIENCE, "timed out after {PATIENCE:?} waiting for: {what}");
-        sleep(LOOK_INTERVAL).await;
+        anyhow::ensure!(
+            start.elapsed() < PHASE_TIMEOUT,
+            "timed out after {PHASE_TIMEOUT:?} waiting for: {what}"
+        );
+        sleep(POLL_INTERVAL).await;
     }
     Ok(start.elapsed())
 }
@@ -194,21 +203,24 @@ async fn measure_gossip(nodes: &BTreeMap<u64, Node>) -> anyhow::Result<Duration>
     let Some((number, teller)) = nodes.last_key_value() else { anyhow::bail!("there are no nodes") };
     teller.gossip.set("load", "42".to_owned());
     let hears = |node: &Node| {
-        let told = node.gossip.nodes();
+        let told = node.gossip.watch_values();
         let told = told.borrow();
         told.get(&NodeId(*number)).is_some_and(|values| values.contains_key("load"))
     };
-    until("all nodes have the gossiped value", || nodes.values().all(hears)).await
+    wait_until("all nodes have the gossiped value", || nodes.values().all(hears)).await
 }
 
-struct Spread {
+struct PropagationTimes {
     half_s: f64,
     most_s: f64,
     all_s: f64,
     slowest_s: f64,
 }
 
-async fn measure_changes(nodes: &BTreeMap<u64, Node>, arrivals: &Arrivals) -> anyhow::Result<Spread> {
+async fn measure_changes(
+    nodes: &BTreeMap<u64, Node>,
+    arrivals: &ArrivalTimes,
+) -> anyhow::Result<PropagationTimes> {
     let Some(home) = nodes.get(&1) else { anyhow::bail!("there are no nodes") };
     home.feed.replace_all(
         GROUP,
@@ -216,10 +228,10 @@ async fn measure_changes(nodes: &BTreeMap<u64, Node>, arrivals: &Arrivals) -> an
         true,
     );
     let (mut halves, mut mosts, mut alls) = (Vec::new(), Vec::new(), Vec::new());
-    for change in 0..CHANGES {
+    for change in 0..CHANGE_COUNT {
         let version = FeedVersion { epoch: 0, index: change + 2 };
         let key = FeedKey { kind: 1, id: Bytes::from(change.to_be_bytes().to_vec()) };
-        let body = Some(Bytes::from(vec![b'x'; BODY_BYTES]));
+        let body = Some(Bytes::from(vec![b'x'; CHANGE_BYTES]));
         let published = Instant::now();
         home.feed.publish(
             GROUP,
@@ -232,7 +244,7 @@ async fn measure_changes(nodes: &BTreeMap<u64, Node>, arrivals: &Arrivals) -> an
             let arrivals = arrivals.0.lock().unwrap_or_else(PoisonError::into_inner);
             arrivals.get(&key).is_some_and(|arrivals| arrivals.len() == nodes.len())
         };
-        until("all nodes have the change", has_come).await?;
+        wait_until("all nodes have the change", has_come).await?;
         let mut arrivals = arrivals.0.lock().unwrap_or_else(PoisonError::into_inner);
         let times = arrivals.entry(key).or_default();
         times.sort_unstable();
@@ -245,7 +257,7 @@ async fn measure_changes(nodes: &BTreeMap<u64, Node>, arrivals: &Arrivals) -> an
         alls.push(at(1.0));
     }
     let slowest_s = alls.iter().copied().fold(0.0, f64::max);
-    Ok(Spread { half_s: median(halves), most_s: median(mosts), all_s: median(alls), slowest_s })
+    Ok(PropagationTimes { half_s: median(halves), most_s: median(mosts), all_s: median(alls), slowest_s })
 }
 
 fn median(mut values: Vec<f64>) -> f64 {
@@ -253,7 +265,7 @@ fn median(mut values: Vec<f64>) -> f64 {
     values.get(values.len() / 2).copied().unwrap_or_default()
 }
 
-async fn measure_death(
+async fn measure_failure_detection(
     network: &WorldNetwork,
     nodes: &mut BTreeMap<u64, Node>,
     count: u64,
@@ -263,11 +275,13 @@ async fn measure_death(
     drop(nodes.remove(&dead.0));
     let state = |node: &Node| node.membership.members().borrow().get(&dead).map(|member| member.state);
     let start = Instant::now();
-    until("a node suspects the failure", || nodes.values().any(|node| state(node) != Some(Liveness::Alive)))
-        .await?;
+    wait_until("a node suspects the failure", || {
+        nodes.values().any(|node| state(node) != Some(Liveness::Alive))
+    })
+    .await?;
     let suspected = start.elapsed();
     let enough = (nodes.len() as f64 * 0.99).ceil() as usize;
     let knowing = || nodes.values().filter(|node| state(node) == Some(Liveness::Down)).count();
-    until("99 % of the nodes mark the failed node as down", || knowing() >= enough).await?;
+    wait_until("99 % of the nodes mark the failed node as down", || knowing() >= enough).await?;
     Ok((suspected, start.elapsed()))
 }

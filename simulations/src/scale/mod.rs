@@ -1,10 +1,12 @@
 //! Measures how propagation scales with cluster size. Runs the production membership, gossip and feed code
 //! for up to a thousand nodes on one thread and on virtual time, with real-world latencies.
 //!
-//! [`world`] computes the latencies between nodes, [`network`] delivers and counts their messages,
+//! [`geography`] computes the latencies between nodes, [`network`] delivers and counts their messages,
 //! [`cluster`] runs the measurements, and [`plot`] draws the results.
 
 pub mod cluster;
+pub mod geography;
 pub mod network;
 pub mod plot;
-pub mod world;
+#[doc(hidden)]
+pub use crate::compat::scale::*;

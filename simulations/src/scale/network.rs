@@ -11,12 +11,13 @@ use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use marquee_replication::NodeId;
 use marquee_replication::transport::{
-    DATAGRAM_BYTES_MAX, Duplex, FrameReceiver, FrameSender, Kind, Switch, Transport, TransportError,
+    DATAGRAM_BYTES_MAX, Dispatcher, DuplexStream, FrameReceiver, FrameSender, TrafficKind, Transport,
+    TransportError,
 };
 use tokio::sync::{Notify, mpsc};
 use tokio::time::{Instant, sleep_until};
 
-use super::world;
+use super::geography;
 
 /// Per-packet overhead of IP, UDP and QUIC (header, frame and tag).
 const OVERHEAD_BYTES: usize = 60;
@@ -27,25 +28,25 @@ const FRAMES_IN_FLIGHT_MAX: usize = 16;
 
 /// The network shared by all nodes. Clones refer to the same network.
 #[derive(Clone)]
-pub struct WorldNetwork(Arc<Inner>);
+pub struct WorldNetwork(Arc<SharedNetwork>);
 
-struct Inner {
+struct SharedNetwork {
     state: Mutex<State>,
     woken: Notify,
 }
 
 struct State {
-    nodes: BTreeMap<NodeId, Arc<Switch>>,
-    under_way: BTreeMap<(Instant, u64), Parcel>,
+    nodes: BTreeMap<NodeId, Arc<Dispatcher>>,
+    under_way: BTreeMap<(Instant, u64), InFlightMessage>,
     sent: u64,
     random: u64,
-    bytes: BTreeMap<Kind, u64>,
+    bytes: BTreeMap<TrafficKind, u64>,
 }
 
-enum Parcel {
-    Datagram { from: NodeId, to: NodeId, kind: Kind, payload: Bytes },
-    Message { from: NodeId, to: NodeId, kind: Kind, payload: Bytes },
-    Stream { from: NodeId, to: NodeId, kind: Kind, stream: Duplex },
+enum InFlightMessage {
+    Datagram { from: NodeId, to: NodeId, kind: TrafficKind, payload: Bytes },
+    Message { from: NodeId, to: NodeId, kind: TrafficKind, payload: Bytes },
+    Stream { from: NodeId, to: NodeId, kind: TrafficKind, stream: DuplexStream },
 }
 
 impl fmt::Debug for WorldNetwork {
@@ -65,12 +66,12 @@ impl WorldNetwork {
             random: seed,
             bytes: BTreeMap::new(),
         };
-        Self(Arc::new(Inner { state: Mutex::new(state), woken: Notify::new() }))
+        Self(Arc::new(SharedNetwork { state: Mutex::new(state), woken: Notify::new() }))
     }
 
     /// Connects a node.
     #[must_use]
-    pub fn join(&self, node: NodeId, switch: Arc<Switch>) -> Arc<WorldTransport> {
+    pub fn join(&self, node: NodeId, switch: Arc<Dispatcher>) -> Arc<WorldTransport> {
         self.state().nodes.insert(node, switch);
         Arc::new(WorldTransport { node, network: self.clone() })
     }
@@ -82,7 +83,7 @@ impl WorldNetwork {
 
     /// Returns the bytes sent since the last call, by message kind.
     #[must_use]
-    pub fn take_bytes(&self) -> BTreeMap<Kind, u64> {
+    pub fn take_byte_counts(&self) -> BTreeMap<TrafficKind, u64> {
         std::mem::take(&mut self.state().bytes)
     }
 
@@ -113,17 +114,23 @@ impl WorldNetwork {
                     return;
                 };
                 let to = match &parcel {
-                    Parcel::Datagram { to, .. } | Parcel::Message { to, .. } | Parcel::Stream { to, .. } => {
-                        *to
-                    }
+                    InFlightMessage::Datagram { to, .. }
+                    | InFlightMessage::Message { to, .. }
+                    | InFlightMessage::Stream { to, .. } => *to,
                 };
                 (parcel, state.nodes.get(&to).cloned())
             };
             let Some(switch) = switch else { continue };
             match parcel {
-                Parcel::Datagram { from, kind, payload, .. } => switch.datagram(from, kind, payload),
-                Parcel::Message { from, kind, payload, .. } => switch.message(from, kind, payload),
-                Parcel::Stream { from, kind, stream, .. } => switch.stream(from, kind, stream),
+                InFlightMessage::Datagram { from, kind, payload, .. } => {
+                    switch.dispatch_datagram(from, kind, payload)
+                }
+                InFlightMessage::Message { from, kind, payload, .. } => {
+                    switch.dispatch_message(from, kind, payload)
+                }
+                InFlightMessage::Stream { from, kind, stream, .. } => {
+                    switch.dispatch_stream(from, kind, stream)
+                }
             }
         }
     }
@@ -132,7 +139,7 @@ impl WorldNetwork {
         self.0.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn send(&self, due: Instant, parcel: Parcel) {
+    fn send(&self, due: Instant, parcel: InFlightMessage) {
         let mut state = self.state();
         state.sent += 1;
         let key = (due, state.sent);
@@ -145,11 +152,11 @@ impl WorldNetwork {
     }
 
     /// Counts the bytes of a message and returns its arrival time.
-    fn arrival(&self, from: NodeId, to: NodeId, kind: Kind, bytes: usize) -> Instant {
+    fn schedule_arrival(&self, from: NodeId, to: NodeId, kind: TrafficKind, bytes: usize) -> Instant {
         let mut state = self.state();
         let packets = bytes.div_ceil(DATAGRAM_BYTES_MAX).max(1);
         *state.bytes.entry(kind).or_default() += (bytes + packets * OVERHEAD_BYTES) as u64;
-        let delay = world::delay(from.0, to.0);
+        let delay = geography::delay(from.0, to.0);
         // Add random jitter of up to a tenth of the delay plus one millisecond.
         let jitter = delay.mul_f64(0.1).saturating_add(Duration::from_millis(1));
         let share = (state.random() % 1_000) as f64 / 1_000.0;
@@ -192,47 +199,47 @@ impl Transport for WorldTransport {
 
     fn forget(&self, _peer: NodeId) {}
 
-    fn send_datagram(&self, to: NodeId, kind: Kind, payload: Bytes) {
-        let due = self.network.arrival(self.node, to, kind, payload.len());
+    fn send_datagram(&self, to: NodeId, kind: TrafficKind, payload: Bytes) {
+        let due = self.network.schedule_arrival(self.node, to, kind, payload.len());
         let is_lost = self.network.state().random().is_multiple_of(LOST_ONE_IN);
         if !is_lost && payload.len() <= DATAGRAM_BYTES_MAX {
-            self.network.send(due, Parcel::Datagram { from: self.node, to, kind, payload });
+            self.network.send(due, InFlightMessage::Datagram { from: self.node, to, kind, payload });
         }
     }
 
     fn send_message(
         &self,
         to: NodeId,
-        kind: Kind,
+        kind: TrafficKind,
         payload: Bytes,
         _deadline: Duration,
     ) -> BoxFuture<'static, Result<(), TransportError>> {
-        let due = self.network.arrival(self.node, to, kind, payload.len());
-        self.network.send(due, Parcel::Message { from: self.node, to, kind, payload });
+        let due = self.network.schedule_arrival(self.node, to, kind, payload.len());
+        self.network.send(due, InFlightMessage::Message { from: self.node, to, kind, payload });
         async { Ok(()) }.boxed()
     }
 
     fn open(
         &self,
         to: NodeId,
-        kind: Kind,
+        kind: TrafficKind,
         _deadline: Duration,
-    ) -> BoxFuture<'static, Result<Duplex, TransportError>> {
+    ) -> BoxFuture<'static, Result<DuplexStream, TransportError>> {
         let half = |from: NodeId, to: NodeId| {
             let (frames, receiver) = mpsc::channel(FRAMES_IN_FLIGHT_MAX);
             let sender = WorldSender { network: self.network.clone(), from, to, kind, frames };
             (Box::new(sender), Box::new(WorldReceiver { from, frames: receiver }))
         };
         let ((to_there, from_here), (to_here, from_there)) = (half(self.node, to), half(to, self.node));
-        let due = self.network.arrival(self.node, to, kind, 1);
-        let stream = Duplex { sender: to_here, receiver: from_here };
-        self.network.send(due, Parcel::Stream { from: self.node, to, kind, stream });
-        async { Ok(Duplex { sender: to_there, receiver: from_there }) }.boxed()
+        let due = self.network.schedule_arrival(self.node, to, kind, 1);
+        let stream = DuplexStream { sender: to_here, receiver: from_here };
+        self.network.send(due, InFlightMessage::Stream { from: self.node, to, kind, stream });
+        async { Ok(DuplexStream { sender: to_there, receiver: from_there }) }.boxed()
     }
 
     fn round_trip(&self, peer: NodeId) -> Option<Duration> {
         let is_there = self.network.state().nodes.contains_key(&peer);
-        is_there.then(|| world::delay(self.node.0, peer.0) * 2)
+        is_there.then(|| geography::delay(self.node.0, peer.0) * 2)
     }
 
     fn close(&self) -> BoxFuture<'static, ()> {
@@ -242,20 +249,20 @@ impl Transport for WorldTransport {
 }
 
 /// An arrival time and a frame. `None` marks the end of the stream.
-type Passing = (Instant, Option<Bytes>);
+type InFlightFrame = (Instant, Option<Bytes>);
 
 struct WorldSender {
     network: WorldNetwork,
     from: NodeId,
     to: NodeId,
-    kind: Kind,
-    frames: mpsc::Sender<Passing>,
+    kind: TrafficKind,
+    frames: mpsc::Sender<InFlightFrame>,
 }
 
 impl FrameSender for WorldSender {
     fn send(&mut self, frame: Bytes) -> BoxFuture<'_, Result<(), TransportError>> {
         async move {
-            let due = self.network.arrival(self.from, self.to, self.kind, frame.len());
+            let due = self.network.schedule_arrival(self.from, self.to, self.kind, frame.len());
             let gone =
                 |_gone| TransportError::Broken { peer: self.to, reason: "the peer is gone".to_owned() };
             self.frames.send((due, Some(frame))).await.map_err(gone)
@@ -264,7 +271,7 @@ impl FrameSender for WorldSender {
     }
 
     fn finish(&mut self) -> Result<(), TransportError> {
-        let due = self.network.arrival(self.from, self.to, self.kind, 0);
+        let due = self.network.schedule_arrival(self.from, self.to, self.kind, 0);
         let frames = self.frames.clone();
         tokio::spawn(async move {
             // Ignore errors: the receiver may have been dropped.
@@ -276,7 +283,7 @@ impl FrameSender for WorldSender {
 
 struct WorldReceiver {
     from: NodeId,
-    frames: mpsc::Receiver<Passing>,
+    frames: mpsc::Receiver<InFlightFrame>,
 }
 
 impl FrameReceiver for WorldReceiver {

@@ -7,15 +7,18 @@
 
 use jiff::{Timestamp, ToSpan as _};
 use marquee_search::document::{
-    Accessibility, Class, Currency, Document, Key, Kind, Place as DocumentPlace, Prices, Rating,
+    Accessibility, Currency, Document, DocumentKey, EntityClass, Kind, PriceRange, Rating,
+    VenueLocation as DocumentPlace,
 };
-use marquee_search::places::{self, Place};
+use marquee_search::places::{self, ZipLocation};
 use rand::rngs::StdRng;
 use rand::{Rng as _, RngExt as _, SeedableRng as _};
 
 use super::words::{
     ADJECTIVES, FIRST_NAMES, LAST_NAMES, NOUNS, SENTENCE_BEGINNINGS, SENTENCE_ENDS, VENUE_NAMES,
 };
+#[doc(hidden)]
+pub use crate::compat::search::catalog::*;
 
 /// Average number of events per venue.
 const EVENTS_PER_VENUE: u32 = 10;
@@ -26,7 +29,7 @@ const POPULARITY_MAX: f64 = 1_000_000.0;
 
 /// The size and seed of a catalog.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Size {
+pub struct CatalogSize {
     /// Random seed.
     pub seed: u64,
     /// Number of events.
@@ -47,7 +50,7 @@ pub struct Venue {
     /// Name of the venue.
     pub name: String,
     /// Zip code, city and coordinates.
-    pub place: Place,
+    pub place: ZipLocation,
     /// Whether the venue is a cinema.
     pub is_cinema: bool,
 }
@@ -95,7 +98,7 @@ pub struct Performance {
 /// A synthetic catalog.
 #[derive(Debug, Clone)]
 pub struct Catalog {
-    size: Size,
+    size: CatalogSize,
     venues: Vec<Venue>,
     /// Scale factor for performance counts: about the count of the most popular event.
     scale: f64,
@@ -106,10 +109,10 @@ pub struct Catalog {
 impl Catalog {
     /// Generates the catalog for a size and seed.
     #[must_use]
-    pub fn new(size: Size) -> Self {
+    pub fn new(size: CatalogSize) -> Self {
         let count = (size.events / EVENTS_PER_VENUE).max(1);
-        let venues = venues(size.seed, count);
-        let (scale, more) = scaled(size.events, size.performances);
+        let venues = generate_venues(size.seed, count);
+        let (scale, more) = fit_performance_scale(size.events, size.performances);
         Self { size, venues, scale, more }
     }
 
@@ -126,20 +129,28 @@ impl Catalog {
 
     /// Returns the names of all performers.
     pub fn people(&self) -> impl Iterator<Item = String> + '_ {
-        (0..self.people_count()).map(|number| self.person(number))
+        (0..self.people_count()).map(|number| self.performer_name(number))
     }
 
     /// Generates all search documents: one per venue, one per performer, and one per event and venue (an
     /// engagement).
     pub fn documents(&self) -> impl Iterator<Item = Document> + '_ {
         let venues = self.venues.iter().map(|venue| {
-            let mut document = Document::new(Key::single(Class::Venue, venue.id), Kind::Venue, &venue.name);
+            let mut document = Document::new(
+                DocumentKey::standalone(EntityClass::Venue, venue.id),
+                Kind::Venue,
+                &venue.name,
+            );
             document.place = Some(venue.document_place());
             document.popularity = 1_000;
             document
         });
         let people = self.people().zip(0..).map(|(name, number)| {
-            let mut document = Document::new(Key::single(Class::Person, id(3, number)), Kind::Person, name);
+            let mut document = Document::new(
+                DocumentKey::standalone(EntityClass::Person, generate_id(3, number)),
+                Kind::Person,
+                name,
+            );
             document.popularity = (POPULARITY_MAX / 10.0 / f64::from(number + 1)) as u64;
             document
         });
@@ -149,27 +160,27 @@ impl Catalog {
     /// Generates the event with the given index.
     #[must_use]
     pub fn event(&self, number: u32) -> Event {
-        let mut dice = dice(self.size.seed, 2, number);
-        let rank = rank(number, self.size.events);
-        let kind = kind(&mut dice);
-        let style = Style::of(kind);
-        let genres = style.genres(&mut dice);
+        let mut dice = seeded_rng(self.size.seed, 2, number);
+        let rank = permute(number, self.size.events);
+        let kind = random_kind(&mut dice);
+        let style = EventProfile::for_kind(kind);
+        let genres = style.pick_genres(&mut dice);
         let people: Vec<String> = (0..dice.random_range(style.people.clone()))
             .map(|_| {
                 // Skew the choice, so that the first performers appear in the most events.
                 let share = dice.random::<f64>().powi(2);
-                self.person((share * f64::from(self.people_count())) as u32)
+                self.performer_name((share * f64::from(self.people_count())) as u32)
             })
             .collect();
-        let title = title(&mut dice, kind, &people);
+        let title = random_title(&mut dice, kind, &people);
         let price_min = u64::from(dice.random_range(style.price.clone())) * 100;
         let shows = (self.scale / f64::from(rank + 1).sqrt()) as u32;
         let shows = shows.max(1) + u32::from(rank < self.more);
         Event {
             number,
-            id: id(2, number),
+            id: generate_id(2, number),
             kind,
-            description: description(&mut dice, &genres),
+            description: random_description(&mut dice, &genres),
             language: if dice.random_ratio(9, 10) {
                 "en"
             } else {
@@ -222,8 +233,8 @@ impl Catalog {
     }
 
     /// Returns a unique performer name for each number.
-    fn person(&self, number: u32) -> String {
-        let mixed = rank(number, (FIRST_NAMES.len() * LAST_NAMES.len()) as u32) as usize;
+    fn performer_name(&self, number: u32) -> String {
+        let mixed = permute(number, (FIRST_NAMES.len() * LAST_NAMES.len()) as u32) as usize;
         format!("{} {}", FIRST_NAMES[mixed % FIRST_NAMES.len()], LAST_NAMES[mixed / FIRST_NAMES.len()])
     }
 }
@@ -246,7 +257,8 @@ impl Venue {
 impl Event {
     /// Returns one search document for each venue that shows the event.
     pub fn documents(self, venues: &[Venue]) -> impl Iterator<Item = Document> + '_ {
-        let mut document = Document::new(Key::single(Class::Event, self.id), self.kind, self.title);
+        let mut document =
+            Document::new(DocumentKey::standalone(EntityClass::Event, self.id), self.kind, self.title);
         document.people = self.people;
         document.genres = self.genres.iter().map(|genre| (*genre).to_owned()).collect();
         document.description = self.description;
@@ -254,8 +266,11 @@ impl Event {
         document.popularity = self.popularity;
         document.rating = self.rating;
         document.accessibility = Accessibility::WHEELCHAIR;
-        document.prices =
-            Some(Prices { currency: Currency::USD, min_minor: self.price_min, max_minor: self.price_max });
+        document.prices = Some(PriceRange {
+            currency: Currency::USD,
+            min_minor: self.price_min,
+            max_minor: self.price_max,
+        });
         let mut performances = self.performances;
         std::iter::from_fn(move || {
             let number = performances.first()?.venue;
@@ -271,7 +286,7 @@ impl Event {
 }
 
 /// Typical properties of a kind of event.
-struct Style {
+struct EventProfile {
     genres: &'static [&'static str],
     people: std::ops::Range<usize>,
     /// Range of the lowest price, in major units.
@@ -280,8 +295,8 @@ struct Style {
     run: u32,
 }
 
-impl Style {
-    fn of(kind: Kind) -> Self {
+impl EventProfile {
+    fn for_kind(kind: Kind) -> Self {
         let style = |genres, people, price, run| Self { genres, people, price, run };
         match kind {
             Kind::Movie => style(
@@ -344,7 +359,7 @@ impl Style {
         }
     }
 
-    fn genres(&self, dice: &mut StdRng) -> Vec<&'static str> {
+    fn pick_genres(&self, dice: &mut StdRng) -> Vec<&'static str> {
         let mut genres = vec![pick(dice, self.genres)];
         if dice.random_ratio(1, 3) {
             let other = pick(dice, self.genres);
@@ -356,7 +371,7 @@ impl Style {
     }
 }
 
-fn kind(dice: &mut StdRng) -> Kind {
+fn random_kind(dice: &mut StdRng) -> Kind {
     match dice.random_range(0..100) {
         0..25 => Kind::Movie,
         25..60 => Kind::Concert,
@@ -373,7 +388,7 @@ fn kind(dice: &mut StdRng) -> Kind {
     }
 }
 
-fn title(dice: &mut StdRng, kind: Kind, people: &[String]) -> String {
+fn random_title(dice: &mut StdRng, kind: Kind, people: &[String]) -> String {
     let adjective = pick(dice, &ADJECTIVES);
     let (noun, other) = (pick(dice, &NOUNS), pick(dice, &NOUNS));
     let city = |dice: &mut StdRng| pick(dice, &LAST_NAMES);
@@ -391,7 +406,7 @@ fn title(dice: &mut StdRng, kind: Kind, people: &[String]) -> String {
     }
 }
 
-fn description(dice: &mut StdRng, genres: &[&str]) -> String {
+fn random_description(dice: &mut StdRng, genres: &[&str]) -> String {
     let mut text = String::new();
     for nth in 0..dice.random_range(2..5) {
         let (beginning, end) = (pick(dice, &SENTENCE_BEGINNINGS), pick(dice, &SENTENCE_ENDS));
@@ -403,11 +418,11 @@ fn description(dice: &mut StdRng, genres: &[&str]) -> String {
 }
 
 /// Generates venues, choosing zip codes of large cities more often than those of villages.
-fn venues(seed: u64, count: u32) -> Vec<Venue> {
-    let zips: Vec<Place> = places::all().filter(|place| place.point.is_some()).collect();
+fn generate_venues(seed: u64, count: u32) -> Vec<Venue> {
+    let zips: Vec<ZipLocation> = places::all_zips().filter(|place| place.point.is_some()).collect();
     (0..count)
         .map(|number| {
-            let mut dice = dice(seed, 1, number);
+            let mut dice = seeded_rng(seed, 1, number);
             let place = loop {
                 let place = zips[dice.random_range(0..zips.len())];
                 if dice.random_range(0.0..1.0) < (f64::from(place.city.zips) / 20.0).min(1.0) {
@@ -426,14 +441,14 @@ fn venues(seed: u64, count: u32) -> Vec<Venue> {
                     ["Theatre", "Theater", "Hall", "Arena", "Club", "Auditorium", "Opera House", "Center"];
                 format!("{word} {}", pick(&mut dice, &sort))
             };
-            Venue { number, id: id(1, number), name, place, is_cinema }
+            Venue { number, id: generate_id(1, number), name, place, is_cinema }
         })
         .collect()
 }
 
 /// Finds the largest scale factor for per-event performance counts whose total does not exceed
 /// `performances`. Returns the factor and the number of performances still missing.
-fn scaled(events: u32, performances: u32) -> (f64, u32) {
+fn fit_performance_scale(events: u32, performances: u32) -> (f64, u32) {
     let sum = |scale: f64| -> u64 {
         (0..events).map(|rank| ((scale / f64::from(rank + 1).sqrt()) as u64).max(1)).sum()
     };
@@ -447,18 +462,18 @@ fn scaled(events: u32, performances: u32) -> (f64, u32) {
 }
 
 /// Maps `number` through a pseudorandom permutation of the numbers below `count`.
-fn rank(number: u32, count: u32) -> u32 {
+fn permute(number: u32, count: u32) -> u32 {
     // The multiplier is a prime larger than any count, so the two are coprime.
     ((u64::from(number) * 2_654_435_761 + 12_345) % u64::from(count)) as u32
 }
 
 /// Returns an id with well-distributed bits in both halves.
-fn id(sort: u128, number: u32) -> u128 {
+fn generate_id(sort: u128, number: u32) -> u128 {
     let mut bits = StdRng::seed_from_u64(u64::from(number));
     sort << 120 | (u128::from(bits.next_u64()) << 32) | u128::from(number)
 }
 
-fn dice(seed: u64, sort: u64, number: u32) -> StdRng {
+fn seeded_rng(seed: u64, sort: u64, number: u32) -> StdRng {
     StdRng::seed_from_u64(seed ^ sort << 56 ^ u64::from(number).wrapping_mul(0x9E37_79B9_7F4A_7C15))
 }
 
@@ -470,7 +485,8 @@ fn pick<T: Copy>(dice: &mut StdRng, all: &[T]) -> T {
 mod tests {
     use super::*;
 
-    const SIZE: Size = Size { seed: 7, events: 2_000, performances: 10_000, from: Timestamp::UNIX_EPOCH };
+    const SIZE: CatalogSize =
+        CatalogSize { seed: 7, events: 2_000, performances: 10_000, from: Timestamp::UNIX_EPOCH };
 
     #[test]
     fn catalog_has_the_requested_size_and_is_deterministic() {
@@ -480,7 +496,7 @@ mod tests {
         assert_eq!(events.iter().map(|event| event.performances.len()).sum::<usize>(), 10_000);
         assert!(events.iter().all(|event| event.performances.is_sorted()));
         assert_eq!(Catalog::new(SIZE).event(1_234), events[1_234]);
-        assert_ne!(Catalog::new(Size { seed: 8, ..SIZE }).event(1_234), events[1_234]);
+        assert_ne!(Catalog::new(CatalogSize { seed: 8, ..SIZE }).event(1_234), events[1_234]);
         let people: std::collections::BTreeSet<String> = catalog.people().collect();
         assert_eq!(people.len(), 500);
     }
@@ -499,7 +515,8 @@ mod tests {
         let catalog = Catalog::new(SIZE);
         let documents: Vec<Document> = catalog.documents().collect();
         assert_eq!(documents.iter().map(|document| document.starts.len()).sum::<usize>(), 10_000);
-        let keys: std::collections::BTreeSet<Key> = documents.iter().map(|document| document.key).collect();
+        let keys: std::collections::BTreeSet<DocumentKey> =
+            documents.iter().map(|document| document.key).collect();
         assert_eq!(keys.len(), documents.len());
     }
 }

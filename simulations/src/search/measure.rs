@@ -7,28 +7,33 @@ use anyhow::Context as _;
 use jiff::Timestamp;
 use marquee_search::feed::Interests;
 use marquee_search::index::{Index, Options};
-use marquee_search::query::{Query, Where};
+use marquee_search::query::{LocationConstraint, Query};
 
 use super::catalog::{Catalog, Event};
-use super::questions::{Question, RADIUS_KM};
+use super::queries::{RADIUS_KM, SearchQuery};
+#[doc(hidden)]
+pub use crate::compat::search::measure::*;
 
 /// Number of events updated one at a time to measure indexing latency.
-const CHANGES: usize = 200;
+const UPDATED_EVENT_COUNT: usize = 200;
 
 /// Latencies of a series of queries, in ascending order.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Times {
+pub struct Latencies {
     sorted: Vec<Duration>,
     /// Total number of results.
     pub results: usize,
 }
 
-impl Times {
+impl Latencies {
     /// Times all queries, after running the first tenth once as a warm-up.
     ///
     /// # Errors
     /// Returns the first error of `ask`, which otherwise returns the number of results.
-    pub fn of<Q>(questions: &[Q], mut ask: impl FnMut(&Q) -> anyhow::Result<usize>) -> anyhow::Result<Self> {
+    pub fn measure<Q>(
+        questions: &[Q],
+        mut ask: impl FnMut(&Q) -> anyhow::Result<usize>,
+    ) -> anyhow::Result<Self> {
         for question in &questions[..questions.len() / 10] {
             ask(question)?;
         }
@@ -44,7 +49,7 @@ impl Times {
 
     /// Returns the latency at quantile `share`, in milliseconds.
     #[must_use]
-    pub fn ms(&self, share: f64) -> f64 {
+    pub fn quantile_ms(&self, share: f64) -> f64 {
         let at = (self.sorted.len() as f64 * share) as usize;
         self.sorted
             .get(at.min(self.sorted.len().saturating_sub(1)))
@@ -60,7 +65,7 @@ impl Times {
 
 /// Measurements of an index build.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Built {
+pub struct IndexBuildStats {
     /// Number of documents.
     pub documents: u64,
     /// Build time, including generating the catalog.
@@ -72,7 +77,7 @@ pub struct Built {
     /// Peak resident memory of the process.
     pub memory_bytes: u64,
     /// Time until a changed event is searchable at all its venues.
-    pub following: Times,
+    pub following: Latencies,
     /// Time to open the index, which includes checking all files.
     pub opening: Duration,
 }
@@ -81,7 +86,7 @@ pub struct Built {
 ///
 /// # Errors
 /// Fails if the index cannot be created or written.
-pub fn build(catalog: &Catalog, folder: &Path) -> anyhow::Result<(Index, Built)> {
+pub fn build_index(catalog: &Catalog, folder: &Path) -> anyhow::Result<(Index, IndexBuildStats)> {
     let began = Instant::now();
     let documents = catalog.documents().count() as u64;
     let generating = began.elapsed();
@@ -93,9 +98,9 @@ pub fn build(catalog: &Catalog, folder: &Path) -> anyhow::Result<(Index, Built)>
     }
     let mut writer = rebuild.finish(b"")?;
     let time = began.elapsed();
-    let (bytes, memory_bytes) = (index.bytes()?, memory_most()?);
-    let changed: Vec<Event> = catalog.events().take(CHANGES).collect();
-    let following = Times::of(&changed, |event| {
+    let (bytes, memory_bytes) = (index.size_bytes()?, peak_memory_bytes()?);
+    let changed: Vec<Event> = catalog.events().take(UPDATED_EVENT_COUNT).collect();
+    let following = Latencies::measure(&changed, |event| {
         for document in event.clone().documents(catalog.venues()) {
             writer.put(&document)?;
         }
@@ -106,12 +111,12 @@ pub fn build(catalog: &Catalog, folder: &Path) -> anyhow::Result<(Index, Built)>
     let began = Instant::now();
     let (index, _opened) = Index::open(folder, Options::default())?;
     let opening = began.elapsed();
-    Ok((index, Built { documents, time, generating, bytes, memory_bytes, following, opening }))
+    Ok((index, IndexBuildStats { documents, time, generating, bytes, memory_bytes, following, opening }))
 }
 
 /// A kind of query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Asked {
+pub enum QueryKind {
     /// Text with location and date filters.
     TextPlaceDate,
     /// Like `TextPlaceDate`, with facet counts by kind, genre, city, language and price.
@@ -132,7 +137,7 @@ pub enum Asked {
     Feed,
 }
 
-impl Asked {
+impl QueryKind {
     /// All kinds of query.
     pub const ALL: [Self; 9] = [
         Self::TextPlaceDate,
@@ -167,36 +172,41 @@ impl Asked {
 ///
 /// # Errors
 /// Fails if the index fails or rejects a query.
-pub fn ask(index: &Index, now: Timestamp, questions: &[Question], way: Asked) -> anyhow::Result<Times> {
-    Times::of(questions, |question| {
+pub fn time_queries(
+    index: &Index,
+    now: Timestamp,
+    questions: &[SearchQuery],
+    way: QueryKind,
+) -> anyhow::Result<Latencies> {
+    Latencies::measure(questions, |question| {
         let mut query = Query::new("", now);
-        let around = Where::Point { point: question.point, radius_km: Some(RADIUS_KM) };
+        let around = LocationConstraint::Point { point: question.point, radius_km: Some(RADIUS_KM) };
         match way {
-            Asked::TextPlaceDate | Asked::WithFacets | Asked::PlaceDate => {
+            QueryKind::TextPlaceDate | QueryKind::WithFacets | QueryKind::PlaceDate => {
                 query.filters.place = Some(around);
                 query.filters.from = Some(question.from);
                 query.filters.to = Some(question.to);
-                query.facets = way == Asked::WithFacets;
-                if way != Asked::PlaceDate {
+                query.facets = way == QueryKind::WithFacets;
+                if way != QueryKind::PlaceDate {
                     query.text.clone_from(&question.words);
                 }
             }
-            Asked::FreeText => {
+            QueryKind::FreeText => {
                 query.text = format!("{} near {}", question.words, question.place.zip);
                 query.filters.from = Some(question.from);
                 query.filters.to = Some(question.to);
             }
-            Asked::TextOnly => query.text.clone_from(&question.words),
-            Asked::Misspelled => query.text.clone_from(&question.misspelled),
-            Asked::Suggest => {
+            QueryKind::TextOnly => query.text.clone_from(&question.words),
+            QueryKind::Misspelled => query.text.clone_from(&question.misspelled),
+            QueryKind::Suggest => {
                 return Ok(index.suggest(&question.beginning, Some(question.point), now)?.len());
             }
-            Asked::SuggestFirst => {
+            QueryKind::SuggestFirst => {
                 let letters = 1 + question.beginning.len() % 2;
                 let first: String = question.beginning.chars().take(letters).collect();
                 return Ok(index.suggest(&first, Some(question.point), now)?.len());
             }
-            Asked::Feed => {
+            QueryKind::Feed => {
                 let interests = Interests {
                     near: Some(question.point),
                     radius_km: 2.0 * RADIUS_KM,
@@ -207,7 +217,7 @@ pub fn ask(index: &Index, now: Timestamp, questions: &[Question], way: Asked) ->
                     venues: Vec::new(),
                     limit: 200,
                 };
-                return Ok(index.candidates(&interests, None)?.len());
+                return Ok(index.feed_candidates(&interests, None)?.len());
             }
         }
         Ok(index.search(&query, None)?.hits.len())
@@ -215,7 +225,7 @@ pub fn ask(index: &Index, now: Timestamp, questions: &[Question], way: Asked) ->
 }
 
 /// Returns the peak resident memory of this process, in bytes.
-fn memory_most() -> anyhow::Result<u64> {
+fn peak_memory_bytes() -> anyhow::Result<u64> {
     let status = std::fs::read_to_string("/proc/self/status").context("cannot read /proc/self/status")?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).context("no VmHWM")?;
     let kib: u64 = line.trim().trim_end_matches("kB").trim().parse()?;
@@ -225,27 +235,28 @@ fn memory_most() -> anyhow::Result<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::search::catalog::Size;
-    use crate::search::questions::questions;
+    use crate::search::catalog::CatalogSize;
+    use crate::search::queries::generate_queries;
 
     #[test]
     fn every_generated_query_has_results() {
         let from: Timestamp = "2027-01-01T00:00:00Z".parse().unwrap();
-        let catalog = Catalog::new(Size { seed: 3, events: 400, performances: 2_000, from });
+        let catalog = Catalog::new(CatalogSize { seed: 3, events: 400, performances: 2_000, from });
         let folder = tempfile::tempdir().unwrap();
-        let (index, built) = build(&catalog, folder.path()).unwrap();
-        assert_eq!(built.documents, index.documents());
+        let (index, built) = build_index(&catalog, folder.path()).unwrap();
+        assert_eq!(built.documents, index.document_count());
         assert!(built.bytes > 0 && built.memory_bytes > built.bytes);
-        let questions = questions(&catalog, 400, 5, 60);
+        let questions = generate_queries(&catalog, 400, 5, 60);
         for question in &questions {
-            let times = ask(&index, from, std::slice::from_ref(question), Asked::TextPlaceDate).unwrap();
+            let times =
+                time_queries(&index, from, std::slice::from_ref(question), QueryKind::TextPlaceDate).unwrap();
             assert!(times.results > 0, "{question:?} finds nothing");
         }
-        for way in Asked::ALL {
-            let times = ask(&index, from, &questions, way).unwrap();
+        for way in QueryKind::ALL {
+            let times = time_queries(&index, from, &questions, way).unwrap();
             assert_eq!(times.count(), 60);
             assert!(times.results >= 30, "only {} results for {}", times.results, way.name());
-            assert!(times.ms(0.5) <= times.ms(0.99));
+            assert!(times.quantile_ms(0.5) <= times.quantile_ms(0.99));
         }
     }
 }

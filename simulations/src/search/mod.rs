@@ -2,7 +2,7 @@
 //! Postgres full-text search on the same documents.
 //!
 //! [`catalog`] generates venues, events and performances from a seed, and can be reused wherever a large
-//! catalog is needed. [`questions`] generates typical visitor queries. [`measure`] runs them against the
+//! catalog is needed. [`queries`] generates typical visitor queries. [`measure`] runs them against the
 //! index, [`postgres`] against a database server that it starts, and [`over_http`] against a full node.
 //! [`report`] compares the index with Postgres.
 
@@ -10,6 +10,8 @@ pub mod catalog;
 pub mod measure;
 pub mod over_http;
 pub mod postgres;
-pub mod questions;
+pub mod queries;
 pub mod report;
 mod words;
+#[doc(hidden)]
+pub use crate::compat::search::*;

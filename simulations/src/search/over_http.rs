@@ -20,10 +20,10 @@ use marquee_ledger::terms::{PerformanceStatus, Price, RefundPolicy};
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
 use marquee_node::catalog::Change;
 use marquee_node::catalog::entity::{
-    Event, EventFacts, EventKind, Pace, Performance, Point, Sale, Schedule, Stamp, Venue, VenueFacts,
-    VenueKind,
+    EntityMetadata, Event, EventDetails, EventKind, HoldTimeouts, Performance, Point, Schedule, TermsOfSale,
+    Venue, VenueDetails, VenueKind,
 };
-use marquee_node::machine::{Public, Publisher as _};
+use marquee_node::machine::{ChangePublisher as _, PublicChange};
 use marquee_node::node::Node;
 use marquee_replication::GroupId;
 use tokio::net::TcpListener;
@@ -31,20 +31,22 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use super::catalog::{self, Catalog};
-use super::questions::{Question, RADIUS_KM};
+use super::queries::{RADIUS_KM, SearchQuery};
+#[doc(hidden)]
+pub use crate::compat::search::over_http::*;
 use crate::load::connection::Connection;
 use crate::load::request::Request;
 
 /// The group that nominally owns the catalog. The node has no replica of it.
-const ELSEWHERE: GroupId = GroupId(1_000);
+const REMOTE_GROUP: GroupId = GroupId(1_000);
 /// Number of client connections.
 const CONNECTIONS: usize = 64;
 /// Number of changes injected per batch.
-const CHUNK: usize = 4_096;
+const CHANGES_PER_BATCH: usize = 4_096;
 
 /// A kind of request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Way {
+pub enum RequestKind {
     /// A search by text, location and dates.
     Search,
     /// Suggestions for a name prefix.
@@ -53,7 +55,7 @@ pub enum Way {
     Feed,
 }
 
-impl Way {
+impl RequestKind {
     /// All kinds of request.
     pub const ALL: [Self; 3] = [Self::Search, Self::Suggest, Self::Feed];
 
@@ -67,7 +69,7 @@ impl Way {
         }
     }
 
-    fn path(self, question: &Question) -> String {
+    fn path(self, question: &SearchQuery) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
         let near = format!("{:.4},{:.4}", question.point.lat_deg(), question.point.lon_deg());
         match self {
@@ -93,7 +95,7 @@ impl Way {
 
 /// Request latencies, measured from each request's scheduled time.
 #[derive(Debug)]
-pub struct Answered {
+pub struct RequestStats {
     /// Latencies in microseconds.
     pub took_us: Histogram<u64>,
     /// Number of responses with a status other than 200.
@@ -101,7 +103,7 @@ pub struct Answered {
 }
 
 /// A node loaded with the catalog.
-pub struct Stage {
+pub struct SearchNode {
     node: Arc<Node>,
     address: SocketAddr,
     serving: tokio::task::JoinHandle<()>,
@@ -109,7 +111,7 @@ pub struct Stage {
     pub filled_in: Duration,
 }
 
-impl Stage {
+impl SearchNode {
     /// Opens a node in `folder` and waits until it has indexed the catalog.
     ///
     /// # Errors
@@ -126,10 +128,10 @@ impl Stage {
             tokio::spawn(async move { _ = node.serve(listener).await })
         };
         let begun = Instant::now();
-        let mut commits = node.app().finder.commits();
-        tell(&node, catalog)?;
+        let mut commits = node.app().finder.watch_commits();
+        inject_catalog(&node, catalog)?;
         let wanted = catalog.events().count() as u64;
-        while node.app().finder.standing().documents < wanted {
+        while node.app().finder.status().documents < wanted {
             commits.changed().await.context("the index stopped")?;
         }
         Ok(Self { node, address, serving, filled_in: begun.elapsed() })
@@ -139,13 +141,13 @@ impl Stage {
     ///
     /// # Errors
     /// Fails if the node is unreachable.
-    pub async fn ask(
+    pub async fn send_requests(
         &self,
-        way: Way,
-        questions: &[Question],
+        way: RequestKind,
+        questions: &[SearchQuery],
         rate: u32,
         count: usize,
-    ) -> anyhow::Result<Answered> {
+    ) -> anyhow::Result<RequestStats> {
         let paths: Arc<Vec<String>> = Arc::new(questions.iter().map(|question| way.path(question)).collect());
         let (next, begun) = (Arc::new(AtomicUsize::new(0)), Instant::now() + Duration::from_millis(100));
         let mut callers = JoinSet::new();
@@ -157,7 +159,7 @@ impl Stage {
                 loop {
                     let nth = next.fetch_add(1, Ordering::Relaxed);
                     if nth >= count {
-                        return anyhow::Ok(Answered { took_us, wrong });
+                        return anyhow::Ok(RequestStats { took_us, wrong });
                     }
                     let due = begun + Duration::from_secs(1) * u32::try_from(nth)? / rate;
                     tokio::time::sleep_until(due).await;
@@ -170,9 +172,9 @@ impl Stage {
                 }
             });
         }
-        let mut all = Answered { took_us: Histogram::new(3)?, wrong: 0 };
+        let mut all = RequestStats { took_us: Histogram::new(3)?, wrong: 0 };
         while let Some(caller) = callers.join_next().await {
-            let Answered { took_us, wrong } = caller??;
+            let RequestStats { took_us, wrong } = caller??;
             all.took_us.add(took_us)?;
             all.wrong += wrong;
         }
@@ -194,33 +196,33 @@ impl Stage {
 }
 
 /// Injects the whole catalog into the node.
-fn tell(node: &Node, catalog: &Catalog) -> anyhow::Result<()> {
+fn inject_catalog(node: &Node, catalog: &Catalog) -> anyhow::Result<()> {
     let spread = Arc::clone(&node.app().replica.context().spread);
     let (mut stamp, mut changes) = (0, Vec::new());
     let mut say = |change: Change, is_last: bool| {
         stamp += 1;
-        changes.push((stamp, Public::Catalog(change)));
-        if changes.len() == CHUNK || is_last {
-            spread.committed(ELSEWHERE, std::mem::take(&mut changes));
+        changes.push((stamp, PublicChange::Catalog(change)));
+        if changes.len() == CHANGES_PER_BATCH || is_last {
+            spread.committed(REMOTE_GROUP, std::mem::take(&mut changes));
         }
     };
     for shown in catalog.venues() {
-        say(Change::Venue(Arc::new(venue(shown))), false);
+        say(Change::Venue(Arc::new(to_catalog_venue(shown))), false);
     }
     let mut number = 0;
     for shown in catalog.events() {
-        let sale = Arc::new(sale(&shown)?);
+        let sale = Arc::new(sale_terms(&shown)?);
         for performance in &shown.performances {
             let Some(at) = catalog.venues().get(performance.venue as usize) else { continue };
             number += 1;
             let performance = Performance {
                 id: PerformanceId(5 << 96 | number),
-                stamp: stamp_of(),
+                stamp: initial_stamp(),
                 event: EventId(shown.id),
                 venue: VenueId(at.id),
                 hall: HallId(at.id),
                 seat_map_version: 1,
-                schedule: schedule(performance.starts)?,
+                schedule: schedule_at(performance.starts)?,
                 sale: Arc::clone(&sale),
                 status: PerformanceStatus::Scheduled,
                 cancelled_because: String::new(),
@@ -230,22 +232,22 @@ fn tell(node: &Node, catalog: &Catalog) -> anyhow::Result<()> {
             };
             say(Change::Performance(Arc::new(performance)), false);
         }
-        say(Change::Event(Arc::new(event(shown))), false);
+        say(Change::Event(Arc::new(to_catalog_event(shown))), false);
     }
     // Flush the last batch by resending an existing venue.
     if let Some(first) = catalog.venues().first() {
-        say(Change::Venue(Arc::new(venue(first))), true);
+        say(Change::Venue(Arc::new(to_catalog_venue(first))), true);
     }
     Ok(())
 }
 
-const fn stamp_of() -> Stamp {
-    Stamp { version: 1, created_ms: 0, updated_ms: 0, owner: AccountId(1), key: None }
+const fn initial_stamp() -> EntityMetadata {
+    EntityMetadata { version: 1, created_ms: 0, updated_ms: 0, owner: AccountId(1), key: None }
 }
 
-fn venue(venue: &catalog::Venue) -> Venue {
+fn to_catalog_venue(venue: &catalog::Venue) -> Venue {
     let place = venue.document_place();
-    let facts = VenueFacts {
+    let facts = VenueDetails {
         name: place.venue,
         kind: if venue.is_cinema { VenueKind::Cinema } else { VenueKind::ConcertHall },
         address: "1 Main Street".to_owned(),
@@ -256,11 +258,11 @@ fn venue(venue: &catalog::Venue) -> Venue {
         point: place.point.and_then(|point| Point::from_degrees(point.lat_deg(), point.lon_deg())),
         time_zone: "America/Chicago".to_owned(),
     };
-    Venue { id: VenueId(venue.id), stamp: stamp_of(), facts, pictures: Vec::new() }
+    Venue { id: VenueId(venue.id), stamp: initial_stamp(), facts, pictures: Vec::new() }
 }
 
-fn event(event: catalog::Event) -> Event {
-    let facts = EventFacts {
+fn to_catalog_event(event: catalog::Event) -> Event {
+    let facts = EventDetails {
         kind: event.kind.word().parse().unwrap_or(EventKind::Other),
         title: event.title,
         description: event.description,
@@ -268,26 +270,26 @@ fn event(event: catalog::Event) -> Event {
         genres: event.genres.iter().map(|genre| (*genre).to_owned()).collect(),
         language: event.language.to_owned(),
         duration_min: Some(120),
-        ..EventFacts::default()
+        ..EventDetails::default()
     };
-    Event { id: EventId(event.id), stamp: stamp_of(), facts, showcase: Default::default() }
+    Event { id: EventId(event.id), stamp: initial_stamp(), facts, showcase: Default::default() }
 }
 
-fn sale(event: &catalog::Event) -> anyhow::Result<Sale> {
+fn sale_terms(event: &catalog::Event) -> anyhow::Result<TermsOfSale> {
     let price = |category: u8, amount: u64| {
         anyhow::Ok(Price { category, concession: 0, amount: i64::try_from(amount)? })
     };
-    Ok(Sale {
+    Ok(TermsOfSale {
         currency: "USD".parse().map_err(|_never| anyhow::anyhow!("failed to parse the currency USD"))?,
         concessions: vec!["adult".to_owned()],
         prices: vec![price(0, event.price_min)?, price(1, event.price_max)?],
         refund: RefundPolicy { until_ms_before: 0, share_basis_points: 10_000, halves_up: false },
         ticket_limit: 0,
-        pace: Pace { hold_ms: 600_000, extension_ms: 0, payment_ms: 600_000 },
+        pace: HoldTimeouts { hold_ms: 600_000, extension_ms: 0, payment_ms: 600_000 },
     })
 }
 
-fn schedule(starts: Timestamp) -> anyhow::Result<Schedule> {
+fn schedule_at(starts: Timestamp) -> anyhow::Result<Schedule> {
     let starts_at_ms = u64::try_from(starts.as_millisecond())?;
-    Ok(Schedule { starts_at_ms, on_sale_until_ms: starts_at_ms, ..Schedule::NOMINAL })
+    Ok(Schedule { starts_at_ms, on_sale_until_ms: starts_at_ms, ..Schedule::PLACEHOLDER })
 }

@@ -11,18 +11,20 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use marquee_search::document::{Class, Document};
+use marquee_search::document::{Document, EntityClass};
 use postgres::{Client, Config, NoTls, SimpleQueryMessage};
 
 use super::catalog::Catalog;
-use super::measure::{Asked, Times};
-use super::questions::{Question, RADIUS_KM};
+use super::measure::{Latencies, QueryKind};
+use super::queries::{RADIUS_KM, SearchQuery};
+#[doc(hidden)]
+pub use crate::compat::search::postgres::*;
 
 /// Directory of the Postgres binaries in Debian's package.
-const PROGRAMS: &str = "/usr/lib/postgresql/15/bin";
+const BIN_DIR: &str = "/usr/lib/postgresql/15/bin";
 
 /// Timeout for the server to accept connections.
-const START: Duration = Duration::from_secs(30);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Server settings suited to this benchmark. Disabling fsync only speeds up loading, which is not compared.
 /// JIT is off because compiling these queries takes longer than running them.
@@ -40,7 +42,7 @@ const SETTINGS: &[&str] = &[
     "effective_cache_size=8GB",
 ];
 
-const TABLES: &str = "
+const CREATE_TABLES_SQL: &str = "
     CREATE EXTENSION pg_trgm;
     CREATE TABLE documents (
         id int PRIMARY KEY, event text, kind text, title text, people text, genres text, description text, venue text,
@@ -53,7 +55,7 @@ const TABLES: &str = "
     CREATE TABLE performances (document int, starts bigint);
     CREATE TABLE names (name text, popularity bigint, is_event boolean)";
 
-const INDEXES: &str = "
+const CREATE_INDEXES_SQL: &str = "
     CREATE INDEX ON documents USING gin (words);
     CREATE INDEX ON documents USING gist (place);
     CREATE INDEX ON performances (document, starts);
@@ -61,11 +63,11 @@ const INDEXES: &str = "
     CREATE INDEX ON names USING gin (name gin_trgm_ops)";
 
 /// Converts a question into an SQL statement.
-type Ask = fn(&Question) -> String;
+type SqlBuilder = fn(&SearchQuery) -> String;
 
 /// Measurements of the database.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Measured {
+pub struct PostgresMeasurement {
     /// Time to copy all rows and compute their `tsvector`s.
     pub loading: Duration,
     /// Time to create the indexes.
@@ -73,38 +75,42 @@ pub struct Measured {
     /// Total size of tables and indexes.
     pub bytes: u64,
     /// Latencies for each kind of query.
-    pub asked: Vec<(Asked, Times)>,
+    pub asked: Vec<(QueryKind, Latencies)>,
 }
 
 /// Starts a server, loads the catalog, and times every kind of query that Postgres supports.
 ///
 /// # Errors
 /// Fails if Postgres is not installed or reports an error.
-pub fn measure(catalog: &Catalog, questions: &[Question], tell: impl Fn(&str)) -> anyhow::Result<Measured> {
+pub fn measure(
+    catalog: &Catalog,
+    questions: &[SearchQuery],
+    tell: impl Fn(&str),
+) -> anyhow::Result<PostgresMeasurement> {
     let server = Server::start()?;
     let mut connection = server.connect()?;
-    connection.batch_execute(TABLES)?;
+    connection.batch_execute(CREATE_TABLES_SQL)?;
     let began = Instant::now();
-    load(&mut connection, catalog)?;
+    load_catalog(&mut connection, catalog)?;
     let loading = began.elapsed();
     tell("loaded");
     let began = Instant::now();
-    connection.batch_execute(INDEXES)?;
+    connection.batch_execute(CREATE_INDEXES_SQL)?;
     connection.batch_execute("VACUUM ANALYZE")?;
     let indexing = began.elapsed();
     tell("indexed");
     let mut asked = Vec::new();
-    let ways: [(Asked, Ask); 5] = [
-        (Asked::TextPlaceDate, text_place_date),
-        (Asked::TextOnly, text_only),
-        (Asked::PlaceDate, place_date),
-        (Asked::Misspelled, misspelled),
-        (Asked::Suggest, suggest),
+    let ways: [(QueryKind, SqlBuilder); 5] = [
+        (QueryKind::TextPlaceDate, filtered_text_sql),
+        (QueryKind::TextOnly, text_only_sql),
+        (QueryKind::PlaceDate, filters_only_sql),
+        (QueryKind::Misspelled, misspelling_sql),
+        (QueryKind::Suggest, suggestion_sql),
     ];
     for (way, sql) in ways {
         asked.push((
             way,
-            Times::of(questions, |question| {
+            Latencies::measure(questions, |question| {
                 let answer = connection.simple_query(&sql(question))?;
                 Ok(answer.iter().filter(|message| matches!(message, SimpleQueryMessage::Row(_))).count())
             })?,
@@ -114,22 +120,22 @@ pub fn measure(catalog: &Catalog, questions: &[Question], tell: impl Fn(&str)) -
     let sizes = "SELECT pg_total_relation_size('documents') + pg_total_relation_size('performances')
         + pg_total_relation_size('names')";
     let bytes = u64::try_from(connection.query_one(sizes, &[])?.get::<_, i64>(0))?;
-    Ok(Measured { loading, indexing, bytes, asked })
+    Ok(PostgresMeasurement { loading, indexing, bytes, asked })
 }
 
-fn text_place_date(question: &Question) -> String {
-    searched(&format!("d.words @@ q AND {}", place_and_date(question)), Some(&question.words))
+fn filtered_text_sql(question: &SearchQuery) -> String {
+    search_sql(&format!("d.words @@ q AND {}", location_date_condition(question)), Some(&question.words))
 }
 
-fn text_only(question: &Question) -> String {
-    searched("d.words @@ q", Some(&question.words))
+fn text_only_sql(question: &SearchQuery) -> String {
+    search_sql("d.words @@ q", Some(&question.words))
 }
 
-fn place_date(question: &Question) -> String {
-    searched(&place_and_date(question), None)
+fn filters_only_sql(question: &SearchQuery) -> String {
+    search_sql(&location_date_condition(question), None)
 }
 
-fn place_and_date(question: &Question) -> String {
+fn location_date_condition(question: &SearchQuery) -> String {
     let (lat, lon) = (question.point.lat_deg(), question.point.lon_deg());
     let lat_apart = RADIUS_KM / 110.5;
     let lon_apart = lat_apart / lat.to_radians().cos();
@@ -147,11 +153,11 @@ fn place_and_date(question: &Question) -> String {
 }
 
 /// Builds a query for the top twenty events, the total count, and each event's next start.
-fn searched(condition: &str, words: Option<&str>) -> String {
+fn search_sql(condition: &str, words: Option<&str>) -> String {
     let popularity = "(1 + 0.05 * ln(1 + d.popularity))";
     let (from, score) = match words {
         Some(words) => (
-            format!("documents d CROSS JOIN websearch_to_tsquery('english', {}) q", quoted(words)),
+            format!("documents d CROSS JOIN websearch_to_tsquery('english', {}) q", quote_literal(words)),
             format!("ts_rank(d.words, q) * {popularity}"),
         ),
         None => ("documents d".to_owned(), popularity.to_owned()),
@@ -163,35 +169,35 @@ fn searched(condition: &str, words: Option<&str>) -> String {
     )
 }
 
-fn misspelled(question: &Question) -> String {
-    let word = quoted(&question.misspelled);
+fn misspelling_sql(question: &SearchQuery) -> String {
+    let word = quote_literal(&question.misspelled);
     format!(
         "SELECT name FROM names WHERE {word} <% name
          ORDER BY word_similarity({word}, name) DESC, popularity DESC LIMIT 20"
     )
 }
 
-fn suggest(question: &Question) -> String {
+fn suggestion_sql(question: &SearchQuery) -> String {
     let beginning = question.beginning.replace(['%', '_', '\\'], "");
-    let (first, inner) = (quoted(&format!("{beginning}%")), quoted(&format!("% {beginning}%")));
+    let (first, inner) = (quote_literal(&format!("{beginning}%")), quote_literal(&format!("% {beginning}%")));
     format!(
         "SELECT name FROM names WHERE name ILIKE {first} OR name ILIKE {inner} ORDER BY popularity DESC LIMIT 10"
     )
 }
 
-fn quoted(text: &str) -> String {
+fn quote_literal(text: &str) -> String {
     format!("'{}'", text.replace('\'', "''"))
 }
 
-fn load(connection: &mut Client, catalog: &Catalog) -> anyhow::Result<()> {
+fn load_catalog(connection: &mut Client, catalog: &Catalog) -> anyhow::Result<()> {
     let engagements =
-        || (0_u32..).zip(catalog.documents().filter(|document| document.key.class == Class::Event));
-    copy(
+        || (0_u32..).zip(catalog.documents().filter(|document| document.key.class == EntityClass::Event));
+    copy_rows(
         connection,
         "documents (id, event, kind, title, people, genres, description, venue, city, popularity, place)",
         engagements().map(|(number, document)| document_row(number, &document)),
     )?;
-    copy(
+    copy_rows(
         connection,
         "performances",
         engagements().flat_map(|(number, document)| {
@@ -199,20 +205,22 @@ fn load(connection: &mut Client, catalog: &Catalog) -> anyhow::Result<()> {
         }),
     )?;
     let mut last = None;
-    copy(
+    copy_rows(
         connection,
         "names",
         catalog.documents().filter_map(|document| {
             // The documents of one event are consecutive.
             let is_other = last.replace((document.key.class, document.key.id))
                 != Some((document.key.class, document.key.id));
-            let is_event = document.key.class == Class::Event;
-            is_other.then(|| format!("{}\t{}\t{is_event}\n", escaped(&document.title), document.popularity))
+            let is_event = document.key.class == EntityClass::Event;
+            is_other.then(|| {
+                format!("{}\t{}\t{is_event}\n", escape_for_copy(&document.title), document.popularity)
+            })
         }),
     )
 }
 
-fn copy(connection: &mut Client, table: &str, rows: impl Iterator<Item = String>) -> anyhow::Result<()> {
+fn copy_rows(connection: &mut Client, table: &str, rows: impl Iterator<Item = String>) -> anyhow::Result<()> {
     // The writer does its own buffering.
     let mut writer = connection.copy_in(&format!("COPY {table} FROM STDIN"))?;
     for row in rows {
@@ -236,12 +244,12 @@ fn document_row(number: u32, document: &Document) -> String {
         place.venue,
         format!("{} {}", place.city, place.region),
     ];
-    let texts: Vec<String> = texts.iter().map(|text| escaped(text)).collect();
+    let texts: Vec<String> = texts.iter().map(|text| escape_for_copy(text)).collect();
     format!("{number}\t{}\t{}\t{point}\n", texts.join("\t"), document.popularity)
 }
 
 /// Escapes text for `COPY`.
-fn escaped(text: &str) -> String {
+fn escape_for_copy(text: &str) -> String {
     text.replace('\\', "\\\\").replace(['\t', '\n', '\r'], " ")
 }
 
@@ -259,7 +267,7 @@ impl Server {
             anyhow::ensure!(owned.success(), "cannot change the directory's owner to postgres");
         }
         let data = folder.path().join("data");
-        let made = program("initdb")
+        let made = postgres_command("initdb")
             .args([
                 "--auth=trust",
                 "--username=marquee",
@@ -273,7 +281,7 @@ impl Server {
             .status()
             .context("cannot run initdb; is the package postgresql-15 installed?")?;
         anyhow::ensure!(made.success(), "initdb failed");
-        let mut server = program("postgres");
+        let mut server = postgres_command("postgres");
         server.arg("-D").arg(&data).arg("-k").arg(folder.path());
         SETTINGS.iter().for_each(|setting| {
             server.arg("-c").arg(setting);
@@ -282,7 +290,10 @@ impl Server {
         let server = Self { folder, process };
         let began = Instant::now();
         while server.connect().is_err() {
-            anyhow::ensure!(began.elapsed() < START, "timed out waiting for Postgres to accept connections");
+            anyhow::ensure!(
+                began.elapsed() < STARTUP_TIMEOUT,
+                "timed out waiting for Postgres to accept connections"
+            );
             // There is no readiness signal, so poll.
             std::thread::sleep(Duration::from_millis(50));
         }
@@ -308,8 +319,8 @@ impl Drop for Server {
 
 /// Builds a command for a Postgres binary. If this process is root, it runs as `postgres`, because Postgres
 /// refuses to run as root.
-fn program(name: &str) -> Command {
-    let path = Path::new(PROGRAMS).join(name);
+fn postgres_command(name: &str) -> Command {
+    let path = Path::new(BIN_DIR).join(name);
     if rustix::process::geteuid().is_root() {
         let mut command = Command::new("setpriv");
         command.args(["--reuid=postgres", "--regid=postgres", "--clear-groups", "--"]).arg(path);

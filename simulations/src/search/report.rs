@@ -2,18 +2,18 @@
 
 use std::fmt::Write as _;
 
-use super::measure::{Asked, Built, Times};
+use super::measure::{IndexBuildStats, Latencies, QueryKind};
 use super::postgres;
 
 /// Results of a benchmark run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Report {
     /// Measurements of the index build.
-    pub built: Built,
+    pub built: IndexBuildStats,
     /// The index's latencies for each kind of query.
-    pub asked: Vec<(Asked, Times)>,
+    pub asked: Vec<(QueryKind, Latencies)>,
     /// Measurements of Postgres, if it was run.
-    pub postgres: Option<postgres::Measured>,
+    pub postgres: Option<postgres::PostgresMeasurement>,
 }
 
 impl Report {
@@ -21,7 +21,8 @@ impl Report {
     #[must_use]
     pub fn markdown(&self) -> String {
         let mut text = String::new();
-        let Built { documents, time, generating, bytes, memory_bytes, following, opening } = &self.built;
+        let IndexBuildStats { documents, time, generating, bytes, memory_bytes, following, opening } =
+            &self.built;
         let mib = |bytes: u64| bytes as f64 / f64::from(1 << 20);
         // Writing to a string cannot fail.
         let _written = write!(
@@ -34,8 +35,8 @@ impl Report {
             generating.as_secs_f64(),
             mib(*bytes),
             mib(*memory_bytes),
-            following.ms(0.5),
-            following.ms(0.99),
+            following.quantile_ms(0.5),
+            following.quantile_ms(0.99),
             opening.as_secs_f64(),
         );
         if let Some(postgres) = &self.postgres {
@@ -52,13 +53,13 @@ impl Report {
              |---|---|---|---|---|---|---|---|---|\n",
         );
         for (way, times) in &self.asked {
-            let each = |times: &Times| times.results as f64 / times.count().max(1) as f64;
+            let each = |times: &Latencies| times.results as f64 / times.count().max(1) as f64;
             let _written = write!(
                 text,
                 "| {} | {:.2} ms | {:.2} ms | {:.1} |",
                 way.name(),
-                times.ms(0.5),
-                times.ms(0.99),
+                times.quantile_ms(0.5),
+                times.quantile_ms(0.99),
                 each(times)
             );
             let other =
@@ -67,11 +68,11 @@ impl Report {
                 Some((_, other)) => writeln!(
                     text,
                     " {:.2} ms | {:.2} ms | {:.1} | {:.1} | {:.1} |",
-                    other.ms(0.5),
-                    other.ms(0.99),
+                    other.quantile_ms(0.5),
+                    other.quantile_ms(0.99),
                     each(other),
-                    other.ms(0.5) / times.ms(0.5),
-                    other.ms(0.99) / times.ms(0.99),
+                    other.quantile_ms(0.5) / times.quantile_ms(0.5),
+                    other.quantile_ms(0.99) / times.quantile_ms(0.99),
                 ),
                 None => writeln!(text, " – | – | – | – | – |"),
             };

@@ -3,14 +3,14 @@
 use std::sync::LazyLock;
 
 /// A word list, parsed lazily from comma-separated text.
-pub(super) type Words = LazyLock<Vec<&'static str>>;
+pub(super) type WordList = LazyLock<Vec<&'static str>>;
 
-fn parted(words: &'static str) -> Vec<&'static str> {
+fn split_words(words: &'static str) -> Vec<&'static str> {
     words.split(',').map(str::trim).collect()
 }
 
-pub(super) static ADJECTIVES: Words = LazyLock::new(|| {
-    parted(
+pub(super) static ADJECTIVES: WordList = LazyLock::new(|| {
+    split_words(
         "Amber, Ancient, Arctic, Autumn, Bitter, Blazing, Blue, Borrowed, Brave, Bright, Broken, Burning, \
      Careless, Celestial, Copper, Crimson, Crooked, Crystal, Curious, Dancing, Daring, Dark, Deep, Distant, \
      Dreaming, Drowned, Dusty, Early, Eastern, Electric, Emerald, Endless, Eternal, Fading, Faithful, Fallen, \
@@ -25,8 +25,8 @@ pub(super) static ADJECTIVES: Words = LazyLock::new(|| {
     )
 });
 
-pub(super) static NOUNS: Words = LazyLock::new(|| {
-    parted(
+pub(super) static NOUNS: WordList = LazyLock::new(|| {
+    split_words(
         "Affair, Anchor, Angel, Apple, Archer, Ballroom, Bandit, Basement, Beacon, Bell, Bird, Boulevard, Bridge, \
      Brother, Butterfly, Café, Candle, Captain, Carnival, Castle, Cathedral, Cavern, Chapel, Cherry, Circle, \
      City, Cloud, Clown, Coast, Comet, Compass, Corner, Country, Coyote, Crane, Crossing, Crown, Curtain, \
@@ -48,8 +48,8 @@ pub(super) static NOUNS: Words = LazyLock::new(|| {
     )
 });
 
-pub(super) static FIRST_NAMES: Words = LazyLock::new(|| {
-    parted(
+pub(super) static FIRST_NAMES: WordList = LazyLock::new(|| {
+    split_words(
         "Aaliyah, Aaron, Adele, Adriana, Aiko, Alejandro, Alice, Amara, Amir, Anaïs, Andre, Anita, Anthony, \
      Antonio, Asha, Beatriz, Ben, Björn, Bruno, Camila, Carl, Carmen, Carolina, Cecilia, Charles, Chen, \
      Chloé, Clara, Claude, Dakota, Daniel, David, Deborah, Diego, Dmitri, Dorothy, Edgar, Eduardo, Elena, \
@@ -67,8 +67,8 @@ pub(super) static FIRST_NAMES: Words = LazyLock::new(|| {
     )
 });
 
-pub(super) static LAST_NAMES: Words = LazyLock::new(|| {
-    parted(
+pub(super) static LAST_NAMES: WordList = LazyLock::new(|| {
+    split_words(
         "Abbott, Abe, Achebe, Adams, Aguilar, Ahmed, Alvarez, Anderson, Andrews, Armstrong, Ashford, Bailey, \
      Baker, Baldwin, Banerjee, Barnes, Bauer, Beaumont, Becker, Bell, Bennett, Bergman, Berry, Bianchi, \
      Blackwood, Blake, Bonnet, Bradley, Brooks, Brown, Bryant, Burke, Burns, Byrne, Cabrera, Caldwell, \
@@ -94,8 +94,8 @@ pub(super) static LAST_NAMES: Words = LazyLock::new(|| {
     )
 });
 
-pub(super) static VENUE_NAMES: Words = LazyLock::new(|| {
-    parted(
+pub(super) static VENUE_NAMES: WordList = LazyLock::new(|| {
+    split_words(
         "Academy, Alhambra, Apollo, Arcadia, Aurora, Avalon, Beacon, Bijou, Broadway, Capitol, Century, Coliseum, \
      Commodore, Coronet, Crescent, Criterion, Crown, Eagle, Egyptian, El Dorado, Elks, Embassy, Empire, \
      Esquire, Fox, Galaxy, Garden, Gem, Globe, Grand, Granada, Hippodrome, Imperial, Iris, Knickerbocker, \
@@ -106,16 +106,16 @@ pub(super) static VENUE_NAMES: Words = LazyLock::new(|| {
     )
 });
 
-pub(super) static SENTENCE_BEGINNINGS: Words = LazyLock::new(|| {
-    parted(
+pub(super) static SENTENCE_BEGINNINGS: WordList = LazyLock::new(|| {
+    split_words(
         "A story of, An evening of, A journey into, A celebration of, A fresh look at, The tale of, Nothing \
      prepares you for, Critics were moved by, Audiences everywhere love, Rediscover, Come for, A hymn to, Two \
      hours of, The long awaited return of, An unlikely friendship leads to, At the heart of it is",
     )
 });
 
-pub(super) static SENTENCE_ENDS: Words = LazyLock::new(|| {
-    parted(
+pub(super) static SENTENCE_ENDS: WordList = LazyLock::new(|| {
+    split_words(
         "told with humor and heart, for the whole family, that nobody will forget, with a cast of twenty, as it \
      has never been seen, in a small town by the sea, between love and duty, with live musicians on stage, \
      that changed a generation, at the end of a long war, in the city that never sleeps, before the snow \

@@ -4,20 +4,20 @@
 
 use std::process::Command;
 
-use marquee_simulations::fleet::{Program, office};
+use marquee_simulations::fleet::{Executable, office};
 use marquee_simulations::node::SUBCOMMAND;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 /// Held while a cluster of real processes runs. Several at once would starve each other and lose their leaders.
-static CLUSTER: Mutex<()> = Mutex::new(());
+static CLUSTER_LOCK: Mutex<()> = Mutex::new(());
 
-struct Printed {
+struct ProgramOutput {
     stdout: String,
     stderr: String,
 }
 
-impl Printed {
+impl ProgramOutput {
     /// Parses each line of standard output as a JSON report.
     fn reports(&self) -> Vec<Value> {
         self.stdout.lines().map(|line| line.parse().unwrap()).collect()
@@ -25,15 +25,15 @@ impl Printed {
 }
 
 /// Runs a program, which exits with a failure status if its audit fails.
-fn run(program: &str, arguments: &str) -> Printed {
+fn run(program: &str, arguments: &str) -> ProgramOutput {
     let output = Command::new(program).args(arguments.split_whitespace()).output().unwrap();
     let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
     assert!(output.status.success(), "{program} {arguments}: {}\n{stdout}{stderr}", output.status);
-    Printed { stdout, stderr }
+    ProgramOutput { stdout, stderr }
 }
 
 /// The value of `field` in each element of a list.
-fn column(list: &Value, field: &str) -> Value {
+fn field_values(list: &Value, field: &str) -> Value {
     list.as_array().unwrap().iter().map(|row| row[field].clone()).collect()
 }
 
@@ -50,8 +50,8 @@ fn every_program_has_a_test() {
 fn onsale_runs_its_default_scenarios() {
     let sizes = "--buyers 20 --seats 50 --performances 2 --holds 30 --rush-seats 5 --connections 4";
     let report = &run(env!("CARGO_BIN_EXE_onsale"), &format!("{sizes} --json")).reports()[0];
-    assert_eq!(column(&report["scenarios"], "name"), json!(["purchases", "holds", "half", "rush"]));
-    assert_eq!(column(&report["scenarios"], "succeeded"), json!([20, 30, 20, 5]), "{report}");
+    assert_eq!(field_values(&report["scenarios"], "name"), json!(["purchases", "holds", "half", "rush"]));
+    assert_eq!(field_values(&report["scenarios"], "succeeded"), json!([20, 30, 20, 5]), "{report}");
 }
 
 #[test]
@@ -84,8 +84,8 @@ fn search_finds_results_in_the_index_and_over_http() {
 }
 
 /// Injects each of two faults once while buyers purchase through the other nodes.
-fn fail_over(faults: &str) {
-    let _turn = CLUSTER.lock();
+fn run_failover(faults: &str) {
+    let _turn = CLUSTER_LOCK.lock();
     let arguments = format!("--faults {faults} --rounds 1 --others 1 --buyers 4 --json");
     let report = &run(env!("CARGO_BIN_EXE_failover"), &arguments).reports()[0];
     assert_eq!(report["outages"].as_array().unwrap().len(), 2, "{report}");
@@ -94,21 +94,22 @@ fn fail_over(faults: &str) {
 
 #[test]
 fn failover_loses_nothing_when_the_leader_is_killed_or_paused() {
-    fail_over("kill,pause");
+    run_failover("kill,pause");
 }
 
 #[test]
 #[ignore = "needs root and network namespaces"]
 fn failover_loses_nothing_when_the_leader_is_partitioned() {
-    fail_over("cut,deaf");
+    run_failover("cut,deaf");
 }
 
 /// Tests the part of the `boxoffice` program that does not need root.
 #[test]
 fn a_box_office_joins_a_cluster_of_real_processes() {
-    let _turn = CLUSTER.lock();
+    let _turn = CLUSTER_LOCK.lock();
     let folder = tempfile::tempdir().unwrap();
-    let program = Program { file: env!("CARGO_BIN_EXE_boxoffice").into(), before: vec![SUBCOMMAND.into()] };
+    let program =
+        Executable { file: env!("CARGO_BIN_EXE_boxoffice").into(), before: vec![SUBCOMMAND.into()] };
     let run = async { office::verify(office::start(program, folder.path()).await?).await };
     tokio::runtime::Runtime::new().unwrap().block_on(run).unwrap();
 }
@@ -116,19 +117,19 @@ fn a_box_office_joins_a_cluster_of_real_processes() {
 #[test]
 #[ignore = "needs root and network namespaces"]
 fn boxoffice_sells_and_scans_through_a_partition() {
-    let _turn = CLUSTER.lock();
+    let _turn = CLUSTER_LOCK.lock();
     let reports =
         run(env!("CARGO_BIN_EXE_boxoffice"), "cut --sales 50 --scans 30 --seconds 2 --json").reports();
     let reports = Value::from(reports);
-    assert_eq!(column(&reports, "sold_by_venue"), json!([25, 25]));
-    assert_eq!(column(&reports, "sold_by_branch"), json!([25, 25]));
-    assert_eq!(column(&reports, "duplicates_listed"), json!([1, 1]));
+    assert_eq!(field_values(&reports, "sold_by_venue"), json!([25, 25]));
+    assert_eq!(field_values(&reports, "sold_by_branch"), json!([25, 25]));
+    assert_eq!(field_values(&reports, "duplicates_listed"), json!([1, 1]));
 }
 
 #[test]
 #[ignore = "needs root, network namespaces and libfaketime"]
 fn boxoffice_sells_after_restarts_with_a_wrong_clock() {
-    let _turn = CLUSTER.lock();
+    let _turn = CLUSTER_LOCK.lock();
     let report = &run(env!("CARGO_BIN_EXE_boxoffice"), "machine --seats 50 --json").reports()[0];
     assert_eq!(report["restarts"].as_array().unwrap().len(), 5, "wrong clocks were left out: {report}");
 }

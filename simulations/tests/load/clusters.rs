@@ -13,7 +13,7 @@ macro_rules! seeds {
         $(
             #[test]
             fn $test() {
-                assert_reaches(seed_of(stringify!($test)), &[$(Situation::$situation),+]);
+                assert_reaches(seed_from_test_name(stringify!($test)), &[$(Situation::$situation),+]);
             }
         )+
     };
@@ -34,7 +34,7 @@ seeds! {
 }
 
 /// Situations that no known seed reaches, so the simulator tests do not cover them. Search for one with `cluster --reach`.
-const WITHOUT_SEED: &[Situation] = &[
+const UNCOVERED_SITUATIONS: &[Situation] = &[
     Situation::PowerCutWithoutFirstNode,
     Situation::SuspicionFromMemberList,
     Situation::RecordChangedTwiceInEntry,
@@ -48,7 +48,7 @@ const WITHOUT_SEED: &[Situation] = &[
 #[test]
 fn every_situation_has_a_seed_or_is_listed_without_one() {
     let covered: BTreeSet<_> =
-        SEEDS.iter().flat_map(|(_test, situations)| *situations).chain(WITHOUT_SEED).collect();
+        SEEDS.iter().flat_map(|(_test, situations)| *situations).chain(UNCOVERED_SITUATIONS).collect();
     let missing: Vec<_> =
         Situation::value_variants().iter().filter(|one| !covered.contains(one)).copied().collect();
     assert!(
@@ -60,14 +60,14 @@ fn every_situation_has_a_seed_or_is_listed_without_one() {
 
 #[test]
 fn a_run_without_faults_reaches_no_situation() {
-    let output = passing_run("7305", &["--calm"]);
+    let output = run_passing_seed("7305", &["--calm"]);
     assert_eq!(parse_report(&output), Some(BTreeSet::new()), "{output}");
 }
 
 #[test]
 fn two_runs_of_a_seed_print_the_same_trace() {
     let trace = || {
-        let output = passing_run("14269", &["--trace"]);
+        let output = run_passing_seed("14269", &["--trace"]);
         // The last line contains the elapsed real time.
         output.trim_end().rsplit_once('\n').unwrap().0.to_owned()
     };
@@ -111,14 +111,14 @@ fn entries_that_are_applied_twice_are_caught() {
 }
 
 /// Runs one seed, asserts that it finds no violation, and returns its output.
-pub(crate) fn passing_run(seed: &str, flags: &[&str]) -> String {
-    let (code, output) = run(seed, flags);
+pub(crate) fn run_passing_seed(seed: &str, flags: &[&str]) -> String {
+    let (code, output) = run_seed(seed, flags);
     assert!(code == Some(0) && output.contains(": ok"), "{output}");
     output
 }
 
 /// Runs one seed and returns its exit code, and its standard output followed by its standard error.
-pub(crate) fn run(seed: &str, flags: &[&str]) -> (Option<i32>, String) {
+pub(crate) fn run_seed(seed: &str, flags: &[&str]) -> (Option<i32>, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_cluster"));
     let Output { status, stdout, stderr } =
         command.args(["--seeds", "1", "--first-seed", seed]).args(flags).output().unwrap();
@@ -126,7 +126,7 @@ pub(crate) fn run(seed: &str, flags: &[&str]) -> (Option<i32>, String) {
 }
 
 fn assert_reaches(seed: &str, expected: &[Situation]) {
-    let reached = parse_report(&passing_run(seed, &[])).unwrap();
+    let reached = parse_report(&run_passing_seed(seed, &[])).unwrap();
     let lost: Vec<_> = expected.iter().filter(|one| !reached.contains(one)).copied().collect();
     assert!(
         lost.is_empty(),
@@ -140,8 +140,8 @@ fn assert_reaches(seed: &str, expected: &[Situation]) {
 fn assert_caught(situation: Situation, mistake: &str, violation: &str) {
     let (test, _situations) =
         SEEDS.iter().find(|(_test, situations)| situations.contains(&situation)).unwrap();
-    let seed = seed_of(test);
-    let (code, output) = run(seed, &["--sabotage", mistake]);
+    let seed = seed_from_test_name(test);
+    let (code, output) = run_seed(seed, &["--sabotage", mistake]);
     assert!(
         code == Some(1) && output.contains(violation),
         "{output}\nseed {seed} does not report {violation:?}; find a replacement for {situation:?} with:\n{} --sabotage {mistake}",
@@ -150,7 +150,7 @@ fn assert_caught(situation: Situation, mistake: &str, violation: &str) {
     assert!(output.contains(&format!("--first-seed {seed} --trace --sabotage {mistake}")), "{output}");
 }
 
-fn seed_of(test: &str) -> &str {
+fn seed_from_test_name(test: &str) -> &str {
     test.strip_prefix("seed_").unwrap()
 }
 

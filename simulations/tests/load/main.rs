@@ -3,8 +3,8 @@
 #![allow(clippy::unwrap_used, reason = "tests fail by panicking")]
 
 mod benchmarks;
+mod box_offices;
 mod clusters;
-mod crowds;
-mod offices;
-mod playhouse;
-mod wire;
+mod http_connection;
+mod load_generator;
+mod mock_node;

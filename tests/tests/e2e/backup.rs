@@ -7,23 +7,23 @@ use std::time::{Duration, Instant};
 
 use hyper::Method;
 use marquee_replication::{Store, StoreOptions};
-use marquee_simulations::fleet::{Fleet, Program, until as fleet_until};
+use marquee_simulations::fleet::{Executable, Fleet, poll_until as fleet_until};
 use marquee_simulations::load::session::Session;
-use marquee_simulations::stage::Stage as Playhouse;
+use marquee_simulations::venue_setup::LoadTestVenue as Playhouse;
 use serde_json::{Value, json};
 
 use crate::client::Client;
-use crate::marquee::{Demo, binary, folder, run, text};
-use crate::stage::{Stage, order};
+use crate::process::{DemoProcess, binary_path, create_temp_dir, decode_utf8, run};
+use crate::venue::{TestVenue, order_body};
 
-async fn buy(guest: &Client, stage: &Stage, quantity: u32) -> Value {
+async fn buy(guest: &Client, stage: &TestVenue, quantity: u32) -> Value {
     let hold = stage.hold(guest, quantity).await;
-    let booked = guest.post("/v1/bookings", &order(&hold, "card_ok")).await.expect(201);
+    let booked = guest.post("/v1/bookings", &order_body(&hold, "card_ok")).await.expect_status(201);
     assert_eq!(booked["status"], "booked", "{booked}");
     booked
 }
 
-async fn status_of(guest: &Client, order: &Value) -> u16 {
+async fn get_order_status(guest: &Client, order: &Value) -> u16 {
     let (id, token) = (order["id"].as_str().unwrap(), order["token"].as_str().unwrap());
     let path = format!("/v1/bookings/{id}");
     guest.send(Method::GET, &path, &[("x-order-token", token)], None).await.status
@@ -32,19 +32,19 @@ async fn status_of(guest: &Client, order: &Value) -> u16 {
 async fn restore(from: &Path, data: &Path, more: &[&str]) -> (bool, String) {
     let (from, data) = (from.to_str().unwrap(), data.to_str().unwrap());
     let ran = run(&[&["restore", "--from", from, "--data", data][..], more].concat()).await;
-    (ran.status.success(), text(&ran.stdout) + &text(&ran.stderr))
+    (ran.status.success(), decode_utf8(&ran.stdout) + &decode_utf8(&ran.stderr))
 }
 
 #[tokio::test]
 async fn backup_of_a_running_node_can_be_restored() {
-    let folder = folder();
+    let folder = create_temp_dir();
     let (data, copy) = (folder.path().join("data"), folder.path().join("monday"));
-    let demo = Demo::start(&data).await;
-    let stage = Stage::open(&demo.signed_in("organizer").await).await;
+    let demo = DemoProcess::start(&data).await;
+    let stage = TestVenue::open(&demo.signed_in("organizer").await).await;
     let before = buy(&demo.guest(), &stage, 3).await;
     let back_up = ["backup", "--data", data.to_str().unwrap(), "--json", "--to", copy.to_str().unwrap()];
     let made = run(&back_up).await;
-    assert!(made.status.success(), "{}", text(&made.stderr));
+    assert!(made.status.success(), "{}", decode_utf8(&made.stderr));
     let told: Value = serde_json::from_slice(&made.stdout).unwrap();
     assert_eq!(
         (&told["groups"]["g1"]["tickets_valid"], &told["key_made"]),
@@ -53,7 +53,7 @@ async fn backup_of_a_running_node_can_be_restored() {
     );
     let after = buy(&demo.guest(), &stage, 2).await;
     let again = run(&back_up).await;
-    assert!(text(&again.stderr).contains("is not empty"), "a backup must not overwrite another");
+    assert!(decode_utf8(&again.stderr).contains("is not empty"), "a backup must not overwrite another");
     demo.stop().await;
     let sealed = fs::read(copy.join("state.sealed")).unwrap();
     assert!(!sealed.windows(8).any(|window| window == b"Rehearsa"), "the backup must be encrypted");
@@ -66,28 +66,28 @@ async fn backup_of_a_running_node_can_be_restored() {
     assert!(!restored && words.contains("is not a backup key"), "{words}");
     let (restored, words) = restore(&copy, &new, &[]).await;
     assert!(restored && words.contains("3 valid tickets"), "{words}");
-    let demo = Demo::start(&new).await;
+    let demo = DemoProcess::start(&new).await;
     let guest = demo.guest();
-    assert_eq!((status_of(&guest, &before).await, status_of(&guest, &after).await), (200, 404));
-    assert_eq!(stage.count(&guest, "booked").await, 3);
+    assert_eq!((get_order_status(&guest, &before).await, get_order_status(&guest, &after).await), (200, 404));
+    assert_eq!(stage.count_seats(&guest, "booked").await, 3);
     buy(&guest, &stage, 1).await;
     demo.stop().await;
     let verified = run(&["ledger", "verify", "--data", new.to_str().unwrap()]).await;
-    assert!(verified.status.success(), "{}", text(&verified.stdout));
+    assert!(verified.status.success(), "{}", decode_utf8(&verified.stdout));
 }
 
 /// Backs up a stopped node and returns the backup's path.
 async fn back_up_stopped(folder: &Path) -> PathBuf {
     let (data, copy) = (folder.join("data"), folder.join("copy"));
-    Demo::start(&data).await.stop().await;
+    DemoProcess::start(&data).await.stop().await;
     let made = run(&["backup", "--data", data.to_str().unwrap(), "--to", copy.to_str().unwrap()]).await;
-    assert!(made.status.success(), "{}", text(&made.stderr));
+    assert!(made.status.success(), "{}", decode_utf8(&made.stderr));
     copy
 }
 
 #[tokio::test]
 async fn a_damaged_backup_restores_nothing() {
-    let folder = folder();
+    let folder = create_temp_dir();
     let copy = back_up_stopped(folder.path()).await;
     let (file, new) = (copy.join("state.sealed"), folder.path().join("new"));
     let whole = fs::read(&file).unwrap();
@@ -105,7 +105,7 @@ async fn a_damaged_backup_restores_nothing() {
 
 #[tokio::test]
 async fn interrupted_restore_can_be_repeated_and_a_damaged_directory_is_untouched() {
-    let folder = folder();
+    let folder = create_temp_dir();
     let copy = back_up_stopped(folder.path()).await;
     let new = folder.path().join("new");
     // Simulate a restore that was interrupted partway.
@@ -114,7 +114,7 @@ async fn interrupted_restore_can_be_repeated_and_a_damaged_directory_is_untouche
     fs::write(new.join("restoring/state.redb"), "of the first try").unwrap();
     let (restored, words) = restore(&copy, &new, &[]).await;
     assert!(restored, "{words}");
-    Demo::start(&new).await.stop().await;
+    DemoProcess::start(&new).await.stop().await;
 
     // A real data directory that has lost a file must not be overwritten.
     fs::remove_file(new.join("state.redb")).unwrap();
@@ -125,13 +125,13 @@ async fn interrupted_restore_can_be_repeated_and_a_damaged_directory_is_untouche
 }
 
 /// Starts a three-node cluster with a performance on sale.
-async fn cluster(folder: &Path) -> (Fleet, String) {
-    let program = Program { file: binary(), before: Vec::new() };
+async fn start_cluster(folder: &Path) -> (Fleet, String) {
+    let program = Executable { file: binary_path(), before: Vec::new() };
     let fleet = Fleet::start(program, 3, folder).await.unwrap();
     let mut organizer = fleet.organizer(1).await.unwrap();
     let mut stage = Playhouse::build(&mut organizer, "lost").await.unwrap();
-    let hall = stage.hall(&mut organizer, 100).await.unwrap();
-    let performances = stage.performances(&mut organizer, &hall, 1).await.unwrap();
+    let hall = stage.add_hall(&mut organizer, 100).await.unwrap();
+    let performances = stage.add_performances(&mut organizer, &hall, 1).await.unwrap();
     (fleet, performances[0].clone())
 }
 
@@ -143,7 +143,8 @@ async fn hold(guest: &mut Session, performance: &str) -> Option<Value> {
 /// Buys a seat and returns the order id.
 async fn purchase(guest: &mut Session, performance: &str) -> String {
     let held = fleet_until("a hold", async || hold(guest, performance).await).await.unwrap();
-    let booked: Value = guest.call("POST", "/v1/bookings", Some(&order(&held, "card_ok"))).await.unwrap();
+    let booked: Value =
+        guest.call("POST", "/v1/bookings", Some(&order_body(&held, "card_ok"))).await.unwrap();
     let id = booked["id"].as_str().unwrap().to_owned();
     // On a busy machine, the response may arrive before the payment completes.
     let is_booked = async || {
@@ -156,8 +157,8 @@ async fn purchase(guest: &mut Session, performance: &str) -> String {
 
 #[tokio::test]
 async fn last_of_three_nodes_is_recovered_and_the_lost_nodes_stay_out() {
-    let folder = folder();
-    let (mut fleet, performance) = cluster(folder.path()).await;
+    let folder = create_temp_dir();
+    let (mut fleet, performance) = start_cluster(folder.path()).await;
     let known = purchase(&mut fleet.organizer(1).await.unwrap(), &performance).await;
     fleet.stop(1).await.unwrap();
     let alone = purchase(&mut fleet.organizer(2).await.unwrap(), &performance).await;
@@ -178,42 +179,42 @@ async fn last_of_three_nodes_is_recovered_and_the_lost_nodes_stay_out() {
     assert!(listed.contains(&alone) && !listed.contains(&known), "{listed}");
     for lost in [2, 3] {
         fleet.start_member(lost).unwrap();
-        let words = fleet.ended(lost).await.unwrap();
+        let words = fleet.wait_for_failure(lost).await.unwrap();
         assert!(words.contains("this node is no longer in the cluster"), "{words}");
     }
     fleet.stop_all().await.unwrap();
     assert_eq!(fleet.verify(1).unwrap()["whole"], true);
 }
 
-fn copy(from: &Path, to: &Path) {
+fn copy_recursively(from: &Path, to: &Path) {
     let copied = Command::new("cp").arg("-a").args([from, to]).status().unwrap();
     assert!(copied.success());
 }
 
 #[tokio::test]
 async fn node_started_from_an_older_copy_is_rejected() {
-    let folder = folder();
-    let (mut fleet, performance) = cluster(folder.path()).await;
-    let (data, backup) = (fleet.data(2), folder.path().join("backup"));
+    let folder = create_temp_dir();
+    let (mut fleet, performance) = start_cluster(folder.path()).await;
+    let (data, backup) = (fleet.data_dir(2), folder.path().join("backup"));
     fleet.stop(2).await.unwrap();
-    copy(&data, &backup);
+    copy_recursively(&data, &backup);
     fleet.restart(2).await.unwrap();
-    fleet.until_whole(3).await.unwrap();
+    fleet.wait_until_replicated(3).await.unwrap();
     // A copy that runs alongside the original, as if on another machine, is rejected too.
     fleet.pause(2).unwrap();
-    copy(&data, &fleet.data(4));
-    fleet.go_on(2).unwrap();
-    fleet.until_whole(3).await.unwrap();
-    fleet.edit_selling(4, "").unwrap();
+    copy_recursively(&data, &fleet.data_dir(4));
+    fleet.resume(2).unwrap();
+    fleet.wait_until_replicated(3).await.unwrap();
+    fleet.write_selling_settings(4, "").unwrap();
     fleet.start_member(4).unwrap();
-    let words = fleet.ended(4).await.unwrap();
+    let words = fleet.wait_for_failure(4).await.unwrap();
     assert!(words.contains("from another copy"), "{words}");
     fleet.kill(2).unwrap();
     fs::remove_dir_all(&data).unwrap();
-    copy(&backup, &data);
+    copy_recursively(&backup, &data);
     for _start in 0..2 {
         fleet.start_member(2).unwrap();
-        let words = fleet.ended(2).await.unwrap();
+        let words = fleet.wait_for_failure(2).await.unwrap();
         assert!(words.contains("this data directory is stale"), "{words}");
     }
     let mut guest = fleet.organizer(1).await.unwrap();
@@ -225,15 +226,15 @@ async fn node_started_from_an_older_copy_is_rejected() {
 
 #[tokio::test]
 async fn node_with_corrupt_state_recovers_from_its_peers() {
-    let folder = folder();
-    let (mut fleet, performance) = cluster(folder.path()).await;
+    let folder = create_temp_dir();
+    let (mut fleet, performance) = start_cluster(folder.path()).await;
     // Write more entries than the logs retain.
     let mut guest = fleet.organizer(1).await.unwrap();
     for _purchase in 0..90 {
         purchase(&mut guest, &performance).await;
     }
     fleet.stop(2).await.unwrap();
-    let state = fleet.data(2).join("state.redb");
+    let state = fleet.data_dir(2).join("state.redb");
     let mut bytes = fs::read(&state).unwrap();
     // Spare the first pages, which are needed to open the file.
     for page in bytes.chunks_exact_mut(4096).skip(6).filter(|page| page.iter().any(|byte| *byte != 0)) {
@@ -241,18 +242,18 @@ async fn node_with_corrupt_state_recovers_from_its_peers() {
     }
     fs::write(&state, bytes).unwrap();
     fleet.start_member(2).unwrap();
-    let words = fleet.ended(2).await.unwrap();
+    let words = fleet.wait_for_failure(2).await.unwrap();
     assert!(words.contains("state.redb.damaged"), "{words}");
     // If no peer responds at startup, the node is left with an empty state. It must not be able to force a
     // recovery that excludes the others.
     let empty = folder.path().join("empty");
     Store::open(StoreOptions::new(&empty)).unwrap().close().await.unwrap();
-    copy(&empty.join("state.redb"), &state);
+    copy_recursively(&empty.join("state.redb"), &state);
     let refused =
         fleet.run(2, &["cluster", "recover", "--config", &fleet.settings(2), "--accept-loss"], "").await;
     assert!(format!("{refused:?}").contains("recover from another node"), "{refused:?}");
     fleet.restart(2).await.unwrap();
-    fleet.until_whole(3).await.unwrap();
+    fleet.wait_until_replicated(3).await.unwrap();
     let log = fs::read_to_string(folder.path().join("2.log")).unwrap();
     assert!(log.contains("fetching it from the leader"), "{log}");
     // With node 3 stopped, this purchase needs the repaired node's vote.
@@ -262,7 +263,7 @@ async fn node_with_corrupt_state_recovers_from_its_peers() {
 }
 
 /// Corrupts the given pages in each group of 512 pages of a `state.redb`.
-fn spoil(state: &Path, pages: std::ops::Range<usize>) {
+fn corrupt_pages(state: &Path, pages: std::ops::Range<usize>) {
     let mut bytes = fs::read(state).unwrap();
     // The file starts with five header pages, and each group starts with a checksum page.
     for group in bytes.chunks_exact_mut(4096).skip(5).collect::<Vec<_>>().chunks_mut(513) {
@@ -275,20 +276,20 @@ fn spoil(state: &Path, pages: std::ops::Range<usize>) {
 
 #[tokio::test]
 async fn standalone_node_repairs_corruption_or_reports_that_it_cannot() {
-    let folder = folder();
-    let program = Program { file: binary(), before: Vec::new() };
+    let folder = create_temp_dir();
+    let program = Executable { file: binary_path(), before: Vec::new() };
     let mut fleet = Fleet::start(program, 1, folder.path()).await.unwrap();
     let mut organizer = fleet.organizer(1).await.unwrap();
     let mut stage = Playhouse::build(&mut organizer, "alone").await.unwrap();
-    let hall = stage.hall(&mut organizer, 100).await.unwrap();
-    let performance = stage.performances(&mut organizer, &hall, 1).await.unwrap().remove(0);
+    let hall = stage.add_hall(&mut organizer, 100).await.unwrap();
+    let performance = stage.add_performances(&mut organizer, &hall, 1).await.unwrap().remove(0);
     for _purchase in 0..20 {
         purchase(&mut organizer, &performance).await;
     }
-    let state = fleet.data(1).join("state.redb");
+    let state = fleet.data_dir(1).join("state.redb");
     for pages in [0..8, 8..16, 30..38] {
         fleet.stop(1).await.unwrap();
-        spoil(&state, pages);
+        corrupt_pages(&state, pages);
         fleet.restart(1).await.unwrap();
         purchase(&mut fleet.organizer(1).await.unwrap(), &performance).await;
     }
@@ -296,16 +297,16 @@ async fn standalone_node_repairs_corruption_or_reports_that_it_cannot() {
     let verified = fleet.verify(1).unwrap();
     assert_eq!(verified["whole"], true, "{verified}");
 
-    spoil(&state, 0..200);
+    corrupt_pages(&state, 0..200);
     fleet.start_member(1).unwrap();
-    let words = fleet.ended(1).await.unwrap();
+    let words = fleet.wait_for_failure(1).await.unwrap();
     assert!(words.contains("restore a backup"), "{words}");
 }
 
 #[tokio::test]
 async fn lost_cluster_reports_the_outage_and_is_restored_from_live_backups() {
-    let folder = folder();
-    let (mut fleet, performance) = cluster(folder.path()).await;
+    let folder = create_temp_dir();
+    let (mut fleet, performance) = start_cluster(folder.path()).await;
     let mut buyer = fleet.organizer(1).await.unwrap();
     let known = purchase(&mut buyer, &performance).await;
     let copies = [1, 2].map(|member| folder.path().join(format!("copy-{member}")).display().to_string());
@@ -318,19 +319,21 @@ async fn lost_cluster_reports_the_outage_and_is_restored_from_live_backups() {
             }
         };
         let (made, ()) = tokio::join!(run(&back_up), sale);
-        assert!(made.status.success(), "{}", text(&made.stderr));
+        assert!(made.status.success(), "{}", decode_utf8(&made.stderr));
     }
 
     let (node, settings) = (format!("http://{}", fleet.address(1)), fleet.settings(1));
-    let monitor = Client::new(&format!("http://{}", fleet.monitor(1)));
+    let monitor = Client::new(&format!("http://{}", fleet.monitor_address(1)));
     let is_ready = async |status: u16| (monitor.get("/readyz").await.status == status).then_some(());
     fleet_until("a node that is ready", async || is_ready(200).await).await.unwrap();
-    Client::new(&node).get("/v1/nothing").await.expect(404);
+    Client::new(&node).get("/v1/nothing").await.expect_status(404);
     let words =
         include_str!("../../../docs/alerts.yml").split(|sign: char| !sign.is_alphanumeric() && sign != '_');
     for name in words.filter(|word| word.starts_with("marquee_")) {
         let is_told = async || {
-            text(&monitor.get("/metrics").await.bytes).contains(&format!("# TYPE {name} ")).then_some(())
+            decode_utf8(&monitor.get("/metrics").await.bytes)
+                .contains(&format!("# TYPE {name} "))
+                .then_some(())
         };
         fleet_until(name, is_told).await.unwrap();
     }
@@ -351,14 +354,14 @@ async fn lost_cluster_reports_the_outage_and_is_restored_from_live_backups() {
     assert!(asked.elapsed() < Duration::from_secs(30), "requests must fail quickly without a quorum");
     let status = run(&["cluster", "status", "--json", "--node", &node, "--config", &settings]).await;
     assert!(
-        text(&status.stdout).contains("\"healthy\":false"),
+        decode_utf8(&status.stdout).contains("\"healthy\":false"),
         "{}{}",
-        text(&status.stdout),
-        text(&status.stderr)
+        decode_utf8(&status.stdout),
+        decode_utf8(&status.stderr)
     );
 
     fleet.kill(1).unwrap();
-    fs::remove_dir_all(fleet.data(1)).unwrap();
+    fs::remove_dir_all(fleet.data_dir(1)).unwrap();
     fleet
         .run(1, &["restore", "--from", &copies[0], "--from", &copies[1], "--config", &settings], "")
         .await
@@ -375,10 +378,10 @@ async fn lost_cluster_reports_the_outage_and_is_restored_from_live_backups() {
 
 #[tokio::test]
 async fn verify_reports_corruption_outside_the_ledger() {
-    let folder = folder();
+    let folder = create_temp_dir();
     let data = folder.path().join("data");
-    let demo = Demo::start(&data).await;
-    Stage::open(&demo.signed_in("organizer").await).await;
+    let demo = DemoProcess::start(&data).await;
+    TestVenue::open(&demo.signed_in("organizer").await).await;
     demo.stop().await;
     fs::remove_file(data.join("state.parity")).unwrap();
     let mut state = fs::read(data.join("state.redb")).unwrap();
@@ -389,5 +392,8 @@ async fn verify_reports_corruption_outside_the_ledger() {
     }
     fs::write(data.join("state.redb"), state).unwrap();
     let verified = run(&["ledger", "verify", "--data", data.to_str().unwrap()]).await;
-    assert!(!verified.status.success() && text(&verified.stderr).contains("is damaged"), "{verified:?}");
+    assert!(
+        !verified.status.success() && decode_utf8(&verified.stderr).contains("is damaged"),
+        "{verified:?}"
+    );
 }

@@ -6,8 +6,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use crate::client::Client;
-use crate::marquee::{Demo, folder};
-use crate::stage::{SEATS, Stage, order};
+use crate::process::{DemoProcess, create_temp_dir};
+use crate::venue::{SEAT_COUNT, TestVenue, order_body};
 
 /// Posts arbitrary bytes and returns the status and problem code.
 async fn post_bytes(client: &Client, path: &str, bytes: Vec<u8>) -> (u16, Value) {
@@ -17,7 +17,7 @@ async fn post_bytes(client: &Client, path: &str, bytes: Vec<u8>) -> (u16, Value)
 
 /// Declares a body of `bytes` bytes and reads the response without sending it. A client that sent the body
 /// might find the connection closed before it could read the error.
-async fn announce(url: &str, path: &str, bytes: usize) -> (u16, Value) {
+async fn post_headers_only(url: &str, path: &str, bytes: usize) -> (u16, Value) {
     let host = url.strip_prefix("http://").unwrap();
     let mut stream = TcpStream::connect(host).await.unwrap();
     let head = format!(
@@ -34,16 +34,16 @@ async fn announce(url: &str, path: &str, bytes: usize) -> (u16, Value) {
 
 #[tokio::test]
 async fn invalid_input_gets_its_problem_code_and_changes_nothing() {
-    let folder = folder();
-    let demo = Demo::start(&folder.path().join("data")).await;
+    let folder = create_temp_dir();
+    let demo = DemoProcess::start(&folder.path().join("data")).await;
     let organizer = demo.signed_in("organizer").await;
-    let stage = Stage::open(&organizer).await;
+    let stage = TestVenue::open(&organizer).await;
     let guest = demo.guest();
     let holds = format!("/v1/performances/{}/holds", stage.performance);
 
     assert_eq!(post_bytes(&guest, &holds, b"{\"seats\":".to_vec()).await, (400, json!("malformed-json")));
     assert_eq!(post_bytes(&guest, &holds, b"\xff\xfe".to_vec()).await, (400, json!("malformed-json")));
-    assert_eq!(announce(demo.url(), &holds, 10 << 20).await, (413, json!("body-too-large")));
+    assert_eq!(post_headers_only(demo.url(), &holds, 10 << 20).await, (413, json!("body-too-large")));
 
     let best = |quantity: i64| json!({"best_available": {"quantity": quantity}});
     let cases = [
@@ -61,10 +61,10 @@ async fn invalid_input_gets_its_problem_code_and_changes_nothing() {
     for (body, status, code) in cases {
         guest.post(&holds, &body).await.expect_problem(status, code);
     }
-    let elsewhere = Stage::open(&organizer).await;
-    let foreign = elsewhere.free(&guest, 1).await;
+    let elsewhere = TestVenue::open(&organizer).await;
+    let foreign = elsewhere.free_seat_ids(&guest, 1).await;
     guest.post(&holds, &json!({"seats": foreign})).await.expect_problem(422, "unknown-seat");
-    let [seat] = &stage.free(&guest, 1).await[..] else { panic!("one seat is free") };
+    let [seat] = &stage.free_seat_ids(&guest, 1).await[..] else { panic!("one seat is free") };
     let twice = [seat, seat];
     guest.post(&holds, &json!({"seats": twice})).await.expect_problem(422, "empty-selection");
 
@@ -78,15 +78,15 @@ async fn invalid_input_gets_its_problem_code_and_changes_nothing() {
     let answer = guest.send(Method::GET, "/v1/accounts/me", &garbage, None).await;
     answer.expect_problem(401, "token-invalid");
 
-    assert_eq!(stage.count(&guest, "free").await, SEATS, "nothing has changed");
+    assert_eq!(stage.count_seats(&guest, "free").await, SEAT_COUNT, "nothing has changed");
     demo.stop().await;
 }
 
 #[tokio::test]
 async fn other_users_resources_cannot_be_read_or_changed() {
-    let folder = folder();
-    let demo = Demo::start(&folder.path().join("data")).await;
-    let stage = Stage::open(&demo.signed_in("organizer").await).await;
+    let folder = create_temp_dir();
+    let demo = DemoProcess::start(&folder.path().join("data")).await;
+    let stage = TestVenue::open(&demo.signed_in("organizer").await).await;
     let (guest, customer) = (demo.guest(), demo.signed_in("customer").await);
     let hold = stage.hold(&guest, 2).await;
     let hold_path = format!("/v1/holds/{}", hold["id"].as_str().unwrap());
@@ -96,7 +96,7 @@ async fn other_users_resources_cannot_be_read_or_changed() {
     let another = customer.send(Method::DELETE, &hold_path, &[], None).await;
     another.expect_problem(410, "hold-lapsed");
 
-    let bought = guest.post("/v1/bookings", &order(&hold, "card_ok")).await.expect(201);
+    let bought = guest.post("/v1/bookings", &order_body(&hold, "card_ok")).await.expect_status(201);
     let path = format!("/v1/bookings/{}", bought["id"].as_str().unwrap());
     for (client, headers) in [(&customer, &[][..]), (&guest, &[("x-order-token", "wrong")][..])] {
         client.send(Method::GET, &path, headers, None).await.expect_problem(404, "unknown-order");
@@ -108,38 +108,38 @@ async fn other_users_resources_cannot_be_read_or_changed() {
     customer.get(&ticket).await.expect_problem(404, "unknown-ticket");
     let event = json!({"kind": "concert", "title": "Mine"});
     customer.post("/v1/events", &event).await.expect_problem(403, "forbidden");
-    assert_eq!(stage.count(&guest, "booked").await, 2, "nothing has changed");
+    assert_eq!(stage.count_seats(&guest, "booked").await, 2, "nothing has changed");
     demo.stop().await;
 }
 
 #[tokio::test]
 async fn idempotency_key_cannot_be_reused_for_another_request() {
-    let folder = folder();
-    let demo = Demo::start(&folder.path().join("data")).await;
-    let stage = Stage::open(&demo.signed_in("organizer").await).await;
+    let folder = create_temp_dir();
+    let demo = DemoProcess::start(&folder.path().join("data")).await;
+    let stage = TestVenue::open(&demo.signed_in("organizer").await).await;
     let guest = demo.guest();
     let holds = format!("/v1/performances/{}/holds", stage.performance);
     let key = [("idempotency-key", "k")];
     let wish = |quantity: u32| json!({"best_available": {"quantity": quantity}});
-    guest.send(Method::POST, &holds, &key, Some(&wish(1))).await.expect(201);
+    guest.send(Method::POST, &holds, &key, Some(&wish(1))).await.expect_status(201);
     let reused = guest.send(Method::POST, &holds, &key, Some(&wish(2))).await;
     reused.expect_problem(422, "key-reused");
-    assert_eq!(stage.count(&guest, "held").await, 1);
+    assert_eq!(stage.count_seats(&guest, "held").await, 1);
     demo.stop().await;
 }
 
 #[tokio::test]
 async fn a_seat_that_is_taken_is_named_and_the_others_stay_free() {
-    let folder = folder();
-    let demo = Demo::start(&folder.path().join("data")).await;
-    let stage = Stage::open(&demo.signed_in("organizer").await).await;
+    let folder = create_temp_dir();
+    let demo = DemoProcess::start(&folder.path().join("data")).await;
+    let stage = TestVenue::open(&demo.signed_in("organizer").await).await;
     let guest = demo.guest();
     let holds = format!("/v1/performances/{}/holds", stage.performance);
-    let seats = stage.free(&guest, 2).await;
-    guest.post(&holds, &json!({"seats": [&seats[0]]})).await.expect(201);
+    let seats = stage.free_seat_ids(&guest, 2).await;
+    guest.post(&holds, &json!({"seats": [&seats[0]]})).await.expect_status(201);
     let refused = guest.post(&holds, &json!({"seats": seats})).await;
     refused.expect_problem(409, "seats-taken");
     assert!(refused.body["seats"].to_string().contains(&seats[0]), "{}", refused.body);
-    assert_eq!(stage.count(&guest, "held").await, 1);
+    assert_eq!(stage.count_seats(&guest, "held").await, 1);
     demo.stop().await;
 }

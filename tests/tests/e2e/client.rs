@@ -9,19 +9,19 @@ use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use serde_json::{Value, json};
 
-type Http = legacy::Client<HttpConnector, Full<Bytes>>;
+type HyperClient = legacy::Client<HttpConnector, Full<Bytes>>;
 
 /// A client for one node, optionally signed in.
 #[derive(Clone)]
 pub(crate) struct Client {
-    http: Http,
+    http: HyperClient,
     url: String,
     bearer: Option<String>,
 }
 
 /// An HTTP response with its complete body.
 #[derive(Debug)]
-pub(crate) struct Answer {
+pub(crate) struct TestResponse {
     pub(crate) status: u16,
     pub(crate) headers: HeaderMap,
     pub(crate) bytes: Bytes,
@@ -29,10 +29,10 @@ pub(crate) struct Answer {
     pub(crate) body: Value,
 }
 
-impl Answer {
+impl TestResponse {
     /// Asserts the status and returns the body.
     #[track_caller]
-    pub(crate) fn expect(self, status: u16) -> Value {
+    pub(crate) fn expect_status(self, status: u16) -> Value {
         assert_eq!(self.status, status, "{}", String::from_utf8_lossy(&self.bytes));
         self.body
     }
@@ -59,16 +59,16 @@ impl Client {
     /// Returns a signed-in copy of this client.
     pub(crate) async fn sign_in(&self, email: &str, password: &str) -> Self {
         let body = json!({"email": email, "password": password});
-        let session = self.post("/v1/sessions", &body).await.expect(201);
+        let session = self.post("/v1/sessions", &body).await.expect_status(201);
         let bearer = Some(session["access_token"].as_str().unwrap().to_owned());
         Self { bearer, ..self.clone() }
     }
 
-    pub(crate) async fn get(&self, path: &str) -> Answer {
+    pub(crate) async fn get(&self, path: &str) -> TestResponse {
         self.send(Method::GET, path, &[], None).await
     }
 
-    pub(crate) async fn post(&self, path: &str, body: &Value) -> Answer {
+    pub(crate) async fn post(&self, path: &str, body: &Value) -> TestResponse {
         self.send(Method::POST, path, &[], Some(body)).await
     }
 
@@ -79,7 +79,7 @@ impl Client {
         path: &str,
         headers: &[(&str, &str)],
         body: Option<&Value>,
-    ) -> Answer {
+    ) -> TestResponse {
         self.try_send(method, path, headers, body).await.unwrap_or_else(|error| panic!("{path}: {error:#}"))
     }
 
@@ -90,7 +90,7 @@ impl Client {
         path: &str,
         headers: &[(&str, &str)],
         body: Option<&Value>,
-    ) -> anyhow::Result<Answer> {
+    ) -> anyhow::Result<TestResponse> {
         let body = body.map(Value::to_string).unwrap_or_default();
         self.try_send_bytes(method, path, headers, body.into()).await
     }
@@ -101,7 +101,7 @@ impl Client {
         path: &str,
         headers: &[(&str, &str)],
         form: String,
-    ) -> anyhow::Result<Answer> {
+    ) -> anyhow::Result<TestResponse> {
         self.try_send_bytes(Method::POST, path, headers, form.into()).await
     }
 
@@ -112,7 +112,7 @@ impl Client {
         path: &str,
         headers: &[(&str, &str)],
         body: Bytes,
-    ) -> anyhow::Result<Answer> {
+    ) -> anyhow::Result<TestResponse> {
         let mut request = Request::builder().method(method).uri(format!("{}{path}", self.url));
         if !body.is_empty() && headers.iter().all(|(name, _value)| *name != "content-type") {
             request = request.header("content-type", "application/json");
@@ -127,6 +127,6 @@ impl Client {
         let (head, body) = response.into_parts();
         let bytes = body.collect().await?.to_bytes();
         let body = serde_json::from_slice(&bytes).unwrap_or_default();
-        Ok(Answer { status: head.status.as_u16(), headers: head.headers, bytes, body })
+        Ok(TestResponse { status: head.status.as_u16(), headers: head.headers, bytes, body })
     }
 }

@@ -9,15 +9,15 @@ use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
 use crate::client::Client;
-use crate::marquee::{Demo, folder, run, text, until};
-use crate::stage::Stage;
+use crate::process::{DemoProcess, create_temp_dir, decode_utf8, poll_until, run};
+use crate::venue::TestVenue;
 
-const ROUNDS: usize = 4;
-const BUYERS: usize = 8;
+const CRASH_ROUNDS: usize = 4;
+const BUYER_COUNT: usize = 8;
 
 /// A sale that was acknowledged to the buyer.
 #[derive(Debug, Clone)]
-struct Acknowledged {
+struct AcknowledgedSale {
     order: String,
     token: String,
     seat: String,
@@ -25,7 +25,7 @@ struct Acknowledged {
 
 /// A request, stored so that it can be retried if the crash leaves it unanswered.
 #[derive(Debug, Clone)]
-struct Asked {
+struct SavedRequest {
     path: String,
     key: String,
     token: Option<String>,
@@ -34,57 +34,58 @@ struct Asked {
 
 #[tokio::test]
 async fn no_acknowledged_sale_is_lost_across_repeated_kills() {
-    let folder = folder();
+    let folder = create_temp_dir();
     let data = folder.path().join("data");
-    let mut demo = Demo::start(&data).await;
-    let stage = Arc::new(Stage::open(&demo.signed_in("organizer").await).await);
-    let (mut acknowledged, mut asked) = (Vec::<Acknowledged>::new(), Vec::<Asked>::new());
-    for round in 0..ROUNDS {
-        let crowd = Crowd::start(&demo, &stage, round);
+    let mut demo = DemoProcess::start(&data).await;
+    let stage = Arc::new(TestVenue::open(&demo.signed_in("organizer").await).await);
+    let (mut acknowledged, mut asked) = (Vec::<AcknowledgedSale>::new(), Vec::<SavedRequest>::new());
+    for round in 0..CRASH_ROUNDS {
+        let crowd = BuyerPool::start(&demo, &stage, round);
         // Kill the node after a random number of sales, not after a fixed time.
-        crowd.until_bought(5 + fastrand::usize(..15)).await;
+        crowd.wait_for_purchases(5 + fastrand::usize(..15)).await;
         demo.kill().await;
-        let (bought, unanswered) = crowd.ended().await;
+        let (bought, unanswered) = crowd.join().await;
         assert!(bought.len() >= 5, "some sales must complete before the kill");
         acknowledged.extend(bought);
         asked.extend(unanswered);
-        demo = Demo::start(&data).await;
-        check(&demo.guest(), &stage, &acknowledged).await;
+        demo = DemoProcess::start(&data).await;
+        assert_sales_intact(&demo.guest(), &stage, &acknowledged).await;
     }
     // Retry every unanswered request with its original idempotency key.
     let guest = demo.guest();
-    for Asked { path, key, token, body } in asked {
+    for SavedRequest { path, key, token, body } in asked {
         let mut headers = vec![("idempotency-key", key.as_str())];
         headers.extend(token.as_deref().map(|token| ("x-hold-token", token)));
         let answer = guest.send(Method::POST, &path, &headers, Some(&body)).await;
         assert_eq!(answer.status, 201, "{path} {}", answer.body);
     }
-    check(&guest, &stage, &acknowledged).await;
+    assert_sales_intact(&guest, &stage, &acknowledged).await;
     let awaiting = async || {
-        let map = guest.get(&format!("/v1/performances/{}/seats", stage.performance)).await.expect(200);
+        let map =
+            guest.get(&format!("/v1/performances/{}/seats", stage.performance)).await.expect_status(200);
         let booked =
             map["seats"].as_array().unwrap().iter().filter(|seat| seat["status"] == "booked").count();
         (booked >= acknowledged.len()).then_some(booked)
     };
-    until("every acknowledged seat being booked", awaiting).await;
+    poll_until("every acknowledged seat being booked", awaiting).await;
     demo.stop().await;
 
     let verified = run(&["ledger", "verify", "--data", data.to_str().unwrap(), "--json"]).await;
-    assert!(verified.status.success(), "{}{}", text(&verified.stdout), text(&verified.stderr));
+    assert!(verified.status.success(), "{}{}", decode_utf8(&verified.stdout), decode_utf8(&verified.stderr));
     let report: Value = serde_json::from_slice(&verified.stdout).unwrap();
     assert_eq!((&report["whole"], &report["violations_count"]), (&json!(true), &json!(0)), "{report}");
     assert!(report["tickets_valid"].as_u64().unwrap() >= acknowledged.len() as u64, "{report}");
 }
 
 /// Asserts that every acknowledged order is booked and has a seat of its own.
-async fn check(guest: &Client, stage: &Stage, acknowledged: &[Acknowledged]) {
-    let map = guest.get(&format!("/v1/performances/{}/seats", stage.performance)).await.expect(200);
+async fn assert_sales_intact(guest: &Client, stage: &TestVenue, acknowledged: &[AcknowledgedSale]) {
+    let map = guest.get(&format!("/v1/performances/{}/seats", stage.performance)).await.expect_status(200);
     let seats = map["seats"].as_array().unwrap();
     let mut taken = std::collections::BTreeSet::new();
-    for Acknowledged { order, token, seat } in acknowledged {
+    for AcknowledgedSale { order, token, seat } in acknowledged {
         let headers = [("x-order-token", token.as_str())];
         let path = format!("/v1/bookings/{order}");
-        let seen = guest.send(Method::GET, &path, &headers, None).await.expect(200);
+        let seen = guest.send(Method::GET, &path, &headers, None).await.expect_status(200);
         assert_eq!(
             (&seen["status"], &seen["tickets"][0]["status"]),
             (&json!("booked"), &json!("valid")),
@@ -97,35 +98,35 @@ async fn check(guest: &Client, stage: &Stage, acknowledged: &[Acknowledged]) {
 }
 
 /// Buyers that each buy one seat after another until the node stops responding.
-struct Crowd {
-    buyers: JoinSet<(Vec<Acknowledged>, Option<Asked>)>,
+struct BuyerPool {
+    buyers: JoinSet<(Vec<AcknowledgedSale>, Option<SavedRequest>)>,
     bought: Arc<AtomicUsize>,
     another: Arc<Notify>,
 }
 
-impl Crowd {
-    fn start(demo: &Demo, stage: &Arc<Stage>, round: usize) -> Self {
+impl BuyerPool {
+    fn start(demo: &DemoProcess, stage: &Arc<TestVenue>, round: usize) -> Self {
         let (bought, another) = (Arc::new(AtomicUsize::new(0)), Arc::new(Notify::new()));
         let mut buyers = JoinSet::new();
-        for buyer in 0..BUYERS {
+        for buyer in 0..BUYER_COUNT {
             let (guest, stage) = (demo.guest(), stage.clone());
             let (bought, another) = (bought.clone(), another.clone());
             let told = move || {
                 bought.fetch_add(1, Ordering::SeqCst);
                 another.notify_one();
             };
-            buyers.spawn(buy(guest, stage, format!("{round}-{buyer}"), told));
+            buyers.spawn(buy_until_crash(guest, stage, format!("{round}-{buyer}"), told));
         }
         Self { buyers, bought, another }
     }
 
-    async fn until_bought(&self, count: usize) {
+    async fn wait_for_purchases(&self, count: usize) {
         while self.bought.load(Ordering::SeqCst) < count {
             self.another.notified().await;
         }
     }
 
-    async fn ended(mut self) -> (Vec<Acknowledged>, Vec<Asked>) {
+    async fn join(mut self) -> (Vec<AcknowledgedSale>, Vec<SavedRequest>) {
         let (mut acknowledged, mut asked) = (Vec::new(), Vec::new());
         while let Some(buyer) = self.buyers.join_next().await {
             let (bought, unanswered) = buyer.unwrap();
@@ -136,22 +137,22 @@ impl Crowd {
     }
 }
 
-async fn buy(
+async fn buy_until_crash(
     guest: Client,
-    stage: Arc<Stage>,
+    stage: Arc<TestVenue>,
     name: String,
     told: impl Fn(),
-) -> (Vec<Acknowledged>, Option<Asked>) {
+) -> (Vec<AcknowledgedSale>, Option<SavedRequest>) {
     let mut acknowledged = Vec::new();
     for nth in 0.. {
-        let hold = Asked {
+        let hold = SavedRequest {
             path: format!("/v1/performances/{}/holds", stage.performance),
             key: format!("{name}-{nth}-hold"),
             token: None,
             body: json!({"best_available": {"quantity": 1}}),
         };
-        let Some(held) = ask(&guest, &hold).await else { return (acknowledged, Some(hold)) };
-        let order = Asked {
+        let Some(held) = send_once(&guest, &hold).await else { return (acknowledged, Some(hold)) };
+        let order = SavedRequest {
             path: "/v1/bookings".to_owned(),
             key: format!("{name}-{nth}-order"),
             token: Some(held["token"].as_str().unwrap().to_owned()),
@@ -160,10 +161,10 @@ async fn buy(
                 "email": format!("{name}-{nth}@example.org")
             }),
         };
-        let Some(ordered) = ask(&guest, &order).await else { return (acknowledged, Some(order)) };
+        let Some(ordered) = send_once(&guest, &order).await else { return (acknowledged, Some(order)) };
         // An order that is still unpaid at the crash does not count as an acknowledged sale.
         if ordered["status"] == "booked" {
-            acknowledged.push(Acknowledged {
+            acknowledged.push(AcknowledgedSale {
                 order: ordered["id"].as_str().unwrap().to_owned(),
                 token: ordered["token"].as_str().unwrap().to_owned(),
                 seat: held["seats"][0]["id"].as_str().unwrap().to_owned(),
@@ -175,9 +176,9 @@ async fn buy(
 }
 
 /// Sends the request once and returns `None` if there is no response.
-async fn ask(guest: &Client, asked: &Asked) -> Option<Value> {
+async fn send_once(guest: &Client, asked: &SavedRequest) -> Option<Value> {
     let mut headers = vec![("idempotency-key", asked.key.as_str())];
     headers.extend(asked.token.as_deref().map(|token| ("x-hold-token", token)));
     let answer = guest.try_send(Method::POST, &asked.path, &headers, Some(&asked.body)).await.ok()?;
-    Some(answer.expect(201))
+    Some(answer.expect_status(201))
 }

@@ -5,30 +5,30 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use marquee_simulations::fleet::{Fleet, Program, until};
+use marquee_simulations::fleet::{Executable, Fleet, poll_until};
 use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::client::Client;
-use crate::marquee::{PATIENCE, binary, folder, text};
+use crate::process::{TEST_TIMEOUT, binary_path, create_temp_dir, decode_utf8};
 
 /// Separates the introduction of a reference page, which is edited directly, from its generated part.
-const GENERATED: &str = "<!-- The rest of this page is generated. Update it with: \
+const GENERATED_MARKER: &str = "<!-- The rest of this page is generated. Update it with: \
                          WRITE_DOCS=1 cargo test -p marquee-tests docs:: -->\n";
 
-fn root() -> &'static Path {
+fn repository_root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
 }
 
 fn read(path: impl AsRef<Path>) -> String {
-    fs::read_to_string(root().join(path)).unwrap()
+    fs::read_to_string(repository_root().join(path)).unwrap()
 }
 
 fn check_generated(path: &str, generated: &str) {
     let page = read(path);
-    let (introduction, _generated) = page.split_once(GENERATED).unwrap();
-    let expected = format!("{introduction}{GENERATED}{generated}");
+    let (introduction, _generated) = page.split_once(GENERATED_MARKER).unwrap();
+    let expected = format!("{introduction}{GENERATED_MARKER}{generated}");
     if std::env::var_os("WRITE_DOCS").is_some() {
-        fs::write(root().join(path), expected).unwrap();
+        fs::write(repository_root().join(path), expected).unwrap();
     } else {
         assert!(page == expected, "{path} is out of date: run this test with WRITE_DOCS=1 and commit it");
     }
@@ -41,7 +41,7 @@ fn code_blocks(page: &str, language: &str) -> String {
 }
 
 /// The text outside fenced code blocks.
-fn prose(page: &str) -> String {
+fn strip_code_blocks(page: &str) -> String {
     page.split("```").step_by(2).collect()
 }
 
@@ -58,9 +58,9 @@ impl Drop for ProcessGroup {
 #[tokio::test]
 async fn the_tutorial_prints_the_output_that_it_shows() {
     let page = read("docs/tutorial.md");
-    let folder = folder();
+    let folder = create_temp_dir();
     let file = |name: &str| folder.path().join(name);
-    std::os::unix::fs::symlink(fs::canonicalize(binary()).unwrap(), file("marquee")).unwrap();
+    std::os::unix::fs::symlink(fs::canonicalize(binary_path()).unwrap(), file("marquee")).unwrap();
     let mut shell = tokio::process::Command::new("bash")
         .args(["-euxo", "pipefail", "-c", &code_blocks(&page, "sh")])
         .env_clear()
@@ -74,7 +74,7 @@ async fn the_tutorial_prints_the_output_that_it_shows() {
         .spawn()
         .unwrap();
     let _group = ProcessGroup(Pid::from_raw(shell.id().unwrap().try_into().unwrap()).unwrap());
-    let status = tokio::time::timeout(2 * PATIENCE, shell.wait()).await;
+    let status = tokio::time::timeout(2 * TEST_TIMEOUT, shell.wait()).await;
     let (stdout, trace) = (read(file("stdout")), read(file("stderr")));
     assert!(matches!(status, Ok(Ok(status)) if status.success()), "{status:?}\n{stdout}\n{trace}");
     assert_eq!(stdout, code_blocks(&page, "text"), "{trace}");
@@ -127,9 +127,10 @@ fn the_command_reference_matches_the_help() {
 /// The help of a command, followed by that of all its subcommands.
 fn command_reference(command: &[&str]) -> String {
     // The help shows the values of environment variables and wraps at `COLUMNS`.
-    let output = Command::new(binary()).args(command).arg("--help").env_clear().output().unwrap();
+    let output = Command::new(binary_path()).args(command).arg("--help").env_clear().output().unwrap();
     assert!(output.status.success(), "{output:?}");
-    let help: String = text(&output.stdout).lines().map(|line| format!("{}\n", line.trim_end())).collect();
+    let help: String =
+        decode_utf8(&output.stdout).lines().map(|line| format!("{}\n", line.trim_end())).collect();
     let level = if command.len() < 2 { "##" } else { "###" };
     let title = [&["marquee"], command].concat().join(" ");
     let mut page = format!("\n{level} {title}\n\n```text\n{help}```\n");
@@ -150,15 +151,15 @@ async fn the_monitoring_page_lists_exactly_the_exported_metrics() {
         .map(|row| row.split(['|', '`', ' ']).filter(|cell| !cell.is_empty()).take(2).collect::<Vec<_>>())
         .map(|name_and_type| name_and_type.join(" "))
         .collect();
-    let folder = folder();
-    let program = Program { file: binary(), before: Vec::new() };
+    let folder = create_temp_dir();
+    let program = Executable { file: binary_path(), before: Vec::new() };
     let mut fleet = Fleet::start(program, 3, folder.path()).await.unwrap();
     // A metric appears only once it has a value, so cause a rejected request.
-    Client::new(&format!("http://{}", fleet.address(1))).get("/v1/nothing").await.expect(404);
-    let monitor = Client::new(&format!("http://{}", fleet.monitor(1)));
+    Client::new(&format!("http://{}", fleet.address(1))).get("/v1/nothing").await.expect_status(404);
+    let monitor = Client::new(&format!("http://{}", fleet.monitor_address(1)));
     let mut exported = BTreeSet::new();
-    let complete = until("every documented metric", async || {
-        let metrics = text(&monitor.get("/metrics").await.bytes);
+    let complete = poll_until("every documented metric", async || {
+        let metrics = decode_utf8(&monitor.get("/metrics").await.bytes);
         exported.extend(metrics.lines().filter_map(|line| line.strip_prefix("# TYPE ")).map(str::to_owned));
         exported.is_superset(&documented).then_some(())
     })
@@ -170,7 +171,7 @@ async fn the_monitoring_page_lists_exactly_the_exported_metrics() {
 
 #[test]
 fn every_alert_links_to_its_runbook_entry() {
-    let (rules, entries) = (read("docs/alerts.yml"), anchors(&read("docs/runbook.md")));
+    let (rules, entries) = (read("docs/alerts.yml"), heading_anchors(&read("docs/runbook.md")));
     let alerts: Vec<_> = rules.split("- alert: ").skip(1).collect();
     assert!(!alerts.is_empty());
     for alert in alerts {
@@ -181,16 +182,16 @@ fn every_alert_links_to_its_runbook_entry() {
 }
 
 /// The anchors that GitHub derives from the headings of a page.
-fn anchors(page: &str) -> BTreeSet<String> {
+fn heading_anchors(page: &str) -> BTreeSet<String> {
     let anchor = |heading: &str| {
         let words = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
         words.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_')).collect()
     };
-    prose(page).lines().filter(|line| line.starts_with('#')).map(anchor).collect()
+    strip_code_blocks(page).lines().filter(|line| line.starts_with('#')).map(anchor).collect()
 }
 
 fn pages_in(directory: &str) -> impl Iterator<Item = PathBuf> {
-    let files = fs::read_dir(root().join(directory)).unwrap().map(|entry| entry.unwrap().path());
+    let files = fs::read_dir(repository_root().join(directory)).unwrap().map(|entry| entry.unwrap().path());
     files.filter(|path| path.extension().is_some_and(|extension| extension == "md"))
 }
 
@@ -198,12 +199,12 @@ fn pages_in(directory: &str) -> impl Iterator<Item = PathBuf> {
 fn every_relative_link_resolves() {
     let mut broken = Vec::new();
     for page in ["", "docs", ".github", "config/demo"].into_iter().flat_map(pages_in) {
-        let outside_code: String = prose(&read(&page)).split('`').step_by(2).collect();
+        let outside_code: String = strip_code_blocks(&read(&page)).split('`').step_by(2).collect();
         let links = outside_code.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0));
         for link in links.filter(|link| !link.contains(':')) {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let target = if file.is_empty() { page.clone() } else { page.with_file_name(file) };
-            if !target.exists() || !(anchor.is_empty() || anchors(&read(&target)).contains(anchor)) {
+            if !target.exists() || !(anchor.is_empty() || heading_anchors(&read(&target)).contains(anchor)) {
                 broken.push(format!("{}: {link}", page.display()));
             }
         }

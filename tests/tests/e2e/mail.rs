@@ -2,16 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_mail::scripted::Scripted;
+use marquee_mail::mock_smtp::MockSmtpServer;
 
 use crate::client::Client;
-use crate::marquee::{Demo, folder, serve, until};
-use crate::stage::{Stage, order};
+use crate::process::{DemoProcess, create_temp_dir, poll_until, serve};
+use crate::venue::{TestVenue, order_body};
 
-const BUYERS: usize = 15;
+const BUYER_COUNT: usize = 15;
 
 /// Returns the `Message-ID`s of the e-mails that the servers accepted, by buyer.
-fn letters(servers: &[Scripted]) -> BTreeMap<String, BTreeSet<String>> {
+fn message_ids_by_buyer(servers: &[MockSmtpServer]) -> BTreeMap<String, BTreeSet<String>> {
     let mut letters: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
     for (_sender, letter) in servers.iter().flat_map(|server| server.taken.lock().clone()) {
         let letter = String::from_utf8_lossy(&letter).replace("\r\n ", " ");
@@ -24,14 +24,14 @@ fn letters(servers: &[Scripted]) -> BTreeMap<String, BTreeSet<String>> {
 
 #[tokio::test]
 async fn every_buyer_gets_one_email_despite_a_server_failure_and_a_crash() {
-    let folder = folder();
+    let folder = create_temp_dir();
     let (data, file) = (folder.path().join("data"), folder.path().join("node.toml"));
-    let demo = Demo::start(&data).await;
-    let stage = Stage::priced(&demo.signed_in("organizer").await, 0).await;
+    let demo = DemoProcess::start(&data).await;
+    let stage = TestVenue::open_with_price(&demo.signed_in("organizer").await, 0).await;
     demo.stop().await;
     // Together the servers accept fewer e-mails than there are buyers, so some are still queued when the node
     // is killed.
-    let servers = [Scripted::start(5).await, Scripted::start(5).await];
+    let servers = [MockSmtpServer::start(5).await, MockSmtpServer::start(5).await];
     let address = std::net::TcpListener::bind("127.0.0.2:0").unwrap().local_addr().unwrap();
     let (url, [first, second]) = (format!("http://{address}"), [&servers[0].url, &servers[1].url]);
     let settings = format!(
@@ -40,18 +40,27 @@ async fn every_buyer_gets_one_email_despite_a_server_failure_and_a_crash() {
     );
     std::fs::write(&file, settings).unwrap();
     let (mut node, guest) = (serve(&file, &url).await, Client::new(&url));
-    for buyer in 0..BUYERS {
-        let mut order = order(&stage.hold(&guest, 1).await, "card_ok");
+    for buyer in 0..BUYER_COUNT {
+        let mut order = order_body(&stage.hold(&guest, 1).await, "card_ok");
         order["email"] = format!("buyer-{buyer}@example.org").into();
-        assert_eq!(guest.post("/v1/bookings", &order).await.expect(201)["status"], "booked");
+        assert_eq!(guest.post("/v1/bookings", &order).await.expect_status(201)["status"], "booked");
     }
-    until("an e-mail at the second server", async || (!letters(&servers[1..]).is_empty()).then_some(()))
-        .await;
+    poll_until("an e-mail at the second server", async || {
+        (!message_ids_by_buyer(&servers[1..]).is_empty()).then_some(())
+    })
+    .await;
     node.kill().await.unwrap();
 
-    servers[1].mend(usize::MAX);
+    servers[1].accept_next(usize::MAX);
     let _node = serve(&file, &url).await;
-    until("an e-mail for every buyer", async || (letters(&servers).len() == BUYERS).then_some(())).await;
+    poll_until("an e-mail for every buyer", async || {
+        (message_ids_by_buyer(&servers).len() == BUYER_COUNT).then_some(())
+    })
+    .await;
     // A resent e-mail has the same `Message-ID`, so e-mail clients show it once.
-    assert!(letters(&servers).values().all(|names| names.len() == 1), "{:?}", letters(&servers));
+    assert!(
+        message_ids_by_buyer(&servers).values().all(|names| names.len() == 1),
+        "{:?}",
+        message_ids_by_buyer(&servers)
+    );
 }

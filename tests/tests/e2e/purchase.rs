@@ -5,21 +5,21 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::client::Client;
-use crate::marquee::{Demo, folder, until};
-use crate::stage::{Stage, id, order};
+use crate::process::{DemoProcess, create_temp_dir, poll_until};
+use crate::venue::{TestVenue, order_body, resource_id};
 
-struct Shop {
-    demo: Demo,
-    stage: Stage,
+struct PurchaseFixture {
+    demo: DemoProcess,
+    stage: TestVenue,
     guest: Client,
     _folder: TempDir,
 }
 
-impl Shop {
+impl PurchaseFixture {
     async fn open() -> Self {
-        let folder = folder();
-        let demo = Demo::start(&folder.path().join("data")).await;
-        let stage = Stage::open(&demo.signed_in("organizer").await).await;
+        let folder = create_temp_dir();
+        let demo = DemoProcess::start(&folder.path().join("data")).await;
+        let stage = TestVenue::open(&demo.signed_in("organizer").await).await;
         let guest = demo.guest();
         Self { demo, stage, guest, _folder: folder }
     }
@@ -27,20 +27,20 @@ impl Shop {
     /// Holds two seats and orders them with a card.
     async fn buy(&self, card: &str) -> Value {
         let hold = self.stage.hold(&self.guest, 2).await;
-        self.guest.post("/v1/bookings", &order(&hold, card)).await.expect(201)
+        self.guest.post("/v1/bookings", &order_body(&hold, card)).await.expect_status(201)
     }
 
     /// Reads the order as its buyer.
-    async fn look(&self, order: &Value) -> Value {
+    async fn get_order(&self, order: &Value) -> Value {
         let (id, token) = (order["id"].as_str().unwrap(), order["token"].as_str().unwrap());
         let headers = [("x-order-token", token)];
-        self.guest.send(Method::GET, &format!("/v1/bookings/{id}"), &headers, None).await.expect(200)
+        self.guest.send(Method::GET, &format!("/v1/bookings/{id}"), &headers, None).await.expect_status(200)
     }
 
     /// Waits until the order is booked and returns it.
-    async fn booked(&self, order: &Value) -> Value {
-        until("the order's booking", async || {
-            let seen = self.look(order).await;
+    async fn wait_until_booked(&self, order: &Value) -> Value {
+        poll_until("the order's booking", async || {
+            let seen = self.get_order(order).await;
             (seen["status"] == "booked").then_some(seen)
         })
         .await
@@ -63,10 +63,10 @@ fn assert_paid(order: &Value) {
 
 #[tokio::test]
 async fn card_ok_books_immediately_and_tickets_can_be_shown_and_cancelled() {
-    let shop = Shop::open().await;
+    let shop = PurchaseFixture::open().await;
     let order = shop.buy("card_ok").await;
     assert_paid(&order);
-    assert_eq!(shop.stage.count(&shop.guest, "booked").await, 2);
+    assert_eq!(shop.stage.count_seats(&shop.guest, "booked").await, 2);
 
     let (id, token) = (order["id"].as_str().unwrap(), order["token"].as_str().unwrap());
     let mine = [("x-order-token", token)];
@@ -80,44 +80,45 @@ async fn card_ok_books_immediately_and_tickets_can_be_shown_and_cancelled() {
 
     let cancel = format!("/v1/bookings/{id}/cancellation");
     let one = json!({"tickets": [ticket]});
-    let after = shop.guest.send(Method::POST, &cancel, &mine, Some(&one)).await.expect(200);
+    let after = shop.guest.send(Method::POST, &cancel, &mine, Some(&one)).await.expect_status(200);
     assert_eq!(after["refunds"][0]["amount"], json!({"amount": 4500, "currency": "USD"}), "{after}");
-    assert_eq!(shop.stage.count(&shop.guest, "booked").await, 1);
-    shop.guest.send(Method::POST, &cancel, &mine, Some(&json!({}))).await.expect(200);
-    let refunded = until("both refunds", async || {
-        let seen = shop.look(&order).await;
+    assert_eq!(shop.stage.count_seats(&shop.guest, "booked").await, 1);
+    shop.guest.send(Method::POST, &cancel, &mine, Some(&json!({}))).await.expect_status(200);
+    let refunded = poll_until("both refunds", async || {
+        let seen = shop.get_order(&order).await;
         let refunds = seen["refunds"].as_array().unwrap();
         let settled = refunds.iter().filter(|refund| refund["status"] == "settled").count();
         (settled == 2).then_some(seen)
     })
     .await;
     assert_eq!(refunded["status"], "cancelled");
-    assert_eq!(shop.stage.count(&shop.guest, "free").await, crate::stage::SEATS);
+    assert_eq!(shop.stage.count_seats(&shop.guest, "free").await, crate::venue::SEAT_COUNT);
     shop.demo.stop().await;
 }
 
 #[tokio::test]
 async fn card_declined_sells_nothing_and_the_hold_can_be_paid_with_another() {
-    let shop = Shop::open().await;
+    let shop = PurchaseFixture::open().await;
     let hold = shop.stage.hold(&shop.guest, 2).await;
-    let declined = shop.guest.post("/v1/bookings", &order(&hold, "card_declined")).await.expect(201);
+    let declined =
+        shop.guest.post("/v1/bookings", &order_body(&hold, "card_declined")).await.expect_status(201);
     assert_eq!(
         (&declined["status"], &declined["payment"]["status"]),
         (&json!("declined"), &json!("declined"))
     );
     assert!(declined["payment"]["message"].as_str().is_some_and(|words| !words.is_empty()), "{declined}");
-    assert_eq!(shop.stage.count(&shop.guest, "booked").await, 0);
-    let paid = shop.guest.post("/v1/bookings", &order(&hold, "card_ok")).await.expect(201);
+    assert_eq!(shop.stage.count_seats(&shop.guest, "booked").await, 0);
+    let paid = shop.guest.post("/v1/bookings", &order_body(&hold, "card_ok")).await.expect_status(201);
     assert_paid(&paid);
     shop.demo.stop().await;
 }
 
 #[tokio::test]
 async fn card_two_step_is_booked_once_the_customer_approves() {
-    let shop = Shop::open().await;
+    let shop = PurchaseFixture::open().await;
     let placed = shop.buy("card_two_step").await;
-    let waiting = until("the gateway's page", async || {
-        let seen = shop.look(&placed).await;
+    let waiting = poll_until("the gateway's page", async || {
+        let seen = shop.get_order(&placed).await;
         (seen["payment"]["status"] == "action_required").then_some(seen)
     })
     .await;
@@ -133,49 +134,50 @@ async fn card_two_step_is_booked_once_the_customer_approves() {
     let request = bank.try_send_form(path, &headers, form).await.unwrap();
     assert_eq!(request.status, 303, "{request:?}");
     assert!(request.headers["location"].to_str().unwrap().starts_with(shop.demo.url()), "{request:?}");
-    assert_paid(&shop.booked(&placed).await);
+    assert_paid(&shop.wait_until_booked(&placed).await);
     shop.demo.stop().await;
 }
 
 #[tokio::test]
 async fn slow_lost_and_duplicated_gateway_responses_book_once() {
-    let shop = Shop::open().await;
+    let shop = PurchaseFixture::open().await;
     for card in ["card_slow", "card_twice", "card_lost"] {
         let placed = shop.buy(card).await;
-        assert_paid(&shop.booked(&placed).await);
+        assert_paid(&shop.wait_until_booked(&placed).await);
     }
-    assert_eq!(shop.stage.count(&shop.guest, "booked").await, 6);
+    assert_eq!(shop.stage.count_seats(&shop.guest, "booked").await, 6);
     shop.demo.stop().await;
 }
 
 #[tokio::test]
 async fn card_late_keeps_the_seats_held_while_payment_is_pending() {
-    let shop = Shop::open().await;
+    let shop = PurchaseFixture::open().await;
     let hold = shop.stage.hold(&shop.guest, 2).await;
     let path = "/v1/bookings";
-    let late = order(&hold, "card_late");
-    let placed = shop.guest.send(Method::POST, path, &[("prefer", "wait=1")], Some(&late)).await.expect(201);
+    let late = order_body(&hold, "card_late");
+    let placed =
+        shop.guest.send(Method::POST, path, &[("prefer", "wait=1")], Some(&late)).await.expect_status(201);
     assert_eq!(placed["status"], "awaiting_payment", "{placed}");
     assert!(placed["tickets"].as_array().unwrap().iter().all(|ticket| ticket["code"].is_null()), "{placed}");
-    assert_eq!(shop.stage.count(&shop.guest, "held").await, 2);
+    assert_eq!(shop.stage.count_seats(&shop.guest, "held").await, 2);
     shop.demo.stop().await;
 }
 
 #[tokio::test]
 async fn retried_request_gets_the_first_response() {
-    let shop = Shop::open().await;
+    let shop = PurchaseFixture::open().await;
     let key = [("idempotency-key", "hold-once")];
     let holds = format!("/v1/performances/{}/holds", shop.stage.performance);
     let wish = json!({"best_available": {"quantity": 2}});
-    let first = shop.guest.send(Method::POST, &holds, &key, Some(&wish)).await.expect(201);
-    let again = shop.guest.send(Method::POST, &holds, &key, Some(&wish)).await.expect(201);
+    let first = shop.guest.send(Method::POST, &holds, &key, Some(&wish)).await.expect_status(201);
+    let again = shop.guest.send(Method::POST, &holds, &key, Some(&wish)).await.expect_status(201);
     assert_eq!((&first["id"], &first["token"]), (&again["id"], &again["token"]));
-    assert_eq!(shop.stage.count(&shop.guest, "held").await, 2);
+    assert_eq!(shop.stage.count_seats(&shop.guest, "held").await, 2);
     let key = [("idempotency-key", "order-once")];
-    let body = order(&first, "card_ok");
-    let bought = shop.guest.send(Method::POST, "/v1/bookings", &key, Some(&body)).await.expect(201);
-    let again = shop.guest.send(Method::POST, "/v1/bookings", &key, Some(&body)).await.expect(201);
-    assert_eq!(id(&bought), id(&again));
-    assert_eq!(shop.stage.count(&shop.guest, "booked").await, 2);
+    let body = order_body(&first, "card_ok");
+    let bought = shop.guest.send(Method::POST, "/v1/bookings", &key, Some(&body)).await.expect_status(201);
+    let again = shop.guest.send(Method::POST, "/v1/bookings", &key, Some(&body)).await.expect_status(201);
+    assert_eq!(resource_id(&bought), resource_id(&again));
+    assert_eq!(shop.stage.count_seats(&shop.guest, "booked").await, 2);
     shop.demo.stop().await;
 }

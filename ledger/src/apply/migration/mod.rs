@@ -1,263 +1,285 @@
 //! The state transitions of a venue migration. See [`migration`](crate::migration) for the protocol.
 
-mod adopting;
-mod arriving;
-mod clearing;
-mod yielding;
+mod cleanup;
+mod order_adoption;
+mod row_import;
+mod takeover;
 
 use redb::ReadableTable;
 
-use super::{Decided, LedgerEntry};
-use crate::broken::Broken;
+use super::{CommandResult, LedgerEntry};
 use crate::change::Change;
 use crate::command::Outcome;
+use crate::error::FatalError;
 use crate::hold::Hold;
 use crate::ids::HoldId;
 use crate::migration::{
-    Act, Arrival, Copying, Piece, Settlement, Stage, Standing, Step, performances_of, venue_in,
+    Cutover, DestinationProgress, MigrationAction, MigrationPhase, MigrationState, MigrationStep, RowBatch,
+    SourceProgress, venue_from_key, venue_performances,
 };
 use crate::record;
 use crate::refusal::Refusal;
 use crate::tables::{self, SeatsKey};
 
 impl LedgerEntry<'_> {
-    pub(super) fn transfer(&mut self, step: &Step) -> Decided {
-        let Step { venue, epoch, act } = step;
+    pub(super) fn apply_migration_step(&mut self, step: &MigrationStep) -> CommandResult {
+        let MigrationStep { venue, epoch, act } = step;
         let (venue, epoch) = (*venue, *epoch);
         match act {
-            Act::Prepare => self.prepare(venue, epoch),
-            Act::Depart { attempt } => self.depart(venue, epoch, *attempt),
-            Act::Stay => self.stay(venue, epoch),
-            Act::Forget { limit } => self.forget_venue(venue, epoch, *limit),
-            Act::Await { attempt } => self.await_venue(venue, epoch, *attempt),
-            Act::Arrive(piece) => self.arrive(venue, epoch, piece),
-            Act::Settle(settlement) => self.settle(venue, epoch, settlement),
-            Act::Discard { limit } => self.discard(venue, epoch, *limit),
-            Act::Yield { base } => self.yield_venue(venue, epoch, *base),
-            Act::Judge { order, verdict } => self.judge(venue, epoch, *order, *verdict),
-            Act::Late { order, news } => self.late(venue, epoch, *order, news),
-            Act::Withdraw { order, why } => self.withdraw(venue, epoch, *order, why),
-            Act::Close { order, end } => self.close(venue, epoch, *order, *end),
-            Act::Adopt(adoption) => self.adopt(venue, adoption),
+            MigrationAction::Prepare => self.start_migration_attempt(venue, epoch),
+            MigrationAction::Depart { attempt } => self.freeze_venue(venue, epoch, *attempt),
+            MigrationAction::Stay => self.abort_migration(venue, epoch),
+            MigrationAction::Forget { limit } => self.delete_migrated_venue(venue, epoch, *limit),
+            MigrationAction::Await { attempt } => self.accept_migration_attempt(venue, epoch, *attempt),
+            MigrationAction::Arrive(piece) => self.receive_batch(venue, epoch, piece),
+            MigrationAction::Settle(settlement) => self.cut_over(venue, epoch, settlement),
+            MigrationAction::Discard { limit } => self.discard_incoming_venue(venue, epoch, *limit),
+            MigrationAction::Yield { base } => self.yield_venue(venue, epoch, *base),
+            MigrationAction::Judge { order, verdict } => self.record_verdict(venue, epoch, *order, *verdict),
+            MigrationAction::Late { order, news } => self.apply_late_result(venue, epoch, *order, news),
+            MigrationAction::Withdraw { order, why } => self.retract_verdict(venue, epoch, *order, why),
+            MigrationAction::Close { order, end } => self.close_conflict(venue, epoch, *order, *end),
+            MigrationAction::Adopt(adoption) => self.adopt_order(venue, adoption),
         }
     }
 
     // Steps applied at the source.
 
-    fn prepare(&mut self, venue: u32, epoch: u64) -> Decided {
-        let standing = self.standing(venue);
+    fn start_migration_attempt(&mut self, venue: u32, epoch: u64) -> CommandResult {
+        let standing = self.migration_state(venue);
         let stage = match standing.stage {
-            Stage::Owned if standing.epoch < epoch => {
-                Stage::Copied(Copying { from: standing.epoch, attempt: 1, since: self.at.index })
+            MigrationPhase::Owned if standing.epoch < epoch => MigrationPhase::Copied(SourceProgress {
+                from: standing.epoch,
+                attempt: 1,
+                since: self.at.index,
+            }),
+            MigrationPhase::Copied(copying) if standing.epoch == epoch => {
+                MigrationPhase::Copied(SourceProgress { attempt: copying.attempt + 1, ..copying })
             }
-            Stage::Copied(copying) if standing.epoch == epoch => {
-                Stage::Copied(Copying { attempt: copying.attempt + 1, ..copying })
+            MigrationPhase::Departed(copying) if standing.epoch == epoch => {
+                MigrationPhase::Departed(SourceProgress { attempt: copying.attempt + 1, ..copying })
             }
-            Stage::Departed(copying) if standing.epoch == epoch => {
-                Stage::Departed(Copying { attempt: copying.attempt + 1, ..copying })
-            }
-            Stage::Owned
-            | Stage::Copied(_)
-            | Stage::Departed(_)
-            | Stage::Arriving(_)
-            | Stage::Leaving
-            | Stage::Gone
-            | Stage::Yielded(_) => return Err(Refusal::StaleStep.into()),
+            MigrationPhase::Owned
+            | MigrationPhase::Copied(_)
+            | MigrationPhase::Departed(_)
+            | MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => return Err(Refusal::StaleStep.into()),
         };
         // All checks passed; no rejection past this point.
-        Ok(self.stand(venue, Standing { epoch, stage })?)
+        Ok(self.save_migration_state(venue, MigrationState { epoch, stage })?)
     }
 
-    fn depart(&mut self, venue: u32, epoch: u64, attempt: u64) -> Decided {
-        let standing = self.standing(venue);
+    fn freeze_venue(&mut self, venue: u32, epoch: u64, attempt: u64) -> CommandResult {
+        let standing = self.migration_state(venue);
         let copying = match standing.stage {
-            Stage::Copied(copying) if standing.epoch == epoch && copying.attempt == attempt => copying,
-            Stage::Departed(copying) if standing.epoch == epoch && copying.attempt == attempt => {
+            MigrationPhase::Copied(copying) if standing.epoch == epoch && copying.attempt == attempt => {
+                copying
+            }
+            MigrationPhase::Departed(copying) if standing.epoch == epoch && copying.attempt == attempt => {
                 return Ok(Outcome::Stands(standing));
             }
-            Stage::Owned
-            | Stage::Copied(_)
-            | Stage::Departed(_)
-            | Stage::Arriving(_)
-            | Stage::Leaving
-            | Stage::Gone
-            | Stage::Yielded(_) => return Err(Refusal::StaleStep.into()),
+            MigrationPhase::Owned
+            | MigrationPhase::Copied(_)
+            | MigrationPhase::Departed(_)
+            | MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => return Err(Refusal::StaleStep.into()),
         };
         // All checks passed; no rejection past this point. Stop expiring the frozen venue's holds; the next
         // owner will expire them.
-        for (id, hold) in self.holds_in(venue)? {
-            self.memory.forget_hold(id, &hold);
+        for (id, hold) in self.venue_holds(venue)? {
+            self.memory.unindex_hold(id, &hold);
         }
-        Ok(self.stand(venue, Standing { epoch, stage: Stage::Departed(copying) })?)
+        Ok(self.save_migration_state(
+            venue,
+            MigrationState { epoch, stage: MigrationPhase::Departed(copying) },
+        )?)
     }
 
-    fn stay(&mut self, venue: u32, epoch: u64) -> Decided {
-        let standing = self.standing(venue);
+    fn abort_migration(&mut self, venue: u32, epoch: u64) -> CommandResult {
+        let standing = self.migration_state(venue);
         let was_frozen = match standing.stage {
-            Stage::Owned if standing.epoch == epoch => return Ok(Outcome::Stands(standing)),
-            Stage::Copied(_) if standing.epoch == epoch => false,
-            Stage::Departed(_) if standing.epoch == epoch => true,
-            Stage::Owned
-            | Stage::Copied(_)
-            | Stage::Departed(_)
-            | Stage::Arriving(_)
-            | Stage::Leaving
-            | Stage::Gone
-            | Stage::Yielded(_) => return Err(Refusal::StaleStep.into()),
+            MigrationPhase::Owned if standing.epoch == epoch => return Ok(Outcome::Stands(standing)),
+            MigrationPhase::Copied(_) if standing.epoch == epoch => false,
+            MigrationPhase::Departed(_) if standing.epoch == epoch => true,
+            MigrationPhase::Owned
+            | MigrationPhase::Copied(_)
+            | MigrationPhase::Departed(_)
+            | MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => return Err(Refusal::StaleStep.into()),
         };
         // All checks passed; no rejection past this point.
         if was_frozen {
-            for (id, hold) in self.holds_in(venue)? {
-                self.memory.know_hold(id, &hold);
+            for (id, hold) in self.venue_holds(venue)? {
+                self.memory.index_hold(id, &hold);
             }
         }
-        self.drop_notes(venue)?;
-        Ok(self.stand(venue, Standing { epoch, stage: Stage::Owned })?)
+        self.delete_tracked_changes(venue)?;
+        Ok(self.save_migration_state(venue, MigrationState { epoch, stage: MigrationPhase::Owned })?)
     }
 
-    fn forget_venue(&mut self, venue: u32, epoch: u64, limit: u32) -> Decided {
-        let standing = self.standing(venue);
+    fn delete_migrated_venue(&mut self, venue: u32, epoch: u64, limit: u32) -> CommandResult {
+        let standing = self.migration_state(venue);
         match standing.stage {
-            Stage::Departed(_) | Stage::Leaving | Stage::Gone if standing.epoch == epoch => {}
-            Stage::Yielded(_) if standing.epoch == epoch => self.lay_down(venue)?,
-            Stage::Owned
-            | Stage::Copied(_)
-            | Stage::Departed(_)
-            | Stage::Arriving(_)
-            | Stage::Leaving
-            | Stage::Gone
-            | Stage::Yielded(_) => return Err(Refusal::StaleStep.into()),
+            MigrationPhase::Departed(_) | MigrationPhase::Leaving | MigrationPhase::Gone
+                if standing.epoch == epoch => {}
+            MigrationPhase::Yielded(_) if standing.epoch == epoch => self.prepare_venue_deletion(venue)?,
+            MigrationPhase::Owned
+            | MigrationPhase::Copied(_)
+            | MigrationPhase::Departed(_)
+            | MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => return Err(Refusal::StaleStep.into()),
         }
-        Ok(self.clear(venue, epoch, limit)?)
+        Ok(self.delete_venue_rows(venue, epoch, limit)?)
     }
 
     // Steps applied at the destination.
 
-    fn await_venue(&mut self, venue: u32, epoch: u64, attempt: u64) -> Decided {
-        let known = self.memory.standing(venue);
-        let fresh = Arrival { attempt, pieces: 0, through: 0, digest: crate::migration::Digest::default() };
+    fn accept_migration_attempt(&mut self, venue: u32, epoch: u64, attempt: u64) -> CommandResult {
+        let known = self.memory.migration_state(venue);
+        let fresh = DestinationProgress {
+            attempt,
+            pieces: 0,
+            through: 0,
+            digest: crate::migration::Digest::default(),
+        };
         let arrival = match known.map(|known| (known.epoch, known.stage)) {
-            None if self.has_rows(venue)? => return Err(Refusal::LeftOver.into()),
+            None if self.has_venue_rows(venue)? => return Err(Refusal::LeftOver.into()),
             None => fresh,
-            Some((at, Stage::Owned)) if at == epoch => {
-                return Ok(Outcome::Stands(Standing { epoch, stage: Stage::Owned }));
+            Some((at, MigrationPhase::Owned)) if at == epoch => {
+                return Ok(Outcome::Stands(MigrationState { epoch, stage: MigrationPhase::Owned }));
             }
-            Some((at, Stage::Gone)) if at < epoch => fresh,
-            Some((at, Stage::Arriving(known))) if at == epoch && known.attempt == attempt => known,
-            Some((at, Stage::Arriving(known))) if at == epoch && known.attempt < attempt => {
+            Some((at, MigrationPhase::Gone)) if at < epoch => fresh,
+            Some((at, MigrationPhase::Arriving(known))) if at == epoch && known.attempt == attempt => known,
+            Some((at, MigrationPhase::Arriving(known))) if at == epoch && known.attempt < attempt => {
                 // Keep the rows received so far. The new attempt resends those that have changed.
-                Arrival { attempt, pieces: 0, ..known }
+                DestinationProgress { attempt, pieces: 0, ..known }
             }
             Some((at, _stage)) if at >= epoch => return Err(Refusal::StaleStep.into()),
             Some((_at, _stage)) => return Err(Refusal::LeftOver.into()),
         };
         // All checks passed; no rejection past this point.
-        Ok(self.stand(venue, Standing { epoch, stage: Stage::Arriving(arrival) })?)
+        Ok(self.save_migration_state(
+            venue,
+            MigrationState { epoch, stage: MigrationPhase::Arriving(arrival) },
+        )?)
     }
 
-    fn arrive(&mut self, venue: u32, epoch: u64, piece: &Piece) -> Decided {
-        let standing = self.standing(venue);
+    fn receive_batch(&mut self, venue: u32, epoch: u64, piece: &RowBatch) -> CommandResult {
+        let standing = self.migration_state(venue);
         let mut arrival = match standing.stage {
-            Stage::Owned if standing.epoch == epoch => return Ok(Outcome::Stands(standing)),
-            Stage::Arriving(arrival) if standing.epoch == epoch && arrival.attempt == piece.attempt => {
+            MigrationPhase::Owned if standing.epoch == epoch => return Ok(Outcome::Stands(standing)),
+            MigrationPhase::Arriving(arrival)
+                if standing.epoch == epoch && arrival.attempt == piece.attempt =>
+            {
                 arrival
             }
-            Stage::Owned
-            | Stage::Copied(_)
-            | Stage::Departed(_)
-            | Stage::Arriving(_)
-            | Stage::Leaving
-            | Stage::Gone
-            | Stage::Yielded(_) => return Err(Refusal::StaleStep.into()),
+            MigrationPhase::Owned
+            | MigrationPhase::Copied(_)
+            | MigrationPhase::Departed(_)
+            | MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => return Err(Refusal::StaleStep.into()),
         };
         if piece.number < arrival.pieces {
             return Ok(Outcome::Stands(standing));
         }
-        arriving::check_next(venue, arrival, piece)?;
+        row_import::validate_batch(venue, arrival, piece)?;
         // All checks passed; no rejection past this point.
-        arrival.digest = self.digest_with(venue, &piece.rows, arrival.digest)?;
-        self.put_piece(venue, piece)?;
+        arrival.digest = self.digest_after_rows(venue, &piece.rows, arrival.digest)?;
+        self.import_batch(venue, piece)?;
         arrival.pieces += 1;
         arrival.through = piece.through.unwrap_or(arrival.through);
-        Ok(self.stand(venue, Standing { epoch, stage: Stage::Arriving(arrival) })?)
+        Ok(self.save_migration_state(
+            venue,
+            MigrationState { epoch, stage: MigrationPhase::Arriving(arrival) },
+        )?)
     }
 
-    fn settle(&mut self, venue: u32, epoch: u64, settlement: &Settlement) -> Decided {
-        let standing = self.standing(venue);
+    fn cut_over(&mut self, venue: u32, epoch: u64, settlement: &Cutover) -> CommandResult {
+        let standing = self.migration_state(venue);
         let arrival = match standing.stage {
-            Stage::Owned if standing.epoch == epoch => return Ok(Outcome::Stands(standing)),
-            Stage::Arriving(arrival) if standing.epoch == epoch => arrival,
-            Stage::Owned
-            | Stage::Copied(_)
-            | Stage::Departed(_)
-            | Stage::Arriving(_)
-            | Stage::Leaving
-            | Stage::Gone
-            | Stage::Yielded(_) => return Err(Refusal::StaleStep.into()),
+            MigrationPhase::Owned if standing.epoch == epoch => return Ok(Outcome::Stands(standing)),
+            MigrationPhase::Arriving(arrival) if standing.epoch == epoch => arrival,
+            MigrationPhase::Owned
+            | MigrationPhase::Copied(_)
+            | MigrationPhase::Departed(_)
+            | MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => return Err(Refusal::StaleStep.into()),
         };
         let last = &settlement.last;
         if arrival.attempt != last.attempt {
             return Err(Refusal::StaleStep.into());
         }
-        arriving::check_next(venue, arrival, last)?;
-        if self.digest_with(venue, &last.rows, arrival.digest)? != settlement.digest {
+        row_import::validate_batch(venue, arrival, last)?;
+        if self.digest_after_rows(venue, &last.rows, arrival.digest)? != settlement.digest {
             return Err(Refusal::Incomplete.into());
         }
         // All checks passed; no rejection past this point.
-        self.put_piece(venue, last)?;
+        self.import_batch(venue, last)?;
         self.numbers.id = self.numbers.id.max(settlement.departure.counter);
-        self.number_tasks(venue)?;
-        for (id, hold) in self.holds_in(venue)? {
-            self.memory.know_hold(id, &hold);
+        self.enqueue_staged_tasks(venue)?;
+        for (id, hold) in self.venue_holds(venue)? {
+            self.memory.index_hold(id, &hold);
         }
-        for performance in performances_of(&*self.tables.offers, venue)? {
+        for performance in venue_performances(&*self.tables.offers, venue)? {
             self.changes.push(Change::Performance(performance));
         }
-        Ok(self.stand(venue, Standing { epoch, stage: Stage::Owned })?)
+        Ok(self.save_migration_state(venue, MigrationState { epoch, stage: MigrationPhase::Owned })?)
     }
 
-    fn discard(&mut self, venue: u32, epoch: u64, limit: u32) -> Decided {
-        match self.memory.standing(venue).map(|known| (known.epoch, known.stage)) {
-            None if self.has_rows(venue)? => return Err(Refusal::LeftOver.into()),
+    fn discard_incoming_venue(&mut self, venue: u32, epoch: u64, limit: u32) -> CommandResult {
+        match self.memory.migration_state(venue).map(|known| (known.epoch, known.stage)) {
+            None if self.has_venue_rows(venue)? => return Err(Refusal::LeftOver.into()),
             None => {}
-            Some((at, Stage::Arriving(_))) if at <= epoch => {}
-            Some((at, Stage::Leaving | Stage::Gone)) if at <= epoch => {}
+            Some((at, MigrationPhase::Arriving(_))) if at <= epoch => {}
+            Some((at, MigrationPhase::Leaving | MigrationPhase::Gone)) if at <= epoch => {}
             Some((
                 _at,
-                Stage::Owned
-                | Stage::Copied(_)
-                | Stage::Departed(_)
-                | Stage::Arriving(_)
-                | Stage::Leaving
-                | Stage::Gone
-                | Stage::Yielded(_),
+                MigrationPhase::Owned
+                | MigrationPhase::Copied(_)
+                | MigrationPhase::Departed(_)
+                | MigrationPhase::Arriving(_)
+                | MigrationPhase::Leaving
+                | MigrationPhase::Gone
+                | MigrationPhase::Yielded(_),
             )) => return Err(Refusal::StaleStep.into()),
         }
-        Ok(self.clear(venue, epoch, limit)?)
+        Ok(self.delete_venue_rows(venue, epoch, limit)?)
     }
 
     // Helpers for both sides.
 
     /// Stores a venue's new migration state and emits the change event.
-    fn stand(&mut self, venue: u32, standing: Standing) -> Result<Outcome, Broken> {
-        self.memory.set_standing(venue, standing);
-        self.notebook.set(venue, standing.is_noted());
+    fn save_migration_state(&mut self, venue: u32, standing: MigrationState) -> Result<Outcome, FatalError> {
+        self.memory.set_migration_state(venue, standing);
+        self.notebook.set_tracking(venue, standing.tracks_changes());
         self.tables.standings.insert(venue, record::encode(&standing).as_slice())?;
         self.changes.push(Change::Venue { venue, standing });
         Ok(Outcome::Stands(standing))
     }
 
-    fn drop_notes(&mut self, venue: u32) -> Result<(), Broken> {
+    fn delete_tracked_changes(&mut self, venue: u32) -> Result<(), FatalError> {
         self.tables.notes.retain_in((venue, 0)..=(venue, u64::MAX), |_entry, _names| false)?;
         Ok(())
     }
 
     /// Returns all open holds of a venue. Scans the keys of all open holds.
-    fn holds_in(&self, venue: u32) -> Result<Vec<(HoldId, Hold)>, Broken> {
+    fn venue_holds(&self, venue: u32) -> Result<Vec<(HoldId, Hold)>, FatalError> {
         let mut holds = Vec::new();
         for row in self.tables.holds.range::<&tables::IdKey>(..)? {
             let (key, bytes) = row?;
-            if venue_in(key.value()) == venue {
+            if venue_from_key(key.value()) == venue {
                 let id = HoldId(u128::from_be_bytes(*key.value()));
                 holds.push((id, record::decode(bytes.value())?));
             }
@@ -267,13 +289,13 @@ impl LedgerEntry<'_> {
 
     /// Returns whether the venue has layouts or performances here. A venue that has such rows but no
     /// migration state was created in this group.
-    fn has_rows(&self, venue: u32) -> Result<bool, Broken> {
-        let is_its = |key: &[u8]| venue_in(key) == venue;
+    fn has_venue_rows(&self, venue: u32) -> Result<bool, FatalError> {
+        let is_its = |key: &[u8]| venue_from_key(key) == venue;
         for row in self.tables.layouts.range::<&SeatsKey>(..)? {
             if is_its(row?.0.value()) {
                 return Ok(true);
             }
         }
-        Ok(!performances_of(&*self.tables.offers, venue)?.is_empty())
+        Ok(!venue_performances(&*self.tables.offers, venue)?.is_empty())
     }
 }

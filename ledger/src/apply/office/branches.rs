@@ -1,57 +1,62 @@
 //! The branch's side of allotments: accepting them, selling from them and returning them.
 
-use super::{invalid, unknown};
-use crate::apply::{Decided, LedgerEntry, Stop, selection};
-use crate::broken::Broken;
-use crate::command::{BestAvailable, Outcome, Place, PricedPlace, Selection};
+use super::{invalid_refusal, not_found_refusal};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry, seat_selection};
+use crate::command::{BestAvailable, Outcome, PricedSeat, SeatOrArea, Selection};
+use crate::error::FatalError;
 use crate::ids::{AllotmentId, OfficeId, OrderId};
 use crate::layout::{SeatIndex, SeatKind};
-use crate::office::allotment::{BranchAct, Consignment, CounterSale, Grant, Lot};
-use crate::office::rows::{BranchOrder, Founded, Logged, Lots, OfficeRows, Open, entry_item, group_scope};
-use crate::office::till::{Sale, Till, Wanted};
+use crate::office::allotment::{AllotmentGrant, AllottedSeat, BranchCommand, Consignment, CounterSale};
+use crate::office::rows::{
+    AllottedSeatList, BranchOrder, HostedBranch, OfficeRows, OpenAllotment, SalesLogRecord, group_scope,
+    sales_log_key,
+};
+use crate::office::till::{RequestedSeats, Sale, Till};
 use crate::office::{OfficeOutcome, OfficeRefusal};
 use crate::order::Buyer;
 use crate::refusal::Refusal;
 
 /// The allotment from which a branch makes a sale, as the branch has recorded it.
-pub(super) struct Pick {
+pub(super) struct ConsignmentStock {
     pub(super) consignment: Consignment,
     /// The branch's name.
     pub(super) channel: String,
     /// The allotment's unsold seats before the sale.
-    lots: Vec<Lot>,
+    lots: Vec<AllottedSeat>,
 }
 
 impl LedgerEntry<'_> {
-    pub(super) fn branch(&mut self, branch: OfficeId, act: &BranchAct) -> Decided {
+    pub(super) fn apply_branch_command(&mut self, branch: OfficeId, act: &BranchCommand) -> CommandResult {
         match act {
-            BranchAct::Found(_) if branch.group().is_none() => return Err(unknown("branch")),
-            BranchAct::Found(name) => {
-                self.tables.offices.keep(group_scope(branch.partition()), branch.0, &Founded(name.clone()))?
-            }
-            BranchAct::Accept(grant) => self.accept(branch, grant)?,
-            BranchAct::Resell(sale) => return self.resell(branch, sale),
-            BranchAct::Void(order) => {
+            BranchCommand::Found(_) if branch.group().is_none() => return Err(not_found_refusal("branch")),
+            BranchCommand::Found(name) => self.tables.offices.put_record(
+                group_scope(branch.partition()),
+                branch.0,
+                &HostedBranch(name.clone()),
+            )?,
+            BranchCommand::Accept(grant) => self.accept_allotment(branch, grant)?,
+            BranchCommand::Resell(sale) => return self.sell_as_reseller(branch, sale),
+            BranchCommand::Void(order) => {
                 let (consignment, sold) = self.check_void(branch, *order, None)?;
-                self.void(branch, consignment, sold)?;
+                self.void_branch_sale(branch, consignment, sold)?;
             }
-            BranchAct::Relinquish(id) => self.stop_selling(branch, *id, true)?,
-            BranchAct::GiveBack(id) => {
+            BranchCommand::Relinquish(id) => self.stop_selling(branch, *id, true)?,
+            BranchCommand::GiveBack(id) => {
                 let (held, tills) =
-                    (self.consignment(branch, *id)?, self.tables.offices.all::<Till>(branch.0)?);
-                let is_paid = !tills.iter().any(|(_number, till)| held.is_unpaid_at(till));
+                    (self.load_consignment(branch, *id)?, self.tables.offices.all::<Till>(branch.0)?);
+                let is_paid = !tills.iter().any(|(_number, till)| held.has_unconfirmed_payment(till));
                 self.stop_selling(branch, *id, is_paid)?;
             }
-            BranchAct::Settle(id) => self.settle_consignment(branch, *id)?,
+            BranchCommand::Settle(id) => self.settle_consignment(branch, *id)?,
         }
         Ok(Outcome::Done)
     }
 
-    fn accept(&mut self, branch: OfficeId, grant: &Grant) -> Result<(), Stop> {
-        let Grant { allotment, terms, seq, lots } = grant;
+    fn accept_allotment(&mut self, branch: OfficeId, grant: &AllotmentGrant) -> Result<(), ApplyError> {
+        let AllotmentGrant { allotment, terms, seq, lots } = grant;
         let id = allotment.id;
         if allotment.branch != branch || allotment.performance.partition() != branch.venue() {
-            return Err(unknown("allotment"));
+            return Err(not_found_refusal("allotment"));
         }
         // A branch never deletes its record of an allotment, so the same seats cannot be accepted twice.
         let consignment = match self.tables.offices.one::<Consignment>(branch.0, id.0)? {
@@ -59,10 +64,10 @@ impl LedgerEntry<'_> {
             Some(known) => Consignment { terms: terms.clone(), seq: *seq, ..known },
             // The venue has received sales reports for this allotment, but this branch has no record of it.
             // Accepting it could sell the reported seats again.
-            None if allotment.reported > 0 => return Err(unknown("allotment")),
+            None if allotment.reported > 0 => return Err(not_found_refusal("allotment")),
             None => {
-                self.tables.offices.keep(branch.0, id.0, &Lots(lots.clone()))?;
-                self.tables.offices.keep(branch.0, id.0, &Open(allotment.performance))?;
+                self.tables.offices.put_record(branch.0, id.0, &AllottedSeatList(lots.clone()))?;
+                self.tables.offices.put_record(branch.0, id.0, &OpenAllotment(allotment.performance))?;
                 Consignment {
                     id,
                     performance: allotment.performance,
@@ -75,61 +80,69 @@ impl LedgerEntry<'_> {
                 }
             }
         };
-        Ok(self.tables.offices.keep(branch.0, id.0, &consignment)?)
+        Ok(self.tables.offices.put_record(branch.0, id.0, &consignment)?)
     }
 
-    fn resell(&mut self, branch: OfficeId, sale: &Sale) -> Decided {
-        let (pick, places) = self.pick(branch, sale)?;
-        selection::check_sale_times(&pick.consignment.terms, self.at.now_ms)?;
+    fn sell_as_reseller(&mut self, branch: OfficeId, sale: &Sale) -> CommandResult {
+        let (pick, places) = self.select_allotted_seats(branch, sale)?;
+        seat_selection::check_sale_times(&pick.consignment.terms, self.at.now_ms)?;
         // All checks passed; no rejection past this point.
-        let order = pick.order();
-        let made = self.counter_sale(order, sale, places, "invoice", pick.channel.clone());
-        self.sell_pick(branch, pick, made, None)?;
+        let order = pick.next_order_id();
+        let made = self.build_counter_sale(order, sale, places, "invoice", pick.channel.clone());
+        self.record_branch_sale(branch, pick, made, None)?;
         Ok(OfficeOutcome::Resold(order).into())
     }
 
     /// Selects the seats for a sale. They must all come from one allotment.
-    pub(super) fn pick(&self, branch: OfficeId, sale: &Sale) -> Result<(Pick, Vec<PricedPlace>), Stop> {
-        let Wanted::Free(wanted) = &sale.places else { return Err(OfficeRefusal::OtherOffice.into()) };
-        selection::check_quantity(wanted, self.limits.places_max())?;
+    pub(super) fn select_allotted_seats(
+        &self,
+        branch: OfficeId,
+        sale: &Sale,
+    ) -> Result<(ConsignmentStock, Vec<PricedSeat>), ApplyError> {
+        let RequestedSeats::Free(wanted) = &sale.places else {
+            return Err(OfficeRefusal::OtherOffice.into());
+        };
+        seat_selection::check_quantity(wanted, self.limits.max_seats_per_hold())?;
         let (channel, mut picks) = (self.branch_name(branch)?, Vec::new());
-        for (id, Open(performance)) in self.tables.offices.all(branch.0)? {
+        for (id, OpenAllotment(performance)) in self.tables.offices.all(branch.0)? {
             if performance == sale.performance
-                && let Some(Lots(lots)) = self.tables.offices.one(branch.0, id)?
+                && let Some(AllottedSeatList(lots)) = self.tables.offices.one(branch.0, id)?
             {
-                picks.push(Pick {
-                    consignment: self.consignment(branch, AllotmentId(id))?,
+                picks.push(ConsignmentStock {
+                    consignment: self.load_consignment(branch, AllotmentId(id))?,
                     channel: channel.clone(),
                     lots,
                 });
             }
         }
         match wanted {
-            Selection::Seats(seats) => these_lots(picks, seats),
+            Selection::Seats(seats) => select_exact_seats(picks, seats),
             Selection::BestAvailable(wish) => {
                 let free = picks.iter().map(|pick| pick.lots.len() as u32).sum();
-                let found = picks.into_iter().find_map(|pick| pick.best(wish).map(|places| (pick, places)));
+                let found = picks
+                    .into_iter()
+                    .find_map(|pick| pick.find_adjacent_seats(wish).map(|places| (pick, places)));
                 Ok(found.ok_or(Refusal::NoneSideBySide { quantity: wish.concessions.len() as u32, free })?)
             }
             Selection::Areas(_) => Err(OfficeRefusal::OtherOffice.into()),
         }
     }
 
-    pub(super) fn sell_pick(
+    pub(super) fn record_branch_sale(
         &mut self,
         branch: OfficeId,
-        pick: Pick,
+        pick: ConsignmentStock,
         sale: CounterSale,
         session: Option<(u8, u32)>,
-    ) -> Result<(), Broken> {
-        let Pick { mut consignment, mut lots, .. } = pick;
+    ) -> Result<(), FatalError> {
+        let ConsignmentStock { mut consignment, mut lots, .. } = pick;
         lots.retain(|lot| {
-            sale.places.binary_search_by_key(&Place::Seat(lot.seat), |place| place.place).is_err()
+            sale.places.binary_search_by_key(&SeatOrArea::Seat(lot.seat), |place| place.place).is_err()
         });
-        self.tables.offices.keep(branch.0, consignment.id.0, &Lots(lots))?;
+        self.tables.offices.put_record(branch.0, consignment.id.0, &AllottedSeatList(lots))?;
         consignment.orders += 1;
         let sold = BranchOrder { allotment: consignment.id, sale, session, is_void: false };
-        self.log_entry(branch, consignment, &sold)
+        self.append_sales_log(branch, consignment, &sold)
     }
 
     /// Checks that an order can be voided: only by the till session that sold it, and only until the branch
@@ -139,9 +152,9 @@ impl LedgerEntry<'_> {
         branch: OfficeId,
         order: OrderId,
         session: Option<(u8, u32)>,
-    ) -> Result<(Consignment, BranchOrder), Stop> {
+    ) -> Result<(Consignment, BranchOrder), ApplyError> {
         let sold: BranchOrder = self.tables.offices.one(branch.0, order.0)?.ok_or(Refusal::UnknownOrder)?;
-        let consignment = self.consignment(branch, sold.allotment)?;
+        let consignment = self.load_consignment(branch, sold.allotment)?;
         if sold.is_void {
             return Err(Refusal::NotBooked.into());
         }
@@ -151,40 +164,49 @@ impl LedgerEntry<'_> {
         Ok((consignment, sold))
     }
 
-    pub(super) fn void(
+    pub(super) fn void_branch_sale(
         &mut self,
         branch: OfficeId,
         consignment: Consignment,
         sold: BranchOrder,
-    ) -> Result<(), Broken> {
-        self.log_entry(branch, consignment, &BranchOrder { is_void: true, ..sold })
+    ) -> Result<(), FatalError> {
+        self.append_sales_log(branch, consignment, &BranchOrder { is_void: true, ..sold })
     }
 
-    fn log_entry(
+    fn append_sales_log(
         &mut self,
         branch: OfficeId,
         mut consignment: Consignment,
         sold: &BranchOrder,
-    ) -> Result<(), Broken> {
+    ) -> Result<(), FatalError> {
         let (rows, id, order) = (&mut self.tables.offices, consignment.id, sold.sale.order);
         // Reread the length of the sales log, because in an exchange the return has already appended an entry
         // before the sale does.
         let number = rows.one::<Consignment>(branch.0, id.0)?.map_or(0, |stored| stored.entries);
         consignment.entries = number + 1;
-        rows.keep(branch.0, order.0, sold)?;
-        rows.keep(branch.0, entry_item(id, number), &Logged { order, is_void: sold.is_void })?;
-        rows.keep(branch.0, id.0, &consignment)
+        rows.put_record(branch.0, order.0, sold)?;
+        rows.put_record(
+            branch.0,
+            sales_log_key(id, number),
+            &SalesLogRecord { order, is_void: sold.is_void },
+        )?;
+        rows.put_record(branch.0, id.0, &consignment)
     }
 
-    fn stop_selling(&mut self, branch: OfficeId, id: AllotmentId, relinquishes: bool) -> Result<(), Stop> {
-        let mut consignment = self.consignment(branch, id)?;
+    fn stop_selling(
+        &mut self,
+        branch: OfficeId,
+        id: AllotmentId,
+        relinquishes: bool,
+    ) -> Result<(), ApplyError> {
+        let mut consignment = self.load_consignment(branch, id)?;
         consignment.is_relinquished |= relinquishes;
-        self.tables.offices.keep(branch.0, id.0, &consignment)?;
-        Ok(self.tables.offices.discard::<Lots>(branch.0, id.0)?)
+        self.tables.offices.put_record(branch.0, id.0, &consignment)?;
+        Ok(self.tables.offices.delete_record::<AllottedSeatList>(branch.0, id.0)?)
     }
 
-    fn settle_consignment(&mut self, branch: OfficeId, id: AllotmentId) -> Result<(), Stop> {
-        let consignment = self.consignment(branch, id)?;
+    fn settle_consignment(&mut self, branch: OfficeId, id: AllotmentId) -> Result<(), ApplyError> {
+        let consignment = self.load_consignment(branch, id)?;
         if !consignment.is_relinquished {
             return Err(Refusal::StaleStep.into());
         }
@@ -193,31 +215,31 @@ impl LedgerEntry<'_> {
         let rows = &mut self.tables.offices;
         for (order, mut sold) in rows.some::<BranchOrder>(branch.0, id.0, consignment.orders as usize)? {
             sold.sale.buyer = Buyer::default();
-            rows.keep(branch.0, order, &sold)?;
+            rows.put_record(branch.0, order, &sold)?;
         }
-        Ok(rows.discard::<Open>(branch.0, id.0)?)
+        Ok(rows.delete_record::<OpenAllotment>(branch.0, id.0)?)
     }
 
-    fn consignment(&self, branch: OfficeId, id: AllotmentId) -> Result<Consignment, Stop> {
-        self.tables.offices.one(branch.0, id.0)?.ok_or_else(|| unknown("allotment"))
+    fn load_consignment(&self, branch: OfficeId, id: AllotmentId) -> Result<Consignment, ApplyError> {
+        self.tables.offices.one(branch.0, id.0)?.ok_or_else(|| not_found_refusal("allotment"))
     }
 }
 
-impl Pick {
+impl ConsignmentStock {
     /// Returns the id for the next order.
-    pub(super) const fn order(&self) -> OrderId {
+    pub(super) const fn next_order_id(&self) -> OrderId {
         self.consignment.id.order(self.consignment.orders)
     }
 
-    fn lot(&self, seat: SeatIndex) -> Option<&Lot> {
+    fn find_seat(&self, seat: SeatIndex) -> Option<&AllottedSeat> {
         self.lots.iter().find(|lot| lot.seat == seat)
     }
 
-    fn priced(&self, lot: &Lot, concession: u8) -> Option<PricedPlace> {
+    fn price_seat(&self, lot: &AllottedSeat, concession: u8) -> Option<PricedSeat> {
         let mut prices = self.consignment.terms.prices.iter();
         let price = prices.find(|price| (price.category, price.concession) == (lot.category, concession))?;
-        Some(PricedPlace {
-            place: Place::Seat(lot.seat),
+        Some(PricedSeat {
+            place: SeatOrArea::Seat(lot.seat),
             category: lot.category,
             concession,
             price: price.amount,
@@ -225,8 +247,8 @@ impl Pick {
     }
 
     /// Returns the first adjacent seats that match the request.
-    fn best(&self, wish: &BestAvailable) -> Option<Vec<PricedPlace>> {
-        let fits = |lot: &Lot| {
+    fn find_adjacent_seats(&self, wish: &BestAvailable) -> Option<Vec<PricedSeat>> {
+        let fits = |lot: &AllottedSeat| {
             wish.section.is_none_or(|section| section == lot.section)
                 && wish.category.is_none_or(|category| category == lot.category)
                 && (wish.accessible || lot.kind == SeatKind::Standard)
@@ -238,24 +260,29 @@ impl Pick {
             .find_map(|lots| {
                 lots.iter()
                     .zip(&wish.concessions)
-                    .map(|(lot, concession)| self.priced(lot, *concession))
+                    .map(|(lot, concession)| self.price_seat(lot, *concession))
                     .collect()
             })
     }
 }
 
-fn these_lots(picks: Vec<Pick>, seats: &[(SeatIndex, u8)]) -> Result<(Pick, Vec<PricedPlace>), Stop> {
-    let seats = selection::in_order(seats)?;
-    let is_missing = |seat: &SeatIndex| picks.iter().all(|pick| pick.lot(*seat).is_none());
+fn select_exact_seats(
+    picks: Vec<ConsignmentStock>,
+    seats: &[(SeatIndex, u8)],
+) -> Result<(ConsignmentStock, Vec<PricedSeat>), ApplyError> {
+    let seats = seat_selection::sort_distinct_seats(seats)?;
+    let is_missing = |seat: &SeatIndex| picks.iter().all(|pick| pick.find_seat(*seat).is_none());
     let missing: Vec<_> = seats.iter().map(|(seat, _concession)| *seat).filter(is_missing).collect();
     if !missing.is_empty() {
         return Err(Refusal::SeatsTaken { seats: missing }.into());
     }
-    let pick =
-        picks.into_iter().find(|pick| seats.iter().all(|(seat, _concession)| pick.lot(*seat).is_some()));
-    let pick =
-        pick.ok_or_else(|| invalid("the seats are of different allotments: sell them one after the other"))?;
+    let pick = picks
+        .into_iter()
+        .find(|pick| seats.iter().all(|(seat, _concession)| pick.find_seat(*seat).is_some()));
+    let pick = pick.ok_or_else(|| {
+        invalid_refusal("the seats are of different allotments: sell them one after the other")
+    })?;
     let places: Option<_> =
-        seats.iter().map(|(seat, concession)| pick.priced(pick.lot(*seat)?, *concession)).collect();
+        seats.iter().map(|(seat, concession)| pick.price_seat(pick.find_seat(*seat)?, *concession)).collect();
     Ok((pick, places.ok_or(Refusal::UnknownPrice)?))
 }

@@ -1,14 +1,15 @@
 //! Validating and recording ticket scans.
 
-use super::{check_venue, invalid};
-use crate::apply::{Decided, LedgerEntry, Stop};
+use super::{check_same_venue, invalid_refusal};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::ids::{OfficeId, PerformanceId};
 use crate::office::door::{
-    Attendance, Denial, DoorAct, Fact, PASSAGES_MAX, Passage, Rules, Scan, Verdict, Visitors,
+    AdmissionRules, Denial, DoorCommand, GatePassage, MAX_PASSAGES_PER_TICKET, Scan, ScanProperty,
+    ScanResult, TicketAttendance, Visitors,
 };
 use crate::office::rows::OfficeRows;
-use crate::office::till::Note;
+use crate::office::till::DoorNote;
 use crate::office::{OfficeOutcome, OfficeRefusal};
 use crate::order::Order;
 use crate::refusal::Refusal;
@@ -16,49 +17,63 @@ use crate::tables;
 use crate::terms::PerformanceStatus;
 
 impl LedgerEntry<'_> {
-    pub(super) fn door(&mut self, office: OfficeId, act: &DoorAct) -> Decided {
+    pub(super) fn apply_door_command(&mut self, office: OfficeId, act: &DoorCommand) -> CommandResult {
         match act {
-            DoorAct::SetRules(performance, rules) => self.set_rules(office, *performance, rules),
-            DoorAct::Scan(scan) => {
-                check_venue(office, scan.performance.partition(), Refusal::UnknownPerformance)?;
-                Ok(OfficeOutcome::Scanned(self.scan(scan)?).into())
+            DoorCommand::SetRules(performance, rules) => self.set_door_rules(office, *performance, rules),
+            DoorCommand::Scan(scan) => {
+                check_same_venue(office, scan.performance.partition(), Refusal::UnknownPerformance)?;
+                Ok(OfficeOutcome::Scanned(self.scan_ticket(scan)?).into())
             }
         }
     }
 
     /// Rejects tickets that were already used for entry. The buyer can neither cancel nor transfer them.
-    pub(in crate::apply) fn check_unused(&self, order: &Order, tickets: &[usize]) -> Result<(), Stop> {
+    pub(in crate::apply) fn check_tickets_unused(
+        &self,
+        order: &Order,
+        tickets: &[usize],
+    ) -> Result<(), ApplyError> {
         for index in tickets {
             // The cast is safe: an order has at most 200 tickets.
             let ticket = order.id.ticket(*index as u8);
-            if self.tables.offices.one::<Attendance>(order.performance.0, ticket.0)?.is_some() {
+            if self.tables.offices.one::<TicketAttendance>(order.performance.0, ticket.0)?.is_some() {
                 return Err(OfficeRefusal::TicketUsed.into());
             }
         }
         Ok(())
     }
 
-    fn set_rules(&mut self, office: OfficeId, performance: Option<PerformanceId>, rules: &Rules) -> Decided {
+    fn set_door_rules(
+        &mut self,
+        office: OfficeId,
+        performance: Option<PerformanceId>,
+        rules: &AdmissionRules,
+    ) -> CommandResult {
         if let Some(performance) = performance {
-            check_venue(office, performance.partition(), Refusal::UnknownPerformance)?;
+            check_same_venue(office, performance.partition(), Refusal::UnknownPerformance)?;
             self.inventory(performance)?;
         }
         if rules.entries == 0 {
-            return Err(invalid("a ticket admits at least once"));
+            return Err(invalid_refusal("a ticket admits at least once"));
         }
         // All checks passed; no rejection past this point.
-        self.tables.offices.keep(performance.map_or(office.0, |performance| performance.0), 0, rules)?;
+        self.tables.offices.put_record(
+            performance.map_or(office.0, |performance| performance.0),
+            0,
+            rules,
+        )?;
         Ok(Outcome::Done)
     }
 
-    fn scan(&mut self, scan: &Scan) -> Result<Verdict, Stop> {
+    fn scan_ticket(&mut self, scan: &Scan) -> Result<ScanResult, ApplyError> {
         let (scope, now_ms) = (scan.performance.0, self.at.now_ms);
-        let mut attendance: Attendance = self.tables.offices.one(scope, scan.ticket.0)?.unwrap_or_default();
+        let mut attendance: TicketAttendance =
+            self.tables.offices.one(scope, scan.ticket.0)?.unwrap_or_default();
         let mut count: Visitors = self.tables.offices.one(scope, 0)?.unwrap_or_default();
         let others = attendance.passages.iter().filter(|passage| !passage.is_exit && passage.key != scan.key);
         let first = others.min_by_key(|passage| passage.at_ms).cloned();
         if let Some(known) = attendance.passages.iter().find(|passage| passage.key == scan.key) {
-            return Ok(Verdict { denial: known.objection, first, count });
+            return Ok(ScanResult { denial: known.objection, first, count });
         }
         let at_ms = scan.passed_at_ms.map_or(now_ms, |at_ms| at_ms.min(now_ms));
         let denial = match scan.is_exit {
@@ -66,7 +81,7 @@ impl LedgerEntry<'_> {
             false => self.entry_denial(scan, &attendance, at_ms)?,
         };
         if denial.is_some() && (scan.is_exit || scan.passed_at_ms.is_none()) {
-            return Ok(Verdict { denial, first, count });
+            return Ok(ScanResult { denial, first, count });
         }
         // All checks passed; no rejection past this point.
         if scan.is_exit {
@@ -79,43 +94,47 @@ impl LedgerEntry<'_> {
             attendance.entries += 1;
         }
         attendance.changed_at_ms = now_ms;
-        if attendance.passages.len() == PASSAGES_MAX {
+        if attendance.passages.len() == MAX_PASSAGES_PER_TICKET {
             attendance.passages.remove(1);
         }
-        attendance.passages.push(Passage {
+        attendance.passages.push(GatePassage {
             key: scan.key,
             at_ms,
             gate: scan.gate.clone(),
             is_exit: scan.is_exit,
             objection: denial,
         });
-        self.tables.offices.keep(scope, scan.ticket.0, &attendance)?;
-        self.tables.offices.keep(scope, 0, &count)?;
-        Ok(Verdict { denial, first, count })
+        self.tables.offices.put_record(scope, scan.ticket.0, &attendance)?;
+        self.tables.offices.put_record(scope, 0, &count)?;
+        Ok(ScanResult { denial, first, count })
     }
 
     fn entry_denial(
         &mut self,
         scan: &Scan,
-        attendance: &Attendance,
+        attendance: &TicketAttendance,
         at_ms: u64,
-    ) -> Result<Option<Denial>, Stop> {
+    ) -> Result<Option<Denial>, ApplyError> {
         let rules = self.tables.offices.rules(scan.performance)?;
         let inventory = self.inventory(scan.performance)?;
         if inventory.offer.status == PerformanceStatus::Cancelled {
             return Ok(Some(Denial::Cancelled));
         }
-        let bars = rules.bars(&scan.gate, inventory.offer.terms.starts_at_ms, &inventory.plan.category_keys);
+        let bars = rules.deny_conditions(
+            &scan.gate,
+            inventory.offer.terms.starts_at_ms,
+            &inventory.plan.category_keys,
+        );
         let (id, index) = (scan.ticket.order(), scan.ticket.index().unwrap_or(u8::MAX));
-        let category = match tables::order_of(&*self.tables.orders, id)? {
+        let category = match tables::read_order(&*self.tables.orders, id)? {
             Some(order) if order.performance == scan.performance => {
                 let is_blocked = self
                     .tables
                     .offices
-                    .one::<Note>(scan.performance.0, id.0)?
+                    .one::<DoorNote>(scan.performance.0, id.0)?
                     .is_some_and(|note| note.is_blocked);
                 if let Some(denial) =
-                    order.denial(index, scan.serial).or(is_blocked.then_some(Denial::Blocked))
+                    order.denial_reason(index, scan.serial).or(is_blocked.then_some(Denial::Blocked))
                 {
                     return Ok(Some(denial));
                 }
@@ -135,10 +154,10 @@ impl LedgerEntry<'_> {
             }
         };
         let value = |fact| match fact {
-            Fact::Time => Some(at_ms),
-            Fact::Category => category.map(u64::from),
-            Fact::Entries => Some(attendance.entries.into()),
-            Fact::EntriesLessExits => Some((attendance.entries - attendance.exits).into()),
+            ScanProperty::Time => Some(at_ms),
+            ScanProperty::Category => category.map(u64::from),
+            ScanProperty::Entries => Some(attendance.entries.into()),
+            ScanProperty::EntriesLessExits => Some((attendance.entries - attendance.exits).into()),
         };
         let barring =
             bars.iter().find(|bar| value(bar.fact).is_some_and(|value| (bar.from..=bar.to).contains(&value)));

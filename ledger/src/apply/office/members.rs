@@ -1,79 +1,103 @@
 //! Enrolling box office members and issuing their access keys.
 
-use super::{invalid, unknown};
-use crate::apply::{Decided, LedgerEntry};
+use super::{invalid_refusal, not_found_refusal};
+use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::ids::OfficeId;
-use crate::office::member::{Duty, INVITATION_MS, KEYS_MAX, MEMBERS_MAX, Member, MemberAct, Pass, SHIFT_MS};
+use crate::office::member::{
+    HashedCredential, INVITATION_LIFETIME_MS, MAX_KEYS_PER_MEMBER, MEMBERS_MAX, Member, MemberCommand,
+    OfficeRole, SIGN_IN_LIFETIME_MS,
+};
 use crate::office::rows::OfficeRows;
 use crate::office::{OfficeOutcome, OfficeRefusal};
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
-    pub(super) fn member(&mut self, office: OfficeId, act: &MemberAct) -> Decided {
+    pub(super) fn apply_member_command(&mut self, office: OfficeId, act: &MemberCommand) -> CommandResult {
         match act {
-            MemberAct::Enrol { name, duty, invitation } => self.enrol(office, name, duty, *invitation),
-            MemberAct::Dismiss(number) => {
-                self.tables.offices.discard::<Member>(office.0, (*number).into())?;
+            MemberCommand::Enrol { name, duty, invitation } => {
+                self.enroll_member(office, name, duty, *invitation)
+            }
+            MemberCommand::Dismiss(number) => {
+                self.tables.offices.delete_record::<Member>(office.0, (*number).into())?;
                 Ok(Outcome::Done)
             }
-            MemberAct::SignIn { member, invitation, key } => self.sign_in(office, *member, *invitation, *key),
-            MemberAct::SignOut { member, key } => {
+            MemberCommand::SignIn { member, invitation, key } => {
+                self.sign_in(office, *member, *invitation, *key)
+            }
+            MemberCommand::SignOut { member, key } => {
                 if let Some(mut known) = self.tables.offices.one::<Member>(office.0, (*member).into())? {
                     known.keys.retain(|pass| pass.hash != *key);
-                    self.tables.offices.keep(office.0, (*member).into(), &known)?;
+                    self.tables.offices.put_record(office.0, (*member).into(), &known)?;
                 }
                 Ok(Outcome::Done)
             }
         }
     }
 
-    fn enrol(&mut self, office: OfficeId, name: &str, duty: &Duty, invitation: Option<u128>) -> Decided {
-        match (duty, office.is_own()) {
-            (Duty::Scanner { .. }, false) | (Duty::Reseller, true) => {
+    fn enroll_member(
+        &mut self,
+        office: OfficeId,
+        name: &str,
+        duty: &OfficeRole,
+        invitation: Option<u128>,
+    ) -> CommandResult {
+        match (duty, office.is_venue_office()) {
+            (OfficeRole::Scanner { .. }, false) | (OfficeRole::Reseller, true) => {
                 return Err(OfficeRefusal::OtherOffice.into());
             }
-            (Duty::Clerk { .. }, _) | (Duty::Scanner { .. }, true) | (Duty::Reseller, false) => {}
+            (OfficeRole::Clerk { .. }, _)
+            | (OfficeRole::Scanner { .. }, true)
+            | (OfficeRole::Reseller, false) => {}
         }
         let members = self.tables.offices.all::<Member>(office.0)?;
         if members.iter().any(|(_number, member)| member.name.eq_ignore_ascii_case(name)) {
             return Err(Refusal::AlreadyExists.into());
         }
         if members.len() >= MEMBERS_MAX {
-            return Err(invalid(format!("an office has at most {MEMBERS_MAX} members: remove one")));
+            return Err(invalid_refusal(format!("an office has at most {MEMBERS_MAX} members: remove one")));
         }
         // All checks passed; no rejection past this point.
         self.numbers.id += 1;
-        let until_ms = self.at.now_ms.saturating_add(INVITATION_MS);
+        let until_ms = self.at.now_ms.saturating_add(INVITATION_LIFETIME_MS);
         let member = Member {
             number: self.numbers.id,
             name: name.to_owned(),
             duty: duty.clone(),
-            invitation: invitation.map(|hash| Pass { hash, until_ms }),
+            invitation: invitation.map(|hash| HashedCredential { hash, until_ms }),
             keys: Vec::new(),
         };
-        self.tables.offices.keep(office.0, member.number.into(), &member)?;
+        self.tables.offices.put_record(office.0, member.number.into(), &member)?;
         Ok(OfficeOutcome::Member(member.number).into())
     }
 
-    fn sign_in(&mut self, office: OfficeId, number: u64, invitation: Option<u128>, key: u128) -> Decided {
+    fn sign_in(
+        &mut self,
+        office: OfficeId,
+        number: u64,
+        invitation: Option<u128>,
+        key: u128,
+    ) -> CommandResult {
         let now_ms = self.at.now_ms;
         let member = self.tables.offices.one::<Member>(office.0, number.into())?;
         let (mut member, until_ms) = match invitation {
             Some(hash) => {
-                let invited =
-                    member.filter(|member| member.invitation.is_some_and(|pass| pass.admits(hash, now_ms)));
+                let invited = member
+                    .filter(|member| member.invitation.is_some_and(|pass| pass.is_valid_for(hash, now_ms)));
                 (invited.ok_or(OfficeRefusal::InvitationSpent)?, u64::MAX)
             }
-            None => (member.ok_or_else(|| unknown("member"))?, now_ms.saturating_add(SHIFT_MS)),
+            None => (
+                member.ok_or_else(|| not_found_refusal("member"))?,
+                now_ms.saturating_add(SIGN_IN_LIFETIME_MS),
+            ),
         };
         // All checks passed; no rejection past this point.
         member.invitation = None;
-        if member.keys.len() == KEYS_MAX {
+        if member.keys.len() == MAX_KEYS_PER_MEMBER {
             member.keys.remove(0);
         }
-        member.keys.push(Pass { hash: key, until_ms });
-        self.tables.offices.keep(office.0, number.into(), &member)?;
+        member.keys.push(HashedCredential { hash: key, until_ms });
+        self.tables.offices.put_record(office.0, number.into(), &member)?;
         Ok(Outcome::Done)
     }
 }

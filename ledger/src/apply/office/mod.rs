@@ -1,48 +1,48 @@
 //! Box office command handlers. See [`office`](crate::office) for the model.
 
-mod allotting;
+mod allotments;
+mod branch_reports;
 mod branches;
-mod desk;
 mod door;
 mod members;
-mod reports;
+mod service_desk;
+mod till_transactions;
 mod tills;
-mod trades;
 
-pub(super) use desk::RESERVED;
+pub(super) use service_desk::RESERVATION_HOLDER;
 
-use super::{Decided, LedgerEntry, Stop};
+use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::ids::OfficeId;
-use crate::office::allotment::BranchAct;
-use crate::office::rows::{Founded, OfficeRows, group_scope};
-use crate::office::{OfficeAct, OfficeOutcome, OfficeRefusal};
+use crate::office::allotment::BranchCommand;
+use crate::office::rows::{HostedBranch, OfficeRows, group_scope};
+use crate::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
-    pub(super) fn office(&mut self, office: OfficeId, act: &OfficeAct) -> Decided {
-        if !office.is_own() && !matches!(act, OfficeAct::Branch(BranchAct::Found(_))) {
+    pub(super) fn apply_office_command(&mut self, office: OfficeId, act: &OfficeCommand) -> CommandResult {
+        if !office.is_venue_office() && !matches!(act, OfficeCommand::Branch(BranchCommand::Found(_))) {
             self.branch_name(office)?;
         }
-        match (act, office.is_own()) {
-            (OfficeAct::Member(act), _) => self.member(office, act),
-            (OfficeAct::Till(number, act), _) => self.till(office.till(*number), act),
-            (OfficeAct::Desk(act), true) => self.desk(office, act),
-            (OfficeAct::Door(act), true) => self.door(office, act),
-            (OfficeAct::Venue(act), true) => self.allotting(office, act),
-            (OfficeAct::Branch(act), false) => self.branch(office, act),
-            (OfficeAct::Desk(_) | OfficeAct::Door(_) | OfficeAct::Venue(_), false)
-            | (OfficeAct::Branch(_), true) => Err(OfficeRefusal::OtherOffice.into()),
+        match (act, office.is_venue_office()) {
+            (OfficeCommand::Member(act), _) => self.apply_member_command(office, act),
+            (OfficeCommand::Till(number, act), _) => self.apply_till_command(office.till(*number), act),
+            (OfficeCommand::Desk(act), true) => self.apply_desk_command(office, act),
+            (OfficeCommand::Door(act), true) => self.apply_door_command(office, act),
+            (OfficeCommand::Venue(act), true) => self.apply_allotment_command(office, act),
+            (OfficeCommand::Branch(act), false) => self.apply_branch_command(office, act),
+            (OfficeCommand::Desk(_) | OfficeCommand::Door(_) | OfficeCommand::Venue(_), false)
+            | (OfficeCommand::Branch(_), true) => Err(OfficeRefusal::OtherOffice.into()),
         }
     }
 
-    fn branch_name(&self, branch: OfficeId) -> Result<String, Stop> {
+    fn branch_name(&self, branch: OfficeId) -> Result<String, ApplyError> {
         let founded = self.tables.offices.one(group_scope(branch.partition()), branch.0)?;
-        founded.map(|Founded(name)| name).ok_or_else(|| unknown("branch"))
+        founded.map(|HostedBranch(name)| name).ok_or_else(|| not_found_refusal("branch"))
     }
 }
 
-impl From<OfficeRefusal> for Stop {
+impl From<OfficeRefusal> for ApplyError {
     fn from(refusal: OfficeRefusal) -> Self {
         Self::Refused(Refusal::Office(refusal))
     }
@@ -54,16 +54,16 @@ impl From<OfficeOutcome> for Outcome {
     }
 }
 
-fn unknown(what: &str) -> Stop {
+fn not_found_refusal(what: &str) -> ApplyError {
     OfficeRefusal::Unknown(what.to_owned()).into()
 }
 
-fn invalid(why: impl Into<String>) -> Stop {
+fn invalid_refusal(why: impl Into<String>) -> ApplyError {
     Refusal::Invalid(why.into()).into()
 }
 
 /// Returns the `unknown` error if `partition` is not the office's venue, so that an office cannot access
 /// another venue's data in the same ledger.
-fn check_venue(office: OfficeId, partition: u32, unknown: Refusal) -> Result<(), Refusal> {
+fn check_same_venue(office: OfficeId, partition: u32, unknown: Refusal) -> Result<(), Refusal> {
     if partition == office.venue() { Ok(()) } else { Err(unknown) }
 }

@@ -1,53 +1,64 @@
 //! Till sessions and receipts.
 
-use super::{check_venue, invalid, unknown};
-use crate::apply::{Decided, LedgerEntry, Stop};
-use crate::broken::Broken;
+use super::{check_same_venue, invalid_refusal, not_found_refusal};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
+use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId, TillId};
-use crate::office::rows::{BranchOrder, OfficeRows, Undone};
-use crate::office::till::{Endorsements, Event, Job, Operation, Receipt, Session, Till, TillAct};
+use crate::office::rows::{BranchOrder, OfficeRows, ReturnedUnpaidSale};
+use crate::office::till::{
+    DeviceJob, Operation, Receipt, ReceiptAnnotations, ReceiptEvent, Session, Till, TillCommand,
+};
 use crate::office::{OfficeOutcome, OfficeRefusal};
 use crate::order::OrderStatus;
 use crate::refusal::Refusal;
 use crate::terms::PRICE_MAX;
 
 impl LedgerEntry<'_> {
-    pub(super) fn till(&mut self, id: TillId, act: &TillAct) -> Decided {
+    pub(super) fn apply_till_command(&mut self, id: TillId, act: &TillCommand) -> CommandResult {
         if id.number() == 0 {
-            return Err(unknown("till"));
+            return Err(not_found_refusal("till"));
         }
         let mut till: Till = self.tables.offices.one(id.office().0, id.number().into())?.unwrap_or_default();
         match act {
-            TillAct::Ring { clerk, operation, job } => return self.ring(id, till, clerk, operation, job),
-            TillAct::Paid(number, ..) | TillAct::Signed(number, _) | TillAct::Printed(number)
+            TillCommand::Ring { clerk, operation, job } => {
+                return self.ring_up(id, till, clerk, operation, job);
+            }
+            TillCommand::Paid(number, ..) | TillCommand::Signed(number, _) | TillCommand::Printed(number)
                 if !(1..=till.receipts).contains(number) =>
             {
-                return Err(unknown("receipt"));
+                return Err(not_found_refusal("receipt"));
             }
-            TillAct::Paid(number, amount, approval) => {
-                self.endorse(id, *number, |said| &mut said.card, approval)?;
-                if let Some(Undone(late)) = self.tables.offices.one(id.0, (*number).into())? {
-                    self.tables.offices.discard::<Undone>(id.0, (*number).into())?;
+            TillCommand::Paid(number, amount, approval) => {
+                self.annotate_receipt(id, *number, |said| &mut said.card, approval)?;
+                if let Some(ReturnedUnpaidSale(late)) = self.tables.offices.one(id.0, (*number).into())? {
+                    self.tables.offices.delete_record::<ReturnedUnpaidSale>(id.0, (*number).into())?;
                     till.unpaid.push(late);
                 }
                 till.unpaid.retain(|unpaid| (unpaid.receipt, unpaid.amount) != (*number, *amount));
-                self.tables.offices.keep(id.office().0, id.number().into(), &till)?;
+                self.tables.offices.put_record(id.office().0, id.number().into(), &till)?;
             }
-            TillAct::Signed(number, signature) => {
-                self.endorse(id, *number, |said| &mut said.signature, signature)?;
-                self.change_job(id, *number, |job| job.signs = false)?;
+            TillCommand::Signed(number, signature) => {
+                self.annotate_receipt(id, *number, |said| &mut said.signature, signature)?;
+                self.update_device_job(id, *number, |job| job.signs = false)?;
             }
-            TillAct::Printed(number) => self.change_job(id, *number, |job| job.prints = None)?,
+            TillCommand::Printed(number) => self.update_device_job(id, *number, |job| job.prints = None)?,
         }
         Ok(Outcome::Done)
     }
 
-    fn ring(&mut self, id: TillId, mut till: Till, clerk: &str, operation: &Operation, job: &Job) -> Decided {
+    fn ring_up(
+        &mut self,
+        id: TillId,
+        mut till: Till,
+        clerk: &str,
+        operation: &Operation,
+        job: &DeviceJob,
+    ) -> CommandResult {
         let (currency, (amount, event)) = match (operation, till.session) {
             (Operation::Open(currency, float), None) => {
                 till.sessions += 1;
-                (*currency, (cash(*float)?, Event::Opened))
+                (*currency, (check_cash_amount(*float)?, ReceiptEvent::Opened))
             }
             (Operation::Open(..), Some(_)) => return Err(OfficeRefusal::TillOpen.into()),
             (
@@ -57,22 +68,22 @@ impl LedgerEntry<'_> {
                 return Err(OfficeRefusal::TillClosed.into());
             }
             (Operation::Move(amount, reason), Some(session)) => {
-                cash(amount.saturating_abs())?;
-                check_drawer(&session, *amount)?;
-                (session.currency, (*amount, Event::Moved { reason: reason.clone() }))
+                check_cash_amount(amount.saturating_abs())?;
+                check_drawer_balance(&session, *amount)?;
+                (session.currency, (*amount, ReceiptEvent::Moved { reason: reason.clone() }))
             }
             (Operation::Trade(trade), Some(session)) => {
-                (session.currency, self.trade(id, &mut till, &session, trade)?)
+                (session.currency, self.apply_till_transaction(id, &mut till, &session, trade)?)
             }
             (Operation::HandOut(order), Some(session)) => {
                 self.check_booked(id.office(), *order)?;
-                (session.currency, (0, Event::HandedOut { order: *order }))
+                (session.currency, (0, ReceiptEvent::HandedOut { order: *order }))
             }
             (Operation::Close(_), Some(_)) if !till.unpaid.is_empty() => {
                 return Err(OfficeRefusal::CardsOpen.into());
             }
             (Operation::Close(counted), Some(session)) => {
-                (session.currency, (cash(*counted)?, Event::Closed { session }))
+                (session.currency, (check_cash_amount(*counted)?, ReceiptEvent::Closed { session }))
             }
         };
         // All checks passed; no rejection past this point.
@@ -90,18 +101,18 @@ impl LedgerEntry<'_> {
         let till = Till {
             receipts: number,
             hash: receipt.hash(),
-            session: Session::after(till.session, &receipt),
+            session: Session::apply_receipt(till.session, &receipt),
             ..till
         };
-        self.tables.offices.keep(id.0, number.into(), &receipt)?;
-        self.tables.offices.keep(id.office().0, id.number().into(), &till)?;
-        self.change_job(id, number, |known| known.clone_from(job))?;
+        self.tables.offices.put_record(id.0, number.into(), &receipt)?;
+        self.tables.offices.put_record(id.office().0, id.number().into(), &till)?;
+        self.update_device_job(id, number, |known| known.clone_from(job))?;
         Ok(OfficeOutcome::Receipt(number).into())
     }
 
     /// Rejects handing out the tickets of an order that is not booked or has an unconfirmed card payment.
-    fn check_booked(&self, office: OfficeId, order: OrderId) -> Result<(), Stop> {
-        check_venue(office, order.partition(), Refusal::UnknownOrder)?;
+    fn check_booked(&self, office: OfficeId, order: OrderId) -> Result<(), ApplyError> {
+        check_same_venue(office, order.partition(), Refusal::UnknownOrder)?;
         let tills = self.tables.offices.all::<Till>(office.0)?;
         if tills
             .iter()
@@ -110,8 +121,8 @@ impl LedgerEntry<'_> {
         {
             return Err(OfficeRefusal::CardsOpen.into());
         }
-        let is_booked = match office.is_own() {
-            true => self.order(order)?.status == OrderStatus::Booked,
+        let is_booked = match office.is_venue_office() {
+            true => self.load_order(order)?.status == OrderStatus::Booked,
             false => {
                 !self
                     .tables
@@ -124,43 +135,43 @@ impl LedgerEntry<'_> {
         if is_booked { Ok(()) } else { Err(Refusal::NotBooked.into()) }
     }
 
-    fn endorse(
+    fn annotate_receipt(
         &mut self,
         till: TillId,
         receipt: u64,
-        which: fn(&mut Endorsements) -> &mut Option<String>,
+        which: fn(&mut ReceiptAnnotations) -> &mut Option<String>,
         words: &str,
-    ) -> Result<(), Broken> {
+    ) -> Result<(), FatalError> {
         let mut said = self.tables.offices.one(till.0, receipt.into())?.unwrap_or_default();
         which(&mut said).get_or_insert_with(|| words.to_owned());
-        self.tables.offices.keep(till.0, receipt.into(), &said)
+        self.tables.offices.put_record(till.0, receipt.into(), &said)
     }
 
-    fn change_job(
+    fn update_device_job(
         &mut self,
         till: TillId,
         receipt: u64,
-        change: impl FnOnce(&mut Job),
-    ) -> Result<(), Broken> {
-        let mut job: Job = self.tables.offices.one(till.0, receipt.into())?.unwrap_or_default();
+        change: impl FnOnce(&mut DeviceJob),
+    ) -> Result<(), FatalError> {
+        let mut job: DeviceJob = self.tables.offices.one(till.0, receipt.into())?.unwrap_or_default();
         change(&mut job);
-        match job == Job::default() {
-            true => self.tables.offices.discard::<Job>(till.0, receipt.into()),
-            false => self.tables.offices.keep(till.0, receipt.into(), &job),
+        match job == DeviceJob::default() {
+            true => self.tables.offices.delete_record::<DeviceJob>(till.0, receipt.into()),
+            false => self.tables.offices.put_record(till.0, receipt.into(), &job),
         }
     }
 }
 
 /// Rejects a change that would make the cash drawer's balance negative.
-pub(super) const fn check_drawer(session: &Session, change: i64) -> Result<(), OfficeRefusal> {
-    let cash = session.drawer();
+pub(super) const fn check_drawer_balance(session: &Session, change: i64) -> Result<(), OfficeRefusal> {
+    let cash = session.drawer_balance();
     if cash.saturating_add(change) < 0 { Err(OfficeRefusal::DrawerShort { cash }) } else { Ok(()) }
 }
 
-fn cash(amount: i64) -> Result<i64, Stop> {
+fn check_cash_amount(amount: i64) -> Result<i64, ApplyError> {
     if (0..=PRICE_MAX).contains(&amount) {
         Ok(amount)
     } else {
-        Err(invalid("an amount of cash is negative or too high"))
+        Err(invalid_refusal("an amount of cash is negative or too high"))
     }
 }

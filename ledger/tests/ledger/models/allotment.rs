@@ -10,14 +10,14 @@ use std::collections::BTreeSet;
 
 use stateright::{Model, Property};
 
-use super::check;
+use super::check_model;
 
 const RECEIVERS: u8 = 2;
 const SEATS: u8 = 2;
 
 /// A deliberate protocol bug that the checker must detect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Flaw {
+enum InjectedBug {
     None,
     /// The owner reclaims a block that it believes lost, without a `Relinquish`.
     ReclaimsUnasked,
@@ -32,7 +32,7 @@ enum Flaw {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-enum Held {
+enum AcceptanceState {
     /// The receiver has no record for this epoch.
     Nothing,
     Accepted,
@@ -42,7 +42,7 @@ enum Held {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 struct Receiver {
     epoch: u8,
-    held: Held,
+    held: AcceptanceState,
     sold: u8,
 }
 
@@ -54,7 +54,7 @@ enum Message {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-struct World {
+struct ModelState {
     /// The epoch of the last allotment.
     epoch: u8,
     /// The receiver that currently has the block, or `None` if the owner has it.
@@ -95,18 +95,18 @@ enum Action {
     },
 }
 
-struct Allotments {
-    flaw: Flaw,
+struct AllotmentModel {
+    flaw: InjectedBug,
     epochs_max: u8,
 }
 
-impl Model for Allotments {
-    type State = World;
+impl Model for AllotmentModel {
+    type State = ModelState;
     type Action = Action;
 
-    fn init_states(&self) -> Vec<World> {
-        let nothing = Receiver { epoch: 0, held: Held::Nothing, sold: 0 };
-        vec![World {
+    fn init_states(&self) -> Vec<ModelState> {
+        let nothing = Receiver { epoch: 0, held: AcceptanceState::Nothing, sold: 0 };
+        vec![ModelState {
             epoch: 0,
             allotted_to: None,
             sold: 0,
@@ -117,7 +117,7 @@ impl Model for Allotments {
         }]
     }
 
-    fn actions(&self, world: &World, actions: &mut Vec<Action>) {
+    fn actions(&self, world: &ModelState, actions: &mut Vec<Action>) {
         for seat in 0..SEATS {
             actions.push(Action::SellHere { seat });
             actions.extend((0..RECEIVERS).map(|by| Action::SellThere { by, seat }));
@@ -137,29 +137,29 @@ impl Model for Allotments {
                 Message::Relinquished { epoch, sold } => actions.push(Action::Reclaim { epoch, sold }),
             }
         }
-        if self.flaw == Flaw::ReclaimsUnasked && world.allotted_to.is_some() {
+        if self.flaw == InjectedBug::ReclaimsUnasked && world.allotted_to.is_some() {
             actions.push(Action::Reclaim { epoch: world.epoch, sold: 0 });
         }
     }
 
-    fn next_state(&self, last: &World, action: Action) -> Option<World> {
+    fn next_state(&self, last: &ModelState, action: Action) -> Option<ModelState> {
         let mut world = last.clone();
         match action {
             Action::SellHere { seat } => {
-                let may = world.allotted_to.is_none() || self.flaw == Flaw::SellsAllotted;
+                let may = world.allotted_to.is_none() || self.flaw == InjectedBug::SellsAllotted;
                 if !may || world.sold & (1 << seat) != 0 {
                     return None;
                 }
                 world.sold |= 1 << seat;
-                world.tell(1 << seat);
+                world.confirm_sale(1 << seat);
             }
             Action::SellThere { by, seat } => {
                 let receiver = &mut world.receivers[by as usize];
-                if receiver.held != Held::Accepted || receiver.sold & (1 << seat) != 0 {
+                if receiver.held != AcceptanceState::Accepted || receiver.sold & (1 << seat) != 0 {
                     return None;
                 }
                 receiver.sold |= 1 << seat;
-                world.tell(1 << seat);
+                world.confirm_sale(1 << seat);
             }
             Action::Allot { to } => {
                 if world.allotted_to.is_some() {
@@ -176,20 +176,20 @@ impl Model for Allotments {
             Action::Accept { by, epoch, sold } => {
                 let receiver = &mut world.receivers[by as usize];
                 let is_next = receiver.epoch < epoch;
-                let again = self.flaw == Flaw::AcceptsAgain && receiver.epoch == epoch;
+                let again = self.flaw == InjectedBug::AcceptsAgain && receiver.epoch == epoch;
                 if !is_next && !again {
                     return None;
                 }
-                *receiver = Receiver { epoch, held: Held::Accepted, sold };
+                *receiver = Receiver { epoch, held: AcceptanceState::Accepted, sold };
             }
             Action::Relinquish { by, epoch } => world.relinquish(by, epoch)?,
             Action::Reclaim { epoch, sold } => {
-                let is_its = epoch == world.epoch || self.flaw == Flaw::AnyEpoch;
+                let is_its = epoch == world.epoch || self.flaw == InjectedBug::AnyEpoch;
                 if world.allotted_to.is_none() || !is_its {
                     return None;
                 }
                 world.allotted_to = None;
-                if self.flaw != Flaw::SalesForgotten {
+                if self.flaw != InjectedBug::SalesForgotten {
                     world.sold |= sold;
                 }
             }
@@ -199,36 +199,42 @@ impl Model for Allotments {
 
     fn properties(&self) -> Vec<Property<Self>> {
         vec![
-            Property::always("at most one group sells", |_, world: &World| {
-                let there = world.receivers.iter().filter(|receiver| receiver.held == Held::Accepted);
+            Property::always("at most one group sells", |_, world: &ModelState| {
+                let there =
+                    world.receivers.iter().filter(|receiver| receiver.held == AcceptanceState::Accepted);
                 there.count() + usize::from(world.allotted_to.is_none()) <= 1
             }),
-            Property::always("no seat is sold twice", |_, world: &World| !world.sold_twice),
-            Property::always("the selling group knows every sale", |_, world: &World| {
+            Property::always("no seat is sold twice", |_, world: &ModelState| !world.sold_twice),
+            Property::always("the selling group knows every sale", |_, world: &ModelState| {
                 let knows = |sold: u8| sold & world.told == world.told;
-                let there = world.receivers.iter().filter(|receiver| receiver.held == Held::Accepted);
+                let there =
+                    world.receivers.iter().filter(|receiver| receiver.held == AcceptanceState::Accepted);
                 (world.allotted_to.is_some() || knows(world.sold))
                     && there.into_iter().all(|receiver| knows(receiver.sold))
             }),
-            Property::sometimes("both receivers sell in turn and return the block", |_, world: &World| {
-                let gave_back = |by: usize| {
-                    world.receivers[by].held == Held::Relinquished && world.receivers[by].sold != 0
-                };
-                gave_back(0) && gave_back(1) && world.allotted_to.is_none() && world.sold == 3
-            }),
-            Property::sometimes("a block that was never accepted is reclaimed", |_, world: &World| {
+            Property::sometimes(
+                "both receivers sell in turn and return the block",
+                |_, world: &ModelState| {
+                    let gave_back = |by: usize| {
+                        world.receivers[by].held == AcceptanceState::Relinquished
+                            && world.receivers[by].sold != 0
+                    };
+                    gave_back(0) && gave_back(1) && world.allotted_to.is_none() && world.sold == 3
+                },
+            ),
+            Property::sometimes("a block that was never accepted is reclaimed", |_, world: &ModelState| {
                 let never = world
                     .receivers
                     .iter()
-                    .any(|receiver| receiver.held == Held::Relinquished && receiver.sold == 0);
+                    .any(|receiver| receiver.held == AcceptanceState::Relinquished && receiver.sold == 0);
                 never && world.epoch == 1 && world.allotted_to.is_none() && world.told == 1
             }),
         ]
     }
 }
 
-impl World {
-    fn tell(&mut self, seat: u8) {
+impl ModelState {
+    fn confirm_sale(&mut self, seat: u8) {
         self.sold_twice |= self.told & seat != 0;
         self.told |= seat;
     }
@@ -240,12 +246,12 @@ impl World {
         }
         if receiver.epoch < epoch {
             // The block was never accepted and now never will be, so nothing was sold.
-            if receiver.held == Held::Accepted {
+            if receiver.held == AcceptanceState::Accepted {
                 return None;
             }
-            *receiver = Receiver { epoch, held: Held::Relinquished, sold: 0 };
+            *receiver = Receiver { epoch, held: AcceptanceState::Relinquished, sold: 0 };
         }
-        receiver.held = Held::Relinquished;
+        receiver.held = AcceptanceState::Relinquished;
         let sold = receiver.sold;
         self.sent.insert(Message::Relinquished { epoch, sold });
         Some(())
@@ -254,17 +260,21 @@ impl World {
 
 #[test]
 fn at_most_one_group_sells_an_allotted_block() {
-    let (states, wrong) = check(Allotments { flaw: Flaw::None, epochs_max: 3 });
+    let (states, wrong) = check_model(AllotmentModel { flaw: InjectedBug::None, epochs_max: 3 });
     assert_eq!(wrong, Vec::<&str>::new());
     assert!(states > 1_000, "only {states} states were explored");
 }
 
 #[test]
 fn every_injected_flaw_is_detected() {
-    for flaw in
-        [Flaw::ReclaimsUnasked, Flaw::AcceptsAgain, Flaw::AnyEpoch, Flaw::SalesForgotten, Flaw::SellsAllotted]
-    {
-        let (_states, wrong) = check(Allotments { flaw, epochs_max: 3 });
+    for flaw in [
+        InjectedBug::ReclaimsUnasked,
+        InjectedBug::AcceptsAgain,
+        InjectedBug::AnyEpoch,
+        InjectedBug::SalesForgotten,
+        InjectedBug::SellsAllotted,
+    ] {
+        let (_states, wrong) = check_model(AllotmentModel { flaw, epochs_max: 3 });
         assert!(!wrong.is_empty(), "{flaw:?} was not detected");
     }
 }

@@ -9,9 +9,9 @@
 //! properties can detect real bugs.
 
 mod allotment;
-mod passage;
-mod reports;
-mod seizure;
+mod branch_reports;
+mod migration;
+mod takeover;
 
 use std::hash::Hash;
 
@@ -19,7 +19,7 @@ use stateright::{Checker, Model};
 
 /// Explores every state of a model. Returns the number of states and the sorted names of the violated
 /// properties.
-fn check<M>(model: M) -> (usize, Vec<&'static str>)
+fn check_model<M>(model: M) -> (usize, Vec<&'static str>)
 where
     M: Model + Send + Sync + 'static,
     M::State: Hash + Send + Sync + std::fmt::Debug + Clone + PartialEq,

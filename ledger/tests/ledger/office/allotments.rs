@@ -2,18 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::command::Place;
-use marquee_ledger::migration::{Act, Adoption, Verdict};
-use marquee_ledger::office::OfficeAct;
-use marquee_ledger::office::allotment::{Claim, CounterSale, Entry, VenueAct};
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::migration::{ConflictVerdict, MigrationAction, OrderImport};
+use marquee_ledger::office::OfficeCommand;
+use marquee_ledger::office::allotment::{AllotmentCommand, BranchRequest, CounterSale, SalesLogEntry};
 
-use super::language::{House, check};
-use crate::mover::step;
-use crate::stage::PERFORMANCE;
+use super::script::{ScriptRunner, run_script};
+use crate::fixture::PERFORMANCE;
+use crate::migration_coordinator::migration_command;
 
 #[test]
 fn venue_and_branch_both_sell_and_steps_are_idempotent() {
-    check(
+    run_script(
         "......",
         "
         allot 0,1,2,3
@@ -57,7 +57,7 @@ fn venue_and_branch_both_sell_and_steps_are_idempotent() {
 
 #[test]
 fn a_voided_seat_returns_to_the_venue() {
-    check(
+    run_script(
         "....",
         "
         allot 0,1,2,3
@@ -85,7 +85,7 @@ fn a_voided_seat_returns_to_the_venue() {
 
 #[test]
 fn give_back_stops_sales_but_waits_for_unconfirmed_card_payments() {
-    check(
+    run_script(
         ".....",
         "
         allot 0,1,2
@@ -117,14 +117,14 @@ fn give_back_stops_sales_but_waits_for_unconfirmed_card_payments() {
 #[test]
 fn layout_cannot_change_while_a_seized_allotment_may_have_unreported_sales() {
     let seized = "allot 0,1 \n branch accept 0 \n seize 0";
-    check("...", &format!("{seized} \n replan => Allotted"));
-    check("...", &format!("{seized} \n branch relinquish 0 \n reclaim 0 \n replan"));
-    check("...", &format!("{seized} \n earlier-rules \n replan"));
+    run_script("...", &format!("{seized} \n replan => Allotted"));
+    run_script("...", &format!("{seized} \n branch relinquish 0 \n reclaim 0 \n replan"));
+    run_script("...", &format!("{seized} \n earlier-rules \n replan"));
 }
 
 #[test]
 fn branch_sells_on_the_latest_terms_it_received() {
-    check(
+    run_script(
         "...",
         "
         allot 0,1,2
@@ -146,7 +146,7 @@ fn branch_sells_on_the_latest_terms_it_received() {
 
 #[test]
 fn sale_from_a_seized_allotment_gets_its_seats_or_is_a_clash() {
-    check(
+    run_script(
         "...",
         "
         allot 0,1,2
@@ -168,7 +168,7 @@ fn sale_from_a_seized_allotment_gets_its_seats_or_is_a_clash() {
 
 #[test]
 fn standing_rule_allots_once_and_respects_the_limit() {
-    check(
+    run_script(
         "...... @c...... ......",
         "
         by-rule                        => Unknown
@@ -189,30 +189,30 @@ fn standing_rule_allots_once_and_respects_the_limit() {
 
 #[test]
 fn branch_cannot_report_foreign_seats_or_orders() {
-    let mut house = check("...", "buy 2 \n allot 0,1 \n branch accept 0 \n branch resell 0");
+    let mut house = run_script("...", "buy 2 \n allot 0,1 \n branch accept 0 \n branch resell 0");
     let (branch, id, other) = (house.branch, house.allotments[0], house.orders[0]);
-    let entries = house.away.read(|ledger| ledger.entries(branch, id, 0, 1)).unwrap();
-    let [Entry::Sold(sale)] = &entries[..] else { panic!("{entries:?}") };
+    let entries = house.away.read(|ledger| ledger.sales_log_entries(branch, id, 0, 1)).unwrap();
+    let [SalesLogEntry::Sold(sale)] = &entries[..] else { panic!("{entries:?}") };
     let changed = |change: &dyn Fn(&mut CounterSale)| {
         let mut sale = sale.clone();
         change(&mut sale);
-        Entry::Sold(sale)
+        SalesLogEntry::Sold(sale)
     };
     for (entry, answer) in [
-        (Entry::Voided(other), "Invalid"),
+        (SalesLogEntry::Voided(other), "Invalid"),
         (changed(&|sale| sale.order = other), "Invalid"),
         (changed(&|sale| sale.places[0].price = -1), "Invalid"),
         (changed(&|sale| sale.places.push(sale.places[0])), "Invalid"),
-        (changed(&|sale| sale.places[0].place = Place::Area(0)), "Invalid"),
-        (changed(&|sale| sale.places[0].place = Place::Seat(2)), "Invalid"),
-        (Entry::Voided(sale.order), "has 1"),
+        (changed(&|sale| sale.places[0].place = SeatOrArea::Area(0)), "Invalid"),
+        (changed(&|sale| sale.places[0].place = SeatOrArea::Seat(2)), "Invalid"),
+        (SalesLogEntry::Voided(sale.order), "has 1"),
     ] {
-        let report = VenueAct::Claim(branch, PERFORMANCE, Claim::Report(id, 0, vec![entry]));
-        assert_eq!(house.act(PERFORMANCE.office(), OfficeAct::Venue(report)), answer);
+        let report = AllotmentCommand::Claim(branch, PERFORMANCE, BranchRequest::Report(id, 0, vec![entry]));
+        assert_eq!(house.run_office_command(PERFORMANCE.office(), OfficeCommand::Venue(report)), answer);
         house.venue.audit();
     }
     assert_eq!(
-        [house.play("seats"), house.play("clashes"), house.play("order 0")],
+        [house.run_line("seats"), house.run_line("clashes"), house.run_line("order 0")],
         ["xxB", "1", "Booked owed 0 web"]
     );
 }
@@ -221,9 +221,9 @@ fn branch_cannot_report_foreign_seats_or_orders() {
 fn random_step_order_never_double_sells_or_loses_a_sale() {
     let mut resold = 0;
     for seed in 0..12 {
-        let (mut dice, mut house) = (fastrand::Rng::with_seed(seed), House::new("............"));
+        let (mut dice, mut house) = (fastrand::Rng::with_seed(seed), ScriptRunner::new("............"));
         let mut given_back = BTreeSet::new();
-        house.play("allot 0,1,2,3,4,5");
+        house.run_line("allot 0,1,2,3,4,5");
         for _step in 0..80 {
             let (seat, block, order) =
                 (dice.u32(..11), dice.usize(..house.allotments.len()), dice.usize(..=house.orders.len()));
@@ -238,21 +238,21 @@ fn random_step_order_never_double_sells_or_loses_a_sale() {
                 14 => format!("branch relinquish {block}"),
                 _ => format!("reclaim {block}"),
             };
-            if house.play(&deed) == "ok" {
+            if house.run_line(&deed) == "ok" {
                 resold += usize::from(deed.contains("resell"));
                 given_back.extend((deed.contains("void") || deed.contains("cancel")).then_some(order));
             }
         }
         for block in 0..house.allotments.len() {
             let steps = ["branch accept", "branch relinquish", "report", "reclaim"]
-                .map(|step| house.play(&format!("{step} {block}")));
+                .map(|step| house.run_line(&format!("{step} {block}")));
             assert_eq!(steps[3], "ok", "seed {seed}: {steps:?}");
         }
         for order in 0..house.orders.len() {
-            let is_booked = house.play(&format!("order {order}")).starts_with("Booked");
+            let is_booked = house.run_line(&format!("order {order}")).starts_with("Booked");
             assert_eq!(is_booked, !given_back.contains(&order), "seed {seed}, order {order}");
         }
-        assert!(!house.play("seats").contains('x'), "seed {seed}");
+        assert!(!house.run_line("seats").contains('x'), "seed {seed}");
         house.venue.audit();
     }
     assert!(resold > 20, "the branch made only {resold} sales, too few for a meaningful test");
@@ -260,7 +260,7 @@ fn random_step_order_never_double_sells_or_loses_a_sale() {
 
 #[test]
 fn voiding_a_used_or_cancelled_order_is_a_clash() {
-    check(
+    run_script(
         "..",
         "
         allot 0,1
@@ -283,22 +283,29 @@ fn adopting_an_already_reported_order_applies_or_rejects_the_verdict() {
     let sold = "allot 0 \n branch accept 0 \n branch resell 0 \n report 0 => has 1";
     let refunded = format!("{sold} \n cancel 0 seller");
     for (there, here, is_taken) in [(refunded.as_str(), sold, true), (sold, refunded.as_str(), false)] {
-        let (there, mut here) = (check(".", there), check(".", here));
+        let (there, mut here) = (run_script(".", there), run_script(".", here));
         let order = there.venue.read(|ledger| ledger.order(there.orders[0])).unwrap().unwrap();
-        let adopt = Act::Adopt(Box::new(Adoption { order, layout_version: 1, keeps_day: false }));
-        assert_eq!(here.venue.command(step(1, adopt)).is_ok(), is_taken);
-        assert_eq!(here.play("order 0"), "Cancelled owed 1000");
+        let adopt =
+            MigrationAction::Adopt(Box::new(OrderImport { order, layout_version: 1, keeps_day: false }));
+        assert_eq!(here.venue.apply_command(migration_command(1, adopt)).is_ok(), is_taken);
+        assert_eq!(here.run_line("order 0"), "Cancelled owed 1000");
         here.venue.audit();
     }
 }
 
 #[test]
 fn a_sale_that_was_reported_after_a_takeover_can_be_kept() {
-    let mut house = check(".", "allot 0 \n branch accept 0 \n branch resell 0");
-    let base = house.venue.read(|ledger| ledger.departure()).unwrap();
-    assert_eq!(house.play("report 0"), "has 1");
-    house.venue.command(step(1, Act::Yield { base })).unwrap();
+    let mut house = run_script(".", "allot 0 \n branch accept 0 \n branch resell 0");
+    let base = house.venue.read(|ledger| ledger.handover_point()).unwrap();
+    assert_eq!(house.run_line("report 0"), "has 1");
+    house.venue.apply_command(migration_command(1, MigrationAction::Yield { base })).unwrap();
     assert!(
-        house.venue.command(step(1, Act::Judge { order: house.orders[0], verdict: Verdict::Keep })).is_ok()
+        house
+            .venue
+            .apply_command(migration_command(
+                1,
+                MigrationAction::Judge { order: house.orders[0], verdict: ConflictVerdict::Keep }
+            ))
+            .is_ok()
     );
 }

@@ -1,10 +1,10 @@
 //! Ticket scans and door rules.
 
-use super::language::check;
+use super::script::run_script;
 
 #[test]
 fn ticket_admits_once_across_all_gates() {
-    check(
+    run_script(
         "...",
         "
         buy 0,1
@@ -25,7 +25,7 @@ fn ticket_admits_once_across_all_gates() {
 
 #[test]
 fn denied_scans_report_the_reason() {
-    check(
+    run_script(
         "....",
         "
         buy 0
@@ -50,7 +50,7 @@ fn denied_scans_report_the_reason() {
 
 #[test]
 fn door_rules_restrict_time_gate_and_entry_count() {
-    check(
+    run_script(
         "..,",
         "
         buy 0,1,2
@@ -77,7 +77,7 @@ fn door_rules_restrict_time_gate_and_entry_count() {
 
 #[test]
 fn offline_entries_are_recorded_with_any_denial_reason() {
-    check(
+    run_script(
         "...",
         "
         buy 0,1,2

@@ -2,5 +2,5 @@
 
 mod allotments;
 mod doors;
-mod language;
+mod script;
 mod tills;

@@ -1,10 +1,10 @@
 //! Till sessions, sales, returns and reservations.
 
-use super::language::check;
+use super::script::run_script;
 
 #[test]
 fn session_totals_add_up_and_receipt_numbers_continue() {
-    check(
+    run_script(
         "......",
         "
         sell 0                            => TillClosed
@@ -31,7 +31,7 @@ fn session_totals_add_up_and_receipt_numbers_continue() {
 
 #[test]
 fn exchanges_are_atomic_and_refunds_use_the_original_method() {
-    check(
+    run_script(
         "...,,",
         "
         open 0            => #1 0
@@ -58,7 +58,7 @@ fn exchanges_are_atomic_and_refunds_use_the_original_method() {
 
 #[test]
 fn card_is_refunded_only_what_it_paid() {
-    check(
+    run_script(
         "...,",
         "
         open 0               => #1 0
@@ -84,7 +84,7 @@ fn card_is_refunded_only_what_it_paid() {
 
 #[test]
 fn cancelled_till_order_is_owed_until_a_till_pays_out() {
-    check(
+    run_script(
         "...",
         "
         open 0   => #1 0
@@ -103,13 +103,13 @@ fn cancelled_till_order_is_owed_until_a_till_pays_out() {
 #[test]
 fn clock_correction_does_not_shift_reservation_expiry() {
     // Log time is 300 minutes ahead, so log time 269 minutes after the start is really 31 minutes before it.
-    check("..", "reserve 0 \n set-back 300 \n time 269 \n seats => h. \n time 270 \n seats => ..");
-    check("..", "earlier-rules \n reserve 0 \n set-back 300 \n time 269 \n seats => ..");
+    run_script("..", "reserve 0 \n set-back 300 \n time 269 \n seats => h. \n time 270 \n seats => ..");
+    run_script("..", "earlier-rules \n reserve 0 \n set-back 300 \n time 269 \n seats => ..");
 }
 
 #[test]
 fn reservation_is_collected_or_expires_relative_to_the_current_start() {
-    check(
+    run_script(
         "....",
         "
         open 0        => #1 0
@@ -137,7 +137,7 @@ fn reservation_is_collected_or_expires_relative_to_the_current_start() {
 
 #[test]
 fn tills_doors_and_allotments_migrate_with_their_venue() {
-    check(
+    run_script(
         ".....",
         "
         open 0        => #1 0
@@ -159,7 +159,7 @@ fn tills_doors_and_allotments_migrate_with_their_venue() {
 
 #[test]
 fn card_payment_confirmed_after_its_void_is_refunded() {
-    check(
+    run_script(
         "...",
         "
         open 0                 => #1 0
@@ -178,10 +178,10 @@ fn card_payment_confirmed_after_its_void_is_refunded() {
 
 #[test]
 fn activity_after_a_given_time_is_counted() {
-    let house = check(
+    let house = run_script(
         "..",
         "open 0 => #1 0 \n time -60 \n sell 0 => #2 1000 \n move 5 => #3 5 \n enter 0 \n reserve 1",
     );
-    let done = house.venue.read(|ledger| ledger.activity_since(crate::stage::START_MS)).unwrap();
+    let done = house.venue.read(|ledger| ledger.activity_since(crate::fixture::START_MS)).unwrap();
     assert_eq!(done.values().map(|(count, _last_ms)| *count).collect::<Vec<_>>(), [2, 1, 1], "{done:?}");
 }

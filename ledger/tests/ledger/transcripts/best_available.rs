@@ -1,10 +1,10 @@
 //! Best-available seat selection. Rows are listed from best to worst.
 
-use super::language::transcript;
+use super::script::run_transcript;
 
 #[test]
 fn prefers_the_center_of_the_best_row() {
-    transcript(
+    run_transcript(
         "
         > hall ....... .......
         > sale
@@ -26,7 +26,7 @@ fn prefers_the_center_of_the_best_row() {
 fn avoids_orphan_seats_where_possible() {
     // The center of the first row would leave an orphan on each side, so the window shifts to the row's
     // start.
-    transcript(
+    run_transcript(
         "
         > hall .... ......
         > sale
@@ -44,7 +44,7 @@ fn avoids_orphan_seats_where_possible() {
 
 #[test]
 fn prefers_a_worse_row_to_an_orphan() {
-    transcript(
+    run_transcript(
         "
         > hall ... .....
         > sale
@@ -60,7 +60,7 @@ fn prefers_a_worse_row_to_an_orphan() {
 
 #[test]
 fn accepts_an_orphan_if_there_is_no_alternative() {
-    transcript(
+    run_transcript(
         "
         > hall ... ...
         > sale
@@ -80,7 +80,7 @@ fn accepts_an_orphan_if_there_is_no_alternative() {
 
 #[test]
 fn party_is_never_split_by_an_aisle() {
-    transcript(
+    run_transcript(
         "
         > hall ..|...|..
         > sale
@@ -98,7 +98,7 @@ fn party_is_never_split_by_an_aisle() {
 
 #[test]
 fn wheelchair_spaces_are_offered_only_on_request() {
-    transcript(
+    run_transcript(
         "
         > hall @c..c@ ....
         > sale
@@ -122,7 +122,7 @@ fn wheelchair_spaces_are_offered_only_on_request() {
 
 #[test]
 fn accessible_party_gets_one_wheelchair_space_and_companion_seats() {
-    transcript(
+    run_transcript(
         "
         > hall .@@c..
         > sale
@@ -136,7 +136,7 @@ fn accessible_party_gets_one_wheelchair_space_and_companion_seats() {
 
 #[test]
 fn respects_section_category_and_concession_filters() {
-    transcript(
+    run_transcript(
         "
         > hall ,,,,.. / ......
         > sale
@@ -160,7 +160,7 @@ fn respects_section_category_and_concession_filters() {
 
 #[test]
 fn quantity_is_validated() {
-    transcript(
+    run_transcript(
         "
         > hall ....
         > sale
@@ -176,7 +176,7 @@ fn quantity_is_validated() {
 
 #[test]
 fn focal_point_prefers_the_middle_of_the_next_row_to_the_end_of_the_best() {
-    transcript(
+    run_transcript(
         "
         > hall ......... ......... ....*....
         > sale
@@ -193,7 +193,7 @@ fn focal_point_prefers_the_middle_of_the_next_row_to_the_end_of_the_best() {
 
 #[test]
 fn restricted_view_seats_are_offered_last() {
-    transcript(
+    run_transcript(
         "
         > hall ... xxx .*.
         > sale

@@ -1,13 +1,13 @@
 //! The business rules, specified as transcripts of commands and expected output.
 
+mod account_linking;
 mod best_available;
-mod buyers;
-mod cancelling;
-mod counting;
-mod joining;
-mod language;
-mod moving;
-mod paying;
+mod buyer_changes;
+mod cancellations;
+mod notifications;
+mod payments;
 mod performances;
-mod selling;
-mod writing;
+mod sales;
+mod sales_totals;
+mod script;
+mod venue_migration;

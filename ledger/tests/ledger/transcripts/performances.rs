@@ -1,10 +1,10 @@
 //! Layouts, sales terms and killed seats.
 
-use super::language::transcript;
+use super::script::run_transcript;
 
 #[test]
 fn layouts_and_terms_are_validated_and_stored_once() {
-    transcript(
+    run_transcript(
         "
         > hall ...
         > hall ...
@@ -30,7 +30,7 @@ fn layouts_and_terms_are_validated_and_stored_once() {
 
 #[test]
 fn seats_can_be_killed_and_revived() {
-    transcript(
+    run_transcript(
         "
         > hall .....
         > sale
@@ -63,7 +63,7 @@ fn seats_can_be_killed_and_revived() {
 
 #[test]
 fn new_layout_must_keep_the_seats_in_use() {
-    transcript(
+    run_transcript(
         "
         > hall ..... ..... area:4
         > sale
@@ -88,7 +88,7 @@ fn new_layout_must_keep_the_seats_in_use() {
 
 #[test]
 fn area_cannot_shrink_below_its_occupancy() {
-    transcript(
+    run_transcript(
         "
         > hall area:4
         > sale
@@ -109,7 +109,7 @@ fn area_cannot_shrink_below_its_occupancy() {
 
 #[test]
 fn only_a_performance_without_orders_can_be_withdrawn() {
-    transcript(
+    run_transcript(
         "
         > hall .....
         > sale limit=4

@@ -8,12 +8,12 @@ use marquee_replication::NodeId;
 use marquee_search::places::Point;
 use parking_lot::RwLock;
 
-use super::geography::point;
-use super::{Geography, Origin, Ranked, rank};
+use super::geography::to_point;
+use super::{ClientLocation, Geography, RankedNode, rank_nodes};
 
 /// A node that customers can be routed to.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Candidate {
+pub struct CandidateNode {
     /// The node's id.
     pub node: NodeId,
     /// The node's name.
@@ -35,50 +35,50 @@ pub struct Candidate {
 }
 
 /// An immutable snapshot of the node list.
-pub type Nodes = Arc<[Arc<Candidate>]>;
+pub type NodeList = Arc<[Arc<CandidateNode>]>;
 
 /// A source of the cluster's current node list.
-pub trait Candidates: Send + Sync + 'static {
+pub trait CandidateSource: Send + Sync + 'static {
     /// Returns this node's id.
     fn own(&self) -> NodeId;
 
     /// Returns all nodes, including this one, in any order.
-    fn all(&self) -> Nodes;
+    fn all(&self) -> NodeList;
 }
 
 /// The node list of a standalone node: only the node itself.
 #[derive(Debug, Clone)]
-pub struct Alone(Nodes);
+pub struct StandaloneNode(NodeList);
 
-impl Alone {
+impl StandaloneNode {
     /// Creates the list from the node's settings. `address` is its HTTP listen address.
     #[must_use]
     pub fn new(node: NodeId, settings: &Settings, address: SocketAddr) -> Self {
-        Self(Arc::from([Arc::new(own_candidate(node, settings, address))]))
+        Self(Arc::from([Arc::new(local_candidate(node, settings, address))]))
     }
 }
 
-impl Candidates for Alone {
+impl CandidateSource for StandaloneNode {
     fn own(&self) -> NodeId {
         self.0.first().map_or(NodeId(0), |candidate| candidate.node)
     }
 
-    fn all(&self) -> Nodes {
+    fn all(&self) -> NodeList {
         Arc::clone(&self.0)
     }
 }
 
 /// Describes this node from its settings. `address` is its HTTP listen address.
 #[must_use]
-pub fn own_candidate(node: NodeId, settings: &Settings, address: SocketAddr) -> Candidate {
+pub fn local_candidate(node: NodeId, settings: &Settings, address: SocketAddr) -> CandidateNode {
     let said = &settings.http.public_addresses;
     let listens = Some(address.ip()).filter(|address| !address.is_unspecified());
-    Candidate {
+    CandidateNode {
         node,
         name: settings.node.name.to_string(),
         region: settings.node.region.to_string(),
         zone: settings.node.zone.to_string(),
-        location: settings.node.location.and_then(point),
+        location: settings.node.location.and_then(to_point),
         url: public_url(settings, address),
         addresses: if said.is_empty() { listens.into_iter().collect() } else { said.clone() },
         healthy: true,
@@ -87,20 +87,20 @@ pub fn own_candidate(node: NodeId, settings: &Settings, address: SocketAddr) -> 
 }
 
 /// Geographic routing: combines customer locations with the current node list.
-pub struct Geo {
+pub struct GeoRouter {
     geography: Geography,
-    candidates: RwLock<Arc<dyn Candidates>>,
+    candidates: RwLock<Arc<dyn CandidateSource>>,
 }
 
-impl Geo {
+impl GeoRouter {
     /// Creates a router from the configured geography and a source of nodes.
     #[must_use]
-    pub fn new(geography: Geography, candidates: Arc<dyn Candidates>) -> Self {
+    pub fn new(geography: Geography, candidates: Arc<dyn CandidateSource>) -> Self {
         Self { geography, candidates: RwLock::new(candidates) }
     }
 
     /// Replaces the source of nodes, as when the node becomes part of a cluster.
-    pub fn follow(&self, candidates: Arc<dyn Candidates>) {
+    pub fn set_node_source(&self, candidates: Arc<dyn CandidateSource>) {
         *self.candidates.write() = candidates;
     }
 
@@ -112,23 +112,23 @@ impl Geo {
 
     /// Returns this node's id.
     #[must_use]
-    pub fn own(&self) -> NodeId {
+    pub fn local_node_id(&self) -> NodeId {
         self.candidates().own()
     }
 
     /// Returns all nodes.
     #[must_use]
-    pub fn all(&self) -> Nodes {
+    pub fn all_nodes(&self) -> NodeList {
         self.candidates().all()
     }
 
     /// Returns the healthy nodes, nearest to `origin` first.
     #[must_use]
-    pub fn nearest(&self, origin: &Origin) -> Vec<Ranked> {
-        rank(&self.geography, &self.all(), origin)
+    pub fn nearest(&self, origin: &ClientLocation) -> Vec<RankedNode> {
+        rank_nodes(&self.geography, &self.all_nodes(), origin)
     }
 
-    fn candidates(&self) -> Arc<dyn Candidates> {
+    fn candidates(&self) -> Arc<dyn CandidateSource> {
         Arc::clone(&self.candidates.read())
     }
 }

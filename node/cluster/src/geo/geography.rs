@@ -19,9 +19,9 @@ pub struct Geography {
 
 /// A customer's location.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Origin {
+pub struct ClientLocation {
     /// How the location was determined.
-    pub kind: OriginKind,
+    pub kind: LocationSource,
     /// The customer's region, if known.
     pub region: Option<String>,
     /// Approximate coordinates.
@@ -30,7 +30,7 @@ pub struct Origin {
 
 /// How a customer's location was determined.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum OriginKind {
+pub enum LocationSource {
     /// The customer gave coordinates.
     Point,
     /// The customer gave a zip code.
@@ -41,10 +41,10 @@ pub enum OriginKind {
     OwnRegion,
 }
 
-impl OriginKind {
+impl LocationSource {
     /// Returns the name used in API responses.
     #[must_use]
-    pub const fn word(self) -> &'static str {
+    pub const fn as_str(self) -> &'static str {
         match self {
             Self::Point => "point",
             Self::Zip => "zip",
@@ -56,27 +56,27 @@ impl OriginKind {
 
 /// A client IP address or a prefix of one. A DNS resolver may reveal only a prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Sight {
+pub struct IpPrefix {
     address: IpAddr,
     known_bits: u8,
 }
 
-impl Sight {
+impl IpPrefix {
     /// Creates a prefix that covers exactly one IP address. An IPv4-mapped IPv6 address is treated as IPv4.
     #[must_use]
-    pub fn whole(address: IpAddr) -> Self {
+    pub fn from_ip(address: IpAddr) -> Self {
         let address = address.to_canonical();
-        Self { address, known_bits: width(address) }
+        Self { address, known_bits: address_bits(address) }
     }
 
     /// Creates a prefix from the first `known_bits` bits of an IP address.
     #[must_use]
-    pub fn prefix(address: IpAddr, known_bits: u8) -> Self {
-        Self { address, known_bits: known_bits.min(width(address)) }
+    pub fn from_prefix(address: IpAddr, known_bits: u8) -> Self {
+        Self { address, known_bits: known_bits.min(address_bits(address)) }
     }
 
     /// Returns whether the known bits are enough to place the IP address in `range`.
-    fn is_in(self, range: Network) -> bool {
+    fn is_in_range(self, range: Network) -> bool {
         range.prefix_bits() <= self.known_bits && range.contains(self.address)
     }
 }
@@ -88,7 +88,7 @@ impl Geography {
         let regions = &settings.cluster.regions;
         let points: BTreeMap<_, _> = regions
             .iter()
-            .filter_map(|(name, region)| Some((name.to_string(), point(region.location)?)))
+            .filter_map(|(name, region)| Some((name.to_string(), to_point(region.location)?)))
             .collect();
         let mut ranges: Vec<(Network, String)> = regions
             .iter()
@@ -96,7 +96,8 @@ impl Geography {
             .collect();
         ranges.sort_by_key(|(range, _region)| std::cmp::Reverse(range.prefix_bits()));
         let own_region = settings.node.region.to_string();
-        let own_point = settings.node.location.and_then(point).or_else(|| points.get(&own_region).copied());
+        let own_point =
+            settings.node.location.and_then(to_point).or_else(|| points.get(&own_region).copied());
         Self { points, ranges, own_region, own_point }
     }
 
@@ -108,25 +109,25 @@ impl Geography {
 
     /// Returns the origin of a customer who gave coordinates.
     #[must_use]
-    pub const fn at_point(point: Point) -> Origin {
-        Origin { kind: OriginKind::Point, region: None, point: Some(point) }
+    pub const fn locate_point(point: Point) -> ClientLocation {
+        ClientLocation { kind: LocationSource::Point, region: None, point: Some(point) }
     }
 
     /// Returns the origin of a customer who gave a zip code centered at `point`.
     #[must_use]
-    pub const fn at_zip(point: Point) -> Origin {
-        Origin { kind: OriginKind::Zip, region: None, point: Some(point) }
+    pub const fn locate_zip(point: Point) -> ClientLocation {
+        ClientLocation { kind: LocationSource::Zip, region: None, point: Some(point) }
     }
 
     /// Returns the origin for an IP address: the region of the narrowest matching range, or else this node's
     /// location.
     #[must_use]
-    pub fn at_address(&self, sight: Sight) -> Origin {
-        let found = self.ranges.iter().find(|(range, _region)| sight.is_in(*range));
+    pub fn locate_ip(&self, sight: IpPrefix) -> ClientLocation {
+        let found = self.ranges.iter().find(|(range, _region)| sight.is_in_range(*range));
         found.map_or_else(
-            || self.here(),
-            |(_range, region)| Origin {
-                kind: OriginKind::AddressRange,
+            || self.default_location(),
+            |(_range, region)| ClientLocation {
+                kind: LocationSource::AddressRange,
                 region: Some(region.clone()),
                 point: self.region_point(region),
             },
@@ -135,17 +136,21 @@ impl Geography {
 
     /// Returns this node's location, the fallback for customers whose location is unknown.
     #[must_use]
-    pub fn here(&self) -> Origin {
-        Origin { kind: OriginKind::OwnRegion, region: Some(self.own_region.clone()), point: self.own_point }
+    pub fn default_location(&self) -> ClientLocation {
+        ClientLocation {
+            kind: LocationSource::OwnRegion,
+            region: Some(self.own_region.clone()),
+            point: self.own_point,
+        }
     }
 
-    /// Returns the prefix length that [`at_address`](Self::at_address) depends on: all IP addresses with that
+    /// Returns the prefix length that [`locate_ip`](Self::locate_ip) depends on: all IP addresses with that
     /// prefix have the same origin. This is the scope of RFC 7871, and it may exceed the number of known
     /// bits.
     #[must_use]
-    pub fn scope_bits(&self, sight: Sight) -> u8 {
+    pub fn scope_bits(&self, sight: IpPrefix) -> u8 {
         let needed = self.ranges.iter().map(|(range, _region)| {
-            let shared = shared_bits(range.address(), sight.address);
+            let shared = common_prefix_len(range.address(), sight.address);
             // Ruling out a range requires all bits up to and including the first one that differs.
             shared.map_or(0, |shared| shared.saturating_add(1).min(range.prefix_bits()))
         });
@@ -154,11 +159,11 @@ impl Geography {
 }
 
 /// Converts a configured location to a point. Always `Some`, because both types accept the same ranges.
-pub(super) fn point(location: Location) -> Option<Point> {
+pub(super) fn to_point(location: Location) -> Option<Point> {
     Point::new(location.lat_deg(), location.lon_deg())
 }
 
-const fn width(address: IpAddr) -> u8 {
+const fn address_bits(address: IpAddr) -> u8 {
     match address {
         IpAddr::V4(_) => 32,
         IpAddr::V6(_) => 128,
@@ -166,7 +171,7 @@ const fn width(address: IpAddr) -> u8 {
 }
 
 /// Returns the length of the common prefix of two IP addresses, or `None` if their families differ.
-fn shared_bits(a: IpAddr, b: IpAddr) -> Option<u8> {
+fn common_prefix_len(a: IpAddr, b: IpAddr) -> Option<u8> {
     let bits = match (a, b) {
         (IpAddr::V4(a), IpAddr::V4(b)) => (u32::from(a) ^ u32::from(b)).leading_zeros(),
         (IpAddr::V6(a), IpAddr::V6(b)) => (u128::from(a) ^ u128::from(b)).leading_zeros(),
@@ -216,9 +221,9 @@ mod tests {
             ("2001:db9::", 32, "us region", 32),
             ("::", 0, "us region", 3),
         ] {
-            let sight = Sight::prefix(address.parse().unwrap(), known_bits);
-            let origin = geography.at_address(sight);
-            let found = format!("{} {}", origin.region.unwrap(), origin.kind.word());
+            let sight = IpPrefix::from_prefix(address.parse().unwrap(), known_bits);
+            let origin = geography.locate_ip(sight);
+            let found = format!("{} {}", origin.region.unwrap(), origin.kind.as_str());
             assert_eq!(found, expected, "{address}/{known_bits}");
             assert_eq!(geography.scope_bits(sight), scope, "{address}/{known_bits}");
         }
@@ -226,14 +231,14 @@ mod tests {
 
     #[test]
     fn ipv4_mapped_address_is_treated_as_ipv4() {
-        let origin = geography().at_address(Sight::whole("::ffff:10.64.7.1".parse().unwrap()));
+        let origin = geography().locate_ip(IpPrefix::from_ip("::ffff:10.64.7.1".parse().unwrap()));
         assert_eq!(origin.region.as_deref(), Some("ap"));
     }
 
     #[test]
     fn addresses_within_the_scope_have_the_same_origin() {
         let geography = geography();
-        let place = |bits: u32| geography.at_address(Sight::whole(IpAddr::from(bits.to_be_bytes())));
+        let place = |bits: u32| geography.locate_ip(IpPrefix::from_ip(IpAddr::from(bits.to_be_bytes())));
         let mut random = 0x2545_f491_u32;
         for _ in 0..20_000 {
             // Xorshift. The first octet is then set to match the configured ranges.
@@ -241,7 +246,7 @@ mod tests {
             random ^= random >> 17;
             random ^= random << 5;
             let one = (random >> 8) | 0x0a00_0000;
-            let scope = u32::from(geography.scope_bits(Sight::whole(IpAddr::from(one.to_be_bytes()))));
+            let scope = u32::from(geography.scope_bits(IpPrefix::from_ip(IpAddr::from(one.to_be_bytes()))));
             let host = u32::MAX.checked_shr(scope).unwrap_or(0);
             for other in [one & !host, one | host, one ^ (random & host)] {
                 assert_eq!(place(one), place(other), "{one:08x} {other:08x}/{scope}");
@@ -252,8 +257,8 @@ mod tests {
     #[test]
     fn without_regions_the_origin_is_this_node() {
         let geography = Geography::new(&Settings::default());
-        let sight = Sight::whole("10.1.2.3".parse().unwrap());
-        assert_eq!(geography.at_address(sight), geography.here());
-        assert_eq!((geography.here().point, geography.scope_bits(sight)), (None, 0));
+        let sight = IpPrefix::from_ip("10.1.2.3".parse().unwrap());
+        assert_eq!(geography.locate_ip(sight), geography.default_location());
+        assert_eq!((geography.default_location().point, geography.scope_bits(sight)), (None, 0));
     }
 }

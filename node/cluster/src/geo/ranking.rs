@@ -4,17 +4,17 @@ use std::sync::Arc;
 
 use marquee_search::places::Point;
 
-use super::{Candidate, Geography, Origin};
+use super::{CandidateNode, ClientLocation, Geography};
 
 /// Granularity of distance comparisons. 50 km is about a millisecond of latency, and finer than customer
 /// locations are known.
-const AS_NEAR_KM: f64 = 50.0;
+const DISTANCE_STEP_KM: f64 = 50.0;
 
 /// A healthy node and its distance from the customer.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Ranked {
+pub struct RankedNode {
     /// The node.
-    pub candidate: Arc<Candidate>,
+    pub candidate: Arc<CandidateNode>,
     /// Great-circle distance, if both locations are known.
     pub distance_km: Option<f64>,
 }
@@ -24,22 +24,28 @@ pub struct Ranked {
 /// The sort keys are: being in the origin's region; distance in steps of 50 km, with unknown locations last;
 /// load; and node id, which makes the order deterministic.
 #[must_use]
-pub fn rank(geography: &Geography, candidates: &[Arc<Candidate>], origin: &Origin) -> Vec<Ranked> {
-    let place = |candidate: &Candidate| -> Option<Point> {
+pub fn rank_nodes(
+    geography: &Geography,
+    candidates: &[Arc<CandidateNode>],
+    origin: &ClientLocation,
+) -> Vec<RankedNode> {
+    let place = |candidate: &CandidateNode| -> Option<Point> {
         candidate.location.or_else(|| geography.region_point(&candidate.region))
     };
-    let mut ranked: Vec<Ranked> = candidates
+    let mut ranked: Vec<RankedNode> = candidates
         .iter()
         .filter(|candidate| candidate.healthy)
-        .map(|candidate| Ranked {
+        .map(|candidate| RankedNode {
             candidate: Arc::clone(candidate),
             distance_km: origin.point.zip(place(candidate)).map(|(from, to)| from.distance_km(to)),
         })
         .collect();
     ranked.sort_by(|a, b| {
-        let elsewhere = |it: &Ranked| origin.region.as_ref().is_some_and(|own| *own != it.candidate.region);
-        let steps =
-            |it: &Ranked| it.distance_km.map_or(f64::INFINITY, |distance| (distance / AS_NEAR_KM).floor());
+        let elsewhere =
+            |it: &RankedNode| origin.region.as_ref().is_some_and(|own| *own != it.candidate.region);
+        let steps = |it: &RankedNode| {
+            it.distance_km.map_or(f64::INFINITY, |distance| (distance / DISTANCE_STEP_KM).floor())
+        };
         elsewhere(a)
             .cmp(&elsewhere(b))
             .then(steps(a).total_cmp(&steps(b)))
@@ -55,7 +61,7 @@ mod tests {
     use marquee_replication::NodeId;
 
     use super::*;
-    use crate::geo::{OriginKind, Sight};
+    use crate::geo::{IpPrefix, LocationSource};
 
     const REGIONS: &str = r#"
         [node]
@@ -71,16 +77,16 @@ mod tests {
         addresses = ["10.3.0.0/16"]
     "#;
 
-    fn geography(settings: &str) -> Geography {
+    fn parse_geography(settings: &str) -> Geography {
         Geography::new(&Settings::parse(settings, "x.toml").unwrap())
     }
 
     /// Parses nodes written as `number region [lat,lon] [load=…] [down]`, separated by semicolons.
-    fn nodes(text: &str) -> Vec<Arc<Candidate>> {
+    fn parse_nodes(text: &str) -> Vec<Arc<CandidateNode>> {
         let node = |line: &str| {
             let mut words = line.split_whitespace();
             let number: u64 = words.next().unwrap().parse().unwrap();
-            let mut candidate = Candidate {
+            let mut candidate = CandidateNode {
                 node: NodeId(number),
                 name: format!("n{number}"),
                 region: words.next().unwrap().to_owned(),
@@ -107,21 +113,21 @@ mod tests {
     }
 
     /// Returns the ranked node ids, such as `1 2 3`, for a customer at an IP address or at `lat,lon`.
-    fn order(geography: &Geography, candidates: &str, from: &str) -> String {
+    fn ranked_ids(geography: &Geography, candidates: &str, from: &str) -> String {
         let origin = match from.split_once(',') {
             Some((lat, lon)) => {
-                Geography::at_point(Point::new(lat.parse().unwrap(), lon.parse().unwrap()).unwrap())
+                Geography::locate_point(Point::new(lat.parse().unwrap(), lon.parse().unwrap()).unwrap())
             }
-            None if from.is_empty() => geography.here(),
-            None => geography.at_address(Sight::whole(from.parse().unwrap())),
+            None if from.is_empty() => geography.default_location(),
+            None => geography.locate_ip(IpPrefix::from_ip(from.parse().unwrap())),
         };
-        let ranked = rank(geography, &nodes(candidates), &origin);
+        let ranked = rank_nodes(geography, &parse_nodes(candidates), &origin);
         ranked.iter().map(|it| it.candidate.node.0.to_string()).collect::<Vec<_>>().join(" ")
     }
 
     #[test]
     fn the_nearest_healthy_node_comes_first() {
-        let geography = geography(REGIONS);
+        let geography = parse_geography(REGIONS);
         let world = "1 us-east;2 eu-west;3 ap-south";
         let table = [
             // Berlin, Chicago, Singapore, Sydney.
@@ -148,22 +154,22 @@ mod tests {
             ("1 mars;2 ap-south", "52.5,13.4", "2 1"),
         ];
         for (candidates, from, expected) in table {
-            assert_eq!(order(&geography, candidates, from), expected, "{candidates} from {from:?}");
+            assert_eq!(ranked_ids(&geography, candidates, from), expected, "{candidates} from {from:?}");
         }
     }
 
     #[test]
     fn without_coordinates_nodes_rank_by_region_then_load() {
-        let geography = geography("[node]\nregion = \"b\"");
-        assert_eq!(order(&geography, "1 a;2 b load=7;3 b;4 c load=1", "10.2.9.9"), "3 2 1 4");
+        let geography = parse_geography("[node]\nregion = \"b\"");
+        assert_eq!(ranked_ids(&geography, "1 a;2 b load=7;3 b;4 c load=1", "10.2.9.9"), "3 2 1 4");
     }
 
     #[test]
     fn distance_requires_both_locations() {
-        let geography = geography(REGIONS);
-        let origin = geography.at_address(Sight::whole("10.2.0.1".parse().unwrap()));
-        assert_eq!(origin.kind, OriginKind::AddressRange);
-        let ranked = rank(&geography, &nodes("1 us-east;2 eu-west;3 mars"), &origin);
+        let geography = parse_geography(REGIONS);
+        let origin = geography.locate_ip(IpPrefix::from_ip("10.2.0.1".parse().unwrap()));
+        assert_eq!(origin.kind, LocationSource::AddressRange);
+        let ranked = rank_nodes(&geography, &parse_nodes("1 us-east;2 eu-west;3 mars"), &origin);
         let distances: Vec<_> = ranked.iter().map(|it| it.distance_km.map(f64::round)).collect();
         assert_eq!(distances, [Some(0.0), Some(5_464.0), None]);
     }

@@ -2,51 +2,53 @@
 
 use std::time::Duration;
 
-use marquee_ledger::migration::{Act, Arrival, Piece, Settlement, Stage, Standing, Step};
+use marquee_ledger::migration::{
+    Cutover, DestinationProgress, MigrationAction, MigrationPhase, MigrationState, MigrationStep, RowBatch,
+};
 use marquee_replication::{GroupId, Level};
-use marquee_state::catalog::migration::{Item, ItemKind, Manifest, hash_of};
-use marquee_state::catalog::{self, Action, By, Outcome, Refusal};
+use marquee_state::catalog::migration::{CatalogRecord, Manifest, RecordKind, hash_record};
+use marquee_state::catalog::{self, Action, Actor, Outcome, Refusal};
 use marquee_state::directory;
 use marquee_state::machine::{Answer, Command, encode_command};
 use tokio::time::Instant;
 
-use super::Halt;
-use super::batch::{self, Batch, Known, Origin, SourceState};
-use super::progress::Phase;
-use crate::queries::venues::{VenueItems, VenueStanding};
+use super::MoveError;
+use super::batch::{self, Batch, DestinationState, SnapshotSource, SourceState};
+use super::progress::MovePhase;
+use crate::queries::venues::{VenueManifestQuery, VenueStateQuery};
 use crate::replica::{Failure, Replica};
 
 /// If a round sends at most this many rows and entities, the venue is frozen for the next one.
-const SHORT_ROUND: u64 = 200;
+const FREEZE_THRESHOLD_ROWS: u64 = 200;
 /// Maximum rounds before the venue is frozen anyway. Otherwise, a rush of sales could outrun the copy
 /// forever.
-const ROUNDS_MAX: u32 = 12;
+const MAX_COPY_ROUNDS: u32 = 12;
 /// Maximum attempts to pass the destination's completeness check before the move is cancelled.
-const COPIES_MAX: u32 = 3;
+const MAX_HANDOVER_ATTEMPTS: u32 = 3;
 /// Number of rows deleted per step.
-const CLEARED_AT_ONCE: u32 = 1_000;
+const DELETE_BATCH_SIZE: u32 = 1_000;
 /// Pause between deletion steps, so that sales get priority in the log.
-const CLEARING_PAUSE: Duration = Duration::from_millis(5);
+const DELETE_PAUSE: Duration = Duration::from_millis(5);
 /// Pause before retrying to record a finished move in the directory.
-const DIRECTORY_PAUSE: Duration = Duration::from_millis(20);
+const DIRECTORY_RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// Drives one attempt to move a venue from this group (the source) to another (the destination).
-pub(super) struct Coordinator<'h> {
+pub(super) struct MoveCoordinator<'h> {
     replica: &'h Replica,
-    origin: Origin,
+    origin: SnapshotSource,
     venue: u32,
     epoch: u64,
     to: GroupId,
     attempt: u64,
     /// Number of batches that the destination has received in this attempt.
     pieces: u64,
-    known: Known,
+    known: DestinationState,
     /// The destination's feature level when last queried. It never decreases.
     level_there: Level,
 }
 
 /// How far a venue move had progressed when the current attempt started.
-enum Begun {
+enum ResumePoint {
     /// The venue is still selling here.
     Selling,
     /// An earlier attempt froze the venue.
@@ -57,126 +59,139 @@ enum Begun {
     ShutOut,
 }
 
-impl<'h> Coordinator<'h> {
+impl<'h> MoveCoordinator<'h> {
     pub(super) fn new(replica: &'h Replica, venue: u32, epoch: u64, to: GroupId) -> Self {
-        Self::from_copy(replica, Origin::replica(replica), venue, (epoch, to))
+        Self::with_source(replica, SnapshotSource::from_replica(replica), venue, (epoch, to))
     }
 
     /// Creates a coordinator that reads from `origin`.
-    pub(super) fn from_copy(
+    pub(super) fn with_source(
         replica: &'h Replica,
-        origin: Origin,
+        origin: SnapshotSource,
         venue: u32,
         (epoch, to): (u64, GroupId),
     ) -> Self {
-        let (known, level_there) = (Known::default(), Level::FIRST);
+        let (known, level_there) = (DestinationState::default(), Level::FIRST);
         Self { replica, origin, venue, epoch, to, attempt: 0, pieces: 0, known, level_there }
     }
 
     /// Moves the venue, resuming from wherever an earlier attempt stopped.
-    pub(super) async fn run(mut self) -> Result<(), Halt> {
+    pub(super) async fn run(mut self) -> Result<(), MoveError> {
         let (venue, moves) = (self.venue, &self.replica.context().moves);
-        match self.begin().await? {
-            Begun::Settled => {}
-            Begun::ShutOut => return self.call_off().await,
-            begun @ (Begun::Selling | Begun::Frozen) => {
-                if matches!(begun, Begun::Selling) {
-                    self.copy().await?;
-                    self.check_level().await?;
+        match self.begin_attempt().await? {
+            ResumePoint::Settled => {}
+            ResumePoint::ShutOut => return self.cancel().await,
+            begun @ (ResumePoint::Selling | ResumePoint::Frozen) => {
+                if matches!(begun, ResumePoint::Selling) {
+                    self.copy_venue().await?;
+                    self.check_feature_level().await?;
                 }
                 let frozen_at = Instant::now();
-                moves.enter(venue, Phase::Frozen);
+                moves.set_phase(venue, MovePhase::Frozen);
                 let attempt = self.attempt;
-                self.here(Act::Depart { attempt }).await?;
-                if !self.settle().await? {
+                self.step_at_source(MigrationAction::Depart { attempt }).await?;
+                if !self.hand_over().await? {
                     tracing::error!(
                         venue,
                         epoch = self.epoch,
                         "failed to hand the venue over to the destination; cancelling the move"
                     );
-                    return self.call_off().await;
+                    return self.cancel().await;
                 }
-                self.tell_directory().await?;
+                self.record_in_directory().await?;
                 let frozen = frozen_at.elapsed();
-                moves.thawed(venue, frozen);
+                moves.record_freeze_duration(venue, frozen);
                 tracing::info!(venue, to = %self.to, epoch = self.epoch, ?frozen, "venue moved");
-                return self.forget().await;
+                return self.delete_source_rows().await;
             }
         }
-        self.tell_directory().await?;
-        self.forget().await
+        self.record_in_directory().await?;
+        self.delete_source_rows().await
     }
 
     /// Starts an attempt at both the source and the destination.
-    async fn begin(&mut self) -> Result<Begun, Halt> {
-        let stage = self.here(Act::Prepare).await?.stage;
+    async fn begin_attempt(&mut self) -> Result<ResumePoint, MoveError> {
+        let stage = self.step_at_source(MigrationAction::Prepare).await?.stage;
         let (copying, begun) = match stage {
-            Stage::Copied(copying) => (copying, Begun::Selling),
-            Stage::Departed(copying) => (copying, Begun::Frozen),
-            Stage::Owned | Stage::Arriving(_) | Stage::Leaving | Stage::Gone | Stage::Yielded(_) => {
-                return Err(Halt::Overtaken);
+            MigrationPhase::Copied(copying) => (copying, ResumePoint::Selling),
+            MigrationPhase::Departed(copying) => (copying, ResumePoint::Frozen),
+            MigrationPhase::Owned
+            | MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => {
+                return Err(MoveError::Overtaken);
             }
         };
         self.attempt = copying.attempt;
         self.replica.context().moves.begin(self.venue, self.epoch, self.attempt);
-        let awaited = self.there(Act::Await { attempt: self.attempt }, Batch::default(), None).await;
-        if let Err(Halt::Refused(Refusal::Sale(marquee_ledger::Refusal::StaleStep))) = awaited
-            && self.is_shut_out().await?
+        let awaited = self
+            .step_at_destination(MigrationAction::Await { attempt: self.attempt }, Batch::default(), None)
+            .await;
+        if let Err(MoveError::Refused(Refusal::Sale(marquee_ledger::Refusal::StaleStep))) = awaited
+            && self.is_fenced_off().await?
         {
-            return Ok(Begun::ShutOut);
+            return Ok(ResumePoint::ShutOut);
         }
         match awaited?.stage {
-            Stage::Owned => Ok(Begun::Settled),
-            Stage::Arriving(arrival) => {
+            MigrationPhase::Owned => Ok(ResumePoint::Settled),
+            MigrationPhase::Arriving(arrival) => {
                 self.known.through = arrival.through;
-                self.learn(arrival).await?;
+                self.load_destination_state(arrival).await?;
                 Ok(begun)
             }
-            Stage::Copied(_) | Stage::Departed(_) | Stage::Leaving | Stage::Gone | Stage::Yielded(_) => {
-                Err(Halt::Overtaken)
-            }
+            MigrationPhase::Copied(_)
+            | MigrationPhase::Departed(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => Err(MoveError::Overtaken),
         }
     }
 
     /// Records the data that the destination already has.
-    async fn learn(&mut self, arrival: Arrival) -> Result<(), Halt> {
+    async fn load_destination_state(&mut self, arrival: DestinationProgress) -> Result<(), MoveError> {
         self.pieces = arrival.pieces;
-        let items = self.replica.context().query(self.to, VenueItems(self.venue)).await?;
+        let items = self.replica.context().query(self.to, VenueManifestQuery(self.venue)).await?;
         self.known.items = items.into_iter().collect();
         Ok(())
     }
 
     /// Starts an attempt that sends everything. Any data already at the destination must come from the same
     /// snapshot.
-    pub(super) async fn begin_from_copy(&mut self, attempt: u64) -> Result<(), Halt> {
+    pub(super) async fn begin_from_snapshot(&mut self, attempt: u64) -> Result<(), MoveError> {
         self.attempt = attempt;
         self.replica.context().moves.begin(self.venue, self.epoch, attempt);
-        match self.there(Act::Await { attempt }, Batch::default(), None).await?.stage {
-            Stage::Arriving(arrival) => self.learn(arrival).await,
-            Stage::Owned
-            | Stage::Copied(_)
-            | Stage::Departed(_)
-            | Stage::Leaving
-            | Stage::Gone
-            | Stage::Yielded(_) => Err(Halt::Overtaken),
+        match self
+            .step_at_destination(MigrationAction::Await { attempt }, Batch::default(), None)
+            .await?
+            .stage
+        {
+            MigrationPhase::Arriving(arrival) => self.load_destination_state(arrival).await,
+            MigrationPhase::Owned
+            | MigrationPhase::Copied(_)
+            | MigrationPhase::Departed(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => Err(MoveError::Overtaken),
         }
     }
 
-    async fn is_shut_out(&self) -> Result<bool, Halt> {
-        let standing = self.replica.context().query(self.to, VenueStanding(self.venue)).await?;
-        Ok(standing.epoch >= self.epoch && matches!(standing.stage, Stage::Leaving | Stage::Gone))
+    async fn is_fenced_off(&self) -> Result<bool, MoveError> {
+        let standing = self.replica.context().query(self.to, VenueStateQuery(self.venue)).await?;
+        Ok(standing.epoch >= self.epoch
+            && matches!(standing.stage, MigrationPhase::Leaving | MigrationPhase::Gone))
     }
 
     /// Copies the venue while it keeps selling. Each round sends the changes since the previous one.
-    async fn copy(&mut self) -> Result<(), Halt> {
-        for _round in 0..ROUNDS_MAX {
-            let mut crates = batch::read(&self.origin, self.venue, self.known.clone());
+    async fn copy_venue(&mut self) -> Result<(), MoveError> {
+        for _round in 0..MAX_COPY_ROUNDS {
+            let mut crates = batch::stream_batches(&self.origin, self.venue, self.known.clone());
             let mut sent = 0;
             while let Some(next) = crates.recv().await {
-                sent += self.send(next?).await?;
+                sent += self.send_batch(next?).await?;
             }
-            self.replica.context().moves.sent(self.venue, 0, true);
-            if sent <= SHORT_ROUND {
+            self.replica.context().moves.record_sent(self.venue, 0, true);
+            if sent <= FREEZE_THRESHOLD_ROWS {
                 break;
             }
         }
@@ -184,109 +199,113 @@ impl<'h> Coordinator<'h> {
     }
 
     /// Sends the rest of the frozen venue and transfers ownership. Returns whether that succeeded.
-    async fn settle(&mut self) -> Result<bool, Halt> {
-        for _copy in 0..COPIES_MAX {
+    async fn hand_over(&mut self) -> Result<bool, MoveError> {
+        for _copy in 0..MAX_HANDOVER_ATTEMPTS {
             let origin = self.origin.clone();
-            let bill = batch::bill(&origin, self.venue);
+            let bill = batch::read_source_state(&origin, self.venue);
             let settled = async {
                 let (bill, last) = tokio::try_join!(bill, self.send_all_but_last())?;
-                self.settle_with(bill, last).await
+                self.transfer_ownership(bill, last).await
             };
             match settled.await {
                 Ok(_owned) => return Ok(true),
-                Err(Halt::Refused(Refusal::Sale(marquee_ledger::Refusal::Incomplete))) => {
+                Err(MoveError::Refused(Refusal::Sale(marquee_ledger::Refusal::Incomplete))) => {
                     tracing::warn!(
                         venue = self.venue,
                         "venue is incomplete at the destination; copying it again"
                     );
-                    self.known = Known::default();
+                    self.known = DestinationState::default();
                 }
                 // The destination may take long to reach this feature level, and buyers are waiting.
-                Err(Halt::EarlierRules { .. }) => return Ok(false),
+                Err(MoveError::EarlierRules { .. }) => return Ok(false),
                 Err(halt) => return Err(halt),
             }
         }
         Ok(false)
     }
 
-    pub(super) async fn send_all_but_last(&mut self) -> Result<Batch, Halt> {
-        let mut crates = batch::read(&self.origin, self.venue, self.known.clone());
-        let mut last = crates.recv().await.ok_or(Halt::Overtaken)??;
+    pub(super) async fn send_all_but_last(&mut self) -> Result<Batch, MoveError> {
+        let mut crates = batch::stream_batches(&self.origin, self.venue, self.known.clone());
+        let mut last = crates.recv().await.ok_or(MoveError::Overtaken)??;
         while let Some(next) = crates.recv().await {
             let full = std::mem::replace(&mut last, next?);
-            self.send(full).await?;
+            self.send_batch(full).await?;
         }
         Ok(last)
     }
 
-    pub(super) async fn settle_with(&mut self, bill: SourceState, mut last: Batch) -> Result<Standing, Halt> {
-        self.check_level().await?;
-        let piece = self.piece(&mut last);
+    pub(super) async fn transfer_ownership(
+        &mut self,
+        bill: SourceState,
+        mut last: Batch,
+    ) -> Result<MigrationState, MoveError> {
+        self.check_feature_level().await?;
+        let piece = self.take_ledger_piece(&mut last);
         let SourceState { digest, departure, manifest } = bill;
-        let act = Act::Settle(Settlement { last: piece, digest, departure });
-        self.there(act, last, Some(manifest)).await
+        let act = MigrationAction::Settle(Cutover { last: piece, digest, departure });
+        self.step_at_destination(act, last, Some(manifest)).await
     }
 
     /// Checks that the destination's feature level can read all data read here so far. A replica running an
     /// older version would halt on newer data.
-    async fn check_level(&mut self) -> Result<(), Halt> {
+    async fn check_feature_level(&mut self) -> Result<(), MoveError> {
         let here = self.replica.group().level();
         if self.level_there < here {
-            self.level_there = self.replica.status_of(self.to).await?.level;
+            self.level_there = self.replica.fetch_group_status(self.to).await?.level;
         }
         if self.level_there < here {
-            return Err(Halt::EarlierRules { to: self.to, here, there: self.level_there });
+            return Err(MoveError::EarlierRules { to: self.to, here, there: self.level_there });
         }
         Ok(())
     }
 
     /// Sends a batch and returns the number of rows and entities in it.
-    async fn send(&mut self, mut full: Batch) -> Result<u64, Halt> {
-        self.check_level().await?;
+    async fn send_batch(&mut self, mut full: Batch) -> Result<u64, MoveError> {
+        self.check_feature_level().await?;
         let count = full.count();
         let through = full.through;
-        let hash = |item: &Item| match item.name.kind {
-            ItemKind::Map => 0,
-            ItemKind::Venue | ItemKind::Hall | ItemKind::Performance => hash_of(&item.record.0),
+        let hash = |item: &CatalogRecord| match item.name.kind {
+            RecordKind::Map => 0,
+            RecordKind::Venue | RecordKind::Hall | RecordKind::Performance => hash_record(&item.record.0),
         };
         let hashes: Vec<_> = full.items.iter().map(|item| (item.name, hash(item))).collect();
-        let piece = self.piece(&mut full);
-        match self.there(Act::Arrive(piece), full, None).await?.stage {
-            Stage::Arriving(arrival) => self.pieces = arrival.pieces,
-            Stage::Owned
-            | Stage::Copied(_)
-            | Stage::Departed(_)
-            | Stage::Leaving
-            | Stage::Gone
-            | Stage::Yielded(_) => {
-                return Err(Halt::Overtaken);
+        let piece = self.take_ledger_piece(&mut full);
+        match self.step_at_destination(MigrationAction::Arrive(piece), full, None).await?.stage {
+            MigrationPhase::Arriving(arrival) => self.pieces = arrival.pieces,
+            MigrationPhase::Owned
+            | MigrationPhase::Copied(_)
+            | MigrationPhase::Departed(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => {
+                return Err(MoveError::Overtaken);
             }
         }
         self.known.through = through.unwrap_or(self.known.through);
         self.known.items.extend(hashes);
-        self.replica.context().moves.sent(self.venue, count, false);
+        self.replica.context().moves.record_sent(self.venue, count, false);
         Ok(count)
     }
 
-    fn piece(&self, of: &mut Batch) -> Piece {
+    fn take_ledger_piece(&self, of: &mut Batch) -> RowBatch {
         let (rows, answers) = (std::mem::take(&mut of.rows), std::mem::take(&mut of.answers));
-        Piece::new(self.attempt, self.pieces, rows, answers, of.through)
+        RowBatch::new(self.attempt, self.pieces, rows, answers, of.through)
     }
 
     /// Records the finished move in the directory.
-    pub(super) async fn tell_directory(&self) -> Result<(), Halt> {
+    pub(super) async fn record_in_directory(&self) -> Result<(), MoveError> {
         let (venue, epoch, to) = (self.venue, self.epoch, self.to);
         loop {
             let finish = directory::Command::FinishMove { venue, epoch, to };
-            match self.replica.directory(None, finish).await {
+            match self.replica.submit_directory(None, finish).await {
                 Ok(told) => {
                     told?;
                     return Ok(());
                 }
                 // Buyers are waiting for this, so retry for as long as this node is the leader.
-                Err(failure) if self.replica.is_home() => {
+                Err(failure) if self.replica.is_leader() => {
                     tracing::debug!(venue, %failure, "failed to record the move in the directory; retrying");
-                    tokio::time::sleep(DIRECTORY_PAUSE).await;
+                    tokio::time::sleep(DIRECTORY_RETRY_DELAY).await;
                 }
                 Err(failure) => return Err(failure.into()),
             }
@@ -294,85 +313,102 @@ impl<'h> Coordinator<'h> {
     }
 
     /// Deletes the venue's rows from this group.
-    pub(super) async fn forget(self) -> Result<(), Halt> {
-        self.replica.context().moves.enter(self.venue, Phase::Clearing);
-        while self.treat_here(Act::Forget { limit: CLEARED_AT_ONCE }).await? == CLEARED_AT_ONCE {
-            tokio::time::sleep(CLEARING_PAUSE).await;
+    pub(super) async fn delete_source_rows(self) -> Result<(), MoveError> {
+        self.replica.context().moves.set_phase(self.venue, MovePhase::Clearing);
+        while self.delete_batch_at_source(MigrationAction::Forget { limit: DELETE_BATCH_SIZE }).await?
+            == DELETE_BATCH_SIZE
+        {
+            tokio::time::sleep(DELETE_PAUSE).await;
         }
-        self.replica.context().moves.enter(self.venue, Phase::Done);
+        self.replica.context().moves.set_phase(self.venue, MovePhase::Done);
         Ok(())
     }
 
     /// Makes the destination permanently reject this move and delete the data it received.
-    pub(super) async fn discard_there(&self) -> Result<(), Halt> {
-        while self.treat_there(Act::Discard { limit: CLEARED_AT_ONCE }).await? == CLEARED_AT_ONCE {
-            tokio::time::sleep(CLEARING_PAUSE).await;
+    pub(super) async fn discard_at_destination(&self) -> Result<(), MoveError> {
+        while self.delete_batch_at_destination(MigrationAction::Discard { limit: DELETE_BATCH_SIZE }).await?
+            == DELETE_BATCH_SIZE
+        {
+            tokio::time::sleep(DELETE_PAUSE).await;
         }
         Ok(())
     }
 
     /// Cancels the move. The order matters: fence off the destination permanently, resume sales here, then
     /// abort the move in the directory so that no other group gets this epoch.
-    pub(super) async fn call_off(self) -> Result<(), Halt> {
-        self.discard_there().await?;
-        self.here(Act::Stay).await?;
+    pub(super) async fn cancel(self) -> Result<(), MoveError> {
+        self.discard_at_destination().await?;
+        self.step_at_source(MigrationAction::Stay).await?;
         let abort = directory::Command::AbortMove { venue: self.venue, epoch: self.epoch };
-        self.replica.directory(None, abort).await??;
-        self.replica.context().moves.enter(self.venue, Phase::CalledOff);
+        self.replica.submit_directory(None, abort).await??;
+        self.replica.context().moves.set_phase(self.venue, MovePhase::CalledOff);
         Ok(())
     }
 
-    pub(super) async fn here(&self, act: Act) -> Result<Standing, Halt> {
-        let command = self.command(act, Batch::default(), None);
-        stands(self.replica.propose_here(command).await?)
+    pub(super) async fn step_at_source(&self, act: MigrationAction) -> Result<MigrationState, MoveError> {
+        let command = self.encode_step(act, Batch::default(), None);
+        extract_venue_state(self.replica.propose_locally(command).await?)
     }
 
-    async fn there(&self, act: Act, with: Batch, manifest: Option<Manifest>) -> Result<Standing, Halt> {
-        let command = self.command(act, with, manifest);
-        stands(self.replica.context().command(self.to, command, true).await?)
+    async fn step_at_destination(
+        &self,
+        act: MigrationAction,
+        with: Batch,
+        manifest: Option<Manifest>,
+    ) -> Result<MigrationState, MoveError> {
+        let command = self.encode_step(act, with, manifest);
+        extract_venue_state(self.replica.context().send_command(self.to, command, true).await?)
     }
 
-    async fn treat_here(&self, act: Act) -> Result<u32, Halt> {
-        let command = self.command(act, Batch::default(), None);
-        treated(self.replica.propose_here(command).await?)
+    async fn delete_batch_at_source(&self, act: MigrationAction) -> Result<u32, MoveError> {
+        let command = self.encode_step(act, Batch::default(), None);
+        extract_row_count(self.replica.propose_locally(command).await?)
     }
 
-    async fn treat_there(&self, act: Act) -> Result<u32, Halt> {
-        let command = self.command(act, Batch::default(), None);
-        treated(self.replica.context().command(self.to, command, true).await?)
+    async fn delete_batch_at_destination(&self, act: MigrationAction) -> Result<u32, MoveError> {
+        let command = self.encode_step(act, Batch::default(), None);
+        extract_row_count(self.replica.context().send_command(self.to, command, true).await?)
     }
 
-    fn command(&self, act: Act, with: Batch, manifest: Option<Manifest>) -> bytes::Bytes {
-        let ledger = Step { venue: self.venue, epoch: self.epoch, act };
-        let step =
-            catalog::migration::Step { ledger, items: with.items, manifest, answers: with.part_answers };
+    fn encode_step(&self, act: MigrationAction, with: Batch, manifest: Option<Manifest>) -> bytes::Bytes {
+        let ledger = MigrationStep { venue: self.venue, epoch: self.epoch, act };
+        let step = catalog::migration::CatalogMigrationStep {
+            ledger,
+            items: with.items,
+            manifest,
+            answers: with.part_answers,
+        };
         // Account 0 stands for the cluster itself.
-        let by = By { account: marquee_ledger::AccountId(0), operator: true };
+        let by = Actor { account: marquee_ledger::AccountId(0), operator: true };
         let command = catalog::Command { by, action: Action::Transfer(Box::new(step)) };
         encode_command(&Command::Catalog { key: None, command })
     }
 }
 
-fn stands(answer: Answer) -> Result<Standing, Halt> {
+fn extract_venue_state(answer: Answer) -> Result<MigrationState, MoveError> {
     let outcome = ledger_outcome(answer)?;
-    let marquee_ledger::Outcome::Stands(standing) = outcome else { return Err(misplaced(&outcome)) };
+    let marquee_ledger::Outcome::Stands(standing) = outcome else {
+        return Err(unexpected_response(&outcome));
+    };
     Ok(standing)
 }
 
-fn treated(answer: Answer) -> Result<u32, Halt> {
+fn extract_row_count(answer: Answer) -> Result<u32, MoveError> {
     let outcome = ledger_outcome(answer)?;
-    let marquee_ledger::Outcome::Treated { count } = outcome else { return Err(misplaced(&outcome)) };
+    let marquee_ledger::Outcome::Treated { count } = outcome else {
+        return Err(unexpected_response(&outcome));
+    };
     Ok(count)
 }
 
-fn ledger_outcome(answer: Answer) -> Result<marquee_ledger::Outcome, Halt> {
-    let Answer::Catalog(result) = answer else { return Err(misplaced(&answer)) };
+fn ledger_outcome(answer: Answer) -> Result<marquee_ledger::Outcome, MoveError> {
+    let Answer::Catalog(result) = answer else { return Err(unexpected_response(&answer)) };
     let outcome = result?;
-    let Outcome::Transferred(outcome) = outcome else { return Err(misplaced(&outcome)) };
+    let Outcome::Transferred(outcome) = outcome else { return Err(unexpected_response(&outcome)) };
     Ok(outcome)
 }
 
-pub(super) fn misplaced(answer: &impl std::fmt::Debug) -> Halt {
+pub(super) fn unexpected_response(answer: &impl std::fmt::Debug) -> MoveError {
     let what = format!("unexpected response to a move step: {answer:?}");
-    Halt::Failed(Failure::Broken(marquee_ledger::Broken::Contradiction { what }))
+    MoveError::Failed(Failure::Broken(marquee_ledger::FatalError::Contradiction { what }))
 }

@@ -8,44 +8,46 @@
 use std::sync::{Arc, Weak};
 
 use futures_util::future::BoxFuture;
-use marquee_ledger::audit::{Report, audit, contested};
+use marquee_ledger::audit::{Report, audit, find_ownership_conflicts};
 use marquee_ledger::command::{
-    AreaWish, BestAvailable, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
+    AreaRequest, BestAvailable, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
 };
-use marquee_ledger::migration::{Act, Conflict, News, Step, Verdict};
+use marquee_ledger::migration::{Conflict, ConflictVerdict, GatewayResult, MigrationAction, MigrationStep};
 use marquee_ledger::order::{Buyer, RefundId};
 use marquee_ledger::{Command, Order, Outcome, PerformanceId};
 use marquee_replication::{GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
-use marquee_state::catalog::migration::ItemKind;
+use marquee_state::catalog::migration::RecordKind;
 use marquee_state::directory::{Change, Placement};
 use redb::backends::InMemoryBackend;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
-use super::batch::Origin;
-use super::{Halt, reconciling, takeover};
-use crate::answering;
+use super::batch::SnapshotSource;
+use super::{MoveError, conflicts, takeover};
+#[doc(hidden)]
+pub use crate::compat::migration::drill::*;
 use crate::context::NodeContext;
-use crate::home_client::{Local, RpcResponse};
-use crate::queries::venues::{Conflicts, SeatOwners, seats_of};
+use crate::leader_client::{LocalHandler, RpcResponse};
+use crate::queries::venues::{ConflictsQuery, SeatOwnersQuery, order_seats};
 use crate::replica::{Clock, Replica, ReplicaOptions};
 use crate::rpc::RpcRequest;
+use crate::rpc_handlers;
 
-const OFFICE: GroupId = GroupId(2);
-const HEIR: GroupId = GroupId(3);
+const OFFICE_GROUP: GroupId = GroupId(2);
+const SUCCESSOR_GROUP: GroupId = GroupId(3);
 /// The epoch of the takeover. The simulated box office receives the venue one epoch earlier.
-const EPOCH: u64 = 2;
+const TAKEOVER_EPOCH: u64 = 2;
 
 /// Limits a node to one drill at a time, because a drill holds several copies of the venue in memory.
-static STAGE: Semaphore = Semaphore::const_new(1);
+static DRILL_PERMIT: Semaphore = Semaphore::const_new(1);
 
 /// An error that aborts a drill.
-type Stop = Box<dyn std::error::Error + Send + Sync>;
+type DrillError = Box<dyn std::error::Error + Send + Sync>;
 
 /// The result of a drill.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub struct Played {
+pub struct DrillReport {
     /// Number of real orders taken over.
     pub orders: u64,
     /// Number of valid tickets in those orders.
@@ -56,7 +58,7 @@ pub struct Played {
     /// nothing is on sale.
     pub conflicts: Vec<(Conflict, Order)>,
     /// For each conflict, who had the order's seats in the new owner's ledger before conflict resolution; see
-    /// [`SeatOwners`].
+    /// [`SeatOwnersQuery`].
     pub owners: Vec<Option<Vec<(u8, u128)>>>,
     /// Audit violations found in the two ledgers at the end.
     pub violations: Vec<String>,
@@ -66,32 +68,33 @@ pub struct Played {
 ///
 /// # Errors
 /// The reason, if the drill could not be completed.
-pub async fn play(copy: Replica, venue: u32) -> Result<Played, String> {
+pub async fn run_drill(copy: Replica, venue: u32) -> Result<DrillReport, String> {
     // Use a separate task so that cleanup runs even if the caller is cancelled.
-    let played = tokio::spawn(async move { on_stage(&copy, venue).await.map_err(|stop| stop.to_string()) });
+    let played =
+        tokio::spawn(async move { run_in_memory(&copy, venue).await.map_err(|stop| stop.to_string()) });
     played.await.unwrap_or_else(|error| Err(error.to_string()))
 }
 
-async fn on_stage(copy: &Replica, venue: u32) -> Result<Played, Stop> {
-    let _alone = STAGE.acquire().await?;
+async fn run_in_memory(copy: &Replica, venue: u32) -> Result<DrillReport, DrillError> {
+    let _alone = DRILL_PERMIT.acquire().await?;
     let now_ms = copy.now_ms();
     let clock: Clock = Arc::new(move || now_ms);
     let store = Store::open_with(InMemoryBackend::new(), InMemoryBackend::new(), StoreOptions::new("drill"))?;
-    let context = NodeContext::alone(Arc::clone(&clock));
-    context.home_client.employ(Arc::new(StandIns(Arc::downgrade(&context))));
+    let context = NodeContext::standalone(Arc::clone(&clock));
+    context.home_client.set_local_handler(Arc::new(DrillRpcHandler(Arc::downgrade(&context))));
     let options = |group| ReplicaOptions {
         group: GroupOptions::new(group, NodeId(1), Arc::clone(&clock)),
-        network: GroupNetwork::alone(),
+        network: GroupNetwork::standalone(),
         founds: true,
         ledger: marquee_ledger::Options::default(),
-        level_max: copy.level_max(),
+        level_max: copy.max_feature_level(),
         clock: Arc::clone(&clock),
         context: Arc::clone(&context),
     };
     let played = Box::pin(async {
-        let office = Replica::open(&store, options(OFFICE), Vec::new()).await?;
-        let heir = Replica::open(&store, options(HEIR), Vec::new()).await?;
-        Drill { office, heir, venue }.play(copy).await
+        let office = Replica::open(&store, options(OFFICE_GROUP), Vec::new()).await?;
+        let heir = Replica::open(&store, options(SUCCESSOR_GROUP), Vec::new()).await?;
+        FailoverDrill { office, heir, venue }.run(copy).await
     });
     let played = played.await;
     for replica in context.replicas() {
@@ -101,50 +104,66 @@ async fn on_stage(copy: &Replica, venue: u32) -> Result<Played, Stop> {
     played
 }
 
-struct Drill {
+struct FailoverDrill {
     office: Replica,
     heir: Replica,
     venue: u32,
 }
 
-impl Drill {
-    async fn play(&self, copy: &Replica) -> Result<Played, Stop> {
+impl FailoverDrill {
+    async fn run(&self, copy: &Replica) -> Result<DrillReport, DrillError> {
         let Self { office, heir, venue } = self;
         if copy.snapshot()?.catalog().manifest(*venue)?.is_empty() {
-            return Err(Halt::NoCopy.into());
+            return Err(MoveError::NoCopy.into());
         }
         for replica in [office, heir] {
-            replica.raise(replica.first_limits()).await?;
+            replica.raise_feature_level(replica.initial_limits()).await?;
         }
-        takeover::send(office, &Origin::copy_of(copy)?, *venue, (EPOCH - 1, OFFICE), 1).await?;
+        takeover::transfer_venue(
+            office,
+            &SnapshotSource::from_fixed_snapshot(copy)?,
+            *venue,
+            (TAKEOVER_EPOCH - 1, OFFICE_GROUP),
+            1,
+        )
+        .await?;
 
-        let (began, base) = (Instant::now(), office.snapshot()?.ledger()?.departure()?);
-        takeover::send(office, &Origin::copy_of(office)?, *venue, (EPOCH, HEIR), 1).await?;
+        let (began, base) = (Instant::now(), office.snapshot()?.ledger()?.handover_point()?);
+        takeover::transfer_venue(
+            office,
+            &SnapshotSource::from_fixed_snapshot(office)?,
+            *venue,
+            (TAKEOVER_EPOCH, SUCCESSOR_GROUP),
+            1,
+        )
+        .await?;
         let takeover_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
-        office
-            .context()
-            .views
-            .take(&[Change::Placement(Placement { epoch: EPOCH, ..Placement::first(*venue, HEIR) })]);
-        let taken = audited(heir).await?;
+        office.context().views.apply_changes(&[Change::Placement(Placement {
+            epoch: TAKEOVER_EPOCH,
+            ..Placement::initial(*venue, SUCCESSOR_GROUP)
+        })]);
+        let taken = audit_ledger(heir).await?;
 
         self.sell_on_both_sides().await?;
-        self.at_office(Act::Yield { base }).await?;
+        self.step_at_office(MigrationAction::Yield { base }).await?;
         let listed = self.conflicts().await?;
-        let seats = listed.iter().map(|(_conflict, order)| (order.performance, seats_of(order))).collect();
-        let owners = office.context().query(HEIR, SeatOwners(seats)).await?;
-        self.settle().await?;
+        let seats = listed.iter().map(|(_conflict, order)| (order.performance, order_seats(order))).collect();
+        let owners = office.context().query(SUCCESSOR_GROUP, SeatOwnersQuery(seats)).await?;
+        self.resolve_conflicts().await?;
         let ended = self.conflicts().await?.into_iter().zip(listed);
         let conflicts: Vec<_> = ended.map(|((conflict, _ended), (_open, order))| (conflict, order)).collect();
 
-        let (here, there) = (audited(office).await?, audited(heir).await?);
-        let mut violations =
-            contested(&[("the box office".to_owned(), &here), ("its successor".to_owned(), &there)]);
+        let (here, there) = (audit_ledger(office).await?, audit_ledger(heir).await?);
+        let mut violations = find_ownership_conflicts(&[
+            ("the box office".to_owned(), &here),
+            ("its successor".to_owned(), &there),
+        ]);
         violations.extend(here.violations.into_iter().chain(there.violations));
         let open = conflicts.iter().filter(|(conflict, _order)| conflict.is_open());
         violations.extend(
             open.map(|(_conflict, order)| format!("the conflict of {} is still unresolved", order.id)),
         );
-        Ok(Played {
+        Ok(DrillReport {
             orders: taken.orders,
             tickets: taken.tickets_valid,
             takeover_ms,
@@ -156,11 +175,11 @@ impl Drill {
 
     /// Sells two tickets at the box office, for the first performance with availability. The successor then
     /// sells the first of those seats again.
-    async fn sell_on_both_sides(&self) -> Result<(), Stop> {
-        for wish in self.wishes()? {
-            if sell(&self.office, &wish, 1).await? {
-                sell(&self.office, &wish, 2).await?;
-                sell(&self.heir, &wish, 3).await?;
+    async fn sell_on_both_sides(&self) -> Result<(), DrillError> {
+        for wish in self.seat_selections()? {
+            if sell_ticket(&self.office, &wish, 1).await? {
+                sell_ticket(&self.office, &wish, 2).await?;
+                sell_ticket(&self.heir, &wish, 3).await?;
                 break;
             }
         }
@@ -168,11 +187,11 @@ impl Drill {
     }
 
     /// Returns single-ticket selections for each performance whose sale has not ended.
-    fn wishes(&self) -> Result<Vec<(PerformanceId, Selection)>, Stop> {
+    fn seat_selections(&self) -> Result<Vec<(PerformanceId, Selection)>, DrillError> {
         let state = self.office.snapshot()?;
         let (ledger, items) = (state.ledger()?, state.catalog().manifest(self.venue)?);
         let mut wishes = Vec::new();
-        for (name, _hash) in items.into_iter().filter(|(name, _hash)| name.kind == ItemKind::Performance) {
+        for (name, _hash) in items.into_iter().filter(|(name, _hash)| name.kind == RecordKind::Performance) {
             let id = PerformanceId(name.id);
             let sold =
                 ledger.performance(id)?.filter(|sold| sold.terms.on_sale_until_ms > self.office.now_ms());
@@ -186,92 +205,92 @@ impl Drill {
                 accessible: false,
             };
             wishes.push((id, Selection::BestAvailable(best)));
-            wishes.push((id, Selection::Areas(vec![AreaWish { area: 0, concession, quantity: 1 }])));
+            wishes.push((id, Selection::Areas(vec![AreaRequest { area: 0, concession, quantity: 1 }])));
         }
         Ok(wishes)
     }
 
     /// Resolves the conflicts as an operator would: keeps every order that can be kept, and refunds the rest.
-    async fn settle(&self) -> Result<(), Stop> {
-        for verdict in [Verdict::Keep, Verdict::Refund] {
+    async fn resolve_conflicts(&self) -> Result<(), DrillError> {
+        for verdict in [ConflictVerdict::Keep, ConflictVerdict::Refund] {
             let mut open = self.conflicts().await?;
             open.retain(|(conflict, _order)| conflict.is_open());
             for (_conflict, order) in open {
-                self.at_office(Act::Judge { order: order.id, verdict }).await?;
-                if verdict == Verdict::Refund && order.total > 0 {
-                    let news = News::Refund { refund: RefundId(0), result: Ok(()) };
-                    self.at_office(Act::Late { order: order.id, news }).await?;
+                self.step_at_office(MigrationAction::Judge { order: order.id, verdict }).await?;
+                if verdict == ConflictVerdict::Refund && order.total > 0 {
+                    let news = GatewayResult::Refund { refund: RefundId(0), result: Ok(()) };
+                    self.step_at_office(MigrationAction::Late { order: order.id, news }).await?;
                 }
             }
-            reconciling::settle_orders(&self.office, self.venue, EPOCH).await?;
+            conflicts::resolve_order_conflicts(&self.office, self.venue, TAKEOVER_EPOCH).await?;
         }
         Ok(())
     }
 
-    async fn conflicts(&self) -> Result<Vec<(Conflict, Order)>, Stop> {
-        let all = Conflicts { venue: self.venue, after: None, limit: usize::MAX };
+    async fn conflicts(&self) -> Result<Vec<(Conflict, Order)>, DrillError> {
+        let all = ConflictsQuery { venue: self.venue, after: None, limit: usize::MAX };
         Ok(self
             .office
             .context()
-            .query(OFFICE, all)
+            .query(OFFICE_GROUP, all)
             .await?
             .ok_or("the box office has not yielded the venue")?
             .conflicts)
     }
 
-    async fn at_office(&self, act: Act) -> Result<(), Stop> {
-        let step = Step { venue: self.venue, epoch: EPOCH, act };
-        self.office.ledger_of(OFFICE, Command::Transfer(Box::new(step))).await?.result?;
+    async fn step_at_office(&self, act: MigrationAction) -> Result<(), DrillError> {
+        let step = MigrationStep { venue: self.venue, epoch: TAKEOVER_EPOCH, act };
+        self.office.submit_ledger_to_group(OFFICE_GROUP, Command::Transfer(Box::new(step))).await?.result?;
         Ok(())
     }
 }
 
 /// Sells to the fake buyer `number` without calling a gateway. Returns whether a ticket was available.
-async fn sell(
+async fn sell_ticket(
     at: &Replica,
     (performance, selection): &(PerformanceId, Selection),
     number: u128,
-) -> Result<bool, Stop> {
+) -> Result<bool, DrillError> {
     let (holder, secret) = (Holder::Guest(number), Secret(number));
     let hold = HoldRequest { performance: *performance, holder, selection: selection.clone(), secret };
     let (email, name) = (format!("drill-{number}@example.invalid"), format!("Drill {number}"));
     let buyer = Buyer { account: None, email, name, language: String::new() };
     let (gateway, method) = ("drill".to_owned(), "drill".to_owned());
     let payment = PaymentChoice { gateway, method, return_url: String::new(), seller: String::new() };
-    let bought = at.ledger_of(at.id(), Command::Buy { hold, buyer, payment }).await?;
+    let bought = at.submit_ledger_to_group(at.id(), Command::Buy { hold, buyer, payment }).await?;
     let Ok(Outcome::Ordered { order, total, .. }) = bought.result else { return Ok(false) };
     if total.amount > 0 {
         let result = PaymentResult::Captured { intent: format!("drill-{number}"), amount: total.amount };
-        at.ledger_of(at.id(), Command::SettlePayment { order, result }).await?.result?;
+        at.submit_ledger_to_group(at.id(), Command::SettlePayment { order, result }).await?.result?;
     }
     Ok(true)
 }
 
-async fn audited(replica: &Replica) -> Result<Report, Stop> {
-    let (state, namespace) = (replica.snapshot()?, replica.id().namespace());
+async fn audit_ledger(replica: &Replica) -> Result<Report, DrillError> {
+    let (state, namespace) = (replica.snapshot()?, replica.id().table_prefix());
     let auditing = move || audit(state.parts_journal().0, &namespace, &mut |_progress| {});
     Ok(tokio::task::spawn_blocking(auditing).await??)
 }
 
 /// Handles requests between the drill's two groups.
-struct StandIns(Weak<NodeContext>);
+struct DrillRpcHandler(Weak<NodeContext>);
 
-impl Local for StandIns {
+impl LocalHandler for DrillRpcHandler {
     fn is_home(&self, group: GroupId) -> bool {
-        [OFFICE, HEIR].contains(&group)
+        [OFFICE_GROUP, SUCCESSOR_GROUP].contains(&group)
     }
 
     fn run(&self, group: GroupId, request: RpcRequest) -> BoxFuture<'_, RpcResponse> {
         let replica = self.0.upgrade().and_then(|context| context.replica(group));
         Box::pin(async move {
             RpcResponse::from(match request {
-                RpcRequest::Command(command) => answering::command(replica.as_ref(), command).await,
-                RpcRequest::Query(query) => answering::query(replica.as_ref(), query).await,
+                RpcRequest::Command(command) => rpc_handlers::handle_command(replica.as_ref(), command).await,
+                RpcRequest::Query(query) => rpc_handlers::handle_query(replica.as_ref(), query).await,
                 RpcRequest::Http(_)
                 | RpcRequest::WhoIsHome
                 | RpcRequest::Reconcile { .. }
                 | RpcRequest::Drill { .. }
-                | RpcRequest::WatchSeats { .. } => answering::not_home(replica.as_ref()),
+                | RpcRequest::WatchSeats { .. } => rpc_handlers::not_leader_reply(replica.as_ref()),
             })
         })
     }

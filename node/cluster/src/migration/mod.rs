@@ -19,11 +19,11 @@
 //! source, the destination and the directory, plus the time to read and verify the last rows.
 
 mod batch;
+pub mod conflicts;
 mod coordinator;
 pub mod drill;
 pub mod next_step;
 pub mod progress;
-pub mod reconciling;
 pub mod takeover;
 #[cfg(test)]
 mod tests;
@@ -31,24 +31,26 @@ mod tests;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use coordinator::Coordinator;
-use marquee_ledger::migration::{Act, Stage, Standing};
+use coordinator::MoveCoordinator;
+use marquee_ledger::migration::{MigrationAction, MigrationPhase, MigrationState};
 use marquee_replication::{GroupId, Level};
 use marquee_state::catalog::Refusal;
 use marquee_state::directory::Placement;
 use next_step::{NextStep, next_step};
 
+#[doc(hidden)]
+pub use crate::compat::migration::*;
 use crate::replica::{Failure, Replica};
 use crate::workers::Worker;
 
 /// Interval between checks of all placements, even without changes.
-const ROUND: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Retry delay for a move that was interrupted while its venue is frozen.
-const FROZEN_ROUND: Duration = Duration::from_millis(25);
+const FROZEN_RETRY_DELAY: Duration = Duration::from_millis(25);
 
 /// The reason a move was interrupted. The leader resumes it from the stored state.
 #[derive(Debug, thiserror::Error)]
-enum Halt {
+enum MoveError {
     /// A request to a group failed.
     #[error(transparent)]
     Failed(#[from] Failure),
@@ -76,26 +78,26 @@ enum Halt {
     },
 }
 
-impl From<marquee_ledger::Broken> for Halt {
-    fn from(broken: marquee_ledger::Broken) -> Self {
+impl From<marquee_ledger::FatalError> for MoveError {
+    fn from(broken: marquee_ledger::FatalError) -> Self {
         Self::Failed(broken.into())
     }
 }
 
 /// Drives the group's venue moves while this node is the leader. Runs until dropped.
-pub async fn look_after(replica: Replica) {
-    let worker = replica.worker("venue-moves");
+pub async fn run_move_worker(replica: Replica) {
+    let worker = replica.register_worker("venue-moves");
     worker.run(|| move_venues(&worker, &replica)).await;
 }
 
 async fn move_venues(worker: &Worker, replica: &Replica) {
     let context = replica.context().clone();
-    let mut changes = context.views.changes();
-    let mut homes = replica.watch();
+    let mut changes = context.views.subscribe();
+    let mut homes = replica.watch_leader();
     loop {
-        let mut pause = ROUND;
-        if worker.leader_round(tend(replica)).await == Some(true) {
-            pause = FROZEN_ROUND;
+        let mut pause = CHECK_INTERVAL;
+        if worker.run_round_if_leader(advance_moves(replica)).await == Some(true) {
+            pause = FROZEN_RETRY_DELAY;
         }
         tokio::select! {
             changed = changes.changed() => if changed.is_err() { return },
@@ -106,9 +108,9 @@ async fn move_venues(worker: &Worker, replica: &Replica) {
 }
 
 /// Runs the next step for each venue. Returns whether an interrupted move left a venue frozen.
-async fn tend(replica: &Replica) -> bool {
-    let view = replica.context().views.now();
-    let standings = match standings(replica) {
+async fn advance_moves(replica: &Replica) -> bool {
+    let view = replica.context().views.current();
+    let standings = match read_venue_states(replica) {
         Ok(standings) => standings,
         Err(failure) => {
             tracing::warn!(group = %replica.id(), %failure, "failed to read the migration state of venues; will retry");
@@ -117,44 +119,46 @@ async fn tend(replica: &Replica) -> bool {
     };
     let mut is_frozen = false;
     for placement in view.placements().values() {
-        let standing = standings.get(&placement.venue).copied().unwrap_or(Standing::FIRST);
+        let standing = standings.get(&placement.venue).copied().unwrap_or(MigrationState::NEVER_MIGRATED);
         let next_step = next_step(replica.id(), *placement, standing);
-        if let Err(halt) = fulfil(replica, *placement, next_step).await {
+        if let Err(halt) = execute_step(replica, *placement, next_step).await {
             let venue = placement.venue;
-            replica.context().moves.halted(venue, &halt.to_string());
+            replica.context().moves.record_interruption(venue, &halt.to_string());
             tracing::info!(group = %replica.id(), venue, %halt, ?next_step, "venue move interrupted; will retry");
-            is_frozen |= standing_now(replica, venue).is_some_and(|standing| {
-                matches!(standing.stage, Stage::Departed(_)) && placement.group == replica.id()
+            is_frozen |= read_venue_state(replica, venue).is_some_and(|standing| {
+                matches!(standing.stage, MigrationPhase::Departed(_)) && placement.group == replica.id()
             });
         }
     }
     is_frozen
 }
 
-async fn fulfil(replica: &Replica, placement: Placement, next_step: NextStep) -> Result<(), Halt> {
+async fn execute_step(replica: &Replica, placement: Placement, next_step: NextStep) -> Result<(), MoveError> {
     match next_step {
         NextStep::Nothing => Ok(()),
-        NextStep::Move { epoch, to } => Coordinator::new(replica, placement.venue, epoch, to).run().await,
+        NextStep::Move { epoch, to } => MoveCoordinator::new(replica, placement.venue, epoch, to).run().await,
         NextStep::CallOff { epoch, to } => {
-            Coordinator::new(replica, placement.venue, epoch, to).call_off().await
+            MoveCoordinator::new(replica, placement.venue, epoch, to).cancel().await
         }
         NextStep::Yield { epoch, base } => {
             let to = placement.group;
-            Coordinator::new(replica, placement.venue, epoch, to).here(Act::Yield { base }).await?;
+            MoveCoordinator::new(replica, placement.venue, epoch, to)
+                .step_at_source(MigrationAction::Yield { base })
+                .await?;
             tracing::warn!(group = %replica.id(), venue = placement.venue, %to, epoch, "venue was taken over by another group; sales stopped here");
             Ok(())
         }
-        NextStep::Reconcile { epoch } => reconciling::reconcile(replica, placement, epoch).await,
+        NextStep::Reconcile { epoch } => conflicts::reconcile(replica, placement, epoch).await,
         NextStep::Forget { epoch } => {
-            Coordinator::new(replica, placement.venue, epoch, placement.group).forget().await
+            MoveCoordinator::new(replica, placement.venue, epoch, placement.group).delete_source_rows().await
         }
     }
 }
 
-fn standings(replica: &Replica) -> Result<BTreeMap<u32, Standing>, Failure> {
-    Ok(replica.snapshot()?.ledger()?.standings()?)
+fn read_venue_states(replica: &Replica) -> Result<BTreeMap<u32, MigrationState>, Failure> {
+    Ok(replica.snapshot()?.ledger()?.migration_states()?)
 }
 
-fn standing_now(replica: &Replica, venue: u32) -> Option<Standing> {
-    replica.snapshot().ok()?.ledger().ok()?.standing(venue).ok()
+fn read_venue_state(replica: &Replica, venue: u32) -> Option<MigrationState> {
+    replica.snapshot().ok()?.ledger().ok()?.migration_state(venue).ok()
 }

@@ -4,20 +4,22 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::migration::progress::*;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 /// Number of tracked moves above which finished ones are evicted.
-const REMEMBERED_MAX: usize = 1_000;
+const MAX_TRACKED_MOVES: usize = 1_000;
 
 /// Progress of one move.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Progress {
+pub struct MoveProgress {
     /// The venue's epoch after the move.
     pub epoch: u64,
     /// The current phase.
-    pub phase: Phase,
+    pub phase: MovePhase,
     /// The attempt number.
     pub attempt: u64,
     /// Rows and entities sent in all rounds of this attempt.
@@ -32,7 +34,7 @@ pub struct Progress {
 
 /// The phase of a move.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Phase {
+pub enum MovePhase {
     /// The venue is being copied while it keeps selling.
     #[default]
     Copying,
@@ -46,7 +48,7 @@ pub enum Phase {
     CalledOff,
 }
 
-impl Phase {
+impl MovePhase {
     /// Returns the name shown to operators.
     #[must_use]
     pub const fn name(self) -> &'static str {
@@ -62,12 +64,12 @@ impl Phase {
 
 /// Current and recent moves coordinated by this node.
 #[derive(Default)]
-pub struct Moves(Mutex<BTreeMap<u32, Progress>>);
+pub struct MoveTracker(Mutex<BTreeMap<u32, MoveProgress>>);
 
-impl Moves {
+impl MoveTracker {
     /// Returns the progress of a venue's latest move.
     #[must_use]
-    pub fn of(&self, venue: u32) -> Option<Progress> {
+    pub fn progress(&self, venue: u32) -> Option<MoveProgress> {
         self.0.lock().get(&venue).cloned()
     }
 
@@ -76,10 +78,10 @@ impl Moves {
         let earlier = moves.get(&venue).filter(|earlier| earlier.epoch == epoch);
         let halted = earlier.and_then(|earlier| earlier.halted.clone());
         // A venue frozen by an earlier attempt stays frozen, but the duration so far is lost.
-        moves.insert(venue, Progress { epoch, attempt, halted, ..Progress::default() });
-        if moves.len() > REMEMBERED_MAX {
+        moves.insert(venue, MoveProgress { epoch, attempt, halted, ..MoveProgress::default() });
+        if moves.len() > MAX_TRACKED_MOVES {
             let over = moves.iter().find(|(known, progress)| {
-                **known != venue && matches!(progress.phase, Phase::Done | Phase::CalledOff)
+                **known != venue && matches!(progress.phase, MovePhase::Done | MovePhase::CalledOff)
             });
             if let Some(over) = over.map(|(venue, _progress)| *venue) {
                 moves.remove(&over);
@@ -87,27 +89,27 @@ impl Moves {
         }
     }
 
-    pub(super) fn enter(&self, venue: u32, phase: Phase) {
-        self.change(venue, |progress| progress.phase = phase);
+    pub(super) fn set_phase(&self, venue: u32, phase: MovePhase) {
+        self.update(venue, |progress| progress.phase = phase);
     }
 
-    pub(super) fn sent(&self, venue: u32, count: u64, is_round: bool) {
-        self.change(venue, |progress| {
+    pub(super) fn record_sent(&self, venue: u32, count: u64, is_round: bool) {
+        self.update(venue, |progress| {
             progress.sent += count;
             progress.rounds += u32::from(is_round);
         });
     }
 
-    pub(super) fn thawed(&self, venue: u32, frozen: Duration) {
+    pub(super) fn record_freeze_duration(&self, venue: u32, frozen: Duration) {
         let frozen_ms = u64::try_from(frozen.as_millis()).unwrap_or(u64::MAX);
-        self.change(venue, |progress| progress.frozen_ms = Some(frozen_ms));
+        self.update(venue, |progress| progress.frozen_ms = Some(frozen_ms));
     }
 
-    pub(super) fn halted(&self, venue: u32, why: &str) {
-        self.change(venue, |progress| progress.halted = Some(why.to_owned()));
+    pub(super) fn record_interruption(&self, venue: u32, why: &str) {
+        self.update(venue, |progress| progress.halted = Some(why.to_owned()));
     }
 
-    fn change(&self, venue: u32, change: impl FnOnce(&mut Progress)) {
+    fn update(&self, venue: u32, change: impl FnOnce(&mut MoveProgress)) {
         if let Some(progress) = self.0.lock().get_mut(&venue) {
             change(progress);
         }

@@ -11,160 +11,178 @@
 //! permanently and the directory assigns the next one. If ownership has already transferred, only the
 //! directory is updated.
 
-use marquee_ledger::migration::{Departure, Stage, Standing};
+use marquee_ledger::migration::{HandoverPoint, MigrationPhase, MigrationState};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::catalog::migration::Manifest;
-use marquee_state::directory::{self, Placement, Seizure};
+use marquee_state::directory::{self, ForcedTakeover, Placement};
 
-use super::batch::{self, Origin, SourceState};
-use super::coordinator::Coordinator;
-use super::progress::Phase;
-use super::{Halt, ROUND};
-use crate::queries::venues::VenueStanding;
+use super::batch::{self, SnapshotSource, SourceState};
+use super::coordinator::MoveCoordinator;
+use super::progress::MovePhase;
+use super::{CHECK_INTERVAL, MoveError};
+#[doc(hidden)]
+pub use crate::compat::migration::takeover::*;
+use crate::queries::venues::VenueStateQuery;
 use crate::replica::Replica;
 use crate::workers::Worker;
 
 /// Number of ids that the new owner skips, out of 2^40, because the source may keep allocating ids while
 /// disconnected.
-const COUNTER_GAP: u64 = 1 << 28;
+const ID_COUNTER_GAP: u64 = 1 << 28;
 /// Added to the version numbers (stamps) of change events, so that the new owner's events supersede any that
 /// the disconnected source still produces.
-const STAMP_GAP: u64 = 1 << 32;
+const CHANGE_STAMP_GAP: u64 = 1 << 32;
 
 /// Runs the takeovers that the directory assigns to this node for the replica's group. Runs until dropped.
-pub async fn look_after(replica: Replica, own: NodeId) {
-    let worker = replica.worker("venue-takeovers");
+pub async fn run_takeover_worker(replica: Replica, own: NodeId) {
+    let worker = replica.register_worker("venue-takeovers");
     worker.run(|| take_over_venues(&worker, &replica, own)).await;
 }
 
 async fn take_over_venues(worker: &Worker, replica: &Replica, own: NodeId) {
     let context = replica.context().clone();
-    let mut changes = context.views.changes();
+    let mut changes = context.views.subscribe();
     loop {
-        let view = context.views.now();
+        let view = context.views.current();
         let mut is_idle = true;
-        for placement in view.seizures() {
-            let seizure = placement.under_seizure();
+        for placement in view.takeovers() {
+            let seizure = placement.takeover_in_progress();
             let ours = seizure.filter(|seizure| seizure.by == own && seizure.from == replica.id());
             let Some((seizure, to)) = ours.zip(placement.moving_to) else { continue };
             is_idle = false;
-            if let Err(halt) = worker.try_round(Taking { replica, placement, seizure, to }.run()).await {
+            if let Err(halt) =
+                worker.try_round(TakeoverAttempt { replica, placement, seizure, to }.run()).await
+            {
                 let venue = placement.venue;
-                context.moves.halted(venue, &halt.to_string());
+                context.moves.record_interruption(venue, &halt.to_string());
                 tracing::info!(group = %replica.id(), venue, %halt, "venue takeover interrupted; will retry");
             }
         }
         if is_idle {
-            worker.succeeded();
+            worker.record_success();
         }
         tokio::select! {
             changed = changes.changed() => if changed.is_err() { return },
-            () = tokio::time::sleep(ROUND) => {}
+            () = tokio::time::sleep(CHECK_INTERVAL) => {}
         }
     }
 }
 
 /// Sends a venue from a fixed snapshot to the group that will own it at the given epoch, and transfers
 /// ownership.
-pub(super) async fn send(
+pub(super) async fn transfer_venue(
     replica: &Replica,
-    copy: &Origin,
+    copy: &SnapshotSource,
     venue: u32,
     to: (u64, GroupId),
     attempt: u64,
-) -> Result<(), Halt> {
-    let mut coordinator = Coordinator::from_copy(replica, copy.clone(), venue, to);
-    coordinator.begin_from_copy(attempt).await?;
-    let (bill, last) = tokio::try_join!(batch::bill(copy, venue), coordinator.send_all_but_last())?;
+) -> Result<(), MoveError> {
+    let mut coordinator = MoveCoordinator::with_source(replica, copy.clone(), venue, to);
+    coordinator.begin_from_snapshot(attempt).await?;
+    let (bill, last) =
+        tokio::try_join!(batch::read_source_state(copy, venue), coordinator.send_all_but_last())?;
     let SourceState { digest, departure, manifest } = bill;
-    let departure = Departure { counter: departure.counter + COUNTER_GAP, ..departure };
-    let (counter, stamp) = (manifest.counter + COUNTER_GAP, manifest.stamp + STAMP_GAP);
+    let departure = HandoverPoint { counter: departure.counter + ID_COUNTER_GAP, ..departure };
+    let (counter, stamp) = (manifest.counter + ID_COUNTER_GAP, manifest.stamp + CHANGE_STAMP_GAP);
     let manifest = Manifest { counter, stamp, ..manifest };
-    replica.context().moves.enter(venue, Phase::Frozen);
-    coordinator.settle_with(SourceState { digest, departure, manifest }, last).await?;
+    replica.context().moves.set_phase(venue, MovePhase::Frozen);
+    coordinator.transfer_ownership(SourceState { digest, departure, manifest }, last).await?;
     Ok(())
 }
 
 /// One takeover attempt.
-struct Taking<'t> {
+struct TakeoverAttempt<'t> {
     replica: &'t Replica,
     placement: &'t Placement,
-    seizure: Seizure,
+    seizure: ForcedTakeover,
     to: GroupId,
 }
 
-impl Taking<'_> {
-    async fn run(&self) -> Result<(), Halt> {
+impl TakeoverAttempt<'_> {
+    async fn run(&self) -> Result<(), MoveError> {
         let epoch = self.seizure.epoch;
-        let there = self.standing_there().await?;
-        if there.owned_at() == Some(epoch) {
+        let there = self.destination_state().await?;
+        if there.ownership_epoch() == Some(epoch) {
             return self.finish().await;
         }
-        let is_shut_out = there.epoch >= epoch && matches!(there.stage, Stage::Leaving | Stage::Gone);
+        let is_shut_out =
+            there.epoch >= epoch && matches!(there.stage, MigrationPhase::Leaving | MigrationPhase::Gone);
         if self.seizure.is_overtaking || is_shut_out {
-            return self.begin_anew().await;
+            return self.restart().await;
         }
-        let origin = Origin::copy_of(self.replica)?;
-        let base = self.base(&origin)?;
+        let origin = SnapshotSource::from_fixed_snapshot(self.replica)?;
+        let base = self.snapshot_position(&origin)?;
         if self.seizure.base.is_some_and(|known| known != base) {
-            return self.begin_anew().await;
+            return self.restart().await;
         }
-        self.tell(directory::Command::SetBase { venue: self.placement.venue, epoch, base }).await?;
+        self.submit_to_directory(directory::Command::SetBase { venue: self.placement.venue, epoch, base })
+            .await?;
         let earlier = match there.stage {
-            Stage::Arriving(arrival) if there.epoch == epoch => arrival.attempt,
-            Stage::Owned
-            | Stage::Copied(_)
-            | Stage::Departed(_)
-            | Stage::Arriving(_)
-            | Stage::Leaving
-            | Stage::Gone
-            | Stage::Yielded(_) => 0,
+            MigrationPhase::Arriving(arrival) if there.epoch == epoch => arrival.attempt,
+            MigrationPhase::Owned
+            | MigrationPhase::Copied(_)
+            | MigrationPhase::Departed(_)
+            | MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => 0,
         };
         // Add a random number, so that two coordinators that see the same state are unlikely to pick the same
         // attempt number. The destination rejects the lower one.
-        let [chance] = marquee_state::keys::random::<1>();
-        send(self.replica, &origin, self.placement.venue, (epoch, self.to), earlier + 1 + u64::from(chance))
-            .await?;
+        let [chance] = marquee_state::keys::random_bytes::<1>();
+        transfer_venue(
+            self.replica,
+            &origin,
+            self.placement.venue,
+            (epoch, self.to),
+            earlier + 1 + u64::from(chance),
+        )
+        .await?;
         self.finish().await
     }
 
     /// Returns the snapshot's position. Fails unless the group owns the venue in that snapshot.
-    fn base(&self, origin: &Origin) -> Result<Departure, Halt> {
-        let copy = origin.look()?;
+    fn snapshot_position(&self, origin: &SnapshotSource) -> Result<HandoverPoint, MoveError> {
+        let copy = origin.snapshot()?;
         let ledger = copy.ledger()?;
-        if ledger.standing(self.placement.venue)?.owned_at().is_none() {
-            return Err(Halt::NoCopy);
+        if ledger.migration_state(self.placement.venue)?.ownership_epoch().is_none() {
+            return Err(MoveError::NoCopy);
         }
-        Ok(ledger.departure()?)
+        Ok(ledger.handover_point()?)
     }
 
     /// Records the completed takeover in the directory.
-    async fn finish(&self) -> Result<(), Halt> {
-        let coordinator = self.coordinator(Origin::copy_of(self.replica)?);
-        coordinator.tell_directory().await?;
-        let Seizure { from, epoch, .. } = self.seizure;
+    async fn finish(&self) -> Result<(), MoveError> {
+        let coordinator = self.coordinator(SnapshotSource::from_fixed_snapshot(self.replica)?);
+        coordinator.record_in_directory().await?;
+        let ForcedTakeover { from, epoch, .. } = self.seizure;
         let venue = self.placement.venue;
-        self.replica.context().moves.enter(venue, Phase::Done);
+        self.replica.context().moves.set_phase(venue, MovePhase::Done);
         tracing::warn!(venue, %from, to = %self.to, epoch, "venue takeover completed");
         Ok(())
     }
 
-    async fn begin_anew(&self) -> Result<(), Halt> {
+    async fn restart(&self) -> Result<(), MoveError> {
         let (venue, epoch) = (self.placement.venue, self.seizure.epoch);
-        self.coordinator(Origin::copy_of(self.replica)?).discard_there().await?;
-        self.tell(directory::Command::SeizeAgain { venue, epoch }).await
+        self.coordinator(SnapshotSource::from_fixed_snapshot(self.replica)?).discard_at_destination().await?;
+        self.submit_to_directory(directory::Command::SeizeAgain { venue, epoch }).await
     }
 
-    async fn standing_there(&self) -> Result<Standing, Halt> {
-        Ok(self.replica.context().query(self.to, VenueStanding(self.placement.venue)).await?)
+    async fn destination_state(&self) -> Result<MigrationState, MoveError> {
+        Ok(self.replica.context().query(self.to, VenueStateQuery(self.placement.venue)).await?)
     }
 
-    async fn tell(&self, command: directory::Command) -> Result<(), Halt> {
-        self.replica.directory(None, command).await??;
+    async fn submit_to_directory(&self, command: directory::Command) -> Result<(), MoveError> {
+        self.replica.submit_directory(None, command).await??;
         Ok(())
     }
 
-    fn coordinator(&self, origin: Origin) -> Coordinator<'_> {
-        Coordinator::from_copy(self.replica, origin, self.placement.venue, (self.seizure.epoch, self.to))
+    fn coordinator(&self, origin: SnapshotSource) -> MoveCoordinator<'_> {
+        MoveCoordinator::with_source(
+            self.replica,
+            origin,
+            self.placement.venue,
+            (self.seizure.epoch, self.to),
+        )
     }
 }

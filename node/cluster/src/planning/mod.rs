@@ -1,30 +1,32 @@
 //! Predicts the effect of an operator command, using the same rules as the rebalancer.
 //!
-//! A plan is accurate only as long as the nodes' status does not change. An [`Objection`] is the reason a
+//! A plan is accurate only as long as the nodes' status does not change. An [`PlanError`] is the reason a
 //! command is rejected.
 
-mod promoting;
+mod display;
+mod takeover;
 #[cfg(test)]
 mod tests;
-mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+pub use display::format_node;
 use marquee_replication::{GroupId, NodeId};
-use marquee_state::directory::{Change, GroupKind, GroupRecord, NodeRecord, NodeStatus, View};
-pub use promoting::{Copies, CopyState, Succession};
-pub use words::called;
+use marquee_state::directory::{Change, DirectoryView, GroupKind, GroupRecord, NodeRecord, NodeStatus};
+pub use takeover::{ReplicaPosition, ReplicaPositions, TakeoverTarget};
 
-use super::steward::better_replicas;
+use super::rebalancer::rebalance_replicas;
+#[doc(hidden)]
+pub use crate::compat::planning::*;
 
 /// Maximum number of replicas per group. The directory rejects more.
 const REPLICAS_MAX: usize = 7;
 
 /// A node's current view of the cluster.
-pub struct Situation<'s> {
+pub struct ClusterPlanner<'s> {
     /// The directory.
-    pub view: &'s View,
+    pub view: &'s DirectoryView,
     /// The leader of each group.
     pub homes: &'s BTreeMap<GroupId, NodeId>,
     /// The live nodes.
@@ -35,7 +37,7 @@ pub struct Situation<'s> {
 
 /// One change that a command will cause.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Step {
+pub enum PlanStep {
     /// A node is drained and gets no new work.
     Rests(NodeId),
     /// A drained node becomes active again.
@@ -100,7 +102,7 @@ pub enum Step {
 
 /// A consequence that the operator should know before confirming.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Warning {
+pub enum PlanWarning {
     /// The command changes nothing.
     AlreadySo,
     /// No other replica can become the group's leader.
@@ -164,7 +166,7 @@ pub enum Warning {
         /// The group.
         group: GroupId,
         /// The replica's log position.
-        copy: CopyState,
+        copy: ReplicaPosition,
     },
     /// An unreachable replica will compare its state with the others when it returns.
     ComparesLater {
@@ -193,14 +195,14 @@ pub enum Warning {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Plan {
     /// The changes, in approximate order.
-    pub steps: Vec<Step>,
+    pub steps: Vec<PlanStep>,
     /// Consequences to consider.
-    pub warnings: Vec<Warning>,
+    pub warnings: Vec<PlanWarning>,
 }
 
 /// The reason a command is rejected. Nothing was changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum Objection {
+pub enum PlanError {
     /// No such node.
     #[error("there is no such node")]
     UnknownNode,
@@ -223,7 +225,7 @@ pub enum Objection {
     #[error("{0} is alive; drain and stop it first, or retry with force=true")]
     StillAlive(NodeId),
     /// The node has the only replica of some groups.
-    #[error("{node} has the only replica of {}; add other replicas first", list(.groups))]
+    #[error("{node} has the only replica of {}; add other replicas first", format_groups(.groups))]
     OnlyReplica {
         /// The node.
         node: NodeId,
@@ -285,38 +287,38 @@ pub enum Objection {
     Unfit,
 }
 
-fn list(groups: &[GroupId]) -> String {
+fn format_groups(groups: &[GroupId]) -> String {
     groups.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
-impl Situation<'_> {
+impl ClusterPlanner<'_> {
     /// Plans draining a node.
     ///
     /// # Errors
     /// If the node is unknown, removed or the only active one.
-    pub fn drain(&self, node: NodeId) -> Result<Plan, Objection> {
+    pub fn drain(&self, node: NodeId) -> Result<Plan, PlanError> {
         let mut plan = Plan::default();
         if self.member(node)?.status == NodeStatus::Draining {
-            plan.warnings.push(Warning::AlreadySo);
+            plan.warnings.push(PlanWarning::AlreadySo);
             return Ok(plan);
         }
         let works = |other: &Arc<NodeRecord>| other.id != node && other.status == NodeStatus::Active;
         if !self.view.members().any(works) {
-            return Err(Objection::LastNode(node));
+            return Err(PlanError::LastNode(node));
         }
-        plan.steps.push(Step::Rests(node));
+        plan.steps.push(PlanStep::Rests(node));
         for group in self.view.groups().values() {
             if self.homes.get(&group.id) != Some(&node) {
                 continue;
             }
             if group.kind == GroupKind::Solo {
-                plan.warnings.push(Warning::SoloStays { group: group.id, on: node });
+                plan.warnings.push(PlanWarning::SoloStays { group: group.id, on: node });
                 continue;
             }
-            let fit = |other: &NodeId| *other != node && self.is_fit(*other);
+            let fit = |other: &NodeId| *other != node && self.is_alive_and_active(*other);
             match group.replicas.iter().copied().find(fit) {
-                Some(to) => plan.steps.push(Step::Moves { group: group.id, from: Some(node), to }),
-                None => plan.warnings.push(Warning::HomeStays { group: group.id, on: node }),
+                Some(to) => plan.steps.push(PlanStep::Moves { group: group.id, from: Some(node), to }),
+                None => plan.warnings.push(PlanWarning::HomeStays { group: group.id, on: node }),
             }
         }
         Ok(plan)
@@ -326,21 +328,21 @@ impl Situation<'_> {
     ///
     /// # Errors
     /// If the node is unknown or removed.
-    pub fn rejoin(&self, node: NodeId) -> Result<Plan, Objection> {
+    pub fn rejoin(&self, node: NodeId) -> Result<Plan, PlanError> {
         let mut plan = Plan::default();
         if self.member(node)?.status == NodeStatus::Active {
-            plan.warnings.push(Warning::AlreadySo);
+            plan.warnings.push(PlanWarning::AlreadySo);
             return Ok(plan);
         }
-        plan.steps.push(Step::Works(node));
+        plan.steps.push(PlanStep::Works(node));
         for group in self.view.groups().values().filter(|group| group.preferred == node) {
             let from = self.homes.get(&group.id).copied();
             if from == Some(node) {
                 continue;
             }
-            plan.steps.push(Step::Moves { group: group.id, from, to: node });
+            plan.steps.push(PlanStep::Moves { group: group.id, from, to: node });
             if !self.alive.contains(&node) {
-                plan.warnings.push(Warning::Waits { group: group.id, node });
+                plan.warnings.push(PlanWarning::Waits { group: group.id, node });
             }
         }
         Ok(plan)
@@ -350,34 +352,34 @@ impl Situation<'_> {
     ///
     /// # Errors
     /// If the node is not a member or removing it is unsafe.
-    pub fn remove(&self, node: NodeId, force: bool) -> Result<Plan, Objection> {
+    pub fn remove(&self, node: NodeId, force: bool) -> Result<Plan, PlanError> {
         let record = self.member(node)?;
         if self.view.members().all(|other| other.id == node) {
-            return Err(Objection::LastNode(node));
+            return Err(PlanError::LastNode(node));
         }
         let alone = self.view.groups().values().filter(|group| group.replicas == [node]);
         let groups: Vec<_> = alone.map(|group| group.id).collect();
         if !groups.is_empty() {
-            return Err(Objection::OnlyReplica { node, groups });
+            return Err(PlanError::OnlyReplica { node, groups });
         }
         if self.alive.contains(&node) && !force {
-            return Err(Objection::StillAlive(node));
+            return Err(PlanError::StillAlive(node));
         }
-        let mut plan = Plan { steps: vec![Step::Goes(node)], warnings: Vec::new() };
+        let mut plan = Plan { steps: vec![PlanStep::Goes(node)], warnings: Vec::new() };
         let gone = NodeRecord { status: NodeStatus::Removed, ..NodeRecord::clone(record) };
-        let mut view = self.view.with(&Change::Node(Arc::new(gone)));
+        let mut view = self.view.with_change(&Change::Node(Arc::new(gone)));
         for group in self.view.groups().values().filter(|group| group.replicas.contains(&node)) {
             if group.kind == GroupKind::Solo && group.preferred == node {
-                plan.warnings.push(Warning::SoloLost { group: group.id });
+                plan.warnings.push(PlanWarning::SoloLost { group: group.id });
             }
             let is_alive = |other: NodeId| other != node && self.alive.contains(&other);
-            let Some(replicas) = better_replicas(group, &view, self.replicas_wanted, &is_alive) else {
+            let Some(replicas) = rebalance_replicas(group, &view, self.replicas_wanted, &is_alive) else {
                 continue;
             };
-            self.replace(group, &replicas, &mut plan);
+            self.plan_replica_change(group, &replicas, &mut plan);
             // Update the view, so that the next group's replicas go to the least loaded nodes.
             let group = GroupRecord { preferred: replicas[0], replicas, ..GroupRecord::clone(group) };
-            view = view.with(&Change::Group(Arc::new(group)));
+            view = view.with_change(&Change::Group(Arc::new(group)));
         }
         Ok(plan)
     }
@@ -386,47 +388,47 @@ impl Situation<'_> {
     ///
     /// # Errors
     /// If the node is not a confined box office.
-    pub fn shut_out(&self, node: NodeId) -> Result<Plan, Objection> {
-        let office = self.view.offices().get(&node).ok_or(Objection::NotConfined(node))?;
+    pub fn lock_out_office(&self, node: NodeId) -> Result<Plan, PlanError> {
+        let office = self.view.offices().get(&node).ok_or(PlanError::NotConfined(node))?;
         if office.stolen_ms.is_some() {
-            return Ok(Plan { steps: Vec::new(), warnings: vec![Warning::AlreadySo] });
+            return Ok(Plan { steps: Vec::new(), warnings: vec![PlanWarning::AlreadySo] });
         }
         let group = office.group();
         let has_venues = self.view.placements().values().any(|placement| placement.group == group);
-        let warnings = has_venues.then_some(Warning::SoloLost { group }).into_iter().collect();
-        Ok(Plan { steps: vec![Step::Goes(node), Step::Distrusted(node)], warnings })
+        let warnings = has_venues.then_some(PlanWarning::SoloLost { group }).into_iter().collect();
+        Ok(Plan { steps: vec![PlanStep::Goes(node), PlanStep::Distrusted(node)], warnings })
     }
 
     /// Plans setting a group's replicas. The first one becomes the leader.
     ///
     /// # Errors
     /// If the group is unknown or the replica list is invalid.
-    pub fn set_replicas(&self, group: GroupId, replicas: &[NodeId]) -> Result<Plan, Objection> {
-        let group = self.view.groups().get(&group).ok_or(Objection::UnknownGroup)?;
+    pub fn set_replicas(&self, group: GroupId, replicas: &[NodeId]) -> Result<Plan, PlanError> {
+        let group = self.view.groups().get(&group).ok_or(PlanError::UnknownGroup)?;
         let different: BTreeSet<_> = replicas.iter().collect();
         if replicas.is_empty() || replicas.len() > REPLICAS_MAX || different.len() != replicas.len() {
-            return Err(Objection::Unfit);
+            return Err(PlanError::Unfit);
         }
         for node in replicas {
-            if !self.view.may_hold(*node, group.id) {
-                return Err(Objection::Confined(*node));
+            if !self.view.may_hold_replica(*node, group.id) {
+                return Err(PlanError::Confined(*node));
             }
             if group.kind == GroupKind::Shared || *node != group.preferred {
                 self.member(*node)?;
             }
         }
         if group.kind == GroupKind::Solo && replicas[0] != group.preferred {
-            return Err(Objection::HomeStays { group: group.id, on: group.preferred });
+            return Err(PlanError::HomeStays { group: group.id, on: group.preferred });
         }
         let mut plan = Plan::default();
         if group.replicas == replicas {
-            plan.warnings.push(Warning::AlreadySo);
+            plan.warnings.push(PlanWarning::AlreadySo);
             return Ok(plan);
         }
-        self.replace(group, replicas, &mut plan);
+        self.plan_replica_change(group, replicas, &mut plan);
         let newcomers = replicas.iter().filter(|node| !group.replicas.contains(node));
         let away = newcomers.filter(|node| !self.alive.contains(node));
-        plan.warnings.extend(away.map(|node| Warning::Waits { group: group.id, node: *node }));
+        plan.warnings.extend(away.map(|node| PlanWarning::Waits { group: group.id, node: *node }));
         Ok(plan)
     }
 
@@ -434,16 +436,16 @@ impl Situation<'_> {
     ///
     /// # Errors
     /// If the group is unknown or the node has no replica of it.
-    pub fn reconcile(&self, group: GroupId, right: NodeId) -> Result<Plan, Objection> {
-        let replicas = &self.view.groups().get(&group).ok_or(Objection::UnknownGroup)?.replicas;
+    pub fn reconcile(&self, group: GroupId, right: NodeId) -> Result<Plan, PlanError> {
+        let replicas = &self.view.groups().get(&group).ok_or(PlanError::UnknownGroup)?.replicas;
         if !replicas.contains(&right) {
-            return Err(Objection::NoReplica { group, node: right });
+            return Err(PlanError::NoReplica { group, node: right });
         }
         let (there, away): (Vec<NodeId>, Vec<_>) =
             replicas.iter().filter(|node| **node != right).partition(|node| self.alive.contains(node));
         Ok(Plan {
-            steps: there.into_iter().map(|node| Step::Reconciles { group, node, right }).collect(),
-            warnings: away.into_iter().map(|node| Warning::ComparesLater { group, node }).collect(),
+            steps: there.into_iter().map(|node| PlanStep::Reconciles { group, node, right }).collect(),
+            warnings: away.into_iter().map(|node| PlanWarning::ComparesLater { group, node }).collect(),
         })
     }
 
@@ -451,44 +453,44 @@ impl Situation<'_> {
     ///
     /// # Errors
     /// If the venue or group is unknown, or another move or an unresolved takeover prevents it.
-    pub fn move_venue(&self, venue: u32, to: GroupId) -> Result<Plan, Objection> {
-        let placement = self.view.placements().get(&venue).ok_or(Objection::UnknownVenue)?;
+    pub fn move_venue(&self, venue: u32, to: GroupId) -> Result<Plan, PlanError> {
+        let placement = self.view.placements().get(&venue).ok_or(PlanError::UnknownVenue)?;
         if !self.view.groups().contains_key(&to) {
-            return Err(Objection::UnknownGroup);
+            return Err(PlanError::UnknownGroup);
         }
-        if placement.seized().is_some_and(|seizure| seizure.from == to) {
+        if placement.unreconciled_takeover().is_some_and(|seizure| seizure.from == to) {
             // The destination keeps the venue's old rows until all conflicts are resolved.
-            return Err(Objection::InConflict(venue));
+            return Err(PlanError::InConflict(venue));
         }
         let mut plan = Plan::default();
         match placement.moving_to {
-            Some(moving_to) if moving_to != to => return Err(Objection::AlreadyMoving(moving_to)),
+            Some(moving_to) if moving_to != to => return Err(PlanError::AlreadyMoving(moving_to)),
             None if placement.group == to => {
-                plan.warnings.push(Warning::AlreadySo);
+                plan.warnings.push(PlanWarning::AlreadySo);
                 return Ok(plan);
             }
             Some(_) | None => {}
         }
-        plan.steps.push(Step::Transfers { venue, from: placement.group, to });
+        plan.steps.push(PlanStep::Transfers { venue, from: placement.group, to });
         let away = [placement.group, to].into_iter().filter(|group| !self.homes.contains_key(group));
-        plan.warnings.extend(away.map(|group| Warning::NobodyHome { group }));
+        plan.warnings.extend(away.map(|group| PlanWarning::NobodyHome { group }));
         Ok(plan)
     }
 
     /// Adds the steps and warnings for changing a group's replicas to `replicas`.
-    fn replace(&self, group: &GroupRecord, replicas: &[NodeId], plan: &mut Plan) {
+    fn plan_replica_change(&self, group: &GroupRecord, replicas: &[NodeId], plan: &mut Plan) {
         let id = group.id;
         let copies = replicas.iter().filter(|node| !group.replicas.contains(node));
-        plan.steps.extend(copies.map(|node| Step::Copies { group: id, to: *node }));
+        plan.steps.extend(copies.map(|node| PlanStep::Copies { group: id, to: *node }));
         let replica = self.homes.get(&id).copied();
         let to = replicas[0];
         if replica != Some(to)
             && (to != group.preferred || replica.is_none_or(|replica| !replicas.contains(&replica)))
         {
-            plan.steps.push(Step::Moves { group: id, from: replica, to });
+            plan.steps.push(PlanStep::Moves { group: id, from: replica, to });
         }
         let drops = group.replicas.iter().filter(|node| !replicas.contains(node));
-        plan.steps.extend(drops.map(|node| Step::Drops { group: id, from: *node }));
+        plan.steps.extend(drops.map(|node| PlanStep::Drops { group: id, from: *node }));
 
         if group.kind == GroupKind::Solo {
             // A solo group's other replicas do not vote, so the quorum warnings do not apply.
@@ -497,19 +499,19 @@ impl Situation<'_> {
         let (there, of) =
             (group.replicas.iter().filter(|node| self.alive.contains(node)).count(), group.replicas.len());
         if there <= of / 2 {
-            plan.warnings.push(Warning::NoQuorum { group: id, there, of });
+            plan.warnings.push(PlanWarning::NoQuorum { group: id, there, of });
         }
         if replicas.len() < self.replicas_wanted {
             let (replicas, wanted) = (replicas.len(), self.replicas_wanted);
-            plan.warnings.push(Warning::TooFew { group: id, replicas, wanted });
+            plan.warnings.push(PlanWarning::TooFew { group: id, replicas, wanted });
         }
         if replicas.len().is_multiple_of(2) {
-            plan.warnings.push(Warning::Even { group: id, replicas: replicas.len() });
+            plan.warnings.push(PlanWarning::Even { group: id, replicas: replicas.len() });
         }
         let regions: BTreeSet<_> = replicas.iter().filter_map(|node| self.region(*node)).collect();
         let others = self.view.members().any(|node| !regions.contains(node.facts.region.as_str()));
         if let (Some(region), 1, true) = (regions.first(), regions.len(), others && replicas.len() > 1) {
-            plan.warnings.push(Warning::OneRegion { group: id, region: (*region).to_owned() });
+            plan.warnings.push(PlanWarning::OneRegion { group: id, region: (*region).to_owned() });
         }
     }
 
@@ -517,13 +519,13 @@ impl Situation<'_> {
         self.view.nodes().get(&node).map(|node| node.facts.region.as_str())
     }
 
-    fn is_fit(&self, node: NodeId) -> bool {
+    fn is_alive_and_active(&self, node: NodeId) -> bool {
         self.alive.contains(&node)
             && self.view.nodes().get(&node).is_some_and(|node| node.status == NodeStatus::Active)
     }
 
-    fn member(&self, node: NodeId) -> Result<&NodeRecord, Objection> {
-        let record = self.view.nodes().get(&node).ok_or(Objection::UnknownNode)?;
-        if record.status == NodeStatus::Removed { Err(Objection::Removed(node)) } else { Ok(record) }
+    fn member(&self, node: NodeId) -> Result<&NodeRecord, PlanError> {
+        let record = self.view.nodes().get(&node).ok_or(PlanError::UnknownNode)?;
+        if record.status == NodeStatus::Removed { Err(PlanError::Removed(node)) } else { Ok(record) }
     }
 }

@@ -1,13 +1,13 @@
 //! Tests plans through the text that operators see.
 
-use marquee_state::directory::{NodeFacts, Placement, Seizure};
+use marquee_state::directory::{ForcedTakeover, NodeDescription, Placement};
 
 use super::*;
 
 /// Builds a view. Nodes are given as `region` or `region:draining`, and groups as node ids with the preferred
 /// leader first.
-fn view(nodes: &[&str], groups: &[&[u64]]) -> View {
-    let mut view = View::default();
+fn build_view(nodes: &[&str], groups: &[&[u64]]) -> DirectoryView {
+    let mut view = DirectoryView::default();
     for (id, text) in (1..).map(NodeId).zip(nodes) {
         let (region, status) = text.split_once(':').unwrap_or((text, "active"));
         let status = match status {
@@ -15,7 +15,7 @@ fn view(nodes: &[&str], groups: &[&[u64]]) -> View {
             "removed" => NodeStatus::Removed,
             _ => NodeStatus::Active,
         };
-        let facts = NodeFacts {
+        let facts = NodeDescription {
             name: format!("{region}-{}", id.0),
             region: region.to_owned(),
             zone: "a".to_owned(),
@@ -23,89 +23,94 @@ fn view(nodes: &[&str], groups: &[&[u64]]) -> View {
             http: String::new(),
             quic: "127.0.0.1:7400".parse().unwrap(),
         };
-        view =
-            view.with(&Change::Node(Arc::new(NodeRecord { id, facts, status, joined_ms: 0, founds: None })));
+        view = view.with_change(&Change::Node(Arc::new(NodeRecord {
+            id,
+            facts,
+            status,
+            joined_ms: 0,
+            founds: None,
+        })));
     }
     for (id, replicas) in (1..).map(GroupId).zip(groups) {
         let replicas: Vec<_> = replicas.iter().copied().map(NodeId).collect();
         let group = GroupRecord { id, kind: GroupKind::Shared, preferred: replicas[0], replicas };
-        view = view.with(&Change::Group(Arc::new(group)));
+        view = view.with_change(&Change::Group(Arc::new(group)));
     }
     view
 }
 
 /// Renders a plan: its steps, then its warnings prefixed with `!`.
-fn told(
-    view: &View,
+fn render_plan(
+    view: &DirectoryView,
     homes: &[u64],
     alive: &[u64],
-    decide: impl FnOnce(&Situation<'_>) -> Result<Plan, Objection>,
+    decide: impl FnOnce(&ClusterPlanner<'_>) -> Result<Plan, PlanError>,
 ) -> Vec<String> {
     let homes = (1..).map(GroupId).zip(homes.iter().copied().map(NodeId)).collect();
     let alive = alive.iter().copied().map(NodeId).collect();
-    let situation = Situation { view, homes: &homes, alive: &alive, replicas_wanted: 3 };
+    let situation = ClusterPlanner { view, homes: &homes, alive: &alive, replicas_wanted: 3 };
     match decide(&situation) {
         Ok(plan) => {
-            let steps = plan.steps.iter().map(|step| step.words(view));
-            steps.chain(plan.warnings.iter().map(|warning| format!("! {}", warning.words(view)))).collect()
+            let steps = plan.steps.iter().map(|step| step.describe(view));
+            steps.chain(plan.warnings.iter().map(|warning| format!("! {}", warning.describe(view)))).collect()
         }
         Err(objection) => vec![format!("refused: {objection}")],
     }
 }
 
-const WORLD: [&str; 4] = ["us", "eu", "ap", "us"];
+const NODE_REGIONS: [&str; 4] = ["us", "eu", "ap", "us"];
 
 #[test]
 fn drain_moves_leadership_to_the_next_live_replica() {
-    let view = view(&WORLD, &[&[1, 2, 3], &[2, 3, 1], &[3], &[4, 2, 1]]);
+    let view = build_view(&NODE_REGIONS, &[&[1, 2, 3], &[2, 3, 1], &[3], &[4, 2, 1]]);
     assert_eq!(
-        told(&view, &[1, 2, 3, 4], &[1, 2, 3, 4], |now| now.drain(NodeId(2))),
+        render_plan(&view, &[1, 2, 3, 4], &[1, 2, 3, 4], |now| now.drain(NodeId(2))),
         [
             "n2 (eu-2) gets no new leader roles or replicas.",
             "Leadership of g2 moves from n2 (eu-2) to n3 (ap-3)."
         ]
     );
     assert_eq!(
-        told(&view, &[1, 2, 3, 4], &[1, 2, 4], |now| now.drain(NodeId(2)))[1],
+        render_plan(&view, &[1, 2, 3, 4], &[1, 2, 4], |now| now.drain(NodeId(2)))[1],
         "Leadership of g2 moves from n2 (eu-2) to n1 (us-1).",
         "n3 is down"
     );
     assert_eq!(
-        told(&view, &[1, 2, 3, 4], &[1, 2, 3, 4], |now| now.drain(NodeId(3)))[1],
+        render_plan(&view, &[1, 2, 3, 4], &[1, 2, 3, 4], |now| now.drain(NodeId(3)))[1],
         "! g3 stays on n3 (ap-3): no other replica can become its leader."
     );
 }
 
 #[test]
 fn unsafe_drain_and_removal_are_rejected() {
-    let two = view(&["us", "eu:draining", "ap:removed"], &[&[1, 2], &[2]]);
+    let two = build_view(&["us", "eu:draining", "ap:removed"], &[&[1, 2], &[2]]);
     let check = |node, expected: &str, force| {
-        let decide = |now: &Situation<'_>| match force {
+        let decide = |now: &ClusterPlanner<'_>| match force {
             None => now.drain(NodeId(node)),
             Some(force) => now.remove(NodeId(node), force),
         };
-        assert_eq!(told(&two, &[1, 2], &[1, 2], decide), [format!("refused: {expected}")]);
+        assert_eq!(render_plan(&two, &[1, 2], &[1, 2], decide), [format!("refused: {expected}")]);
     };
     check(1, "n1 is the only active node; add another node, or rejoin a drained one", None);
     check(3, "n3 was permanently removed; it can only join again as a new node", None);
     check(9, "there is no such node", None);
     check(2, "n2 has the only replica of g2; add other replicas first", Some(true));
     check(1, "n1 is alive; drain and stop it first, or retry with force=true", Some(false));
-    let lone = view(&["us"], &[&[1]]);
-    let last = told(&lone, &[1], &[1], |now| now.remove(NodeId(1), true));
+    let lone = build_view(&["us"], &[&[1]]);
+    let last = render_plan(&lone, &[1], &[1], |now| now.remove(NodeId(1), true));
     assert!(last[0].starts_with("refused: n1 is the only active node"), "{last:?}");
 }
 
 #[test]
 fn redundant_command_changes_nothing() {
-    let view = view(&["us", "eu:draining"], &[&[1, 2]]);
+    let view = build_view(&["us", "eu:draining"], &[&[1, 2]]);
     for decide in [
-        (|now| now.drain(NodeId(2))) as fn(&Situation<'_>) -> Result<Plan, Objection>,
+        (|now| now.drain(NodeId(2))) as fn(&ClusterPlanner<'_>) -> Result<Plan, PlanError>,
         |now| now.rejoin(NodeId(1)),
         |now| now.set_replicas(GroupId(1), &[NodeId(1), NodeId(2)]),
     ] {
         assert_eq!(
-            told(&view, &[1], &[1, 2], decide),
+            render_plan(&view, &[1], &[1, 2], decide),
             ["! Already in the requested state; nothing changes."]
         );
     }
@@ -113,8 +118,8 @@ fn redundant_command_changes_nothing() {
 
 #[test]
 fn reconcile_copies_the_state_of_the_chosen_replica() {
-    let view = view(&WORLD, &[&[1, 2, 3]]);
-    let told = |right| told(&view, &[], &[1, 2, 4], |now| now.reconcile(GroupId(1), NodeId(right)));
+    let view = build_view(&NODE_REGIONS, &[&[1, 2, 3]]);
+    let told = |right| render_plan(&view, &[], &[1, 2, 4], |now| now.reconcile(GroupId(1), NodeId(right)));
     let words = told(2);
     assert!(words[0].starts_with("n1 (us-1) copies the state of g1 from n2 (eu-2), if"), "{words:?}");
     assert_eq!(words[1..], ["! n3 (ap-3) is unreachable: it will compare its state of g1 when it returns."]);
@@ -123,18 +128,18 @@ fn reconcile_copies_the_state_of_the_chosen_replica() {
 
 #[test]
 fn rejoined_node_gets_leadership_back() {
-    let view = view(&["us", "eu:draining", "ap"], &[&[1, 2, 3], &[2, 3, 1]]);
+    let view = build_view(&["us", "eu:draining", "ap"], &[&[1, 2, 3], &[2, 3, 1]]);
     let expected = ["n2 (eu-2) becomes active again.", "Leadership of g2 moves from n3 (ap-3) to n2 (eu-2)."];
-    assert_eq!(told(&view, &[1, 3], &[1, 2, 3], |now| now.rejoin(NodeId(2))), expected);
-    let away = told(&view, &[1, 3], &[1, 3], |now| now.rejoin(NodeId(2)));
+    assert_eq!(render_plan(&view, &[1, 3], &[1, 2, 3], |now| now.rejoin(NodeId(2))), expected);
+    let away = render_plan(&view, &[1, 3], &[1, 3], |now| now.rejoin(NodeId(2)));
     assert_eq!(away[2], "! g2 waits until n2 (eu-2) is reachable.");
 }
 
 #[test]
 fn removed_node_is_replaced_by_the_least_loaded_one() {
-    let view = view(&WORLD, &[&[1, 2, 3], &[2, 3, 1], &[3, 1, 2], &[4, 2, 3]]);
+    let view = build_view(&NODE_REGIONS, &[&[1, 2, 3], &[2, 3, 1], &[3, 1, 2], &[4, 2, 3]]);
     assert_eq!(
-        told(&view, &[1, 2, 1, 4], &[1, 2, 4], |now| now.remove(NodeId(3), false)),
+        render_plan(&view, &[1, 2, 1, 4], &[1, 2, 4], |now| now.remove(NodeId(3), false)),
         [
             "n3 (ap-3) is permanently removed; its id is never reused.",
             "n4 (us-4) gets a replica of g1.",
@@ -147,30 +152,30 @@ fn removed_node_is_replaced_by_the_least_loaded_one() {
             "The replica of g4 on n3 (ap-3) is removed.",
         ]
     );
-    let three = self::view(&["us", "eu", "ap"], &[&[1, 2, 3]]);
+    let three = self::build_view(&["us", "eu", "ap"], &[&[1, 2, 3]]);
     assert_eq!(
-        told(&three, &[1], &[1, 2], |now| now.remove(NodeId(3), false))[2..],
+        render_plan(&three, &[1], &[1, 2], |now| now.remove(NodeId(3), false))[2..],
         [
             "! g1 will have 2 of 3 replicas; the cluster adds more as nodes become available.",
             "! g1 will have 2 replicas, which tolerate no failures, the same as 1.",
         ]
     );
-    let silent = told(&three, &[1], &[1], |now| now.remove(NodeId(3), false));
+    let silent = render_plan(&three, &[1], &[1], |now| now.remove(NodeId(3), false));
     assert!(silent.iter().any(|words| words.starts_with("! g1 has lost its quorum (1 of 3")), "{silent:?}");
 }
 
 #[test]
 fn venue_move_checks_venue_and_groups() {
-    let mut view = view(&["us", "eu"], &[&[1], &[2], &[2, 1]]);
+    let mut view = build_view(&["us", "eu"], &[&[1], &[2], &[2, 1]]);
     for (venue, moving_to) in [(7, None), (8, Some(GroupId(2)))] {
-        let placement = Placement { moving_to, ..Placement::first(venue, GroupId(1)) };
-        view = view.with(&Change::Placement(placement));
+        let placement = Placement { moving_to, ..Placement::initial(venue, GroupId(1)) };
+        view = view.with_change(&Change::Placement(placement));
     }
     let (from, by) = (GroupId(2), NodeId(1));
-    let seizure = Seizure { from, by, epoch: 1, base: None, is_overtaking: false };
-    let taken = Placement { epoch: 1, seizure: Some(seizure), ..Placement::first(10, GroupId(1)) };
-    view = view.with(&Change::Placement(taken));
-    let told = |venue, to| told(&view, &[1, 2], &[1, 2], |now| now.move_venue(venue, GroupId(to)));
+    let seizure = ForcedTakeover { from, by, epoch: 1, base: None, is_overtaking: false };
+    let taken = Placement { epoch: 1, seizure: Some(seizure), ..Placement::initial(10, GroupId(1)) };
+    view = view.with_change(&Change::Placement(taken));
+    let told = |venue, to| render_plan(&view, &[1, 2], &[1, 2], |now| now.move_venue(venue, GroupId(to)));
     let moves = |venue: u32, to: u64| {
         format!("Venue {venue} moves from g1 to g{to}; sales pause for less than a second.")
     };
@@ -187,10 +192,10 @@ fn venue_move_checks_venue_and_groups() {
 
 #[test]
 fn replicas_are_copied_before_others_are_dropped() {
-    let view = view(&WORLD, &[&[1, 2, 3]]);
+    let view = build_view(&NODE_REGIONS, &[&[1, 2, 3]]);
     let set = |nodes: &[u64], alive: &[u64]| {
         let nodes: Vec<_> = nodes.iter().copied().map(NodeId).collect();
-        told(&view, &[1], alive, |now| now.set_replicas(GroupId(1), &nodes))
+        render_plan(&view, &[1], alive, |now| now.set_replicas(GroupId(1), &nodes))
     };
     assert_eq!(
         set(&[2, 3, 4], &[1, 2, 3, 4]),
@@ -208,38 +213,39 @@ fn replicas_are_copied_before_others_are_dropped() {
 }
 
 /// Builds a view in which node 3 is a box office that owns venue 7, with replicas on nodes 1 and 2.
-fn counter() -> View {
-    let mut view = view(&WORLD, &[&[1, 2, 4], &[2, 1, 4]]);
+fn box_office_view() -> DirectoryView {
+    let mut view = build_view(&NODE_REGIONS, &[&[1, 2, 4], &[2, 1, 4]]);
     let replicas = [3, 1, 2].map(NodeId).to_vec();
     let solo = GroupRecord { id: GroupId(3), kind: GroupKind::Solo, preferred: NodeId(3), replicas };
-    view = view.with(&Change::Group(Arc::new(solo)));
-    view.with(&Change::Placement(Placement::first(7, GroupId(3))))
+    view = view.with_change(&Change::Group(Arc::new(solo)));
+    view.with_change(&Change::Placement(Placement::initial(7, GroupId(3))))
 }
 
 #[test]
 fn solo_group_keeps_its_leader() {
-    let view = counter();
+    let view = box_office_view();
     assert_eq!(
-        told(&view, &[1, 2, 3], &[1, 2, 3, 4], |now| now.drain(NodeId(3)))[1],
+        render_plan(&view, &[1, 2, 3], &[1, 2, 3, 4], |now| now.drain(NodeId(3)))[1],
         "! g3 is a solo group and stays on n3 (ap-3): move its venues first, or their sales stop while \
          the node is down."
     );
-    let set =
-        told(&view, &[1, 2, 3], &[1, 2, 3], |now| now.set_replicas(GroupId(3), &[NodeId(1), NodeId(3)]));
+    let set = render_plan(&view, &[1, 2, 3], &[1, 2, 3], |now| {
+        now.set_replicas(GroupId(3), &[NodeId(1), NodeId(3)])
+    });
     assert_eq!(set, ["refused: g3 is a solo group: its leader n3 must be listed first"]);
-    let removed = told(&view, &[1, 2], &[1, 2, 4], |now| now.remove(NodeId(3), false));
+    let removed = render_plan(&view, &[1, 2], &[1, 2, 4], |now| now.remove(NodeId(3), false));
     assert!(removed[1].starts_with("! g3 is a solo group: its venues cannot sell until"), "{removed:?}");
 }
 
 #[test]
 fn takeover_uses_the_newest_replica_and_requires_a_down_leader() {
-    let view = counter();
-    let promote = |view: &View, alive: &[u64], wanted: Option<u64>, copies: &[(u64, u64)]| {
-        let copies = copies
-            .iter()
-            .map(|(node, index)| (NodeId(*node), CopyState { index: *index, at_ms: 1_764_000_000_000 }));
+    let view = box_office_view();
+    let promote = |view: &DirectoryView, alive: &[u64], wanted: Option<u64>, copies: &[(u64, u64)]| {
+        let copies = copies.iter().map(|(node, index)| {
+            (NodeId(*node), ReplicaPosition { index: *index, at_ms: 1_764_000_000_000 })
+        });
         let copies = copies.collect();
-        told(view, &[1, 2], alive, |now| {
+        render_plan(view, &[1, 2], alive, |now| {
             now.promote(7, wanted.map(NodeId), &copies).map(|(plan, _succession)| plan)
         })
     };
@@ -276,7 +282,7 @@ fn takeover_uses_the_newest_replica_and_requires_a_down_leader() {
         refused(promote(&view, &away, None, &[(3, 90)])),
         "refused: no reachable node has both a replica of g3 and a shared group of its own"
     );
-    let shared = view.with(&Change::Placement(Placement::first(7, GroupId(1))));
+    let shared = view.with_change(&Change::Placement(Placement::initial(7, GroupId(1))));
     assert_eq!(
         refused(promote(&shared, &away, None, &[(1, 40)])),
         "refused: g1 is a shared group: it fails over automatically"

@@ -1,19 +1,21 @@
 //! Account queries, answered by the leader of the account's shard.
 
 use marquee_ledger::{AccountId, EventId, OrderId};
-use marquee_state::accounts::lists::EventList;
+use marquee_state::accounts::event_lists::EventList;
 use marquee_state::accounts::{Account, Follow};
 use marquee_state::reviews::Review;
 use serde::{Deserialize, Serialize};
 
-use super::Ask;
+use super::ReadQuery;
+#[doc(hidden)]
+pub use crate::compat::queries::accounts::*;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Looks up an account by id.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AccountById(pub AccountId);
 
-impl Ask for AccountById {
+impl ReadQuery for AccountById {
     type Answer = Option<Box<Account>>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
@@ -25,7 +27,7 @@ impl Ask for AccountById {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AccountByEmail(pub String);
 
-impl Ask for AccountByEmail {
+impl ReadQuery for AccountByEmail {
     type Answer = Option<Box<Account>>;
 
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
@@ -35,7 +37,7 @@ impl Ask for AccountByEmail {
 
 /// Lists an account's order ids, newest first.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct OrdersOf {
+pub struct AccountOrdersQuery {
     /// The account.
     pub account: AccountId,
     /// Pagination cursor: return only orders before this one.
@@ -44,7 +46,7 @@ pub struct OrdersOf {
     pub limit: usize,
 }
 
-impl Ask for OrdersOf {
+impl ReadQuery for AccountOrdersQuery {
     type Answer = Vec<OrderId>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
@@ -54,9 +56,9 @@ impl Ask for OrdersOf {
 
 /// Lists everything that an account follows.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Follows(pub AccountId);
+pub struct FollowsQuery(pub AccountId);
 
-impl Ask for Follows {
+impl ReadQuery for FollowsQuery {
     type Answer = Vec<Follow>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
@@ -66,9 +68,9 @@ impl Ask for Follows {
 
 /// Fetches an account's event lists.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct ListsOf(pub AccountId);
+pub struct EventListsQuery(pub AccountId);
 
-impl Ask for ListsOf {
+impl ReadQuery for EventListsQuery {
     type Answer = Vec<EventList>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
@@ -78,14 +80,14 @@ impl Ask for ListsOf {
 
 /// Fetches an account's reviews of some events. Events without a review are skipped.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct ReviewsBy {
+pub struct AccountReviewsQuery {
     /// The reviewer.
     pub account: AccountId,
     /// The events to look up.
     pub events: Vec<EventId>,
 }
 
-impl Ask for ReviewsBy {
+impl ReadQuery for AccountReviewsQuery {
     type Answer = Vec<Review>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {

@@ -2,13 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use marquee_ledger::office::allotment::{Allotment, AllotmentStatus, Branch, Grant, StandingRule};
-use marquee_ledger::office::till::SELLS_MS_AFTER_START;
+use marquee_ledger::office::allotment::{
+    Allotment, AllotmentGrant, AllotmentStatus, AutoAllotmentRule, Branch,
+};
+use marquee_ledger::office::till::LATE_SALE_WINDOW_MS;
 use marquee_ledger::terms::{PerformanceStatus, Terms};
 use marquee_ledger::{AllotmentId, OfficeId, record};
 use serde::{Deserialize, Serialize};
 
-use super::Ask;
+use super::ReadQuery;
+#[doc(hidden)]
+pub use crate::compat::queries::branches::*;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Maximum number of new or changed allotments whose details one response includes.
@@ -16,33 +20,33 @@ const GRANTS_MAX: usize = 16;
 
 /// Fetches a branch's allotments.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct AllottedTo {
+pub struct AllotmentsQuery {
     /// The requesting branch.
     pub branch: OfficeId,
     /// The allotments that the branch has accepted, with the terms it knows.
-    pub accepted: Vec<(AllotmentId, KnownTerms)>,
+    pub accepted: Vec<(AllotmentId, TermsVersion)>,
 }
 
-/// The [`Grant::seq`] and the [`fingerprint`] of the terms that a branch currently uses.
-pub type KnownTerms = ((u64, u64), [u8; 8]);
+/// The [`AllotmentGrant::seq`] and the [`terms_fingerprint`] of the terms that a branch currently uses.
+pub type TermsVersion = ((u64, u64), [u8; 8]);
 
 /// The venue's response to a branch.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub struct BranchNews {
+pub struct AllotmentsResponse {
     /// The venue's time in Unix milliseconds. The branch's own clock may be wrong.
     pub now_ms: u64,
     /// The rule for the branch's automatic allotment of every performance.
-    pub rule: Option<StandingRule>,
+    pub rule: Option<AutoAllotmentRule>,
     /// The branch's open allotments, each with whether the venue wants it returned.
     pub open: Vec<(Allotment, bool)>,
     /// The seats and terms of up to `GRANTS_MAX` allotments that the branch has not accepted yet or whose
     /// terms have changed.
-    pub grants: Vec<Grant>,
+    pub grants: Vec<AllotmentGrant>,
 }
 
 /// Returns a short hash for detecting changed terms.
 #[must_use]
-pub fn fingerprint(terms: &Terms) -> [u8; 8] {
+pub fn terms_fingerprint(terms: &Terms) -> [u8; 8] {
     let mut print = [0; 8];
     blake3::Hasher::new().update(&record::encode(terms)).finalize_xof().fill(&mut print);
     print
@@ -50,45 +54,45 @@ pub fn fingerprint(terms: &Terms) -> [u8; 8] {
 
 /// Returns the time at which an allotment must be returned, in Unix milliseconds.
 #[must_use]
-pub fn due_back_ms(starts_at_ms: u64, back_ms_before: Option<u64>) -> u64 {
-    back_ms_before.map_or(starts_at_ms.saturating_add(SELLS_MS_AFTER_START), |before_ms| {
+pub fn return_deadline_ms(starts_at_ms: u64, back_ms_before: Option<u64>) -> u64 {
+    back_ms_before.map_or(starts_at_ms.saturating_add(LATE_SALE_WINDOW_MS), |before_ms| {
         starts_at_ms.saturating_sub(before_ms)
     })
 }
 
-impl Ask for AllottedTo {
-    type Answer = BranchNews;
+impl ReadQuery for AllotmentsQuery {
+    type Answer = AllotmentsResponse;
 
     fn sold(&self) -> Vec<u32> {
         vec![self.branch.venue()]
     }
 
-    fn read(self, replica: &Replica, state: &Snapshot) -> Result<BranchNews, Failure> {
+    fn read(self, replica: &Replica, state: &Snapshot) -> Result<AllotmentsResponse, Failure> {
         let (ledger, venue) = (state.ledger()?, self.branch.venue());
-        let epoch = ledger.standing(venue)?.epoch;
+        let epoch = ledger.migration_state(venue)?.epoch;
         let accepted: BTreeMap<_, _> = self.accepted.into_iter().collect();
         let branch = ledger.branches(venue)?.into_iter().find(|(id, _branch)| *id == self.branch);
-        let mut news = BranchNews {
+        let mut news = AllotmentsResponse {
             now_ms: replica.now_ms(),
             rule: branch.and_then(|(_id, branch)| branch.rule),
-            ..BranchNews::default()
+            ..AllotmentsResponse::default()
         };
-        for (id, performance) in ledger.open_allotments(OfficeId::own(venue))? {
+        for (id, performance) in ledger.open_allotments(OfficeId::for_venue(venue))? {
             let Some(allotment) = ledger.allotment(id)?.filter(|allotment| allotment.branch == self.branch)
             else {
                 continue;
             };
             let Some(sold) = ledger.performance(performance)? else { continue };
             let is_news = match accepted.get(&id) {
-                Some((seq, print)) => *seq < (epoch, sold.seq) && *print != fingerprint(&sold.terms),
+                Some((seq, print)) => *seq < (epoch, sold.seq) && *print != terms_fingerprint(&sold.terms),
                 None => allotment.reported == 0,
             };
             if is_news && news.grants.len() < GRANTS_MAX {
-                news.grants.extend(ledger.grant(id)?);
+                news.grants.extend(ledger.allotment_grant(id)?);
             }
             let is_wanted = allotment.status == AllotmentStatus::Recalled
                 || sold.status == PerformanceStatus::Cancelled
-                || news.now_ms >= due_back_ms(sold.terms.starts_at_ms, allotment.back_ms_before);
+                || news.now_ms >= return_deadline_ms(sold.terms.starts_at_ms, allotment.back_ms_before);
             news.open.push((allotment, is_wanted));
         }
         Ok(news)
@@ -97,9 +101,9 @@ impl Ask for AllottedTo {
 
 /// Lists the branches of the venue with this number.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct BranchesOf(pub u32);
+pub struct VenueBranchesQuery(pub u32);
 
-impl Ask for BranchesOf {
+impl ReadQuery for VenueBranchesQuery {
     type Answer = Vec<(OfficeId, Branch)>;
 
     fn sold(&self) -> Vec<u32> {

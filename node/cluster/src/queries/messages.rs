@@ -2,40 +2,42 @@
 
 use marquee_ledger::{AccountId, OrderId, PerformanceId};
 use marquee_state::accounts::EmailAddress;
-use marquee_state::messages::preferences::Lead;
-use marquee_state::messages::{Mailbox, Message, Topic, Unwanted};
+use marquee_state::messages::preferences::ReminderLeadTime;
+use marquee_state::messages::{MailboxId, Message, OptOuts, Topic};
 use serde::{Deserialize, Serialize};
 
-use super::Ask;
+use super::ReadQuery;
+#[doc(hidden)]
+pub use crate::compat::queries::messages::*;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Lists the messages sent to an e-mail address about an order.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct MessagesAbout {
+pub struct OrderMessagesQuery {
     /// The recipient.
     pub to: EmailAddress,
     /// The order.
     pub order: OrderId,
 }
 
-impl Ask for MessagesAbout {
+impl ReadQuery for OrderMessagesQuery {
     type Answer = Vec<Message>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        Ok(state.messages().about(&self.to, self.order)?)
+        Ok(state.messages().messages_about_order(&self.to, self.order)?)
     }
 }
 
 /// Lists the guest orders about which an e-mail address received messages, newest first.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct GuestOrders {
+pub struct GuestOrdersQuery {
     /// The guest's e-mail address.
     pub of: EmailAddress,
     /// Maximum number of results.
     pub limit: usize,
 }
 
-impl Ask for GuestOrders {
+impl ReadQuery for GuestOrdersQuery {
     type Answer = Vec<OrderId>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
@@ -46,14 +48,14 @@ impl Ask for GuestOrders {
 /// Lists the orders about which an e-mail address received messages, newest first. This includes orders from
 /// which it received a transferred ticket.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct OrdersAt {
+pub struct OrdersByEmailQuery {
     /// The recipient.
     pub to: EmailAddress,
     /// Maximum number of results.
     pub limit: usize,
 }
 
-impl Ask for OrdersAt {
+impl ReadQuery for OrdersByEmailQuery {
     type Answer = Vec<OrderId>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
@@ -63,37 +65,37 @@ impl Ask for OrdersAt {
 
 /// Fetches the topics that an account or a guest has unsubscribed from.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct UnwantedAt {
+pub struct OptOutsQuery {
     /// The recipient's mailbox.
-    pub at: Mailbox,
+    pub at: MailboxId,
     /// The account, or `None` for a guest.
     pub account: Option<AccountId>,
 }
 
-impl Ask for UnwantedAt {
-    type Answer = Unwanted;
+impl ReadQuery for OptOutsQuery {
+    type Answer = OptOuts;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        Ok(state.messages().unwanted(self.at, self.account)?)
+        Ok(state.messages().opt_outs(self.at, self.account)?)
     }
 }
 
 /// Fetches the language of the last message sent to an e-mail address, if any.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct LanguageOf(pub EmailAddress);
+pub struct RecipientLanguageQuery(pub EmailAddress);
 
-impl Ask for LanguageOf {
+impl ReadQuery for RecipientLanguageQuery {
     type Answer = Option<String>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        Ok(state.messages().language_of(&self.0)?)
+        Ok(state.messages().recipient_language(&self.0)?)
     }
 }
 
 /// Checks whether a waitlist entry is still active, according to the queried shard: the customer has not
 /// bought tickets since joining and has not unsubscribed.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct WaitsStill {
+pub struct StillWaitlistedQuery {
     /// The customer's e-mail address.
     pub to: EmailAddress,
     /// The account, or `None` for a guest.
@@ -104,12 +106,12 @@ pub struct WaitsStill {
     pub since_ms: u64,
 }
 
-impl Ask for WaitsStill {
+impl ReadQuery for StillWaitlistedQuery {
     type Answer = bool;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let messages = state.messages();
-        let unwanted = messages.unwanted(Mailbox::of(&self.to), self.account)?;
+        let unwanted = messages.opt_outs(MailboxId::from_email(&self.to), self.account)?;
         let has_booked = messages.has_booked((&self.to, self.account), self.performance, self.since_ms)?;
         Ok(!unwanted.has(Topic::Returns) && !has_booked)
     }
@@ -117,14 +119,14 @@ impl Ask for WaitsStill {
 
 /// Filters accounts to those that opted in to an additional reminder.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct WantReminder {
+pub struct ReminderOptInQuery {
     /// The accounts to check. All must belong to the queried group.
     pub accounts: Vec<AccountId>,
     /// The reminder's lead time.
-    pub lead: Lead,
+    pub lead: ReminderLeadTime,
 }
 
-impl Ask for WantReminder {
+impl ReadQuery for ReminderOptInQuery {
     type Answer = Vec<AccountId>;
 
     const READS_MANY: bool = true;
@@ -132,7 +134,7 @@ impl Ask for WantReminder {
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let (messages, mut wanting) = (state.messages(), Vec::new());
         for account in self.accounts {
-            if messages.short().profile(account)?.preferences.reminders.contains(&self.lead) {
+            if messages.phone_messages().profile(account)?.preferences.reminders.contains(&self.lead) {
                 wanting.push(account);
             }
         }

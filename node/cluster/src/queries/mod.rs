@@ -1,6 +1,6 @@
 //! Read queries that any node can send to a group's leader.
 //!
-//! A query is a type that implements [`Ask`], which defines its result and how a replica reads it.
+//! A query is a type that implements [`ReadQuery`], which defines its result and how a replica reads it.
 //! [`NodeContext::query`] sends it to the leader. To add one, define the type and list it in `queries!`
 //! below. The names in that list are sent between nodes of different versions and must not change.
 //!
@@ -16,38 +16,50 @@ pub mod support;
 pub mod venues;
 pub mod webhooks;
 
-use accounts::{AccountByEmail, AccountById, Follows, ListsOf, OrdersOf, ReviewsBy};
-use branches::{AllottedTo, BranchNews, BranchesOf};
+use accounts::{
+    AccountByEmail, AccountById, AccountOrdersQuery, AccountReviewsQuery, EventListsQuery, FollowsQuery,
+};
+use branches::{AllotmentsQuery, AllotmentsResponse, VenueBranchesQuery};
 use marquee_ledger::Order;
-use marquee_ledger::calls::Call;
+use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::journal::ChainLink;
-use marquee_ledger::migration::Standing;
+use marquee_ledger::migration::MigrationState;
 use marquee_ledger::office::allotment::Branch;
-use marquee_ledger::{AccountId, Broken, OfficeId, OrderId};
-use marquee_state::accounts::lists::EventList;
+use marquee_ledger::{AccountId, FatalError, OfficeId, OrderId};
+use marquee_state::accounts::event_lists::EventList;
 use marquee_state::accounts::{Account, Follow};
-use marquee_state::catalog::migration::ItemName;
-use marquee_state::messages::{Message, Unwanted};
+use marquee_state::catalog::migration::RecordId;
+use marquee_state::messages::{Message, OptOuts};
 use marquee_state::reviews::Review;
-use marquee_state::webhooks::Kinds;
-use messages::{GuestOrders, LanguageOf, MessagesAbout, OrdersAt, UnwantedAt, WaitsStill, WantReminder};
-use orders::{OrderNumbered, Orders, TakingsOf};
-use payments::{CallsOf, OpenPayment, OpenPayments, PaidAfter};
-use sales::{SalesOf, SoldPlacesOf};
+use marquee_state::webhooks::WebhookEventTypes;
+use messages::{
+    GuestOrdersQuery, OptOutsQuery, OrderMessagesQuery, OrdersByEmailQuery, RecipientLanguageQuery,
+    ReminderOptInQuery, StillWaitlistedQuery,
+};
+use orders::{OrderByNumberQuery, OrdersByIdQuery, RevenueQuery};
+use payments::{GatewayCallsQuery, PaidOrdersQuery, PendingPayment, PendingPaymentsQuery};
+use sales::{SalesQuery, SeatSalesQuery};
 use serde::{Deserialize, Serialize};
-use support::{ConversationById, ConversationWish, ConversationsFound, ConversationsOf, Said};
-use venues::{ConflictList, Conflicts, SeatOwners, VenueItems, VenueMove, VenueStanding};
-use webhooks::KindsWanted;
+use support::{
+    AccountConversationsQuery, ConversationById, ConversationSearchPage, ConversationSearchQuery,
+    ConversationThread,
+};
+use venues::{
+    ConflictList, ConflictsQuery, MoveProgressQuery, SeatOwnersQuery, VenueManifestQuery, VenueStateQuery,
+};
+use webhooks::SubscribedEventsQuery;
 
-use crate::books::finding::{OrderWish, OrdersFound};
-use crate::books::sales::{SalesSum, SoldPlaces};
-use crate::books::takings::Takings;
-use crate::migration::progress::Progress;
+#[doc(hidden)]
+pub use crate::compat::queries::*;
+use crate::migration::progress::MoveProgress;
 use crate::replica::{Failure, Replica, Snapshot};
+use crate::reports::order_search::{OrderSearchPage, OrderSearchQuery};
+use crate::reports::revenue::RevenueTotals;
+use crate::reports::sales::{SalesSummary, SeatSalesCounts};
 use crate::rpc::GroupStatus;
 
 /// A read query.
-pub trait Ask {
+pub trait ReadQuery {
     /// The query's result.
     type Answer;
 
@@ -68,7 +80,7 @@ pub trait Ask {
 }
 
 /// A query that can be sent to another node.
-pub trait Travels: Ask + Into<Query> {
+pub trait RemoteQuery: ReadQuery + Into<Query> {
     /// Extracts the typed result from a response.
     ///
     /// # Errors
@@ -107,7 +119,7 @@ macro_rules! queries {
         }
 
         impl Query {
-            /// See [`Ask::READS_MANY`].
+            /// See [`ReadQuery::READS_MANY`].
             pub(crate) const fn reads_many(&self) -> bool {
                 match self {
                     $($(Self::$name(_) => <$query>::READS_MANY,)+)*
@@ -115,7 +127,7 @@ macro_rules! queries {
                 }
             }
 
-            /// See [`Ask::sold`].
+            /// See [`ReadQuery::sold`].
             pub(crate) fn sold(&self) -> Vec<u32> {
                 match self {
                     $($(Self::$name(query) => query.sold(),)+)*
@@ -123,7 +135,7 @@ macro_rules! queries {
                 }
             }
 
-            /// See [`Ask::read`].
+            /// See [`ReadQuery::read`].
             pub(crate) fn read(self, replica: &Replica, state: &Snapshot) -> Result<Found, Failure> {
                 Ok(match self {
                     $($(Self::$name(query) => Found::$found(query.read(replica, state)?),)+)*
@@ -144,9 +156,9 @@ macro_rules! queries {
                 }
             }
 
-            impl Travels for $query {
+            impl RemoteQuery for $query {
                 fn answer(found: Found) -> Result<$answer, Failure> {
-                    if let Found::$found(answer) = found { Ok(answer) } else { Err(misplaced(&found)) }
+                    if let Found::$found(answer) = found { Ok(answer) } else { Err(unexpected_result(&found)) }
                 }
             }
         )+)*
@@ -157,63 +169,63 @@ queries! {
     /// An account, if there is one.
     Account(Option<Box<Account>>) { Account(AccountById), AccountByEmail(AccountByEmail) }
     /// Account ids.
-    AccountIds(Vec<AccountId>) { WantReminder(WantReminder) }
+    AccountIds(Vec<AccountId>) { WantReminder(ReminderOptInQuery) }
     /// Order ids.
     OrderIds(Vec<OrderId>) {
-        OrdersOf(OrdersOf), OrderNumbered(OrderNumbered), GuestOrders(GuestOrders), OrdersAt(OrdersAt)
+        OrdersOf(AccountOrdersQuery), OrderNumbered(OrderByNumberQuery), GuestOrders(GuestOrdersQuery), OrdersAt(OrdersByEmailQuery)
     }
     /// The events, venues and performers that an account follows.
-    Follows(Vec<Follow>) { Follows(Follows) }
+    Follows(Vec<Follow>) { Follows(FollowsQuery) }
     /// An account's event lists.
-    Lists(Vec<EventList>) { ListsOf(ListsOf) }
+    Lists(Vec<EventList>) { ListsOf(EventListsQuery) }
     /// Reviews.
-    Reviews(Vec<Review>) { ReviewsBy(ReviewsBy) }
+    Reviews(Vec<Review>) { ReviewsBy(AccountReviewsQuery) }
     /// Orders, each with the journal's hash chain link for its last change.
-    Orders(Vec<(Order, Option<ChainLink>)>) { Orders(Orders), PaidAfter(PaidAfter) }
+    Orders(Vec<(Order, Option<ChainLink>)>) { Orders(OrdersByIdQuery), PaidAfter(PaidOrdersQuery) }
     /// A venue's catalog entities, each with the hash of its record.
-    VenueItems(Vec<(ItemName, u128)>) { VenueItems(VenueItems) }
+    VenueItems(Vec<(RecordId, u128)>) { VenueItems(VenueManifestQuery) }
     /// A venue's epoch and migration stage.
-    VenueStanding(Standing) { VenueStanding(VenueStanding) }
+    VenueStanding(MigrationState) { VenueStanding(VenueStateQuery) }
     /// Progress of a venue's move.
-    VenueMove(Option<Progress>) { VenueMove(VenueMove) }
+    VenueMove(Option<MoveProgress>) { VenueMove(MoveProgressQuery) }
     /// Conflicting orders after a takeover.
-    Conflicts(Option<ConflictList>) { Conflicts(Conflicts) }
+    Conflicts(Option<ConflictList>) { Conflicts(ConflictsQuery) }
     /// A branch's allotments.
-    BranchNews(BranchNews) { AllottedTo(AllottedTo) }
+    BranchNews(AllotmentsResponse) { AllottedTo(AllotmentsQuery) }
     /// A venue's branches.
-    Branches(Vec<(OfficeId, Branch)>) { BranchesOf(BranchesOf) }
+    Branches(Vec<(OfficeId, Branch)>) { BranchesOf(VenueBranchesQuery) }
     /// The status and holder of each seat.
-    SeatOwners(Vec<Option<Vec<(u8, u128)>>>) { SeatOwners(SeatOwners) }
+    SeatOwners(Vec<Option<Vec<(u8, u128)>>>) { SeatOwners(SeatOwnersQuery) }
     /// Order search results.
-    PerformanceOrders(OrdersFound) { PerformanceOrders(OrderWish) }
+    PerformanceOrders(OrderSearchPage) { PerformanceOrders(OrderSearchQuery) }
     /// Revenue totals of performances.
-    Takings(Box<Takings>) { Takings(TakingsOf) }
+    Takings(Box<RevenueTotals>) { Takings(RevenueQuery) }
     /// Pending payments and refunds.
-    OpenPayments(Vec<OpenPayment>) { OpenPayments(OpenPayments) }
+    OpenPayments(Vec<PendingPayment>) { OpenPayments(PendingPaymentsQuery) }
     /// Recorded gateway calls, by order.
-    Calls(Vec<(OrderId, Vec<Call>)>) { CallsOf(CallsOf) }
+    Calls(Vec<(OrderId, Vec<GatewayCall>)>) { CallsOf(GatewayCallsQuery) }
     /// Sales statistics.
-    Sales(Vec<SalesSum>) { Sales(SalesOf) }
+    Sales(Vec<SalesSummary>) { Sales(SalesQuery) }
     /// How often each seat and area was sold.
-    SoldPlaces(SoldPlaces) { SoldPlaces(SoldPlacesOf) }
+    SoldPlaces(SeatSalesCounts) { SoldPlaces(SeatSalesQuery) }
     /// Messages sent to a recipient.
-    Messages(Vec<Message>) { MessagesAbout(MessagesAbout) }
+    Messages(Vec<Message>) { MessagesAbout(OrderMessagesQuery) }
     /// A support conversation.
-    Conversation(Option<Box<Said>>) { ConversationById(ConversationById) }
+    Conversation(Option<Box<ConversationThread>>) { ConversationById(ConversationById) }
     /// A page of support conversations.
-    Conversations(ConversationsFound) { ConversationsOf(ConversationsOf), ConversationWish(ConversationWish) }
+    Conversations(ConversationSearchPage) { ConversationsOf(AccountConversationsQuery), ConversationWish(ConversationSearchQuery) }
     /// The topics that a recipient has unsubscribed from.
-    Unwanted(Unwanted) { UnwantedAt(UnwantedAt) }
+    Unwanted(OptOuts) { UnwantedAt(OptOutsQuery) }
     /// A recipient's language.
-    Language(Option<String>) { LanguageOf(LanguageOf) }
+    Language(Option<String>) { LanguageOf(RecipientLanguageQuery) }
     /// The result of a yes-or-no query.
-    Holds(bool) { WaitsStill(WaitsStill) }
+    Holds(bool) { WaitsStill(StillWaitlistedQuery) }
     /// The event types that an account's webhook endpoints subscribe to.
-    KindsWanted(Kinds) { KindsWanted(KindsWanted) }
+    KindsWanted(WebhookEventTypes) { KindsWanted(SubscribedEventsQuery) }
 }
 
-fn misplaced(found: &Found) -> Failure {
-    Failure::Broken(Broken::Contradiction { what: format!("unexpected query result: {found:?}") })
+fn unexpected_result(found: &Found) -> Failure {
+    Failure::Broken(FatalError::Contradiction { what: format!("unexpected query result: {found:?}") })
 }
 
 impl Replica {
@@ -221,10 +233,10 @@ impl Replica {
     ///
     /// # Errors
     /// If reading the state fails, or the group no longer sells one of the venues.
-    pub fn find(&self, query: Query) -> Result<Found, Failure> {
+    pub fn run_query(&self, query: Query) -> Result<Found, Failure> {
         let state = self.snapshot()?;
         for venue in query.sold() {
-            if !state.ledger()?.standing(venue)?.sells() {
+            if !state.ledger()?.migration_state(venue)?.is_selling() {
                 return Err(Failure::Moved { group: self.id() });
             }
         }
@@ -233,7 +245,7 @@ impl Replica {
 }
 
 /// Sorts and deduplicates venue numbers.
-fn venues_of(ids: impl Iterator<Item = u32>) -> Vec<u32> {
+fn distinct_venues(ids: impl Iterator<Item = u32>) -> Vec<u32> {
     ids.collect::<std::collections::BTreeSet<_>>().into_iter().collect()
 }
 
@@ -252,7 +264,7 @@ mod tests {
         let email = sent(AccountByEmail("ann@example.org".to_owned()).into());
         let email: BTreeMap<String, String> = rmp_serde::from_slice(&email).unwrap();
         assert_eq!(email, BTreeMap::from([("AccountByEmail".to_owned(), "ann@example.org".to_owned())]));
-        let orders = sent(OrdersOf { account: AccountId(7), before: None, limit: 20 }.into());
+        let orders = sent(AccountOrdersQuery { account: AccountId(7), before: None, limit: 20 }.into());
         let orders: BTreeMap<String, BTreeMap<String, IgnoredAny>> = rmp_serde::from_slice(&orders).unwrap();
         assert!(orders["OrdersOf"].keys().eq(["account", "before", "limit"]));
         let unit: String = rmp_serde::from_slice(&sent(Query::CopyStatus)).unwrap();

@@ -4,56 +4,58 @@ use marquee_ledger::journal::ChainLink;
 use marquee_ledger::{Order, OrderId, PerformanceId};
 use serde::{Deserialize, Serialize};
 
-use super::{Ask, venues_of};
-use crate::books::finding::{self, OrderWish, OrdersFound};
-use crate::books::takings::{self, Takings};
+use super::{ReadQuery, distinct_venues};
+#[doc(hidden)]
+pub use crate::compat::queries::orders::*;
 use crate::replica::{Failure, Replica, Snapshot};
+use crate::reports::order_search::{self, OrderSearchPage, OrderSearchQuery};
+use crate::reports::revenue::{self, RevenueTotals};
 
 /// Fetches orders, each with the journal's hash chain link for its last change. Unknown ids are skipped.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Orders(pub Vec<OrderId>);
+pub struct OrdersByIdQuery(pub Vec<OrderId>);
 
-impl Ask for Orders {
+impl ReadQuery for OrdersByIdQuery {
     type Answer = Vec<(Order, Option<ChainLink>)>;
 
     fn sold(&self) -> Vec<u32> {
-        venues_of(self.0.iter().map(|order| order.partition()))
+        distinct_venues(self.0.iter().map(|order| order.partition()))
     }
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let ledger = state.ledger()?;
         let prove = |order: Order| {
-            let receipt = ledger.receipt(order.changed_at_index)?;
+            let receipt = ledger.chain_link_at(order.changed_at_index)?;
             Ok((order, receipt))
         };
         ledger.orders(&self.0)?.into_iter().map(prove).collect()
     }
 }
 
-impl Ask for OrderWish {
-    type Answer = OrdersFound;
+impl ReadQuery for OrderSearchQuery {
+    type Answer = OrderSearchPage;
 
     const READS_MANY: bool = true;
 
     fn sold(&self) -> Vec<u32> {
-        venues_of(self.performances.iter().map(|performance| performance.partition()))
+        distinct_venues(self.performances.iter().map(|performance| performance.partition()))
     }
 
-    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<OrdersFound, Failure> {
-        finding::find(&state.ledger()?, &self)
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<OrderSearchPage, Failure> {
+        order_search::search_orders(&state.ledger()?, &self)
     }
 }
 
 /// Looks up an order by booking number.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct OrderNumbered {
+pub struct OrderByNumberQuery {
     /// The venue's number.
     pub venue: u32,
     /// The booking number in text form.
     pub number: String,
 }
 
-impl Ask for OrderNumbered {
+impl ReadQuery for OrderByNumberQuery {
     type Answer = Vec<OrderId>;
 
     const READS_MANY: bool = true;
@@ -70,18 +72,18 @@ impl Ask for OrderNumbered {
 
 /// Fetches the revenue totals of performances.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct TakingsOf(pub Vec<PerformanceId>);
+pub struct RevenueQuery(pub Vec<PerformanceId>);
 
-impl Ask for TakingsOf {
-    type Answer = Box<Takings>;
+impl ReadQuery for RevenueQuery {
+    type Answer = Box<RevenueTotals>;
 
     const READS_MANY: bool = true;
 
     fn sold(&self) -> Vec<u32> {
-        venues_of(self.0.iter().map(|performance| performance.partition()))
+        distinct_venues(self.0.iter().map(|performance| performance.partition()))
     }
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        Ok(Box::new(takings::count(&state.ledger()?, &self.0)?))
+        Ok(Box::new(revenue::compute_revenue(&state.ledger()?, &self.0)?))
     }
 }

@@ -1,23 +1,25 @@
 //! Payment queries, answered by the leader of the group whose outbox processes the payments.
 
-use marquee_ledger::calls::Call;
-use marquee_ledger::change::Task;
+use marquee_ledger::change::OutboxTask;
+use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::order::{PaymentStatus, RefundId};
 use marquee_ledger::{Money, Order, OrderId};
 use serde::{Deserialize, Serialize};
 
-use super::Ask;
+use super::ReadQuery;
+#[doc(hidden)]
+pub use crate::compat::queries::payments::*;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Number of tasks read at a time.
-const TASKS_READ: usize = 1_000;
+const TASK_BATCH_SIZE: usize = 1_000;
 /// Number of orders read at a time.
-const ORDERS_READ: usize = 200;
+const ORDER_BATCH_SIZE: usize = 200;
 
 /// Lists payments and refunds that have been pending since before `before_ms`, oldest first.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct OpenPayments {
+pub struct PendingPaymentsQuery {
     /// Cutoff time, in Unix milliseconds.
     pub before_ms: u64,
     /// Maximum number of results.
@@ -26,14 +28,14 @@ pub struct OpenPayments {
 
 /// Lists the paid orders of all venues that this group sells, in the order they were placed.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct PaidAfter {
+pub struct PaidOrdersQuery {
     /// Pagination cursor: return only orders after this one.
     pub after: OrderId,
     /// Maximum number of results.
     pub limit: usize,
 }
 
-impl Ask for PaidAfter {
+impl ReadQuery for PaidOrdersQuery {
     /// The hash chain links are always `None`.
     type Answer = Vec<(Order, Option<ChainLink>)>;
 
@@ -41,13 +43,13 @@ impl Ask for PaidAfter {
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let ledger = state.ledger()?;
-        let standings = ledger.standings()?;
+        let standings = ledger.migration_states()?;
         let is_sold_here =
-            |order: &Order| standings.get(&order.id.partition()).is_none_or(|standing| standing.sells());
+            |order: &Order| standings.get(&order.id.partition()).is_none_or(|standing| standing.is_selling());
         let is_paid = |order: &Order| matches!(order.payment, PaymentStatus::Captured { .. });
         let (mut paid, mut after) = (Vec::new(), self.after);
         loop {
-            let orders = ledger.orders_after(after, ORDERS_READ)?;
+            let orders = ledger.orders_after(after, ORDER_BATCH_SIZE)?;
             let Some(last) = orders.last().map(|last| last.id) else { return Ok(paid) };
             after = last;
             for order in orders.into_iter().filter(|order| is_paid(order) && is_sold_here(order)) {
@@ -62,16 +64,16 @@ impl Ask for PaidAfter {
 
 /// Fetches the recorded gateway calls of orders. Orders without any are skipped.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct CallsOf(pub Vec<OrderId>);
+pub struct GatewayCallsQuery(pub Vec<OrderId>);
 
-impl Ask for CallsOf {
-    type Answer = Vec<(OrderId, Vec<Call>)>;
+impl ReadQuery for GatewayCallsQuery {
+    type Answer = Vec<(OrderId, Vec<GatewayCall>)>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let ledger = state.ledger()?;
         let mut said = Vec::new();
         for order in self.0 {
-            let calls = ledger.calls(order)?;
+            let calls = ledger.gateway_calls(order)?;
             if !calls.is_empty() {
                 said.push((order, calls));
             }
@@ -82,7 +84,7 @@ impl Ask for CallsOf {
 
 /// A payment or refund that is pending at the gateway.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct OpenPayment {
+pub struct PendingPayment {
     /// The order that it belongs to.
     pub order: OrderId,
     /// The refund, or `None` for the payment.
@@ -97,8 +99,8 @@ pub struct OpenPayment {
     pub since_ms: u64,
 }
 
-impl Ask for OpenPayments {
-    type Answer = Vec<OpenPayment>;
+impl ReadQuery for PendingPaymentsQuery {
+    type Answer = Vec<PendingPayment>;
 
     const READS_MANY: bool = true;
 
@@ -106,26 +108,26 @@ impl Ask for OpenPayments {
         let ledger = state.ledger()?;
         let (mut open, mut after) = (Vec::new(), 0);
         loop {
-            let tasks = ledger.tasks(after, TASKS_READ)?;
-            let is_end = tasks.len() < TASKS_READ;
+            let tasks = ledger.tasks(after, TASK_BATCH_SIZE)?;
+            let is_end = tasks.len() < TASK_BATCH_SIZE;
             for (number, task) in tasks {
                 after = number;
                 let (id, refund, amount, gateway) = match task {
-                    Task::Charge { order, total, choice, .. } => (order, None, total, choice.gateway),
-                    Task::Refund { order, refund, amount, gateway, .. } => {
+                    OutboxTask::Charge { order, total, choice, .. } => (order, None, total, choice.gateway),
+                    OutboxTask::Refund { order, refund, amount, gateway, .. } => {
                         (order, Some(refund), amount, gateway)
                     }
-                    Task::IndexOrder { .. }
-                    | Task::CancelOrders { .. }
-                    | Task::Notify { .. }
-                    | Task::Announce { .. }
-                    | Task::Report { .. } => continue,
+                    OutboxTask::IndexOrder { .. }
+                    | OutboxTask::CancelOrders { .. }
+                    | OutboxTask::Notify { .. }
+                    | OutboxTask::Announce { .. }
+                    | OutboxTask::Report { .. } => continue,
                 };
                 let Some(order) = ledger.order(id)? else { continue };
                 let asked = refund.and_then(|refund| order.refunds.get(usize::from(refund.0)));
                 let since_ms = asked.map_or(order.placed_at_ms, |refund| refund.requested_at_ms);
                 if since_ms < self.before_ms {
-                    open.push(OpenPayment {
+                    open.push(PendingPayment {
                         order: id,
                         refund,
                         amount,

@@ -2,24 +2,26 @@
 //! destination, regardless of the directory.
 
 use marquee_ledger::change::SeatStatus;
-use marquee_ledger::command::Place;
-use marquee_ledger::migration::{Conflict, Stage, Standing};
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::migration::{Conflict, MigrationPhase, MigrationState};
 use marquee_ledger::read::Reader;
 use marquee_ledger::{Order, OrderId, PerformanceId};
-use marquee_state::catalog::migration::{ChangedItem, ItemName};
+use marquee_state::catalog::migration::{ChangedRecord, RecordId};
 use serde::{Deserialize, Serialize};
 
-use super::Ask;
-use crate::migration::progress::Progress;
-use crate::migration::reconciling::changed_since;
+use super::ReadQuery;
+#[doc(hidden)]
+pub use crate::compat::queries::venues::*;
+use crate::migration::conflicts::changed_since;
+use crate::migration::progress::MoveProgress;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Lists a venue's catalog entities, each with the hash of its record.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct VenueItems(pub u32);
+pub struct VenueManifestQuery(pub u32);
 
-impl Ask for VenueItems {
-    type Answer = Vec<(ItemName, u128)>;
+impl ReadQuery for VenueManifestQuery {
+    type Answer = Vec<(RecordId, u128)>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         Ok(state.catalog().manifest(self.0)?)
@@ -28,32 +30,32 @@ impl Ask for VenueItems {
 
 /// Fetches a venue's epoch and migration stage in the group's ledger.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct VenueStanding(pub u32);
+pub struct VenueStateQuery(pub u32);
 
-impl Ask for VenueStanding {
-    type Answer = Standing;
+impl ReadQuery for VenueStateQuery {
+    type Answer = MigrationState;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        Ok(state.ledger()?.standing(self.0)?)
+        Ok(state.ledger()?.migration_state(self.0)?)
     }
 }
 
 /// Fetches the progress of a venue's move out of this group.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct VenueMove(pub u32);
+pub struct MoveProgressQuery(pub u32);
 
-impl Ask for VenueMove {
-    type Answer = Option<Progress>;
+impl ReadQuery for MoveProgressQuery {
+    type Answer = Option<MoveProgress>;
 
     fn read(self, replica: &Replica, _state: &Snapshot) -> Result<Self::Answer, Failure> {
-        Ok(replica.context().moves.of(self.0))
+        Ok(replica.context().moves.progress(self.0))
     }
 }
 
 /// Lists a venue's orders that conflict with its new owner. The result is `None` if the venue was not taken
 /// over from this group, or the group has not learned of it yet.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Conflicts {
+pub struct ConflictsQuery {
     /// The venue's number.
     pub venue: u32,
     /// Pagination cursor: return only orders after this one.
@@ -73,20 +75,20 @@ pub struct ConflictList {
     /// Total number of unresolved conflicts.
     pub open: u64,
     /// Changed catalog entities.
-    pub changed: Vec<ChangedItem>,
+    pub changed: Vec<ChangedRecord>,
 }
 
-impl Ask for Conflicts {
+impl ReadQuery for ConflictsQuery {
     type Answer = Option<ConflictList>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let Self { venue, after, limit } = self;
         let ledger = state.ledger()?;
-        let Stage::Yielded(base) = ledger.standing(venue)?.stage else { return Ok(None) };
+        let MigrationPhase::Yielded(base) = ledger.migration_state(venue)?.stage else { return Ok(None) };
         let found = ledger.conflicts(venue, after, limit)?;
         let mut list = ConflictList {
             is_end: found.len() < limit,
-            open: ledger.conflicts_open(venue)?,
+            open: ledger.open_conflict_count(venue)?,
             changed: changed_since(state, venue, base.link.now_ms)?,
             ..ConflictList::default()
         };
@@ -102,9 +104,9 @@ impl Ask for Conflicts {
 /// Fetches the status byte and the holder's id of each listed seat, by performance. An unknown performance
 /// yields `None`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct SeatOwners(pub Vec<(PerformanceId, Vec<u32>)>);
+pub struct SeatOwnersQuery(pub Vec<(PerformanceId, Vec<u32>)>);
 
-impl Ask for SeatOwners {
+impl ReadQuery for SeatOwnersQuery {
     type Answer = Vec<Option<Vec<(u8, u128)>>>;
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
@@ -115,11 +117,11 @@ impl Ask for SeatOwners {
 
 /// Returns the seats of an order's valid tickets, in ticket order.
 #[must_use]
-pub fn seats_of(order: &Order) -> Vec<u32> {
+pub fn order_seats(order: &Order) -> Vec<u32> {
     let places = order.valid_tickets().map(|(_index, ticket)| ticket.place.place);
     let seats = places.filter_map(|place| match place {
-        Place::Seat(seat) => Some(seat),
-        Place::Area(_) => None,
+        SeatOrArea::Seat(seat) => Some(seat),
+        SeatOrArea::Area(_) => None,
     });
     seats.collect()
 }

@@ -1,6 +1,6 @@
 //! Errors of commands and reads.
 
-use marquee_ledger::Broken;
+use marquee_ledger::FatalError;
 use marquee_replication::{GroupId, Level, NodeId, ProposeError, StoreError};
 use marquee_state::machine::Answer;
 
@@ -64,14 +64,14 @@ pub enum Failure {
     TooLarge,
     /// The storage failed or is inconsistent.
     #[error("storage failure")]
-    Broken(#[from] Broken),
+    Broken(#[from] FatalError),
     /// A read snapshot could not be opened.
     #[error("cannot open a storage snapshot")]
     Store(#[from] StoreError),
 }
 
 /// Converts a response that did not come from the addressed state part into a failure.
-pub(super) fn misplaced(answer: &Answer, group: GroupId) -> Failure {
+pub(super) fn unexpected_answer(answer: &Answer, group: GroupId) -> Failure {
     match answer {
         Answer::KeyReused => Failure::KeyReused,
         Answer::Elsewhere => Failure::NotHome { group, home: None },
@@ -84,14 +84,14 @@ pub(super) fn misplaced(answer: &Answer, group: GroupId) -> Failure {
         | Answer::Support(_)
         | Answer::Wallets(_)
         | Answer::Webhooks(_)
-        | Answer::Unreadable => {
-            Failure::Broken(Broken::Contradiction { what: format!("unexpected response type: {answer:?}") })
-        }
+        | Answer::Unreadable => Failure::Broken(FatalError::Contradiction {
+            what: format!("unexpected response type: {answer:?}"),
+        }),
     }
 }
 
 /// Converts a proposal error into a failure.
-pub(super) fn failure(group: GroupId, error: ProposeError) -> Failure {
+pub(super) fn from_propose_error(group: GroupId, error: ProposeError) -> Failure {
     match error {
         ProposeError::Overloaded => Failure::Overloaded,
         ProposeError::Untimed => Failure::Untimed,

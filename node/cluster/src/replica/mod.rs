@@ -15,21 +15,22 @@ use std::time::Duration;
 
 use bytes::Bytes;
 pub use failure::Failure;
-use failure::{failure, misplaced};
-use marquee_ledger::migration::Stage;
-use marquee_ledger::{Broken, Key, Limits, Request};
+use failure::{from_propose_error, unexpected_answer};
+use marquee_ledger::migration::MigrationPhase;
+use marquee_ledger::{FatalError, Limits, Request, RequestKey};
 use marquee_replication::{
-    Group, GroupError, GroupId, GroupNetwork, GroupOptions, HomeView, Level, NodeId, Store,
+    Group, GroupError, GroupId, GroupNetwork, GroupOptions, LeaderView, Level, NodeId, Store,
 };
 use marquee_state::accounts::{self, Accounts};
-use marquee_state::catalog::{self, Catalog, CatalogCopy, SeatMap};
+use marquee_state::catalog::{self, Catalog, CatalogCache, SeatMap};
 use marquee_state::directory::{self, Directory};
 use marquee_state::levels;
 use marquee_state::machine::{
-    Answer, Audience, Command, Listed, Listener, Machine, decode_command, encode_command,
+    Answer, Command, CommitListener, GroupStateMachine, RegisteredPart, Subscribers, decode_command,
+    encode_command,
 };
 use marquee_state::messages::{self, Messages};
-use marquee_state::part::{Decision, Part};
+use marquee_state::part::{CommandResult, Part};
 use marquee_state::partition::Partition;
 use marquee_state::reviews::{self, Reviews};
 use marquee_state::support::{self, Support};
@@ -38,26 +39,26 @@ pub use snapshot::Snapshot;
 use tokio::sync::watch;
 
 use crate::context::NodeContext;
-use crate::following::{self, Asked, follow};
+use crate::move_retry::{self, AttemptOutcome, retry_while_moving};
+use crate::public_cache::PublicState;
 use crate::rpc::GroupStatus;
-use crate::spread::Told;
 use crate::workers::Worker;
 
 /// Timeout for fetching a group's status from its leader.
-const HOME_MAX: Duration = Duration::from_millis(800);
+const LEADER_STATUS_TIMEOUT: Duration = Duration::from_millis(800);
 
 /// How far the group's time may be ahead of the clock and still count as correct.
-const TIME_SAME_MS: u64 = 5_000;
+const CLOCK_TOLERANCE_MS: u64 = 5_000;
 
 /// A function that returns the current time in Unix milliseconds.
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
 /// A handle to this node's replica of a group. Cheap to clone.
 #[derive(Clone)]
-pub struct Replica(Arc<Parts>);
+pub struct Replica(Arc<ReplicaInner>);
 
-struct Parts {
-    group: Group<Machine>,
+struct ReplicaInner {
+    group: Group<GroupStateMachine>,
     id: GroupId,
     namespace: Arc<str>,
     context: Arc<NodeContext>,
@@ -97,27 +98,35 @@ impl Replica {
     pub async fn open(
         store: &Store,
         options: ReplicaOptions,
-        listeners: Vec<Arc<dyn Listener>>,
+        listeners: Vec<Arc<dyn CommitListener>>,
     ) -> Result<Self, GroupError> {
         let ReplicaOptions { mut group, network, founds, ledger, level_max, clock, context } = options;
         let id = group.id;
-        let audience = Audience {
+        let audience = Subscribers {
             revocations: Arc::clone(&context.revocations),
             listeners,
             publisher: Arc::clone(&context.spread) as _,
         };
-        let machine = Machine::new(id, ledger, audience).knowing(level_max);
-        let ahead_ms = machine.ahead_ms();
+        let machine = GroupStateMachine::new(id, ledger, audience).with_max_level(level_max);
+        let ahead_ms = machine.clock_offset_ms();
         let (ahead, now_ms) = (Arc::clone(&ahead_ms), group.clock);
         group.clock = Arc::new(move || now_ms().saturating_add(ahead.load(Ordering::Acquire)));
         let group = match founds {
-            true => Group::found(store, &network, group, machine).await?,
+            true => Group::open_or_create(store, &network, group, machine).await?,
             false => Group::open(store, &network, group, machine).await?,
         };
-        let namespace = id.namespace().into();
-        let replica =
-            Self(Arc::new(Parts { group, id, namespace, context, clock, ahead_ms, ledger, level_max }));
-        replica.0.context.add(replica.clone());
+        let namespace = id.table_prefix().into();
+        let replica = Self(Arc::new(ReplicaInner {
+            group,
+            id,
+            namespace,
+            context,
+            clock,
+            ahead_ms,
+            ledger,
+            level_max,
+        }));
+        replica.0.context.add_replica(replica.clone());
         Ok(replica)
     }
 
@@ -129,7 +138,7 @@ impl Replica {
 
     /// Returns the underlying Raft group, for managing membership and leadership.
     #[must_use]
-    pub fn group(&self) -> &Group<Machine> {
+    pub fn group(&self) -> &Group<GroupStateMachine> {
         &self.0.group
     }
 
@@ -141,66 +150,70 @@ impl Replica {
 
     /// Subscribes to leadership changes.
     #[must_use]
-    pub fn watch(&self) -> watch::Receiver<HomeView> {
-        self.0.group.home()
+    pub fn watch_leader(&self) -> watch::Receiver<LeaderView> {
+        self.0.group.watch_leader()
     }
 
     /// Returns whether this node is the leader.
     #[must_use]
-    pub fn is_home(&self) -> bool {
-        self.0.group.home().borrow().is_home
+    pub fn is_leader(&self) -> bool {
+        self.0.group.watch_leader().borrow().is_home
     }
 
     /// Registers a background worker of this group.
     #[must_use]
-    pub fn worker(&self, name: &'static str) -> Worker {
-        self.0.context.workers.register(Some(self.0.id), name).following(self.watch())
+    pub fn register_worker(&self, name: &'static str) -> Worker {
+        self.0.context.workers.register(Some(self.0.id), name).with_leadership(self.watch_leader())
     }
 
     /// Submits a ledger command.
     ///
     /// # Errors
     /// If there is no response. A rejected command is returned as `Ok`.
-    pub async fn ledger(&self, request: Request) -> Result<marquee_ledger::Answer, Failure> {
+    pub async fn submit_ledger(&self, request: Request) -> Result<marquee_ledger::Answer, Failure> {
         let again = request.key.is_some();
         let answered = self.propose(&Command::Ledger(request), again).await?;
         if answered.is_transient() {
             return Err(Failure::Moved { group: self.0.id });
         }
-        if let Answer::Ledger(answer) = answered { Ok(answer) } else { Err(misplaced(&answered, self.0.id)) }
+        if let Answer::Ledger(answer) = answered {
+            Ok(answer)
+        } else {
+            Err(unexpected_answer(&answered, self.0.id))
+        }
     }
 
     /// Submits a command to state part `P`. With an idempotency key, a retry returns the original response.
     ///
     /// # Errors
     /// If there is no response. A rejected command is returned as `Ok`.
-    pub async fn ask<P: Listed>(
+    pub async fn submit<P: RegisteredPart>(
         &self,
-        key: Option<Key>,
+        key: Option<RequestKey>,
         command: P::Command,
-    ) -> Result<Decision<P>, Failure> {
+    ) -> Result<CommandResult<P>, Failure> {
         let again = key.is_some() || P::may_repeat(&command);
         let answer = self.propose(&P::command(key, command), again).await?;
         if answer.is_transient() {
             return Err(Failure::Moved { group: self.0.id });
         }
-        P::decision(answer).map_err(|other| misplaced(&other, self.0.id))
+        P::decision(answer).map_err(|other| unexpected_answer(&other, self.0.id))
     }
 
     /// Submits a catalog command, and waits for the created entities to reach this node's catalog.
     ///
     /// # Errors
     /// If there is no response. A rejected command is returned as `Ok`.
-    pub async fn catalog(
+    pub async fn submit_catalog(
         &self,
-        key: Option<Key>,
+        key: Option<RequestKey>,
         command: catalog::Command,
     ) -> Result<Result<catalog::Outcome, catalog::Refusal>, Failure> {
         let owner = Catalog::partition(&command);
-        let is_elsewhere = self.0.context.group(owner, self.0.id) != self.0.id;
-        let result = self.ask::<Catalog>(key, command).await?;
+        let is_elsewhere = self.0.context.owning_group(owner, self.0.id) != self.0.id;
+        let result = self.submit::<Catalog>(key, command).await?;
         if is_elsewhere && let Ok(outcome) = &result {
-            self.0.context.await_copy(outcome).await;
+            self.0.context.await_catalog_update(outcome).await;
         }
         Ok(result)
     }
@@ -208,70 +221,70 @@ impl Replica {
     /// Submits an accounts command.
     ///
     /// # Errors
-    /// See [`ask`](Self::ask).
-    pub async fn accounts(
+    /// See [`submit`](Self::submit).
+    pub async fn submit_accounts(
         &self,
-        key: Option<Key>,
+        key: Option<RequestKey>,
         command: accounts::Command,
     ) -> Result<Result<accounts::Outcome, accounts::Refusal>, Failure> {
-        self.ask::<Accounts>(key, command).await
+        self.submit::<Accounts>(key, command).await
     }
 
     /// Submits a directory command.
     ///
     /// # Errors
-    /// See [`ask`](Self::ask).
-    pub async fn directory(
+    /// See [`submit`](Self::submit).
+    pub async fn submit_directory(
         &self,
-        key: Option<Key>,
+        key: Option<RequestKey>,
         command: directory::Command,
     ) -> Result<Result<directory::Outcome, directory::Refusal>, Failure> {
-        self.ask::<Directory>(key, command).await
+        self.submit::<Directory>(key, command).await
     }
 
     /// Submits a reviews command.
     ///
     /// # Errors
-    /// See [`ask`](Self::ask).
-    pub async fn reviews(
+    /// See [`submit`](Self::submit).
+    pub async fn submit_reviews(
         &self,
         command: reviews::Command,
     ) -> Result<Result<reviews::Outcome, reviews::Refusal>, Failure> {
-        self.ask::<Reviews>(None, command).await
+        self.submit::<Reviews>(None, command).await
     }
 
     /// Submits a messages command.
     ///
     /// # Errors
-    /// See [`ask`](Self::ask).
-    pub async fn messages(
+    /// See [`submit`](Self::submit).
+    pub async fn submit_messages(
         &self,
         command: messages::Command,
     ) -> Result<Result<messages::Outcome, messages::Refusal>, Failure> {
-        self.ask::<Messages>(None, command).await
+        self.submit::<Messages>(None, command).await
     }
 
     /// Submits a support command.
     ///
     /// # Errors
-    /// See [`ask`](Self::ask).
-    pub async fn support(
+    /// See [`submit`](Self::submit).
+    pub async fn submit_support(
         &self,
-        key: Option<Key>,
+        key: Option<RequestKey>,
         command: support::Command,
     ) -> Result<Result<support::Outcome, support::Refusal>, Failure> {
-        self.ask::<Support>(key, command).await
+        self.submit::<Support>(key, command).await
     }
 
     /// Submits a webhooks command.
     ///
     /// # Errors
-    /// See [`ask`](Self::ask).
-    pub async fn webhooks(
+    /// See [`submit`](Self::submit).
+    pub async fn submit_webhooks(
         &self,
         command: webhooks::Command,
     ) -> Result<Result<webhooks::Outcome, webhooks::Refusal>, Failure> {
-        self.ask::<Webhooks>(None, command).await
+        self.submit::<Webhooks>(None, command).await
     }
 
     /// Proposes a command locally, or forwards it to the leader of the owning group. Set `again` if it is
@@ -283,27 +296,27 @@ impl Replica {
         let context = &self.0.context;
         let encoded = encode_command(command);
         let ask = || async {
-            let group = context.group(Partition::of(command), self.0.id);
-            if group == self.0.id && (self.is_home() || context.home_client.is_lone()) {
-                return Asked::Answered(match self.check_level(command) {
-                    Ok(()) => self.propose_here(encoded.clone()).await,
+            let group = context.owning_group(Partition::from_command(command), self.0.id);
+            if group == self.0.id && (self.is_leader() || context.home_client.is_standalone()) {
+                return AttemptOutcome::Answered(match self.check_feature_level(command) {
+                    Ok(()) => self.propose_locally(encoded.clone()).await,
                     Err(too_new) => Err(too_new),
                 });
             }
-            match context.command(group, encoded.clone(), again).await {
-                Ok(answer) if answer.is_transient() => Asked::Moved(Ok(answer)),
-                answered => Asked::Answered(answered),
+            match context.send_command(group, encoded.clone(), again).await {
+                Ok(answer) if answer.is_transient() => AttemptOutcome::Moved(Ok(answer)),
+                answered => AttemptOutcome::Answered(answered),
             }
         };
-        follow(&context.views, following::deadline(), ask).await
+        retry_while_moving(&context.views, move_retry::default_deadline(), ask).await
     }
 
     /// Returns whether this group sells a venue, according to this replica's state.
     ///
     /// # Errors
     /// If reading the state fails.
-    pub fn sells(&self, venue: u32) -> Result<bool, Failure> {
-        Ok(self.snapshot()?.ledger()?.standing(venue)?.sells())
+    pub fn sells_venue(&self, venue: u32) -> Result<bool, Failure> {
+        Ok(self.snapshot()?.ledger()?.migration_state(venue)?.is_selling())
     }
 
     /// Proposes an encoded command received from another node. A command that this node cannot decode never
@@ -311,12 +324,12 @@ impl Replica {
     ///
     /// # Errors
     /// If there is no response.
-    pub async fn propose_sent(&self, command: Bytes) -> Result<Answer, Failure> {
+    pub async fn propose_forwarded(&self, command: Bytes) -> Result<Answer, Failure> {
         match decode_command(&command) {
-            Some(read) => self.check_level(&read)?,
+            Some(read) => self.check_feature_level(&read)?,
             None => return Err(Failure::TooNew { group: self.0.id, level: self.0.group.level() }),
         }
-        self.propose_here(command).await
+        self.propose_locally(command).await
     }
 
     /// Raises the group to this node's feature level, if it is lower. Call this on the leader once every
@@ -324,21 +337,21 @@ impl Replica {
     ///
     /// # Errors
     /// If there is no response.
-    pub async fn raise(&self, limits: Limits) -> Result<(), Failure> {
+    pub async fn raise_feature_level(&self, limits: Limits) -> Result<(), Failure> {
         let (group, level_max) = (&self.0.group, self.0.level_max);
         if group.level() >= level_max {
             return Ok(());
         }
         let limits = self.snapshot()?.ledger()?.limits()?.unwrap_or(limits);
-        let raised = group.raise(level_max, encode_command(&levels::raising(limits))).await;
-        raised.map_err(|error| failure(self.0.id, error))?;
+        let raised = group.raise_level(level_max, encode_command(&levels::raise_level_command(limits))).await;
+        raised.map_err(|error| from_propose_error(self.0.id, error))?;
         tracing::info!(group = %self.0.id, level = %level_max, ?limits, "raised the group's feature level");
         Ok(())
     }
 
     /// Returns the highest feature level that this node supports.
     #[must_use]
-    pub fn level_max(&self) -> Level {
+    pub fn max_feature_level(&self) -> Level {
         self.0.level_max
     }
 
@@ -346,50 +359,51 @@ impl Replica {
     ///
     /// # Errors
     /// If there is no response. A rejected command is returned as `Ok`.
-    pub async fn ledger_of(
+    pub async fn submit_ledger_to_group(
         &self,
         group: GroupId,
         command: marquee_ledger::Command,
     ) -> Result<marquee_ledger::Answer, Failure> {
         let command = Command::Ledger(Request { key: None, command });
         let context = &self.0.context;
-        let replica =
-            context.replica(group).filter(|replica| replica.is_home() || context.home_client.is_lone());
+        let replica = context
+            .replica(group)
+            .filter(|replica| replica.is_leader() || context.home_client.is_standalone());
         let answer = match replica {
             Some(replica) => {
-                replica.check_level(&command)?;
-                replica.propose_here(encode_command(&command)).await?
+                replica.check_feature_level(&command)?;
+                replica.propose_locally(encode_command(&command)).await?
             }
-            None => context.command(group, encode_command(&command), true).await?,
+            None => context.send_command(group, encode_command(&command), true).await?,
         };
-        if let Answer::Ledger(answer) = answer { Ok(answer) } else { Err(misplaced(&answer, group)) }
+        if let Answer::Ledger(answer) = answer { Ok(answer) } else { Err(unexpected_answer(&answer, group)) }
     }
 
     /// Fetches a group's status from its leader.
     ///
     /// # Errors
     /// If the leader does not respond.
-    pub async fn status_of(&self, group: GroupId) -> Result<GroupStatus, Failure> {
-        let told = self.0.context.group_status(group, HOME_MAX).await;
+    pub async fn fetch_group_status(&self, group: GroupId) -> Result<GroupStatus, Failure> {
+        let told = self.0.context.group_status(group, LEADER_STATUS_TIMEOUT).await;
         let told = told.filter(|(_status, is_homes)| *is_homes);
         told.map(|(status, _is_homes)| status).ok_or(Failure::NotHome { group, home: None })
     }
 
     /// Returns the group's current sales limits, such as the maximum seats per hold.
     #[must_use]
-    pub fn limits_now(&self) -> Limits {
-        self.limits().ok().flatten().unwrap_or_else(|| self.first_limits())
+    pub fn current_limits(&self) -> Limits {
+        self.limits().ok().flatten().unwrap_or_else(|| self.initial_limits())
     }
 
     /// Returns the sales limits in this node's configuration, which a new group starts with.
     #[must_use]
-    pub fn first_limits(&self) -> Limits {
+    pub fn initial_limits(&self) -> Limits {
         self.0.ledger.into()
     }
 
-    fn check_level(&self, command: &Command) -> Result<(), Failure> {
+    fn check_feature_level(&self, command: &Command) -> Result<(), Failure> {
         let level = self.0.group.level();
-        if levels::needed(command) > level {
+        if levels::required_for_command(command) > level {
             return Err(Failure::TooNew { group: self.0.id, level });
         }
         Ok(())
@@ -399,8 +413,8 @@ impl Replica {
     ///
     /// # Errors
     /// If there is no response.
-    pub async fn propose_here(&self, command: Bytes) -> Result<Answer, Failure> {
-        self.0.group.propose(command).await.map_err(|error| failure(self.0.id, error))
+    pub async fn propose_locally(&self, command: Bytes) -> Result<Answer, Failure> {
+        self.0.group.propose(command).await.map_err(|error| from_propose_error(self.0.id, error))
     }
 
     /// Resolves once local reads reflect every command that any node answered before this call.
@@ -408,7 +422,7 @@ impl Replica {
     /// # Errors
     /// If this node is not the leader.
     pub async fn read_barrier(&self) -> Result<(), Failure> {
-        self.0.group.read_barrier().await.map_err(|error| failure(self.0.id, error))
+        self.0.group.read_barrier().await.map_err(|error| from_propose_error(self.0.id, error))
     }
 
     /// Returns the group's status as this replica sees it.
@@ -420,7 +434,7 @@ impl Replica {
             term: metrics.term,
             voters: members.voters,
             learners: members.learners,
-            lags: self.0.group.lags(),
+            lags: self.0.group.replica_lags(),
             log_index: metrics.last_index,
             applied_index: metrics.applied_index,
             durable_index: metrics.durable_index,
@@ -444,9 +458,9 @@ impl Replica {
         let snapshot = self.snapshot()?;
         let ledger = snapshot.ledger()?;
         let mut open = BTreeMap::new();
-        for (venue, standing) in ledger.standings()? {
-            if let Stage::Yielded(_) = standing.stage {
-                open.insert(venue, ledger.conflicts_open(venue)?);
+        for (venue, standing) in ledger.migration_states()? {
+            if let MigrationPhase::Yielded(_) = standing.stage {
+                open.insert(venue, ledger.open_conflict_count(venue)?);
             }
         }
         Ok(open)
@@ -464,7 +478,7 @@ impl Replica {
     /// Returns this node's replica of the group that owns a partition, or `None` if it has none.
     #[must_use]
     pub fn replica_for(&self, owner: Partition) -> Option<Self> {
-        let group = self.0.context.group(owner, self.0.id);
+        let group = self.0.context.owning_group(owner, self.0.id);
         if group == self.0.id { Some(self.clone()) } else { self.0.context.replica(group) }
     }
 
@@ -487,11 +501,16 @@ impl Replica {
     /// If reading the state fails.
     pub fn publish_all(&self) -> Result<(), Failure> {
         let snapshot = self.snapshot()?;
-        let (all, catalog) = (snapshot.news()?, snapshot.catalog());
+        let (all, catalog) = (snapshot.public_changes()?, snapshot.catalog());
         let read_map = |hall, version| catalog.seat_map(hall, version);
         let spread = &self.0.context.spread;
-        let stamp = snapshot.index()? + catalog.news_lead()?;
-        let told = Told { stamp, all: &all, seat_maps: catalog.seat_maps()?, away: catalog.away()? };
+        let stamp = snapshot.index()? + catalog.change_stamp_offset()?;
+        let told = PublicState {
+            stamp,
+            all: &all,
+            seat_maps: catalog.seat_maps()?,
+            away: catalog.venues_elsewhere()?,
+        };
         Ok(spread.publish_all(self.0.id, told, read_map)?)
     }
 
@@ -509,8 +528,8 @@ impl Replica {
 
     /// Returns the time of the last command applied here, in Unix milliseconds, or 0 if there is none.
     #[must_use]
-    pub fn decided_ms(&self) -> u64 {
-        self.0.group.stamped_ms().saturating_sub(self.0.ahead_ms.load(Ordering::Acquire))
+    pub fn last_command_ms(&self) -> u64 {
+        self.0.group.last_timestamp_ms().saturating_sub(self.0.ahead_ms.load(Ordering::Acquire))
     }
 
     /// Returns how far the group's time is ahead of the clock, in milliseconds. This happens after a clock
@@ -518,7 +537,7 @@ impl Replica {
     #[must_use]
     pub fn time_ahead_ms(&self) -> u64 {
         let ahead_ms = self.now_ms().saturating_sub(self.clock_ms());
-        if ahead_ms > TIME_SAME_MS { ahead_ms } else { 0 }
+        if ahead_ms > CLOCK_TOLERANCE_MS { ahead_ms } else { 0 }
     }
 
     /// Resets the group's time to the clock, after an operator has confirmed the clock. Call this on the
@@ -526,27 +545,27 @@ impl Replica {
     ///
     /// # Errors
     /// If there is no response.
-    pub async fn set_time(&self) -> Result<u64, Failure> {
-        let (ahead_ms, limits) = (self.time_ahead_ms(), self.limits_now());
+    pub async fn reset_time_to_clock(&self) -> Result<u64, Failure> {
+        let (ahead_ms, limits) = (self.time_ahead_ms(), self.current_limits());
         // Write the entry even if nothing changes, to record the time of the confirmation.
         let limits = Limits { ahead_ms: limits.ahead_ms + ahead_ms, ..limits };
         let command = marquee_ledger::Command::SetLimits(limits);
-        let answer = self.ledger_of(self.0.id, command).await?;
+        let answer = self.submit_ledger_to_group(self.0.id, command).await?;
         answer
             .result
-            .map_err(|refusal| Failure::Broken(Broken::Contradiction { what: refusal.to_string() }))?;
+            .map_err(|refusal| Failure::Broken(FatalError::Contradiction { what: refusal.to_string() }))?;
         Ok(ahead_ms)
     }
 
     /// Returns the in-memory catalog.
     #[must_use]
-    pub fn catalog_copy(&self) -> &Arc<CatalogCopy> {
+    pub fn catalog_cache(&self) -> &Arc<CatalogCache> {
         &self.0.context.copy
     }
 
     /// Stops accepting commands, and resolves once those in flight are answered.
     pub async fn close(self) {
-        self.0.context.remove(self.0.id);
+        self.0.context.remove_replica(self.0.id);
         self.0.group.clone().close().await;
     }
 }
@@ -557,7 +576,7 @@ impl Replica {
     /// # Panics
     /// If the group fails to open.
     pub async fn in_memory() -> (Self, Store) {
-        Self::in_memory_at(Arc::new(|| 1)).await
+        Self::in_memory_with_clock(Arc::new(|| 1)).await
     }
 
     /// Like [`in_memory`](Self::in_memory), but with a custom clock.
@@ -565,20 +584,20 @@ impl Replica {
     /// # Panics
     /// If the group fails to open.
     #[allow(clippy::unwrap_used, reason = "test helper that panics on failure")]
-    pub async fn in_memory_at(clock: Clock) -> (Self, Store) {
+    pub async fn in_memory_with_clock(clock: Clock) -> (Self, Store) {
         use redb::backends::InMemoryBackend;
 
         let memory = InMemoryBackend::new;
         let options = marquee_replication::StoreOptions::new("memory");
         let store = Store::open_with(memory(), memory(), options).unwrap();
         let options = ReplicaOptions {
-            group: GroupOptions::new(directory::DIRECTORY, NodeId(1), Arc::clone(&clock)),
-            network: GroupNetwork::alone(),
+            group: GroupOptions::new(directory::DIRECTORY_GROUP, NodeId(1), Arc::clone(&clock)),
+            network: GroupNetwork::standalone(),
             founds: true,
             ledger: marquee_ledger::Options::default(),
             level_max: levels::LATEST,
             clock: Arc::clone(&clock),
-            context: NodeContext::alone(clock),
+            context: NodeContext::standalone(clock),
         };
         (Self::open(&store, options, Vec::new()).await.unwrap(), store)
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use marquee_ledger::read::Reader;
-use marquee_state::machine::{self, Public, parts_journal};
+use marquee_state::machine::{self, PublicChange, parts_journal_name};
 use marquee_state::{accounts, catalog, directory, messages, reviews, support, wallets, webhooks};
 use redb::ReadTransaction;
 
@@ -38,7 +38,7 @@ impl Snapshot {
     /// # Errors
     /// If reading the state fails.
     pub fn index(&self) -> Result<u64, Failure> {
-        let head = marquee_ledger::journal::head(&self.state, &parts_journal(&self.namespace))?;
+        let head = marquee_ledger::journal::head(&self.state, &parts_journal_name(&self.namespace))?;
         Ok(head.map_or(0, |head| head.index))
     }
 
@@ -46,7 +46,7 @@ impl Snapshot {
     ///
     /// # Errors
     /// If reading the state fails.
-    pub fn news(&self) -> Result<Vec<Public>, Failure> {
+    pub fn public_changes(&self) -> Result<Vec<PublicChange>, Failure> {
         Ok(machine::news(&self.state, &self.namespace)?)
     }
 
@@ -59,7 +59,7 @@ impl Snapshot {
     /// Returns the transaction and the table name of the journal of the non-ledger parts.
     #[must_use]
     pub fn parts_journal(&self) -> (&ReadTransaction, String) {
-        (&self.state, parts_journal(&self.namespace))
+        (&self.state, parts_journal_name(&self.namespace))
     }
 
     /// Returns a reader for accounts.

@@ -7,12 +7,12 @@ use tokio::time::Instant;
 use super::{WorkerId, WorkerStatus};
 
 /// The minimum number of consecutive failures before a worker is reported as failing.
-const FAILURES_MIN: u32 = 3;
+const FAILURE_THRESHOLD: u32 = 3;
 /// Errors are normal during an election, so they count only after this long without a success.
-const ERRORS_TOLERATED: Duration = Duration::from_secs(60);
+const ERROR_GRACE_PERIOD: Duration = Duration::from_secs(60);
 /// Panics expire after this long without another one. Otherwise a worker with nothing left to do would never
 /// recover.
-const PANICS_EXPIRE: Duration = Duration::from_mins(5);
+const PANIC_EXPIRY: Duration = Duration::from_mins(5);
 
 pub(super) struct Health {
     /// Rounds in progress.
@@ -58,8 +58,8 @@ impl Health {
     pub(super) fn status(&mut self, id: WorkerId) -> WorkerStatus {
         self.refresh();
         let since_success = self.last_success.elapsed();
-        let is_failing = self.streak.is_some_and(|streak| streak.length >= FAILURES_MIN)
-            || (self.errors >= FAILURES_MIN && since_success >= ERRORS_TOLERATED);
+        let is_failing = self.streak.is_some_and(|streak| streak.length >= FAILURE_THRESHOLD)
+            || (self.errors >= FAILURE_THRESHOLD && since_success >= ERROR_GRACE_PERIOD);
         WorkerStatus { id, is_failing, since_success, restarts: self.restarts, panics: self.panics }
     }
 
@@ -68,7 +68,7 @@ impl Health {
         self.rounds += 1;
     }
 
-    pub(super) fn succeeded(&mut self) {
+    pub(super) fn record_success(&mut self) {
         self.refresh();
         self.errors = 0;
         self.streak = self.streak.filter(|streak| streak.is_of_items);
@@ -77,20 +77,20 @@ impl Health {
         }
     }
 
-    pub(super) fn failed(&mut self) {
+    pub(super) fn record_error(&mut self) {
         self.refresh();
         self.errors = self.errors.saturating_add(1);
     }
 
     /// Records a crash of the loop. `crashes` counts recent crashes even if work succeeded in between, so
     /// that a crash loop is reported.
-    pub(super) fn crashed(&mut self, crashes: u32, is_panic: bool) {
+    pub(super) fn record_crash(&mut self, crashes: u32, is_panic: bool) {
         self.restarts += 1;
         self.panics += u64::from(is_panic);
         self.extend_streak(crashes, false);
     }
 
-    pub(super) fn item_panicked(&mut self) {
+    pub(super) fn record_item_panic(&mut self) {
         self.panics += 1;
         self.extend_streak(1, true);
     }
@@ -98,7 +98,7 @@ impl Health {
     /// Returns whether recent panics are serious enough to stop `last_success` from advancing. One or two
     /// panics of single items are not.
     fn is_crashing(&self) -> bool {
-        self.streak.is_some_and(|streak| !streak.is_of_items || streak.length >= FAILURES_MIN)
+        self.streak.is_some_and(|streak| !streak.is_of_items || streak.length >= FAILURE_THRESHOLD)
     }
 
     pub(super) const fn clear(&mut self) {
@@ -113,7 +113,7 @@ impl Health {
 
     /// Accounts for elapsed time: old panics expire, and idling without a failure counts as success.
     fn refresh(&mut self) {
-        self.streak = self.streak.filter(|streak| streak.last.elapsed() < PANICS_EXPIRE);
+        self.streak = self.streak.filter(|streak| streak.last.elapsed() < PANIC_EXPIRY);
         if self.rounds == 0 && self.errors == 0 && !self.is_crashing() {
             self.last_success = Instant::now();
         }

@@ -2,7 +2,7 @@
 //!
 //! A [`Worker`] has a name and runs a loop, [on every replica](Worker::run) or [on the leader
 //! only](Worker::run_on_leader). If the loop panics or returns unexpectedly, it is restarted with backoff.
-//! The loop marks each unit of work as a [round](Worker::round) and is idle in between. Rounds determine the
+//! The loop marks each unit of work as a [round](Worker::run_round) and is idle in between. Rounds determine the
 //! worker's [status](WorkerStatus), and a shutdown waits for them.
 //!
 //! A loop must be safe to cancel and to restart at any `await`: its pending work belongs in the replicated
@@ -22,11 +22,13 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::workers::*;
 use futures_util::FutureExt;
 use futures_util::future::{OptionFuture, join_all};
 use health::Health;
 use marquee_replication::gossip::Gossip;
-use marquee_replication::{GroupId, HomeView};
+use marquee_replication::{GroupId, LeaderView};
 use marquee_retry::Backoff;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
@@ -34,18 +36,18 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 /// Delays between restarts.
-const RESTART: Backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(30));
+const RESTART_BACKOFF: Backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(30));
 /// If a loop ran this long before crashing, its restart backoff is reset.
 const STABLE_AFTER: Duration = Duration::from_secs(60);
 /// How long rounds in progress may continue after a shutdown begins.
-const DRAIN_MAX: Duration = Duration::from_secs(2);
-const DRAIN_POLL: Duration = Duration::from_millis(5);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
+const DRAIN_POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// The gossip key that lists a node's failing workers, separated by commas. It is absent if there are none.
-const FAILING_KEY: &str = "failing-workers";
+const FAILING_GOSSIP_KEY: &str = "failing-workers";
 const GOSSIP_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum number of failing workers listed in gossip. It also bounds the warnings that one node can cause on
 /// others.
-const FAILING_MAX: usize = 64;
+const MAX_REPORTED_FAILING: usize = 64;
 
 /// The workers of a node.
 #[derive(Default)]
@@ -87,10 +89,11 @@ impl Workers {
     /// Publishes the failing workers to the other nodes. Never returns.
     pub async fn gossip_failing(&self, gossip: &Gossip) {
         loop {
-            let failing: Vec<_> = self.failing().iter().take(FAILING_MAX).map(ToString::to_string).collect();
+            let failing: Vec<_> =
+                self.failing().iter().take(MAX_REPORTED_FAILING).map(ToString::to_string).collect();
             match failing.is_empty() {
-                true => gossip.remove(FAILING_KEY),
-                false => gossip.set(FAILING_KEY, failing.join(",")),
+                true => gossip.remove(FAILING_GOSSIP_KEY),
+                false => gossip.set(FAILING_GOSSIP_KEY, failing.join(",")),
             }
             sleep(GOSSIP_INTERVAL).await;
         }
@@ -100,8 +103,8 @@ impl Workers {
 /// Reads the failing workers from another node's gossip. Malformed entries are skipped.
 #[must_use]
 pub fn failing_in_gossip(values: &BTreeMap<String, String>) -> Vec<WorkerId> {
-    let entries = values.get(FAILING_KEY).into_iter().flat_map(|list| list.split(','));
-    entries.filter_map(WorkerId::parse).take(FAILING_MAX).collect()
+    let entries = values.get(FAILING_GOSSIP_KEY).into_iter().flat_map(|list| list.split(','));
+    entries.filter_map(WorkerId::parse).take(MAX_REPORTED_FAILING).collect()
 }
 
 /// Identifies a worker within a node. Displayed as `g1/email`, or as `search-index` for a node-wide worker.
@@ -148,14 +151,14 @@ pub struct WorkerStatus {
     pub since_success: Duration,
     /// How often the loop was restarted after a panic or an unexpected exit.
     pub restarts: u64,
-    /// Panics of the loop and of [isolated](Worker::isolate) items.
+    /// Panics of the loop and of [isolated](Worker::catch_panic) items.
     pub panics: u64,
 }
 
 /// Error returned when processing one item panicked. The panic has been logged and counted.
 #[derive(Debug, thiserror::Error)]
 #[error("internal error")]
-pub struct Panicked;
+pub struct PanicError;
 
 /// Supervises one loop and records its health.
 #[derive(Clone)]
@@ -163,25 +166,25 @@ pub struct Worker {
     id: WorkerId,
     health: Arc<Mutex<Health>>,
     /// `None` if the worker has no replica.
-    leadership: Option<watch::Receiver<HomeView>>,
+    leadership: Option<watch::Receiver<LeaderView>>,
     stopping: CancellationToken,
 }
 
 impl Worker {
-    pub(crate) fn following(self, leadership: watch::Receiver<HomeView>) -> Self {
+    pub(crate) fn with_leadership(self, leadership: watch::Receiver<LeaderView>) -> Self {
         Self { leadership: Some(leadership), ..self }
     }
 
     /// Sets the stop token. A loop that returns after `stopping` is cancelled is not restarted.
     #[must_use]
-    pub fn until(self, stopping: CancellationToken) -> Self {
+    pub fn with_stop_token(self, stopping: CancellationToken) -> Self {
         Self { stopping, ..self }
     }
 
     /// Runs the loop that `start` creates, and creates another after a panic or an unexpected exit. Returns
-    /// only if the loop ends after its replica was closed or its [stop token](Self::until) was cancelled.
+    /// only if the loop ends after its replica was closed or its [stop token](Self::with_stop_token) was cancelled.
     pub async fn run<F: Future<Output = ()>>(&self, mut start: impl FnMut() -> F) {
-        let _running = Running(self);
+        let _running = RunGuard(self);
         let mut crashes = 0_u32;
         loop {
             let started = Instant::now();
@@ -193,10 +196,10 @@ impl Worker {
             if started.elapsed() >= STABLE_AFTER {
                 crashes = 0;
             }
-            let delay = RESTART.delay(crashes);
+            let delay = RESTART_BACKOFF.delay(crashes);
             crashes = crashes.saturating_add(1);
-            self.health().crashed(crashes, end.is_err());
-            let cause = end.as_ref().err().map_or("unexpected exit", |panic| message(panic.as_ref()));
+            self.health().record_crash(crashes, end.is_err());
+            let cause = end.as_ref().err().map_or("unexpected exit", |panic| panic_message(panic.as_ref()));
             tracing::error!(worker = %self.id, cause, ?delay, "background worker crashed; will restart");
             if self.stopping.run_until_cancelled(sleep(delay)).await.is_none() {
                 return;
@@ -215,7 +218,7 @@ impl Worker {
                 _ = views.wait_for(|view| !view.is_home || view.term != term).await;
                 self.health().is_deposed = true;
                 while self.health().rounds > 0 && !self.is_stopping() {
-                    sleep(DRAIN_POLL).await;
+                    sleep(DRAIN_POLL_INTERVAL).await;
                 }
             };
             tokio::select! {
@@ -238,24 +241,24 @@ impl Worker {
         // An `async fn` would hold `work` twice, and some rounds are large.
         let work = Box::pin(work);
         async move {
-            let _busy = self.admit().await;
-            self.record(work.await)
+            let _busy = self.begin_work().await;
+            self.record_result(work.await)
         }
     }
 
     /// Like [`try_round`](Self::try_round), for work that handles its own errors.
-    pub fn round<T>(&self, work: impl Future<Output = T>) -> impl Future<Output = T> {
+    pub fn run_round<T>(&self, work: impl Future<Output = T>) -> impl Future<Output = T> {
         self.try_round(work.map(Ok::<T, Infallible>)).map(|Ok(done)| done)
     }
 
-    /// Does a [round](Self::round) if this node leads the group. For loops that poll on every replica and
+    /// Does a [round](Self::run_round) if this node leads the group. For loops that poll on every replica and
     /// whose rounds handle a change of leader themselves.
-    pub fn leader_round<T>(&self, work: impl Future<Output = T>) -> impl Future<Output = Option<T>> {
+    pub fn run_round_if_leader<T>(&self, work: impl Future<Output = T>) -> impl Future<Output = Option<T>> {
         let is_leader = self.leadership.as_ref().is_none_or(|views| views.borrow().is_home);
         if !is_leader {
             self.health().clear();
         }
-        OptionFuture::from(is_leader.then(|| self.round(work)))
+        OptionFuture::from(is_leader.then(|| self.run_round(work)))
     }
 
     /// Processes one item, such as an e-mail or a payment, so that its panic affects neither the loop nor
@@ -263,13 +266,16 @@ impl Worker {
     ///
     /// # Errors
     /// If `work` panicked. The caller schedules the item for a retry.
-    pub fn isolate<T>(&self, work: impl Future<Output = T>) -> impl Future<Output = Result<T, Panicked>> {
+    pub fn catch_panic<T>(
+        &self,
+        work: impl Future<Output = T>,
+    ) -> impl Future<Output = Result<T, PanicError>> {
         AssertUnwindSafe(work).catch_unwind().map(|end| {
             end.map_err(|panic| {
-                self.health().item_panicked();
-                let cause = message(panic.as_ref());
+                self.health().record_item_panic();
+                let cause = panic_message(panic.as_ref());
                 tracing::error!(worker = %self.id, cause, "background worker panicked on an item; will retry it");
-                Panicked
+                PanicError
             })
         })
     }
@@ -278,28 +284,28 @@ impl Worker {
     ///
     /// # Errors
     /// The error in `result`.
-    pub fn record<T, E>(&self, result: Result<T, E>) -> Result<T, E> {
+    pub fn record_result<T, E>(&self, result: Result<T, E>) -> Result<T, E> {
         match result {
-            Ok(_) => self.succeeded(),
-            Err(_) => self.failed(),
+            Ok(_) => self.record_success(),
+            Err(_) => self.record_error(),
         }
         result
     }
 
-    /// Records a success of work that does not run inside [`round`](Self::round).
-    pub fn succeeded(&self) {
-        self.health().succeeded();
+    /// Records a success of work that does not run inside [`run_round`](Self::run_round).
+    pub fn record_success(&self) {
+        self.health().record_success();
     }
 
-    /// Records an error of work that does not run inside [`round`](Self::round).
-    pub fn failed(&self) {
-        self.health().failed();
+    /// Records an error of work that does not run inside [`run_round`](Self::run_round).
+    pub fn record_error(&self) {
+        self.health().record_error();
     }
 
-    /// Like [`busy`](Self::busy), but never resolves during a shutdown or after a loss of leadership.
+    /// Like [`mark_busy`](Self::mark_busy), but never resolves during a shutdown or after a loss of leadership.
     /// Otherwise it resolves without yielding.
-    pub async fn admit(&self) -> Busy<'_> {
-        let busy = self.busy();
+    pub async fn begin_work(&self) -> BusyGuard<'_> {
+        let busy = self.mark_busy();
         if self.is_draining() {
             drop(busy);
             return std::future::pending().await;
@@ -310,9 +316,9 @@ impl Worker {
     /// Marks work in progress that spans several iterations of the loop. A drain waits until the guard is
     /// dropped.
     #[must_use]
-    pub fn busy(&self) -> Busy<'_> {
+    pub fn mark_busy(&self) -> BusyGuard<'_> {
         self.health().begin_round();
-        Busy(self)
+        BusyGuard(self)
     }
 
     /// Whether the loop is about to be dropped and must not start more work.
@@ -332,19 +338,19 @@ impl Worker {
     }
 }
 
-/// Work in progress; see [`Worker::busy`].
-pub struct Busy<'w>(&'w Worker);
+/// Work in progress; see [`Worker::mark_busy`].
+pub struct BusyGuard<'w>(&'w Worker);
 
-impl Drop for Busy<'_> {
+impl Drop for BusyGuard<'_> {
     fn drop(&mut self) {
         self.0.health().rounds -= 1;
     }
 }
 
 /// Clears a worker's failures when it stops running, so that a former leader is not reported.
-struct Running<'w>(&'w Worker);
+struct RunGuard<'w>(&'w Worker);
 
-impl Drop for Running<'_> {
+impl Drop for RunGuard<'_> {
     fn drop(&mut self) {
         self.0.health().clear();
     }
@@ -353,15 +359,15 @@ impl Drop for Running<'_> {
 async fn drain(id: &WorkerId, health: &Mutex<Health>) {
     let idle = async {
         while health.lock().rounds > 0 {
-            sleep(DRAIN_POLL).await;
+            sleep(DRAIN_POLL_INTERVAL).await;
         }
     };
-    if timeout(DRAIN_MAX, idle).await.is_err() {
+    if timeout(DRAIN_TIMEOUT, idle).await.is_err() {
         tracing::warn!(worker = %id, "background worker did not finish in time; the next leader repeats its work");
     }
 }
 
-fn message(panic: &(dyn Any + Send)) -> &str {
+fn panic_message(panic: &(dyn Any + Send)) -> &str {
     let formatted = panic.downcast_ref::<String>().map(String::as_str);
     formatted.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("panic")
 }

@@ -14,14 +14,14 @@ const HOUR: Duration = Duration::from_hours(1);
 struct Fixture {
     workers: Workers,
     worker: Worker,
-    views: watch::Sender<HomeView>,
+    views: watch::Sender<LeaderView>,
 }
 
 impl Fixture {
     fn new() -> Self {
-        let views = watch::Sender::new(HomeView { home: None, term: 1, is_home: true });
+        let views = watch::Sender::new(LeaderView { home: None, term: 1, is_home: true });
         let workers = Workers::default();
-        let worker = workers.register(Some(GroupId(1)), "test").following(views.subscribe());
+        let worker = workers.register(Some(GroupId(1)), "test").with_leadership(views.subscribe());
         Self { workers, worker, views }
     }
 
@@ -36,7 +36,7 @@ impl Fixture {
     }
 
     fn set_leader(&self, is_home: bool, term: u64) {
-        self.views.send_replace(HomeView { home: None, term, is_home });
+        self.views.send_replace(LeaderView { home: None, term, is_home });
     }
 
     fn status(&self) -> WorkerStatus {
@@ -49,7 +49,7 @@ async fn a_panicking_worker_is_restarted_with_backoff_and_recovers() {
     static IS_BROKEN: AtomicBool = AtomicBool::new(true);
     let fixture = Fixture::new();
     let _task = fixture.spawn(async |worker| {
-        worker.round(async { assert!(!IS_BROKEN.load(Relaxed)) }).await;
+        worker.run_round(async { assert!(!IS_BROKEN.load(Relaxed)) }).await;
         pending().await
     });
     sleep(Duration::from_millis(200)).await;
@@ -69,7 +69,7 @@ async fn a_panicking_worker_is_restarted_with_backoff_and_recovers() {
 #[tokio::test(start_paused = true)]
 async fn a_loop_that_exits_after_each_success_is_restarted_and_reported() {
     let fixture = Fixture::new();
-    let _task = fixture.spawn(async |worker| worker.succeeded());
+    let _task = fixture.spawn(async |worker| worker.record_success());
     sleep(SECOND).await;
     let status = fixture.status();
     assert_eq!((status.restarts, status.panics, status.is_failing), (4, 0, true));
@@ -82,7 +82,7 @@ async fn a_loop_that_exits_after_each_success_is_restarted_and_reported() {
 #[tokio::test(start_paused = true)]
 async fn an_exit_after_the_stop_token_is_cancelled_is_expected() {
     let (workers, stopping) = (Workers::default(), CancellationToken::new());
-    let worker = workers.register(None, "test").until(stopping.clone());
+    let worker = workers.register(None, "test").with_stop_token(stopping.clone());
     worker.run(|| async { stopping.cancel() }).await;
     assert_eq!(workers.statuses()[0].restarts, 0);
 }
@@ -92,7 +92,7 @@ async fn an_idle_worker_is_fresh_and_a_stuck_one_is_stale() {
     let fixture = Fixture::new();
     let _task = fixture.spawn(async |worker| {
         sleep(2 * HOUR).await;
-        worker.round(pending()).await
+        worker.run_round(pending()).await
     });
     sleep(HOUR).await;
     assert_eq!(fixture.status().since_success, Duration::ZERO);
@@ -108,7 +108,7 @@ async fn errors_are_reported_after_a_minute_and_cleared_by_a_success() {
         assert_eq!(fixture.status().is_failing, second == 60);
         sleep(SECOND).await;
     }
-    fixture.worker.round(async {}).await;
+    fixture.worker.run_round(async {}).await;
     assert!(!fixture.status().is_failing);
 }
 
@@ -116,8 +116,8 @@ async fn errors_are_reported_after_a_minute_and_cleared_by_a_success() {
 async fn item_panics_are_reported_until_they_expire_although_other_items_succeed() {
     let fixture = Fixture::new();
     let process = async |is_broken: bool| {
-        let item = fixture.worker.isolate(async { assert!(!is_broken) });
-        assert_eq!(fixture.worker.round(item).await.is_err(), is_broken);
+        let item = fixture.worker.catch_panic(async { assert!(!is_broken) });
+        assert_eq!(fixture.worker.run_round(item).await.is_err(), is_broken);
         fixture.status().is_failing
     };
     for (is_broken, is_failing) in
@@ -136,7 +136,7 @@ async fn leader_work_starts_once_per_term_and_never_on_a_follower() {
     let fixture = Fixture::new();
     fixture.set_leader(false, 0);
     let _task = fixture.spawn(async |worker| {
-        worker.round(async { STARTS.fetch_add(1, Relaxed) }).await;
+        worker.run_round(async { STARTS.fetch_add(1, Relaxed) }).await;
         pending().await
     });
     for (is_leader, term, starts) in [(false, 1, 0), (true, 2, 1), (true, 3, 2), (false, 4, 2), (true, 5, 3)]
@@ -150,21 +150,21 @@ async fn leader_work_starts_once_per_term_and_never_on_a_follower() {
 #[tokio::test]
 async fn a_follower_skips_leader_rounds() {
     let fixture = Fixture::new();
-    assert_eq!(fixture.worker.leader_round(async { 1 }).await, Some(1));
+    assert_eq!(fixture.worker.run_round_if_leader(async { 1 }).await, Some(1));
     fixture.set_leader(false, 2);
-    assert_eq!(fixture.worker.leader_round(async { 1 }).await, None);
+    assert_eq!(fixture.worker.run_round_if_leader(async { 1 }).await, None);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_drain_finishes_the_round_in_progress_and_starts_no_other() {
-    for (is_shutdown, round) in [(true, SECOND), (false, 10 * DRAIN_MAX)] {
+    for (is_shutdown, round) in [(true, SECOND), (false, 10 * DRAIN_TIMEOUT)] {
         let (fixture, finished) = (Fixture::new(), Arc::new(AtomicU32::new(0)));
         let counter = Arc::clone(&finished);
         let _task = fixture.spawn(move |worker| {
             let counter = Arc::clone(&counter);
             async move {
                 loop {
-                    worker.round(sleep(round)).await;
+                    worker.run_round(sleep(round)).await;
                     counter.fetch_add(1, Relaxed);
                 }
             }
@@ -184,14 +184,14 @@ async fn a_drain_finishes_the_round_in_progress_and_starts_no_other() {
 #[tokio::test(start_paused = true)]
 async fn a_stuck_round_does_not_block_a_shutdown() {
     let fixture = Fixture::new();
-    let _busy = fixture.worker.busy();
+    let _busy = fixture.worker.mark_busy();
     timeout(HOUR, fixture.workers.drain_groups()).await.unwrap();
 }
 
 #[test]
 fn malformed_gossip_is_skipped() {
     let list = "g2/email,,search-index,gx/email,g2/,g2/\u{1b}[2J";
-    let failing = failing_in_gossip(&BTreeMap::from([(FAILING_KEY.to_owned(), list.to_owned())]));
+    let failing = failing_in_gossip(&BTreeMap::from([(FAILING_GOSSIP_KEY.to_owned(), list.to_owned())]));
     assert_eq!(failing.iter().map(ToString::to_string).collect::<Vec<_>>(), ["g2/email", "search-index"]);
     assert_eq!(failing_in_gossip(&BTreeMap::new()), []);
 }

@@ -3,16 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::layout::{ROW_SEATS_MAX, SeatKind};
-use marquee_state::catalog::checks::Faults;
+use marquee_state::catalog::validation::FieldFaults;
 
-use super::bounds::{AISLE, ANGLE, CURVE, GAP, GROUP_PLACE, GROWTH, RANK_MAX, WEDGE};
-use super::draw::{Budget, Palette, PlacedRow, PlacedSeat, in_range};
-use super::form::{BlockForm, Numbering, SeatsForm};
-use super::labels::labels;
+use super::bounds::{
+    AISLE_WIDTH_RANGE, ANGLE_RANGE, BLOCK_COORDINATE_RANGE, CURVE_RADIUS_RANGE, RANK_MAX, ROW_GROWTH_RANGE,
+    SPACING_RANGE, WEDGE_ANGLE_RANGE,
+};
+use super::form::{BlockForm, SeatNumbering, SeatsForm};
+use super::labels::expand_labels;
+use super::map_builder::{PlacedRow, PlacedSeat, PriceCategoryKeys, SeatBudget, check_range};
 
 /// Default values that the blocks, tables, rows and areas of a section inherit from it.
 #[derive(Clone, Copy)]
-pub(super) struct Inherited {
+pub(super) struct SectionDefaults {
     /// Default price category.
     pub(super) category: Option<u8>,
     /// Rank of the first row. Best-available selection prefers lower ranks.
@@ -20,51 +23,51 @@ pub(super) struct Inherited {
 }
 
 /// Lays out the rows of a block. Errors are added to `faults` under `pointer`.
-pub(super) fn place(
+pub(super) fn lay_out_block(
     form: &BlockForm,
     pointer: &str,
-    inherited: Inherited,
-    palette: &Palette,
-    budget: &mut Budget,
-    faults: &mut Faults,
+    inherited: SectionDefaults,
+    palette: &PriceCategoryKeys,
+    budget: &mut SeatBudget,
+    faults: &mut FieldFaults,
 ) -> Vec<PlacedRow> {
     let at = |field: &str| format!("{pointer}/{field}");
-    let Some(names) = faults.take(&at("rows"), labels(&form.rows)) else { return Vec::new() };
-    let counts = counts(form, names.len(), pointer, faults);
+    let Some(names) = faults.ok_or_record(&at("rows"), expand_labels(&form.rows)) else { return Vec::new() };
+    let counts = seats_per_row(form, names.len(), pointer, faults);
     let category =
-        palette.find(&at("price_category"), form.price_category.as_deref(), inherited.category, faults);
+        palette.find_index(&at("price_category"), form.price_category.as_deref(), inherited.category, faults);
     let (Some(counts), Some(category)) = (counts, category) else { return Vec::new() };
-    let prices = Prices::read(form, pointer, &names, category, palette, faults);
-    let mut marks = Marks::of_kinds(form, pointer, faults);
-    let mut views = Marks::of_views(form, pointer, faults);
+    let prices = BlockCategories::from_form(form, pointer, &names, category, palette, faults);
+    let mut marks = SeatMarks::from_seat_kinds(form, pointer, faults);
+    let mut views = SeatMarks::from_restricted_views(form, pointer, faults);
     let rank = form.rank.unwrap_or(inherited.rank);
     let mut rows = Vec::with_capacity(names.len());
     for (nth, (label, count)) in names.into_iter().zip(counts).enumerate() {
-        if !budget.take(count as usize, pointer, faults) {
+        if !budget.reserve_row(count as usize, pointer, faults) {
             return rows;
         }
-        let seats = place_row(form, nth, count, &label, &prices, (&mut marks, &mut views));
+        let seats = lay_out_row(form, nth, count, &label, &prices, (&mut marks, &mut views));
         // Cannot overflow: there are at most `LABELS_MAX` rows, and ranks are far below `u32::MAX`.
         rows.push(PlacedRow { label, rank: rank + nth as u32, seats });
     }
-    marks.tell_missing(pointer, faults);
-    views.tell_missing(pointer, faults);
+    marks.report_unknown_seats(pointer, faults);
+    views.report_unknown_seats(pointer, faults);
     rows
 }
 
 /// Returns the number of seats in each row.
-fn counts(form: &BlockForm, rows: usize, pointer: &str, faults: &mut Faults) -> Option<Vec<u32>> {
+fn seats_per_row(form: &BlockForm, rows: usize, pointer: &str, faults: &mut FieldFaults) -> Option<Vec<u32>> {
     let at = |field: &str| format!("{pointer}/{field}");
     let sound = [
-        in_range(&at("at"), &form.at, GROUP_PLACE, faults),
-        in_range(&at("facing"), &[form.facing], ANGLE, faults),
-        in_range(&at("curve"), &[form.curve], CURVE, faults),
-        in_range(&at("turn"), &[form.turn], ANGLE, faults),
-        in_range(&at("row_gap"), &[form.row_gap], GAP, faults),
-        in_range(&at("seat_gap"), &[form.seat_gap], GAP, faults),
-        in_range(&at("aisle"), &[form.aisle], AISLE, faults),
-        in_range(&at("growth"), &[form.growth], GROWTH, faults),
-        in_range(&at("rank"), &[f64::from(form.rank.unwrap_or(0))], 0.0..=f64::from(RANK_MAX), faults),
+        check_range(&at("at"), &form.at, BLOCK_COORDINATE_RANGE, faults),
+        check_range(&at("facing"), &[form.facing], ANGLE_RANGE, faults),
+        check_range(&at("curve"), &[form.curve], CURVE_RADIUS_RANGE, faults),
+        check_range(&at("turn"), &[form.turn], ANGLE_RANGE, faults),
+        check_range(&at("row_gap"), &[form.row_gap], SPACING_RANGE, faults),
+        check_range(&at("seat_gap"), &[form.seat_gap], SPACING_RANGE, faults),
+        check_range(&at("aisle"), &[form.aisle], AISLE_WIDTH_RANGE, faults),
+        check_range(&at("growth"), &[form.growth], ROW_GROWTH_RANGE, faults),
+        check_range(&at("rank"), &[f64::from(form.rank.unwrap_or(0))], 0.0..=f64::from(RANK_MAX), faults),
     ];
     if sound.contains(&false) {
         return None;
@@ -84,7 +87,7 @@ fn counts(form: &BlockForm, rows: usize, pointer: &str, faults: &mut Faults) -> 
             return None;
         }
         (None, None, Some(angle)) => {
-            if !in_range(&at("wedge"), &[angle], WEDGE, faults) {
+            if !check_range(&at("wedge"), &[angle], WEDGE_ANGLE_RANGE, faults) {
                 return None;
             }
             let aisles = form.aisle_after.len() as f64 * form.aisle;
@@ -108,34 +111,35 @@ fn counts(form: &BlockForm, rows: usize, pointer: &str, faults: &mut Faults) -> 
 }
 
 /// Price categories of a block: the default, and overrides by row and by seat.
-struct Prices {
+struct BlockCategories {
     usual: u8,
     by_row: BTreeMap<String, u8>,
     by_seat: BTreeMap<(String, String), u8>,
 }
 
-impl Prices {
-    fn read(
+impl BlockCategories {
+    fn from_form(
         form: &BlockForm,
         pointer: &str,
         names: &[String],
         usual: u8,
-        palette: &Palette,
-        faults: &mut Faults,
+        palette: &PriceCategoryKeys,
+        faults: &mut FieldFaults,
     ) -> Self {
         let (mut by_row, mut by_seat) = (BTreeMap::new(), BTreeMap::new());
         for (nth, priced) in form.price_rows.iter().enumerate() {
             let at = format!("{pointer}/price_rows/{nth}");
-            let category = find_price(&at, &priced.price_category, usual, palette, faults);
-            for row in rows_of(&at, &priced.rows, names, faults) {
+            let category = find_category(&at, &priced.price_category, usual, palette, faults);
+            for row in expand_row_labels(&at, &priced.rows, names, faults) {
                 by_row.insert(row, category);
             }
         }
         for (nth, priced) in form.price_seats.iter().enumerate() {
             let at = format!("{pointer}/price_seats/{nth}");
-            let category = find_price(&at, &priced.price_category, usual, palette, faults);
-            let rows = rows_of(&at, &priced.rows, names, faults);
-            let seats = faults.take(&format!("{at}/seats"), labels(&priced.seats)).unwrap_or_default();
+            let category = find_category(&at, &priced.price_category, usual, palette, faults);
+            let rows = expand_row_labels(&at, &priced.rows, names, faults);
+            let seats =
+                faults.ok_or_record(&format!("{at}/seats"), expand_labels(&priced.seats)).unwrap_or_default();
             if rows.len() * seats.len() > ROW_SEATS_MAX {
                 faults.add(at, format!("must be at most {ROW_SEATS_MAX} seats"));
                 continue;
@@ -147,11 +151,11 @@ impl Prices {
         Self { usual, by_row, by_seat }
     }
 
-    fn of_row(&self, row: &str) -> u8 {
+    fn row_category(&self, row: &str) -> u8 {
         self.by_row.get(row).copied().unwrap_or(self.usual)
     }
 
-    fn of_seat(&self, row: &str, number: &str) -> Option<u8> {
+    fn seat_category(&self, row: &str, number: &str) -> Option<u8> {
         if self.by_seat.is_empty() {
             return None;
         }
@@ -159,28 +163,34 @@ impl Prices {
     }
 }
 
-fn find_price(pointer: &str, key: &str, usual: u8, palette: &Palette, faults: &mut Faults) -> u8 {
-    let found = palette.find(&format!("{pointer}/price_category"), Some(key), Some(usual), faults);
+fn find_category(
+    pointer: &str,
+    key: &str,
+    usual: u8,
+    palette: &PriceCategoryKeys,
+    faults: &mut FieldFaults,
+) -> u8 {
+    let found = palette.find_index(&format!("{pointer}/price_category"), Some(key), Some(usual), faults);
     found.unwrap_or(usual)
 }
 
 /// Expands a list of row labels and reports those that are not in the block.
-fn rows_of(pointer: &str, list: &str, names: &[String], faults: &mut Faults) -> Vec<String> {
+fn expand_row_labels(pointer: &str, list: &str, names: &[String], faults: &mut FieldFaults) -> Vec<String> {
     let at = format!("{pointer}/rows");
-    let rows = faults.take(&at, labels(list)).unwrap_or_default();
+    let rows = faults.ok_or_record(&at, expand_labels(list)).unwrap_or_default();
     for row in rows.iter().filter(|row| !names.contains(row)) {
         faults.add(&*at, format!("the block has no row {row}"));
     }
     rows
 }
 
-fn place_row(
+fn lay_out_row(
     form: &BlockForm,
     nth: usize,
     count: u32,
     label: &str,
-    prices: &Prices,
-    (marks, views): (&mut Marks, &mut Marks),
+    prices: &BlockCategories,
+    (marks, views): (&mut SeatMarks, &mut SeatMarks),
 ) -> Vec<PlacedSeat> {
     let aisles: BTreeSet<i64> = form
         .aisle_after
@@ -190,7 +200,7 @@ fn place_row(
         .collect();
     let width = f64::from(count - 1) * form.seat_gap + aisles.len() as f64 * form.aisle;
     let mut seats = Vec::with_capacity(count as usize);
-    let usual = prices.of_row(label);
+    let usual = prices.row_category(label);
     let mut along = -width / 2.0;
     let mut gap_before = false;
     for place in 0..count {
@@ -198,21 +208,21 @@ fn place_row(
             along += form.aisle;
             gap_before = true;
         }
-        let number = number(form, place, count).to_string();
-        let mark = marks.of(label, &number);
-        let is_restricted = views.of(label, &number).is_some();
-        if mark == Some(Mark::Without) {
+        let number = seat_number(form, place, count).to_string();
+        let mark = marks.look_up(label, &number);
+        let is_restricted = views.look_up(label, &number).is_some();
+        if mark == Some(SeatMark::Without) {
             gap_before = true;
         } else {
-            let (x, y) = point(form, nth, along);
+            let (x, y) = seat_position(form, nth, along);
             let kind = match mark {
-                Some(Mark::Accessible) => SeatKind::Accessible,
-                Some(Mark::Companion) => SeatKind::Companion,
-                Some(Mark::Without | Mark::Restricted) | None => SeatKind::Standard,
+                Some(SeatMark::Accessible) => SeatKind::Accessible,
+                Some(SeatMark::Companion) => SeatKind::Companion,
+                Some(SeatMark::Without | SeatMark::Restricted) | None => SeatKind::Standard,
             };
             // A gap before the first seat does not separate two seats.
             let apart = gap_before && !seats.is_empty();
-            let category = prices.of_seat(label, &number).unwrap_or(usual);
+            let category = prices.seat_category(label, &number).unwrap_or(usual);
             seats.push(PlacedSeat { number, x, y, category, kind, is_restricted, apart });
             gap_before = false;
         }
@@ -221,24 +231,24 @@ fn place_row(
     seats
 }
 
-fn number(form: &BlockForm, place: u32, count: u32) -> u32 {
+fn seat_number(form: &BlockForm, place: u32, count: u32) -> u32 {
     let (usual, step, nth) = match form.numbering {
-        Numbering::Left => (1, 1, place),
-        Numbering::Right => (1, 1, count - 1 - place),
-        Numbering::Odd => (1, 2, count - 1 - place),
-        Numbering::Even => (2, 2, place),
-        Numbering::Center => {
+        SeatNumbering::Left => (1, 1, place),
+        SeatNumbering::Right => (1, 1, count - 1 - place),
+        SeatNumbering::Odd => (1, 2, count - 1 - place),
+        SeatNumbering::Even => (2, 2, place),
+        SeatNumbering::Center => {
             let middle = count.div_ceil(2);
             // Seat 1 is just left of the center, and seat 2 is just right of it.
             if place < middle { (1, 2, middle - 1 - place) } else { (1, 2, place - middle) }
         }
     };
-    let right_half = form.numbering == Numbering::Center && place >= count.div_ceil(2);
+    let right_half = form.numbering == SeatNumbering::Center && place >= count.div_ceil(2);
     form.first_number.unwrap_or(usual).saturating_add(step * nth + u32::from(right_half))
 }
 
 /// Returns the coordinates of the seat at distance `along` to the right of its row's center.
-fn point(form: &BlockForm, row: usize, along: f64) -> (f64, f64) {
+fn seat_position(form: &BlockForm, row: usize, along: f64) -> (f64, f64) {
     let facing = form.facing.to_radians();
     let (ahead, right) = ((facing.sin(), -facing.cos()), (facing.cos(), facing.sin()));
     let back = form.row_gap * row as f64;
@@ -254,7 +264,7 @@ fn point(form: &BlockForm, row: usize, along: f64) -> (f64, f64) {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Mark {
+enum SeatMark {
     Accessible,
     Companion,
     Without,
@@ -263,35 +273,35 @@ enum Mark {
 
 /// One list of special seats in a block: the name of its form field, the attribute that it sets, and the
 /// seats.
-type MarkList<'f> = (&'static str, Mark, &'f [SeatsForm]);
+type SeatMarkList<'f> = (&'static str, SeatMark, &'f [SeatsForm]);
 
 /// Special seat attributes, such as accessible or restricted view, by row label and seat number. Each entry
 /// also has the form field that listed the seat, and whether the seat was found in the block.
-struct Marks(BTreeMap<(String, String), (Mark, &'static str, bool)>);
+struct SeatMarks(BTreeMap<(String, String), (SeatMark, &'static str, bool)>);
 
-impl Marks {
+impl SeatMarks {
     /// Reads the seat kinds, which are mutually exclusive.
-    fn of_kinds(form: &BlockForm, pointer: &str, faults: &mut Faults) -> Self {
-        let lists: [MarkList<'_>; 3] = [
-            ("accessible", Mark::Accessible, &form.accessible),
-            ("companion", Mark::Companion, &form.companion),
-            ("without", Mark::Without, &form.without),
+    fn from_seat_kinds(form: &BlockForm, pointer: &str, faults: &mut FieldFaults) -> Self {
+        let lists: [SeatMarkList<'_>; 3] = [
+            ("accessible", SeatMark::Accessible, &form.accessible),
+            ("companion", SeatMark::Companion, &form.companion),
+            ("without", SeatMark::Without, &form.without),
         ];
-        Self::read(&lists, pointer, faults)
+        Self::from_lists(&lists, pointer, faults)
     }
 
     /// Reads the restricted-view marks, which are independent of the seat kind.
-    fn of_views(form: &BlockForm, pointer: &str, faults: &mut Faults) -> Self {
-        Self::read(&[("restricted_view", Mark::Restricted, &form.restricted_view)], pointer, faults)
+    fn from_restricted_views(form: &BlockForm, pointer: &str, faults: &mut FieldFaults) -> Self {
+        Self::from_lists(&[("restricted_view", SeatMark::Restricted, &form.restricted_view)], pointer, faults)
     }
 
-    fn read(lists: &[MarkList<'_>], pointer: &str, faults: &mut Faults) -> Self {
+    fn from_lists(lists: &[SeatMarkList<'_>], pointer: &str, faults: &mut FieldFaults) -> Self {
         let mut marks = BTreeMap::new();
         for &(field, mark, list) in lists {
             for (nth, some) in list.iter().enumerate() {
                 let at = format!("{pointer}/{field}/{nth}");
-                let rows = faults.take(&format!("{at}/rows"), labels(&some.rows));
-                let seats = faults.take(&format!("{at}/seats"), labels(&some.seats));
+                let rows = faults.ok_or_record(&format!("{at}/rows"), expand_labels(&some.rows));
+                let seats = faults.ok_or_record(&format!("{at}/seats"), expand_labels(&some.seats));
                 let (Some(rows), Some(seats)) = (rows, seats) else { continue };
                 if rows.len() * seats.len() > ROW_SEATS_MAX {
                     faults.add(at, format!("must be at most {ROW_SEATS_MAX} seats"));
@@ -310,7 +320,7 @@ impl Marks {
         Self(marks)
     }
 
-    fn of(&mut self, row: &str, number: &str) -> Option<Mark> {
+    fn look_up(&mut self, row: &str, number: &str) -> Option<SeatMark> {
         if self.0.is_empty() {
             return None;
         }
@@ -319,7 +329,7 @@ impl Marks {
         Some(*mark)
     }
 
-    fn tell_missing(&self, pointer: &str, faults: &mut Faults) {
+    fn report_unknown_seats(&self, pointer: &str, faults: &mut FieldFaults) {
         for ((row, seat), (_mark, field, found)) in &self.0 {
             if !found {
                 faults.add(format!("{pointer}/{field}"), format!("the block has no seat {row} {seat}"));

@@ -1,6 +1,8 @@
 //! The JSON schema of drawings.
 
-use marquee_state::visible::visible;
+#[doc(hidden)]
+pub use crate::compat::drawing::form::*;
+use marquee_state::sanitize::strip_invisible;
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
@@ -37,7 +39,7 @@ pub struct StageForm {
     #[schema(example = "stage")]
     pub shape: String,
     /// Text shown on the stage.
-    #[serde(default, deserialize_with = "cleared")]
+    #[serde(default, deserialize_with = "deserialize_visible_text")]
     pub label: String,
     /// Outline as a list of points.
     pub outline: Vec<[f64; 2]>,
@@ -51,7 +53,7 @@ pub struct CategoryForm {
     #[schema(example = "premium")]
     pub key: String,
     /// Display name.
-    #[serde(deserialize_with = "cleared")]
+    #[serde(deserialize_with = "deserialize_visible_text")]
     pub name: String,
     /// Color as `#rrggbb`.
     #[schema(example = "#b8860b")]
@@ -66,7 +68,7 @@ pub struct SectionForm {
     #[schema(example = "stalls")]
     pub key: String,
     /// Display name.
-    #[serde(deserialize_with = "cleared")]
+    #[serde(deserialize_with = "deserialize_visible_text")]
     #[schema(example = "Stalls")]
     pub name: String,
     /// Best-available selection tries sections with a lower rank first.
@@ -124,20 +126,20 @@ pub struct BlockForm {
     #[serde(default, skip_serializing_if = "is_default")]
     pub turn: f64,
     /// Spacing between rows.
-    #[serde(default = "row_gap", skip_serializing_if = "is_row_gap")]
+    #[serde(default = "default_row_gap", skip_serializing_if = "is_default_row_gap")]
     pub row_gap: f64,
     /// Spacing between seats.
-    #[serde(default = "seat_gap", skip_serializing_if = "is_seat_gap")]
+    #[serde(default = "default_seat_gap", skip_serializing_if = "is_default_seat_gap")]
     pub seat_gap: f64,
     /// Aisle positions, as the number of seats from the left. Negative numbers count from the right.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub aisle_after: Vec<i32>,
     /// Width of the aisles.
-    #[serde(default = "aisle", skip_serializing_if = "is_aisle")]
+    #[serde(default = "default_aisle_width", skip_serializing_if = "is_default_aisle_width")]
     pub aisle: f64,
     /// Seat numbering scheme.
     #[serde(default, skip_serializing_if = "is_default")]
-    pub numbering: Numbering,
+    pub numbering: SeatNumbering,
     /// First seat number. Defaults to 1, or to 2 for even numbering.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_number: Option<u32>,
@@ -170,7 +172,8 @@ pub struct BlockForm {
 /// Numbering scheme for the seats in a row.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum Numbering {
+#[schema(as = Numbering)]
+pub enum SeatNumbering {
     /// 1, 2, 3, … from the left.
     #[default]
     Left,
@@ -229,7 +232,7 @@ pub struct TablesForm {
     #[schema(example = "1-12")]
     pub labels: String,
     /// Prefix of each label. Defaults to `Table `.
-    #[serde(default = "table_prefix")]
+    #[serde(default = "default_table_prefix")]
     pub prefix: String,
     /// Number of chairs per table.
     pub chairs: u32,
@@ -238,10 +241,10 @@ pub struct TablesForm {
     /// Number of columns in the grid.
     pub columns: u32,
     /// Horizontal and vertical spacing between tables.
-    #[serde(default = "table_gap")]
+    #[serde(default = "default_table_gap")]
     pub gap: [f64; 2],
     /// Distance from the center of a table to its chairs.
-    #[serde(default = "table_radius")]
+    #[serde(default = "default_table_radius")]
     pub radius: f64,
     /// Key of the price category.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -259,7 +262,7 @@ pub struct TablesForm {
 #[serde(deny_unknown_fields)]
 pub struct RowForm {
     /// Row label.
-    #[serde(deserialize_with = "cleared")]
+    #[serde(deserialize_with = "deserialize_visible_text")]
     pub label: String,
     /// Best-available selection tries rows with a lower rank first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -273,7 +276,7 @@ pub struct RowForm {
 #[serde(deny_unknown_fields)]
 pub struct SeatForm {
     /// Seat number as shown on the seat.
-    #[serde(deserialize_with = "cleared")]
+    #[serde(deserialize_with = "deserialize_visible_text")]
     pub number: String,
     /// Distance from the left.
     pub x: f64,
@@ -303,7 +306,7 @@ pub struct AreaForm {
     /// Key that identifies the area in documents.
     pub key: String,
     /// Display name.
-    #[serde(deserialize_with = "cleared")]
+    #[serde(deserialize_with = "deserialize_visible_text")]
     pub name: String,
     /// Maximum number of people.
     pub capacity: u32,
@@ -320,7 +323,7 @@ pub struct AreaForm {
 #[serde(deny_unknown_fields)]
 pub struct BowlForm {
     /// Prefix of the section names, as in `Section 101`.
-    #[serde(default = "bowl_name", deserialize_with = "cleared")]
+    #[serde(default = "default_section_prefix", deserialize_with = "deserialize_visible_text")]
     pub name: String,
     /// Number of the first section. Each section's key is `s` followed by its number.
     pub first_number: u32,
@@ -338,7 +341,7 @@ pub struct BowlForm {
     #[schema(example = "1-28")]
     pub rows: String,
     /// Spacing between rows.
-    #[serde(default = "row_gap", skip_serializing_if = "is_row_gap")]
+    #[serde(default = "default_row_gap", skip_serializing_if = "is_default_row_gap")]
     pub row_gap: f64,
     /// Number of sections on each of the upper and lower sides, and on each of the left and right sides.
     pub sides: [u32; 2],
@@ -348,7 +351,7 @@ pub struct BowlForm {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub without: String,
     /// Width of the aisles between sections.
-    #[serde(default = "aisle", skip_serializing_if = "is_aisle")]
+    #[serde(default = "default_aisle_width", skip_serializing_if = "is_default_aisle_width")]
     pub aisle: f64,
     /// Key of the price category of the sections along the upper and the lower side.
     pub price_long: String,
@@ -365,51 +368,51 @@ pub struct BowlForm {
 }
 
 /// Deserializes display text and removes invisible characters.
-fn cleared<'de, D: Deserializer<'de>>(source: D) -> Result<String, D::Error> {
-    Ok(visible(&String::deserialize(source)?))
+fn deserialize_visible_text<'de, D: Deserializer<'de>>(source: D) -> Result<String, D::Error> {
+    Ok(strip_invisible(&String::deserialize(source)?))
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-fn row_gap() -> f64 {
+fn default_row_gap() -> f64 {
     1.2
 }
 
-fn is_row_gap(gap: &f64) -> bool {
-    *gap == row_gap()
+fn is_default_row_gap(gap: &f64) -> bool {
+    *gap == default_row_gap()
 }
 
-fn seat_gap() -> f64 {
+fn default_seat_gap() -> f64 {
     1.0
 }
 
-fn is_seat_gap(gap: &f64) -> bool {
-    *gap == seat_gap()
+fn is_default_seat_gap(gap: &f64) -> bool {
+    *gap == default_seat_gap()
 }
 
-fn aisle() -> f64 {
+fn default_aisle_width() -> f64 {
     1.5
 }
 
-fn is_aisle(width: &f64) -> bool {
-    *width == aisle()
+fn is_default_aisle_width(width: &f64) -> bool {
+    *width == default_aisle_width()
 }
 
-fn table_prefix() -> String {
+fn default_table_prefix() -> String {
     "Table ".to_owned()
 }
 
-fn table_gap() -> [f64; 2] {
+fn default_table_gap() -> [f64; 2] {
     [5.0, 5.0]
 }
 
-fn table_radius() -> f64 {
+fn default_table_radius() -> f64 {
     1.3
 }
 
-fn bowl_name() -> String {
+fn default_section_prefix() -> String {
     "Section ".to_owned()
 }
 
@@ -427,11 +430,11 @@ impl BlockForm {
             facing: 0.0,
             curve: 0.0,
             turn: 0.0,
-            row_gap: row_gap(),
-            seat_gap: seat_gap(),
+            row_gap: default_row_gap(),
+            seat_gap: default_seat_gap(),
             aisle_after: Vec::new(),
-            aisle: aisle(),
-            numbering: Numbering::Left,
+            aisle: default_aisle_width(),
+            numbering: SeatNumbering::Left,
             first_number: None,
             price_category: None,
             price_rows: Vec::new(),

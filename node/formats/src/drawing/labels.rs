@@ -1,6 +1,6 @@
 //! Label lists and ranges: `A-M`, `1-20`, `A-H,J-N`, `AA-DD`.
 
-use marquee_state::quoted::Quoted;
+use marquee_state::quoted::QuotedText;
 
 use super::bounds::{LABEL_CHARS_MAX, LABELS_MAX};
 
@@ -8,11 +8,11 @@ use super::bounds::{LABEL_CHARS_MAX, LABELS_MAX};
 ///
 /// # Errors
 /// Returns a message if a range or label is invalid, a label occurs twice, or there are too many labels.
-pub(super) fn labels(text: &str) -> Result<Vec<String>, String> {
+pub(super) fn expand_labels(text: &str) -> Result<Vec<String>, String> {
     let mut labels: Vec<String> = Vec::new();
     for item in text.split(',').map(str::trim) {
         match item.split_once('-') {
-            Some((first, last)) => range(first.trim(), last.trim(), &mut labels)?,
+            Some((first, last)) => expand_range(first.trim(), last.trim(), &mut labels)?,
             None => labels.push(item.to_owned()),
         }
         if labels.len() > LABELS_MAX {
@@ -21,7 +21,10 @@ pub(super) fn labels(text: &str) -> Result<Vec<String>, String> {
     }
     let strange = |label: &&String| label.is_empty() || label.chars().count() > LABEL_CHARS_MAX;
     if let Some(label) = labels.iter().find(strange) {
-        return Err(format!("{} is not a valid label: use 1 to {LABEL_CHARS_MAX} characters", Quoted(label)));
+        return Err(format!(
+            "{} is not a valid label: use 1 to {LABEL_CHARS_MAX} characters",
+            QuotedText(label)
+        ));
     }
     let mut sorted: Vec<&String> = labels.iter().collect();
     sorted.sort_unstable();
@@ -31,7 +34,7 @@ pub(super) fn labels(text: &str) -> Result<Vec<String>, String> {
     }
 }
 
-fn range(first: &str, last: &str, labels: &mut Vec<String>) -> Result<(), String> {
+fn expand_range(first: &str, last: &str, labels: &mut Vec<String>) -> Result<(), String> {
     let unclear = || {
         format!(
             "{first}-{last} is not a valid range: use two numbers, two letters, or two doubled letters \
@@ -50,8 +53,8 @@ fn range(first: &str, last: &str, labels: &mut Vec<String>) -> Result<(), String
         }
         return Ok(());
     }
-    let (from, count) = repeated(first).ok_or_else(unclear)?;
-    let (to, count_of_last) = repeated(last).ok_or_else(unclear)?;
+    let (from, count) = parse_repeated_letter(first).ok_or_else(unclear)?;
+    let (to, count_of_last) = parse_repeated_letter(last).ok_or_else(unclear)?;
     let same_case = from.is_ascii_uppercase() == to.is_ascii_uppercase();
     if count != count_of_last || !same_case {
         return Err(unclear());
@@ -62,7 +65,7 @@ fn range(first: &str, last: &str, labels: &mut Vec<String>) -> Result<(), String
 }
 
 /// Returns the letter and length of a repeated-letter label such as `A`, `AA` or `AAA`.
-fn repeated(text: &str) -> Option<(u8, usize)> {
+fn parse_repeated_letter(text: &str) -> Option<(u8, usize)> {
     let letter = *text.as_bytes().first()?;
     let all_equal = text.bytes().all(|other| other == letter);
     (letter.is_ascii_alphabetic() && all_equal && text.len() <= LABEL_CHARS_MAX)
@@ -75,7 +78,7 @@ mod tests {
 
     #[test]
     fn lists_and_ranges_expand() {
-        let read = |text| labels(text).unwrap().join(" ");
+        let read = |text| expand_labels(text).unwrap().join(" ");
         assert_eq!(read("A-D"), "A B C D");
         assert_eq!(read("A-C, E,G-H"), "A B C E G H");
         assert_eq!(read("AA-CC"), "AA BB CC");
@@ -87,7 +90,7 @@ mod tests {
 
     #[test]
     fn invalid_ranges_and_labels_are_rejected() {
-        let error = |text| labels(text).unwrap_err();
+        let error = |text| expand_labels(text).unwrap_err();
         assert!(error("A-9").contains("A-9 is not a valid range"));
         assert!(error("A-CC").contains("not a valid range"));
         assert!(error("A-c").contains("not a valid range"));

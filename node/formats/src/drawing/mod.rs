@@ -2,8 +2,8 @@
 //!
 //! A [`Drawing`] fits on a page, whatever the size of the hall. Its sections contain *blocks* of rows
 //! (straight, or curved around a focus), *tables* with chairs, rows defined seat by seat, and
-//! general-admission areas. A *bowl* generates the sections of one stadium tier around a field. [`draw`]
-//! converts a drawing to the stored [`SeatMap`] or reports all errors. [`trace`] converts a stored map back
+//! general-admission areas. A *bowl* generates the sections of one stadium tier around a field. [`map_builder`]
+//! converts a drawing to the stored [`SeatMap`] or reports all errors. [`from_seat_map`] converts a stored map back
 //! to a drawing, seat by seat, so that a client can edit and resubmit it.
 //!
 //! The unit of length is the distance between two adjacent seats. `x` increases to the right and `y`
@@ -17,14 +17,16 @@
 
 mod block;
 pub mod bounds;
-mod bowl;
-mod draw;
 pub mod form;
+mod from_seat_map;
 mod labels;
+mod map_builder;
 mod overlap;
+mod stadium_bowl;
 mod tables;
-mod trace;
 
-pub use draw::draw;
+#[doc(hidden)]
+pub use crate::compat::drawing::*;
 pub use form::Drawing;
-pub use trace::trace;
+pub use from_seat_map::to_drawing;
+pub use map_builder::build_seat_map;

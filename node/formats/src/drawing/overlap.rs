@@ -2,16 +2,16 @@
 
 use std::collections::HashMap;
 
-use marquee_state::catalog::checks::Faults;
 use marquee_state::catalog::seat_map::Section;
-use marquee_state::quoted::Quoted;
+use marquee_state::catalog::validation::FieldFaults;
+use marquee_state::quoted::QuotedText;
 
-use super::draw::PlacedRow;
+use super::map_builder::PlacedRow;
 
 /// Minimum distance between two seats, as a fraction of the normal seat spacing.
-const APART_MIN: f64 = 0.4;
+const SEAT_DISTANCE_MIN: f64 = 0.4;
 /// Maximum number of overlapping pairs reported.
-const TOLD_MAX: usize = 20;
+const REPORTED_OVERLAPS_MAX: usize = 20;
 
 /// Reports overlapping seats. A spatial grid keeps the check fast for stadiums.
 ///
@@ -22,26 +22,27 @@ pub(super) fn check(
     drawn: usize,
     rows: &[(u16, PlacedRow)],
     pointer: &str,
-    faults: &mut Faults,
+    faults: &mut FieldFaults,
 ) {
     let mut grid: HashMap<(i64, i64), Vec<(usize, usize)>> = HashMap::new();
     let mut told = 0;
     for (row, (section, placed)) in rows.iter().enumerate() {
         for (seat, own) in placed.seats.iter().enumerate() {
-            let (column, line) = ((own.x / APART_MIN).floor() as i64, (own.y / APART_MIN).floor() as i64);
+            let (column, line) =
+                ((own.x / SEAT_DISTANCE_MIN).floor() as i64, (own.y / SEAT_DISTANCE_MIN).floor() as i64);
             let near = (-1..=1).flat_map(|dx| (-1..=1).map(move |dy| (column + dx, line + dy)));
             let other = near.filter_map(|cell| grid.get(&cell)).flatten().find(|(row, seat)| {
                 let other = &rows[*row].1.seats[*seat];
-                (other.x - own.x).hypot(other.y - own.y) < APART_MIN
+                (other.x - own.x).hypot(other.y - own.y) < SEAT_DISTANCE_MIN
             });
             if let Some((other_row, other_seat)) = other
-                && told < TOLD_MAX
+                && told < REPORTED_OVERLAPS_MAX
             {
                 told += 1;
                 let detail = format!(
                     "{} overlaps {}: move one of them",
-                    name(sections, rows, row, seat),
-                    name(sections, rows, *other_row, *other_seat)
+                    describe_seat(sections, rows, row, seat),
+                    describe_seat(sections, rows, *other_row, *other_seat)
                 );
                 let place = match usize::from(*section) {
                     section if section < drawn => format!("{pointer}/sections/{section}"),
@@ -54,8 +55,8 @@ pub(super) fn check(
     }
 }
 
-fn name(sections: &[Section], rows: &[(u16, PlacedRow)], row: usize, seat: usize) -> String {
+fn describe_seat(sections: &[Section], rows: &[(u16, PlacedRow)], row: usize, seat: usize) -> String {
     let (section, row) = &rows[row];
     let section = sections.get(usize::from(*section)).map_or("", |section| &section.name);
-    format!("seat {} of row {} in {}", row.seats[seat].number, row.label, Quoted(section))
+    format!("seat {} of row {} in {}", row.seats[seat].number, row.label, QuotedText(section))
 }

@@ -3,47 +3,50 @@
 use std::f64::consts::TAU;
 
 use marquee_ledger::layout::SeatKind;
-use marquee_state::catalog::checks::Faults;
+use marquee_state::catalog::validation::FieldFaults;
 
-use super::block::Inherited;
-use super::bounds::{CHAIRS, COLUMNS, GAP, GROUP_PLACE, LABEL_CHARS_MAX, RANK_MAX};
-use super::draw::{Budget, Palette, PlacedRow, PlacedSeat, floats, in_range};
+use super::block::SectionDefaults;
+use super::bounds::{
+    BLOCK_COORDINATE_RANGE, LABEL_CHARS_MAX, RANK_MAX, SPACING_RANGE, TABLE_CHAIRS_RANGE, TABLE_COLUMNS_RANGE,
+};
 use super::form::TablesForm;
-use super::labels::labels;
+use super::labels::expand_labels;
+use super::map_builder::{PlacedRow, PlacedSeat, PriceCategoryKeys, SeatBudget, check_range, to_float_range};
 
 /// Lays out the tables. Each table becomes a row.
-pub(super) fn place(
+pub(super) fn lay_out_tables(
     form: &TablesForm,
     pointer: &str,
-    inherited: Inherited,
-    palette: &Palette,
-    budget: &mut Budget,
-    faults: &mut Faults,
+    inherited: SectionDefaults,
+    palette: &PriceCategoryKeys,
+    budget: &mut SeatBudget,
+    faults: &mut FieldFaults,
 ) -> Vec<PlacedRow> {
     let at = |field: &str| format!("{pointer}/{field}");
     let sound = [
-        in_range(&at("at"), &form.at, GROUP_PLACE, faults),
-        in_range(&at("gap"), &form.gap, GAP, faults),
-        in_range(&at("radius"), &[form.radius], GAP, faults),
-        in_range(&at("chairs"), &[f64::from(form.chairs)], floats(CHAIRS), faults),
-        in_range(&at("columns"), &[f64::from(form.columns)], floats(COLUMNS), faults),
-        in_range(&at("rank"), &[f64::from(form.rank.unwrap_or(0))], 0.0..=f64::from(RANK_MAX), faults),
+        check_range(&at("at"), &form.at, BLOCK_COORDINATE_RANGE, faults),
+        check_range(&at("gap"), &form.gap, SPACING_RANGE, faults),
+        check_range(&at("radius"), &[form.radius], SPACING_RANGE, faults),
+        check_range(&at("chairs"), &[f64::from(form.chairs)], to_float_range(TABLE_CHAIRS_RANGE), faults),
+        check_range(&at("columns"), &[f64::from(form.columns)], to_float_range(TABLE_COLUMNS_RANGE), faults),
+        check_range(&at("rank"), &[f64::from(form.rank.unwrap_or(0))], 0.0..=f64::from(RANK_MAX), faults),
     ];
-    faults.text(&at("prefix"), &form.prefix, LABEL_CHARS_MAX);
-    let names = faults.take(&at("labels"), labels(&form.labels));
+    faults.check_text(&at("prefix"), &form.prefix, LABEL_CHARS_MAX);
+    let names = faults.ok_or_record(&at("labels"), expand_labels(&form.labels));
     let category =
-        palette.find(&at("price_category"), form.price_category.as_deref(), inherited.category, faults);
+        palette.find_index(&at("price_category"), form.price_category.as_deref(), inherited.category, faults);
     let (Some(names), Some(category), false) = (names, category, sound.contains(&false)) else {
         return Vec::new();
     };
-    let accessible = if form.accessible.is_empty() { Ok(Vec::new()) } else { labels(&form.accessible) };
-    let accessible = faults.take(&at("accessible"), accessible).unwrap_or_default();
+    let accessible =
+        if form.accessible.is_empty() { Ok(Vec::new()) } else { expand_labels(&form.accessible) };
+    let accessible = faults.ok_or_record(&at("accessible"), accessible).unwrap_or_default();
     if let Some(missing) = accessible.iter().find(|label| !names.contains(label)) {
         faults.add(at("accessible"), format!("there is no table {missing}"));
     }
     let mut rows = Vec::with_capacity(names.len());
     for (nth, name) in names.iter().enumerate() {
-        if !budget.take(form.chairs as usize, pointer, faults) {
+        if !budget.reserve_row(form.chairs as usize, pointer, faults) {
             return rows;
         }
         // There are at most `LABELS_MAX` tables.

@@ -1,17 +1,19 @@
 //! Lenient parsing of amounts of money.
 
+#[doc(hidden)]
+pub use crate::compat::forms::amount::*;
 use marquee_ledger::Currency;
-use marquee_state::visible::plain;
-use marquee_texts::currency::exponent;
+use marquee_state::sanitize::normalize_to_ascii;
+use marquee_texts::currency::decimal_places;
 
 /// Maximum number of integer digits, far above any real price.
 const DIGITS_MAX: usize = 15;
 /// Currency symbols recognized next to an amount.
-pub(crate) const SIGNS: [char; 17] =
+pub(crate) const CURRENCY_SYMBOLS: [char; 17] =
     ['$', '€', '£', '¥', '₣', '₹', '₩', '₺', '₽', '₪', '₫', '฿', '₴', '₦', '₱', '₡', '₲'];
 
 /// Currency names accepted in addition to codes and symbols, in uppercase.
-const NAMES: [(&str, &str); 7] = [
+const CURRENCY_NAMES: [(&str, &str); 7] = [
     ("EUR", "EURO EUROS"),
     ("USD", "DOLLAR DOLLARS"),
     ("GBP", "POUND POUNDS"),
@@ -21,11 +23,11 @@ const NAMES: [(&str, &str); 7] = [
     ("KRW", "원"),
 ];
 /// Words that mean a price of zero, in uppercase.
-const FREE: [&str; 5] = ["FREE", "KOSTENLOS", "EINTRITT FREI", "GRATIS", "GRATUITO"];
+const ZERO_PRICE_WORDS: [&str; 5] = ["FREE", "KOSTENLOS", "EINTRITT FREI", "GRATIS", "GRATUITO"];
 
 /// Error from parsing an amount.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum NotAnAmount {
+pub enum ParseAmountError {
     /// The text is not a number.
     #[error("must be an amount such as 45 or 45.50")]
     NoNumber,
@@ -58,15 +60,15 @@ pub enum NotAnAmount {
 ///
 /// # Errors
 /// Fails if the text is not a valid amount in `currency`.
-pub fn minor_units(text: &str, currency: Currency) -> Result<i64, NotAnAmount> {
-    units(text, currency.code())
+pub fn parse_amount(text: &str, currency: Currency) -> Result<i64, ParseAmountError> {
+    parse_amount_with_code(text, currency.code())
 }
 
 /// Normalizes input such as `usd` or `€` to a currency code, without checking that the currency exists. `$`
 /// is ambiguous and is returned unchanged.
 #[must_use]
-pub fn currency_code(text: &str) -> String {
-    match plain(text).to_uppercase().as_str() {
+pub fn normalize_currency_code(text: &str) -> String {
+    match normalize_to_ascii(text).to_uppercase().as_str() {
         "€" | "EURO" | "EUROS" => "EUR",
         "£" => "GBP",
         "US$" => "USD",
@@ -81,68 +83,74 @@ pub fn currency_code(text: &str) -> String {
 }
 
 /// Returns the code of the currency that a word or symbol identifies unambiguously.
-pub(crate) fn currency_named(word: &str) -> Option<String> {
-    let code = currency_code(word);
+pub(crate) fn currency_from_word(word: &str) -> Option<String> {
+    let code = normalize_currency_code(word);
     // Lowercase `all` and `top` are words, not the currencies of Albania and Tonga.
-    let is_word = code != word && !word.contains(SIGNS) && !["EUR", "GBP", "USD"].contains(&code.as_str());
+    let is_word =
+        code != word && !word.contains(CURRENCY_SYMBOLS) && !["EUR", "GBP", "USD"].contains(&code.as_str());
     (!is_word && iso_currency::Currency::from_code(&code).is_some()).then_some(code)
 }
 
 /// Returns the code of the currency that the first price in a list identifies unambiguously: `45 €`,
 /// `stalls=CHF 45; floor=30`.
-pub(crate) fn currency_beside(prices: &str) -> Option<String> {
+pub(crate) fn currency_from_prices(prices: &str) -> Option<String> {
     let amount = prices.split([';', '\n']).next()?.rsplit(['=', ':']).next()?;
-    plain(amount)
+    normalize_to_ascii(amount)
         .split(|letter: char| letter.is_ascii_digit() || " .,-".contains(letter))
-        .find_map(currency_named)
+        .find_map(currency_from_word)
 }
 
-/// Like [`minor_units`], but takes a currency code, which need not exist.
+/// Like [`parse_amount`], but takes a currency code, which need not exist.
 ///
 /// # Errors
 /// Fails if the text is not a valid amount in that currency.
-pub fn units(text: &str, code: &str) -> Result<i64, NotAnAmount> {
-    let text = plain(text).to_uppercase();
+pub fn parse_amount_with_code(text: &str, code: &str) -> Result<i64, ParseAmountError> {
+    let text = normalize_to_ascii(text).to_uppercase();
     match text.strip_prefix('-') {
         // Report `Negative` only if the rest is a valid amount.
-        Some(rest) => unsigned(rest.trim_start(), code).and(Err(NotAnAmount::Negative)),
-        None if FREE.contains(&text.as_str()) => Ok(0),
-        None => unsigned(&text, code),
+        Some(rest) => parse_unsigned(rest.trim_start(), code).and(Err(ParseAmountError::Negative)),
+        None if ZERO_PRICE_WORDS.contains(&text.as_str()) => Ok(0),
+        None => parse_unsigned(&text, code),
     }
 }
 
-fn unsigned(text: &str, code: &str) -> Result<i64, NotAnAmount> {
-    let digits = exponent(code);
-    let text = without_currency(text, code)?;
+fn parse_unsigned(text: &str, code: &str) -> Result<i64, ParseAmountError> {
+    let digits = decimal_places(code);
+    let text = strip_currency(text, code)?;
     // `25,-` means 25 with no cents.
     let text =
         [",-", ".-", ",--", ".--"].into_iter().find_map(|dash| text.strip_suffix(dash)).unwrap_or(text);
-    let (mut whole, mut part) = parts(text).ok_or(NotAnAmount::NoNumber)?;
+    let (mut whole, mut part) = split_decimal(text).ok_or(ParseAmountError::NoNumber)?;
     if part.len() == 3 && whole != "0" {
         match digits {
             0 if whole.len() <= 3 => whole.push_str(std::mem::take(&mut part)),
             // In a currency with three decimal places, a point is the decimal separator.
             3.. if text.contains('.') => {}
-            _ => return Err(NotAnAmount::Thousands),
+            _ => return Err(ParseAmountError::Thousands),
         }
     }
     let part = part.trim_end_matches('0');
     if part.len() > digits as usize {
-        return Err(if digits == 0 { NotAnAmount::NotWhole } else { NotAnAmount::TooFine { digits } });
+        return Err(if digits == 0 {
+            ParseAmountError::NotWhole
+        } else {
+            ParseAmountError::TooFine { digits }
+        });
     }
     if whole.trim_start_matches('0').len() > DIGITS_MAX {
-        return Err(NotAnAmount::TooMuch);
+        return Err(ParseAmountError::TooMuch);
     }
     let minor = format!("{whole}{part:0<width$}", width = digits as usize);
-    minor.parse().map_err(|_overflow| NotAnAmount::TooMuch)
+    minor.parse().map_err(|_overflow| ParseAmountError::TooMuch)
 }
 
 /// Strips the currency's code, symbol or name from both sides of an uppercase amount: `$25 USD`.
-fn without_currency<'t>(text: &'t str, code: &str) -> Result<&'t str, NotAnAmount> {
+fn strip_currency<'t>(text: &'t str, code: &str) -> Result<&'t str, ParseAmountError> {
     let symbol =
         iso_currency::Currency::from_code(code).map(|known| known.symbol().to_string().to_uppercase());
     let symbol = symbol.unwrap_or_default();
-    let names = NAMES.iter().find(|(known, _names)| *known == code).map_or("", |(_code, names)| names);
+    let names =
+        CURRENCY_NAMES.iter().find(|(known, _names)| *known == code).map_or("", |(_code, names)| names);
     let is_own = |word: &str| {
         // `$`, `US$`, `CA$`.
         let is_dollar =
@@ -154,19 +162,19 @@ fn without_currency<'t>(text: &'t str, code: &str) -> Result<&'t str, NotAnAmoun
             || names.split(' ').any(|name| name == word)
     };
     let (before, rest) =
-        text.split_at(text.find(|letter: char| letter.is_ascii_digit()).ok_or(NotAnAmount::NoNumber)?);
+        text.split_at(text.find(|letter: char| letter.is_ascii_digit()).ok_or(ParseAmountError::NoNumber)?);
     let after = rest.trim_start_matches(|letter: char| letter.is_ascii_digit() || " .,'’-".contains(letter));
     let Some(other) = [before.trim(), after].into_iter().find(|word| !is_own(word)) else {
         return Ok(rest[..rest.len() - after.len()].trim_end());
     };
-    let is_currency = iso_currency::Currency::from_code(&currency_code(other)).is_some()
-        || other.chars().any(|letter| SIGNS.contains(&letter) && !symbol.contains(letter));
-    Err(if is_currency { NotAnAmount::OtherCurrency } else { NotAnAmount::NoNumber })
+    let is_currency = iso_currency::Currency::from_code(&normalize_currency_code(other)).is_some()
+        || other.chars().any(|letter| CURRENCY_SYMBOLS.contains(&letter) && !symbol.contains(letter));
+    Err(if is_currency { ParseAmountError::OtherCurrency } else { ParseAmountError::NoNumber })
 }
 
 /// Splits a number into its integer and fraction digits. Returns `None` if it is not a number or its
 /// thousands grouping is invalid.
-fn parts(text: &str) -> Option<(String, &str)> {
+fn split_decimal(text: &str) -> Option<(String, &str)> {
     let signs: Vec<(usize, char)> =
         text.char_indices().filter(|(_at, sign)| [',', '.'].contains(sign)).collect();
     let (whole, part, between) = match signs.as_slice() {
@@ -191,8 +199,8 @@ fn parts(text: &str) -> Option<(String, &str)> {
 
 /// Formats an amount for an input field: `45`, `45.50`.
 #[must_use]
-pub fn written(amount: i64, currency: Currency) -> String {
-    let digits = exponent(currency.code());
+pub fn format_for_input(amount: i64, currency: Currency) -> String {
+    let digits = decimal_places(currency.code());
     let unit = 10_u64.pow(digits);
     let (sign, amount) = (if amount < 0 { "-" } else { "" }, amount.unsigned_abs());
     match amount % unit {
@@ -207,7 +215,7 @@ mod tests {
 
     #[test]
     fn amounts_parse_to_minor_units() {
-        let read = |text: &str, code: &str| minor_units(text, code.parse().unwrap());
+        let read = |text: &str, code: &str| parse_amount(text, code.parse().unwrap());
         for (text, code, amount) in [
             ("45", "USD", 4_500),
             ("45.5", "USD", 4_550),
@@ -242,27 +250,27 @@ mod tests {
             assert_eq!(read(text, code), Ok(amount), "{text} {code}");
         }
         for (text, code, wrong) in [
-            ("", "USD", NotAnAmount::NoNumber),
-            ("20-30", "USD", NotAnAmount::NoNumber),
-            ("25 eur", "USD", NotAnAmount::OtherCurrency),
-            ("from $20", "USD", NotAnAmount::NoNumber),
-            ("12,34.50", "USD", NotAnAmount::NoNumber),
-            ("1,2345,678", "USD", NotAnAmount::NoNumber),
-            ("20€, 16€", "EUR", NotAnAmount::NoNumber),
-            (".50", "USD", NotAnAmount::NoNumber),
-            ("€45", "USD", NotAnAmount::OtherCurrency),
-            ("US45", "USD", NotAnAmount::NoNumber),
-            ("1e3", "USD", NotAnAmount::NoNumber),
-            ("45⁵⁰", "USD", NotAnAmount::NoNumber),
-            ("-5", "USD", NotAnAmount::Negative),
-            ("-x", "USD", NotAnAmount::NoNumber),
-            ("1.500", "EUR", NotAnAmount::Thousands),
-            ("15,000", "COP", NotAnAmount::Thousands),
-            ("$1'500.000", "COP", NotAnAmount::Thousands),
-            ("1500.000", "VND", NotAnAmount::Thousands),
-            ("1.0055", "USD", NotAnAmount::TooFine { digits: 2 }),
-            ("1.5", "JPY", NotAnAmount::NotWhole),
-            ("99999999999999999999", "USD", NotAnAmount::TooMuch),
+            ("", "USD", ParseAmountError::NoNumber),
+            ("20-30", "USD", ParseAmountError::NoNumber),
+            ("25 eur", "USD", ParseAmountError::OtherCurrency),
+            ("from $20", "USD", ParseAmountError::NoNumber),
+            ("12,34.50", "USD", ParseAmountError::NoNumber),
+            ("1,2345,678", "USD", ParseAmountError::NoNumber),
+            ("20€, 16€", "EUR", ParseAmountError::NoNumber),
+            (".50", "USD", ParseAmountError::NoNumber),
+            ("€45", "USD", ParseAmountError::OtherCurrency),
+            ("US45", "USD", ParseAmountError::NoNumber),
+            ("1e3", "USD", ParseAmountError::NoNumber),
+            ("45⁵⁰", "USD", ParseAmountError::NoNumber),
+            ("-5", "USD", ParseAmountError::Negative),
+            ("-x", "USD", ParseAmountError::NoNumber),
+            ("1.500", "EUR", ParseAmountError::Thousands),
+            ("15,000", "COP", ParseAmountError::Thousands),
+            ("$1'500.000", "COP", ParseAmountError::Thousands),
+            ("1500.000", "VND", ParseAmountError::Thousands),
+            ("1.0055", "USD", ParseAmountError::TooFine { digits: 2 }),
+            ("1.5", "JPY", ParseAmountError::NotWhole),
+            ("99999999999999999999", "USD", ParseAmountError::TooMuch),
         ] {
             assert_eq!(read(text, code), Err(wrong), "{text} {code}");
         }
@@ -284,10 +292,10 @@ mod tests {
             ("45 all", None),
             ("TOP=45", None),
         ] {
-            assert_eq!(currency_beside(text).as_deref(), code, "{text}");
-            assert!(code.is_none_or(|code| units(text, code).is_ok()), "{text}");
+            assert_eq!(currency_from_prices(text).as_deref(), code, "{text}");
+            assert!(code.is_none_or(|code| parse_amount_with_code(text, code).is_ok()), "{text}");
         }
-        assert_eq!(currency_beside("stalls=45 €; floor=30 €").as_deref(), Some("EUR"));
+        assert_eq!(currency_from_prices("stalls=45 €; floor=30 €").as_deref(), Some("EUR"));
     }
 
     #[test]
@@ -301,8 +309,8 @@ mod tests {
             (0, "EUR", "0"),
         ] {
             let currency = code.parse().unwrap();
-            assert_eq!(written(amount, currency), text);
-            assert_eq!(minor_units(text, currency), Ok(amount));
+            assert_eq!(format_for_input(amount, currency), text);
+            assert_eq!(parse_amount(text, currency), Ok(amount));
         }
     }
 }

@@ -1,10 +1,10 @@
 //! The input form for events.
 
-use marquee_state::catalog::checks::{self, Faults};
-use marquee_state::catalog::entity::EventFacts;
+use marquee_state::catalog::entity::EventDetails;
+use marquee_state::catalog::validation::{self, FieldFaults};
 use marquee_state::catalog::{Event, EventKind};
 
-use super::written::form;
+use super::macros::form;
 
 form! {
     /// An event, such as a play, movie or concert. Used in both requests and responses.
@@ -23,7 +23,7 @@ form! {
         /// empty string to remove it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub trailer: Option<String>,
-    } with fields of EventFacts {
+    } with fields of EventDetails {
         /// Title of the event.
         #[schema(example = "Twelfth Night")]
         pub title: String,
@@ -64,7 +64,7 @@ form! {
 impl EventForm {
     /// Builds the form for an existing event.
     #[must_use]
-    pub fn of(event: &Event) -> Self {
+    pub fn from_event(event: &Event) -> Self {
         let others = Self {
             key: event.stamp.key.clone(),
             kind: Some(event.facts.kind.word().to_owned()),
@@ -75,19 +75,20 @@ impl EventForm {
     }
 
     /// Validates the form and converts it, adding errors to `faults`. `usual` is the default kind.
-    pub fn facts(&self, usual: Option<EventKind>, faults: &mut Faults) -> Option<EventFacts> {
-        faults.key(self.key.as_deref());
+    pub fn validate(&self, usual: Option<EventKind>, faults: &mut FieldFaults) -> Option<EventDetails> {
+        faults.check_external_key(self.key.as_deref());
         let kind = match (&self.kind, usual) {
-            (Some(word), _) => faults.take("/kind", word.parse::<EventKind>()),
+            (Some(word), _) => faults.ok_or_record("/kind", word.parse::<EventKind>()),
             (None, Some(usual)) => Some(usual),
             (None, None) => {
                 faults.add("/kind", "is required, for example concert");
                 None
             }
         };
-        let mut facts = self.add_to(EventFacts { kind: kind.unwrap_or_default(), ..EventFacts::default() });
+        let mut facts =
+            self.add_to(EventDetails { kind: kind.unwrap_or_default(), ..EventDetails::default() });
         facts.trailer = self.trailer.clone().unwrap_or_default();
-        checks::event(&mut facts, faults);
+        validation::validate_event(&mut facts, faults);
         kind.map(|_known| facts)
     }
 }
@@ -104,8 +105,8 @@ mod tests {
                 performers: vec!["\u{feff}Ada".to_owned()],
                 ..EventForm::default()
             };
-            let mut faults = Faults::default();
-            let facts = form.facts(Some(EventKind::Talk), &mut faults).unwrap();
+            let mut faults = FieldFaults::default();
+            let facts = form.validate(Some(EventKind::Talk), &mut faults).unwrap();
             (facts, faults.finish())
         };
         let (hamlet, faults) = facts("\u{202e}Hamlet\u{200b}");

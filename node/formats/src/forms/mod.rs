@@ -4,13 +4,15 @@
 //! `EventFacts` or `VenueFacts`, and reports errors per field. Unknown fields are rejected.
 
 pub mod amount;
+pub mod deserialize;
 pub mod event;
+mod macros;
 pub mod series;
-pub mod shape;
 pub mod terms;
 pub mod venue;
-mod written;
 
+#[doc(hidden)]
+pub use crate::compat::forms::*;
 pub use event::EventForm;
 pub use series::SeriesForm;
 pub use terms::{TermsForm, TimesForm};

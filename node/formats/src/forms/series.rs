@@ -5,18 +5,20 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use jiff::civil::{Date, DateTime, Time, Weekday};
 use jiff::tz::TimeZone;
-use marquee_state::catalog::checks::{self, Faults};
+use marquee_state::catalog::validation::{self, FieldFaults};
 
-use crate::moments::{self, Unclear};
+#[doc(hidden)]
+pub use crate::compat::forms::series::*;
+use crate::datetime::{self, ParseDateTimeError};
 
 /// Maximum number of performances created at once.
-pub const SERIES_MAX: usize = 5_000;
+pub const SERIES_PERFORMANCES_MAX: usize = 5_000;
 /// Maximum length of a series, in days.
 const DAYS_MAX: i32 = 5 * 366;
 /// Maximum number of start times per day.
-const TIMES_MAX: usize = 24;
+const TIMES_PER_DAY_MAX: usize = 24;
 /// Maximum number of errors reported for nonexistent or ambiguous local times.
-const NAMED_MAX: usize = 5;
+const REPORTED_ERRORS_MAX: usize = 5;
 
 /// A recurring schedule of performances.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -35,7 +37,7 @@ pub struct SeriesForm {
 
 /// Start time of one performance in the series.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Start {
+pub struct SeriesStart {
     /// Unix time in milliseconds.
     pub at_ms: u64,
     /// Local time at the venue.
@@ -56,25 +58,31 @@ pub const WEEKDAYS: [(&str, Weekday); 7] = [
 impl SeriesForm {
     /// Returns all start times in order, adding errors to `faults`. A local time that is skipped or repeated
     /// by a daylight saving transition is an error: that date must be excluded.
-    pub fn starts(&self, zone: &TimeZone, now_ms: u64, faults: &mut Faults) -> Option<Vec<Start>> {
-        let days = self.days(faults);
-        let times = self.times(faults);
+    pub fn start_times(
+        &self,
+        zone: &TimeZone,
+        now_ms: u64,
+        faults: &mut FieldFaults,
+    ) -> Option<Vec<SeriesStart>> {
+        let days = self.expand_days(faults);
+        let times = self.parse_times(faults);
         let (days, times) = (days?, times?);
         if days.is_empty() {
             faults.add("/weekdays", "none of these weekdays falls between the first and the last day");
             return None;
         }
-        if days.len() * times.len() > SERIES_MAX {
+        if days.len() * times.len() > SERIES_PERFORMANCES_MAX {
             let count = days.len() * times.len();
-            faults.add("/until", format!("{count} performances exceed the limit of {SERIES_MAX}"));
+            faults
+                .add("/until", format!("{count} performances exceed the limit of {SERIES_PERFORMANCES_MAX}"));
             return None;
         }
         let mut starts = Vec::with_capacity(days.len() * times.len());
         let mut skipped = 0;
         for local in days.iter().flat_map(|day| times.iter().map(|time| day.to_datetime(*time))) {
-            match checks::instant(&local.to_string(), zone) {
-                Ok(at_ms) => starts.push(Start { at_ms, local }),
-                Err(_wrong) if skipped == NAMED_MAX => {}
+            match validation::parse_instant(&local.to_string(), zone) {
+                Ok(at_ms) => starts.push(SeriesStart { at_ms, local }),
+                Err(_wrong) if skipped == REPORTED_ERRORS_MAX => {}
                 Err(wrong) => {
                     skipped += 1;
                     faults.add("/times", format!("{wrong}, or leave that day out"));
@@ -87,14 +95,16 @@ impl SeriesForm {
         Some(starts)
     }
 
-    fn days(&self, faults: &mut Faults) -> Option<Vec<Date>> {
-        let (from, until) = (day("/from", &self.from, faults), day("/until", &self.until, faults));
-        let weekdays: Vec<Weekday> = self.weekdays.iter().filter_map(|word| moments::weekday(word)).collect();
+    fn expand_days(&self, faults: &mut FieldFaults) -> Option<Vec<Date>> {
+        let (from, until) =
+            (parse_date_field("/from", &self.from, faults), parse_date_field("/until", &self.until, faults));
+        let weekdays: Vec<Weekday> =
+            self.weekdays.iter().filter_map(|word| datetime::parse_weekday(word)).collect();
         if weekdays.is_empty() {
             faults.add("/weekdays", "choose at least one day of the week");
         }
-        let except = moments::read_days(&self.except, None).into_iter();
-        let except: BTreeSet<Date> = except.filter_map(|day| faults.take("/except", day)).collect();
+        let except = datetime::parse_dates(&self.except, None).into_iter();
+        let except: BTreeSet<Date> = except.filter_map(|day| faults.ok_or_record("/except", day)).collect();
         let (from, until) = (from?, until?);
         if until < from {
             faults.add("/until", "must not be before the first day");
@@ -109,22 +119,23 @@ impl SeriesForm {
         Some(days.filter(|day| !except.contains(day)).collect())
     }
 
-    fn times(&self, faults: &mut Faults) -> Option<Vec<Time>> {
-        let read = moments::read_times(&self.times);
+    fn parse_times(&self, faults: &mut FieldFaults) -> Option<Vec<Time>> {
+        let read = datetime::parse_times(&self.times);
         let is_fit = read.iter().all(Result::is_ok);
-        let times: BTreeSet<Time> = read.into_iter().filter_map(|time| faults.take("/times", time)).collect();
+        let times: BTreeSet<Time> =
+            read.into_iter().filter_map(|time| faults.ok_or_record("/times", time)).collect();
         if is_fit && times.is_empty() {
             faults.add("/times", "write at least one time, such as 19:30");
         }
-        if times.len() > TIMES_MAX {
-            faults.add("/times", format!("must be at most {TIMES_MAX}"));
+        if times.len() > TIMES_PER_DAY_MAX {
+            faults.add("/times", format!("must be at most {TIMES_PER_DAY_MAX}"));
         }
-        (is_fit && (1..=TIMES_MAX).contains(&times.len())).then(|| times.into_iter().collect())
+        (is_fit && (1..=TIMES_PER_DAY_MAX).contains(&times.len())).then(|| times.into_iter().collect())
     }
 }
 
 /// Records an error at `pointer` if `at_ms` is not in the future.
-pub fn not_past(pointer: &str, at_ms: u64, now_ms: u64, faults: &mut Faults) {
+pub fn check_not_past(pointer: &str, at_ms: u64, now_ms: u64, faults: &mut FieldFaults) {
     if at_ms <= now_ms {
         faults.add(pointer, "must be in the future");
     }
@@ -132,15 +143,17 @@ pub fn not_past(pointer: &str, at_ms: u64, now_ms: u64, faults: &mut Faults) {
 
 /// Formats a timestamp as local time for an input field: `2026-12-05T19:30`.
 #[must_use]
-pub fn local_minute(at_ms: u64, zone: &TimeZone) -> String {
+pub fn format_local_minute(at_ms: u64, zone: &TimeZone) -> String {
     let at = i64::try_from(at_ms).ok().and_then(|at| Timestamp::from_millisecond(at).ok());
     zone.to_datetime(at.unwrap_or(Timestamp::MAX)).strftime("%Y-%m-%dT%H:%M").to_string()
 }
 
-fn day(pointer: &str, text: &str, faults: &mut Faults) -> Option<Date> {
-    match moments::read_day(text, None) {
-        Err(Unclear::NoDay(_)) => faults.take(pointer, Err("must be a day such as 2026-12-01")),
-        read => faults.take(pointer, read),
+fn parse_date_field(pointer: &str, text: &str, faults: &mut FieldFaults) -> Option<Date> {
+    match datetime::parse_date(text, None) {
+        Err(ParseDateTimeError::NoDay(_)) => {
+            faults.ok_or_record(pointer, Err("must be a day such as 2026-12-01"))
+        }
+        read => faults.ok_or_record(pointer, read),
     }
 }
 
@@ -148,7 +161,7 @@ fn day(pointer: &str, text: &str, faults: &mut Faults) -> Option<Date> {
 mod tests {
     use super::*;
 
-    fn series(from: &str, until: &str, weekdays: &[&str], times: &str, except: &str) -> SeriesForm {
+    fn series_form(from: &str, until: &str, weekdays: &[&str], times: &str, except: &str) -> SeriesForm {
         SeriesForm {
             from: from.to_owned(),
             until: until.to_owned(),
@@ -158,10 +171,10 @@ mod tests {
         }
     }
 
-    fn check(form: &SeriesForm, now_ms: u64) -> Result<Vec<String>, Vec<String>> {
-        let mut faults = Faults::default();
+    fn expand_series(form: &SeriesForm, now_ms: u64) -> Result<Vec<String>, Vec<String>> {
+        let mut faults = FieldFaults::default();
         let york = TimeZone::get("America/New_York").unwrap();
-        let starts = form.starts(&york, now_ms, &mut faults);
+        let starts = form.start_times(&york, now_ms, &mut faults);
         match faults.finish() {
             Ok(()) => Ok(starts.unwrap().iter().map(|start| start.local.to_string()).collect()),
             Err(faults) => {
@@ -172,9 +185,10 @@ mod tests {
 
     #[test]
     fn series_expands_weekdays_and_times_minus_exceptions() {
-        let form = series("2026-12-04", "2026-12-13", &["sat", "sun"], "19:30 15:00, 19:30", "2026-12-06");
+        let form =
+            series_form("2026-12-04", "2026-12-13", &["sat", "sun"], "19:30 15:00, 19:30", "2026-12-06");
         assert_eq!(
-            check(&form, 0).unwrap(),
+            expand_series(&form, 0).unwrap(),
             [
                 "2026-12-05T15:00:00",
                 "2026-12-05T19:30:00",
@@ -189,24 +203,24 @@ mod tests {
     #[test]
     fn dst_gap_or_fold_is_rejected_unless_day_is_excluded() {
         // In 2027, daylight saving time in New York starts on March 14 and ends on November 7.
-        let gap = series("2027-03-07", "2027-03-21", &["sun"], "02:30", "");
-        let told = check(&gap, 0).unwrap_err();
+        let gap = series_form("2027-03-07", "2027-03-21", &["sun"], "02:30", "");
+        let told = expand_series(&gap, 0).unwrap_err();
         assert_eq!(told.len(), 1);
         assert!(
             told[0].starts_with("/times there is no 2027-03-14T02:30:00 in America/New_York"),
             "{told:?}"
         );
         assert!(told[0].ends_with("or leave that day out"), "{told:?}");
-        let around = series("2027-03-07", "2027-03-21", &["sun"], "02:30", "2027-03-14");
-        assert_eq!(check(&around, 0).unwrap().len(), 2);
-        let fold = series("2027-11-07", "2027-11-07", &["sun"], "01:30", "");
-        assert!(check(&fold, 0).unwrap_err()[0].contains("comes twice"));
+        let around = series_form("2027-03-07", "2027-03-21", &["sun"], "02:30", "2027-03-14");
+        assert_eq!(expand_series(&around, 0).unwrap().len(), 2);
+        let fold = series_form("2027-11-07", "2027-11-07", &["sun"], "01:30", "");
+        assert!(expand_series(&fold, 0).unwrap_err()[0].contains("comes twice"));
     }
 
     #[test]
     fn errors_point_to_their_field() {
-        let told = |form: &SeriesForm| check(form, 1_900_000_000_000).unwrap_err().join("\n");
-        let all = told(&series("tomorrow", "", &[], "8:00, 25:00, 19", "xmas"));
+        let told = |form: &SeriesForm| expand_series(form, 1_900_000_000_000).unwrap_err().join("\n");
+        let all = told(&series_form("tomorrow", "", &[], "8:00, 25:00, 19", "xmas"));
         for words in [
             "/from must be a day",
             "/until must be a day",
@@ -219,16 +233,16 @@ mod tests {
             assert!(all.contains(words), "{words}: {all}");
         }
         let week = &["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
-        let none = told(&series("2031-01-06", "2031-01-07", &["sun"], "20:00", ""));
+        let none = told(&series_form("2031-01-06", "2031-01-07", &["sun"], "20:00", ""));
         assert!(none.starts_with("/weekdays none of these days"), "{none}");
-        let backwards = told(&series("2031-01-06", "2031-01-05", week, "20:00", ""));
+        let backwards = told(&series_form("2031-01-06", "2031-01-05", week, "20:00", ""));
         assert!(backwards.starts_with("/until must not be before"), "{backwards}");
         let hours = "00:00 01:00 02:00 03:00 04:00 05:00";
-        let many = told(&series("2031-01-01", "2033-12-31", week, hours, ""));
+        let many = told(&series_form("2031-01-01", "2033-12-31", week, hours, ""));
         assert!(many.contains("6576 performances exceed the limit of 5000"), "{many}");
-        let long = told(&series("2031-01-01", "2041-01-01", week, "20:00", ""));
+        let long = told(&series_form("2031-01-01", "2041-01-01", week, "20:00", ""));
         assert!(long.starts_with("/until must be within five years"), "{long}");
-        let past = told(&series("2026-12-01", "2026-12-01", week, "20:00", ""));
+        let past = told(&series_form("2026-12-01", "2026-12-01", week, "20:00", ""));
         assert!(past.starts_with("/from the first performance would begin in the past"), "{past}");
     }
 }

@@ -4,29 +4,33 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use jiff::tz::TimeZone;
-use marquee_config::Selling;
+use marquee_config::SalesDefaults;
 use marquee_ledger::Currency;
-use marquee_ledger::terms::{Occupancy, RefundPolicy};
-use marquee_state::catalog::checks::{self, Faults};
-use marquee_state::catalog::command::{Offer, OfferedPrice};
-use marquee_state::catalog::entity::{Aid, Format, MapSummary, Pace, Performance, Sale, Schedule};
+use marquee_ledger::terms::{HallOccupancy, RefundPolicy};
+use marquee_state::catalog::command::{OfferedPrice, PerformanceOffer};
+use marquee_state::catalog::entity::{
+    Aid, Format, HoldTimeouts, Performance, Schedule, SeatMapSummary, TermsOfSale,
+};
+use marquee_state::catalog::validation::{self, FieldFaults};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::amount::currency_code;
-use crate::moments;
+use super::amount::normalize_currency_code;
+#[doc(hidden)]
+pub use crate::compat::forms::terms::*;
+use crate::datetime;
 
 /// Codes starting with X that are multinational currencies. The other X codes are metals, funds and test
 /// codes.
-const CURRENCIES_OF_SEVERAL: [&str; 5] = ["XAF", "XCD", "XCG", "XOF", "XPF"];
+const MULTINATIONAL_CURRENCIES: [&str; 5] = ["XAF", "XCD", "XCG", "XOF", "XPF"];
 /// The ticket type used if the sale terms list no concessions.
-const CONCESSION_USUAL: &str = "adult";
+const DEFAULT_CONCESSION: &str = "adult";
 const HOUR_MS: u64 = 60 * 60 * 1_000;
 const MINUTE_MS: u64 = 60 * 1_000;
 /// Maximum cancellation deadline, in hours before the start.
 pub const REFUND_HOURS_MAX: u32 = 24 * 366;
 /// Maximum duration of a hold, a hold extension or the payment window, in minutes.
-pub const PACE_MINUTES_MAX: u32 = 24 * 60;
+pub const TIMEOUT_MINUTES_MAX: u32 = 24 * 60;
 
 /// Sale terms of a performance.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -119,20 +123,23 @@ pub struct TimesForm {
 impl TimesForm {
     /// Validates the times and converts them, adding errors to `faults`. By default the sale begins at
     /// `from_ms` and ends `ends_before` before the start.
-    pub fn schedule(
+    pub fn to_schedule(
         &self,
         zone: &TimeZone,
         from_ms: u64,
         ends_before: Duration,
-        faults: &mut Faults,
+        faults: &mut FieldFaults,
     ) -> Option<Schedule> {
-        let read =
-            |text: &Option<String>| text.as_deref().map(|text| moments::instant(text, zone)).transpose();
-        let starts_at_ms = faults.take("/starts_at", moments::start(&self.starts_at, zone));
-        let doors_at = self.doors_at.as_deref().map(|text| moments::start(text, zone)).transpose();
-        let doors_at_ms = faults.take("/doors_at", doors_at);
-        let from = faults.take("/on_sale_from", read(&self.on_sale_from));
-        let until = faults.take("/on_sale_until", read(&self.on_sale_until));
+        let read = |text: &Option<String>| {
+            text.as_deref().map(|text| datetime::parse_instant_ms(text, zone)).transpose()
+        };
+        let starts_at_ms =
+            faults.ok_or_record("/starts_at", datetime::parse_start_time_ms(&self.starts_at, zone));
+        let doors_at =
+            self.doors_at.as_deref().map(|text| datetime::parse_start_time_ms(text, zone)).transpose();
+        let doors_at_ms = faults.ok_or_record("/doors_at", doors_at);
+        let from = faults.ok_or_record("/on_sale_from", read(&self.on_sale_from));
+        let until = faults.ok_or_record("/on_sale_until", read(&self.on_sale_until));
         let starts_at_ms = starts_at_ms?;
         let schedule = Schedule {
             starts_at_ms,
@@ -141,7 +148,7 @@ impl TimesForm {
             on_sale_until_ms: until?.unwrap_or_else(|| starts_at_ms.saturating_sub(millis(ends_before))),
             occupancy: None,
         };
-        checks::schedule(&schedule, faults);
+        validation::validate_schedule(&schedule, faults);
         Some(schedule)
     }
 }
@@ -150,10 +157,15 @@ impl TimesForm {
     /// Returns the schedule of a rescheduled performance, adding errors to `faults`. Unless specified, the
     /// door time and the end of the sale keep their offset from the start, and the start of the sale is
     /// unchanged.
-    pub fn moved(&self, before: Schedule, zone: &TimeZone, faults: &mut Faults) -> Option<Schedule> {
+    pub fn reschedule(
+        &self,
+        before: Schedule,
+        zone: &TimeZone,
+        faults: &mut FieldFaults,
+    ) -> Option<Schedule> {
         let until_start = |ms: u64| before.starts_at_ms.saturating_sub(ms);
         let ends_before = Duration::from_millis(until_start(before.on_sale_until_ms));
-        let mut schedule = self.schedule(zone, before.on_sale_from_ms, ends_before, faults)?;
+        let mut schedule = self.to_schedule(zone, before.on_sale_from_ms, ends_before, faults)?;
         if self.doors_at.is_none() {
             let doors = before.doors_at_ms;
             schedule.doors_at_ms =
@@ -167,7 +179,7 @@ impl TimesForm {
 impl TermsForm {
     /// Builds the form for existing sale terms. `summary` describes the seat map that the sale uses.
     #[must_use]
-    pub fn of(sale: &Sale, summary: &MapSummary) -> Self {
+    pub fn from_sale(sale: &TermsOfSale, summary: &SeatMapSummary) -> Self {
         let price = |price: &marquee_ledger::terms::Price| {
             Some(PriceForm {
                 category: summary.categories.get(usize::from(price.category))?.key.clone(),
@@ -196,19 +208,19 @@ impl TermsForm {
 
     /// Builds the form for a performance, including its accessibility services and formats.
     #[must_use]
-    pub fn of_performance(performance: &Performance, summary: &MapSummary) -> Self {
+    pub fn from_performance(performance: &Performance, summary: &SeatMapSummary) -> Self {
         let accessibility = performance.accessibility.iter().map(|aid| aid.word().to_owned());
         Self {
             accessibility: accessibility.collect(),
             formats: Some(performance.formats.iter().map(Format::to_string).collect()),
             shares_hall: performance.schedule.shares_hall(),
-            ..Self::of(&performance.sale, summary)
+            ..Self::from_sale(&performance.sale, summary)
         }
     }
 
     /// Returns these terms with the unset refund policy, ticket limit and timeouts taken from `others`.
     #[must_use]
-    pub fn completed(&self, others: &Self) -> Self {
+    pub fn with_defaults_from(&self, others: &Self) -> Self {
         Self {
             refund_policy: self.refund_policy.or(others.refund_policy),
             ticket_limit: self.ticket_limit.or(others.ticket_limit),
@@ -221,15 +233,15 @@ impl TermsForm {
 
     /// Validates the terms and builds an offer, adding errors to `faults`. The ticket limit and timeouts
     /// default to the settings in `selling`.
-    pub fn offer(
+    pub fn to_offer(
         &self,
         schedule: Schedule,
         seat_map_version: Option<u32>,
-        selling: &Selling,
-        faults: &mut Faults,
-    ) -> Option<Offer> {
-        let currency = faults.take("/currency", self.currency());
-        let pace = self.pace(selling, faults);
+        selling: &SalesDefaults,
+        faults: &mut FieldFaults,
+    ) -> Option<PerformanceOffer> {
+        let currency = faults.ok_or_record("/currency", self.parse_currency());
+        let pace = self.parse_timeouts(selling, faults);
         let refund =
             self.refund_policy.unwrap_or(RefundPolicyForm { until_hours_before: 24, share_percent: 100 });
         if refund.until_hours_before > REFUND_HOURS_MAX {
@@ -237,7 +249,7 @@ impl TermsForm {
             faults.add("/refund_policy/until_hours_before", words);
         }
         let concessions = match self.concessions.as_slice() {
-            [] => vec![CONCESSION_USUAL.to_owned()],
+            [] => vec![DEFAULT_CONCESSION.to_owned()],
             named => named.to_vec(),
         };
         let price = |price: &PriceForm| OfferedPrice {
@@ -245,17 +257,17 @@ impl TermsForm {
             concession: price.concession.clone().unwrap_or_else(|| concessions[0].clone()),
             amount: price.amount,
         };
-        let accessibility = self.accessibility(faults);
-        let formats = self.formats(faults);
+        let accessibility = self.parse_accessibility(faults);
+        let formats = self.parse_formats(faults);
         // `until_ms` is a placeholder. The real end time is set when the performance is written to the
         // catalog.
-        let occupancy = Occupancy {
+        let occupancy = HallOccupancy {
             until_ms: schedule.starts_at_ms,
             is_shared: self.shares_hall,
             ends_sale: true,
             moved: None,
         };
-        let offer = Offer {
+        let offer = PerformanceOffer {
             seat_map_version,
             schedule: Schedule { occupancy: Some(occupancy), ..schedule },
             currency: currency?,
@@ -271,29 +283,35 @@ impl TermsForm {
             accessibility,
             formats,
         };
-        checks::terms(&offer, faults);
+        validation::validate_terms(&offer, faults);
         Some(offer)
     }
 
-    fn accessibility(&self, faults: &mut Faults) -> BTreeSet<Aid> {
+    fn parse_accessibility(&self, faults: &mut FieldFaults) -> BTreeSet<Aid> {
         let named = self.accessibility.iter().enumerate();
-        named.filter_map(|(nth, word)| faults.take(&format!("/accessibility/{nth}"), word.parse())).collect()
+        named
+            .filter_map(|(nth, word)| faults.ok_or_record(&format!("/accessibility/{nth}"), word.parse()))
+            .collect()
     }
 
-    pub(crate) fn formats(&self, faults: &mut Faults) -> Option<BTreeSet<Format>> {
+    pub(crate) fn parse_formats(&self, faults: &mut FieldFaults) -> Option<BTreeSet<Format>> {
         let named = self.formats.as_ref()?.iter().map(|word| word.trim().to_lowercase().parse()).enumerate();
-        Some(named.filter_map(|(nth, format)| faults.take(&format!("/formats/{nth}"), format)).collect())
+        Some(
+            named
+                .filter_map(|(nth, format)| faults.ok_or_record(&format!("/formats/{nth}"), format))
+                .collect(),
+        )
     }
 
-    fn currency(&self) -> Result<Currency, String> {
-        let code = currency_code(&self.currency);
+    fn parse_currency(&self) -> Result<Currency, String> {
+        let code = normalize_currency_code(&self.currency);
         let currency =
             code.parse().map_err(|error: marquee_ledger::money::NotACurrency| error.to_string())?;
         match iso_currency::Currency::from_code(&code) {
             Some(former) if former.is_superseded().is_some() => {
                 Err(format!("{code} is no longer in use: cards cannot be charged in it"))
             }
-            Some(_in_use) if code.starts_with('X') && !CURRENCIES_OF_SEVERAL.contains(&&*code) => {
+            Some(_in_use) if code.starts_with('X') && !MULTINATIONAL_CURRENCIES.contains(&&*code) => {
                 Err(format!("{code} is not a payment currency"))
             }
             Some(_in_use) => Ok(currency),
@@ -301,15 +319,15 @@ impl TermsForm {
         }
     }
 
-    fn pace(&self, selling: &Selling, faults: &mut Faults) -> Pace {
+    fn parse_timeouts(&self, selling: &SalesDefaults, faults: &mut FieldFaults) -> HoldTimeouts {
         let mut of = |field: &str, minutes: Option<u32>, least: u32, usual: Duration| {
             let Some(minutes) = minutes else { return millis(usual) };
-            if !(least..=PACE_MINUTES_MAX).contains(&minutes) {
-                faults.add(field, format!("must be between {least} and {PACE_MINUTES_MAX} minutes"));
+            if !(least..=TIMEOUT_MINUTES_MAX).contains(&minutes) {
+                faults.add(field, format!("must be between {least} and {TIMEOUT_MINUTES_MAX} minutes"));
             }
             u64::from(minutes) * MINUTE_MS
         };
-        Pace {
+        HoldTimeouts {
             hold_ms: of("/hold_minutes", self.hold_minutes, 1, selling.hold),
             extension_ms: of("/extension_minutes", self.extension_minutes, 0, selling.extension),
             payment_ms: of("/payment_minutes", self.payment_minutes, 1, selling.payment),

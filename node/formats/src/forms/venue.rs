@@ -1,13 +1,15 @@
 //! The input form for venues.
 
-use marquee_search::places::{self, Country, Source, Unsure};
-use marquee_state::catalog::checks::{self, Faults};
-use marquee_state::catalog::entity::{Point, VenueFacts};
+use marquee_search::places::{self, AddressResolutionError, Country, LocalitySource};
+use marquee_state::catalog::entity::{Point, VenueDetails};
+use marquee_state::catalog::validation::{self, FieldFaults};
 use marquee_state::catalog::{Venue, VenueKind};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::written::form;
+use super::macros::form;
+#[doc(hidden)]
+pub use crate::compat::forms::venue::*;
 
 form! {
     /// A venue. Used in both requests and responses.
@@ -23,8 +25,8 @@ form! {
         pub kind: String,
         /// Geographic coordinates.
         #[serde(default)]
-        pub point: Option<PointForm>,
-    } with fields of VenueFacts {
+        pub point: Option<CoordinatesForm>,
+    } with fields of VenueDetails {
         /// Name of the venue.
         #[schema(example = "Fox Theater")]
         pub name: String,
@@ -58,7 +60,8 @@ form! {
 /// Geographic coordinates, in degrees.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct PointForm {
+#[schema(as = PointForm)]
+pub struct CoordinatesForm {
     /// Latitude, positive north of the equator.
     pub lat: f64,
     /// Longitude, positive east of Greenwich.
@@ -68,31 +71,37 @@ pub struct PointForm {
 impl VenueForm {
     /// Builds the form for an existing venue.
     #[must_use]
-    pub fn of(venue: &Venue) -> Self {
-        let VenueFacts { kind, point, .. } = &venue.facts;
+    pub fn from_venue(venue: &Venue) -> Self {
+        let VenueDetails { kind, point, .. } = &venue.facts;
         let others = Self {
             key: venue.stamp.key.clone(),
             kind: kind.word().to_owned(),
-            point: point.map(|point| PointForm { lat: point.lat(), lon: point.lon() }),
+            point: point.map(|point| CoordinatesForm { lat: point.lat(), lon: point.lon() }),
             ..Self::default()
         };
         others.with_facts(&venue.facts)
     }
 
     /// Validates the form and converts it, adding errors to `faults`.
-    pub fn facts(&self, faults: &mut Faults) -> Option<VenueFacts> {
-        faults.key(self.key.as_deref());
-        let kind = faults.take("/kind", self.kind.parse::<VenueKind>());
+    pub fn validate(&self, faults: &mut FieldFaults) -> Option<VenueDetails> {
+        faults.check_external_key(self.key.as_deref());
+        let kind = faults.ok_or_record("/kind", self.kind.parse::<VenueKind>());
         let point = self.point.map(|point| {
             let found = Point::from_degrees(point.lat, point.lon);
-            faults.take("/point", found.ok_or("must be between -90 and 90, and between -180 and 180 degrees"))
+            faults.ok_or_record(
+                "/point",
+                found.ok_or("must be between -90 and 90, and between -180 and 180 degrees"),
+            )
         });
-        let others =
-            VenueFacts { kind: kind.unwrap_or_default(), point: point.flatten(), ..VenueFacts::default() };
+        let others = VenueDetails {
+            kind: kind.unwrap_or_default(),
+            point: point.flatten(),
+            ..VenueDetails::default()
+        };
         let mut facts = self.add_to(others);
-        let mut unsure = complete(&mut facts).err();
-        let mut found = Faults::default();
-        checks::venue(&mut facts, &mut found);
+        let mut unsure = fill_in_location(&mut facts).err();
+        let mut found = FieldFaults::default();
+        validation::validate_venue(&mut facts, &mut found);
         for fault in found.finish().err().unwrap_or_default() {
             let is_open = [("/country", &facts.country), ("/time_zone", &facts.time_zone)]
                 .iter()
@@ -113,25 +122,25 @@ impl VenueForm {
 /// it also fills in a missing US state. Values that are already set are kept.
 ///
 /// # Errors
-/// Returns [`Unsure`] if the country or time zone cannot be determined.
-pub fn complete(facts: &mut VenueFacts) -> Result<(), Unsure> {
+/// Returns [`AddressResolutionError`] if the country or time zone cannot be determined.
+pub fn fill_in_location(facts: &mut VenueDetails) -> Result<(), AddressResolutionError> {
     // Called only to normalize the fields, so that a whitespace-only field counts as empty.
-    checks::venue(facts, &mut Faults::default());
-    if let Some(country) = Country::named(&facts.country) {
+    validation::validate_venue(facts, &mut FieldFaults::default());
+    if let Some(country) = Country::from_name(&facts.country) {
         facts.country = country.to_string();
     }
     if ![&facts.city, &facts.country, &facts.time_zone].iter().any(|text| text.is_empty()) {
         return Ok(());
     }
     let point = facts.point.and_then(|point| places::Point::new(point.lat(), point.lon()));
-    let place = facts.postal_address().complete(point, &facts.time_zone)?;
+    let place = facts.postal_address().resolve(point, &facts.time_zone)?;
     let fill = |field: &mut String, text: &str| {
         if field.is_empty() {
             field.push_str(text);
         }
     };
     // A postal code prefix only identifies a nearby town, which must not be printed on tickets.
-    if place.source != Source::Prefix {
+    if place.source != LocalitySource::Prefix {
         fill(&mut facts.city, &place.city);
     }
     if place.country == Country::US && !facts.zip.is_empty() {
@@ -139,5 +148,5 @@ pub fn complete(facts: &mut VenueFacts) -> Result<(), Unsure> {
     }
     fill(&mut facts.country, place.country.code());
     fill(&mut facts.time_zone, place.zone.as_deref().unwrap_or_default());
-    if facts.time_zone.is_empty() { Err(Unsure::Unknown) } else { Ok(()) }
+    if facts.time_zone.is_empty() { Err(AddressResolutionError::Unknown) } else { Ok(()) }
 }

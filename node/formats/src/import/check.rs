@@ -5,43 +5,45 @@ use std::sync::Arc;
 
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use marquee_config::Selling;
-use marquee_ledger::halls::HallTimes;
+use marquee_config::SalesDefaults;
+use marquee_ledger::hall_schedule::HallSchedule;
 use marquee_ledger::{EventId, HallId, PerformanceId, VenueId};
 use marquee_state::catalog::SeatMap;
-use marquee_state::catalog::checks::{Fault, Faults};
-use marquee_state::catalog::entity::{EventFacts, Schedule, VenueFacts};
-use marquee_state::quoted::Quoted;
-use marquee_state::visible::clear;
+use marquee_state::catalog::entity::{EventDetails, Schedule, VenueDetails};
+use marquee_state::catalog::validation::{FieldFault, FieldFaults};
+use marquee_state::quoted::QuotedText;
+use marquee_state::sanitize::strip_invisible_in_place;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
-use super::document::{HallEntry, LISTS, PerformanceEntry, VERSION};
-use super::mistake::{Mistake, Mistakes};
-use super::pictures::{ImageOf, Images, address_in};
-use super::source::Source;
-use super::starts::Start;
-use crate::drawing::draw;
-use crate::forms::{EventForm, TermsForm, VenueForm, shape};
+use super::diagnostic::{Diagnostic, ErrorCollector};
+use super::document::{HallEntry, PerformanceEntry, TOP_LEVEL_LISTS, VERSION};
+use super::images::{ImageUrls, ImportedItem, extract_image_url};
+use super::source::SourceFile;
+use super::start_time::StartTime;
+#[doc(hidden)]
+pub use crate::compat::import::check::*;
+use crate::drawing::build_seat_map;
+use crate::forms::{EventForm, TermsForm, VenueForm, deserialize};
 
 /// Maximum number of performances per import.
 const PERFORMANCES_MAX: usize = 100_000;
 
 /// The validated contents of an import.
 #[derive(Debug, Default)]
-pub struct Checked {
+pub struct CheckedImport {
     pub(super) venues: Vec<CheckedVenue>,
     pub(super) halls: Vec<CheckedHall>,
     pub(super) events: Vec<CheckedEvent>,
-    pub(super) images: Images,
+    pub(super) images: ImageUrls,
     pub(super) performances: Vec<CheckedPerformance>,
-    pub(super) notes: Vec<Mistake>,
+    pub(super) notes: Vec<Diagnostic>,
 }
 
 #[derive(Debug)]
 pub(super) struct CheckedVenue {
     pub(super) key: String,
-    pub(super) facts: VenueFacts,
+    pub(super) facts: VenueDetails,
     pub(super) zone: TimeZone,
     /// Id of the venue if it already exists in the catalog. It takes precedence over `key`.
     pub(super) known: Option<VenueId>,
@@ -60,7 +62,7 @@ pub(super) struct CheckedHall {
 #[derive(Debug)]
 pub(super) struct CheckedEvent {
     pub(super) key: String,
-    pub(super) facts: EventFacts,
+    pub(super) facts: EventDetails,
     pub(super) known: Option<EventId>,
     /// Whether `facts` came from the file rather than from the catalog.
     pub(super) is_told: bool,
@@ -74,7 +76,7 @@ pub(super) struct CheckedPerformance {
     /// Index into the halls.
     pub(super) hall: usize,
     pub(super) terms: Arc<TermsForm>,
-    pub(super) start: Start,
+    pub(super) start: StartTime,
     pub(super) doors_minutes: Option<u32>,
     pub(super) on_sale_days: Option<u32>,
     pub(super) on_sale_from_ms: Option<u64>,
@@ -83,7 +85,7 @@ pub(super) struct CheckedPerformance {
     pub(super) made_key: Option<String>,
 }
 
-impl Checked {
+impl CheckedImport {
     /// Returns the name and seat map of each hall.
     pub fn halls(&self) -> impl Iterator<Item = (&str, &SeatMap)> {
         self.halls.iter().map(|hall| (hall.name.as_str(), &*hall.map))
@@ -91,7 +93,7 @@ impl Checked {
 
     /// Returns the notes for the user, such as entries that were skipped.
     #[must_use]
-    pub fn notes(&self) -> &[Mistake] {
+    pub fn notes(&self) -> &[Diagnostic] {
         &self.notes
     }
 }
@@ -99,24 +101,24 @@ impl Checked {
 /// Validates documents as one catalog. Omitted sale terms default to the settings in `selling`.
 ///
 /// # Errors
-/// Returns all errors, up to [`MISTAKES_MAX`](super::mistake::MISTAKES_MAX), in document order.
-pub fn check(sources: &[Source], selling: &Selling) -> Result<Checked, Vec<Mistake>> {
-    let mut desk = Desk {
-        mistakes: Mistakes::new(sources),
+/// Returns all errors, up to [`DIAGNOSTICS_MAX`](super::diagnostic::DIAGNOSTICS_MAX), in document order.
+pub fn check(sources: &[SourceFile], selling: &SalesDefaults) -> Result<CheckedImport, Vec<Diagnostic>> {
+    let mut desk = DocumentValidator {
+        mistakes: ErrorCollector::new(sources),
         selling,
         names: BTreeMap::new(),
         offers: Vec::new(),
-        times: HallTimes::default(),
+        times: HallSchedule::default(),
         is_cut: false,
-        checked: Checked::default(),
+        checked: CheckedImport::default(),
     };
     let mut documents: Vec<Map<String, Value>> = Vec::new();
     for (index, source) in sources.iter().enumerate() {
-        documents.push(desk.open(index, source));
+        documents.push(desk.parse_document(index, source));
     }
     // Read the venues of all documents first, then all offers, and so on, so that every object is known
     // before it is referenced.
-    for list in LISTS {
+    for list in TOP_LEVEL_LISTS {
         for (index, document) in documents.iter_mut().enumerate() {
             desk.read_list(index, list, document.remove(list));
         }
@@ -126,33 +128,33 @@ pub fn check(sources: &[Source], selling: &Selling) -> Result<Checked, Vec<Mista
 }
 
 /// Validation state shared by all documents of an import.
-struct Desk<'s> {
-    mistakes: Mistakes<'s>,
-    selling: &'s Selling,
+struct DocumentValidator<'s> {
+    mistakes: ErrorCollector<'s>,
+    selling: &'s SalesDefaults,
     /// Index of each object by kind and key. `None` if the object is defined but invalid.
     names: BTreeMap<(&'static str, String), Option<usize>>,
     offers: Vec<Arc<TermsForm>>,
     /// The times at which the imported performances occupy each hall. Relative and fixed start times cannot
     /// be compared, so they are tracked separately.
-    times: HallTimes<(usize, bool), usize>,
+    times: HallSchedule<(usize, bool), usize>,
     /// Whether `PERFORMANCES_MAX` was exceeded.
     is_cut: bool,
-    checked: Checked,
+    checked: CheckedImport,
 }
 
-impl Desk<'_> {
+impl DocumentValidator<'_> {
     /// Parses a document and returns its top-level members. Returns an empty map if it is not a catalog
     /// document.
-    fn open(&mut self, index: usize, source: &Source) -> Map<String, Value> {
+    fn parse_document(&mut self, index: usize, source: &SourceFile) -> Map<String, Value> {
         let value: Value = match serde_json::from_str(&source.text) {
             Ok(value) => value,
             Err(error) => {
-                self.mistakes.syntax(index, &error);
+                self.mistakes.add_syntax_error(index, &error);
                 return Map::new();
             }
         };
         let Value::Object(mut document) = value else {
-            self.mistakes.at(index, "", "a catalog document must be a JSON object");
+            self.mistakes.add_at_pointer(index, "", "a catalog document must be a JSON object");
             return Map::new();
         };
         match document.remove("marquee_catalog") {
@@ -160,19 +162,19 @@ impl Desk<'_> {
             Some(version) => {
                 let words =
                     format!("only version {VERSION} of catalog documents is supported, not {version}");
-                self.mistakes.at(index, "/marquee_catalog", words);
+                self.mistakes.add_at_pointer(index, "/marquee_catalog", words);
                 return Map::new();
             }
             None => {
                 let words =
                     format!("this is not a catalog document: it must have \"marquee_catalog\": {VERSION}");
-                self.mistakes.at(index, "", words);
+                self.mistakes.add_at_pointer(index, "", words);
                 return Map::new();
             }
         }
-        for name in document.keys().filter(|name| !LISTS.contains(&name.as_str())) {
-            let words = format!("unknown field; expected one of: {}", LISTS.join(", "));
-            self.mistakes.at(index, &format!("/{}", escaped(name)), words);
+        for name in document.keys().filter(|name| !TOP_LEVEL_LISTS.contains(&name.as_str())) {
+            let words = format!("unknown field; expected one of: {}", TOP_LEVEL_LISTS.join(", "));
+            self.mistakes.add_at_pointer(index, &format!("/{}", escape_pointer_segment(name)), words);
         }
         document
     }
@@ -181,13 +183,15 @@ impl Desk<'_> {
         let items = match value {
             None => return,
             Some(Value::Array(items)) => items,
-            Some(_other) => return self.mistakes.at(source, &format!("/{list}"), "must be a list"),
+            Some(_other) => {
+                return self.mistakes.add_at_pointer(source, &format!("/{list}"), "must be a list");
+            }
         };
         for (nth, item) in items.into_iter().enumerate() {
             if self.mistakes.is_full() {
                 return;
             }
-            let at = At { source, pointer: format!("/{list}/{nth}") };
+            let at = ItemPath { source, pointer: format!("/{list}/{nth}") };
             match list {
                 "venues" => self.read_venue(&at, item),
                 "offers" => self.read_offer(&at, item),
@@ -197,19 +201,19 @@ impl Desk<'_> {
         }
     }
 
-    fn read_venue(&mut self, at: &At, mut item: Value) {
-        self.read_image(at, ImageOf::Venue(self.checked.venues.len()), &mut item);
+    fn read_venue(&mut self, at: &ItemPath, mut item: Value) {
+        self.read_image(at, ImportedItem::Venue(self.checked.venues.len()), &mut item);
         let halls = item.as_object_mut().and_then(|item| item.remove("halls"));
-        let form = self.form::<VenueForm>(at, item);
-        let key = form.as_ref().and_then(|form| self.key(at, form.key.clone()));
-        let facts = form.and_then(|form| self.faultless(at, |faults| form.facts(faults)));
+        let form = self.deserialize_form::<VenueForm>(at, item);
+        let key = form.as_ref().and_then(|form| self.require_key(at, form.key.clone()));
+        let facts = form.and_then(|form| self.run_validation(at, |faults| form.validate(faults)));
         // An invalid time zone was already reported while validating the facts.
         let zone = facts.as_ref().and_then(|facts| TimeZone::get(&facts.time_zone).ok());
         let index = self.checked.venues.len();
         let whole = key.clone().zip(facts).zip(zone);
         let is_whole = whole.is_some();
         if let Some(key) = key {
-            self.name(at, "venue", &key, is_whole.then_some(index));
+            self.register_key(at, "venue", &key, is_whole.then_some(index));
         }
         if let Some(((key, facts), zone)) = whole {
             self.checked.venues.push(CheckedVenue { key, facts, zone, known: None });
@@ -218,24 +222,26 @@ impl Desk<'_> {
             None => {}
             Some(Value::Array(halls)) => {
                 for (nth, hall) in halls.into_iter().enumerate() {
-                    self.read_hall(&at.under(&format!("/halls/{nth}")), hall, is_whole.then_some(index));
+                    self.read_hall(&at.join(&format!("/halls/{nth}")), hall, is_whole.then_some(index));
                 }
             }
-            Some(_other) => self.mistakes.at(at.source, &format!("{}/halls", at.pointer), "must be a list"),
+            Some(_other) => {
+                self.mistakes.add_at_pointer(at.source, &format!("{}/halls", at.pointer), "must be a list")
+            }
         }
     }
 
-    fn read_hall(&mut self, at: &At, item: Value, venue: Option<usize>) {
-        let Some(mut entry) = self.form::<HallEntry>(at, item) else { return };
-        clear(&mut entry.name);
-        let map = self.faultless(at, |faults| {
-            faults.key(Some(&entry.key));
-            faults.line("/name", &entry.name);
-            draw(&entry.seat_map, "/seat_map", faults)
+    fn read_hall(&mut self, at: &ItemPath, item: Value, venue: Option<usize>) {
+        let Some(mut entry) = self.deserialize_form::<HallEntry>(at, item) else { return };
+        strip_invisible_in_place(&mut entry.name);
+        let map = self.run_validation(at, |faults| {
+            faults.check_external_key(Some(&entry.key));
+            faults.check_line("/name", &entry.name);
+            build_seat_map(&entry.seat_map, "/seat_map", faults)
         });
         let index = self.checked.halls.len();
         let whole = venue.zip(map);
-        self.name(at, "hall", &entry.key, whole.is_some().then_some(index));
+        self.register_key(at, "hall", &entry.key, whole.is_some().then_some(index));
         if let Some((venue, map)) = whole {
             let map = Arc::new(map);
             let hall = CheckedHall { venue, key: entry.key, name: entry.name, map, known: None };
@@ -243,41 +249,43 @@ impl Desk<'_> {
         }
     }
 
-    fn read_offer(&mut self, at: &At, mut item: Value) {
+    fn read_offer(&mut self, at: &ItemPath, mut item: Value) {
         let key = item.as_object_mut().and_then(|item| item.remove("key"));
         let key = key.and_then(|key| key.as_str().map(str::to_owned));
-        let key = self.key(at, key);
-        let form = self.form::<TermsForm>(at, item);
+        let key = self.require_key(at, key);
+        let form = self.deserialize_form::<TermsForm>(at, item);
         // Validate the terms with a placeholder schedule: the real times come with each performance.
-        let time = Schedule::NOMINAL;
+        let time = Schedule::PLACEHOLDER;
         let selling = self.selling;
         let form = form.and_then(|form| {
-            self.faultless(at, |faults| form.offer(time, None, selling, faults).map(|_offer| form))
+            self.run_validation(at, |faults| form.to_offer(time, None, selling, faults).map(|_offer| form))
         });
         let index = self.offers.len();
         if let Some(key) = key {
-            self.name(at, "offer", &key, form.is_some().then_some(index));
+            self.register_key(at, "offer", &key, form.is_some().then_some(index));
             self.offers.extend(form.map(Arc::new));
         }
     }
 
-    fn read_image(&mut self, at: &At, of: ImageOf, item: &mut Value) {
+    fn read_image(&mut self, at: &ItemPath, of: ImportedItem, item: &mut Value) {
         let image = item.as_object_mut().and_then(|item| item.remove("image")).unwrap_or_default();
-        match address_in(&image) {
-            Some(url) => self.checked.images.note(of, url),
+        match extract_image_url(&image) {
+            Some(url) => self.checked.images.add(of, url),
             None if image.is_null() => {}
-            None => self.mistakes.at(at.source, &format!("{}/image", at.pointer), "must be a URL"),
+            None => {
+                self.mistakes.add_at_pointer(at.source, &format!("{}/image", at.pointer), "must be a URL")
+            }
         }
     }
 
-    fn read_event(&mut self, at: &At, mut item: Value) {
-        self.read_image(at, ImageOf::Event(self.checked.events.len()), &mut item);
-        let Some(form) = self.form::<EventForm>(at, item) else { return };
-        let key = self.key(at, form.key.clone());
-        let facts = self.faultless(at, |faults| form.facts(None, faults));
+    fn read_event(&mut self, at: &ItemPath, mut item: Value) {
+        self.read_image(at, ImportedItem::Event(self.checked.events.len()), &mut item);
+        let Some(form) = self.deserialize_form::<EventForm>(at, item) else { return };
+        let key = self.require_key(at, form.key.clone());
+        let facts = self.run_validation(at, |faults| form.validate(None, faults));
         let Some(key) = key else { return };
         let index = self.checked.events.len();
-        self.name(at, "event", &key, facts.is_some().then_some(index));
+        self.register_key(at, "event", &key, facts.is_some().then_some(index));
         self.checked.events.extend(facts.map(|facts| CheckedEvent {
             key,
             facts,
@@ -286,22 +294,22 @@ impl Desk<'_> {
         }));
     }
 
-    fn read_performance(&mut self, at: &At, item: Value) {
-        let Some(entry) = self.form::<PerformanceEntry>(at, item) else { return };
-        let event = self.find(at, "event", &entry.event);
-        let hall = self.find(at, "hall", &entry.hall);
-        let offer = self.find(at, "offer", &entry.offer);
-        let starts = match entry.starts() {
+    fn read_performance(&mut self, at: &ItemPath, item: Value) {
+        let Some(entry) = self.deserialize_form::<PerformanceEntry>(at, item) else { return };
+        let event = self.resolve_key(at, "event", &entry.event);
+        let hall = self.resolve_key(at, "hall", &entry.hall);
+        let offer = self.resolve_key(at, "offer", &entry.offer);
+        let starts = match entry.expand_starts() {
             Ok(starts) => starts,
             Err((pointer, words)) => {
-                return self.mistakes.at(at.source, &format!("{}{pointer}", at.pointer), words);
+                return self.mistakes.add_at_pointer(at.source, &format!("{}{pointer}", at.pointer), words);
             }
         };
         let (Some(event), Some(hall), Some(offer)) = (event, hall, offer) else { return };
         let mut terms = Arc::clone(&self.offers[offer]);
         if entry.formats.is_some() {
             Arc::make_mut(&mut terms).formats.clone_from(&entry.formats);
-            self.faultless(at, |faults| terms.formats(faults));
+            self.run_validation(at, |faults| terms.parse_formats(faults));
         }
         self.check_prices(at, &entry, hall, &terms);
         if self.checked.performances.len() + starts.len() > PERFORMANCES_MAX {
@@ -310,7 +318,7 @@ impl Desk<'_> {
                 let words = format!(
                     "at most {PERFORMANCES_MAX} performances can be imported at once: import the rest separately"
                 );
-                self.mistakes.at(at.source, &at.pointer, words);
+                self.mistakes.add_at_pointer(at.source, &at.pointer, words);
             }
             return;
         }
@@ -318,13 +326,17 @@ impl Desk<'_> {
             // Any import date works here: a fixed time does not depend on it, and a relative time is always
             // valid.
             let zone = &self.checked.venues[self.checked.halls[hall].venue].zone;
-            if let Err(words) = start.instant(Date::constant(2000, 1, 1), zone) {
-                self.mistakes.at(at.source, &format!("{}/starts", at.pointer), format!("{written}: {words}"));
+            if let Err(words) = start.to_unix_ms(Date::constant(2000, 1, 1), zone) {
+                self.mistakes.add_at_pointer(
+                    at.source,
+                    &format!("{}/starts", at.pointer),
+                    format!("{written}: {words}"),
+                );
                 continue;
             }
             let key = format!("{}/{}/{written}", entry.event, entry.hall);
-            self.check_hall(at, (event, hall), &start, &terms);
-            self.name(at, "performance", &key, Some(self.checked.performances.len()));
+            self.check_hall_overlap(at, (event, hall), &start, &terms);
+            self.register_key(at, "performance", &key, Some(self.checked.performances.len()));
             self.checked.performances.push(CheckedPerformance {
                 key,
                 event,
@@ -342,81 +354,91 @@ impl Desk<'_> {
 
     /// Reports an overlap with another imported performance in the same hall. Relative times are compared as
     /// if all were imported on the same day.
-    fn check_hall(&mut self, at: &At, (event, hall): (usize, usize), start: &Start, terms: &TermsForm) {
+    fn check_hall_overlap(
+        &mut self,
+        at: &ItemPath,
+        (event, hall): (usize, usize),
+        start: &StartTime,
+        terms: &TermsForm,
+    ) {
         let zone = &self.checked.venues[self.checked.halls[hall].venue].zone;
-        let Ok(at_ms) = start.instant(Date::constant(2000, 1, 1), zone) else { return };
+        let Ok(at_ms) = start.to_unix_ms(Date::constant(2000, 1, 1), zone) else { return };
         let until_ms = at_ms + self.checked.events[event].facts.length_ms();
         let place = (hall, start.is_relative());
-        let other = self.times.other(None, place, at_ms, until_ms).filter(|_other| !terms.shares_hall);
+        let other = self.times.find_overlap(None, place, at_ms, until_ms).filter(|_other| !terms.shares_hall);
         if let Some(other) = other {
             let words = format!(
                 "the hall is in use by {} at that time: choose another time, or set \"shares_hall\": \
                  true in the offer",
-                Quoted(&self.checked.performances[other].key)
+                QuotedText(&self.checked.performances[other].key)
             );
-            self.mistakes.at(at.source, &format!("{}/starts", at.pointer), words);
+            self.mistakes.add_at_pointer(at.source, &format!("{}/starts", at.pointer), words);
         }
         self.times.put(self.checked.performances.len(), place, at_ms, until_ms);
     }
 
-    fn check_prices(&mut self, at: &At, entry: &PerformanceEntry, hall: usize, terms: &TermsForm) {
+    fn check_prices(&mut self, at: &ItemPath, entry: &PerformanceEntry, hall: usize, terms: &TermsForm) {
         let has =
             |key: &str| self.checked.halls[hall].map.categories.iter().any(|category| category.key == key);
         if let Some(price) = terms.prices.iter().find(|price| !has(&price.category)) {
             let words = format!(
                 "the offer {} has a price for {}, which is not a price category of the hall {}",
-                Quoted(&entry.offer),
-                Quoted(&price.category),
-                Quoted(&entry.hall)
+                QuotedText(&entry.offer),
+                QuotedText(&price.category),
+                QuotedText(&entry.hall)
             );
-            self.mistakes.at(at.source, &format!("{}/offer", at.pointer), words);
+            self.mistakes.add_at_pointer(at.source, &format!("{}/offer", at.pointer), words);
         }
     }
 
     // Helpers shared by all lists.
 
-    fn form<T: DeserializeOwned>(&mut self, at: &At, item: Value) -> Option<T> {
-        shape::read(item).map_err(|fault| self.tell(at, &fault)).ok()
+    fn deserialize_form<T: DeserializeOwned>(&mut self, at: &ItemPath, item: Value) -> Option<T> {
+        deserialize::deserialize_form(item).map_err(|fault| self.report_error(at, &fault)).ok()
     }
 
-    fn faultless<T>(&mut self, at: &At, check: impl FnOnce(&mut Faults) -> Option<T>) -> Option<T> {
-        let mut faults = Faults::default();
+    fn run_validation<T>(
+        &mut self,
+        at: &ItemPath,
+        check: impl FnOnce(&mut FieldFaults) -> Option<T>,
+    ) -> Option<T> {
+        let mut faults = FieldFaults::default();
         let checked = check(&mut faults);
         match faults.finish() {
             Ok(()) => checked,
             Err(list) => {
-                list.iter().for_each(|fault| self.tell(at, fault));
+                list.iter().for_each(|fault| self.report_error(at, fault));
                 None
             }
         }
     }
 
-    fn tell(&mut self, at: &At, fault: &Fault) {
-        self.mistakes.at(at.source, &format!("{}{}", at.pointer, fault.pointer), &*fault.detail);
+    fn report_error(&mut self, at: &ItemPath, fault: &FieldFault) {
+        self.mistakes.add_at_pointer(at.source, &format!("{}{}", at.pointer, fault.pointer), &*fault.detail);
     }
 
-    fn key(&mut self, at: &At, key: Option<String>) -> Option<String> {
+    fn require_key(&mut self, at: &ItemPath, key: Option<String>) -> Option<String> {
         if key.is_none() {
-            self.mistakes.at(at.source, &format!("{}/key", at.pointer), "must have a key");
+            self.mistakes.add_at_pointer(at.source, &format!("{}/key", at.pointer), "must have a key");
         }
         key
     }
 
     /// Registers a key and reports it if it is a duplicate.
-    fn name(&mut self, at: &At, kind: &'static str, key: &str, index: Option<usize>) {
+    fn register_key(&mut self, at: &ItemPath, kind: &'static str, key: &str, index: Option<usize>) {
         let before = self.names.insert((kind, key.to_owned()), index);
         if before.is_some() {
-            let words = format!("there is another {kind} with the key {}", Quoted(key));
-            self.mistakes.at(at.source, &format!("{}/key", at.pointer), words);
+            let words = format!("there is another {kind} with the key {}", QuotedText(key));
+            self.mistakes.add_at_pointer(at.source, &format!("{}/key", at.pointer), words);
         }
     }
 
-    fn find(&mut self, at: &At, kind: &'static str, key: &str) -> Option<usize> {
+    fn resolve_key(&mut self, at: &ItemPath, kind: &'static str, key: &str) -> Option<usize> {
         match self.names.get(&(kind, key.to_owned())) {
             Some(found) => *found,
             None => {
-                let words = format!("there is no {kind} with the key {} in these documents", Quoted(key));
-                self.mistakes.at(at.source, &format!("{}/{kind}", at.pointer), words);
+                let words = format!("there is no {kind} with the key {} in these documents", QuotedText(key));
+                self.mistakes.add_at_pointer(at.source, &format!("{}/{kind}", at.pointer), words);
                 None
             }
         }
@@ -424,18 +446,18 @@ impl Desk<'_> {
 }
 
 /// Position of an item: document index and JSON pointer.
-struct At {
+struct ItemPath {
     source: usize,
     pointer: String,
 }
 
-impl At {
-    fn under(&self, pointer: &str) -> Self {
+impl ItemPath {
+    fn join(&self, pointer: &str) -> Self {
         Self { source: self.source, pointer: format!("{}{pointer}", self.pointer) }
     }
 }
 
-fn escaped(name: &str) -> String {
+fn escape_pointer_segment(name: &str) -> String {
     name.replace('~', "~0").replace('/', "~1")
 }
 

@@ -2,13 +2,13 @@
 
 use serde::Deserialize;
 
-use super::starts::{Start, clock, weekday};
+use super::start_time::{StartTime, parse_time, parse_weekday};
 use crate::drawing::Drawing;
 
 /// The version of the format.
 pub(super) const VERSION: u64 = 1;
 /// The top-level lists of a document, in processing order.
-pub(super) const LISTS: [&str; 4] = ["venues", "offers", "events", "performances"];
+pub(super) const TOP_LEVEL_LISTS: [&str; 4] = ["venues", "offers", "events", "performances"];
 /// Maximum number of performances that one entry expands to.
 const STARTS_MAX: usize = 2_000;
 
@@ -31,9 +31,9 @@ pub(super) struct PerformanceEntry {
     #[serde(default)]
     starts: Vec<String>,
     /// Every day at the same times.
-    daily: Option<Daily>,
+    daily: Option<DailySchedule>,
     /// Every week on the same days at the same times.
-    weekly: Option<Weekly>,
+    weekly: Option<WeeklySchedule>,
     /// Screening formats. Defaults to those of the offer.
     pub(super) formats: Option<Vec<String>>,
     /// Minutes before the start at which the doors open.
@@ -44,7 +44,7 @@ pub(super) struct PerformanceEntry {
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Daily {
+struct DailySchedule {
     /// The first day of the series, in days after the import.
     from_day: u32,
     days: u32,
@@ -53,7 +53,7 @@ struct Daily {
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Weekly {
+struct WeeklySchedule {
     #[serde(default)]
     from_week: u32,
     weeks: u32,
@@ -66,16 +66,16 @@ impl PerformanceEntry {
     ///
     /// # Errors
     /// Returns a JSON pointer relative to the entry, and a message.
-    pub(super) fn starts(&self) -> Result<Vec<(String, Start)>, (String, String)> {
+    pub(super) fn expand_starts(&self) -> Result<Vec<(String, StartTime)>, (String, String)> {
         let mut written: Vec<(String, String)> = Vec::new();
         for (nth, text) in self.starts.iter().enumerate() {
             written.push((format!("/starts/{nth}"), text.clone()));
         }
         if let Some(daily) = &self.daily {
-            bounded("/daily/days", daily.days as usize * daily.times.len())?;
+            check_start_count("/daily/days", daily.days as usize * daily.times.len())?;
             for day in 0..daily.days {
                 for (nth, time) in daily.times.iter().enumerate() {
-                    clock(time).map_err(|words| (format!("/daily/times/{nth}"), words))?;
+                    parse_time(time).map_err(|words| (format!("/daily/times/{nth}"), words))?;
                     let text = format!("+{}d {time}", daily.from_day.saturating_add(day));
                     written.push(("/daily/days".to_owned(), text));
                 }
@@ -83,19 +83,19 @@ impl PerformanceEntry {
         }
         if let Some(weekly) = &self.weekly {
             let count = weekly.weeks as usize * weekly.weekdays.len().saturating_mul(weekly.times.len());
-            bounded("/weekly/weeks", count)?;
+            check_start_count("/weekly/weeks", count)?;
             for week in 0..weekly.weeks {
                 for (nth, day) in weekly.weekdays.iter().enumerate() {
-                    weekday(day).map_err(|words| (format!("/weekly/weekdays/{nth}"), words))?;
+                    parse_weekday(day).map_err(|words| (format!("/weekly/weekdays/{nth}"), words))?;
                     for (nth, time) in weekly.times.iter().enumerate() {
-                        clock(time).map_err(|words| (format!("/weekly/times/{nth}"), words))?;
+                        parse_time(time).map_err(|words| (format!("/weekly/times/{nth}"), words))?;
                         let text = format!("+{}w {day} {time}", weekly.from_week.saturating_add(week));
                         written.push(("/weekly/weeks".to_owned(), text));
                     }
                 }
             }
         }
-        bounded("/starts", written.len())?;
+        check_start_count("/starts", written.len())?;
         if written.is_empty() {
             return Err((String::new(), "must have \"starts\", \"daily\" or \"weekly\"".to_owned()));
         }
@@ -109,7 +109,7 @@ impl PerformanceEntry {
     }
 }
 
-fn bounded(pointer: &str, count: usize) -> Result<(), (String, String)> {
+fn check_start_count(pointer: &str, count: usize) -> Result<(), (String, String)> {
     if count <= STARTS_MAX {
         return Ok(());
     }

@@ -10,7 +10,7 @@ use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 const SAMPLE_BYTES_MAX: usize = 64 << 10;
 /// Minimum number of distinct non-ASCII bytes needed to run the detector. With fewer, Windows-1252 is more
 /// likely than any guess.
-const SIGNS_MIN: usize = 3;
+const NON_ASCII_BYTES_MIN: usize = 3;
 
 /// An encoding from the WHATWG Encoding Standard.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub struct UnknownEncoding;
 
 impl Encoding {
     /// Detects UTF-8 or UTF-16, with or without a byte order mark.
-    pub(super) fn evident(bytes: &[u8]) -> Option<Self> {
+    pub(super) fn detect_unicode(bytes: &[u8]) -> Option<Self> {
         let marked = encoding_rs::Encoding::for_bom(bytes).map(|(encoding, _mark)| encoding);
         let unmarked = || match bytes {
             [1..=255, 0, 1..=255, 0, ..] => Some(encoding_rs::UTF_16LE),
@@ -34,7 +34,7 @@ impl Encoding {
     }
 
     /// Guesses the legacy code page in which the bytes most resemble natural language.
-    pub(super) fn guessed(bytes: &[u8]) -> Self {
+    pub(super) fn guess_code_page(bytes: &[u8]) -> Self {
         let ascii = &bytes[..encoding_rs::Encoding::ascii_valid_up_to(bytes)];
         let line = ascii.iter().rposition(|byte| *byte == b'\n').unwrap_or(0);
         let end = bytes.len().min(ascii.len() + SAMPLE_BYTES_MAX);
@@ -45,7 +45,7 @@ impl Encoding {
             matches!(three, [before, 0xa3 | 0xa5, after] if is_beside_sign(before) && is_beside_sign(after))
         };
         let signs: BTreeSet<&u8> = bytes[line..end].iter().filter(|byte| !byte.is_ascii()).collect();
-        if signs.len() < SIGNS_MIN || bytes[line..end].windows(3).any(is_price) {
+        if signs.len() < NON_ASCII_BYTES_MIN || bytes[line..end].windows(3).any(is_price) {
             return Self(encoding_rs::WINDOWS_1252);
         }
         let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
@@ -57,7 +57,7 @@ impl Encoding {
 
     /// Decodes the bytes and normalizes line endings to `\n`. An enclosing Markdown code fence, as added by
     /// chat tools, becomes an empty line.
-    pub(super) fn text(self, bytes: &[u8]) -> String {
+    pub(super) fn decode(self, bytes: &[u8]) -> String {
         let mut text = self.0.decode(bytes).0.into_owned();
         if text.contains('\r') {
             text = text.replace("\r\n", "\n").replace('\r', "\n");
@@ -92,7 +92,7 @@ mod tests {
             let little = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
             let big = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
             for bytes in [text.as_bytes().to_vec(), little, big] {
-                assert_eq!(Encoding::evident(&bytes).unwrap().text(&bytes), "\nCafé\n", "{bytes:?}");
+                assert_eq!(Encoding::detect_unicode(&bytes).unwrap().decode(&bytes), "\nCafé\n", "{bytes:?}");
             }
         }
     }
@@ -113,8 +113,8 @@ mod tests {
         ] {
             let text = format!("event\n{title}\n");
             let bytes = name.parse::<Encoding>().unwrap().0.encode(&text).0;
-            assert_eq!(Encoding::evident(&bytes), None);
-            assert_eq!(Encoding::guessed(&bytes).text(&bytes), text);
+            assert_eq!(Encoding::detect_unicode(&bytes), None);
+            assert_eq!(Encoding::guess_code_page(&bytes).decode(&bytes), text);
         }
     }
 }

@@ -2,16 +2,16 @@
 
 /// A line and column, both starting at 1. Columns count characters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Place {
+pub(super) struct TextPosition {
     pub(super) line: usize,
     pub(super) column: usize,
 }
 
 /// Returns the position of the value at `pointer` (RFC 6901), or of its nearest existing ancestor. `text`
 /// must be valid JSON.
-pub(super) fn locate(text: &str, pointer: &str) -> Place {
-    let mut walker = Walker { bytes: text.as_bytes(), at: 0 };
-    walker.blank();
+pub(super) fn locate_pointer(text: &str, pointer: &str) -> TextPosition {
+    let mut walker = JsonCursor { bytes: text.as_bytes(), at: 0 };
+    walker.skip_whitespace();
     let mut found = walker.at;
     for segment in pointer.split('/').skip(1) {
         let segment = segment.replace("~1", "/").replace("~0", "~");
@@ -20,28 +20,28 @@ pub(super) fn locate(text: &str, pointer: &str) -> Place {
         }
         found = walker.at;
     }
-    place(text, found)
+    position_at_offset(text, found)
 }
 
 /// Returns the line and column, starting at 1, of the value at a JSON pointer.
-pub fn place_of(text: &str, pointer: &str) -> (usize, usize) {
-    let Place { line, column } = locate(text, pointer);
+pub fn pointer_line_column(text: &str, pointer: &str) -> (usize, usize) {
+    let TextPosition { line, column } = locate_pointer(text, pointer);
     (line, column)
 }
 
-fn place(text: &str, offset: usize) -> Place {
+fn position_at_offset(text: &str, offset: usize) -> TextPosition {
     let before = text.get(..offset).unwrap_or(text);
     let line_start = before.rfind('\n').map_or(0, |newline| newline + 1);
-    Place { line: before.matches('\n').count() + 1, column: before[line_start..].chars().count() + 1 }
+    TextPosition { line: before.matches('\n').count() + 1, column: before[line_start..].chars().count() + 1 }
 }
 
 /// A cursor over JSON text. It stops at the end of the input.
-struct Walker<'t> {
+struct JsonCursor<'t> {
     bytes: &'t [u8],
     at: usize,
 }
 
-impl Walker<'_> {
+impl JsonCursor<'_> {
     /// Moves from the start of a value to the start of its member or item `segment`. Returns whether that
     /// exists.
     fn enter(&mut self, segment: &str) -> bool {
@@ -55,7 +55,7 @@ impl Walker<'_> {
     fn enter_object(&mut self, name: &str) -> bool {
         self.at += 1;
         loop {
-            self.blank();
+            self.skip_whitespace();
             if self.peek() != Some(b'"') {
                 return false;
             }
@@ -63,15 +63,15 @@ impl Walker<'_> {
             self.skip_string();
             let written = self.bytes.get(start..self.at).unwrap_or_default();
             let is_it = serde_json::from_slice::<String>(written).is_ok_and(|written| written == name);
-            self.blank();
+            self.skip_whitespace();
             // Skip the colon.
             self.at += 1;
-            self.blank();
+            self.skip_whitespace();
             if is_it {
                 return true;
             }
             self.skip_value();
-            self.blank();
+            self.skip_whitespace();
             if self.peek() != Some(b',') {
                 return false;
             }
@@ -82,15 +82,15 @@ impl Walker<'_> {
     fn enter_array(&mut self, index: usize) -> bool {
         self.at += 1;
         for _before in 0..index {
-            self.blank();
+            self.skip_whitespace();
             self.skip_value();
-            self.blank();
+            self.skip_whitespace();
             if self.peek() != Some(b',') {
                 return false;
             }
             self.at += 1;
         }
-        self.blank();
+        self.skip_whitespace();
         self.peek().is_some_and(|byte| byte != b']')
     }
 
@@ -127,7 +127,7 @@ impl Walker<'_> {
         }
     }
 
-    fn blank(&mut self) {
+    fn skip_whitespace(&mut self) {
         while self.peek().is_some_and(|byte| byte.is_ascii_whitespace()) {
             self.at += 1;
         }
@@ -147,7 +147,7 @@ mod tests {
         let text = "{\n  \"a\": [1, {\"b/c\": \"}]\\\"\", \"é\": true,\n    \"d~\": null}],\n  \"e\": {}\n}";
         serde_json::from_str::<serde_json::Value>(text).unwrap();
         let at = |pointer: &str| {
-            let place = locate(text, pointer);
+            let place = locate_pointer(text, pointer);
             (place.line, place.column)
         };
         assert_eq!(at(""), (1, 1));
@@ -168,10 +168,10 @@ mod tests {
     #[test]
     fn malformed_json_does_not_panic() {
         for text in ["", "{", "{\"a", "{\"a\"", "{\"a\":", "[1,", "{\"a\\", "]", "é"] {
-            let _place = locate(text, "/a/0/b");
-            let _place = locate(text, "/3/a");
+            let _place = locate_pointer(text, "/a/0/b");
+            let _place = locate_pointer(text, "/3/a");
         }
         let deep = "[".repeat(200_000);
-        assert_eq!(locate(&deep, "/1").line, 1);
+        assert_eq!(locate_pointer(&deep, "/1").line, 1);
     }
 }

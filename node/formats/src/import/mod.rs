@@ -22,36 +22,38 @@
 //! days after the import), or `+1w sat 20:00` (one week after the first Saturday that follows the import).
 //! `doors_minutes` and `on_sale_days` set how long before each start the doors open and the sale begins.
 //!
-//! Third-party formats (see [this crate](crate)) enter through the [`intake`] and are then processed like
+//! Third-party formats (see [this crate](crate)) enter through the [`builder`] and are then processed like
 //! documents.
 //!
 //! An import has four steps, and only the last one writes:
 //!
 //! 1. [`source`] reads the files.
-//! 2. [`check()`] reports all errors with file, line and column ([`mistake`]).
+//! 2. [`check()`] reports all errors with file, line and column ([`diagnostic`]).
 //! 3. [`Plan::new`] compares the result with the catalog.
-//! 4. [`Plan::carry_out`] creates the missing objects.
+//! 4. [`Plan::execute`] creates the missing objects.
 //!
 //! Objects are identified by their owner's keys, so imports are idempotent. An existing object that differs
 //! is left unchanged unless an update is requested. A performance has the key `event/hall/start`. One with a
 //! relative start is not moved while it is in the future. Once it has started, the next import creates a new
 //! one.
 
+pub mod builder;
 pub mod check;
+pub mod diagnostic;
 mod document;
 mod encoding;
-pub mod intake;
+pub(crate) mod images;
 mod locate;
-pub mod mistake;
-pub(crate) mod pictures;
 mod plan;
 pub mod source;
-mod starts;
+mod start_time;
 
-pub use check::{Checked, check};
+#[doc(hidden)]
+pub use crate::compat::import::*;
+pub use check::{CheckedImport, check};
+pub use diagnostic::Diagnostic;
 pub use encoding::{Encoding, UnknownEncoding};
-pub use locate::place_of;
-pub use mistake::Mistake;
-pub use pictures::PictureReport;
-pub use plan::{Counts, Plan, Progress, Report, Step, Understood};
-pub use source::{Source, SourceError};
+pub use images::ImageImportReport;
+pub use locate::pointer_line_column;
+pub use plan::{ImportError, ObjectCounts, PerformancePreview, Plan, PlannedAction, Progress, Report};
+pub use source::{SourceError, SourceFile};

@@ -1,6 +1,6 @@
 //! Plans an import by comparing it with the catalog, and applies the plan.
 
-mod understood;
+mod preview;
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,40 +8,42 @@ use std::sync::Arc;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use jiff::Timestamp;
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_config::Selling;
+use marquee_config::SalesDefaults;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
-use marquee_services::catalog::{WriteError, Writer};
-use marquee_state::catalog::command::{Action, EVENTS_MAX, Offer, OfferedPrice};
-use marquee_state::catalog::entity::{Event, EventFacts, Hall, MapSummary, Performance, Schedule, Venue};
-use marquee_state::catalog::{Created, EntityKind, Outcome, Refusal};
-use marquee_state::quoted::Quoted;
+use marquee_services::catalog::{CatalogWriter, WriteError};
+use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX, OfferedPrice, PerformanceOffer};
+use marquee_state::catalog::entity::{
+    Event, EventDetails, Hall, Performance, Schedule, SeatMapSummary, Venue,
+};
+use marquee_state::catalog::{CreatedEntity, EntityKind, Outcome, Refusal};
+use marquee_state::quoted::QuotedText;
 
-pub use self::understood::Understood;
-use super::check::{Checked, CheckedPerformance};
+pub use self::preview::PerformancePreview;
+use super::check::{CheckedImport, CheckedPerformance};
 use crate::forms::TermsForm;
 
 /// Maximum number of commands in flight.
-const AT_ONCE: usize = 64;
+const CONCURRENT_WRITES_MAX: usize = 64;
 /// A hall counts as occupied if another performance starts within this interval before or after.
-const HALL_TAKEN_MS: u64 = 2 * 60 * 60 * 1_000;
+const HALL_OCCUPIED_WINDOW_MS: u64 = 2 * 60 * 60 * 1_000;
 const MINUTE_MS: u64 = 60 * 1_000;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 
 /// The changes that an import would make.
 #[derive(Debug)]
 pub struct Plan<'c> {
-    checked: &'c Checked,
+    checked: &'c CheckedImport,
     update: bool,
     as_drafts: bool,
-    venues: Vec<Standing<VenueId>>,
-    halls: Vec<Standing<HallId>>,
-    events: Vec<Standing<EventId>>,
+    venues: Vec<CatalogComparison<VenueId>>,
+    halls: Vec<CatalogComparison<HallId>>,
+    events: Vec<CatalogComparison<EventId>>,
     performances: Vec<PlannedPerformance>,
 }
 
 /// Result of comparing an imported object with the catalog.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Standing<Id> {
+enum CatalogComparison<Id> {
     Missing,
     Same(Id),
     Differs(Id),
@@ -49,14 +51,14 @@ enum Standing<Id> {
 
 #[derive(Debug)]
 struct PlannedPerformance {
-    standing: Standing<PerformanceId>,
+    standing: CatalogComparison<PerformanceId>,
     key: String,
-    offer: Offer,
+    offer: PerformanceOffer,
 }
 
 /// The action planned for one object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Step {
+pub enum PlannedAction {
     /// The object is created.
     Create,
     /// The object is overwritten.
@@ -69,7 +71,7 @@ pub enum Step {
 
 /// Numbers of objects by kind.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Counts {
+pub struct ObjectCounts {
     /// Venues.
     pub venues: usize,
     /// Halls.
@@ -93,13 +95,13 @@ pub struct Progress {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Report {
     /// Objects that were created.
-    pub created: Counts,
+    pub created: ObjectCounts,
     /// Objects that were overwritten.
-    pub updated: Counts,
+    pub updated: ObjectCounts,
     /// Objects that differ from the documents but were left unchanged.
-    pub left: Counts,
+    pub left: ObjectCounts,
     /// Objects that already matched the documents.
-    pub unchanged: Counts,
+    pub unchanged: ObjectCounts,
 }
 
 /// Error that interrupted an import. Completed writes are kept, so running the import again resumes it.
@@ -120,14 +122,14 @@ impl<'c> Plan<'c> {
     /// # Errors
     /// Fails on a storage error.
     pub fn new(
-        checked: &'c Checked,
+        checked: &'c CheckedImport,
         replica: &Replica,
         owner: AccountId,
         now_ms: u64,
-        selling: &Selling,
+        selling: &SalesDefaults,
         update: bool,
     ) -> Result<Self, Failure> {
-        let known = Known { replica, owner, now_ms, selling };
+        let known = CatalogLookup { replica, owner, now_ms, selling };
         let mut plan = Self {
             checked,
             update,
@@ -138,26 +140,28 @@ impl<'c> Plan<'c> {
             performances: Vec::with_capacity(checked.performances.len()),
         };
         for venue in &checked.venues {
-            let found = venue.known.is_none().then(|| known.venue(&venue.key)).flatten();
+            let found = venue.known.is_none().then(|| known.venue_by_key(&venue.key)).flatten();
             let compared = found.map(|found| (found.id, found.facts == venue.facts));
-            plan.venues.push(standing_of(venue.known, compared));
+            plan.venues.push(comparison_unless_resolved(venue.known, compared));
         }
         for hall in &checked.halls {
-            let found = hall.known.is_none().then(|| known.hall(&hall.key)).flatten();
+            let found = hall.known.is_none().then(|| known.hall_by_key(&hall.key)).flatten();
             let compare = |found: Arc<Hall>| -> Result<_, Failure> {
-                let map = replica.seat_map(found.id, found.latest_map())?;
+                let map = replica.seat_map(found.id, found.latest_map_version())?;
                 Ok((found.id, found.name == hall.name && map.as_ref() == Some(&*hall.map)))
             };
-            plan.halls.push(standing_of(hall.known, found.map(compare).transpose()?));
+            plan.halls.push(comparison_unless_resolved(hall.known, found.map(compare).transpose()?));
         }
         for event in &checked.events {
-            let found = event.known.map_or_else(|| known.event(&event.key), |id| known.event_by_id(id));
-            let compared = found
-                .map(|found| (found.id, !event.is_told || found.facts == completed(&event.facts, &found)));
-            plan.events.push(standing(compared));
+            let found =
+                event.known.map_or_else(|| known.event_by_key(&event.key), |id| known.event_by_id(id));
+            let compared = found.map(|found| {
+                (found.id, !event.is_told || found.facts == keep_existing_trailer(&event.facts, &found))
+            });
+            plan.events.push(to_comparison(compared));
         }
         for performance in &checked.performances {
-            plan.performances.push(known.performance(checked, performance)?);
+            plan.performances.push(known.plan_performance(checked, performance)?);
         }
         Ok(plan)
     }
@@ -167,17 +171,17 @@ impl<'c> Plan<'c> {
     /// # Errors
     /// Returns a message if the plan writes to a published event or its performances, because that change
     /// would be public immediately.
-    pub fn drafted(self, replica: &Replica) -> Result<Self, String> {
-        let catalog = replica.catalog_copy().read();
-        let events = self.events.iter().map(|standing| self.step(*standing)).enumerate();
+    pub fn into_drafts(self, replica: &Replica) -> Result<Self, String> {
+        let catalog = replica.catalog_cache().read();
+        let events = self.events.iter().map(|standing| self.action_for(*standing)).enumerate();
         let dates = self.checked.performances.iter().zip(&self.performances);
-        let dates = dates.map(|(checked, planned)| (checked.event, self.step(planned.standing)));
+        let dates = dates.map(|(checked, planned)| (checked.event, self.action_for(planned.standing)));
         for (event, step) in events.chain(dates) {
-            if let Step::Create | Step::Update = step
-                && let Standing::Same(id) | Standing::Differs(id) = self.events[event]
+            if let PlannedAction::Create | PlannedAction::Update = step
+                && let CatalogComparison::Same(id) | CatalogComparison::Differs(id) = self.events[event]
                 && let Some(public) = catalog.event(id)
             {
-                let title = Quoted(&public.facts.title);
+                let title = QuotedText(&public.facts.title);
                 return Err(format!(
                     "{title} is already public, so the imported changes would be public too"
                 ));
@@ -187,30 +191,32 @@ impl<'c> Plan<'c> {
     }
 
     /// Returns the kind, key and planned action of each object.
-    pub fn steps(&self) -> impl Iterator<Item = (&'static str, &str, Step)> {
+    pub fn steps(&self) -> impl Iterator<Item = (&'static str, &str, PlannedAction)> {
         let checked = self.checked;
         let venues = checked.venues.iter().zip(&self.venues);
-        let venues = venues.map(|(venue, standing)| ("venue", venue.key.as_str(), self.step(*standing)));
+        let venues =
+            venues.map(|(venue, standing)| ("venue", venue.key.as_str(), self.action_for(*standing)));
         let halls = checked.halls.iter().zip(&self.halls);
-        let halls = halls.map(|(hall, standing)| ("hall", hall.key.as_str(), self.step(*standing)));
+        let halls = halls.map(|(hall, standing)| ("hall", hall.key.as_str(), self.action_for(*standing)));
         let events = checked.events.iter().zip(&self.events);
-        let events = events.map(|(event, standing)| ("event", event.key.as_str(), self.step(*standing)));
+        let events =
+            events.map(|(event, standing)| ("event", event.key.as_str(), self.action_for(*standing)));
         let performances = self.performances.iter();
-        let performances =
-            performances.map(|planned| ("performance", planned.key.as_str(), self.step(planned.standing)));
+        let performances = performances
+            .map(|planned| ("performance", planned.key.as_str(), self.action_for(planned.standing)));
         venues.chain(halls).chain(events).chain(performances)
     }
 
-    /// Returns the report that [`carry_out`](Self::carry_out) would produce.
+    /// Returns the report that [`execute`](Self::execute) would produce.
     #[must_use]
     pub fn preview(&self) -> Report {
         let mut report = Report::default();
         for (kind, _key, step) in self.steps() {
             let counts = match step {
-                Step::Create => &mut report.created,
-                Step::Update => &mut report.updated,
-                Step::Leave => &mut report.left,
-                Step::Nothing => &mut report.unchanged,
+                PlannedAction::Create => &mut report.created,
+                PlannedAction::Update => &mut report.updated,
+                PlannedAction::Leave => &mut report.left,
+                PlannedAction::Nothing => &mut report.unchanged,
             };
             match kind {
                 "venue" => counts.venues += 1,
@@ -228,9 +234,9 @@ impl<'c> Plan<'c> {
     /// # Errors
     /// Stops at the first object that cannot be written. Earlier writes are kept, and the next import
     /// recognizes them.
-    pub async fn carry_out(
+    pub async fn execute(
         &self,
-        writer: &Writer,
+        writer: &CatalogWriter,
         progress: &(dyn Fn(Progress) + Send + Sync),
     ) -> Result<Report, ImportError> {
         let total = self.steps().count();
@@ -240,118 +246,127 @@ impl<'c> Plan<'c> {
             progress(Progress { done: before + count, total });
         };
         let venues: Vec<VenueId> = stream::iter(0..self.venues.len())
-            .map(|nth| async move { self.venue(writer, nth).await })
-            .buffered(AT_ONCE)
+            .map(|nth| async move { self.write_venue(writer, nth).await })
+            .buffered(CONCURRENT_WRITES_MAX)
             .inspect(|_venue| tell(1))
             .try_collect()
             .await?;
         let (venues, tell) = (&venues, &tell);
         let halls: Vec<HallId> = stream::iter(0..self.halls.len())
-            .map(|nth| async move { self.hall(writer, nth, venues).await })
-            .buffered(AT_ONCE)
+            .map(|nth| async move { self.write_hall(writer, nth, venues).await })
+            .buffered(CONCURRENT_WRITES_MAX)
             .inspect(|_hall| tell(1))
             .try_collect()
             .await?;
-        let events = self.all_events(writer, tell).await?;
+        let events = self.write_events(writer, tell).await?;
         let (halls, events) = (&halls, &events);
         stream::iter(0..self.performances.len())
-            .map(|nth| async move { self.performance(writer, nth, halls, events).await })
-            .buffered(AT_ONCE)
+            .map(|nth| async move { self.write_performance(writer, nth, halls, events).await })
+            .buffered(CONCURRENT_WRITES_MAX)
             .inspect(|_performance| tell(1))
             .try_for_each(|()| std::future::ready(Ok(())))
             .await?;
         Ok(self.preview())
     }
 
-    fn step<Id: Copy>(&self, standing: Standing<Id>) -> Step {
+    fn action_for<Id: Copy>(&self, standing: CatalogComparison<Id>) -> PlannedAction {
         match standing {
-            Standing::Missing => Step::Create,
-            Standing::Same(_) => Step::Nothing,
-            Standing::Differs(_) if self.update => Step::Update,
-            Standing::Differs(_) => Step::Leave,
+            CatalogComparison::Missing => PlannedAction::Create,
+            CatalogComparison::Same(_) => PlannedAction::Nothing,
+            CatalogComparison::Differs(_) if self.update => PlannedAction::Update,
+            CatalogComparison::Differs(_) => PlannedAction::Leave,
         }
     }
 
-    async fn venue(&self, writer: &Writer, nth: usize) -> Result<VenueId, ImportError> {
+    async fn write_venue(&self, writer: &CatalogWriter, nth: usize) -> Result<VenueId, ImportError> {
         let venue = &self.checked.venues[nth];
         let facts = venue.facts.clone();
-        let what = What("venue", &venue.key);
+        let what = WriteTarget("venue", &venue.key);
         match self.venues[nth] {
-            Standing::Missing => {
+            CatalogComparison::Missing => {
                 let action = Action::CreateVenue { number: None, key: Some(venue.key.clone()), facts };
                 let made = what.create(writer, action).await?;
-                made.venue().ok_or_else(|| what.misplaced(made))
+                made.venue().ok_or_else(|| what.unexpected_result_error(made))
             }
-            Standing::Differs(id) if self.update => {
+            CatalogComparison::Differs(id) if self.update => {
                 what.update(writer, Action::UpdateVenue { venue: id, version: None, facts }).await?;
                 Ok(id)
             }
-            Standing::Same(id) | Standing::Differs(id) => Ok(id),
+            CatalogComparison::Same(id) | CatalogComparison::Differs(id) => Ok(id),
         }
     }
 
-    async fn hall(&self, writer: &Writer, nth: usize, venues: &[VenueId]) -> Result<HallId, ImportError> {
+    async fn write_hall(
+        &self,
+        writer: &CatalogWriter,
+        nth: usize,
+        venues: &[VenueId],
+    ) -> Result<HallId, ImportError> {
         let hall = &self.checked.halls[nth];
         let seat_map = || Box::new((*hall.map).clone());
-        let what = What("hall", &hall.key);
+        let what = WriteTarget("hall", &hall.key);
         match self.halls[nth] {
-            Standing::Missing => {
+            CatalogComparison::Missing => {
                 let (key, name) = (Some(hall.key.clone()), hall.name.clone());
                 let venue = venues[hall.venue];
                 let action = Action::CreateHall { venue, key, name, seat_map: seat_map() };
                 let made = what.create(writer, action).await?;
-                made.hall().ok_or_else(|| what.misplaced(made))
+                made.hall().ok_or_else(|| what.unexpected_result_error(made))
             }
-            Standing::Differs(id) if self.update => {
-                let known = writer.home().catalog_copy().read().hall(id).cloned();
+            CatalogComparison::Differs(id) if self.update => {
+                let known = writer.replica().catalog_cache().read().hall(id).cloned();
                 if known.is_none_or(|known| known.name != hall.name) {
                     let name = hall.name.clone();
                     what.update(writer, Action::RenameHall { hall: id, version: None, name }).await?;
                 }
-                if !has_map(writer.home(), id, &hall.map).map_err(|failure| what.failed(failure.into()))? {
+                if !has_same_seat_map(writer.replica(), id, &hall.map)
+                    .map_err(|failure| what.import_error(failure.into()))?
+                {
                     let seat_map = seat_map();
                     what.update(writer, Action::PutSeatMap { hall: id, version: None, seat_map }).await?;
                 }
                 Ok(id)
             }
-            Standing::Same(id) | Standing::Differs(id) => Ok(id),
+            CatalogComparison::Same(id) | CatalogComparison::Differs(id) => Ok(id),
         }
     }
 
-    async fn all_events(
+    async fn write_events(
         &self,
-        writer: &Writer,
+        writer: &CatalogWriter,
         tell: &(dyn Fn(usize) + Send + Sync),
     ) -> Result<Vec<EventId>, ImportError> {
         let mut ids: Vec<Option<EventId>> = Vec::with_capacity(self.events.len());
         let mut missing = Vec::new();
         for (nth, (event, standing)) in self.checked.events.iter().zip(&self.events).enumerate() {
             ids.push(match *standing {
-                Standing::Missing => {
+                CatalogComparison::Missing => {
                     missing.push(nth);
                     None
                 }
-                Standing::Differs(id) if self.update => {
-                    let known = writer.home().catalog_copy().read().event_or_draft(id).cloned();
-                    let facts =
-                        known.map_or_else(|| event.facts.clone(), |known| completed(&event.facts, &known));
+                CatalogComparison::Differs(id) if self.update => {
+                    let known = writer.replica().catalog_cache().read().event_or_draft(id).cloned();
+                    let facts = known.map_or_else(
+                        || event.facts.clone(),
+                        |known| keep_existing_trailer(&event.facts, &known),
+                    );
                     let action = Action::UpdateEvent { event: id, version: None, facts };
-                    What("event", &event.key).update(writer, action).await?;
+                    WriteTarget("event", &event.key).update(writer, action).await?;
                     Some(id)
                 }
-                Standing::Same(id) | Standing::Differs(id) => Some(id),
+                CatalogComparison::Same(id) | CatalogComparison::Differs(id) => Some(id),
             });
         }
         tell(self.events.len() - missing.len());
-        for batch in missing.chunks(EVENTS_MAX) {
+        for batch in missing.chunks(EVENT_BATCH_MAX) {
             let event = |nth: &usize| {
                 let event = &self.checked.events[*nth];
                 (Some(event.key.clone()), event.facts.clone())
             };
-            let what = What("event", &self.checked.events[batch[0]].key);
+            let what = WriteTarget("event", &self.checked.events[batch[0]].key);
             let action = Action::create_events(batch.iter().map(event).collect(), self.as_drafts);
             let Outcome::Created(made) =
-                writer.write(None, action).await.map_err(|error| what.failed(error))?
+                writer.write(None, action).await.map_err(|error| what.import_error(error))?
             else {
                 continue;
             };
@@ -361,14 +376,14 @@ impl<'c> Plan<'c> {
             tell(batch.len());
         }
         let whole = |(nth, id): (usize, Option<EventId>)| {
-            id.ok_or_else(|| What("event", &self.checked.events[nth].key).nothing())
+            id.ok_or_else(|| WriteTarget("event", &self.checked.events[nth].key).missing_id_error())
         };
         ids.into_iter().enumerate().map(whole).collect()
     }
 
-    async fn performance(
+    async fn write_performance(
         &self,
-        writer: &Writer,
+        writer: &CatalogWriter,
         nth: usize,
         halls: &[HallId],
         events: &[EventId],
@@ -376,66 +391,70 @@ impl<'c> Plan<'c> {
         let planned = &self.performances[nth];
         let checked = &self.checked.performances[nth];
         let offer = planned.offer.clone();
-        let what = What("performance", &planned.key);
+        let what = WriteTarget("performance", &planned.key);
         match planned.standing {
-            Standing::Missing => {
+            CatalogComparison::Missing => {
                 let (key, event, hall) =
                     (Some(planned.key.clone()), events[checked.event], halls[checked.hall]);
                 what.create(writer, Action::CreatePerformance { key, event, event_owner: None, hall, offer })
                     .await
                     .map(|_made| ())
             }
-            Standing::Differs(performance) if self.update => {
+            CatalogComparison::Differs(performance) if self.update => {
                 let action = Action::UpdatePerformance { performance, version: None, offer };
                 what.update(writer, action).await
             }
-            Standing::Same(_) | Standing::Differs(_) => Ok(()),
+            CatalogComparison::Same(_) | CatalogComparison::Differs(_) => Ok(()),
         }
     }
 }
 
 /// Looks up the owner's existing objects in the catalog.
-struct Known<'k> {
+struct CatalogLookup<'k> {
     replica: &'k Replica,
     owner: AccountId,
     now_ms: u64,
-    selling: &'k Selling,
+    selling: &'k SalesDefaults,
 }
 
-impl Known<'_> {
-    fn venue(&self, key: &str) -> Option<Arc<Venue>> {
-        let index = self.replica.catalog_copy().read();
-        index.venue(VenueId(index.keyed(self.owner, EntityKind::Venue, key)?)).cloned()
+impl CatalogLookup<'_> {
+    fn venue_by_key(&self, key: &str) -> Option<Arc<Venue>> {
+        let index = self.replica.catalog_cache().read();
+        index.venue(VenueId(index.id_by_external_key(self.owner, EntityKind::Venue, key)?)).cloned()
     }
 
-    fn hall(&self, key: &str) -> Option<Arc<Hall>> {
-        let index = self.replica.catalog_copy().read();
-        index.hall(HallId(index.keyed(self.owner, EntityKind::Hall, key)?)).cloned()
+    fn hall_by_key(&self, key: &str) -> Option<Arc<Hall>> {
+        let index = self.replica.catalog_cache().read();
+        index.hall(HallId(index.id_by_external_key(self.owner, EntityKind::Hall, key)?)).cloned()
     }
 
-    fn event(&self, key: &str) -> Option<Arc<Event>> {
-        let index = self.replica.catalog_copy().read();
-        index.event_or_draft(EventId(index.keyed(self.owner, EntityKind::Event, key)?)).cloned()
+    fn event_by_key(&self, key: &str) -> Option<Arc<Event>> {
+        let index = self.replica.catalog_cache().read();
+        index.event_or_draft(EventId(index.id_by_external_key(self.owner, EntityKind::Event, key)?)).cloned()
     }
 
     fn event_by_id(&self, id: EventId) -> Option<Arc<Event>> {
-        self.replica.catalog_copy().read().event_or_draft(id).cloned()
+        self.replica.catalog_cache().read().event_or_draft(id).cloned()
     }
 
-    fn by_id(&self, id: PerformanceId) -> Option<Arc<Performance>> {
-        self.replica.catalog_copy().read().performance_or_draft(id).cloned()
+    fn performance_by_id(&self, id: PerformanceId) -> Option<Arc<Performance>> {
+        self.replica.catalog_cache().read().performance_or_draft(id).cloned()
     }
 
-    fn found(&self, key: &str) -> Option<Arc<Performance>> {
-        let index = self.replica.catalog_copy().read();
+    fn performance_by_key(&self, key: &str) -> Option<Arc<Performance>> {
+        let index = self.replica.catalog_cache().read();
         index
-            .performance_or_draft(PerformanceId(index.keyed(self.owner, EntityKind::Performance, key)?))
+            .performance_or_draft(PerformanceId(index.id_by_external_key(
+                self.owner,
+                EntityKind::Performance,
+                key,
+            )?))
             .cloned()
     }
 
-    fn performance(
+    fn plan_performance(
         &self,
-        checked: &Checked,
+        checked: &CheckedImport,
         performance: &CheckedPerformance,
     ) -> Result<PlannedPerformance, Failure> {
         let hall = &checked.halls[performance.hall];
@@ -443,13 +462,16 @@ impl Known<'_> {
         let now = i64::try_from(self.now_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         let today = zone.to_datetime(now.unwrap_or(Timestamp::UNIX_EPOCH)).date();
         // The start time and the terms were already validated.
-        let starts_at_ms = performance.start.instant(today, zone).unwrap_or(self.now_ms);
+        let starts_at_ms = performance.start.to_unix_ms(today, zone).unwrap_or(self.now_ms);
         let mut key = performance.key.clone();
-        let made = || performance.made_key.as_ref().and_then(|key| self.found(key));
-        let mut found =
-            performance.known.and_then(|id| self.by_id(id)).or_else(|| self.found(&key)).or_else(made);
+        let made = || performance.made_key.as_ref().and_then(|key| self.performance_by_key(key));
+        let mut found = performance
+            .known
+            .and_then(|id| self.performance_by_id(id))
+            .or_else(|| self.performance_by_key(&key))
+            .or_else(made);
         let summary = hall.map.summary();
-        let mut offer = offer(
+        let mut offer = build_offer(
             performance,
             starts_at_ms,
             self.now_ms,
@@ -460,28 +482,35 @@ impl Known<'_> {
             if found.as_ref().is_some_and(|found| found.schedule.starts_at_ms <= self.now_ms) {
                 key = format!("{key}@{today}");
                 found = self
-                    .found(&key)
+                    .performance_by_key(&key)
                     .or_else(|| self.is_hall_taken(&hall.key, starts_at_ms).then_some(found).flatten());
             }
             if let Some(found) = &found {
                 offer.schedule = found.schedule;
             }
         }
-        let compared = found.map(|found| (found.id, self.is_same(&offer, &found, &summary)));
-        Ok(PlannedPerformance { standing: standing(compared), key, offer })
+        let compared = found.map(|found| (found.id, self.is_offer_unchanged(&offer, &found, &summary)));
+        Ok(PlannedPerformance { standing: to_comparison(compared), key, offer })
     }
 
     /// Returns whether another performance occupies the hall around that time.
     fn is_hall_taken(&self, hall: &str, starts_at_ms: u64) -> bool {
-        let Some(hall) = self.hall(hall) else { return false };
-        let window = (starts_at_ms.saturating_sub(HALL_TAKEN_MS), starts_at_ms + HALL_TAKEN_MS);
-        self.replica.catalog_copy().read().is_hall_taken(&hall, window.0, window.1)
+        let Some(hall) = self.hall_by_key(hall) else { return false };
+        let window =
+            (starts_at_ms.saturating_sub(HALL_OCCUPIED_WINDOW_MS), starts_at_ms + HALL_OCCUPIED_WINDOW_MS);
+        self.replica.catalog_cache().read().is_hall_taken(&hall, window.0, window.1)
     }
 
-    fn is_same(&self, offer: &Offer, found: &Performance, document: &MapSummary) -> bool {
-        let hall = self.replica.catalog_copy().read().hall(found.hall).cloned();
+    fn is_offer_unchanged(
+        &self,
+        offer: &PerformanceOffer,
+        found: &Performance,
+        document: &SeatMapSummary,
+    ) -> bool {
+        let hall = self.replica.catalog_cache().read().hall(found.hall).cloned();
         // Price categories are indexes into the seat map version that the performance uses.
-        let summary = hall.as_ref().and_then(|hall| hall.map(found.seat_map_version)).unwrap_or(document);
+        let summary =
+            hall.as_ref().and_then(|hall| hall.map_summary(found.seat_map_version)).unwrap_or(document);
         let sale = &found.sale;
         let named = |price: &marquee_ledger::terms::Price| {
             let category = summary.categories.get(usize::from(price.category));
@@ -508,13 +537,13 @@ impl Known<'_> {
 
 /// Builds the offer for a performance starting at `starts_at_ms`. Values missing from the file are taken from
 /// the existing performance, or from the settings for a new one.
-fn offer(
+fn build_offer(
     performance: &CheckedPerformance,
     starts_at_ms: u64,
     now_ms: u64,
-    selling: &Selling,
-    known: Option<(&Performance, &MapSummary)>,
-) -> Offer {
+    selling: &SalesDefaults,
+    known: Option<(&Performance, &SeatMapSummary)>,
+) -> PerformanceOffer {
     let before = |ms: u64| starts_at_ms.saturating_sub(ms);
     let schedule = known.map(|(known, _summary)| known.schedule);
     let until_start = |schedule: Schedule, ms: u64| schedule.starts_at_ms.saturating_sub(ms);
@@ -539,81 +568,87 @@ fn offer(
         occupancy: None,
     };
     let terms = match known {
-        Some((known, summary)) => performance.terms.completed(&TermsForm::of_performance(known, summary)),
+        Some((known, summary)) => {
+            performance.terms.with_defaults_from(&TermsForm::from_performance(known, summary))
+        }
         None => TermsForm::clone(&performance.terms),
     };
-    let mut faults = marquee_state::catalog::checks::Faults::default();
-    let offer = terms.offer(schedule, None, selling, &mut faults);
+    let mut faults = marquee_state::catalog::validation::FieldFaults::default();
+    let offer = terms.to_offer(schedule, None, selling, &mut faults);
     // `offer` returns `None` only for an invalid currency, which validation has ruled out.
     offer.unwrap_or_else(|| unreachable!("checked terms have an offer"))
 }
 
 /// Returns the imported event details, keeping the event's existing trailer if the file has none.
-fn completed(told: &EventFacts, known: &Event) -> EventFacts {
+fn keep_existing_trailer(told: &EventDetails, known: &Event) -> EventDetails {
     let trailer = if told.trailer.is_empty() { &known.facts.trailer } else { &told.trailer };
-    EventFacts { trailer: trailer.clone(), ..told.clone() }
+    EventDetails { trailer: trailer.clone(), ..told.clone() }
 }
 
 /// Classifies an imported object. If the file only refers to an existing object (`known`), it counts as
 /// unchanged. Otherwise `found` decides: it has the id of the object with the same key, and whether the two
 /// are equal.
-fn standing_of<Id>(known: Option<Id>, found: Option<(Id, bool)>) -> Standing<Id> {
-    known.map_or_else(|| standing(found), Standing::Same)
+fn comparison_unless_resolved<Id>(known: Option<Id>, found: Option<(Id, bool)>) -> CatalogComparison<Id> {
+    known.map_or_else(|| to_comparison(found), CatalogComparison::Same)
 }
 
-fn standing<Id>(found: Option<(Id, bool)>) -> Standing<Id> {
+fn to_comparison<Id>(found: Option<(Id, bool)>) -> CatalogComparison<Id> {
     match found {
-        None => Standing::Missing,
-        Some((id, true)) => Standing::Same(id),
-        Some((id, false)) => Standing::Differs(id),
+        None => CatalogComparison::Missing,
+        Some((id, true)) => CatalogComparison::Same(id),
+        Some((id, false)) => CatalogComparison::Differs(id),
     }
 }
 
-fn has_map(replica: &Replica, id: HallId, map: &marquee_state::catalog::SeatMap) -> Result<bool, Failure> {
-    let latest = replica.catalog_copy().read().hall(id).map(|hall| hall.latest_map());
+fn has_same_seat_map(
+    replica: &Replica,
+    id: HallId,
+    map: &marquee_state::catalog::SeatMap,
+) -> Result<bool, Failure> {
+    let latest = replica.catalog_cache().read().hall(id).map(|hall| hall.latest_map_version());
     let known = replica.seat_map(id, latest.unwrap_or_default())?;
     let mut map = map.clone();
-    marquee_services::catalog::fit_to_level(replica, id.partition(), &mut map);
+    marquee_services::catalog::downgrade_seat_map(replica, id.partition(), &mut map);
     Ok(known == Some(map))
 }
 
 /// Kind and key of the object being written, for error messages.
 #[derive(Clone, Copy)]
-struct What<'k>(&'static str, &'k str);
+struct WriteTarget<'k>(&'static str, &'k str);
 
-impl What<'_> {
+impl WriteTarget<'_> {
     /// Creates the object. If a concurrent import has already created one with the same key, returns that
     /// one.
-    async fn create(self, writer: &Writer, action: Action) -> Result<Created, ImportError> {
+    async fn create(self, writer: &CatalogWriter, action: Action) -> Result<CreatedEntity, ImportError> {
         match writer.create(None, action).await {
             Err(WriteError::Refused(Refusal::KeyTaken { by, .. })) => Ok(by),
-            made => made.map_err(|error| self.failed(error)),
+            made => made.map_err(|error| self.import_error(error)),
         }
     }
 
-    async fn update(self, writer: &Writer, action: Action) -> Result<(), ImportError> {
-        writer.write(None, action).await.map(|_outcome| ()).map_err(|error| self.failed(error))
+    async fn update(self, writer: &CatalogWriter, action: Action) -> Result<(), ImportError> {
+        writer.write(None, action).await.map(|_outcome| ()).map_err(|error| self.import_error(error))
     }
 
-    fn failed(self, error: WriteError) -> ImportError {
+    fn import_error(self, error: WriteError) -> ImportError {
         ImportError { what: self.to_string(), error: Box::new(error) }
     }
 
-    fn misplaced(self, made: Created) -> ImportError {
-        self.failed(contradiction(format!("creating {self} returned the unexpected result {made:?}")))
+    fn unexpected_result_error(self, made: CreatedEntity) -> ImportError {
+        self.import_error(internal_error(format!("creating {self} returned the unexpected result {made:?}")))
     }
 
-    fn nothing(self) -> ImportError {
-        self.failed(contradiction(format!("creating {self} returned no id")))
+    fn missing_id_error(self) -> ImportError {
+        self.import_error(internal_error(format!("creating {self} returned no id")))
     }
 }
 
-impl fmt::Display for What<'_> {
+impl fmt::Display for WriteTarget<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the {} {}", self.0, Quoted(self.1))
+        write!(f, "the {} {}", self.0, QuotedText(self.1))
     }
 }
 
-fn contradiction(what: String) -> WriteError {
-    WriteError::Failed(Failure::Broken(marquee_ledger::Broken::Contradiction { what }))
+fn internal_error(what: String) -> WriteError {
+    WriteError::Failed(Failure::Broken(marquee_ledger::FatalError::Contradiction { what }))
 }

@@ -7,15 +7,17 @@ use std::path::{Path, PathBuf};
 use rust_embed::RustEmbed;
 
 use super::encoding::Encoding;
+#[doc(hidden)]
+pub use crate::compat::import::source::*;
 
 /// Magic bytes of ZIP archives (`.xlsx`, `.ods`, `.numbers`), legacy Office files and PDFs.
-const NO_TEXT: [&[u8]; 3] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0", b"%PDF-"];
+const BINARY_FILE_SIGNATURES: [&[u8]; 3] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0", b"%PDF-"];
 /// Maximum file size, in bytes.
 pub const FILE_BYTES_MAX: u64 = 64 << 20;
 
 /// A document's name and text.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Source {
+pub struct SourceFile {
     /// The name used in error messages: the file's path.
     pub name: String,
     /// The decoded text.
@@ -58,15 +60,15 @@ pub enum SourceError {
 /// The demo catalog, embedded from `config/demo/`.
 #[derive(RustEmbed)]
 #[folder = "../../config/demo"]
-struct Demo;
+struct EmbeddedDemoCatalog;
 
-impl Source {
+impl SourceFile {
     /// Reads one document, or all `.json` documents of a folder in name order.
     ///
     /// # Errors
     /// Fails if a file cannot be read or the folder has no documents.
     pub fn read(path: &Path) -> Result<Vec<Self>, SourceError> {
-        Ok(Self::read_as(path, None)?.into_iter().map(|(source, _guess)| source).collect())
+        Ok(Self::read_with_encoding(path, None)?.into_iter().map(|(source, _guess)| source).collect())
     }
 
     /// Like [`Self::read`], with an optional explicit encoding. Returns each document with its encoding if
@@ -74,7 +76,7 @@ impl Source {
     ///
     /// # Errors
     /// Same as [`Self::read`].
-    pub fn read_as(
+    pub fn read_with_encoding(
         path: &Path,
         encoding: Option<Encoding>,
     ) -> Result<Vec<(Self, Option<Encoding>)>, SourceError> {
@@ -99,10 +101,10 @@ impl Source {
     /// Returns the demo catalog embedded in the binary.
     #[must_use]
     pub fn demo() -> Vec<Self> {
-        let mut names: Vec<_> = Demo::iter().filter(|name| name.ends_with(".json")).collect();
+        let mut names: Vec<_> = EmbeddedDemoCatalog::iter().filter(|name| name.ends_with(".json")).collect();
         names.sort();
         let read = |name: &str| {
-            let data = Demo::get(name)?.data;
+            let data = EmbeddedDemoCatalog::get(name)?.data;
             Some(Self {
                 name: format!("config/demo/{name}"),
                 text: String::from_utf8_lossy(&data).into_owned(),
@@ -118,12 +120,12 @@ impl Source {
             return Err(SourceError::TooLarge { path: path.to_owned(), bytes });
         }
         let bytes = fs::read(path).map_err(io)?;
-        if NO_TEXT.iter().any(|mark| bytes.starts_with(mark)) {
+        if BINARY_FILE_SIGNATURES.iter().any(|mark| bytes.starts_with(mark)) {
             return Err(SourceError::NoText { path: path.to_owned() });
         }
-        let known = named.or_else(|| Encoding::evident(&bytes));
-        let encoding = known.unwrap_or_else(|| Encoding::guessed(&bytes));
-        let source = Self { name: path.display().to_string(), text: encoding.text(&bytes) };
+        let known = named.or_else(|| Encoding::detect_unicode(&bytes));
+        let encoding = known.unwrap_or_else(|| Encoding::guess_code_page(&bytes));
+        let source = Self { name: path.display().to_string(), text: encoding.decode(&bytes) };
         Ok((source, known.is_none().then_some(encoding)))
     }
 }
@@ -137,7 +139,7 @@ mod tests {
         let file = tempfile::NamedTempFile::new().unwrap();
         let read = |bytes: &[u8], named: &str| {
             fs::write(&file, bytes).unwrap();
-            let (source, guess) = Source::read_as(file.path(), named.parse().ok())?.remove(0);
+            let (source, guess) = SourceFile::read_with_encoding(file.path(), named.parse().ok())?.remove(0);
             Ok::<_, SourceError>((source.text, guess))
         };
         assert_eq!(read(b"Caf\xe9", "").unwrap(), ("Café".to_owned(), "windows-1252".parse().ok()));
@@ -148,15 +150,15 @@ mod tests {
     #[test]
     fn folder_is_read_in_name_order() {
         let folder = tempfile::tempdir().unwrap();
-        assert!(matches!(Source::read(folder.path()), Err(SourceError::Empty { .. })));
+        assert!(matches!(SourceFile::read(folder.path()), Err(SourceError::Empty { .. })));
         for name in ["b.json", "a.json", "README.md"] {
             fs::write(folder.path().join(name), name).unwrap();
         }
         let texts: Vec<_> =
-            Source::read(folder.path()).unwrap().into_iter().map(|source| source.text).collect();
+            SourceFile::read(folder.path()).unwrap().into_iter().map(|source| source.text).collect();
         assert_eq!(texts, ["a.json", "b.json"]);
-        assert_eq!(Source::read(&folder.path().join("a.json")).unwrap().len(), 1);
-        let missing = Source::read(&folder.path().join("c.json")).unwrap_err().to_string();
+        assert_eq!(SourceFile::read(&folder.path().join("a.json")).unwrap().len(), 1);
+        let missing = SourceFile::read(&folder.path().join("c.json")).unwrap_err().to_string();
         assert!(missing.contains("c.json"), "{missing}");
     }
 }

@@ -17,8 +17,8 @@
 //!   the catalog, it refers to that event.
 //! - In files exported by Marquee, `@id` identifies the performance.
 
-mod facts;
-mod page;
+mod event_details;
+mod html;
 mod read;
 mod screening;
 mod write;
@@ -26,6 +26,8 @@ mod write;
 #[cfg(test)]
 mod tests;
 
-pub use page::is_page;
-pub use read::{Given, given_terms, read};
-pub use write::{Told, graph};
+#[doc(hidden)]
+pub use crate::compat::jsonld::*;
+pub use html::is_html_page;
+pub use read::{JsonLdParams, parse_terms, read};
+pub use write::{DetailLevel, build_graph};

@@ -8,32 +8,34 @@ use jiff::tz::TimeZone;
 use marquee_ledger::PerformanceId;
 use marquee_search::fold::fold;
 use marquee_state::catalog::EventKind;
-use marquee_state::catalog::checks::{self, Fault, Faults};
-use marquee_state::catalog::entity::{Aid, Category, EventFacts};
-use marquee_state::quoted::Quoted;
+use marquee_state::catalog::entity::{Aid, EventDetails, PriceCategory};
+use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
+use marquee_state::quoted::QuotedText;
 use serde_json::Value;
 
-use super::super::node::Node;
-use super::super::table::{prices, usual_first};
-use super::facts;
-use super::page::{data_of, is_page};
-use super::write::feature;
-use crate::amount::minor;
+use super::super::csv_table::{move_default_first, parse_prices};
+use super::super::json_node::JsonNode;
+use super::event_details;
+use super::html::{extract_json_ld, is_html_page};
+use super::write::accessibility_feature;
+use crate::amount::parse_minor_units;
+use crate::datetime;
 use crate::forms::TermsForm;
-use crate::forms::amount::currency_code;
+use crate::forms::amount::normalize_currency_code;
 use crate::forms::terms::PriceForm;
-use crate::import::intake::{Intake, Reader, Spot, Wanted, local};
-use crate::import::pictures::address_in;
-use crate::import::{Checked, Mistake, place_of};
-use crate::moments;
-use crate::status::NotSold;
+use crate::import::builder::{
+    FilePosition, ImportBuilder, ImportContext, ParsedPerformance, format_local_time,
+};
+use crate::import::images::extract_image_url;
+use crate::import::{CheckedImport, Diagnostic, pointer_line_column};
+use crate::sale_status::SkipReason;
 
 /// Maximum length of an event key, in characters.
 const KEY_CHARS_MAX: usize = 200;
 
 /// Import parameters that supplement the file.
 #[derive(Debug, Clone, Default)]
-pub struct Given {
+pub struct JsonLdParams {
     /// Key or id of the hall to use for all performances.
     pub hall: Option<String>,
     /// Default currency for prices that specify none.
@@ -46,30 +48,35 @@ pub struct Given {
 ///
 /// # Errors
 /// Returns all errors, each with its line and JSON pointer.
-pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result<Checked, Vec<Mistake>> {
-    let mut intake = Intake::new(reader, file);
-    let data = is_page(text).then(|| data_of(text));
+pub fn read(
+    text: &str,
+    file: &str,
+    given: &JsonLdParams,
+    reader: ImportContext<'_>,
+) -> Result<CheckedImport, Vec<Diagnostic>> {
+    let mut intake = ImportBuilder::new(reader, file);
+    let data = is_html_page(text).then(|| extract_json_ld(text));
     let Some(text) = data.as_ref().map_or(Some(text), Option::as_deref) else {
         let words = "this page has no structured event data (a script of type application/ld+json)";
-        intake.mistake(&Spot { line: 1, column: 1, field: String::new() }, words);
+        intake.add_error(&FilePosition { line: 1, column: 1, field: String::new() }, words);
         return intake.finish();
     };
     let value: Value = match serde_json::from_str(text) {
         Ok(value) => value,
         Err(error) => {
-            let spot = Spot { line: error.line(), column: error.column(), field: String::new() };
-            intake.mistake(&spot, format!("invalid JSON: {error}"));
+            let spot = FilePosition { line: error.line(), column: error.column(), field: String::new() };
+            intake.add_error(&spot, format!("invalid JSON: {error}"));
             return intake.finish();
         }
     };
-    let root = Node::root(&value);
-    let nodes: Vec<_> = root.each().iter().flat_map(things).collect();
-    let events: Vec<_> = nodes.iter().filter_map(|node| Some((node, kind_of(node)?))).collect();
-    for node in nodes.iter().filter(|node| kind_of(node).is_none()) {
-        note_unknown(text, node, &mut intake);
+    let root = JsonNode::root(&value);
+    let nodes: Vec<_> = root.one_or_many().iter().flat_map(top_level_objects).collect();
+    let events: Vec<_> = nodes.iter().filter_map(|node| Some((node, event_kind(node)?))).collect();
+    for node in nodes.iter().filter(|node| event_kind(node).is_none()) {
+        note_unknown_type(text, node, &mut intake);
     }
-    let keys = keys_of(&events);
-    let mut faults = Faults::default();
+    let keys = event_keys(&events);
+    let mut faults = FieldFaults::default();
     if events.is_empty() {
         faults.add(
             "",
@@ -78,47 +85,55 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     }
     for ((node, kind), key) in events.into_iter().zip(keys) {
         read_event(text, node, (kind, key), given, &mut intake, &mut faults);
-        if intake.is_full() {
+        if intake.is_at_error_limit() {
             break;
         }
     }
     if let Err(list) = faults.finish() {
-        list.into_iter().for_each(|fault| tell(text, &fault, &mut intake));
+        list.into_iter().for_each(|fault| report_error(text, &fault, &mut intake));
     }
     intake.finish()
 }
 
 /// Returns the top-level objects of a document, flattening `@graph` and item lists.
-fn things<'v>(node: &Node<'v>) -> Vec<Node<'v>> {
-    node.get("@graph").unwrap_or_else(|| node.clone()).each().iter().flat_map(listed).collect()
+fn top_level_objects<'v>(node: &JsonNode<'v>) -> Vec<JsonNode<'v>> {
+    node.get("@graph")
+        .unwrap_or_else(|| node.clone())
+        .one_or_many()
+        .iter()
+        .flat_map(flatten_item_list)
+        .collect()
 }
 
 /// Returns the items of an `ItemList`, or else the node itself.
-fn listed<'v>(node: &Node<'v>) -> Vec<Node<'v>> {
+fn flatten_item_list<'v>(node: &JsonNode<'v>) -> Vec<JsonNode<'v>> {
     let Some(list) = node.get("itemListElement") else { return vec![node.clone()] };
-    list.each().into_iter().map(|element| element.get("item").unwrap_or(element)).collect()
+    list.one_or_many().into_iter().map(|element| element.get("item").unwrap_or(element)).collect()
 }
 
 /// Adds a note if the node is skipped because it has an unknown event type.
-fn note_unknown(text: &str, node: &Node<'_>, intake: &mut Intake<'_>) {
-    let types = node.get("@type").map_or_else(Vec::new, |types| types.each());
+fn note_unknown_type(text: &str, node: &JsonNode<'_>, intake: &mut ImportBuilder<'_>) {
+    let types = node.get("@type").map_or_else(Vec::new, |types| types.one_or_many());
     let mut types = types.iter().filter_map(|node| node.value.as_str());
     if let Some(name) = types.rfind(|name| name.ends_with("Event")) {
-        note(text, node, format!("{name} is not a known event type and was skipped"), intake);
+        add_note(text, node, format!("{name} is not a known event type and was skipped"), intake);
     }
 }
 
-fn note(text: &str, node: &Node<'_>, words: String, intake: &mut Intake<'_>) {
+fn add_note(text: &str, node: &JsonNode<'_>, words: String, intake: &mut ImportBuilder<'_>) {
     // Locating a pointer scans the whole text, so skip it once the note limit is reached.
-    let (line, column) = if intake.takes_notes() { place_of(text, &node.pointer) } else { (1, 1) };
-    intake.note(&Spot { line, column, field: node.pointer.clone() }, words);
+    let (line, column) =
+        if intake.has_room_for_notes() { pointer_line_column(text, &node.pointer) } else { (1, 1) };
+    intake.add_note(&FilePosition { line, column, field: node.pointer.clone() }, words);
 }
 
 /// Returns the key of each event: its identifier, or else its name. If events with different names share an
 /// identifier, such as the URL of a season's listing, the key combines both.
-fn keys_of(events: &[(&Node<'_>, EventKind)]) -> Vec<String> {
-    let name = |node: &Node<'_>| node.get("name").and_then(|name| name.value.as_str()).map(facts::decoded);
-    let named = |node: &Node<'_>| {
+fn event_keys(events: &[(&JsonNode<'_>, EventKind)]) -> Vec<String> {
+    let name = |node: &JsonNode<'_>| {
+        node.get("name").and_then(|name| name.value.as_str()).map(event_details::decode_html_entities)
+    };
+    let named = |node: &JsonNode<'_>| {
         let names = ["identifier", "@id", "url"].into_iter();
         let said = names.filter_map(|name| node.get(name)?.value.as_str().map(|text| text.trim().to_owned()));
         let mut said = said.filter(|said| (1..=KEY_CHARS_MAX).contains(&said.chars().count()));
@@ -127,10 +142,10 @@ fn keys_of(events: &[(&Node<'_>, EventKind)]) -> Vec<String> {
     let mut titles: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for (node, _kind) in events {
         if let (Some(key), Some(name)) = (named(node), name(node)) {
-            titles.entry(key).or_default().insert(NotSold::bare_title(&name));
+            titles.entry(key).or_default().insert(SkipReason::strip_from_title(&name));
         }
     }
-    let key = |node: &Node<'_>| {
+    let key = |node: &JsonNode<'_>| {
         let name = name(node).unwrap_or_default();
         let whole = match named(node) {
             Some(key) if titles.get(&key).is_some_and(|titles| titles.len() > 1) => format!("{name} {key}"),
@@ -142,18 +157,18 @@ fn keys_of(events: &[(&Node<'_>, EventKind)]) -> Vec<String> {
     events.iter().map(|(node, _kind)| key(node)).collect()
 }
 
-fn tell(text: &str, fault: &Fault, intake: &mut Intake<'_>) {
+fn report_error(text: &str, fault: &FieldFault, intake: &mut ImportBuilder<'_>) {
     // Locating a pointer scans the whole text, so skip it once the error limit is reached.
-    if intake.is_full() {
+    if intake.is_at_error_limit() {
         return;
     }
-    let (line, column) = place_of(text, &fault.pointer);
-    intake.mistake(&Spot { line, column, field: fault.pointer.clone() }, &*fault.detail);
+    let (line, column) = pointer_line_column(text, &fault.pointer);
+    intake.add_error(&FilePosition { line, column, field: fault.pointer.clone() }, &*fault.detail);
 }
 
 /// Returns the event kind for the node's `@type`, or `None` if it is not an event.
-fn kind_of(node: &Node<'_>) -> Option<EventKind> {
-    let types = node.get("@type")?.each();
+fn event_kind(node: &JsonNode<'_>) -> Option<EventKind> {
+    let types = node.get("@type")?.one_or_many();
     let kinds = types.iter().filter_map(|node| node.value.as_str()).filter_map(|name| {
         let name = name.trim_start_matches("https://").trim_start_matches("http://");
         Some(match name.trim_start_matches("schema.org/").trim_start_matches("schema:") {
@@ -177,95 +192,104 @@ fn kind_of(node: &Node<'_>) -> Option<EventKind> {
 
 fn read_event(
     text: &str,
-    node: &Node<'_>,
+    node: &JsonNode<'_>,
     (kind, key): (EventKind, String),
-    given: &Given,
-    intake: &mut Intake<'_>,
-    faults: &mut Faults,
+    given: &JsonLdParams,
+    intake: &mut ImportBuilder<'_>,
+    faults: &mut FieldFaults,
 ) {
-    let Some(name) = node.need("name", faults).and_then(|node| node.text(faults)) else { return };
-    let name = facts::decoded(&name);
-    let known = intake.event(&key).ok();
-    if let Some(why) = marked(&name, known.map(|known| intake.facts(known))) {
+    let Some(name) = node.require("name", faults).and_then(|node| node.text(faults)) else { return };
+    let name = event_details::decode_html_entities(&name);
+    let known = intake.resolve_event(&key).ok();
+    if let Some(why) = find_status_marker(&name, known.map(|known| intake.event_facts(known))) {
         // A name with a status marker must not create an event or become an event's title.
-        let title = NotSold::bare_title(&name);
-        let event = known.or_else(|| intake.event_called(&title).ok());
-        let on_sale = event.and_then(|event| on_sale(node, event, given, intake));
-        return note(text, node, why.note(&title, on_sale), intake);
+        let title = SkipReason::strip_from_title(&name);
+        let event = known.or_else(|| intake.resolve_event_by_title(&title).ok());
+        let on_sale = event.and_then(|event| find_existing_performance(node, event, given, intake));
+        return add_note(text, node, why.skip_message(&title, on_sale), intake);
     }
-    let before = known.map_or_else(EventFacts::default, |known| intake.facts(known).clone());
-    let mut facts = facts::read(node, (kind, name.clone()), &before, faults);
-    let mut wrong = Faults::default();
-    checks::event(&mut facts, &mut wrong);
+    let before = known.map_or_else(EventDetails::default, |known| intake.event_facts(known).clone());
+    let mut facts = event_details::read(node, (kind, name.clone()), &before, faults);
+    let mut wrong = FieldFaults::default();
+    validation::validate_event(&mut facts, &mut wrong);
     if let Err(list) = wrong.finish() {
-        list.into_iter().for_each(|fault| faults.add(property(node, &fault.pointer), fault.detail));
+        list.into_iter().for_each(|fault| faults.add(pointer_for_field(node, &fault.pointer), fault.detail));
         return;
     }
     let event = match known {
         Some(known) => {
-            intake.describe(known, facts);
+            intake.set_event_facts(known, facts);
             known
         }
-        None => intake.make_event(&key, facts),
+        None => intake.add_event(&key, facts),
     };
-    let image =
-        address_in(&node.value["image"]).or_else(|| address_in(&node.value["workPresented"]["image"]));
-    intake.image(event, &facts::decoded(image.unwrap_or_default()));
-    for part in node.get("subEvent").map_or_else(Vec::new, |parts| parts.each()) {
+    let image = extract_image_url(&node.value["image"])
+        .or_else(|| extract_image_url(&node.value["workPresented"]["image"]));
+    intake.add_image_url(event, &event_details::decode_html_entities(image.unwrap_or_default()));
+    for part in node.get("subEvent").map_or_else(Vec::new, |parts| parts.one_or_many()) {
         let part_name = part.get("name").and_then(|name| name.value.as_str().map(str::to_owned));
         let part_name = part_name.unwrap_or_default();
-        let words = format!("{} is a part of {} and was skipped", Quoted(&part_name), Quoted(&name));
-        note(text, &part, words, intake);
+        let words = format!("{} is a part of {} and was skipped", QuotedText(&part_name), QuotedText(&name));
+        add_note(text, &part, words, intake);
     }
     let Some(starts) = node.get("startDate") else { return };
     let status = node.get("eventStatus").map(|status| status.get("@id").unwrap_or(status));
-    if let Some(why) = status.and_then(|status| NotSold::of(status.value.as_str()?)) {
-        let words = why.note(&name, on_sale(node, event, given, intake));
-        return note(text, &starts, words, intake);
+    if let Some(why) = status.and_then(|status| SkipReason::from_status(status.value.as_str()?)) {
+        let words = why.skip_message(&name, find_existing_performance(node, event, given, intake));
+        return add_note(text, &starts, words, intake);
     }
     let Some(starts_at) = starts.text(faults) else { return };
-    let Some(hall) = hall_of(node, given, intake, faults) else { return };
-    let Some(mut terms) = terms_of(text, node, (event, hall), given, intake, faults) else { return };
-    terms.formats = super::screening::formats(node);
-    if let Some(named) = accessibility(node) {
+    let Some(hall) = resolve_hall(node, given, intake, faults) else { return };
+    let Some(mut terms) = resolve_terms(text, node, (event, hall), given, intake, faults) else { return };
+    terms.formats = super::screening::read_formats(node);
+    if let Some(named) = read_accessibility(node) {
         terms.accessibility = named;
     }
-    if is_sold_out(node) && on_sale(node, event, given, intake).is_none() {
-        note(
+    if is_sold_out(node) && find_existing_performance(node, event, given, intake).is_none() {
+        add_note(
             text,
             &starts,
-            format!("{} is sold out in the file, but all its seats will be on sale here", Quoted(&name)),
+            format!("{} is sold out in the file, but all its seats will be on sale here", QuotedText(&name)),
             intake,
         );
     }
-    let doors_minutes = doors(node, &starts_at, intake.zone(hall));
+    let doors_minutes = read_doors_minutes(node, &starts_at, intake.time_zone(hall));
     // In our own exports, `@id` ends with the performance id.
     let id = node.get("@id").and_then(|node| node.value.as_str()?.rsplit('/').next()?.parse().ok());
-    let starts_at = whole_day(node).filter(|_day| id.is_none()).unwrap_or(starts_at);
-    let id = id.or_else(|| moved(node, (event, hall), &starts_at, intake));
-    let on_sale_from =
-        node.get("offers").and_then(|offers| on_sale_from(&offers, intake.zone(hall), intake.now_ms()));
-    let wanted =
-        Wanted { id, event, hall, starts_at, terms, doors_minutes, on_sale_from, ..Wanted::default() };
-    if let Err(list) = intake.performance(wanted) {
-        list.into_iter().for_each(|fault| faults.add(property(node, &fault.pointer), fault.detail));
+    let starts_at = all_day_date(node).filter(|_day| id.is_none()).unwrap_or(starts_at);
+    let id = id.or_else(|| find_rescheduled_performance(node, (event, hall), &starts_at, intake));
+    let on_sale_from = node
+        .get("offers")
+        .and_then(|offers| read_sale_start(&offers, intake.time_zone(hall), intake.now_ms()));
+    let wanted = ParsedPerformance {
+        id,
+        event,
+        hall,
+        starts_at,
+        terms,
+        doors_minutes,
+        on_sale_from,
+        ..ParsedPerformance::default()
+    };
+    if let Err(list) = intake.add_performance(wanted) {
+        list.into_iter().for_each(|fault| faults.add(pointer_for_field(node, &fault.pointer), fault.detail));
     }
 }
 
 /// Returns the status marker in an entry's name, such as "CANCELLED". The word is not a marker if the
 /// existing event (`known`) has it in its title, or if it is the whole name of a new event.
-pub(super) fn marked(name: &str, known: Option<&EventFacts>) -> Option<NotSold> {
-    NotSold::in_title(name).filter(|why| match known {
-        Some(known) => NotSold::in_title(&known.title) != Some(*why),
-        None => !NotSold::bare_title(name).is_empty(),
+pub(super) fn find_status_marker(name: &str, known: Option<&EventDetails>) -> Option<SkipReason> {
+    SkipReason::find_in_title(name).filter(|why| match known {
+        Some(known) => SkipReason::find_in_title(&known.title) != Some(*why),
+        None => !SkipReason::strip_from_title(name).is_empty(),
     })
 }
 
 /// Returns the first date of an entry that runs from 00:00 to 23:59, which is how calendar plugins export
 /// all-day entries.
-pub(super) fn whole_day(node: &Node<'_>) -> Option<String> {
+pub(super) fn all_day_date(node: &JsonNode<'_>) -> Option<String> {
     let written = |name: &str| {
-        let text = moments::moment(node.get(name)?.value.as_str()?, None);
+        let text = datetime::normalize_date_time(node.get(name)?.value.as_str()?, None);
         text.trim_end_matches('Z').parse::<DateTime>().ok()
     };
     let (start, end) = (written("startDate")?, written("endDate")?);
@@ -274,28 +298,35 @@ pub(super) fn whole_day(node: &Node<'_>) -> Option<String> {
 }
 
 /// Finds the existing performance for an entry, by id or by hall and start.
-fn on_sale(node: &Node<'_>, event: usize, given: &Given, intake: &mut Intake<'_>) -> Option<PerformanceId> {
-    let by_id = node.get("@id").and_then(|id| intake.on_sale(id.value.as_str()?.rsplit('/').next()?));
+fn find_existing_performance(
+    node: &JsonNode<'_>,
+    event: usize,
+    given: &JsonLdParams,
+    intake: &mut ImportBuilder<'_>,
+) -> Option<PerformanceId> {
+    let by_id = node
+        .get("@id")
+        .and_then(|id| intake.find_scheduled_performance(id.value.as_str()?.rsplit('/').next()?));
     by_id.or_else(|| {
-        let hall = hall_of(node, given, intake, &mut Faults::default())?;
+        let hall = resolve_hall(node, given, intake, &mut FieldFaults::default())?;
         intake.performance_at(event, hall, node.get("startDate")?.value.as_str()?)
     })
 }
 
-fn is_sold_out(node: &Node<'_>) -> bool {
-    let offers = node.get("offers").map_or_else(Vec::new, |offers| offers.each());
-    let says = |offer: &Node<'_>| NotSold::of(offer.get("availability")?.value.as_str()?);
-    !offers.is_empty() && offers.iter().all(|offer| says(offer) == Some(NotSold::SoldOut))
+fn is_sold_out(node: &JsonNode<'_>) -> bool {
+    let offers = node.get("offers").map_or_else(Vec::new, |offers| offers.one_or_many());
+    let says = |offer: &JsonNode<'_>| SkipReason::from_status(offer.get("availability")?.value.as_str()?);
+    !offers.is_empty() && offers.iter().all(|offer| says(offer) == Some(SkipReason::SoldOut))
 }
 
 /// Finds the performance at the entry's `previousStartDate`, unless one already exists at the new start.
-fn moved(
-    node: &Node<'_>,
+fn find_rescheduled_performance(
+    node: &JsonNode<'_>,
     (event, hall): (usize, usize),
     starts_at: &str,
-    intake: &Intake<'_>,
+    intake: &ImportBuilder<'_>,
 ) -> Option<PerformanceId> {
-    let before = node.get("previousStartDate")?.each();
+    let before = node.get("previousStartDate")?.one_or_many();
     let mut before = before.iter().filter_map(|node| node.value.as_str());
     if intake.performance_at(event, hall, starts_at).is_some() {
         return None;
@@ -304,107 +335,113 @@ fn moved(
 }
 
 /// Reads the work's `accessibilityFeature` list, if present. Unknown features are ignored.
-fn accessibility(node: &Node<'_>) -> Option<Vec<String>> {
+fn read_accessibility(node: &JsonNode<'_>) -> Option<Vec<String>> {
     let work = node.get("workPerformed").or_else(|| node.get("workPresented"))?;
-    let named = work.get("accessibilityFeature")?.each();
-    let known = |named: &Node<'_>| Aid::ALL.iter().find(|aid| named.value == feature(**aid));
+    let named = work.get("accessibilityFeature")?.one_or_many();
+    let known =
+        |named: &JsonNode<'_>| Aid::ALL.iter().find(|aid| named.value == accessibility_feature(**aid));
     Some(named.iter().filter_map(known).map(|aid| aid.word().to_owned()).collect())
 }
 
 /// Returns the node's `name`, or the node itself if it is a string.
-pub(super) fn name_of(node: &Node<'_>, faults: &mut Faults) -> Option<String> {
+pub(super) fn read_name(node: &JsonNode<'_>, faults: &mut FieldFaults) -> Option<String> {
     match node.get("name") {
         Some(name) => name.text(faults),
-        None => node.each().first()?.text(faults),
+        None => node.one_or_many().first()?.text(faults),
     }
 }
 
 /// Maps a catalog field to the JSON pointer of its source property.
-fn property(node: &Node<'_>, field: &str) -> String {
+fn pointer_for_field(node: &JsonNode<'_>, field: &str) -> String {
     let name = match field.split('/').nth(1).unwrap_or_default() {
         "" => return node.pointer.clone(),
         "key" => "name",
         "starts_at" | "doors_at" => "startDate",
         "id" => "@id",
-        fact_or_terms => facts::property(fact_or_terms).unwrap_or("offers"),
+        fact_or_terms => event_details::property_for_field(fact_or_terms).unwrap_or("offers"),
     };
     // A missing property is reported on the enclosing object.
     if node.get(name).is_some() { format!("{}/{name}", node.pointer) } else { node.pointer.clone() }
 }
 
 /// Parses a timestamp. A local time is treated as UTC, which is sufficient for computing durations.
-pub(super) fn instant(text: &str) -> Option<Timestamp> {
-    let text = moments::moment(text, None);
+pub(super) fn parse_timestamp(text: &str) -> Option<Timestamp> {
+    let text = datetime::normalize_date_time(text, None);
     let local = || text.parse::<DateTime>().ok()?.in_tz("UTC").ok().map(|zoned| zoned.timestamp());
     text.parse().ok().or_else(local)
 }
 
 /// Returns the earliest `validFrom` of the offers if it is in the future. An unparsable value is returned
 /// too, so that validation rejects it instead of starting the sale immediately.
-fn on_sale_from(offers: &Node<'_>, zone: &TimeZone, now_ms: u64) -> Option<String> {
-    let each = offers.each().into_iter();
+fn read_sale_start(offers: &JsonNode<'_>, zone: &TimeZone, now_ms: u64) -> Option<String> {
+    let each = offers.one_or_many().into_iter();
     let from = each
         .filter_map(|offer| offer.get("validFrom")?.value.as_str())
         .filter(|text| !text.trim().is_empty());
     // Some calendar plugins write the Unix epoch to mean "always on sale". A time zone can shift it to before
     // 1970, which validation rejects, so treat it as zero.
     let read = |text: &str| {
-        moments::instant(text, zone)
+        datetime::parse_instant_ms(text, zone)
             .ok()
-            .or_else(|| instant(text).filter(|at| at.as_second() < 86_400).map(|_early| 0))
+            .or_else(|| parse_timestamp(text).filter(|at| at.as_second() < 86_400).map(|_early| 0))
     };
     let (at_ms, text) = from.map(|text| (read(text), text)).min()?;
     at_ms.is_none_or(|at_ms| at_ms > now_ms).then(|| text.to_owned())
 }
 
 /// Returns the minutes from `doorTime` to the start. `doorTime` may omit the date.
-fn doors(node: &Node<'_>, starts_at: &str, zone: &TimeZone) -> Option<u32> {
+fn read_doors_minutes(node: &JsonNode<'_>, starts_at: &str, zone: &TimeZone) -> Option<u32> {
     let text = node.get("doorTime")?.value.as_str()?;
-    let starts_ms = moments::instant(starts_at, zone).ok()?;
-    let (day, _has_time) = moments::leading_day(&local(starts_ms, zone))?;
-    let doors_ms =
-        moments::start(text, zone).or_else(|_no_day| moments::start(&format!("{day} {text}"), zone));
+    let starts_ms = datetime::parse_instant_ms(starts_at, zone).ok()?;
+    let (day, _has_time) = datetime::leading_date(&format_local_time(starts_ms, zone))?;
+    let doors_ms = datetime::parse_start_time_ms(text, zone)
+        .or_else(|_no_day| datetime::parse_start_time_ms(&format!("{day} {text}"), zone));
     u32::try_from(starts_ms.checked_sub(doors_ms.ok()?)? / 60_000).ok()
 }
 
-fn hall_of(node: &Node<'_>, given: &Given, intake: &mut Intake<'_>, faults: &mut Faults) -> Option<usize> {
+fn resolve_hall(
+    node: &JsonNode<'_>,
+    given: &JsonLdParams,
+    intake: &mut ImportBuilder<'_>,
+    faults: &mut FieldFaults,
+) -> Option<usize> {
     if let Some(word) = &given.hall {
-        return faults.take(&node.pointer, intake.hall(word));
+        return faults.ok_or_record(&node.pointer, intake.resolve_hall(word));
     }
-    let location = node.need("location", faults)?;
-    let location = location.each().into_iter().next()?;
+    let location = node.require("location", faults)?;
+    let location = location.one_or_many().into_iter().next()?;
     if let Some(word) = location.get("identifier").and_then(|node| node.value.as_str())
-        && let Ok(hall) = intake.hall(word)
+        && let Ok(hall) = intake.resolve_hall(word)
     {
         return Some(hall);
     }
-    let name = name_of(&location, faults)?;
-    faults.take(&location.pointer, intake.hall_at(&name))
+    let name = read_name(&location, faults)?;
+    faults.ok_or_record(&location.pointer, intake.resolve_hall_by_venue(&name))
 }
 
 /// Returns the sale terms from the offers. Falls back to the caller's terms if the offers are missing or
 /// unusable. Without offers or caller's terms, uses those of the event's last performance in the hall.
-fn terms_of(
+fn resolve_terms(
     text: &str,
-    node: &Node<'_>,
+    node: &JsonNode<'_>,
     (event, hall): (usize, usize),
-    given: &Given,
-    intake: &mut Intake<'_>,
-    faults: &mut Faults,
+    given: &JsonLdParams,
+    intake: &mut ImportBuilder<'_>,
+    faults: &mut FieldFaults,
 ) -> Option<TermsForm> {
-    let Some(offers) = node.get("offers").filter(|offers| !offers.each().is_empty()) else {
-        let usual = given.terms.clone().or_else(|| intake.usual_terms(event, hall));
+    let Some(offers) = node.get("offers").filter(|offers| !offers.one_or_many().is_empty()) else {
+        let usual = given.terms.clone().or_else(|| intake.default_terms(event, hall));
         if usual.is_none() {
             faults.add(&*node.pointer, "must have \"offers\" unless you specify a currency and prices");
         }
         return usual;
     };
-    let mut wrong = Faults::default();
-    let said = offered(&offers, &intake.map(hall).categories, given, &mut wrong);
+    let mut wrong = FieldFaults::default();
+    let said = offers_to_terms(&offers, &intake.seat_map(hall).categories, given, &mut wrong);
     let Err(list) = wrong.finish() else { return said };
     if let Some(given) = &given.terms {
         let why = list.first().map_or("", |fault| fault.detail.as_str());
-        note(
+        add_note(
             text,
             &offers,
             format!("the offers were ignored and the specified prices are used instead: {why}"),
@@ -412,23 +449,23 @@ fn terms_of(
         );
         return Some(given.clone());
     }
-    for Fault { pointer, detail } in list {
+    for FieldFault { pointer, detail } in list {
         faults.add(pointer, detail);
     }
     None
 }
 
 /// Converts offers to sale terms.
-fn offered(
-    offers: &Node<'_>,
-    categories: &[Category],
-    given: &Given,
-    faults: &mut Faults,
+fn offers_to_terms(
+    offers: &JsonNode<'_>,
+    categories: &[PriceCategory],
+    given: &JsonLdParams,
+    faults: &mut FieldFaults,
 ) -> Option<TermsForm> {
-    let each: Vec<Node<'_>> = offers
-        .each()
+    let each: Vec<JsonNode<'_>> = offers
+        .one_or_many()
         .into_iter()
-        .flat_map(|offer| offer.get("offers").map_or_else(|| vec![offer.clone()], |of| of.each()))
+        .flat_map(|offer| offer.get("offers").map_or_else(|| vec![offer.clone()], |of| of.one_or_many()))
         .collect();
     let mut terms = TermsForm { concessions: Vec::new(), ..given.terms.clone().unwrap_or_default() };
     terms.prices.clear();
@@ -448,7 +485,7 @@ fn offered(
             }
             continue;
         };
-        terms.currency = currency_code(&currency);
+        terms.currency = normalize_currency_code(&currency);
         currencies.insert(terms.currency.clone());
         if currencies.len() > 1 {
             faults.add(
@@ -457,9 +494,11 @@ fn offered(
             );
             return None;
         }
-        let Some((at, amount)) = price(offer, categories.len() == 1, faults) else { continue };
-        let Some(amount) = faults.take(&at, minor(&amount, &terms.currency)) else { continue };
-        match place_of_offer(offer, categories) {
+        let Some((at, amount)) = read_price(offer, categories.len() == 1, faults) else { continue };
+        let Some(amount) = faults.ok_or_record(&at, parse_minor_units(&amount, &terms.currency)) else {
+            continue;
+        };
+        match read_offer_category(offer, categories) {
             None if each.len() == 1 => {
                 terms.prices.extend(categories.iter().map(|category| PriceForm {
                     category: category.key.clone(),
@@ -483,13 +522,16 @@ fn offered(
             }
         }
     }
-    usual_first(&mut terms.concessions);
+    move_default_first(&mut terms.concessions);
     Some(terms)
 }
 
 /// Returns an offer's price category key and concession. Display names are accepted for keys. The category
 /// `primary`, which other systems use, is not a price category and is ignored.
-fn place_of_offer(offer: &Node<'_>, categories: &[Category]) -> Option<(String, Option<String>)> {
+fn read_offer_category(
+    offer: &JsonNode<'_>,
+    categories: &[PriceCategory],
+) -> Option<(String, Option<String>)> {
     let text = |name: &str| offer.get(name).and_then(|node| node.value.as_str().map(str::to_owned));
     let named = |word: &str| {
         let found = categories.iter().find(|known| known.key == word);
@@ -510,7 +552,7 @@ fn place_of_offer(offer: &Node<'_>, categories: &[Category]) -> Option<(String, 
 
 /// Returns the JSON pointer and text of an offer's price. `lowPrice` alone is accepted if the hall has only
 /// one category (`is_only`).
-fn price(offer: &Node<'_>, is_only: bool, faults: &mut Faults) -> Option<(String, String)> {
+fn read_price(offer: &JsonNode<'_>, is_only: bool, faults: &mut FieldFaults) -> Option<(String, String)> {
     if let Some(node) = offer.get("price") {
         return Some((node.pointer.clone(), node.text(faults)?));
     }
@@ -536,8 +578,8 @@ fn price(offer: &Node<'_>, is_only: bool, faults: &mut Faults) -> Option<(String
 ///
 /// # Errors
 /// Returns a message if the prices are invalid.
-pub fn given_terms(currency: &str, text: &str) -> Result<TermsForm, String> {
-    let currency = currency_code(currency);
-    let (concessions, prices) = prices(text, &currency)?;
+pub fn parse_terms(currency: &str, text: &str) -> Result<TermsForm, String> {
+    let currency = normalize_currency_code(currency);
+    let (concessions, prices) = parse_prices(text, &currency)?;
     Ok(TermsForm { currency, concessions, prices, ..TermsForm::default() })
 }

@@ -6,37 +6,40 @@ use std::sync::Arc;
 use marquee_ledger::terms::{PerformanceStatus, Price, RefundPolicy};
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
 use marquee_state::catalog::EventKind;
-use marquee_state::catalog::copy::CatalogCopy;
+use marquee_state::catalog::cache::CatalogCache;
 use marquee_state::catalog::{
     Change,
-    entity::{Aid, Event, EventFacts, Pace, Performance, Point, Sale, Schedule, Stamp, Venue, VenueFacts},
+    entity::{
+        Aid, EntityMetadata, Event, EventDetails, HoldTimeouts, Performance, Point, Schedule, TermsOfSale,
+        Venue, VenueDetails,
+    },
 };
-use marquee_state::reviews::Summary;
+use marquee_state::reviews::RatingSummary;
 use serde_json::Value;
 
-use super::read::{marked, whole_day};
-use super::{Told, graph};
-use crate::node::Node;
-use crate::status::NotSold;
+use super::read::{all_day_date, find_status_marker};
+use super::{DetailLevel, build_graph};
+use crate::json_node::JsonNode;
+use crate::sale_status::SkipReason;
 
 /// Loads the vocabulary: classes with their parents and properties, and enumerations with their members.
-fn vocabulary() -> Value {
+fn load_vocabulary() -> Value {
     serde_json::from_str(include_str!("vocabulary.json")).unwrap()
 }
 
 /// Returns `class` and all its ancestors.
-fn line_of<'v>(vocabulary: &'v Value, class: &'v str) -> Vec<&'v str> {
+fn class_ancestry<'v>(vocabulary: &'v Value, class: &'v str) -> Vec<&'v str> {
     let known = &vocabulary["classes"][class];
     assert!(known.is_object(), "{class} is not a schema.org class listed in vocabulary.json");
     let parents = known["parents"].as_array().unwrap().iter().map(|parent| parent.as_str().unwrap());
-    std::iter::once(class).chain(parents.flat_map(|parent| line_of(vocabulary, parent))).collect()
+    std::iter::once(class).chain(parents.flat_map(|parent| class_ancestry(vocabulary, parent))).collect()
 }
 
 /// Checks recursively that an object's class is known and that its properties and their values are allowed
 /// for that class.
-fn check(vocabulary: &Value, thing: &Value, at: &str) {
+fn assert_matches_vocabulary(vocabulary: &Value, thing: &Value, at: &str) {
     let class = thing["@type"].as_str().unwrap_or_else(|| panic!("{at} has no @type"));
-    let line = line_of(vocabulary, class);
+    let line = class_ancestry(vocabulary, class);
     for (property, value) in thing.as_object().unwrap().iter().filter(|(name, _value)| !name.starts_with('@'))
     {
         let at = format!("{at}/{property}");
@@ -46,19 +49,19 @@ fn check(vocabulary: &Value, thing: &Value, at: &str) {
             ranges.as_array().unwrap().iter().map(|range| range.as_str().unwrap()).collect();
         let values = value.as_array().cloned().unwrap_or_else(|| vec![value.clone()]);
         for value in &values {
-            assert!(is_within(vocabulary, value, &ranges), "{at}: {value} is none of {ranges:?}");
+            assert!(is_allowed_value(vocabulary, value, &ranges), "{at}: {value} is none of {ranges:?}");
             if value.is_object() {
-                check(vocabulary, value, &at);
+                assert_matches_vocabulary(vocabulary, value, &at);
             }
         }
     }
 }
 
-fn is_within(vocabulary: &Value, value: &Value, ranges: &[&str]) -> bool {
+fn is_allowed_value(vocabulary: &Value, value: &Value, ranges: &[&str]) -> bool {
     let has = |names: &[&str]| names.iter().any(|name| ranges.contains(name));
     match value {
         Value::Object(_) => {
-            let line = line_of(vocabulary, value["@type"].as_str().unwrap());
+            let line = class_ancestry(vocabulary, value["@type"].as_str().unwrap());
             line.iter().any(|class| ranges.contains(class))
         }
         Value::String(text) => {
@@ -82,12 +85,12 @@ fn is_within(vocabulary: &Value, value: &Value, ranges: &[&str]) -> bool {
     }
 }
 
-fn stamp() -> Stamp {
-    Stamp { version: 1, created_ms: 1, updated_ms: 1, owner: AccountId(7), key: None }
+fn sample_stamp() -> EntityMetadata {
+    EntityMetadata { version: 1, created_ms: 1, updated_ms: 1, owner: AccountId(7), key: None }
 }
 
-fn venue() -> Venue {
-    let facts = VenueFacts {
+fn sample_venue() -> Venue {
+    let facts = VenueDetails {
         name: "Fox Theater".to_owned(),
         kind: marquee_state::catalog::VenueKind::Theater,
         address: "1807 Telegraph Ave".to_owned(),
@@ -98,11 +101,11 @@ fn venue() -> Venue {
         point: Point::from_degrees(37.8, -122.3),
         time_zone: "America/Los_Angeles".to_owned(),
     };
-    Venue { id: VenueId(3), stamp: stamp(), facts, pictures: Vec::new() }
+    Venue { id: VenueId(3), stamp: sample_stamp(), facts, pictures: Vec::new() }
 }
 
-fn event() -> Event {
-    let facts = EventFacts {
+fn sample_event() -> Event {
+    let facts = EventDetails {
         kind: EventKind::Other,
         title: "Harbour <Lights> 🎭".to_owned(),
         description: "A night.".to_owned(),
@@ -116,14 +119,14 @@ fn event() -> Event {
         reminder_hours: None,
         trailer: String::new(),
     };
-    Event { id: EventId(4), stamp: stamp(), facts, showcase: Default::default() }
+    Event { id: EventId(4), stamp: sample_stamp(), facts, showcase: Default::default() }
 }
 
-fn performance() -> Performance {
+fn sample_performance() -> Performance {
     let price = Price { category: 0, concession: 0, amount: 4_500 };
     Performance {
         id: PerformanceId(5),
-        stamp: stamp(),
+        stamp: sample_stamp(),
         event: EventId(4),
         venue: VenueId(3),
         hall: HallId(6),
@@ -135,13 +138,13 @@ fn performance() -> Performance {
             on_sale_until_ms: 1_796_500_000_000,
             occupancy: None,
         },
-        sale: Arc::new(Sale {
+        sale: Arc::new(TermsOfSale {
             currency: "USD".parse().unwrap(),
             concessions: vec!["adult".to_owned()],
             prices: vec![price],
             refund: RefundPolicy { until_ms_before: 0, share_basis_points: 0, halves_up: false },
             ticket_limit: 0,
-            pace: Pace { hold_ms: 1, extension_ms: 1, payment_ms: 1 },
+            pace: HoldTimeouts { hold_ms: 1, extension_ms: 1, payment_ms: 1 },
         }),
         status: PerformanceStatus::Scheduled,
         cancelled_because: String::new(),
@@ -153,15 +156,15 @@ fn performance() -> Performance {
 
 #[test]
 fn export_conforms_to_schema_org() {
-    let vocabulary = vocabulary();
-    let (event, performance) = (event(), performance());
-    let copy = CatalogCopy::default();
-    let rating = Change::Rating(event.id, Summary { counts: [0, 0, 1, 2, 3] });
-    copy.publish([Change::Venue(Arc::new(venue())), Change::Event(Arc::new(event.clone())), rating]);
+    let vocabulary = load_vocabulary();
+    let (event, performance) = (sample_event(), sample_performance());
+    let copy = CatalogCache::default();
+    let rating = Change::Rating(event.id, RatingSummary { counts: [0, 0, 1, 2, 3] });
+    copy.publish([Change::Venue(Arc::new(sample_venue())), Change::Event(Arc::new(event.clone())), rating]);
     let catalog = copy.read();
     let mut statuses = Vec::new();
     for kind in EventKind::ALL {
-        for told in [Told::Briefly, Told::Fully] {
+        for told in [DetailLevel::Briefly, DetailLevel::Fully] {
             let mut event = event.clone();
             event.facts.kind = *kind;
             let change = |change: fn(&mut Performance)| {
@@ -176,7 +179,7 @@ fn export_conforms_to_schema_org() {
             ];
             let tell = |full| {
                 let shown = performances.iter().map(|performance| (&event, performance));
-                graph(&catalog, shown, &full, 1_790_000_000_000, "https://tickets.example", told)
+                build_graph(&catalog, shown, &full, 1_790_000_000_000, "https://tickets.example", told)
             };
             let full = tell(BTreeSet::from([performance.id]));
             assert_eq!(full["@graph"][0]["offers"]["availability"], "https://schema.org/SoldOut");
@@ -186,7 +189,7 @@ fn export_conforms_to_schema_org() {
             let things = written["@graph"].as_array().unwrap();
             assert_eq!(things.len(), 3);
             for thing in things {
-                check(&vocabulary, thing, kind.word());
+                assert_matches_vocabulary(&vocabulary, thing, kind.word());
                 statuses.push(thing["eventStatus"].as_str().unwrap().rsplit_once('/').unwrap().1.to_owned());
             }
             assert_eq!(things[0].get("previousStartDate"), None);
@@ -201,19 +204,19 @@ fn export_conforms_to_schema_org() {
 #[should_panic(expected = "has no such property")]
 fn check_rejects_property_of_another_class() {
     let thing = serde_json::json!({"@type": "MusicEvent", "name": "x", "videoFormat": "3D"});
-    check(&vocabulary(), &thing, "");
+    assert_matches_vocabulary(&load_vocabulary(), &thing, "");
 }
 
 #[test]
 fn status_word_in_name_applies_unless_part_of_event_title() {
     for (name, own, why) in [
-        ("CANCELLED: Swan Lake", None, Some(NotSold::Cancelled)),
-        ("Swan Lake (postponed)", Some("Swan Lake"), Some(NotSold::Postponed)),
+        ("CANCELLED: Swan Lake", None, Some(SkipReason::Cancelled)),
+        ("Swan Lake (postponed)", Some("Swan Lake"), Some(SkipReason::Postponed)),
         ("Sold Out: The Musical", Some("Sold Out: The Musical"), None),
         ("Sold Out!", None, None),
     ] {
-        let own = own.map(|title: &str| EventFacts { title: title.to_owned(), ..EventFacts::default() });
-        assert_eq!(marked(name, own.as_ref()), why, "{name}");
+        let own = own.map(|title: &str| EventDetails { title: title.to_owned(), ..EventDetails::default() });
+        assert_eq!(find_status_marker(name, own.as_ref()), why, "{name}");
     }
 }
 
@@ -226,6 +229,6 @@ fn all_day_entry_has_no_start_time() {
         ("2027-05-08T20:00", "2027-05-08T23:59", None),
     ] {
         let entry = serde_json::json!({"startDate": start, "endDate": end});
-        assert_eq!(whole_day(&Node::root(&entry)).as_deref(), day, "{start}");
+        assert_eq!(all_day_date(&JsonNode::root(&entry)).as_deref(), day, "{start}");
     }
 }

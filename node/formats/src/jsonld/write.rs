@@ -6,17 +6,17 @@ use std::sync::Arc;
 use jiff::{Timestamp, ZonedDateTime};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_state::catalog::copy::CatalogIndex;
+use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Aid, Event, EventKind, Performance, Venue};
-use marquee_state::catalog::showcase::{Picture, PictureRole, WIDTHS};
+use marquee_state::catalog::presentation::{CatalogImage, IMAGE_WIDTHS, ImageRole};
 use serde_json::{Value, json};
 
-use super::facts;
-use crate::amount::decimal;
+use super::event_details;
+use crate::amount::format_decimal;
 
 /// Level of detail of the export.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Told {
+pub enum DetailLevel {
     /// Summary for search engines.
     Briefly,
     /// Full detail for other systems and for reimport: adds identifiers and one offer per price.
@@ -25,24 +25,24 @@ pub enum Told {
 
 /// Builds a JSON-LD graph with one schema.org event per performance. Performances in `full` are sold out.
 #[must_use]
-pub fn graph<'p>(
+pub fn build_graph<'p>(
     catalog: &CatalogIndex,
     performances: impl IntoIterator<Item = (&'p Event, &'p Arc<Performance>)>,
     full: &BTreeSet<PerformanceId>,
     now_ms: u64,
     front: &str,
-    told: Told,
+    told: DetailLevel,
 ) -> Value {
     let told = performances.into_iter().filter_map(|(event, performance)| {
         let venue = catalog.venue(performance.venue)?;
         let is_full = full.contains(&performance.id);
-        Some(Shown { catalog, event, performance, venue, is_full, now_ms, front, told }.write())
+        Some(PerformanceExport { catalog, event, performance, venue, is_full, now_ms, front, told }.to_json())
     });
     json!({"@context": "https://schema.org", "@graph": told.collect::<Vec<_>>()})
 }
 
 /// A performance with the context needed to export it.
-struct Shown<'s> {
+struct PerformanceExport<'s> {
     catalog: &'s CatalogIndex,
     event: &'s Event,
     performance: &'s Performance,
@@ -50,35 +50,36 @@ struct Shown<'s> {
     is_full: bool,
     now_ms: u64,
     front: &'s str,
-    told: Told,
+    told: DetailLevel,
 }
 
-impl Shown<'_> {
-    fn write(&self) -> Value {
+impl PerformanceExport<'_> {
+    fn to_json(&self) -> Value {
         let facts = &self.event.facts;
         let starts_ms = self.performance.schedule.starts_at_ms;
         let mut written = json!({
-            "@type": type_of(facts.kind),
+            "@type": schema_type(facts.kind),
             "url": format!("{}/events/{}", self.front, self.event.id),
-            "startDate": self.at(starts_ms),
+            "startDate": self.format_time(starts_ms),
             "eventAttendanceMode": "https://schema.org/OfflineEventAttendanceMode",
             "eventStatus": self.status(),
-            "location": self.place(),
+            "location": self.location(),
         });
         if let Some(minutes) = facts.duration_min {
-            written["endDate"] = json!(self.at(starts_ms + u64::from(minutes) * 60_000));
+            written["endDate"] = json!(self.format_time(starts_ms + u64::from(minutes) * 60_000));
         }
         if let Some(moved_from_ms) = self.performance.moved_from_ms {
-            written["previousStartDate"] = json!(self.at(moved_from_ms));
+            written["previousStartDate"] = json!(self.format_time(moved_from_ms));
         }
         if let Some(doors_ms) = self.performance.schedule.doors_at_ms {
-            written["doorTime"] = json!(self.at(doors_ms));
+            written["doorTime"] = json!(self.format_time(doors_ms));
         }
-        let features: Vec<_> = self.performance.accessibility.iter().map(|aid| feature(*aid)).collect();
+        let features: Vec<_> =
+            self.performance.accessibility.iter().map(|aid| accessibility_feature(*aid)).collect();
         let is_movie = facts.kind == EventKind::Movie;
         let work_type = if is_movie { "Movie" } else { "CreativeWork" };
         let mut work = json!({"@type": work_type, "name": facts.title});
-        facts::write(facts, &mut written, &mut work);
+        event_details::write(facts, &mut written, &mut work);
         if !features.is_empty() {
             work["accessibilityFeature"] = json!(features);
         }
@@ -88,13 +89,13 @@ impl Shown<'_> {
         } else if !features.is_empty() {
             written["workPerformed"] = work;
         }
-        self.illustrate(&mut written, &self.event.showcase.pictures);
+        self.add_image_urls(&mut written, &self.event.showcase.pictures);
         let rating = self.catalog.rating(self.event.id);
         if let Some(mean) = rating.mean() {
             written["aggregateRating"] =
                 json!({"@type": "AggregateRating", "ratingValue": mean, "ratingCount": rating.count()});
         }
-        if self.told == Told::Fully {
+        if self.told == DetailLevel::Fully {
             let key = self.event.stamp.key.clone();
             written["identifier"] = json!(key.unwrap_or_else(|| self.event.id.to_string()));
             written["@id"] = json!(format!("{}/performances/{}", self.front, self.performance.id));
@@ -107,9 +108,9 @@ impl Shown<'_> {
 
     /// Adds the URLs of the poster, the hero image and the first gallery image. The rest are omitted because
     /// a page repeats the list for every performance.
-    fn illustrate(&self, thing: &mut Value, pictures: &[Picture]) {
-        let [.., widest] = WIDTHS;
-        let roles = [PictureRole::Poster, PictureRole::Hero, PictureRole::Gallery];
+    fn add_image_urls(&self, thing: &mut Value, pictures: &[CatalogImage]) {
+        let [.., widest] = IMAGE_WIDTHS;
+        let roles = [ImageRole::Poster, ImageRole::Hero, ImageRole::Gallery];
         let chosen = roles.iter().filter_map(|role| pictures.iter().find(|picture| picture.role == *role));
         let urls: Vec<_> =
             chosen.map(|picture| format!("{}/pictures/{}/{widest}.jpg", self.front, picture.hash)).collect();
@@ -119,9 +120,9 @@ impl Shown<'_> {
     }
 
     /// Formats a timestamp in the venue's time zone.
-    fn at(&self, ms: u64) -> String {
+    fn format_time(&self, ms: u64) -> String {
         let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-        let at = ZonedDateTime::new(at.unwrap_or(Timestamp::MAX), self.catalog.zone(self.venue.id));
+        let at = ZonedDateTime::new(at.unwrap_or(Timestamp::MAX), self.catalog.time_zone(self.venue.id));
         at.strftime("%Y-%m-%dT%H:%M:%S%:z").to_string()
     }
 
@@ -133,7 +134,7 @@ impl Shown<'_> {
         }
     }
 
-    fn place(&self) -> Value {
+    fn location(&self) -> Value {
         let facts = &self.venue.facts;
         let mut place = json!({
             "@type": "Place",
@@ -147,12 +148,12 @@ impl Shown<'_> {
                 "addressCountry": facts.country,
             },
         });
-        self.illustrate(&mut place, &self.venue.pictures);
+        self.add_image_urls(&mut place, &self.venue.pictures);
         if let Some(point) = facts.point {
             place["geo"] =
                 json!({"@type": "GeoCoordinates", "latitude": point.lat(), "longitude": point.lon()});
         }
-        if self.told == Told::Fully {
+        if self.told == DetailLevel::Fully {
             let hall = self.catalog.hall(self.performance.hall).and_then(|hall| hall.stamp.key.clone());
             place["identifier"] = json!(hall.unwrap_or_else(|| self.performance.hall.to_string()));
         }
@@ -166,15 +167,15 @@ impl Shown<'_> {
         let mut offers = json!({
             "@type": "AggregateOffer",
             "url": format!("{}/performances/{}", self.front, self.performance.id),
-            "lowPrice": decimal(low, sale.currency),
-            "highPrice": decimal(high, sale.currency),
+            "lowPrice": format_decimal(low, sale.currency),
+            "highPrice": format_decimal(high, sale.currency),
             "priceCurrency": sale.currency.code(),
-            "validFrom": self.at(schedule.on_sale_from_ms),
+            "validFrom": self.format_time(schedule.on_sale_from_ms),
             "availability": self.availability(),
         });
-        if self.told == Told::Fully {
+        if self.told == DetailLevel::Fully {
             let hall = self.catalog.hall(self.performance.hall);
-            let summary = hall.and_then(|hall| hall.map(self.performance.seat_map_version));
+            let summary = hall.and_then(|hall| hall.map_summary(self.performance.seat_map_version));
             // Prices of the default concession come first.
             let mut prices: Vec<_> = sale.prices.iter().collect();
             prices.sort_by_key(|price| price.concession);
@@ -185,7 +186,7 @@ impl Shown<'_> {
                     "@type": "Offer",
                     "name": format!("{}, {concession}", category.name),
                     "category": format!("{}/{concession}", category.key),
-                    "price": decimal(price.amount, sale.currency),
+                    "price": format_decimal(price.amount, sale.currency),
                     "priceCurrency": sale.currency.code(),
                     "availability": self.availability(),
                 }))
@@ -212,7 +213,7 @@ impl Shown<'_> {
 }
 
 /// Returns the schema.org type for an event kind.
-pub(super) const fn type_of(kind: EventKind) -> &'static str {
+pub(super) const fn schema_type(kind: EventKind) -> &'static str {
     match kind {
         EventKind::Movie => "ScreeningEvent",
         EventKind::Concert => "MusicEvent",
@@ -229,7 +230,7 @@ pub(super) const fn type_of(kind: EventKind) -> &'static str {
 
 /// Returns the `accessibilityFeature` value for an accessibility aid. The first three values come from the
 /// vocabulary that schema.org refers to.
-pub(super) const fn feature(aid: Aid) -> &'static str {
+pub(super) const fn accessibility_feature(aid: Aid) -> &'static str {
     match aid {
         Aid::Captions => "captions",
         Aid::AudioDescription => "audioDescription",

@@ -17,11 +17,11 @@
 //! * the text and outline of one area that its text or zone id identifies as the stage, screen or pitch.
 //!
 //! A seat map does not store uuids, radii, texts beside rows, custom seat labels or other areas
-//! ([`Plan::left_out`] lists the last two). It does not store `seat_guid`s either: exports use
+//! ([`ImportedSeatingPlan::left_out`] lists the last two). It does not store `seat_guid`s either: exports use
 //! `zone-row-seat`.
 //!
 //! A plan cannot represent accessible seats, companion seats, restricted views or section colors, and
-//! general-admission areas become decorative areas. The schema allows no extension fields, so [`Lost`] counts
+//! general-admission areas become decorative areas. The schema allows no extension fields, so [`LostFeatures`] counts
 //! the affected seats for the user who exports the plan.
 //!
 //! Seat numbers must be unique within a row of a zone, because a ticket shows only zone, row and seat.
@@ -34,13 +34,15 @@ mod write;
 #[cfg(test)]
 mod tests;
 
-pub use read::{Plan, read};
-pub use write::{Lost, write};
+#[doc(hidden)]
+pub use crate::compat::pretix::*;
+pub use read::{ImportedSeatingPlan, read};
+pub use write::{LostFeatures, write};
 
 /// Distance between adjacent seats in an exported plan, in pixels.
-const SEAT_PIXELS: f64 = 25.0;
+const SEAT_SPACING_PIXELS: f64 = 25.0;
 
 /// Returns the id of the zone that holds the stage in an exported plan.
-fn zone_of(shape: &str) -> String {
+fn stage_zone_id(shape: &str) -> String {
     format!("{shape}-zone")
 }

@@ -4,17 +4,17 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use marquee_ledger::layout::{ROW_SEATS_MAX, SEATS_MAX};
 use marquee_search::fold::fold;
-use marquee_state::catalog::checks::{Fault, Faults};
 use marquee_state::catalog::seat_map::SeatMap;
-use marquee_state::quoted::Quoted;
-use marquee_state::visible::visible;
+use marquee_state::catalog::validation::{FieldFault, FieldFaults};
+use marquee_state::quoted::QuotedText;
+use marquee_state::sanitize::strip_invisible;
 use serde_json::Value;
 
-use super::super::node::Node;
-use super::{SEAT_PIXELS, zone_of};
-use crate::drawing::bounds::{CATEGORIES, SECTIONS_MAX};
+use super::super::json_node::JsonNode;
+use super::{SEAT_SPACING_PIXELS, stage_zone_id};
+use crate::drawing::bounds::{CATEGORY_COUNT_RANGE, SECTIONS_MAX};
 use crate::drawing::form::{CategoryForm, RowForm, SeatForm, SectionForm, StageForm};
-use crate::drawing::{Drawing, draw};
+use crate::drawing::{Drawing, build_seat_map};
 
 /// Maximum number of errors reported.
 const FAULTS_MAX: usize = 100;
@@ -27,24 +27,24 @@ const ROW_WORDS: [&str; 3] = ["row", "reihe", "fila"];
 const SEAT_WORDS: [&str; 5] = ["seat", "platz", "sitz", "asiento", "butaca"];
 /// Maximum length of a `seat_guid`.
 const GUID_CHARS_MAX: usize = 200;
-const CATEGORIES_MAX: usize = *CATEGORIES.end();
+const CATEGORIES_MAX: usize = *CATEGORY_COUNT_RANGE.end();
 /// Name and color of the default category for a plan that has none.
-const CATEGORY_USUAL: &str = "Seats";
-const CATEGORY_COLOR: &str = "#cccccc";
+const DEFAULT_CATEGORY_NAME: &str = "Seats";
+const DEFAULT_CATEGORY_COLOR: &str = "#cccccc";
 /// Maximum cell size of the overlap detection grid, in pixels. A cell holds about forty seats.
-const CELL_MAX: f64 = 200.0;
+const GRID_CELL_PIXELS_MAX: f64 = 200.0;
 /// Maximum size of a plan, in pixels.
 const PIXELS_MAX: f64 = 1e6;
 /// Default seat radius, in pixels.
-const RADIUS: f64 = 10.0;
+const DEFAULT_SEAT_RADIUS: f64 = 10.0;
 /// Range of median seat spacing, in pixels, within which a plan keeps its scale. Other plans are rescaled.
-const USUAL_PIXELS: std::ops::RangeInclusive<f64> = 12.0..=60.0;
+const NORMAL_SPACING_RANGE: std::ops::RangeInclusive<f64> = 12.0..=60.0;
 /// A gap counts as an aisle if it exceeds the plan's median seat spacing by this factor.
 const AISLE_FACTOR: f64 = 1.6;
 /// Number of points used to approximate a circle.
 const CIRCLE_POINTS: u32 = 24;
 /// Words that identify an area as the stage, each with the resulting stage shape.
-const STAGES: [(&str, &str); 14] = [
+const STAGE_KEYWORDS: [(&str, &str); 14] = [
     ("stage", "stage"),
     ("bühne", "stage"),
     ("escenario", "stage"),
@@ -63,7 +63,7 @@ const STAGES: [(&str, &str); 14] = [
 
 /// An imported seating plan.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Plan {
+pub struct ImportedSeatingPlan {
     /// Name of the plan. May be empty.
     pub name: String,
     /// The hall as a drawing.
@@ -71,37 +71,39 @@ pub struct Plan {
     /// The seat map built from the drawing.
     pub map: SeatMap,
     /// Elements that a seat map cannot represent, each with its JSON pointer.
-    pub left_out: Vec<Fault>,
+    pub left_out: Vec<FieldFault>,
     /// Notes about input that was adjusted. The last one lists the information that pretix plans never
     /// contain.
-    pub notes: Vec<Fault>,
+    pub notes: Vec<FieldFault>,
 }
 
 /// Parses a plan.
 ///
 /// # Errors
 /// Returns up to 100 errors, each with its JSON pointer.
-pub fn read(plan: &Value) -> Result<Plan, Vec<Fault>> {
-    let mut faults = Faults::default();
-    let read = read_all(&Node::root(plan), &mut faults);
+pub fn read(plan: &Value) -> Result<ImportedSeatingPlan, Vec<FieldFault>> {
+    let mut faults = FieldFaults::default();
+    let read = read_plan(&JsonNode::root(plan), &mut faults);
     faults.finish().map_err(|mut list| {
         list.truncate(FAULTS_MAX);
         list
     })?;
-    read.ok_or_else(|| vec![Fault { pointer: String::new(), detail: "is not a seating plan".to_owned() }])
+    read.ok_or_else(|| {
+        vec![FieldFault { pointer: String::new(), detail: "is not a seating plan".to_owned() }]
+    })
 }
 
-fn read_all(root: &Node<'_>, faults: &mut Faults) -> Option<Plan> {
+fn read_plan(root: &JsonNode<'_>, faults: &mut FieldFaults) -> Option<ImportedSeatingPlan> {
     if !root.value.is_object() {
         faults.add("", "a seating plan is an object with \"name\", \"categories\" and \"zones\"");
         return None;
     }
-    let name = root.need("name", faults).and_then(|node| line(&node, NAME_CHARS_MAX, faults));
+    let name = root.require("name", faults).and_then(|node| read_single_line(&node, NAME_CHARS_MAX, faults));
     let categories = Categories::read(root, faults);
-    let mut reader = Reader { categories, ..Reader::default() };
-    if let Some(zones) = root.need("zones", faults) {
+    let mut reader = PlanParser { categories, ..PlanParser::default() };
+    if let Some(zones) = root.require("zones", faults) {
         for (nth, zone) in zones.items(faults).iter().enumerate() {
-            reader.zone(nth, zone, faults);
+            reader.read_zone(nth, zone, faults);
         }
     }
     let size = root.get("size").and_then(|size| read_size(&size, faults));
@@ -116,21 +118,21 @@ fn read_all(root: &Node<'_>, faults: &mut Faults) -> Option<Plan> {
     }
     let origins = std::mem::take(&mut reader.origins);
     let left_out = std::mem::take(&mut reader.left_out);
-    let notes = reader.notes();
+    let notes = reader.take_notes();
     let drawing = reader.finish(size);
-    let mut own = Faults::default();
-    let map = draw(&drawing, "", &mut own);
+    let mut own = FieldFaults::default();
+    let map = build_seat_map(&drawing, "", &mut own);
     if let Err(list) = own.finish() {
         // Map errors in the drawing back to their positions in the plan.
-        list.into_iter().for_each(|fault| faults.add(origins.of(&fault.pointer), fault.detail));
+        list.into_iter().for_each(|fault| faults.add(origins.to_plan_pointer(&fault.pointer), fault.detail));
     }
-    Some(Plan { name: name.unwrap_or_default(), drawing, map: map?, left_out, notes })
+    Some(ImportedSeatingPlan { name: name.unwrap_or_default(), drawing, map: map?, left_out, notes })
 }
 
 /// Reads the width and height, in pixels.
-fn read_size(size: &Node<'_>, faults: &mut Faults) -> Option<[f64; 2]> {
+fn read_size(size: &JsonNode<'_>, faults: &mut FieldFaults) -> Option<[f64; 2]> {
     let mut side = |name: &str| {
-        let node = size.need(name, faults)?;
+        let node = size.require(name, faults)?;
         let side = node.number(faults)?;
         if !(1.0..=PIXELS_MAX).contains(&side) {
             faults.add(node.pointer, format!("must be between 1 and {PIXELS_MAX} pixels"));
@@ -142,9 +144,9 @@ fn read_size(size: &Node<'_>, faults: &mut Faults) -> Option<[f64; 2]> {
     Some([width?, height?])
 }
 
-fn position(node: &Node<'_>, faults: &mut Faults) -> Option<[f64; 2]> {
+fn read_position(node: &JsonNode<'_>, faults: &mut FieldFaults) -> Option<[f64; 2]> {
     let mut axis = |name: &str| {
-        let node = node.need(name, faults)?;
+        let node = node.require(name, faults)?;
         let length = node.number(faults)?;
         if length.abs() > PIXELS_MAX {
             faults.add(node.pointer, format!("must be within {PIXELS_MAX} pixels"));
@@ -157,13 +159,13 @@ fn position(node: &Node<'_>, faults: &mut Faults) -> Option<[f64; 2]> {
 }
 
 /// Reads an optional position, which defaults to the origin.
-fn offset(node: &Node<'_>, faults: &mut Faults) -> [f64; 2] {
-    node.get("position").and_then(|node| position(&node, faults)).unwrap_or_default()
+fn read_offset(node: &JsonNode<'_>, faults: &mut FieldFaults) -> [f64; 2] {
+    node.get("position").and_then(|node| read_position(&node, faults)).unwrap_or_default()
 }
 
-fn line(node: &Node<'_>, chars_max: usize, faults: &mut Faults) -> Option<String> {
-    let text = visible(&node.text(faults)?);
-    faults.text(&node.pointer, &text, chars_max);
+fn read_single_line(node: &JsonNode<'_>, chars_max: usize, faults: &mut FieldFaults) -> Option<String> {
+    let text = strip_invisible(&node.text(faults)?);
+    faults.check_text(&node.pointer, &text, chars_max);
     if text.contains('\n') {
         faults.add(&*node.pointer, "must be one line");
     }
@@ -172,14 +174,19 @@ fn line(node: &Node<'_>, chars_max: usize, faults: &mut Faults) -> Option<String
 
 /// Reads a row or seat label template, in which `%s` is the number. Returns `None` for generic templates such
 /// as `Row %s`.
-fn called<'v>(row: &Node<'v>, name: &str, usual: &[&str], faults: &mut Faults) -> Option<(Node<'v>, String)> {
+fn read_label_template<'v>(
+    row: &JsonNode<'v>,
+    name: &str,
+    usual: &[&str],
+    faults: &mut FieldFaults,
+) -> Option<(JsonNode<'v>, String)> {
     let node = row.get(name)?;
-    let words = line(&node, NAME_CHARS_MAX, faults)?;
+    let words = read_single_line(&node, NAME_CHARS_MAX, faults)?;
     let rest = words.replacen("%s", "", 1).trim().to_lowercase();
     (words.contains("%s") && !rest.is_empty() && !usual.contains(&&*rest)).then_some((node, words))
 }
 
-fn add([x, y]: [f64; 2], [dx, dy]: [f64; 2]) -> [f64; 2] {
+fn add_points([x, y]: [f64; 2], [dx, dy]: [f64; 2]) -> [f64; 2] {
     [x + dx, y + dy]
 }
 
@@ -193,9 +200,9 @@ struct Categories {
 }
 
 impl Categories {
-    fn read(root: &Node<'_>, faults: &mut Faults) -> Self {
+    fn read(root: &JsonNode<'_>, faults: &mut FieldFaults) -> Self {
         let mut read = Self::default();
-        let Some(list) = root.need("categories", faults) else { return read };
+        let Some(list) = root.require("categories", faults) else { return read };
         let items = list.items(faults);
         if items.len() > CATEGORIES_MAX {
             faults.add(list.pointer, format!("must be at most {CATEGORIES_MAX}"));
@@ -203,15 +210,15 @@ impl Categories {
         read.are_named_by_seats = items.is_empty();
         let mut taken = BTreeSet::new();
         for item in items.iter().take(CATEGORIES_MAX) {
-            let name = item.need("name", faults).and_then(|node| {
-                let name = line(&node, NAME_CHARS_MAX, faults)?;
+            let name = item.require("name", faults).and_then(|node| {
+                let name = read_single_line(&node, NAME_CHARS_MAX, faults)?;
                 if name.is_empty() {
                     faults.add(&*node.pointer, "must not be empty");
                 }
                 Some(name)
             });
-            let color = item.get("color").map_or(Some(CATEGORY_COLOR.to_owned()), |node| {
-                let written = color(&node.text(faults)?);
+            let color = item.get("color").map_or(Some(DEFAULT_CATEGORY_COLOR.to_owned()), |node| {
+                let written = normalize_color(&node.text(faults)?);
                 if written.is_none() {
                     faults.add(node.pointer, "must be a color such as #b8860b");
                 }
@@ -220,11 +227,11 @@ impl Categories {
             let Some(name) = name else { continue };
             // Keep a category with an invalid color, so that its seats are not reported too.
             let color = color.unwrap_or_default();
-            let key = unique(slug(&name, "category"), &mut taken);
+            let key = make_unique(slugify(&name, "category"), &mut taken);
             if read.keys.insert(name.clone(), key.clone()).is_some() {
                 faults.add(
                     format!("{}/name", item.pointer),
-                    format!("there is another category {}", Quoted(&name)),
+                    format!("there is another category {}", QuotedText(&name)),
                 );
             }
             read.forms.push(CategoryForm { key, name, color });
@@ -234,23 +241,27 @@ impl Categories {
 
     /// Returns the key for a category name, or `None` if it is unknown. If the plan defines no categories,
     /// new names are added.
-    fn key_of(&mut self, name: &str) -> Option<String> {
-        let name = if self.are_named_by_seats && name.is_empty() { CATEGORY_USUAL } else { name };
+    fn key_for_name(&mut self, name: &str) -> Option<String> {
+        let name = if self.are_named_by_seats && name.is_empty() { DEFAULT_CATEGORY_NAME } else { name };
         let known = self.keys.get(name).cloned();
         if known.is_some() || !self.are_named_by_seats || self.forms.len() >= CATEGORIES_MAX {
             return known;
         }
         let mut taken = self.forms.iter().map(|form| form.key.clone()).collect();
-        let key = unique(slug(name, "category"), &mut taken);
+        let key = make_unique(slugify(name, "category"), &mut taken);
         self.keys.insert(name.to_owned(), key.clone());
-        let form = CategoryForm { key: key.clone(), name: name.to_owned(), color: CATEGORY_COLOR.to_owned() };
+        let form = CategoryForm {
+            key: key.clone(),
+            name: name.to_owned(),
+            color: DEFAULT_CATEGORY_COLOR.to_owned(),
+        };
         self.forms.push(form);
         Some(key)
     }
 }
 
 /// Normalizes colors such as `#ccc` and `#CCCCCC` to `#cccccc`.
-fn color(text: &str) -> Option<String> {
+fn normalize_color(text: &str) -> Option<String> {
     let digits = text.trim().strip_prefix('#')?.to_ascii_lowercase();
     if !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
         return None;
@@ -263,7 +274,7 @@ fn color(text: &str) -> Option<String> {
 }
 
 /// Derives a key of letters, digits and hyphens from a name.
-fn slug(name: &str, otherwise: &str) -> String {
+fn slugify(name: &str, otherwise: &str) -> String {
     let mut slug = String::new();
     for letter in name.to_lowercase().chars() {
         if letter.is_alphanumeric() {
@@ -277,7 +288,7 @@ fn slug(name: &str, otherwise: &str) -> String {
 }
 
 /// Returns `word`, with a number appended if it is already taken.
-fn unique(word: String, taken: &mut BTreeSet<String>) -> String {
+fn make_unique(word: String, taken: &mut BTreeSet<String>) -> String {
     let numbered = (2..).map(|number| format!("{word} {number}"));
     let free = std::iter::once(word.clone()).chain(numbered).find(|word| !taken.contains(word));
     let free = free.unwrap_or(word);
@@ -286,7 +297,7 @@ fn unique(word: String, taken: &mut BTreeSet<String>) -> String {
 }
 
 /// A seat's position on the plan, in pixels.
-struct PlacedSeat {
+struct SeatCircle {
     at: [f64; 2],
     radius: f64,
     pointer: String,
@@ -294,11 +305,11 @@ struct PlacedSeat {
 
 /// Maps the drawing's sections and rows to the plan's zones and rows.
 #[derive(Default)]
-struct Origins(Vec<(usize, Vec<usize>)>);
+struct SourcePointerMap(Vec<(usize, Vec<usize>)>);
 
-impl Origins {
+impl SourcePointerMap {
     /// Translates a JSON pointer into the drawing to a pointer into the plan.
-    fn of(&self, pointer: &str) -> String {
+    fn to_plan_pointer(&self, pointer: &str) -> String {
         let mut segments = pointer.split('/').skip(1);
         let mut index = |name: &str| {
             if segments.next()? != name {
@@ -319,88 +330,90 @@ impl Origins {
 }
 
 #[derive(Default)]
-struct Reader {
+struct PlanParser {
     categories: Categories,
     sections: Vec<SectionForm>,
-    origins: Origins,
+    origins: SourcePointerMap,
     keys: BTreeSet<String>,
     names: BTreeSet<String>,
-    seats: Vec<PlacedSeat>,
+    seats: Vec<SeatCircle>,
     guids: HashSet<String>,
     /// Pointer of the first duplicate `seat_guid`, and the number of duplicates.
     guids_again: Option<(String, usize)>,
     /// Notes about zones that were renamed because of a duplicate name.
-    renamed: Vec<Fault>,
+    renamed: Vec<FieldFault>,
     stage: Option<(&'static str, String, Vec<[f64; 2]>)>,
-    left_out: Vec<Fault>,
+    left_out: Vec<FieldFault>,
     is_full: bool,
 }
 
-impl Reader {
-    fn zone(&mut self, nth: usize, zone: &Node<'_>, faults: &mut Faults) {
+impl PlanParser {
+    fn read_zone(&mut self, nth: usize, zone: &JsonNode<'_>, faults: &mut FieldFaults) {
         if self.sections.len() > SECTIONS_MAX {
             // The section limit is reported later, so skip the remaining zones.
             return;
         }
-        let name = zone.get("name").and_then(|node| line(&node, NAME_CHARS_MAX, faults));
+        let name = zone.get("name").and_then(|node| read_single_line(&node, NAME_CHARS_MAX, faults));
         let name = name.filter(|name| !name.is_empty()).unwrap_or_else(|| format!("Zone {}", nth + 1));
-        let origin = offset(zone, faults);
+        let origin = read_offset(zone, faults);
         let mut section = SectionForm { rank: nth.try_into().unwrap_or(u32::MAX), ..SectionForm::default() };
         let mut rows = Vec::new();
         let mut named = HashSet::new();
-        let list = zone.need("rows", faults).map_or_else(Vec::new, |list| list.items(faults));
+        let list = zone.require("rows", faults).map_or_else(Vec::new, |list| list.items(faults));
         for (nth, row) in list.iter().enumerate() {
-            if let Some(form) = self.row(nth, row, origin, &mut named, faults) {
+            if let Some(form) = self.read_row(nth, row, origin, &mut named, faults) {
                 section.rows.push(form);
                 rows.push(nth);
             }
         }
         // Stages can have any label, so our exports mark the stage by its zone id.
         let id = zone.get("zone_id").and_then(|node| node.value.as_str().map(str::to_owned));
-        let shape =
-            id.and_then(|id| STAGES.iter().map(|(_word, shape)| *shape).find(|shape| id == zone_of(shape)));
+        let shape = id.and_then(|id| {
+            STAGE_KEYWORDS.iter().map(|(_word, shape)| *shape).find(|shape| id == stage_zone_id(shape))
+        });
         for area in zone.get("areas").map_or_else(Vec::new, |areas| areas.items(faults)) {
-            self.area(&area, origin, shape, faults);
+            self.read_area(&area, origin, shape, faults);
         }
         // A zone with only areas has nothing to sell and does not become a section.
         if section.rows.is_empty() {
             return;
         }
-        section.key = unique(slug(&name, "zone"), &mut self.keys);
-        section.name = unique(name.clone(), &mut self.names);
+        section.key = make_unique(slugify(&name, "zone"), &mut self.keys);
+        section.name = make_unique(name.clone(), &mut self.names);
         if section.name != name {
             let words = format!(
                 "there is another zone {}: this one is renamed to {}, which will appear on its tickets",
-                Quoted(&name),
-                Quoted(&section.name)
+                QuotedText(&name),
+                QuotedText(&section.name)
             );
-            self.renamed.push(Fault { pointer: format!("{}/name", zone.pointer), detail: words });
+            self.renamed.push(FieldFault { pointer: format!("{}/name", zone.pointer), detail: words });
         }
         self.sections.push(section);
         self.origins.0.push((nth, rows));
     }
 
-    fn row(
+    fn read_row(
         &mut self,
         nth: usize,
-        row: &Node<'_>,
+        row: &JsonNode<'_>,
         origin: [f64; 2],
         named: &mut HashSet<(String, String)>,
-        faults: &mut Faults,
+        faults: &mut FieldFaults,
     ) -> Option<RowForm> {
-        let label = row.need("row_number", faults).and_then(|node| line(&node, ROW_CHARS_MAX, faults));
+        let label =
+            row.require("row_number", faults).and_then(|node| read_single_line(&node, ROW_CHARS_MAX, faults));
         let label = label.filter(|label| !label.is_empty()).unwrap_or_else(|| (nth + 1).to_string());
         // Apply a custom template such as `Table %s` to the row label.
-        let label = called(row, "row_label", &ROW_WORDS, faults)
+        let label = read_label_template(row, "row_label", &ROW_WORDS, faults)
             .map_or_else(|| label.clone(), |(_node, words)| words.replace("%s", &label));
-        if let Some((node, words)) = called(row, "seat_label", &SEAT_WORDS, faults) {
+        if let Some((node, words)) = read_label_template(row, "seat_label", &SEAT_WORDS, faults) {
             let detail = format!("the seat label {words:?} is ignored: seats are identified by number only");
             if self.left_out.len() < FAULTS_MAX && self.left_out.iter().all(|known| known.detail != detail) {
-                self.left_out.push(Fault { pointer: node.pointer, detail });
+                self.left_out.push(FieldFault { pointer: node.pointer, detail });
             }
         }
-        let origin = add(origin, offset(row, faults));
-        let list = row.need("seats", faults)?;
+        let origin = add_points(origin, read_offset(row, faults));
+        let list = row.require("seats", faults)?;
         let items = list.items(faults);
         if items.len() > ROW_SEATS_MAX {
             faults.add(list.pointer, format!("must be at most {ROW_SEATS_MAX} seats"));
@@ -416,7 +429,7 @@ impl Reader {
                 self.is_full = true;
                 return None;
             }
-            let Some(seat) = self.seat(item, origin, faults) else { continue };
+            let Some(seat) = self.read_seat(item, origin, faults) else { continue };
             if !named.insert((label.clone(), seat.number.clone())) {
                 again.push((format!("{}/seat_number", item.pointer), seat.number.clone()));
             }
@@ -437,39 +450,44 @@ impl Reader {
         (!seats.is_empty()).then_some(RowForm { label, rank: None, seats })
     }
 
-    fn seat(&mut self, seat: &Node<'_>, origin: [f64; 2], faults: &mut Faults) -> Option<SeatForm> {
-        let number = seat.need("seat_number", faults).and_then(|node| {
-            let number = line(&node, SEAT_CHARS_MAX, faults)?;
+    fn read_seat(
+        &mut self,
+        seat: &JsonNode<'_>,
+        origin: [f64; 2],
+        faults: &mut FieldFaults,
+    ) -> Option<SeatForm> {
+        let number = seat.require("seat_number", faults).and_then(|node| {
+            let number = read_single_line(&node, SEAT_CHARS_MAX, faults)?;
             if number.is_empty() {
                 faults.add(&*node.pointer, "must not be empty");
             }
             Some(number)
         });
-        if let Some(node) = seat.need("seat_guid", faults)
-            && let Some(guid) = line(&node, GUID_CHARS_MAX, faults)
+        if let Some(node) = seat.require("seat_guid", faults)
+            && let Some(guid) = read_single_line(&node, GUID_CHARS_MAX, faults)
             && !self.guids.insert(guid)
         {
             self.guids_again.get_or_insert((node.pointer, 0)).1 += 1;
         }
         let is_of_none = self.categories.are_named_by_seats && seat.get("category").is_none();
-        let category = if is_of_none { None } else { seat.need("category", faults) };
+        let category = if is_of_none { None } else { seat.require("category", faults) };
         let category = category.and_then(|node| {
             let name = node.text(faults)?;
-            let key = self.categories.key_of(name.trim());
+            let key = self.categories.key_for_name(name.trim());
             if key.is_none() {
                 let known: Vec<_> = self.categories.keys.keys().map(String::as_str).collect();
                 faults.add(
                     node.pointer,
                     format!(
                         "there is no category {}; the categories are: {}",
-                        Quoted(&name),
+                        QuotedText(&name),
                         known.join(", ")
                     ),
                 );
             }
             key
         });
-        let category = if is_of_none { self.categories.key_of("") } else { category };
+        let category = if is_of_none { self.categories.key_for_name("") } else { category };
         let radius = seat.get("radius").and_then(|node| {
             let radius = node.number(faults)?;
             if radius <= 0.0 {
@@ -477,11 +495,13 @@ impl Reader {
             }
             Some(radius)
         });
-        let at =
-            seat.need("position", faults).and_then(|node| position(&node, faults)).map(|at| add(origin, at));
+        let at = seat
+            .require("position", faults)
+            .and_then(|node| read_position(&node, faults))
+            .map(|at| add_points(origin, at));
         let (number, category, at) = (number?, category?, at?);
-        let radius = radius.unwrap_or(RADIUS);
-        self.seats.push(PlacedSeat { at, radius, pointer: seat.pointer.clone() });
+        let radius = radius.unwrap_or(DEFAULT_SEAT_RADIUS);
+        self.seats.push(SeatCircle { at, radius, pointer: seat.pointer.clone() });
         Some(SeatForm {
             number,
             x: at[0],
@@ -494,18 +514,26 @@ impl Reader {
         })
     }
 
-    fn area(&mut self, area: &Node<'_>, origin: [f64; 2], shape: Option<&'static str>, faults: &mut Faults) {
+    fn read_area(
+        &mut self,
+        area: &JsonNode<'_>,
+        origin: [f64; 2],
+        shape: Option<&'static str>,
+        faults: &mut FieldFaults,
+    ) {
         let text = area.get("text").map(|text| match text.value {
-            Value::Object(_) => text.get("text").and_then(|text| line(&text, NAME_CHARS_MAX, faults)),
+            Value::Object(_) => {
+                text.get("text").and_then(|text| read_single_line(&text, NAME_CHARS_MAX, faults))
+            }
             // Older plans store the text directly as a string.
             Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) | Value::Array(_) => {
-                line(&text, NAME_CHARS_MAX, faults)
+                read_single_line(&text, NAME_CHARS_MAX, faults)
             }
         });
         let text = text.flatten().unwrap_or_default();
-        let outline = outline(area, add(origin, offset(area, faults)), faults);
+        let outline = read_outline(area, add_points(origin, read_offset(area, faults)), faults);
         let folded = fold(&text);
-        let named = STAGES.iter().find(|(word, _shape)| folded.contains(&fold(word)));
+        let named = STAGE_KEYWORDS.iter().find(|(word, _shape)| folded.contains(&fold(word)));
         let named = named.map(|(_word, shape)| *shape);
         let shape = shape.or(named);
         match (shape, outline) {
@@ -514,37 +542,37 @@ impl Reader {
                 let what = if text.is_empty() {
                     "an area".to_owned()
                 } else {
-                    format!("the area {}", Quoted(&text))
+                    format!("the area {}", QuotedText(&text))
                 };
                 let detail = format!("{what} is decorative and was skipped");
-                self.left_out.push(Fault { pointer: area.pointer.clone(), detail });
+                self.left_out.push(FieldFault { pointer: area.pointer.clone(), detail });
             }
         }
     }
 
     /// Returns the notes about adjusted and missing information.
-    fn notes(&mut self) -> Vec<Fault> {
+    fn take_notes(&mut self) -> Vec<FieldFault> {
         let mut notes = std::mem::take(&mut self.renamed);
         if self.categories.are_named_by_seats {
             let names: Vec<_> = self.categories.forms.iter().map(|form| form.name.as_str()).collect();
             let detail = format!("the plan has no categories, so these were created: {}", names.join(", "));
-            notes.push(Fault { pointer: "/categories".to_owned(), detail });
+            notes.push(FieldFault { pointer: "/categories".to_owned(), detail });
         }
         if let Some((pointer, count)) = self.guids_again.take() {
             let detail = format!(
                 "{count} seats have a duplicate seat_guid: this is harmless because it is not stored"
             );
-            notes.push(Fault { pointer, detail });
+            notes.push(FieldFault { pointer, detail });
         }
         let detail = "pretix plans do not mark spaces for wheelchairs, companion seats or restricted views: mark them \
          in the hall editor";
-        notes.push(Fault { pointer: String::new(), detail: detail.to_owned() });
+        notes.push(FieldFault { pointer: String::new(), detail: detail.to_owned() });
         notes
     }
 
     /// Reports seats whose center lies inside another seat. A spatial grid keeps the check fast for stadiums.
-    fn check_overlaps(&self, faults: &mut Faults) {
-        let cell = self.seats.iter().map(|seat| seat.radius).fold(1.0, f64::max).min(CELL_MAX);
+    fn check_overlaps(&self, faults: &mut FieldFaults) {
+        let cell = self.seats.iter().map(|seat| seat.radius).fold(1.0, f64::max).min(GRID_CELL_PIXELS_MAX);
         let cell_of = |[x, y]: [f64; 2]| ((x / cell).floor() as i64, (y / cell).floor() as i64);
         let mut grid: HashMap<(i64, i64), Vec<usize>> = HashMap::new();
         let mut told = 0;
@@ -569,8 +597,8 @@ impl Reader {
 
     /// Builds the drawing, converting pixels to seat spacings.
     fn finish(mut self, size: Option<[f64; 2]>) -> Drawing {
-        let gap = self.usual_gap();
-        let scale = if USUAL_PIXELS.contains(&gap) { SEAT_PIXELS } else { gap };
+        let gap = self.median_seat_spacing();
+        let scale = if NORMAL_SPACING_RANGE.contains(&gap) { SEAT_SPACING_PIXELS } else { gap };
         let stage_points = self.stage.iter().flat_map(|(_shape, _label, outline)| outline.iter().copied());
         let mut points = self.seats.iter().map(|seat| seat.at).chain(stage_points);
         let size = size
@@ -603,14 +631,14 @@ impl Reader {
     }
 
     /// Returns the median distance between adjacent seats in a row, in pixels.
-    fn usual_gap(&self) -> f64 {
+    fn median_seat_spacing(&self) -> f64 {
         let rows = self.sections.iter().flat_map(|section| &section.rows);
         let pairs = rows.flat_map(|row| row.seats.windows(2));
         let mut gaps: Vec<f64> =
             pairs.map(|pair| distance([pair[0].x, pair[0].y], [pair[1].x, pair[1].y])).collect();
         let middle = gaps.len() / 2;
         if gaps.is_empty() {
-            return SEAT_PIXELS;
+            return SEAT_SPACING_PIXELS;
         }
         let (_below, gap, _above) = gaps.select_nth_unstable_by(middle, f64::total_cmp);
         gap.max(1.0)
@@ -622,9 +650,9 @@ fn distance([x, y]: [f64; 2], [to_x, to_y]: [f64; 2]) -> f64 {
 }
 
 /// Returns the outline of an area in plan pixels, or `None` if the area is only text.
-fn outline(area: &Node<'_>, origin: [f64; 2], faults: &mut Faults) -> Option<Vec<[f64; 2]>> {
-    let mut length = |node: &Node<'_>, name: &str| {
-        let node = node.need(name, faults)?;
+fn read_outline(area: &JsonNode<'_>, origin: [f64; 2], faults: &mut FieldFaults) -> Option<Vec<[f64; 2]>> {
+    let mut length = |node: &JsonNode<'_>, name: &str| {
+        let node = node.require(name, faults)?;
         let length = node.number(faults)?;
         if !(0.0..=PIXELS_MAX).contains(&length) || length == 0.0 {
             faults.add(node.pointer, "must be more than 0 pixels");
@@ -633,14 +661,14 @@ fn outline(area: &Node<'_>, origin: [f64; 2], faults: &mut Faults) -> Option<Vec
         Some(length)
     };
     let points = if let Some(polygon) = area.get("polygon") {
-        let points = polygon.need("points", faults)?.items(faults);
-        points.iter().map(|point| position(point, faults)).collect::<Option<Vec<_>>>()?
+        let points = polygon.require("points", faults)?.items(faults);
+        points.iter().map(|point| read_position(point, faults)).collect::<Option<Vec<_>>>()?
     } else if let Some(circle) = area.get("circle") {
         let radius = length(&circle, "radius")?;
-        ellipse([radius, radius])
+        ellipse_points([radius, radius])
     } else if let Some(of) = area.get("ellipse") {
-        let radius = of.need("radius", faults)?;
-        ellipse(position(&radius, faults)?.map(f64::abs))
+        let radius = of.require("radius", faults)?;
+        ellipse_points(read_position(&radius, faults)?.map(f64::abs))
     } else {
         // Older plans store width and height directly on the area.
         let of = area.get("rectangle").or_else(|| area.get("width").map(|_sides| area.clone()))?;
@@ -650,11 +678,11 @@ fn outline(area: &Node<'_>, origin: [f64; 2], faults: &mut Faults) -> Option<Vec
     };
     let turn = area.get("rotation").and_then(|node| node.number(faults)).unwrap_or_default().to_radians();
     let (sin, cos) = turn.sin_cos();
-    let turned = points.into_iter().map(|[x, y]| add(origin, [x * cos - y * sin, x * sin + y * cos]));
+    let turned = points.into_iter().map(|[x, y]| add_points(origin, [x * cos - y * sin, x * sin + y * cos]));
     Some(turned.collect())
 }
 
-fn ellipse([across, down]: [f64; 2]) -> Vec<[f64; 2]> {
+fn ellipse_points([across, down]: [f64; 2]) -> Vec<[f64; 2]> {
     let angle = |nth: u32| std::f64::consts::TAU * f64::from(nth) / f64::from(CIRCLE_POINTS);
     (0..CIRCLE_POINTS).map(|nth| [across * angle(nth).cos(), down * angle(nth).sin()]).collect()
 }

@@ -1,14 +1,14 @@
 //! Round-trip and error tests for pretix plans.
 
 use marquee_state::catalog::SeatMap;
-use marquee_state::catalog::seat_map::{MapArea, SeatFlags};
+use marquee_state::catalog::seat_map::{SeatFlags, StandingArea};
 use serde_json::{Value, json};
 
-use super::{Lost, read};
-use crate::import::{Source, check};
+use super::{LostFeatures, read};
+use crate::import::{SourceFile, check};
 
 /// Returns a plan as pretix's editor writes it: two zones, rows with their own positions, a stage and a bar.
-fn plan() -> Value {
+fn sample_plan() -> Value {
     let seat = |guid: &str, number: &str, x: f64, y: f64, category: &str| {
         json!({"seat_guid": guid, "seat_number": number, "uuid": "b1", "radius": 10, "start_direction": null,
                "position": {"x": x, "y": y}, "category": category})
@@ -37,7 +37,7 @@ fn plan() -> Value {
 }
 
 /// Extracts the parts of a plan that a round trip preserves. See the module documentation.
-fn meaning(plan: &Value) -> Value {
+fn round_trip_fields(plan: &Value) -> Value {
     let list = |value: &Value, name: &str| value[name].as_array().cloned().unwrap_or_default();
     let at = |value: &Value, axis: &str| value["position"][axis].as_f64().unwrap_or_default();
     let zones = list(plan, "zones").into_iter().filter(|zone| !list(zone, "rows").is_empty());
@@ -60,48 +60,48 @@ fn meaning(plan: &Value) -> Value {
     json!([plan["name"], plan["size"], categories.collect::<Vec<_>>(), zones.collect::<Vec<_>>()])
 }
 
-fn faults(change: impl FnOnce(&mut Value)) -> Vec<(String, String)> {
-    let mut plan = plan();
+fn errors_after_change(change: impl FnOnce(&mut Value)) -> Vec<(String, String)> {
+    let mut plan = sample_plan();
     change(&mut plan);
     read(&plan).unwrap_err().into_iter().map(|fault| (fault.pointer, fault.detail)).collect()
 }
 
 #[track_caller]
-fn check_fault(pointer: &str, words: &str, change: impl FnOnce(&mut Value)) {
-    let found = faults(change);
+fn assert_single_error(pointer: &str, words: &str, change: impl FnOnce(&mut Value)) {
+    let found = errors_after_change(change);
     assert!(
         found.len() == 1 && found[0].0 == pointer && found[0].1.contains(words),
         "{pointer} {words}: {found:?}"
     );
 }
 
-fn write(name: &str, map: &SeatMap) -> Value {
+fn export_plan(name: &str, map: &SeatMap) -> Value {
     serde_json::to_value(super::write(name, map)).unwrap()
 }
 
 #[test]
 fn plan_round_trips() {
-    let plan = plan();
+    let plan = sample_plan();
     let read_once = read(&plan).unwrap();
-    let written = write(&read_once.name, &read_once.map);
-    assert_eq!(meaning(&written), meaning(&plan));
+    let written = export_plan(&read_once.name, &read_once.map);
+    assert_eq!(round_trip_fields(&written), round_trip_fields(&plan));
     let stage = read_once.map.stage.as_ref().unwrap();
     assert_eq!((stage.shape.as_str(), stage.label.as_str()), ("stage", "Stage"));
     assert_eq!(stage.outline, [(400, 120), (1_600, 120), (1_600, 360), (400, 360)]);
     // The third seat of row A is behind an aisle.
-    let apart: Vec<bool> = read_once.map.seats.flags.iter().map(|flags| flags.apart()).collect();
+    let apart: Vec<bool> = read_once.map.seats.flags.iter().map(|flags| flags.has_gap_before()).collect();
     assert_eq!(apart, [false, false, true, false, false, false]);
     let left_out: Vec<_> = read_once.left_out.iter().map(|fault| fault.pointer.as_str()).collect();
     assert_eq!(left_out, ["/zones/0/areas/1"]);
     // A second round trip is exact.
     let read_again = read(&written).unwrap();
     assert_eq!((&read_again.map, read_again.left_out.len()), (&SeatMap { ..read_once.map }, 0));
-    assert_eq!(write(&read_again.name, &read_again.map), written);
+    assert_eq!(export_plan(&read_again.name, &read_again.map), written);
 }
 
 #[test]
 fn row_label_templates_are_applied() {
-    let mut plan = plan();
+    let mut plan = sample_plan();
     let rows = plan["zones"][0]["rows"].as_array_mut().unwrap();
     (rows[0]["row_label"], rows[0]["seat_label"]) = (json!("Table %s"), json!("Chair %s"));
     (rows[1]["row_label"], rows[1]["seat_label"]) = (json!("Row %s"), json!("Platz %s"));
@@ -114,7 +114,7 @@ fn row_label_templates_are_applied() {
 
 #[test]
 fn unusual_scale_is_normalized() {
-    let mut plan = plan();
+    let mut plan = sample_plan();
     let scale = |value: &mut Value| *value = json!(value.as_f64().unwrap() * 3.0);
     fn each(value: &mut Value, scale: &dyn Fn(&mut Value)) {
         match value {
@@ -141,13 +141,17 @@ fn unusual_scale_is_normalized() {
 
 #[test]
 fn demo_halls_round_trip() {
-    let checked = check(&Source::demo(), &marquee_config::Selling::default()).unwrap();
+    let checked = check(&SourceFile::demo(), &marquee_config::SalesDefaults::default()).unwrap();
     let mut count = 0;
     for (name, map) in checked.halls() {
-        let written = write(name, map);
+        let written = export_plan(name, map);
         match read(&written) {
             Ok(plan) => {
-                assert_eq!(meaning(&write(name, &plan.map)), meaning(&written), "{name}");
+                assert_eq!(
+                    round_trip_fields(&export_plan(name, &plan.map)),
+                    round_trip_fields(&written),
+                    "{name}"
+                );
                 assert_eq!(
                     (plan.map.width, plan.map.height),
                     (map.width.next_multiple_of(4), map.height.next_multiple_of(4)),
@@ -165,52 +169,56 @@ fn demo_halls_round_trip() {
 #[test]
 fn errors_have_json_pointers() {
     let seat = "/zones/0/rows/0/seats/1";
-    check_fault(&format!("{seat}/position"), "overlaps the seat at /zones/0/rows/0/seats/0", |plan| {
-        plan["zones"][0]["rows"][0]["seats"][1]["position"]["x"] = json!(3);
-    });
-    check_fault(
+    assert_single_error(
+        &format!("{seat}/position"),
+        "overlaps the seat at /zones/0/rows/0/seats/0",
+        |plan| {
+            plan["zones"][0]["rows"][0]["seats"][1]["position"]["x"] = json!(3);
+        },
+    );
+    assert_single_error(
         &format!("{seat}/category"),
         "there is no category \"VIP\"; the categories are: Reduced <view>, Stalls",
         |plan| {
             plan["zones"][0]["rows"][0]["seats"][1]["category"] = json!("VIP");
         },
     );
-    check_fault(&format!("{seat}/seat_number"), "there is another seat 1 in row A", |plan| {
+    assert_single_error(&format!("{seat}/seat_number"), "there is another seat 1 in row A", |plan| {
         plan["zones"][0]["rows"][0]["seats"][1]["seat_number"] = json!("1");
     });
-    check_fault(&format!("{seat}/seat_number"), "at most 20 characters", |plan| {
+    assert_single_error(&format!("{seat}/seat_number"), "at most 20 characters", |plan| {
         plan["zones"][0]["rows"][0]["seats"][1]["seat_number"] = json!("🎭".repeat(21));
     });
-    check_fault(&format!("{seat}/position/x"), "must be a number", |plan| {
+    assert_single_error(&format!("{seat}/position/x"), "must be a number", |plan| {
         plan["zones"][0]["rows"][0]["seats"][1]["position"]["x"] = json!("3");
     });
-    check_fault(&format!("{seat}/radius"), "more than 0", |plan| {
+    assert_single_error(&format!("{seat}/radius"), "more than 0", |plan| {
         plan["zones"][0]["rows"][0]["seats"][1]["radius"] = json!(-10);
     });
-    check_fault("/size/width", "between 1 and", |plan| plan["size"]["width"] = json!(-800));
-    check_fault("/zones/0/areas/0/rectangle/height", "more than 0", |plan| {
+    assert_single_error("/size/width", "between 1 and", |plan| plan["size"]["width"] = json!(-800));
+    assert_single_error("/zones/0/areas/0/rectangle/height", "more than 0", |plan| {
         plan["zones"][0]["areas"][0]["rectangle"]["height"] = json!(-1);
     });
-    check_fault("/categories/0/color", "must be a color", |plan| {
+    assert_single_error("/categories/0/color", "must be a color", |plan| {
         plan["categories"][0]["color"] = json!("red")
     });
-    check_fault("/categories/1/name", "another category \"Stalls\"", |plan| {
+    assert_single_error("/categories/1/name", "another category \"Stalls\"", |plan| {
         plan["categories"][1]["name"] = json!("Stalls");
         plan["zones"][0]["rows"][0]["seats"][2]["category"] = json!("Stalls");
     });
-    check_fault("/zones", "at least one seat", |plan| plan["zones"] = json!([]));
-    check_fault("/zones/1", "must have \"rows\"", |plan| {
+    assert_single_error("/zones", "at least one seat", |plan| plan["zones"] = json!([]));
+    assert_single_error("/zones/1", "must have \"rows\"", |plan| {
         _ = plan["zones"][1].as_object_mut().unwrap().remove("rows")
     });
-    check_fault("", "a seating plan is an object", |plan| *plan = json!([]));
-    check_fault("/name", "at most 300 characters", |plan| plan["name"] = json!("x".repeat(301)));
-    let many = faults(|plan| plan["categories"] = json!(vec![json!({"name": "Stalls"}); 51]));
+    assert_single_error("", "a seating plan is an object", |plan| *plan = json!([]));
+    assert_single_error("/name", "at most 300 characters", |plan| plan["name"] = json!("x".repeat(301)));
+    let many = errors_after_change(|plan| plan["categories"] = json!(vec![json!({"name": "Stalls"}); 51]));
     assert!(
         many.iter().any(|(pointer, words)| pointer == "/categories" && words.contains("at most 50")),
         "{many:?}"
     );
     // Two rows with the same name produce one error that explains the fix.
-    check_fault(
+    assert_single_error(
         "/zones/0/rows/1/seats/0/seat_number",
         "and 1 more such seats: two tickets would show",
         |plan| {
@@ -222,7 +230,7 @@ fn errors_have_json_pointers() {
 #[test]
 fn missing_data_gets_defaults_and_notes() {
     let told = |change: &dyn Fn(&mut Value)| {
-        let mut plan = plan();
+        let mut plan = sample_plan();
         change(&mut plan);
         let read = read(&plan).unwrap();
         let notes: Vec<_> =
@@ -256,15 +264,21 @@ fn missing_data_gets_defaults_and_notes() {
 
 #[test]
 fn features_lost_in_export_are_counted() {
-    let mut map = read(&plan()).unwrap().map;
-    assert_eq!(Lost::of(&map), Lost::default());
+    let mut map = read(&sample_plan()).unwrap().map;
+    assert_eq!(LostFeatures::from_seat_map(&map), LostFeatures::default());
     map.seats.flags[0].0 |= SeatFlags::ACCESSIBLE;
-    map.seats.flags[1].0 |= SeatFlags::COMPANION | SeatFlags::RESTRICTED;
+    map.seats.flags[1].0 |= SeatFlags::COMPANION | SeatFlags::RESTRICTED_VIEW;
     let outline = vec![(0, 0), (100, 0), (100, 100)];
-    let floor =
-        MapArea { key: "f".into(), name: "Floor".into(), section: 0, category: 0, capacity: 900, outline };
+    let floor = StandingArea {
+        key: "f".into(),
+        name: "Floor".into(),
+        section: 0,
+        category: 0,
+        capacity: 900,
+        outline,
+    };
     map.areas.push(floor);
-    let lost = Lost::of(&map);
+    let lost = LostFeatures::from_seat_map(&map);
     assert_eq!(
         lost.counts(),
         [("accessible", 1), ("companion", 1), ("restricted_view", 1), ("standing", 900)]
@@ -272,14 +286,14 @@ fn features_lost_in_export_are_counted() {
     assert!(lost.to_string().ends_with("1 seats with a restricted view, 900 standing places"), "{lost}");
     // The stage is recognized whatever its label.
     map.stage.as_mut().unwrap().label = "Orchestra".to_owned();
-    let back = read(&write("Hall", &map)).unwrap();
+    let back = read(&export_plan("Hall", &map)).unwrap();
     assert_eq!(back.map.stage.map(|stage| stage.label).as_deref(), Some("Orchestra"));
     assert_eq!(back.left_out.len(), 1, "the floor");
 }
 
 #[test]
 fn out_of_bounds_seats_and_duplicate_zone_names_are_accepted() {
-    let mut plan = plan();
+    let mut plan = sample_plan();
     plan["size"] = json!({"width": 50, "height": 50});
     plan["zones"][1]["name"] = json!("Ground floor");
     let read = read(&plan).unwrap();

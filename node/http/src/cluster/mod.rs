@@ -5,14 +5,15 @@
 //! out.
 
 mod conflicts;
-pub mod document;
-mod drill;
-mod findings;
-mod gather;
-mod limits;
-mod moves;
-mod promoting;
-mod reconciling;
+mod health_checks;
+mod hold_limits;
+pub(crate) mod nearest;
+mod reconciliation;
+mod status_collection;
+pub mod status_types;
+mod takeover;
+mod takeover_drill;
+mod venue_moves;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -21,65 +22,67 @@ use std::time::Duration;
 
 use axum::extract::{FromRequestParts, Path, State};
 use axum::http::request::Parts;
-pub(crate) use conflicts::CONFLICTS;
-use document::{ChangeBody, ClusterBody, TokenBody};
-pub use gather::gather;
-pub(crate) use limits::PLACES_PER_HOLD;
-use marquee_cluster::net::Net;
-use marquee_cluster::planning::{Objection, Plan, Situation};
+pub(crate) use conflicts::CONFLICTS_LIMIT_RANGE;
+pub(crate) use hold_limits::SEATS_PER_HOLD_RANGE;
+use marquee_cluster::net::ClusterNetwork;
+use marquee_cluster::planning::{ClusterPlanner, Plan, PlanError};
 use marquee_replication::trust::JoinToken;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::accounts::Role;
-use marquee_state::directory::{Command, NodeStatus, View};
+use marquee_state::directory::{Command, DirectoryView, NodeStatus};
 use serde::Deserialize;
+pub use status_collection::collect_cluster_status;
+use status_types::{ChangePlanBody, ClusterStatusBody, JoinTokenBody};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::extract::{Caller, Idempotency, Json, Query, Signed};
-use super::instant::instant;
+use super::api::timestamps::format_timestamp;
+use super::extract::{Caller, IdempotencyKey, Json, Query, VerifiedClaims};
 use super::problem::Problem;
 use super::routing::Routes;
 use super::{App, kinds, routes};
+#[doc(hidden)]
+pub use crate::compat::cluster::*;
 
 /// Gossip key under which a node reports how many seconds its clock is ahead of the other nodes'.
-pub const CLOCK_KEY: &str = "clock";
+pub const CLOCK_OFFSET_GOSSIP_KEY: &str = "clock";
 /// Default number of venues in the cluster status.
-const VENUES_USUAL: usize = 200;
+const DEFAULT_LISTED_VENUES: usize = 200;
 /// Maximum number of venues in the cluster status.
-pub(crate) const VENUES_MAX: usize = 100_000;
+pub(crate) const MAX_LISTED_VENUES: usize = 100_000;
 /// Allowed lifetime of a join token.
-pub(crate) const TOKEN_SECONDS: RangeInclusive<u64> = 1..=7 * 24 * 3_600;
+pub(crate) const TOKEN_LIFETIME_SECONDS: RangeInclusive<u64> = 1..=7 * 24 * 3_600;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api(&routes::CLUSTER, routes!(read))
-        .api(&routes::CLUSTER_TOKENS, routes!(issue_token))
-        .api(&routes::CLUSTER_LIMITS, routes!(limits::set))
-        .api(&routes::NODE_DRAIN, routes!(drain))
-        .api(&routes::NODE_REJOIN, routes!(rejoin))
-        .api(&routes::NODE_REMOVAL, routes!(remove))
-        .api(&routes::GROUP_REPLICAS, routes!(set_replicas))
-        .api(&routes::GROUP_RECONCILIATION, routes!(reconciling::reconcile))
-        .api(&routes::VENUE_MOVE_POST, routes!(moves::move_venue))
-        .api(&routes::VENUE_MOVE, routes!(moves::read_move))
-        .api(&routes::VENUE_PROMOTION, routes!(promoting::promote_venue))
-        .api(&routes::NODE_PROMOTION, routes!(promoting::promote_node))
-        .api(&routes::VENUE_DRILL, routes!(drill::drill))
-        .api(&routes::VENUE_CONFLICTS, routes!(conflicts::read_conflicts))
-        .api(&routes::VENUE_SETTLEMENT, routes!(conflicts::settle))
-        .api(&routes::ORDER_VERDICT, routes!(conflicts::judge))
+        .api_route(&routes::CLUSTER, routes!(read_cluster_status))
+        .api_route(&routes::CLUSTER_TOKENS, routes!(issue_join_token))
+        .api_route(&routes::CLUSTER_LIMITS, routes!(hold_limits::set_hold_limits))
+        .api_route(&routes::NODE_DRAIN, routes!(drain_node))
+        .api_route(&routes::NODE_REJOIN, routes!(rejoin_node))
+        .api_route(&routes::NODE_REMOVAL, routes!(remove_node))
+        .api_route(&routes::GROUP_REPLICAS, routes!(set_replicas))
+        .api_route(&routes::GROUP_RECONCILIATION, routes!(reconciliation::reconcile_group))
+        .api_route(&routes::VENUE_MOVE_POST, routes!(venue_moves::move_venue))
+        .api_route(&routes::VENUE_MOVE, routes!(venue_moves::read_move_progress))
+        .api_route(&routes::VENUE_PROMOTION, routes!(takeover::take_over_venue))
+        .api_route(&routes::NODE_PROMOTION, routes!(takeover::take_over_node))
+        .api_route(&routes::VENUE_DRILL, routes!(takeover_drill::run_takeover_drill))
+        .api_route(&routes::VENUE_CONFLICTS, routes!(conflicts::read_conflicts))
+        .api_route(&routes::VENUE_SETTLEMENT, routes!(conflicts::mark_conflicts_resolved))
+        .api_route(&routes::ORDER_VERDICT, routes!(conflicts::resolve_conflict))
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-struct ReadQuery {
+struct ClusterStatusQuery {
     /// Number of venues to list. Defaults to 200.
     venues: Option<usize>,
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-struct PlanQuery {
+struct PlanOnlyQuery {
     /// Return the plan without changing anything.
     #[serde(default)]
     plan: bool,
@@ -87,7 +90,7 @@ struct PlanQuery {
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-struct RemovalQuery {
+struct NodeRemovalQuery {
     /// Return the plan without changing anything.
     #[serde(default)]
     plan: bool,
@@ -102,7 +105,8 @@ struct RemovalQuery {
 /// Options for a join token.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct TokenForm {
+#[schema(as = TokenForm)]
+struct JoinTokenForm {
     /// Lifetime in seconds. Defaults to `cluster.trust.token_lifetime`.
     #[schema(example = 3600)]
     lifetime_seconds: Option<u64>,
@@ -121,9 +125,9 @@ struct ReplicasForm {
 }
 
 /// The name or number of a node, group or venue, taken from the path.
-struct Named(String);
+struct PathName(String);
 
-impl FromRequestParts<App> for Named {
+impl FromRequestParts<App> for PathName {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
@@ -138,21 +142,21 @@ impl FromRequestParts<App> for Named {
 /// each group's leader. Like all cluster routes, this requires the `operator` role.
 #[utoipa::path(
     operation_id = "read_cluster_status",
-    get, path = routes::CLUSTER.path, tag = "cluster", params(ReadQuery),
-    responses((status = 200, description = "The cluster status", body = ClusterBody)),
+    get, path = routes::CLUSTER.path, tag = "cluster", params(ClusterStatusQuery),
+    responses((status = 200, description = "The cluster status", body = ClusterStatusBody)),
 )]
-async fn read(
+async fn read_cluster_status(
     State(app): State<App>,
     caller: Caller,
-    Query(query): Query<ReadQuery>,
-) -> Result<axum::Json<ClusterBody>, Problem> {
+    Query(query): Query<ClusterStatusQuery>,
+) -> Result<axum::Json<ClusterStatusBody>, Problem> {
     caller.require(Role::Operator)?;
-    let venues = query.venues.unwrap_or(VENUES_USUAL);
-    if venues > VENUES_MAX {
+    let venues = query.venues.unwrap_or(DEFAULT_LISTED_VENUES);
+    if venues > MAX_LISTED_VENUES {
         return Err(Problem::new(kinds::INVALID_QUERY)
-            .detail(format!("venues: {venues} is not a number from 0 to {VENUES_MAX}")));
+            .detail(format!("venues: {venues} is not a number from 0 to {MAX_LISTED_VENUES}")));
     }
-    Ok(axum::Json(gather(&app, venues).await))
+    Ok(axum::Json(collect_cluster_status(&app, venues).await))
 }
 
 /// Create a join token
@@ -160,26 +164,29 @@ async fn read(
 /// Creates a single-use, expiring token for `marquee cluster join ADDRESS --token TOKEN`. The token is shown
 /// only once; repeating the request creates another.
 #[utoipa::path(
-    post, path = routes::CLUSTER_TOKENS.path, tag = "cluster", params(PlanQuery), request_body = TokenForm,
-    responses((status = 200, description = "The token", body = TokenBody)),
+    post, operation_id = "issue_token", path = routes::CLUSTER_TOKENS.path, tag = "cluster", params(PlanOnlyQuery), request_body = JoinTokenForm,
+    responses((status = 200, description = "The token", body = JoinTokenBody)),
 )]
-async fn issue_token(
+async fn issue_join_token(
     State(app): State<App>,
     caller: Caller,
-    Query(query): Query<PlanQuery>,
-    Json(form): Json<TokenForm>,
-) -> Result<axum::Json<TokenBody>, Problem> {
+    Query(query): Query<PlanOnlyQuery>,
+    Json(form): Json<JoinTokenForm>,
+) -> Result<axum::Json<JoinTokenBody>, Problem> {
     let by = *caller.require(Role::Operator)?;
     let usual = app.settings.cluster.trust.token_lifetime;
     let lifetime = form.lifetime_seconds.map_or(usual, Duration::from_secs);
-    if lifetime.is_zero() || lifetime > Duration::from_secs(*TOKEN_SECONDS.end()) {
-        let days = TOKEN_SECONDS.end() / 86_400;
+    if lifetime.is_zero() || lifetime > Duration::from_secs(*TOKEN_LIFETIME_SECONDS.end()) {
+        let days = TOKEN_LIFETIME_SECONDS.end() / 86_400;
         return Err(Problem::invalid("/lifetime_seconds", &format!("must be from 1 second to {days} days")));
     }
-    let net = net(&app)?;
+    let net = require_cluster(&app)?;
     let expires_ms = app.replica.now_ms() + u64::try_from(lifetime.as_millis()).unwrap_or(u64::MAX);
-    let mut body =
-        TokenBody { token: None, expires_at: instant(expires_ms), address: net.address.to_string() };
+    let mut body = JoinTokenBody {
+        token: None,
+        expires_at: format_timestamp(expires_ms),
+        address: net.address.to_string(),
+    };
     if !query.plan {
         let fingerprint = net.belonging.identity().fingerprint();
         let token = JoinToken::generate(fingerprint).map_err(|error| Problem::internal(&error))?;
@@ -188,7 +195,7 @@ async fn issue_token(
             true => Command::IssueOfficeToken { hash, expires_ms },
             false => Command::IssueToken { hash, expires_ms },
         };
-        app.replica.directory(None, command).await??;
+        app.replica.submit_directory(None, command).await??;
         tracing::info!(account = %by.account, until = body.expires_at, form.box_office, "operator created a join token");
         body.token = Some(token.to_string());
     }
@@ -200,44 +207,46 @@ async fn issue_token(
 /// The node gets no new work and hands leadership of its groups to other replicas. It keeps its replicas, so
 /// it can be stopped temporarily.
 #[utoipa::path(
-    post, path = routes::NODE_DRAIN.path, tag = "cluster",
-    params(("id" = String, Path, description = "The node's number or name"), PlanQuery),
-    responses((status = 200, description = "The resulting steps and warnings", body = ChangeBody)),
+    post, operation_id = "drain", path = routes::NODE_DRAIN.path, tag = "cluster",
+    params(("id" = String, Path, description = "The node's number or name"), PlanOnlyQuery),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangePlanBody)),
 )]
-async fn drain(
+async fn drain_node(
     State(app): State<App>,
-    Named(name): Named,
+    PathName(name): PathName,
     caller: Caller,
-    key: Idempotency,
-    Query(query): Query<PlanQuery>,
-) -> Result<axum::Json<ChangeBody>, Problem> {
-    let office = Office::open(&app, &caller)?;
-    let node = office.node(&name)?;
-    let plan = office.plan(|situation| situation.drain(node))?;
+    key: IdempotencyKey,
+    Query(query): Query<PlanOnlyQuery>,
+) -> Result<axum::Json<ChangePlanBody>, Problem> {
+    let office = OperatorContext::authorize(&app, &caller)?;
+    let node = office.resolve_node(&name)?;
+    let plan = office.make_plan(|situation| situation.drain(node))?;
     let command = Command::SetStatus { node, status: NodeStatus::Draining };
-    office.decide(&plan, query.plan, &key, command, "operator drained a node").await
+    office.submit_change(&plan, query.plan, &key, command, "operator drained a node").await
 }
 
 /// Return a drained node to service
 ///
 /// The node resumes leadership of its groups once it has caught up.
 #[utoipa::path(
-    post, path = routes::NODE_REJOIN.path, tag = "cluster",
-    params(("id" = String, Path, description = "The node's number or name"), PlanQuery),
-    responses((status = 200, description = "The resulting steps and warnings", body = ChangeBody)),
+    post, operation_id = "rejoin", path = routes::NODE_REJOIN.path, tag = "cluster",
+    params(("id" = String, Path, description = "The node's number or name"), PlanOnlyQuery),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangePlanBody)),
 )]
-async fn rejoin(
+async fn rejoin_node(
     State(app): State<App>,
-    Named(name): Named,
+    PathName(name): PathName,
     caller: Caller,
-    key: Idempotency,
-    Query(query): Query<PlanQuery>,
-) -> Result<axum::Json<ChangeBody>, Problem> {
-    let office = Office::open(&app, &caller)?;
-    let node = office.node(&name)?;
-    let plan = office.plan(|situation| situation.rejoin(node))?;
+    key: IdempotencyKey,
+    Query(query): Query<PlanOnlyQuery>,
+) -> Result<axum::Json<ChangePlanBody>, Problem> {
+    let office = OperatorContext::authorize(&app, &caller)?;
+    let node = office.resolve_node(&name)?;
+    let plan = office.make_plan(|situation| situation.rejoin(node))?;
     let command = Command::SetStatus { node, status: NodeStatus::Active };
-    office.decide(&plan, query.plan, &key, command, "operator returned a drained node to service").await
+    office
+        .submit_change(&plan, query.plan, &key, command, "operator returned a drained node to service")
+        .await
 }
 
 /// Remove a node permanently
@@ -247,26 +256,26 @@ async fn rejoin(
 #[utoipa::path(
     operation_id = "remove_node",
     post, path = routes::NODE_REMOVAL.path, tag = "cluster",
-    params(("id" = String, Path, description = "The node's number or name"), RemovalQuery),
-    responses((status = 200, description = "The resulting steps and warnings", body = ChangeBody)),
+    params(("id" = String, Path, description = "The node's number or name"), NodeRemovalQuery),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangePlanBody)),
 )]
-async fn remove(
+async fn remove_node(
     State(app): State<App>,
-    Named(name): Named,
+    PathName(name): PathName,
     caller: Caller,
-    key: Idempotency,
-    Query(query): Query<RemovalQuery>,
-) -> Result<axum::Json<ChangeBody>, Problem> {
-    let office = Office::open(&app, &caller)?;
-    let node = office.node(&name)?;
+    key: IdempotencyKey,
+    Query(query): Query<NodeRemovalQuery>,
+) -> Result<axum::Json<ChangePlanBody>, Problem> {
+    let office = OperatorContext::authorize(&app, &caller)?;
+    let node = office.resolve_node(&name)?;
     if query.stolen {
-        let plan = office.plan(|situation| situation.shut_out(node))?;
+        let plan = office.make_plan(|situation| situation.lock_out_office(node))?;
         let what = "operator removed a stolen box office";
-        return office.decide(&plan, query.plan, &key, Command::ShutOut { node }, what).await;
+        return office.submit_change(&plan, query.plan, &key, Command::ShutOut { node }, what).await;
     }
-    let plan = office.plan(|situation| situation.remove(node, query.force))?;
+    let plan = office.make_plan(|situation| situation.remove(node, query.force))?;
     let command = Command::SetStatus { node, status: NodeStatus::Removed };
-    office.decide(&plan, query.plan, &key, command, "operator removed a node").await
+    office.submit_change(&plan, query.plan, &key, command, "operator removed a node").await
 }
 
 /// Set a group's replicas
@@ -274,56 +283,57 @@ async fn remove(
 /// New replicas are copied from the leader before old ones are dropped. Sales continue throughout.
 #[utoipa::path(
     put, path = routes::GROUP_REPLICAS.path, tag = "cluster", request_body = ReplicasForm,
-    params(("id" = String, Path, description = "The group's number"), PlanQuery),
-    responses((status = 200, description = "The resulting steps and warnings", body = ChangeBody)),
+    params(("id" = String, Path, description = "The group's number"), PlanOnlyQuery),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangePlanBody)),
 )]
 async fn set_replicas(
     State(app): State<App>,
-    Named(name): Named,
+    PathName(name): PathName,
     caller: Caller,
-    key: Idempotency,
-    Query(query): Query<PlanQuery>,
+    key: IdempotencyKey,
+    Query(query): Query<PlanOnlyQuery>,
     Json(form): Json<ReplicasForm>,
-) -> Result<axum::Json<ChangeBody>, Problem> {
-    let office = Office::open(&app, &caller)?;
-    let group = group_called(&name)?;
+) -> Result<axum::Json<ChangePlanBody>, Problem> {
+    let office = OperatorContext::authorize(&app, &caller)?;
+    let group = parse_group_id(&name)?;
     let mut replicas = Vec::with_capacity(form.nodes.len());
     for (nth, node) in form.nodes.iter().enumerate() {
-        let place =
-            |problem: Problem| problem.error(format!("/nodes/{nth}"), format!("there is no node {node:?}"));
-        replicas.push(office.node(node).map_err(place)?);
+        let place = |problem: Problem| {
+            problem.with_field_error(format!("/nodes/{nth}"), format!("there is no node {node:?}"))
+        };
+        replicas.push(office.resolve_node(node).map_err(place)?);
     }
-    let plan = office.plan(|situation| situation.set_replicas(group, &replicas))?;
+    let plan = office.make_plan(|situation| situation.set_replicas(group, &replicas))?;
     let command = Command::SetReplicas { group, replicas };
-    office.decide(&plan, query.plan, &key, command, "operator changed a group's replicas").await
+    office.submit_change(&plan, query.plan, &key, command, "operator changed a group's replicas").await
 }
 
 /// Parses a group id written as `g2` or `2`.
-fn group_called(name: &str) -> Result<GroupId, Problem> {
+fn parse_group_id(name: &str) -> Result<GroupId, Problem> {
     let number = name.strip_prefix('g').unwrap_or(name);
     number.parse().map(GroupId).map_err(|_garbage| Problem::new(kinds::UNKNOWN_GROUP))
 }
 
-fn net(app: &App) -> Result<&Arc<Net>, Problem> {
+fn require_cluster(app: &App) -> Result<&Arc<ClusterNetwork>, Problem> {
     app.net.as_ref().ok_or_else(|| Problem::new(kinds::NO_CLUSTER))
 }
 
 /// The context of an operator's request: the account and the current view of the cluster.
-struct Office<'a> {
+struct OperatorContext<'a> {
     app: &'a App,
-    by: Signed,
-    net: &'a Arc<Net>,
-    view: Arc<View>,
+    by: VerifiedClaims,
+    net: &'a Arc<ClusterNetwork>,
+    view: Arc<DirectoryView>,
 }
 
-impl<'a> Office<'a> {
-    fn open(app: &'a App, caller: &Caller) -> Result<Self, Problem> {
+impl<'a> OperatorContext<'a> {
+    fn authorize(app: &'a App, caller: &Caller) -> Result<Self, Problem> {
         let by = *caller.require(Role::Operator)?;
-        Ok(Self { app, by, net: net(app)?, view: app.replica.context().views.now() })
+        Ok(Self { app, by, net: require_cluster(app)?, view: app.replica.context().views.current() })
     }
 
     /// Resolves a node given as `n2`, `2` or its name.
-    fn node(&self, called: &str) -> Result<NodeId, Problem> {
+    fn resolve_node(&self, called: &str) -> Result<NodeId, Problem> {
         let number = called.strip_prefix('n').unwrap_or(called).parse().map(NodeId);
         if let Some(node) = number.ok().filter(|node| self.view.nodes().contains_key(node)) {
             return Ok(node);
@@ -332,36 +342,42 @@ impl<'a> Office<'a> {
         named.map(|node| node.id).ok_or_else(|| Problem::new(kinds::UNKNOWN_NODE))
     }
 
-    fn plan(&self, of: impl FnOnce(&Situation<'_>) -> Result<Plan, Objection>) -> Result<Plan, Problem> {
-        self.situated(of)
+    fn make_plan(
+        &self,
+        of: impl FnOnce(&ClusterPlanner<'_>) -> Result<Plan, PlanError>,
+    ) -> Result<Plan, Problem> {
+        self.with_cluster_state(of)
     }
 
-    fn situated<T>(&self, of: impl FnOnce(&Situation<'_>) -> Result<T, Objection>) -> Result<T, Problem> {
+    fn with_cluster_state<T>(
+        &self,
+        of: impl FnOnce(&ClusterPlanner<'_>) -> Result<T, PlanError>,
+    ) -> Result<T, Problem> {
         let home_client = &self.app.replica.context().home_client;
-        let home = |group: &GroupId| Some((*group, home_client.home_of(*group)?.0));
+        let home = |group: &GroupId| Some((*group, home_client.leader_of(*group)?.0));
         let homes: BTreeMap<_, _> = self.view.groups().keys().filter_map(home).collect();
         let is_there = |node: &NodeId| self.net.liveness(*node).is_some_and(|state| state.is_active());
         let alive: BTreeSet<_> = self.view.members().map(|node| node.id).filter(is_there).collect();
         let replicas_wanted = self.app.settings.cluster.replication.replicas.into();
-        let situation = Situation { view: &self.view, homes: &homes, alive: &alive, replicas_wanted };
+        let situation = ClusterPlanner { view: &self.view, homes: &homes, alive: &alive, replicas_wanted };
         Ok(of(&situation)?)
     }
 
     /// Submits the command to the cluster directory and returns the plan. With `is_plan`, only returns the
     /// plan.
-    async fn decide(
+    async fn submit_change(
         &self,
         plan: &Plan,
         is_plan: bool,
-        key: &Idempotency,
+        key: &IdempotencyKey,
         command: Command,
         what: &str,
-    ) -> Result<axum::Json<ChangeBody>, Problem> {
+    ) -> Result<axum::Json<ChangePlanBody>, Problem> {
         if !is_plan {
             let told = format!("{command:?}");
-            self.app.replica.directory(key.key(), command).await??;
+            self.app.replica.submit_directory(key.key(), command).await??;
             tracing::info!(account = %self.by.account, command = told, "{what}");
         }
-        Ok(axum::Json(ChangeBody::new(plan, &self.view, !is_plan)))
+        Ok(axum::Json(ChangePlanBody::new(plan, &self.view, !is_plan)))
     }
 }

@@ -9,21 +9,21 @@ use axum::http::{HeaderMap, header};
 use bytes::Bytes;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use marquee_config::Limits;
-use marquee_formats::forms::shape::pointer;
+use marquee_formats::forms::deserialize::to_json_pointer;
 use serde::de::DeserializeOwned;
 
-use super::idempotency::Keyed;
+use super::idempotency::RequestFingerprint;
 use crate::App;
 use crate::kinds;
 use crate::problem::Problem;
-use crate::routing::Body as Size;
+use crate::routing::BodyLimit as Size;
 
 /// How long an oversized body is drained before the request is rejected.
-const DRAIN_PATIENCE: Duration = Duration::from_secs(5);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An [`Extension`](axum::Extension) that raises a route's body size limit above `limits.body`.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Upload(pub(crate) Size);
+pub(crate) struct UploadLimit(pub(crate) Size);
 
 /// The unparsed request body.
 #[derive(Debug)]
@@ -34,10 +34,10 @@ impl FromRequest<App> for RawBody {
 
     async fn from_request(request: Request, app: &App) -> Result<Self, Problem> {
         let (parts, body) = request.into_parts();
-        let size = parts.extensions.get::<Upload>().map_or(Size::Small, |upload| upload.0);
-        let bytes = read(&parts.headers, body, size, &app.settings.limits).await?;
-        if let Some(keyed) = parts.extensions.get::<Arc<Keyed>>() {
-            keyed.cover(&bytes);
+        let size = parts.extensions.get::<UploadLimit>().map_or(Size::Small, |upload| upload.0);
+        let bytes = read_body(&parts.headers, body, size, &app.settings.limits).await?;
+        if let Some(keyed) = parts.extensions.get::<Arc<RequestFingerprint>>() {
+            keyed.hash_body(&bytes);
         }
         Ok(Self(bytes))
     }
@@ -47,7 +47,7 @@ impl FromRequest<App> for RawBody {
 ///
 /// # Errors
 /// `body-too-large`, or `request-timeout` if the body does not arrive in time.
-pub(crate) async fn read(
+pub(crate) async fn read_body(
     headers: &HeaderMap,
     body: Body,
     size: Size,
@@ -56,18 +56,18 @@ pub(crate) async fn read(
     let limit = match size {
         Size::Small => limits.body.as_usize(),
         Size::Large => limits.upload.as_usize(),
-        Size::Photo => marquee_services::pictures::UPLOAD_BYTES_MAX,
+        Size::Photo => marquee_services::catalog::images::UPLOAD_BYTES_MAX,
     };
     let announced = headers.get(header::CONTENT_LENGTH);
     let announced: Option<usize> = announced.and_then(|length| length.to_str().ok()?.parse().ok());
     if announced.is_some_and(|length| length > limit) {
         // Drain the body first: a client that is still sending when the connection closes may never see the
         // response.
-        let patience = DRAIN_PATIENCE.min(limits.request_timeout / 2);
+        let patience = DRAIN_TIMEOUT.min(limits.request_timeout / 2);
         _ = tokio::time::timeout(patience, drain(body, limits.upload.as_usize())).await;
-        return Err(too_large(limit));
+        return Err(body_too_large(limit));
     }
-    let bytes = tokio::time::timeout(limits.request_timeout / 2, collect(body, limit)).await;
+    let bytes = tokio::time::timeout(limits.request_timeout / 2, collect_limited(body, limit)).await;
     bytes.map_err(|_elapsed| Problem::new(kinds::REQUEST_TIMEOUT))?
 }
 
@@ -82,17 +82,19 @@ async fn drain(mut body: Body, bytes_max: usize) {
     }
 }
 
-async fn collect(body: Body, limit: usize) -> Result<Bytes, Problem> {
+async fn collect_limited(body: Body, limit: usize) -> Result<Bytes, Problem> {
     match Limited::new(body, limit).collect().await {
         Ok(body) => Ok(body.to_bytes()),
-        Err(error) if error.is::<LengthLimitError>() => Err(too_large(limit)),
+        Err(error) if error.is::<LengthLimitError>() => Err(body_too_large(limit)),
         // The client has disconnected and will not see this response.
         Err(_gone) => Err(Problem::new(kinds::REQUEST_TIMEOUT)),
     }
 }
 
-fn too_large(limit: usize) -> Problem {
-    Problem::new(kinds::BODY_TOO_LARGE).detail(format!("the limit is {limit} bytes")).with("max", limit)
+fn body_too_large(limit: usize) -> Problem {
+    Problem::new(kinds::BODY_TOO_LARGE)
+        .detail(format!("the limit is {limit} bytes"))
+        .with_extension("max", limit)
 }
 
 /// A JSON body parsed as `T`. The request types reject unknown fields.
@@ -106,34 +108,40 @@ impl<T: DeserializeOwned> FromRequest<App> for Json<T> {
         if !media_type(request.headers()).is_some_and(is_json) {
             return Err(Problem::new(kinds::UNSUPPORTED_MEDIA_TYPE)
                 .detail("this route requires application/json")
-                .with("accepts", "application/json"));
+                .with_extension("accepts", "application/json"));
         }
         let RawBody(bytes) = RawBody::from_request(request, app).await?;
-        parse(&bytes).map(Self)
+        parse_json(&bytes).map(Self)
     }
 }
 
 /// Parses JSON. A syntax error reports its line and column; a schema error also reports its JSON pointer.
-pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
+pub fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
     let mut source = serde_json::Deserializer::from_slice(bytes);
     let value = serde_path_to_error::deserialize(&mut source).map_err(|error| {
-        let at = pointer(error.path());
-        refused(error.inner(), at)
+        let at = to_json_pointer(error.path());
+        json_error_problem(error.inner(), at)
     })?;
-    source.end().map_err(|error| refused(&error, String::new()))?;
+    source.end().map_err(|error| json_error_problem(&error, String::new()))?;
     Ok(value)
 }
 
-fn refused(error: &serde_json::Error, pointer: String) -> Problem {
+fn json_error_problem(error: &serde_json::Error, pointer: String) -> Problem {
     let (line, column) = (error.line(), error.column());
     if error.is_data() {
         let words = error.to_string();
         // Strip the position from the message, because the pointer, line and column have their own fields.
         let words = words.strip_suffix(&format!(" at line {line} column {column}")).unwrap_or(&words);
-        Problem::new(kinds::INVALID_BODY).error(pointer, words).with("line", line).with("column", column)
+        Problem::new(kinds::INVALID_BODY)
+            .with_field_error(pointer, words)
+            .with_extension("line", line)
+            .with_extension("column", column)
     } else {
         let words = error.to_string();
-        Problem::new(kinds::MALFORMED_JSON).detail(words).with("line", line).with("column", column)
+        Problem::new(kinds::MALFORMED_JSON)
+            .detail(words)
+            .with_extension("line", line)
+            .with_extension("column", column)
     }
 }
 
@@ -156,24 +164,24 @@ mod tests {
     #[derive(Debug, Deserialize)]
     #[serde(deny_unknown_fields)]
     #[allow(dead_code, reason = "the tests only inspect parse errors")]
-    struct Outer {
-        list: Vec<Inner>,
+    struct OuterBody {
+        list: Vec<NestedItem>,
     }
 
     #[derive(Debug, Deserialize)]
     #[serde(deny_unknown_fields)]
     #[allow(dead_code, reason = "the tests only inspect parse errors")]
-    struct Inner {
+    struct NestedItem {
         #[serde(rename = "a/b~c")]
         number: u8,
     }
 
-    fn check(body: &str, code: &str, place: &str) {
-        let problem = parse::<Outer>(body.as_bytes()).unwrap_err();
+    fn assert_parse_error(body: &str, code: &str, place: &str) {
+        let problem = parse_json::<OuterBody>(body.as_bytes()).unwrap_err();
         let place_of = |problem: &Problem| match problem.errors() {
             [error] => error.pointer.clone(),
             _none => {
-                let number = |name| problem.member(name).and_then(serde_json::Value::as_u64).unwrap();
+                let number = |name| problem.extension(name).and_then(serde_json::Value::as_u64).unwrap();
                 format!("{}:{}", number("line"), number("column"))
             }
         };
@@ -182,21 +190,25 @@ mod tests {
 
     #[test]
     fn parse_errors_report_their_location() {
-        check("", "malformed-json", "1:0");
-        check("{\n  \"list\": [,]}", "malformed-json", "2:12");
-        check("{\"list\": []} x", "malformed-json", "1:14");
-        check("{\"list\": [", "malformed-json", "1:10");
-        check("[]", "invalid-body", "");
-        check("{}", "invalid-body", "");
-        check("{\"list\": [{\"a/b~c\": 1}, {\"a/b~c\": 256}]}", "invalid-body", "/list/1/a~1b~0c");
-        check("{\"list\": [{\"a/b~c\": \"1\"}]}", "invalid-body", "/list/0/a~1b~0c");
-        check("{\"list\": [], \"other\": 1}", "invalid-body", "/other");
+        assert_parse_error("", "malformed-json", "1:0");
+        assert_parse_error("{\n  \"list\": [,]}", "malformed-json", "2:12");
+        assert_parse_error("{\"list\": []} x", "malformed-json", "1:14");
+        assert_parse_error("{\"list\": [", "malformed-json", "1:10");
+        assert_parse_error("[]", "invalid-body", "");
+        assert_parse_error("{}", "invalid-body", "");
+        assert_parse_error(
+            "{\"list\": [{\"a/b~c\": 1}, {\"a/b~c\": 256}]}",
+            "invalid-body",
+            "/list/1/a~1b~0c",
+        );
+        assert_parse_error("{\"list\": [{\"a/b~c\": \"1\"}]}", "invalid-body", "/list/0/a~1b~0c");
+        assert_parse_error("{\"list\": [], \"other\": 1}", "invalid-body", "/other");
     }
 
     #[test]
     fn a_deep_body_does_not_exhaust_the_stack() {
         let deep = "[".repeat(100_000);
-        let problem = parse::<serde_json::Value>(deep.as_bytes()).unwrap_err();
+        let problem = parse_json::<serde_json::Value>(deep.as_bytes()).unwrap_err();
         assert_eq!(problem.code(), "malformed-json");
     }
 }

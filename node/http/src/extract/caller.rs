@@ -8,37 +8,37 @@ use axum::http::header;
 use axum::http::request::Parts;
 use marquee_ledger::AccountId;
 use marquee_ledger::command::{Holder, Secret};
-use marquee_services::office::staff::hash_of;
+use marquee_services::office::staff::hash_secret;
 use marquee_state::accounts::tokens::TokenError;
 use marquee_state::accounts::{Claims, Role};
 
 use super::page_caller::PageCaller;
 use crate::App;
-use crate::cookies::{self, Visitor};
-use crate::csrf;
-use crate::front::Peer;
 use crate::kinds;
-use crate::office::staff::member_key;
+use crate::office::staff::parse_member_key;
 use crate::problem::Problem;
+use crate::web::cookies::{self, VisitorId};
+use crate::web::csrf;
+use crate::web::request_pipeline::PeerIp;
 
 /// The sender of a request.
 #[derive(Debug, Clone, Copy)]
 pub enum Caller {
     /// An unauthenticated caller. A browser on one of the web pages has a guest cookie.
-    Guest(Option<Visitor>),
+    Guest(Option<VisitorId>),
     /// An account, authenticated by its access token.
-    Account(Signed),
+    Account(VerifiedClaims),
 }
 
 /// The claims of a verified access token.
-pub type Signed = Claims;
+pub type VerifiedClaims = Claims;
 
 impl Caller {
     /// Returns the caller's account.
     ///
     /// # Errors
     /// `unauthenticated` for guests.
-    pub fn account(&self) -> Result<&Signed, Problem> {
+    pub fn account(&self) -> Result<&VerifiedClaims, Problem> {
         match self {
             Self::Account(signed) => Ok(signed),
             Self::Guest(_) => Err(Problem::new(kinds::UNAUTHENTICATED)),
@@ -54,7 +54,7 @@ impl Caller {
     ///
     /// # Errors
     /// `unauthenticated` for guests; `forbidden` for other accounts.
-    pub fn require(&self, role: Role) -> Result<&Signed, Problem> {
+    pub fn require(&self, role: Role) -> Result<&VerifiedClaims, Problem> {
         let signed = self.account()?;
         if signed.roles.may_act_as(role) {
             return Ok(signed);
@@ -66,7 +66,7 @@ impl Caller {
 
     /// Returns the identity that the per-customer hold limit is counted against. A guest without a cookie is
     /// identified by the new hold's secret.
-    pub fn holder(&self, secret: Secret) -> Holder {
+    pub fn hold_owner(&self, secret: Secret) -> Holder {
         match self {
             Self::Account(signed) => Holder::Account(signed.account),
             Self::Guest(Some(visitor)) => Holder::Guest(visitor.0),
@@ -81,7 +81,7 @@ impl Caller {
 
     /// Returns the namespace of the caller's idempotency keys, so that keys of different callers never
     /// collide. All guests without a cookie share one namespace.
-    pub fn principal(&self) -> u128 {
+    pub fn idempotency_namespace(&self) -> u128 {
         match self {
             Self::Account(signed) => signed.account.0,
             Self::Guest(Some(visitor)) => visitor.0,
@@ -94,7 +94,7 @@ impl FromRequestParts<App> for Caller {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
-        Self::of(parts, app)
+        Self::authenticate(parts, app)
     }
 }
 
@@ -104,48 +104,50 @@ impl Caller {
     ///
     /// # Errors
     /// If a token or cookie is invalid, or the account exceeds its rate limit.
-    pub(crate) fn of(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
+    pub(crate) fn authenticate(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         if let Some(known) = parts.extensions.get::<Self>() {
             return Ok(*known);
         }
-        let caller = Self::proved(parts, app)?;
+        let caller = Self::verify_credentials(parts, app)?;
         parts.extensions.insert(caller);
         Ok(caller)
     }
 
-    fn proved(parts: &Parts, app: &App) -> Result<Self, Problem> {
+    fn verify_credentials(parts: &Parts, app: &App) -> Result<Self, Problem> {
         let Some(header) = parts.headers.get(header::AUTHORIZATION) else {
-            return Self::by_cookies(parts, app);
+            return Self::from_cookies(parts, app);
         };
-        if let Some(key) = member_key(&parts.headers) {
+        if let Some(key) = parse_member_key(&parts.headers) {
             // A box office member key is verified later, against that box office's ledger. Here it only
             // provides a namespace for idempotency keys.
-            return Ok(Self::Guest(Some(Visitor(hash_of(key.secret)))));
+            return Ok(Self::Guest(Some(VisitorId(hash_secret(key.secret)))));
         }
         let token = header.to_str().ok().and_then(|value| {
             let (scheme, token) = value.split_once(' ')?;
             scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
         });
         let signed = app.tokens.check(token.unwrap_or_default(), app.now_ms())?;
-        app.limits.account(signed.account.0, address(parts))?;
+        app.limits.count_account_request(signed.account.0, client_ip(parts))?;
         Ok(Self::Account(signed))
     }
 
     /// Authenticates by cookies. Browsers also send cookies with cross-site requests, so a write additionally
     /// needs the page's CSRF token.
-    fn by_cookies(parts: &Parts, app: &App) -> Result<Self, Problem> {
+    fn from_cookies(parts: &Parts, app: &App) -> Result<Self, Problem> {
         let headers = &parts.headers;
         let changes = !(parts.method.is_safe());
-        if let Some(token) = cookies::get(headers, cookies::ACCESS).filter(|token| !token.is_empty()) {
+        if let Some(token) =
+            cookies::get(headers, cookies::ACCESS_TOKEN_COOKIE).filter(|token| !token.is_empty())
+        {
             let signed = app.tokens.check(token, app.now_ms())?;
             let caller = Self::Account(signed);
             if changes {
                 csrf::check_header(app, &PageCaller::new(caller), headers)?;
             }
-            app.limits.account(signed.account.0, address(parts))?;
+            app.limits.count_account_request(signed.account.0, client_ip(parts))?;
             return Ok(caller);
         }
-        let visitor = Self::Guest(cookies::visitor(headers));
+        let visitor = Self::Guest(cookies::visitor_id(headers));
         if changes {
             // Guests do not need a cookie, so ignore one that arrives without a CSRF token.
             if !headers.contains_key(csrf::HEADER) {
@@ -169,17 +171,17 @@ impl From<TokenError> for Problem {
 
 /// The client's IP address.
 #[derive(Debug, Clone, Copy)]
-pub struct Client(pub IpAddr);
+pub struct ClientIp(pub IpAddr);
 
-impl FromRequestParts<App> for Client {
+impl FromRequestParts<App> for ClientIp {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, _app: &App) -> Result<Self, Infallible> {
-        Ok(Self(address(parts)))
+        Ok(Self(client_ip(parts)))
     }
 }
 
-fn address(parts: &Parts) -> IpAddr {
+fn client_ip(parts: &Parts) -> IpAddr {
     // The peer IP address is missing only in tests that call the router directly.
-    parts.extensions.get::<Peer>().map_or(IpAddr::from([0, 0, 0, 0]), |peer| peer.0)
+    parts.extensions.get::<PeerIp>().map_or(IpAddr::from([0, 0, 0, 0]), |peer| peer.0)
 }

@@ -17,18 +17,18 @@ pub struct ETag(String);
 
 impl ETag {
     /// Returns the tag for a version of a mutable resource.
-    pub(crate) fn version(version: u64) -> Self {
+    pub(crate) fn from_version(version: u64) -> Self {
         Self(format!("\"{version}\""))
     }
 
     /// Returns the tag for a response that combines a versioned resource with unversioned data, such as seat
     /// availability or the next performance. `If-Match` compares only the version.
-    pub(crate) fn of_version(version: u64, answer: &[u8]) -> Self {
+    pub(crate) fn from_version_and_body(version: u64, answer: &[u8]) -> Self {
         Self(format!("W/\"{version}-{}\"", &blake3::hash(answer).to_hex()[..16]))
     }
 
     /// Returns a weak tag that is a hash of `parts`. It has no version, so it cannot be used with `If-Match`.
-    pub fn of(parts: &[&[u8]]) -> Self {
+    pub fn from_parts(parts: &[&[u8]]) -> Self {
         let mut hasher = blake3::Hasher::new();
         for part in parts {
             hasher.update(&(part.len() as u64).to_le_bytes()).update(part);
@@ -37,7 +37,7 @@ impl ETag {
     }
 
     /// Returns the tag as a header value.
-    pub(crate) fn header(&self) -> HeaderValue {
+    pub(crate) fn to_header_value(&self) -> HeaderValue {
         // Tags contain only visible ASCII characters, so this cannot fail.
         HeaderValue::try_from(&self.0).unwrap_or(HeaderValue::from_static("W/\"\""))
     }
@@ -58,16 +58,22 @@ impl FromRequestParts<App> for IfNoneMatch {
 impl IfNoneMatch {
     /// Returns whether the client already has this tag. The comparison is weak, so compression does not
     /// affect it.
-    pub fn has(&self, tag: &ETag) -> bool {
+    pub fn matches(&self, tag: &ETag) -> bool {
         let listed = self.0.as_ref().and_then(|tags| tags.to_str().ok()).unwrap_or_default();
-        listed.split(',').map(str::trim).any(|listed| listed == "*" || opaque(listed) == opaque(&tag.0))
+        listed
+            .split(',')
+            .map(str::trim)
+            .any(|listed| listed == "*" || strip_weak_prefix(listed) == strip_weak_prefix(&tag.0))
     }
 
     /// Returns the response with its `ETag`, or 304 if the client already has it.
-    pub fn answer<R: IntoResponse>(&self, tag: &ETag, answer: impl FnOnce() -> R) -> Response {
-        let mut response =
-            if self.has(tag) { StatusCode::NOT_MODIFIED.into_response() } else { answer().into_response() };
-        response.headers_mut().insert(header::ETAG, tag.header());
+    pub fn respond<R: IntoResponse>(&self, tag: &ETag, answer: impl FnOnce() -> R) -> Response {
+        let mut response = if self.matches(tag) {
+            StatusCode::NOT_MODIFIED.into_response()
+        } else {
+            answer().into_response()
+        };
+        response.headers_mut().insert(header::ETAG, tag.to_header_value());
         response
     }
 }
@@ -103,7 +109,7 @@ impl FromRequestParts<App> for IfMatch {
             return Ok(Self::Any);
         }
         // An entity tag that this server could not have issued matches no version.
-        let words = opaque(tag).strip_prefix('"').and_then(|tag| tag.strip_suffix('"'));
+        let words = strip_weak_prefix(tag).strip_prefix('"').and_then(|tag| tag.strip_suffix('"'));
         // The version may be followed by a hash of the response body.
         let version = words.and_then(|words| words.split('-').next()?.parse().ok());
         version.map(Self::Version).ok_or_else(|| Problem::new(kinds::PRECONDITION_FAILED))
@@ -124,7 +130,7 @@ impl OptionalFromRequestParts<App> for IfMatch {
 
 /// Strips the weak validator prefix `W/`, which a proxy may have added. The version in the tag is exact
 /// either way.
-fn opaque(tag: &str) -> &str {
+fn strip_weak_prefix(tag: &str) -> &str {
     tag.strip_prefix("W/").unwrap_or(tag)
 }
 
@@ -134,10 +140,11 @@ mod tests {
 
     #[test]
     fn tags_are_found_in_lists_and_compared_weakly() {
-        let has = |tags: &'static str, tag: &ETag| IfNoneMatch(Some(HeaderValue::from_static(tags))).has(tag);
-        let tag = ETag::version(7);
+        let has =
+            |tags: &'static str, tag: &ETag| IfNoneMatch(Some(HeaderValue::from_static(tags))).matches(tag);
+        let tag = ETag::from_version(7);
         assert!(has("\"6\", \"7\"", &tag) && has("W/\"7\"", &tag) && has("*", &tag));
-        assert!(!has("\"77\"", &tag) && !has("7", &tag) && !IfNoneMatch(None).has(&tag));
-        assert_ne!(ETag::of(&[b"ab", b"c"]), ETag::of(&[b"a", b"bc"]));
+        assert!(!has("\"77\"", &tag) && !has("7", &tag) && !IfNoneMatch(None).matches(&tag));
+        assert_ne!(ETag::from_parts(&[b"ab", b"c"]), ETag::from_parts(&[b"a", b"bc"]));
     }
 }

@@ -6,20 +6,20 @@ use std::sync::{Arc, OnceLock};
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use marquee_ledger::Key;
+use marquee_ledger::RequestKey;
 
-use super::caller::{Caller, Client};
+use super::caller::{Caller, ClientIp};
 use crate::App;
 use crate::kinds;
-use crate::limits::Network;
 use crate::problem::Problem;
+use crate::web::rate_limits::ClientNetwork;
 
 const HEADER: &str = "idempotency-key";
 /// Maximum length of a key.
 pub(crate) const KEY_BYTES_MAX: usize = 255;
 /// An idempotency key with at least this many characters is assumed to be random and unguessable. It is the
 /// length of the shortest common format, which has 126 random bits.
-const RANDOM_LETTERS_MIN: usize = 21;
+const UNGUESSABLE_KEY_LEN: usize = 21;
 
 /// The request's idempotency key, if it has one.
 ///
@@ -31,9 +31,9 @@ const RANDOM_LETTERS_MIN: usize = 21;
 /// stored and a body may contain a password. The body is added to the hash by the extractor that reads it
 /// (such as [`Json`](super::Json)), which axum always runs after this one.
 #[derive(Debug, Clone)]
-pub(crate) struct Idempotency(Option<Arc<Keyed>>);
+pub(crate) struct IdempotencyKey(Option<Arc<RequestFingerprint>>);
 
-pub(super) struct Keyed {
+pub(super) struct RequestFingerprint {
     id: u128,
     /// Hash of the method and URL.
     address: [u8; 32],
@@ -42,43 +42,43 @@ pub(super) struct Keyed {
     secret: [u8; 32],
 }
 
-impl std::fmt::Debug for Keyed {
+impl std::fmt::Debug for RequestFingerprint {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Keyed").field("id", &self.id).finish_non_exhaustive()
     }
 }
 
-impl Keyed {
-    pub(super) fn cover(&self, body: &[u8]) {
+impl RequestFingerprint {
+    pub(super) fn hash_body(&self, body: &[u8]) {
         // A request has only one body, so this is set once.
-        self.request.get_or_init(|| hash(&self.secret, &[&self.address, body]));
+        self.request.get_or_init(|| keyed_hash(&self.secret, &[&self.address, body]));
     }
 
-    fn request(&self) -> &[u8; 32] {
+    fn request_hash(&self) -> &[u8; 32] {
         self.request.get().unwrap_or(&self.address)
     }
 }
 
-impl Idempotency {
+impl IdempotencyKey {
     /// Returns the key to attach to the request's command.
-    pub(crate) fn key(&self) -> Option<Key> {
-        self.0.as_ref().map(|keyed| Key { id: keyed.id, body: half(keyed.request()) })
+    pub(crate) fn key(&self) -> Option<RequestKey> {
+        self.0.as_ref().map(|keyed| RequestKey { id: keyed.id, body: truncate_to_u128(keyed.request_hash()) })
     }
 
     /// Returns an unpredictable secret for `purpose`. A retry with the same key gets the same secret as the
     /// first request.
-    pub(crate) fn secret(&self, purpose: &str) -> [u8; 32] {
+    pub(crate) fn derive_secret(&self, purpose: &str) -> [u8; 32] {
         match &self.0 {
-            None => marquee_state::keys::random(),
-            Some(keyed) => hash(
+            None => marquee_state::keys::random_bytes(),
+            Some(keyed) => keyed_hash(
                 &keyed.secret,
-                &[b"secret", purpose.as_bytes(), &keyed.id.to_be_bytes(), keyed.request()],
+                &[b"secret", purpose.as_bytes(), &keyed.id.to_be_bytes(), keyed.request_hash()],
             ),
         }
     }
 }
 
-impl FromRequestParts<App> for Idempotency {
+impl FromRequestParts<App> for IdempotencyKey {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
@@ -91,19 +91,19 @@ impl FromRequestParts<App> for Idempotency {
         }
         let name = name.to_vec();
         let caller = Caller::from_request_parts(parts, app).await?;
-        let principal = caller.principal().to_be_bytes();
-        let Ok(Client(address)) = Client::from_request_parts(parts, app).await;
+        let principal = caller.idempotency_namespace().to_be_bytes();
+        let Ok(ClientIp(address)) = ClientIp::from_request_parts(parts, app).await;
         let network = match caller {
-            Caller::Guest(None) if name.len() < RANDOM_LETTERS_MIN => {
-                Network::of(address).to_bytes().to_vec()
+            Caller::Guest(None) if name.len() < UNGUESSABLE_KEY_LEN => {
+                ClientNetwork::from_ip(address).to_bytes().to_vec()
             }
             Caller::Guest(_) | Caller::Account(_) => Vec::new(),
         };
         let secret = *app.request_secret;
         let target = parts.uri.path_and_query().map_or("/", |target| target.as_str());
-        let keyed = Arc::new(Keyed {
-            id: half(&hash(&secret, &[b"key", &principal, &name, &network])),
-            address: hash(&secret, &[b"request", parts.method.as_str().as_bytes(), target.as_bytes()]),
+        let keyed = Arc::new(RequestFingerprint {
+            id: truncate_to_u128(&keyed_hash(&secret, &[b"key", &principal, &name, &network])),
+            address: keyed_hash(&secret, &[b"request", parts.method.as_str().as_bytes(), target.as_bytes()]),
             request: OnceLock::new(),
             secret,
         });
@@ -113,7 +113,7 @@ impl FromRequestParts<App> for Idempotency {
 }
 
 /// Returns a keyed hash of the length-prefixed parts.
-fn hash(secret: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {
+fn keyed_hash(secret: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_keyed(secret);
     for part in parts {
         hasher.update(&(part.len() as u64).to_le_bytes()).update(part);
@@ -121,7 +121,7 @@ fn hash(secret: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {
     *hasher.finalize().as_bytes()
 }
 
-fn half(hash: &[u8; 32]) -> u128 {
+fn truncate_to_u128(hash: &[u8; 32]) -> u128 {
     let mut half = [0; 16];
     half.copy_from_slice(&hash[..16]);
     u128::from_be_bytes(half)

@@ -3,13 +3,13 @@
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 
-use super::caller::{Caller, Signed};
+use super::caller::{Caller, VerifiedClaims};
 use crate::App;
 use crate::kinds;
 use crate::problem::Problem;
 
 /// The visitor of a web page: an account authenticated by cookies, or a guest, who always has a guest cookie.
-/// Available only behind the [`page_session::keep`](crate::page_session::keep) middleware.
+/// Available only behind the [`page_session::session_middleware`](crate::web::page_session::session_middleware) middleware.
 #[derive(Debug, Clone, Copy)]
 pub struct PageCaller(Caller);
 
@@ -24,7 +24,7 @@ impl PageCaller {
     }
 
     /// Returns the account, or `None` for guests.
-    pub fn signed(&self) -> Option<&Signed> {
+    pub fn claims(&self) -> Option<&VerifiedClaims> {
         self.0.account().ok()
     }
 }

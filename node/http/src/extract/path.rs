@@ -1,4 +1,4 @@
-//! Extractors for path ids and the `Prefer` header.
+//! Extractors for path ids and the `PreferHeader` header.
 
 use std::convert::Infallible;
 use std::str::FromStr;
@@ -8,13 +8,13 @@ use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 
 use crate::App;
-use crate::problem::{Named, Problem};
+use crate::problem::{Problem, ResourceId};
 
 /// The path's `{id}`. A malformed id is rejected with 404.
 #[derive(Debug, Clone, Copy)]
 pub struct Id<T>(pub T);
 
-impl<T: Named + FromStr> FromRequestParts<App> for Id<T> {
+impl<T: ResourceId + FromStr> FromRequestParts<App> for Id<T> {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
@@ -26,19 +26,19 @@ impl<T: Named + FromStr> FromRequestParts<App> for Id<T> {
 
 /// The `Prefer: wait=SECONDS` header (RFC 7240). Unknown preferences are ignored, as the RFC requires.
 #[derive(Debug, Clone, Copy)]
-pub struct Prefer {
+pub struct PreferHeader {
     /// The longest time that the client is willing to wait.
     wait: Option<Duration>,
 }
 
-impl Prefer {
+impl PreferHeader {
     /// Returns the client's preferred wait, or else `usual`, capped at `longest`.
-    pub(crate) fn wait(self, usual: Duration, longest: Duration) -> Duration {
+    pub(crate) fn wait_duration(self, usual: Duration, longest: Duration) -> Duration {
         self.wait.unwrap_or(usual).min(longest)
     }
 }
 
-impl FromRequestParts<App> for Prefer {
+impl FromRequestParts<App> for PreferHeader {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, _app: &App) -> Result<Self, Infallible> {

@@ -11,16 +11,16 @@ use crate::App;
 /// The base URL of the node that the customer connected to, without a trailing slash. It is taken from the
 /// request's host if that belongs to a cluster node, and is this node's URL otherwise. A forwarded request
 /// keeps its original host.
-pub struct Storefront(pub String);
+pub struct StorefrontUrl(pub String);
 
-impl FromRequestParts<App> for Storefront {
+impl FromRequestParts<App> for StorefrontUrl {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Infallible> {
         let named = parts.headers.get(header::HOST).and_then(|host| host.to_str().ok());
         let named = named.or_else(|| parts.uri.authority().map(|authority| authority.as_str()));
         // The client controls the header, so accept only hosts listed in the directory.
-        let view = app.replica.context().views.now();
+        let view = app.replica.context().views.current();
         let mut known = view.members().map(|node| node.facts.http.as_str());
         let known = known.find(|url| {
             let authority = url.split_once("://").map_or(*url, |(_scheme, authority)| authority);
@@ -30,9 +30,9 @@ impl FromRequestParts<App> for Storefront {
     }
 }
 
-impl Storefront {
+impl StorefrontUrl {
     /// Returns the URL prefix of booking pages; append an order id.
-    pub fn bookings(&self) -> String {
+    pub fn bookings_url(&self) -> String {
         format!("{}/bookings/", self.0)
     }
 }

@@ -6,11 +6,11 @@ use std::time::SystemTime;
 
 use marquee_cluster::replica::Replica;
 use marquee_cluster::workers::WorkerStatus;
-use marquee_replication::Standing;
+use marquee_replication::DivergenceStatus;
 use marquee_replication::membership::Liveness;
 
 use crate::App;
-use crate::cluster::CLOCK_KEY;
+use crate::cluster::CLOCK_OFFSET_GOSSIP_KEY;
 
 /// Pairs of metric name and alias. Both names are exported, with the same samples.
 const ALIASES: [(&str, &str); 5] = [
@@ -23,11 +23,11 @@ const ALIASES: [(&str, &str); 5] = [
 
 /// The exposition text, with the samples grouped by metric.
 #[derive(Default)]
-struct Text(String);
+struct MetricsWriter(String);
 
-impl Text {
+impl MetricsWriter {
     /// Writes one metric with a sample for each label set. `kind` is `gauge` or `counter`.
-    fn put<L: Display, N: Display>(
+    fn write_metric<L: Display, N: Display>(
         &mut self,
         name: &str,
         kind: &str,
@@ -49,23 +49,23 @@ impl Text {
     }
 }
 
-pub(super) fn text(app: &App) -> String {
-    let mut text = Text::default();
-    groups(app, &mut text);
-    workers(app, &mut text);
-    answers(app, &mut text);
-    machine(app, &mut text);
-    peers(app, &mut text);
+pub(super) fn render_metrics(app: &App) -> String {
+    let mut text = MetricsWriter::default();
+    write_group_metrics(app, &mut text);
+    write_worker_metrics(app, &mut text);
+    write_response_metrics(app, &mut text);
+    write_node_metrics(app, &mut text);
+    write_cluster_metrics(app, &mut text);
     text.0
 }
 
 /// Writes the metrics of each group that this node has a replica of.
-fn groups(app: &App, text: &mut Text) {
+fn write_group_metrics(app: &App, text: &mut MetricsWriter) {
     let replicas = app.replica.context().replicas();
     let mut put = |name, kind, help, number: &dyn Fn(&Replica) -> Option<u64>| {
         let label = |replica: &Replica| format!("{{group=\"{}\"}}", replica.id());
         let numbers = replicas.iter().filter_map(|replica| Some((label(replica), number(replica)?)));
-        text.put(name, kind, help, numbers);
+        text.write_metric(name, kind, help, numbers);
     };
     let metrics = |replica: &Replica| replica.group().metrics();
     put("group_is_leader", "gauge", "Whether this node is the group's leader.", &|replica| {
@@ -110,11 +110,11 @@ fn groups(app: &App, text: &mut Text) {
         Some(counts(replica)?.tasks)
     });
     put("group_task_oldest_seconds", "gauge", "Age of the oldest pending outbox task.", &|replica| {
-        let since_ms = replica.snapshot().ok()?.ledger().ok()?.waiting_since_ms().ok()?;
+        let since_ms = replica.snapshot().ok()?.ledger().ok()?.oldest_task_time_ms().ok()?;
         Some(since_ms.map_or(0, |since_ms| replica.now_ms().saturating_sub(since_ms) / 1_000))
     });
     put("group_emails_queued", "gauge", "Outgoing messages waiting to be sent.", &|replica| {
-        replica.snapshot().ok()?.messages().waiting().ok()
+        replica.snapshot().ok()?.messages().pending_count().ok()
     });
     put(
         "group_time_ahead_seconds",
@@ -127,7 +127,7 @@ fn groups(app: &App, text: &mut Text) {
         "group_lag_entries",
         "gauge",
         "Leader only: log entries by which the slowest replica is behind.",
-        &|replica| replica.group().lags().values().max().copied(),
+        &|replica| replica.group().replica_lags().values().max().copied(),
     );
     put(
         "group_quorum_silent_milliseconds",
@@ -142,16 +142,16 @@ fn groups(app: &App, text: &mut Text) {
          majority.",
         &|replica| {
             Some(match metrics(replica).standing {
-                Standing::Agrees { .. } => 0,
-                Standing::Parted { .. } => 1,
-                Standing::NoMajority { .. } => 2,
+                DivergenceStatus::Agrees { .. } => 0,
+                DivergenceStatus::Parted { .. } => 1,
+                DivergenceStatus::NoMajority { .. } => 2,
             })
         },
     );
 }
 
 /// Background workers. The `group` label is empty for node-wide ones.
-fn workers(app: &App, text: &mut Text) {
+fn write_worker_metrics(app: &App, text: &mut MetricsWriter) {
     let statuses = app.replica.context().workers.statuses();
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let mut put = |name, kind, help, number: &dyn Fn(&WorkerStatus) -> u64| {
@@ -159,7 +159,7 @@ fn workers(app: &App, text: &mut Text) {
             let group = status.id.group.map(|group| group.to_string()).unwrap_or_default();
             (format!("{{group=\"{group}\",worker=\"{}\"}}", status.id.name), number(status))
         });
-        text.put(name, kind, help, numbers);
+        text.write_metric(name, kind, help, numbers);
     };
     put("worker_failing", "gauge", "Whether the background worker keeps failing.", &|status| {
         status.is_failing.into()
@@ -181,27 +181,27 @@ fn workers(app: &App, text: &mut Text) {
     );
 }
 
-fn answers(app: &App, text: &mut Text) {
+fn write_response_metrics(app: &App, text: &mut MetricsWriter) {
     let classes =
         app.answered.by_class.iter().enumerate().map(|(class, count)| (class, count.load(Ordering::Relaxed)));
     let classes = classes.filter(|(_class, count)| *count > 0);
     let classes = classes.map(|(class, count)| (format!("{{status=\"{class}xx\"}}"), count));
-    text.put("http_responses_total", "counter", "HTTP responses, by status class.", classes);
+    text.write_metric("http_responses_total", "counter", "HTTP responses, by status class.", classes);
     let refused = app.answered.refused.lock().clone();
     let refused = refused.iter().map(|(code, count)| (format!("{{code=\"{code}\"}}"), count));
-    text.put("http_errors_total", "counter", "HTTP error responses, by problem code.", refused);
+    text.write_metric("http_errors_total", "counter", "HTTP error responses, by problem code.", refused);
 }
 
-fn machine(app: &App, text: &mut Text) {
-    let doubted = u8::from(app.keeper.is_doubted());
-    text.put(
+fn write_node_metrics(app: &App, text: &mut MetricsWriter) {
+    let doubted = u8::from(app.keeper.needs_confirmation());
+    text.write_metric(
         "clock_unconfirmed",
         "gauge",
         "Whether sales are paused until an operator confirms the clock.",
         [("", doubted)],
     );
     let violations = app.violations.load(Ordering::Relaxed);
-    text.put(
+    text.write_metric(
         "ledger_violations_total",
         "counter",
         "Inconsistencies between orders, their index and their seats found since startup.",
@@ -210,7 +210,7 @@ fn machine(app: &App, text: &mut Text) {
     let folder = &app.settings.storage.data_dir;
     if let Ok(disk) = rustix::fs::statvfs(folder) {
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);
-        text.put(
+        text.write_metric(
             "disk_free_bytes",
             "gauge",
             "Free space on the disk that holds the data folder.",
@@ -221,30 +221,40 @@ fn machine(app: &App, text: &mut Text) {
         let length = std::fs::metadata(folder.join(file)).ok()?.len();
         Some((format!("{{file=\"{file}\"}}"), length))
     });
-    text.put("file_bytes", "gauge", "Size of each database file.", sizes);
-    text.put("uptime_seconds", "gauge", "Time since startup.", [("", app.staleness.since_start().as_secs())]);
+    text.write_metric("file_bytes", "gauge", "Size of each database file.", sizes);
+    text.write_metric(
+        "uptime_seconds",
+        "gauge",
+        "Time since startup.",
+        [("", app.staleness.uptime().as_secs())],
+    );
 }
 
 /// Writes the cluster metrics: peer liveness, clock offset and certificate expiry.
-fn peers(app: &App, text: &mut Text) {
+fn write_cluster_metrics(app: &App, text: &mut MetricsWriter) {
     let Some(net) = &app.net else { return };
-    let own = app.geo.own();
-    let view = app.replica.context().views.now();
+    let own = app.geo.local_node_id();
+    let view = app.replica.context().views.current();
     let others = view.members().filter(|node| node.id != own);
     let alive = others.map(|node| {
         let is_alive = net.liveness(node.id) == Some(Liveness::Alive);
         (format!("{{node=\"{}\"}}", node.id), u8::from(is_alive))
     });
-    text.put("peer_alive", "gauge", "Whether this node considers the peer alive.", alive);
-    let ahead = net.gossip.nodes().borrow().get(&own).and_then(|said| said.get(CLOCK_KEY)?.parse().ok());
-    text.put(
+    text.write_metric("peer_alive", "gauge", "Whether this node considers the peer alive.", alive);
+    let ahead = net
+        .gossip
+        .watch_values()
+        .borrow()
+        .get(&own)
+        .and_then(|said| said.get(CLOCK_OFFSET_GOSSIP_KEY)?.parse().ok());
+    text.write_metric(
         "clock_ahead_seconds",
         "gauge",
         "Seconds by which this node's clock is ahead of the other nodes' clocks.",
         [("", ahead.unwrap_or(0_i64))],
     );
     let until = net.identity.expires_at().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    text.put(
+    text.write_metric(
         "certificate_expires_seconds",
         "gauge",
         "Expiry of this node's cluster certificate, as Unix time in seconds.",

@@ -11,14 +11,16 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use marquee_replication::Standing;
+use marquee_replication::DivergenceStatus;
 use parking_lot::Mutex;
 
 use crate::App;
+#[doc(hidden)]
+pub use crate::compat::monitor::*;
 
 /// Response counters since startup.
 #[derive(Debug, Default)]
-pub struct Answered {
+pub struct ResponseCounters {
     /// Responses by the first digit of their status.
     by_class: [AtomicU64; 10],
     /// Error responses by problem code.
@@ -27,15 +29,15 @@ pub struct Answered {
 
 /// Response extension with the problem code of an error response.
 #[derive(Debug, Clone, Copy)]
-pub struct Refused(pub &'static str);
+pub struct ProblemCode(pub &'static str);
 
-impl Answered {
-    pub(crate) fn count(&self, answer: &Response) {
+impl ResponseCounters {
+    pub(crate) fn record(&self, answer: &Response) {
         let class = usize::from(answer.status().as_u16() / 100);
         if let Some(count) = self.by_class.get(class) {
             count.fetch_add(1, Ordering::Relaxed);
         }
-        if let Some(Refused(code)) = answer.extensions().get() {
+        if let Some(ProblemCode(code)) = answer.extensions().get() {
             *self.refused.lock().entry(code).or_default() += 1;
         }
     }
@@ -44,51 +46,51 @@ impl Answered {
 /// Builds the router for `/healthz`, `/readyz` and `/metrics`.
 pub fn router(app: App) -> Router {
     Router::new()
-        .route("/healthz", get(lives))
-        .route("/readyz", get(is_ready))
-        .route("/metrics", get(tell))
+        .route("/healthz", get(check_liveness))
+        .route("/readyz", get(check_readiness))
+        .route("/metrics", get(serve_metrics))
         .with_state(app)
 }
 
 /// Liveness check. Fails if the state cannot be read, in which case the node should be restarted.
-async fn lives(State(app): State<App>) -> Response {
-    told(app.replica.snapshot().err().map(|failure| failure.to_string()))
+async fn check_liveness(State(app): State<App>) -> Response {
+    health_response(app.replica.snapshot().err().map(|failure| failure.to_string()))
 }
 
 /// Readiness check. Fails if the node should not receive customer traffic.
-async fn is_ready(State(app): State<App>) -> Response {
-    told(why_not_ready(&app))
+async fn check_readiness(State(app): State<App>) -> Response {
+    health_response(not_ready_reason(&app))
 }
 
-async fn tell(State(app): State<App>) -> Response {
+async fn serve_metrics(State(app): State<App>) -> Response {
     let kind = (header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8");
-    ([kind], metrics::text(&app)).into_response()
+    ([kind], metrics::render_metrics(&app)).into_response()
 }
 
 /// Returns 200 with `ok`, or 503 with the reason.
-fn told(wrong: Option<String>) -> Response {
+fn health_response(wrong: Option<String>) -> Response {
     match wrong {
         None => (StatusCode::OK, "ok\n").into_response(),
         Some(words) => (StatusCode::SERVICE_UNAVAILABLE, format!("{words}\n")).into_response(),
     }
 }
 
-fn why_not_ready(app: &App) -> Option<String> {
+fn not_ready_reason(app: &App) -> Option<String> {
     if app.stopping.is_cancelled() {
         return Some("the node is shutting down".to_owned());
     }
-    if app.keeper.is_doubted() {
+    if app.keeper.needs_confirmation() {
         return Some("the clock is far ahead of the last log entry: see `marquee clock confirm`".to_owned());
     }
-    let own = app.geo.own();
-    if app.geo.all().iter().any(|node| node.node == own && !node.healthy) {
+    let own = app.geo.local_node_id();
+    if app.geo.all_nodes().iter().any(|node| node.node == own && !node.healthy) {
         return Some("the node is drained, or other nodes cannot reach it".to_owned());
     }
     let groups: Vec<_> = app.replica.context().replicas();
-    let serves = |standing| matches!(standing, Standing::Agrees { .. });
+    let serves = |standing| matches!(standing, DivergenceStatus::Agrees { .. });
     let is_served = groups.iter().any(|replica| {
         let metrics = replica.group().metrics();
-        metrics.home.is_some() && app.hears_quorum(replica) && serves(metrics.standing)
+        metrics.home.is_some() && app.has_live_quorum(replica) && serves(metrics.standing)
     });
     (!is_served).then(|| "every replica on this node lacks a leader or a quorum, or has diverged".to_owned())
 }

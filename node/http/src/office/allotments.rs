@@ -2,39 +2,40 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_cluster::queries::branches::BranchesOf;
+use marquee_cluster::queries::branches::VenueBranchesQuery;
 use marquee_ledger::office::allotment::{
-    Allotment, AllotmentStatus, Block, Branch, BranchAct, Share, StandingRule, VenueAct,
+    Allotment, AllotmentCommand, AllotmentSeats, AllotmentStatus, AutoAllotmentRule, Branch, BranchCommand,
+    SeatShare,
 };
-use marquee_ledger::office::{OfficeAct, OfficeOutcome};
+use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::{AllotmentId, OfficeId, OrderId, PerformanceId, VenueId};
 use marquee_replication::{GroupId, NodeId};
-use marquee_services::office::{act, read};
+use marquee_services::office::{read_ledger, submit_action};
 use marquee_state::accounts::Role;
 use marquee_state::directory;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::fields::{MINUTE_MS, NAME_CHARS_MAX, TEXT_CHARS_MAX, minutes_ms, said};
-use super::staff::manager;
-use crate::bookings::short;
-use crate::extract::{Caller, Id, Idempotency, Json, List};
+use super::fields::{MINUTE_MS, NAME_CHARS_MAX, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
+use super::staff::require_manager;
+use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
-use crate::selection::Shop;
-use crate::{App, Problem, kills, routes};
+use crate::selling::bookings::validate_line;
+use crate::selling::selection::SeatResolver;
+use crate::{App, Problem, routes, selling::kills};
 
 /// Allowed range for how many days before a performance a branch's automatic allotment is made.
-pub(crate) const DAYS_AHEAD: std::ops::RangeInclusive<u32> = 1..=366;
+pub(crate) const LEAD_DAYS_RANGE: std::ops::RangeInclusive<u32> = 1..=366;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api(&routes::BRANCHES, routes!(branches))
-        .api(&routes::BRANCHES_POST, routes!(name_branch))
-        .api(&routes::ALLOTMENTS, routes!(allotments))
-        .api(&routes::ALLOTMENTS_POST, routes!(allot))
-        .api(&routes::ALLOTMENT_RECALL, routes!(recall))
+        .api_route(&routes::BRANCHES, routes!(list_branches))
+        .api_route(&routes::BRANCHES_POST, routes!(upsert_branch))
+        .api_route(&routes::ALLOTMENTS, routes!(list_allotments))
+        .api_route(&routes::ALLOTMENTS_POST, routes!(allot_seats))
+        .api_route(&routes::ALLOTMENT_RECALL, routes!(recall_allotment))
 }
 
 /// A counter or reseller that sells seats allotted to it.
@@ -47,13 +48,14 @@ struct BranchForm {
     node: Option<String>,
     /// Maximum number of seats allotted per performance.
     limit: Option<u32>,
-    rule: Option<BranchRule>,
+    rule: Option<AllotmentRuleBody>,
 }
 
 /// A rule that automatically allots a share of each performance's seats to the branch, once per performance.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct BranchRule {
+#[schema(as = BranchRule)]
+struct AllotmentRuleBody {
     share: RowShare,
     /// Days before the start at which the seats are allotted. Defaults to 14.
     days_ahead: Option<u32>,
@@ -86,7 +88,7 @@ struct BranchBody {
     node: Option<String>,
     #[schema(format = Int64)]
     limit: Option<u32>,
-    rule: Option<BranchRule>,
+    rule: Option<AllotmentRuleBody>,
 }
 
 /// Seats to allot to a branch. Specify either `seats` or `share`.
@@ -138,37 +140,40 @@ struct AllotmentBody {
 }
 
 impl RowShare {
-    fn to_share(&self) -> Result<Share, Problem> {
+    fn to_share(&self) -> Result<SeatShare, Problem> {
         if !(1..=100).contains(&self.percent) {
             return Err(Problem::invalid("/share/percent", "must be from 1 to 100"));
         }
-        let rows = short(self.rows.as_deref().unwrap_or_default(), "/share/rows", TEXT_CHARS_MAX)?;
+        let rows = validate_line(self.rows.as_deref().unwrap_or_default(), "/share/rows", TEXT_CHARS_MAX)?;
         let ranges = rows.split([',', ';']).filter(|range| !range.trim().is_empty()).map(|range| {
             let (from, to) = range.split_once(['-', '–']).unwrap_or((range, range));
             (from.trim().to_owned(), to.trim().to_owned())
         });
-        let section =
-            self.section.as_ref().map(|name| said(name, "/share/section", TEXT_CHARS_MAX)).transpose()?;
-        Ok(Share { percent: self.percent, section, rows: ranges.collect() })
+        let section = self
+            .section
+            .as_ref()
+            .map(|name| validate_required_line(name, "/share/section", TEXT_CHARS_MAX))
+            .transpose()?;
+        Ok(SeatShare { percent: self.percent, section, rows: ranges.collect() })
     }
 }
 
-impl BranchRule {
-    fn to_rule(&self) -> Result<StandingRule, Problem> {
-        let days = Some(self.days_ahead.unwrap_or(14)).filter(|days| DAYS_AHEAD.contains(days));
+impl AllotmentRuleBody {
+    fn to_rule(&self) -> Result<AutoAllotmentRule, Problem> {
+        let days = Some(self.days_ahead.unwrap_or(14)).filter(|days| LEAD_DAYS_RANGE.contains(days));
         let days = days.ok_or_else(|| {
-            Problem::invalid("/rule/days_ahead", &format!("must be from 1 to {}", DAYS_AHEAD.end()))
+            Problem::invalid("/rule/days_ahead", &format!("must be from 1 to {}", LEAD_DAYS_RANGE.end()))
         })?;
-        Ok(StandingRule {
+        Ok(AutoAllotmentRule {
             share: self.share.to_share()?,
             from_ms_before: u64::from(days) * DAY_MS,
-            back_ms_before: back_ms(self.back_minutes_before)?,
+            back_ms_before: return_lead_ms(self.back_minutes_before)?,
         })
     }
 }
 
-impl From<StandingRule> for BranchRule {
-    fn from(StandingRule { share, from_ms_before, back_ms_before }: StandingRule) -> Self {
+impl From<AutoAllotmentRule> for AllotmentRuleBody {
+    fn from(AutoAllotmentRule { share, from_ms_before, back_ms_before }: AutoAllotmentRule) -> Self {
         let ranges: Vec<_> = share
             .rows
             .into_iter()
@@ -188,7 +193,7 @@ impl From<StandingRule> for BranchRule {
 
 impl BranchBody {
     fn new(app: &App, (id, branch): (OfficeId, Branch)) -> Self {
-        let view = app.replica.context().views.now();
+        let view = app.replica.context().views.current();
         // A group has the same number as the node that founded it.
         let node = view.members().find(|node| Some(node.id.0) == id.group().map(u64::from));
         Self {
@@ -206,8 +211,8 @@ impl AllotmentBody {
         let Allotment { id, performance, branch, seats, sold, back_ms_before, status, clashes, .. } =
             allotment;
         let (tag, lots) = (
-            Shop::open(app, performance)?.map.tag(),
-            read(&app.replica, |ledger| ledger.lots(performance.office(), id))?,
+            SeatResolver::for_published(app, performance)?.map.id_prefix(),
+            read_ledger(&app.replica, |ledger| ledger.allotted_seats(performance.office(), id))?,
         );
         let status = match status {
             AllotmentStatus::Allotted => "allotted",
@@ -215,7 +220,7 @@ impl AllotmentBody {
             AllotmentStatus::Reclaimed => "reclaimed",
             AllotmentStatus::Seized => "seized",
         };
-        let seat_ids = lots.iter().map(|lot| tag.seat(lot.seat).to_string()).collect();
+        let seat_ids = lots.iter().map(|lot| tag.seat_id(lot.seat).to_string()).collect();
         Ok(Self {
             id,
             performance_id: performance,
@@ -229,31 +234,31 @@ impl AllotmentBody {
         })
     }
 
-    fn of(app: &App, id: AllotmentId) -> Result<axum::Json<Self>, Problem> {
-        let allotment = read(&app.replica, |ledger| ledger.allotment(id))?
+    fn load(app: &App, id: AllotmentId) -> Result<axum::Json<Self>, Problem> {
+        let allotment = read_ledger(&app.replica, |ledger| ledger.allotment(id))?
             .ok_or_else(|| Problem::not_found("allotment"))?;
         Self::new(app, allotment).map(axum::Json)
     }
 }
 
-fn back_ms(minutes: Option<u32>) -> Result<Option<u64>, Problem> {
-    minutes.map(|minutes| minutes_ms(minutes, "/back_minutes_before")).transpose()
+fn return_lead_ms(minutes: Option<u32>) -> Result<Option<u64>, Problem> {
+    minutes.map(|minutes| minutes_to_ms(minutes, "/back_minutes_before")).transpose()
 }
 
 /// List a venue's branches
 #[utoipa::path(
-    get, path = routes::BRANCHES.path, tag = "box office",
+    get, operation_id = "branches", path = routes::BRANCHES.path, tag = "box office",
     params(("id" = String, Path, description = "The venue's id")),
-    responses((status = 200, description = "All branches of the venue", body = List<BranchBody>)),
+    responses((status = 200, description = "All branches of the venue", body = PagedList<BranchBody>)),
 )]
-async fn branches(
+async fn list_branches(
     State(app): State<App>,
     Id(id): Id<VenueId>,
     caller: Caller,
-) -> Result<axum::Json<List<BranchBody>>, Problem> {
-    manager(&app, &caller, OfficeId::own(id.partition()))?;
-    let all = read(&app.replica, |ledger| ledger.branches(id.partition()))?.into_iter();
-    Ok(axum::Json(List::new(all.map(|branch| BranchBody::new(&app, branch)).collect(), None::<()>)))
+) -> Result<axum::Json<PagedList<BranchBody>>, Problem> {
+    require_manager(&app, &caller, OfficeId::for_venue(id.partition()))?;
+    let all = read_ledger(&app.replica, |ledger| ledger.branches(id.partition()))?.into_iter();
+    Ok(axum::Json(PagedList::new(all.map(|branch| BranchBody::new(&app, branch)).collect(), None::<()>)))
 }
 
 /// Create or update a branch
@@ -261,64 +266,75 @@ async fn branches(
 /// The branch's node must be reachable; if it is not, repeat the request later. Only an operator can put a
 /// branch on a box office node.
 #[utoipa::path(
-    post, path = routes::BRANCHES_POST.path, tag = "box office", request_body = BranchForm,
+    post, operation_id = "name_branch", path = routes::BRANCHES_POST.path, tag = "box office", request_body = BranchForm,
     params(("id" = String, Path, description = "The venue's id")),
     responses((status = 200, description = "The branch", body = BranchBody)),
 )]
-async fn name_branch(
+async fn upsert_branch(
     State(app): State<App>,
     Id(venue): Id<VenueId>,
     caller: Caller,
-    _harmless_twice: Idempotency,
+    _harmless_twice: IdempotencyKey,
     Json(form): Json<BranchForm>,
 ) -> Result<axum::Json<BranchBody>, Problem> {
-    let (replica, office) = (&app.replica, OfficeId::own(venue.partition()));
-    manager(&app, &caller, office)?;
+    let (replica, office) = (&app.replica, OfficeId::for_venue(venue.partition()));
+    require_manager(&app, &caller, office)?;
     let branch = Branch {
-        name: said(&form.name, "/name", NAME_CHARS_MAX)?,
+        name: validate_required_line(&form.name, "/name", NAME_CHARS_MAX)?,
         limit: form.limit,
         rule: form.rule.map(|rule| rule.to_rule()).transpose()?,
     };
-    let known =
-        replica.context().query_venue(replica.id(), office.venue(), &BranchesOf(office.venue())).await?;
+    let known = replica
+        .context()
+        .query_venue(replica.id(), office.venue(), &VenueBranchesQuery(office.venue()))
+        .await?;
     let known =
         known.into_iter().find_map(|(id, known)| id.group().filter(|_group| known.name == branch.name));
-    let view = replica.context().views.now();
+    let view = replica.context().views.current();
     let usual = known.map_or_else(|| view.group_of_venue(office.venue()), |group| GroupId(group.into()));
     let group = form.node.map_or(Some(usual), |name| {
         view.members().find(|node| node.facts.name == name.trim()).map(|node| GroupId(node.id.0))
     });
-    let group = group
-        .ok_or_else(|| Problem::not_found("node").error("/node", "the cluster has no node with this name"))?;
+    let group = group.ok_or_else(|| {
+        Problem::not_found("node").with_field_error("/node", "the cluster has no node with this name")
+    })?;
     if group != usual && view.is_box_office(NodeId(group.0)) {
         // A box office node may belong to another organizer, so only an operator may choose one.
         caller.require(Role::Operator)?;
     }
-    let outcome =
-        act(replica, None, office, OfficeAct::Venue(VenueAct::Name(group.0 as u32, branch.clone()))).await?;
-    if view.office_of(group).is_some_and(|confined| !confined.has(office.venue())) {
+    let outcome = submit_action(
+        replica,
+        None,
+        office,
+        OfficeCommand::Venue(AllotmentCommand::Name(group.0 as u32, branch.clone())),
+    )
+    .await?;
+    if view.office_of(group).is_some_and(|confined| !confined.covers_partition(office.venue())) {
         caller.require(Role::Operator)?;
-        replica.directory(None, directory::Command::Entrust { venue: office.venue(), to: group }).await??;
+        replica
+            .submit_directory(None, directory::Command::Entrust { venue: office.venue(), to: group })
+            .await??;
     }
     let Some(OfficeOutcome::Branch(id)) = outcome else { return Err(Problem::unexpected(&outcome)) };
-    act(replica, None, id, OfficeAct::Branch(BranchAct::Found(branch.name.clone()))).await?;
+    submit_action(replica, None, id, OfficeCommand::Branch(BranchCommand::Found(branch.name.clone())))
+        .await?;
     Ok(axum::Json(BranchBody::new(&app, (id, branch))))
 }
 
 /// List a performance's allotments
 #[utoipa::path(
-    get, path = routes::ALLOTMENTS.path, tag = "box office",
+    get, operation_id = "allotments", path = routes::ALLOTMENTS.path, tag = "box office",
     params(("id" = String, Path, description = "The performance's id")),
-    responses((status = 200, description = "All current and past allotments", body = List<AllotmentBody>)),
+    responses((status = 200, description = "All current and past allotments", body = PagedList<AllotmentBody>)),
 )]
-async fn allotments(
+async fn list_allotments(
     State(app): State<App>,
     Id(id): Id<PerformanceId>,
     caller: Caller,
-) -> Result<axum::Json<List<AllotmentBody>>, Problem> {
-    manager(&app, &caller, id.office())?;
-    let all = read(&app.replica, |ledger| ledger.allotments(id))?.into_iter();
-    Ok(axum::Json(List::new(
+) -> Result<axum::Json<PagedList<AllotmentBody>>, Problem> {
+    require_manager(&app, &caller, id.office())?;
+    let all = read_ledger(&app.replica, |ledger| ledger.allotments(id))?.into_iter();
+    Ok(axum::Json(PagedList::new(
         all.map(|allotment| AllotmentBody::new(&app, allotment)).collect::<Result<_, _>>()?,
         None::<()>,
     )))
@@ -329,64 +345,68 @@ async fn allotments(
 /// The venue stops selling the seats immediately. The branch can sell them once it receives the allotment,
 /// within a second if it is online.
 #[utoipa::path(
-    post, path = routes::ALLOTMENTS_POST.path, tag = "box office", request_body = AllotmentForm,
+    post, operation_id = "allot", path = routes::ALLOTMENTS_POST.path, tag = "box office", request_body = AllotmentForm,
     params(("id" = String, Path, description = "The performance's id")),
     responses((status = 201, description = "The allotment", body = AllotmentBody)),
 )]
-async fn allot(
+async fn allot_seats(
     State(app): State<App>,
     Id(performance): Id<PerformanceId>,
     caller: Caller,
-    key: Idempotency,
+    key: IdempotencyKey,
     Json(form): Json<AllotmentForm>,
 ) -> Result<(StatusCode, axum::Json<AllotmentBody>), Problem> {
-    manager(&app, &caller, performance.office())?;
-    let shop = Shop::open(&app, performance)?;
+    require_manager(&app, &caller, performance.office())?;
+    let shop = SeatResolver::for_published(&app, performance)?;
     let block = match (&form.seats, &form.share) {
-        (Some(seats), None) => Block::Seats(kills::seats(shop.map.tag(), seats)?),
-        (None, Some(share)) => Block::Share(share.to_share()?),
+        (Some(seats), None) => AllotmentSeats::Seats(kills::parse_seat_ids(shop.map.id_prefix(), seats)?),
+        (None, Some(share)) => AllotmentSeats::Share(share.to_share()?),
         (None, None) | (Some(_), Some(_)) => {
             return Err(Problem::invalid("", "specify exactly one of \"seats\" and \"share\""));
         }
     };
-    let allot = VenueAct::Allot {
+    let allot = AllotmentCommand::Allot {
         branch: form.branch_id,
         performance,
         block,
-        back_ms_before: back_ms(form.back_minutes_before)?,
+        back_ms_before: return_lead_ms(form.back_minutes_before)?,
     };
-    let outcome = act(&app.replica, key.key(), performance.office(), OfficeAct::Venue(allot))
+    let outcome = submit_action(&app.replica, key.key(), performance.office(), OfficeCommand::Venue(allot))
         .await
-        .map_err(|not_done| shop.problem(not_done))?;
+        .map_err(|not_done| shop.error_to_problem(not_done))?;
     let Some(OfficeOutcome::Allotted(id)) = outcome else { return Err(Problem::unexpected(&outcome)) };
-    Ok((StatusCode::CREATED, AllotmentBody::of(&app, id)?))
+    Ok((StatusCode::CREATED, AllotmentBody::load(&app, id)?))
 }
 
 /// Recall an allotment
 ///
 /// The seats go back on sale at the venue once the branch has released them and reported all its sales.
 #[utoipa::path(
-    post, path = routes::ALLOTMENT_RECALL.path, tag = "box office", request_body = RecallForm,
+    post, operation_id = "recall", path = routes::ALLOTMENT_RECALL.path, tag = "box office", request_body = RecallForm,
     params(("id" = String, Path, description = "The allotment's id")),
     responses((status = 200, description = "The allotment", body = AllotmentBody)),
 )]
-async fn recall(
+async fn recall_allotment(
     State(app): State<App>,
     Id(id): Id<AllotmentId>,
     caller: Caller,
     Json(form): Json<RecallForm>,
 ) -> Result<axum::Json<AllotmentBody>, Problem> {
-    let office = OfficeId::own(id.partition());
-    manager(&app, &caller, office)?;
+    let office = OfficeId::for_venue(id.partition());
+    require_manager(&app, &caller, office)?;
     if form.accept_loss {
         tracing::warn!(%id, by = ?caller.account_id(), "seizing an allotment without the branch's confirmation; unreported sales may conflict");
     }
-    act(
+    submit_action(
         &app.replica,
         None,
         office,
-        OfficeAct::Venue(if form.accept_loss { VenueAct::Seize(id) } else { VenueAct::Recall(id) }),
+        OfficeCommand::Venue(if form.accept_loss {
+            AllotmentCommand::Seize(id)
+        } else {
+            AllotmentCommand::Recall(id)
+        }),
     )
     .await?;
-    AllotmentBody::of(&app, id)
+    AllotmentBody::load(&app, id)
 }

@@ -2,36 +2,36 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_cluster::books::finding::{FROM_FIRST, OrderWish, Words, find};
-use marquee_ledger::command::{Place, PricedPlace};
-use marquee_ledger::office::till::{DeskAct, Note, Reservation};
-use marquee_ledger::office::{OfficeAct, OfficeOutcome, OfficeRefusal};
+use marquee_cluster::reports::order_search::{Keywords, OrderSearchQuery, START_CURSOR, search_orders};
+use marquee_ledger::command::{PricedSeat, SeatOrArea};
+use marquee_ledger::office::till::{DeskCommand, DoorNote, Reservation};
+use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::{
     BookingNumber, Currency, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId,
 };
-use marquee_services::office::{act, read};
-use marquee_services::selling::rights::Asker;
+use marquee_services::office::{read_ledger, submit_action};
+use marquee_services::selling::permissions::CallerCredentials;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::fields::{NAME_CHARS_MAX, Spoken, TEXT_CHARS_MAX, minutes_ms, said};
-use super::staff::{OfficePath, Staff, Work};
-use crate::bookings::short;
-use crate::extract::{Id, Idempotency, Json, Page, Query};
-use crate::instant::instant;
+use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
+use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Id, IdempotencyKey, Json, Pagination, Query};
 use crate::routing::Routes;
-use crate::selection::{SelectionBody, Shop};
-use crate::{App, Problem, routes, tokens, wording};
+use crate::selling::bookings::validate_line;
+use crate::selling::selection::{SeatResolver, SeatSelectionBody};
+use crate::{App, Problem, api::display_text, routes, selling::guest_tokens};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api(&routes::OFFICE_BOOKINGS, routes!(find_at_office))
-        .api(&routes::BOOKING_NOTE_PUT, routes!(put_note))
-        .api(&routes::RESERVATIONS_POST, routes!(reserve))
-        .api(&routes::RESERVATION_DELETE, routes!(release_reservation))
+        .api_route(&routes::OFFICE_BOOKINGS, routes!(search_bookings))
+        .api_route(&routes::BOOKING_NOTE_PUT, routes!(set_door_note))
+        .api_route(&routes::RESERVATIONS_POST, routes!(create_reservation))
+        .api_route(&routes::RESERVATION_DELETE, routes!(release_reservation))
 }
 
 /// A booking as shown to box office staff.
@@ -64,7 +64,7 @@ struct OfficeTicket {
     #[schema(value_type = String)]
     id: TicketId,
     #[serde(flatten)]
-    place: OfficePlace,
+    place: OfficeSeat,
     /// The holder's name; may be empty.
     name: String,
     /// False if the ticket was cancelled.
@@ -80,7 +80,8 @@ struct OfficeTicket {
 
 /// A seat or general-admission ticket with display labels.
 #[derive(Debug, Serialize, ToSchema)]
-pub(super) struct OfficePlace {
+#[schema(as = OfficePlace)]
+pub(super) struct OfficeSeat {
     /// The id of the seat or the area.
     place_id: String,
     /// Section, row and seat.
@@ -104,12 +105,13 @@ struct ReservationBody {
     phone: String,
     /// Time at which the seats go back on sale.
     expires_at: String,
-    places: Vec<OfficePlace>,
+    places: Vec<OfficeSeat>,
 }
 
 /// Matching bookings and reservations.
 #[derive(Debug, Serialize, ToSchema)]
-struct OfficeFinds {
+#[schema(as = OfficeFinds)]
+struct BookingSearchResults {
     /// Bookings that are or were paid, oldest first.
     items: Vec<OfficeBooking>,
     /// All matching reservations. Returned on the first page only.
@@ -120,7 +122,7 @@ struct OfficeFinds {
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-struct Sought {
+struct BookingSearchQuery {
     /// The performance to search in. Not needed for a booking number.
     #[param(value_type = Option<String>)]
     performance_id: Option<PerformanceId>,
@@ -132,7 +134,8 @@ struct Sought {
 /// Door instructions for a booking.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct NoteForm {
+#[schema(as = NoteForm)]
+struct DoorNoteForm {
     /// Shown with each scan.
     #[serde(default)]
     note: String,
@@ -145,7 +148,7 @@ struct NoteForm {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ReservationForm {
-    selection: SelectionBody,
+    selection: SeatSelectionBody,
     /// Name of the customer who will collect the tickets.
     name: String,
     phone: Option<String>,
@@ -154,16 +157,16 @@ struct ReservationForm {
 }
 
 /// Returns the buyer's credentials, which give access to the order's tickets that were not transferred.
-pub(super) const fn bearer(order: &Order) -> Asker {
-    Asker { account: None, token: Some(order.secret), ticket_token: None }
+pub(super) const fn buyer_credentials(order: &Order) -> CallerCredentials {
+    CallerCredentials { account: None, token: Some(order.secret), ticket_token: None }
 }
 
-impl OfficePlace {
-    pub(super) fn new(shop: &Shop, texts: Texts, priced: &PricedPlace) -> Self {
-        let words = wording::line(texts, &shop.map, &shop.performance.sale, priced);
+impl OfficeSeat {
+    pub(super) fn new(shop: &SeatResolver, texts: Texts, priced: &PricedSeat) -> Self {
+        let words = display_text::format_line_item(texts, &shop.map, &shop.performance.sale, priced);
         let id = match priced.place {
-            Place::Seat(seat) => shop.map.tag().seat(seat),
-            Place::Area(area) => shop.map.tag().area(area),
+            SeatOrArea::Seat(seat) => shop.map.id_prefix().seat_id(seat),
+            SeatOrArea::Area(area) => shop.map.id_prefix().area_id(area),
         };
         Self { place_id: id.to_string(), place: words.place, kind: words.kind, price: priced.price }
     }
@@ -171,33 +174,40 @@ impl OfficePlace {
 
 impl OfficeBooking {
     /// Loads an order with its ticket codes, for a sale or a handout.
-    pub(super) fn with_codes(
+    pub(super) fn load_with_codes(
         app: &App,
         office: OfficeId,
         id: OrderId,
         texts: Texts,
     ) -> Result<Self, Problem> {
-        let order = read(&app.replica, |ledger| ledger.order_at(office, id))?.ok_or(Refusal::UnknownOrder)?;
-        Self::new(app, &order, texts, Some(&bearer(&order)))
+        let order = read_ledger(&app.replica, |ledger| ledger.office_order(office, id))?
+            .ok_or(Refusal::UnknownOrder)?;
+        Self::new(app, &order, texts, Some(&buyer_credentials(&order)))
     }
 
-    fn new(app: &App, order: &Order, texts: Texts, bearer: Option<&Asker>) -> Result<Self, Problem> {
-        let shop = Shop::of_sold(app, order.performance)?;
-        let (note, tickets) = read(&app.replica, |ledger| {
+    fn new(
+        app: &App,
+        order: &Order,
+        texts: Texts,
+        bearer: Option<&CallerCredentials>,
+    ) -> Result<Self, Problem> {
+        let shop = SeatResolver::for_published_or_draft(app, order.performance)?;
+        let (note, tickets) = read_ledger(&app.replica, |ledger| {
             let mut tickets = Vec::with_capacity(order.tickets.len());
             for (index, ticket) in (0..).zip(&order.tickets) {
                 let used = ledger.attendance(order.performance, order.id.ticket(index))?;
                 tickets.push(OfficeTicket {
                     id: order.id.ticket(index),
-                    place: OfficePlace::new(&shop, texts, &ticket.place),
+                    place: OfficeSeat::new(&shop, texts, &ticket.place),
                     name: order.holder(ticket).name.clone(),
                     is_valid: ticket.status == TicketStatus::Valid,
                     entries: used.entries,
                     exits: used.exits,
-                    code: bearer.and_then(|bearer| app.selling.code(order, index, &shop.performance, bearer)),
+                    code: bearer
+                        .and_then(|bearer| app.selling.ticket_code(order, index, &shop.performance, bearer)),
                 });
             }
-            Ok((ledger.note(order)?, tickets))
+            Ok((ledger.door_note(order)?, tickets))
         })?;
         Ok(Self {
             id: order.id,
@@ -210,7 +220,7 @@ impl OfficeBooking {
                 "online".to_owned()
             },
             currency: order.currency,
-            owed: order.back_at_counter(0),
+            owed: order.counter_refund_amount(0),
             note: note.text,
             is_blocked: note.is_blocked,
             tickets,
@@ -222,54 +232,57 @@ impl OfficeBooking {
 ///
 /// Available only at a venue's own box office.
 #[utoipa::path(
-    get, path = routes::OFFICE_BOOKINGS.path, tag = "box office",
-    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), Sought, Page),
-    responses((status = 200, description = "The matching bookings and reservations", body = OfficeFinds)),
+    get, operation_id = "find_at_office", path = routes::OFFICE_BOOKINGS.path, tag = "box office",
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), BookingSearchQuery, Pagination),
+    responses((status = 200, description = "The matching bookings and reservations", body = BookingSearchResults)),
 )]
-async fn find_at_office(
+async fn search_bookings(
     State(app): State<App>,
-    Id(OfficePath(id)): Id<OfficePath>,
-    who: Staff,
-    Spoken(texts): Spoken,
-    Query(sought): Query<Sought>,
-    page: Page,
-) -> Result<axum::Json<OfficeFinds>, Problem> {
-    who.at(&app, id, Work::Searching)?;
-    if !id.is_own() {
+    Id(OfficePathId(id)): Id<OfficePathId>,
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
+    Query(sought): Query<BookingSearchQuery>,
+    page: Pagination,
+) -> Result<axum::Json<BookingSearchResults>, Problem> {
+    who.authorize(&app, id, StaffPermission::Searching)?;
+    if !id.is_venue_office() {
         return Err(OfficeRefusal::OtherOffice.into());
     }
-    let found = tokio::task::spawn_blocking(move || finds(&app, id, &sought, &page, texts)).await;
+    let found =
+        tokio::task::spawn_blocking(move || run_booking_search(&app, id, &sought, &page, texts)).await;
     found.map_err(|panicked| Problem::internal(&panicked))?.map(axum::Json)
 }
 
-fn finds(
+fn run_booking_search(
     app: &App,
     office: OfficeId,
-    sought: &Sought,
-    page: &Page,
+    sought: &BookingSearchQuery,
+    page: &Pagination,
     texts: Texts,
-) -> Result<OfficeFinds, Problem> {
-    let (text, after) = (sought.q.as_deref().unwrap_or_default(), page.position()?);
-    let mut found = OfficeFinds { items: Vec::new(), reservations: Vec::new(), next: None };
+) -> Result<BookingSearchResults, Problem> {
+    let (text, after) = (sought.q.as_deref().unwrap_or_default(), page.decode_cursor()?);
+    let mut found = BookingSearchResults { items: Vec::new(), reservations: Vec::new(), next: None };
     let mut orders = Vec::new();
     if let Some(number) = text.parse::<BookingNumber>().ok().filter(|number| number.venue == office.venue()) {
-        orders = read(&app.replica, |ledger| ledger.orders(ledger.order_by_number(number)?.as_slice()))?;
+        orders =
+            read_ledger(&app.replica, |ledger| ledger.orders(ledger.order_by_number(number)?.as_slice()))?;
     }
     if let Some(performance) =
         sought.performance_id.filter(|performance| orders.is_empty() && performance.office() == office)
     {
-        let wish = OrderWish {
+        let wish = OrderSearchQuery {
             performances: vec![performance],
-            after: after.unwrap_or(FROM_FIRST),
-            words: Words::new(text),
+            after: after.unwrap_or(START_CURSOR),
+            words: Keywords::new(text),
             limit: page.limit,
         };
-        let some = find(&app.replica.snapshot()?.ledger()?, &wish)?;
-        (orders, found.next) = (some.orders, some.next.and_then(|next| crate::extract::cursor_of(next.1)));
+        let some = search_orders(&app.replica.snapshot()?.ledger()?, &wish)?;
+        (orders, found.next) =
+            (some.orders, some.next.and_then(|next| crate::extract::encode_cursor(next.1)));
         if after.is_none() {
-            found.reservations = reservations(app, performance, texts)?;
+            found.reservations = load_reservations(app, performance, texts)?;
             found.reservations.retain(|kept| {
-                wish.words.are_in(&marquee_search::fold::fold(&format!("{} {}", kept.name, kept.phone)))
+                wish.words.matches(&marquee_search::fold::fold(&format!("{} {}", kept.name, kept.phone)))
             });
         }
     }
@@ -282,40 +295,41 @@ fn finds(
     Ok(found)
 }
 
-fn reservations(
+fn load_reservations(
     app: &App,
     performance_id: PerformanceId,
     texts: Texts,
 ) -> Result<Vec<ReservationBody>, Problem> {
-    let shop = Shop::open(app, performance_id)?;
-    let open = read(&app.replica, |ledger| ledger.reservations(performance_id))?.into_iter();
+    let shop = SeatResolver::for_published(app, performance_id)?;
+    let open = read_ledger(&app.replica, |ledger| ledger.reservations(performance_id))?.into_iter();
     let bodies = open.map(|(id, Reservation { name, phone, .. }, hold)| ReservationBody {
         id,
         performance_id,
         name,
         phone,
-        expires_at: instant(hold.expires_at_ms),
-        places: hold.places.iter().map(|place| OfficePlace::new(&shop, texts, place)).collect(),
+        expires_at: format_timestamp(hold.expires_at_ms),
+        places: hold.places.iter().map(|place| OfficeSeat::new(&shop, texts, place)).collect(),
     });
     Ok(bodies.collect())
 }
 
 /// Set a door note or block a booking
 #[utoipa::path(
-    put, path = routes::BOOKING_NOTE_PUT.path, tag = "box office", request_body = NoteForm,
+    put, operation_id = "put_note", path = routes::BOOKING_NOTE_PUT.path, tag = "box office", request_body = DoorNoteForm,
     params(("id" = String, Path, description = "The booking's id")),
     responses((status = 204, description = "The note was saved")),
 )]
-async fn put_note(
+async fn set_door_note(
     State(app): State<App>,
     Id(id): Id<OrderId>,
-    who: Staff,
-    Json(form): Json<NoteForm>,
+    who: StaffCredentials,
+    Json(form): Json<DoorNoteForm>,
 ) -> Result<StatusCode, Problem> {
-    let office = OfficeId::own(id.partition());
-    who.at(&app, office, Work::Counter)?;
-    let note = Note { text: short(&form.note, "/note", TEXT_CHARS_MAX)?, is_blocked: form.is_blocked };
-    act(&app.replica, None, office, OfficeAct::Desk(DeskAct::Note(id, note))).await?;
+    let office = OfficeId::for_venue(id.partition());
+    who.authorize(&app, office, StaffPermission::Counter)?;
+    let note =
+        DoorNote { text: validate_line(&form.note, "/note", TEXT_CHARS_MAX)?, is_blocked: form.is_blocked };
+    submit_action(&app.replica, None, office, OfficeCommand::Desk(DeskCommand::Note(id, note))).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -323,38 +337,38 @@ async fn put_note(
 ///
 /// A till can later sell the seats by the reservation's id.
 #[utoipa::path(
-    post, path = routes::RESERVATIONS_POST.path, tag = "box office", request_body = ReservationForm,
+    post, operation_id = "reserve", path = routes::RESERVATIONS_POST.path, tag = "box office", request_body = ReservationForm,
     params(("id" = String, Path, description = "The performance's id")),
     responses((status = 201, description = "The reservation", body = ReservationBody)),
 )]
-async fn reserve(
+async fn create_reservation(
     State(app): State<App>,
     Id(performance): Id<PerformanceId>,
-    who: Staff,
-    Spoken(texts): Spoken,
-    key: Idempotency,
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
+    key: IdempotencyKey,
     Json(form): Json<ReservationForm>,
 ) -> Result<(StatusCode, axum::Json<ReservationBody>), Problem> {
-    who.at(&app, performance.office(), Work::Counter)?;
-    let shop = Shop::open(&app, performance)?;
+    who.authorize(&app, performance.office(), StaffPermission::Counter)?;
+    let shop = SeatResolver::for_published(&app, performance)?;
     let reservation = Reservation {
-        name: said(&form.name, "/name", NAME_CHARS_MAX)?,
-        phone: short(&form.phone.unwrap_or_default(), "/phone", NAME_CHARS_MAX)?,
-        until_ms_before: minutes_ms(form.until_minutes_before.unwrap_or(30), "/until_minutes_before")?,
+        name: validate_required_line(&form.name, "/name", NAME_CHARS_MAX)?,
+        phone: validate_line(&form.phone.unwrap_or_default(), "/phone", NAME_CHARS_MAX)?,
+        until_ms_before: minutes_to_ms(form.until_minutes_before.unwrap_or(30), "/until_minutes_before")?,
     };
-    let reserve = DeskAct::Reserve {
+    let reserve = DeskCommand::Reserve {
         performance,
-        selection: shop.selection(&form.selection)?,
+        selection: shop.resolve_selection(&form.selection)?,
         reservation,
-        secret: tokens::fresh(&key),
+        secret: guest_tokens::new_secret(&key),
     };
-    let outcome = act(&app.replica, key.key(), performance.office(), OfficeAct::Desk(reserve))
+    let outcome = submit_action(&app.replica, key.key(), performance.office(), OfficeCommand::Desk(reserve))
         .await
-        .map_err(|not_done| shop.problem(not_done))?;
-    let made = reservations(&app, performance, texts)?
+        .map_err(|not_done| shop.error_to_problem(not_done))?;
+    let made = load_reservations(&app, performance, texts)?
         .into_iter()
         .find(|kept| outcome == Some(OfficeOutcome::Reserved(kept.id)));
-    Ok((StatusCode::CREATED, axum::Json(made.ok_or_else(Problem::hold_lapsed)?)))
+    Ok((StatusCode::CREATED, axum::Json(made.ok_or_else(Problem::hold_expired)?)))
 }
 
 /// Release a reservation
@@ -366,11 +380,11 @@ async fn reserve(
 async fn release_reservation(
     State(app): State<App>,
     Id(id): Id<HoldId>,
-    who: Staff,
-    key: Idempotency,
+    who: StaffCredentials,
+    key: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
-    let office = OfficeId::own(id.partition());
-    who.at(&app, office, Work::Counter)?;
-    act(&app.replica, key.key(), office, OfficeAct::Desk(DeskAct::Release(id))).await?;
+    let office = OfficeId::for_venue(id.partition());
+    who.authorize(&app, office, StaffPermission::Counter)?;
+    submit_action(&app.replica, key.key(), office, OfficeCommand::Desk(DeskCommand::Release(id))).await?;
     Ok(StatusCode::NO_CONTENT)
 }

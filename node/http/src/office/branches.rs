@@ -3,30 +3,30 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_ledger::office::allotment::BranchAct;
-use marquee_ledger::office::{OfficeAct, OfficeOutcome, OfficeRefusal};
+use marquee_ledger::office::allotment::BranchCommand;
+use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use marquee_ledger::{AllotmentId, OrderId, PerformanceId};
-use marquee_services::office::branches::giving_back;
-use marquee_services::office::{act, read};
+use marquee_services::office::branches::return_allotment_action;
+use marquee_services::office::{read_ledger, submit_action};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::bookings::OfficeBooking;
-use super::fields::Spoken;
-use super::staff::{OfficePath, Staff, Work};
+use super::fields::RequestLanguage;
+use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
 use super::tills::SaleForm;
-use crate::extract::{Id, Idempotency, Json, List, Query};
+use crate::extract::{Id, IdempotencyKey, Json, PagedList, Query};
 use crate::routing::Routes;
-use crate::selection::Shop;
+use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api(&routes::BRANCH_STOCK, routes!(stock))
-        .api(&routes::BRANCH_RELINQUISHMENTS, routes!(relinquish))
-        .api(&routes::BRANCH_SALES, routes!(resell))
-        .api(&routes::BRANCH_VOIDS, routes!(void_resale))
+        .api_route(&routes::BRANCH_STOCK, routes!(list_stock))
+        .api_route(&routes::BRANCH_RELINQUISHMENTS, routes!(return_allotment))
+        .api_route(&routes::BRANCH_SALES, routes!(sell_as_reseller))
+        .api_route(&routes::BRANCH_VOIDS, routes!(void_reseller_sale))
 }
 
 /// The unsold seats of an allotment.
@@ -62,7 +62,7 @@ struct StockSeat {
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-struct StockOf {
+struct StockQuery {
     /// Only this performance's stock, with its seats listed.
     #[param(value_type = Option<String>)]
     performance_id: Option<PerformanceId>,
@@ -71,7 +71,8 @@ struct StockOf {
 /// The allotment to return.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct RelinquishmentForm {
+#[schema(as = RelinquishmentForm)]
+struct ReturnAllotmentForm {
     #[schema(value_type = String)]
     allotment_id: AllotmentId,
 }
@@ -79,44 +80,47 @@ struct RelinquishmentForm {
 /// The reseller sale to void.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct VoidForm {
+#[schema(as = VoidForm)]
+struct VoidSaleForm {
     #[schema(value_type = String)]
     booking_id: OrderId,
 }
 
 /// List a branch's unsold seats
 #[utoipa::path(
-    get, path = routes::BRANCH_STOCK.path, tag = "box office",
-    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), StockOf),
-    responses((status = 200, description = "Stock by allotment. One sale can use seats of only one allotment", body = List<BranchStock>)),
+    get, operation_id = "stock", path = routes::BRANCH_STOCK.path, tag = "box office",
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), StockQuery),
+    responses((status = 200, description = "Stock by allotment. One sale can use seats of only one allotment", body = PagedList<BranchStock>)),
 )]
-async fn stock(
+async fn list_stock(
     State(app): State<App>,
-    Id(OfficePath(branch)): Id<OfficePath>,
-    who: Staff,
-    Query(of): Query<StockOf>,
-) -> Result<axum::Json<List<BranchStock>>, Problem> {
-    who.at(&app, branch, Work::Look)?;
-    if branch.is_own() {
+    Id(OfficePathId(branch)): Id<OfficePathId>,
+    who: StaffCredentials,
+    Query(of): Query<StockQuery>,
+) -> Result<axum::Json<PagedList<BranchStock>>, Problem> {
+    who.authorize(&app, branch, StaffPermission::Look)?;
+    if branch.is_venue_office() {
         return Err(OfficeRefusal::OtherOffice.into());
     }
-    let shop = of.performance_id.map(|performance| Shop::open(&app, performance)).transpose()?;
+    let shop =
+        of.performance_id.map(|performance| SeatResolver::for_published(&app, performance)).transpose()?;
     let mut items = Vec::new();
-    for (allotment_id, performance_id) in read(&app.replica, |ledger| ledger.open_allotments(branch))? {
+    for (allotment_id, performance_id) in read_ledger(&app.replica, |ledger| ledger.open_allotments(branch))?
+    {
         if of.performance_id.is_some_and(|wanted| wanted != performance_id) {
             continue;
         }
-        let lots = read(&app.replica, |ledger| ledger.lots(branch, allotment_id))?;
+        let lots = read_ledger(&app.replica, |ledger| ledger.allotted_seats(branch, allotment_id))?;
         let seats = lots.iter().enumerate().filter_map(|(nth, lot)| {
             let map = &shop.as_ref()?.map;
             let label = map.seat(lot.seat)?;
             Some(StockSeat {
-                id: map.tag().seat(lot.seat).to_string(),
+                id: map.id_prefix().seat_id(lot.seat).to_string(),
                 section: label.section.to_owned(),
                 row: label.row.to_owned(),
                 table: label.table.map(str::to_owned),
                 restricted_view: label.flags.is_restricted(),
-                remoteness: map.map.remoteness(lot.seat as usize),
+                remoteness: map.map.squared_focal_distance(lot.seat as usize),
                 number: label.number.to_owned(),
                 price_category: map.category(lot.category).to_owned(),
                 is_beside: !lot.apart && nth > 0 && lots[nth - 1].seat + 1 == lot.seat,
@@ -124,7 +128,7 @@ async fn stock(
         });
         items.push(BranchStock { allotment_id, performance_id, free: lots.len(), seats: seats.collect() });
     }
-    Ok(axum::Json(List::new(items, None::<()>)))
+    Ok(axum::Json(PagedList::new(items, None::<()>)))
 }
 
 /// Return an allotment
@@ -132,18 +136,24 @@ async fn stock(
 /// The branch stops selling the seats permanently. The venue sells them again once it has been notified and
 /// the branch's pending card payments are settled or voided.
 #[utoipa::path(
-    post, path = routes::BRANCH_RELINQUISHMENTS.path, tag = "box office", request_body = RelinquishmentForm,
+    post, operation_id = "relinquish", path = routes::BRANCH_RELINQUISHMENTS.path, tag = "box office", request_body = ReturnAllotmentForm,
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 204, description = "The allotment was released")),
 )]
-async fn relinquish(
+async fn return_allotment(
     State(app): State<App>,
-    Id(OfficePath(branch)): Id<OfficePath>,
-    who: Staff,
-    Json(form): Json<RelinquishmentForm>,
+    Id(OfficePathId(branch)): Id<OfficePathId>,
+    who: StaffCredentials,
+    Json(form): Json<ReturnAllotmentForm>,
 ) -> Result<StatusCode, Problem> {
-    who.at(&app, branch, Work::Look)?;
-    act(&app.replica, None, branch, OfficeAct::Branch(giving_back(&app.replica, form.allotment_id))).await?;
+    who.authorize(&app, branch, StaffPermission::Look)?;
+    submit_action(
+        &app.replica,
+        None,
+        branch,
+        OfficeCommand::Branch(return_allotment_action(&app.replica, form.allotment_id)),
+    )
+    .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -151,43 +161,54 @@ async fn relinquish(
 ///
 /// The reseller collects the payment and owes the venue the ticket prices. Send an `Idempotency-Key`.
 #[utoipa::path(
-    post, path = routes::BRANCH_SALES.path, tag = "box office", request_body = SaleForm,
+    post, operation_id = "resell", path = routes::BRANCH_SALES.path, tag = "box office", request_body = SaleForm,
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 201, description = "The booking, with its codes", body = OfficeBooking)),
 )]
-async fn resell(
+async fn sell_as_reseller(
     State(app): State<App>,
-    Id(OfficePath(branch)): Id<OfficePath>,
-    who: Staff,
-    Spoken(texts): Spoken,
-    key: Idempotency,
+    Id(OfficePathId(branch)): Id<OfficePathId>,
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
+    key: IdempotencyKey,
     Json(form): Json<SaleForm>,
 ) -> Result<(StatusCode, axum::Json<OfficeBooking>), Problem> {
-    who.at(&app, branch, Work::Reselling)?;
+    who.authorize(&app, branch, StaffPermission::Reselling)?;
     let (sale, shop) = form.to_sale(&app, &key, texts)?;
-    let outcome = act(&app.replica, key.key(), branch, OfficeAct::Branch(BranchAct::Resell(Box::new(sale))))
-        .await
-        .map_err(|not_done| shop.problem(not_done))?;
+    let outcome = submit_action(
+        &app.replica,
+        key.key(),
+        branch,
+        OfficeCommand::Branch(BranchCommand::Resell(Box::new(sale))),
+    )
+    .await
+    .map_err(|not_done| shop.error_to_problem(not_done))?;
     let Some(OfficeOutcome::Resold(order)) = outcome else { return Err(Problem::unexpected(&outcome)) };
-    Ok((StatusCode::CREATED, axum::Json(OfficeBooking::with_codes(&app, branch, order, texts)?)))
+    Ok((StatusCode::CREATED, axum::Json(OfficeBooking::load_with_codes(&app, branch, order, texts)?)))
 }
 
 /// Void a reseller's sale
 ///
 /// Possible until the allotment is returned. The seats go back to the venue.
 #[utoipa::path(
-    post, path = routes::BRANCH_VOIDS.path, tag = "box office", request_body = VoidForm,
+    post, operation_id = "void_resale", path = routes::BRANCH_VOIDS.path, tag = "box office", request_body = VoidSaleForm,
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 204, description = "Voided; the tickets are cancelled once the venue is notified")),
 )]
-async fn void_resale(
+async fn void_reseller_sale(
     State(app): State<App>,
-    Id(OfficePath(branch)): Id<OfficePath>,
-    who: Staff,
-    key: Idempotency,
-    Json(form): Json<VoidForm>,
+    Id(OfficePathId(branch)): Id<OfficePathId>,
+    who: StaffCredentials,
+    key: IdempotencyKey,
+    Json(form): Json<VoidSaleForm>,
 ) -> Result<StatusCode, Problem> {
-    who.at(&app, branch, Work::Reselling)?;
-    act(&app.replica, key.key(), branch, OfficeAct::Branch(BranchAct::Void(form.booking_id))).await?;
+    who.authorize(&app, branch, StaffPermission::Reselling)?;
+    submit_action(
+        &app.replica,
+        key.key(),
+        branch,
+        OfficeCommand::Branch(BranchCommand::Void(form.booking_id)),
+    )
+    .await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -7,33 +7,33 @@ use futures_util::future::try_join_all;
 use jiff::Timestamp;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::office::OfficeRefusal;
-use marquee_ledger::office::door::{Denial, Scan, Verdict, Visitors};
-use marquee_ledger::office::till::Note;
+use marquee_ledger::office::door::{Denial, Scan, ScanResult, Visitors};
+use marquee_ledger::office::till::DoorNote;
 use marquee_ledger::{BookingNumber, OfficeId, Order, PerformanceId, Refusal, TicketId};
-use marquee_services::office::{door, read, staff};
-use marquee_services::selling::NotDone;
+use marquee_services::office::{door, read_ledger, staff};
+use marquee_services::selling::SalesError;
 use marquee_services::selling::codes::TicketClaims;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::bookings::OfficePlace;
-use super::fields::Spoken;
-use super::staff::{Staff, Work};
-use crate::extract::{Idempotency, Json, List};
-use crate::instant::instant;
+use super::bookings::OfficeSeat;
+use super::fields::RequestLanguage;
+use super::staff::{StaffCredentials, StaffPermission};
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
-use crate::selection::Shop;
-use crate::{App, Problem, routes, tokens};
+use crate::selling::selection::SeatResolver;
+use crate::{App, Problem, routes, selling::guest_tokens};
 
 /// Maximum number of scans in a batch.
-pub(crate) const SCANS_MAX: usize = 100;
+pub(crate) const BATCH_SCANS_MAX: usize = 100;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api(&routes::CHECKINS, routes!(check_in))
-        .api(&routes::CHECKINS_BATCH, routes!(check_in_batch))
+        .api_route(&routes::CHECKINS, routes!(check_in))
+        .api_route(&routes::CHECKINS_BATCH, routes!(check_in_batch))
 }
 
 /// A scanned ticket.
@@ -71,7 +71,8 @@ struct ScanBatch {
 
 /// The verdict on a scan.
 #[derive(Debug, Serialize, ToSchema)]
-struct Checkin {
+#[schema(as = Checkin)]
+struct CheckinResult {
     /// `admitted`, `used` or `refused`; for an exit, `left` or `refused`.
     result: &'static str,
     /// Reason for a refusal: `forged`, `not_here`, `other_date`, `unknown`, `cancelled`, `given_away`,
@@ -88,7 +89,7 @@ struct Checkin {
     ticket: Option<ScannedTicket>,
     /// Attendance of the performance. Omitted if the scan was rejected before it was recorded.
     #[serde(skip_serializing_if = "Option::is_none")]
-    count: Option<CountBody>,
+    count: Option<AttendanceBody>,
 }
 
 /// A scanned ticket. The holder's fields are missing if a branch has not reported the sale yet.
@@ -103,12 +104,13 @@ pub(super) struct ScannedTicket {
     title: String,
     starts_at: String,
     #[serde(flatten)]
-    bearer: Option<TicketBearer>,
+    bearer: Option<TicketHolderInfo>,
 }
 
 /// Details of a ticket's holder and seat.
 #[derive(Debug, Serialize, ToSchema)]
-pub(super) struct TicketBearer {
+#[schema(as = TicketBearer)]
+pub(super) struct TicketHolderInfo {
     /// The holder's name; may be empty.
     name: String,
     /// Section, row and seat.
@@ -124,7 +126,7 @@ pub(super) struct TicketBearer {
 /// Attendance counts.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = DoorCount)]
-pub(super) struct CountBody {
+pub(super) struct AttendanceBody {
     /// Number of tickets used.
     admitted: u32,
     /// Number of attendees inside: entries minus exits.
@@ -133,16 +135,22 @@ pub(super) struct CountBody {
     objections: u32,
 }
 
-impl From<Visitors> for CountBody {
+impl From<Visitors> for AttendanceBody {
     fn from(Visitors { admitted, inside, objections }: Visitors) -> Self {
         Self { admitted, inside, objections }
     }
 }
 
-impl TicketBearer {
-    pub(super) fn new(shop: &Shop, order: &Order, index: u8, note: &Note, texts: Texts) -> Option<Self> {
+impl TicketHolderInfo {
+    pub(super) fn new(
+        shop: &SeatResolver,
+        order: &Order,
+        index: u8,
+        note: &DoorNote,
+        texts: Texts,
+    ) -> Option<Self> {
         let ticket = order.tickets.get(usize::from(index))?;
-        let OfficePlace { place, kind, .. } = OfficePlace::new(shop, texts, &ticket.place);
+        let OfficeSeat { place, kind, .. } = OfficeSeat::new(shop, texts, &ticket.place);
         Some(Self {
             name: order.holder(ticket).name.clone(),
             place,
@@ -154,30 +162,30 @@ impl TicketBearer {
 }
 
 impl ScannedTicket {
-    pub(super) fn of(
+    pub(super) fn load(
         app: &App,
         id: TicketId,
         performance_id: PerformanceId,
         texts: Texts,
     ) -> Result<Option<Self>, Problem> {
-        let Some(showing) = app.selling.showing_or_draft(performance_id) else { return Ok(None) };
-        let known = read(&app.replica, |ledger| {
-            ledger.order(id.order())?.map(|order| Ok((ledger.note(&order)?, order))).transpose()
+        let Some(showing) = app.selling.performance_details_or_draft(performance_id) else { return Ok(None) };
+        let known = read_ledger(&app.replica, |ledger| {
+            ledger.order(id.order())?.map(|order| Ok((ledger.door_note(&order)?, order))).transpose()
         })?;
-        let shop = Shop::of_sold(app, performance_id)?;
+        let shop = SeatResolver::for_published_or_draft(app, performance_id)?;
         Ok(Some(Self {
             id,
             booking_number: BookingNumber::from(id.order()).to_string(),
             performance_id,
             title: showing.event.facts.title.clone(),
-            starts_at: instant(showing.performance.schedule.starts_at_ms),
+            starts_at: format_timestamp(showing.performance.schedule.starts_at_ms),
             bearer: known
-                .and_then(|(note, order)| TicketBearer::new(&shop, &order, id.index()?, &note, texts)),
+                .and_then(|(note, order)| TicketHolderInfo::new(&shop, &order, id.index()?, &note, texts)),
         }))
     }
 }
 
-pub(super) const fn reason_word(denial: Denial) -> &'static str {
+pub(super) const fn denial_name(denial: Denial) -> &'static str {
     match denial {
         Denial::Used => "used",
         Denial::Forged => "forged",
@@ -194,11 +202,11 @@ pub(super) const fn reason_word(denial: Denial) -> &'static str {
     }
 }
 
-impl Checkin {
+impl CheckinResult {
     const fn refused(denial: Denial, ticket: Option<ScannedTicket>) -> Self {
         Self {
             result: "refused",
-            reason: Some(reason_word(denial)),
+            reason: Some(denial_name(denial)),
             first_at: None,
             first_gate: None,
             ticket,
@@ -209,8 +217,10 @@ impl Checkin {
 
 impl ScanForm {
     /// Returns the ticket that the scan claims to be for, without verifying the code.
-    fn ticket(&self) -> Option<TicketId> {
-        self.code.as_ref().map_or(self.ticket_id, |code| Some(TicketClaims::unverified(code.trim())?.ticket))
+    fn claimed_ticket_id(&self) -> Option<TicketId> {
+        self.code
+            .as_ref()
+            .map_or(self.ticket_id, |code| Some(TicketClaims::parse_unverified(code.trim())?.ticket))
     }
 }
 
@@ -220,69 +230,81 @@ impl ScanForm {
 /// organizer.
 #[utoipa::path(
     post, path = routes::CHECKINS.path, tag = "box office", request_body = ScanForm,
-    responses((status = 200, description = "The verdict", body = Checkin)),
+    responses((status = 200, description = "The verdict", body = CheckinResult)),
 )]
 async fn check_in(
     State(app): State<App>,
-    who: Staff,
-    Spoken(texts): Spoken,
-    key: Idempotency,
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
+    key: IdempotencyKey,
     Json(form): Json<ScanForm>,
-) -> Result<axum::Json<Checkin>, Problem> {
-    let verdict = decide_all(&app, who, &key, &[form], texts).await?.pop();
+) -> Result<axum::Json<CheckinResult>, Problem> {
+    let verdict = process_scans(&app, who, &key, &[form], texts).await?.pop();
     verdict.map(axum::Json).ok_or_else(|| Problem::unexpected(&"no verdict"))
 }
 
 /// Check in several tickets or upload offline scans
 #[utoipa::path(
     post, path = routes::CHECKINS_BATCH.path, tag = "box office", request_body = ScanBatch,
-    responses((status = 200, description = "The verdict on each scan, in request order", body = List<Checkin>)),
+    responses((status = 200, description = "The verdict on each scan, in request order", body = PagedList<CheckinResult>)),
 )]
 async fn check_in_batch(
     State(app): State<App>,
-    who: Staff,
-    Spoken(texts): Spoken,
-    key: Idempotency,
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
+    key: IdempotencyKey,
     Json(batch): Json<ScanBatch>,
-) -> Result<axum::Json<List<Checkin>>, Problem> {
-    if batch.scans.len() > SCANS_MAX {
-        return Err(Problem::invalid("/scans", &format!("at most {SCANS_MAX} scans per request")));
+) -> Result<axum::Json<PagedList<CheckinResult>>, Problem> {
+    if batch.scans.len() > BATCH_SCANS_MAX {
+        return Err(Problem::invalid("/scans", &format!("at most {BATCH_SCANS_MAX} scans per request")));
     }
-    Ok(axum::Json(List::new(decide_all(&app, who, &key, &batch.scans, texts).await?, None::<()>)))
+    Ok(axum::Json(PagedList::new(process_scans(&app, who, &key, &batch.scans, texts).await?, None::<()>)))
 }
 
 /// Decides a batch of scans. Scans of one ticket run in order; different tickets run concurrently.
-async fn decide_all(
+async fn process_scans(
     app: &App,
-    who: Staff,
-    key: &Idempotency,
+    who: StaffCredentials,
+    key: &IdempotencyKey,
     forms: &[ScanForm],
     texts: Texts,
-) -> Result<Vec<Checkin>, Problem> {
+) -> Result<Vec<CheckinResult>, Problem> {
     if forms.iter().any(|form| form.code.is_none() && form.ticket_id.is_none()) {
         return Err(Problem::invalid("/code", "specify \"code\" or \"ticket_id\""));
     }
     let office = match who {
-        Staff::Key(key) if !key.office.is_own() => return Err(OfficeRefusal::OtherOffice.into()),
-        Staff::Key(key) => Some(key.office),
-        Staff::Account(_) => {
-            let named =
-                forms.iter().find_map(ScanForm::ticket).map(|ticket| OfficeId::own(ticket.partition()));
-            named.filter(|office| staff::venue_of(&app.replica, *office).is_some())
+        StaffCredentials::Key(key) if !key.office.is_venue_office() => {
+            return Err(OfficeRefusal::OtherOffice.into());
+        }
+        StaffCredentials::Key(key) => Some(key.office),
+        StaffCredentials::Account(_) => {
+            let named = forms
+                .iter()
+                .find_map(ScanForm::claimed_ticket_id)
+                .map(|ticket| OfficeId::for_venue(ticket.partition()));
+            named.filter(|office| staff::office_venue(&app.replica, *office).is_some())
         }
     };
     let Some(office) = office else {
-        return Ok(forms.iter().map(|_form| Checkin::refused(Denial::Forged, None)).collect());
+        return Ok(forms.iter().map(|_form| CheckinResult::refused(Denial::Forged, None)).collect());
     };
-    let worker = who.at(
+    let worker = who.authorize(
         app,
         office,
-        if forms.iter().all(|form| form.code.is_some()) { Work::Scanning } else { Work::Searching },
+        if forms.iter().all(|form| form.code.is_some()) {
+            StaffPermission::Scanning
+        } else {
+            StaffPermission::Searching
+        },
     )?;
-    let request = tokens::fresh(key).0;
+    let request = guest_tokens::new_secret(key).0;
     let mut by_ticket = BTreeMap::<_, Vec<_>>::new();
     for (nth, form) in (0..).zip(forms) {
-        by_ticket.entry(form.ticket()).or_default().push((nth, form, worker.gate(form.gate.as_deref())?));
+        by_ticket.entry(form.claimed_ticket_id()).or_default().push((
+            nth,
+            form,
+            worker.resolve_gate(form.gate.as_deref())?,
+        ));
     }
     let name = &worker.name;
     let mut deciding = Vec::with_capacity(by_ticket.len());
@@ -290,8 +312,8 @@ async fn decide_all(
         deciding.push(async move {
             let mut verdicts = Vec::with_capacity(scans.len());
             for (nth, form, gate) in scans {
-                let key = form.key.as_ref().map_or(request ^ nth, |key| scan_key(name, key));
-                verdicts.push((nth, decide(app, office, form, (key, gate), texts).await?));
+                let key = form.key.as_ref().map_or(request ^ nth, |key| scan_idempotency_key(name, key));
+                verdicts.push((nth, process_scan(app, office, form, (key, gate), texts).await?));
             }
             Ok::<_, Problem>(verdicts)
         });
@@ -302,7 +324,7 @@ async fn decide_all(
 
 /// Hashes a scan's idempotency key with the scanner's name, so that two scanners that both count from 1 do
 /// not collide.
-fn scan_key(worker: &str, key: &str) -> u128 {
+fn scan_idempotency_key(worker: &str, key: &str) -> u128 {
     let mut hash = [0; 16];
     blake3::Hasher::new()
         .update(worker.as_bytes())
@@ -313,52 +335,56 @@ fn scan_key(worker: &str, key: &str) -> u128 {
     u128::from_be_bytes(hash)
 }
 
-async fn decide(
+async fn process_scan(
     app: &App,
     office: OfficeId,
     form: &ScanForm,
     (key, gate): (u128, String),
     texts: Texts,
-) -> Result<Checkin, Problem> {
+) -> Result<CheckinResult, Problem> {
     let claims = match &form.code {
-        Some(code) => door::read(app.selling.keys(), office, code.trim()),
+        Some(code) => door::verify_ticket_code(app.selling.ticket_keys(), office, code.trim()),
         None => form
             .ticket_id
-            .map_or(Ok(None), |ticket| present_claims(app, office, ticket))?
+            .map_or(Ok(None), |ticket| current_ticket_claims(app, office, ticket))?
             .ok_or(Denial::Unknown),
     };
     let TicketClaims { ticket, performance, serial, .. } = match claims {
         Ok(claims) => claims,
         Err(denial) => {
             tracing::info!(%office, gate, ?denial, has_passed = form.at.is_some(), "scan rejected: invalid ticket code");
-            return Ok(Checkin::refused(denial, None));
+            return Ok(CheckinResult::refused(denial, None));
         }
     };
-    let shown = ScannedTicket::of(app, ticket, performance, texts)?;
-    if form.at.is_none() && !door::is_for(&app.replica, &form.performance_ids, performance) {
-        return Ok(Checkin::refused(Denial::OtherDate, shown));
+    let shown = ScannedTicket::load(app, ticket, performance, texts)?;
+    if form.at.is_none() && !door::admits_performance(&app.replica, &form.performance_ids, performance) {
+        return Ok(CheckinResult::refused(Denial::OtherDate, shown));
     }
     let passed_at_ms = form.at.map(|at| u64::try_from(at.as_millisecond()).unwrap_or(0));
     let scan = Scan { key, ticket, performance, serial, gate, is_exit: form.is_exit, passed_at_ms };
-    let Verdict { denial, first, count } = match door::decide(&app.replica, scan).await {
-        Err(NotDone::Refused(Refusal::UnknownPerformance)) => {
-            return Ok(Checkin::refused(Denial::Unknown, shown));
+    let ScanResult { denial, first, count } = match door::submit_scan(&app.replica, scan).await {
+        Err(SalesError::Refused(Refusal::UnknownPerformance)) => {
+            return Ok(CheckinResult::refused(Denial::Unknown, shown));
         }
         decided => decided?,
     };
     let (result, reason) = match denial {
         None => (if form.is_exit { "left" } else { "admitted" }, None),
         Some(Denial::Used) => ("used", None),
-        Some(denial) => ("refused", Some(reason_word(denial))),
+        Some(denial) => ("refused", Some(denial_name(denial))),
     };
-    let (first_at, first_gate) = first.map(|first| (instant(first.at_ms), first.gate)).unzip();
-    Ok(Checkin { result, reason, first_at, first_gate, ticket: shown, count: Some(count.into()) })
+    let (first_at, first_gate) = first.map(|first| (format_timestamp(first.at_ms), first.gate)).unzip();
+    Ok(CheckinResult { result, reason, first_at, first_gate, ticket: shown, count: Some(count.into()) })
 }
 
 /// Returns the ticket id, performance and serial that the ticket's current QR code would contain, for a
 /// check-in without a code.
-fn present_claims(app: &App, office: OfficeId, ticket: TicketId) -> Result<Option<TicketClaims>, Failure> {
-    let order = read(&app.replica, |ledger| ledger.order_at(office, ticket.order()))?;
+fn current_ticket_claims(
+    app: &App,
+    office: OfficeId,
+    ticket: TicketId,
+) -> Result<Option<TicketClaims>, Failure> {
+    let order = read_ledger(&app.replica, |ledger| ledger.office_order(office, ticket.order()))?;
     Ok(order.and_then(|order| {
         let serial = order.tickets.get(usize::from(ticket.index()?))?.serial;
         Some(TicketClaims { ticket, performance: order.performance, serial, starts_at_ms: 0 })

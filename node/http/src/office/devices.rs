@@ -7,42 +7,44 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 use marquee_cluster::workers::Worker;
-use marquee_config::{Drawer, TillDevices};
+use marquee_config::{CashDrawer, TillDevices};
 use marquee_ledger::TillId;
-use marquee_ledger::office::OfficeAct;
-use marquee_ledger::office::till::{Event, Tender, TillAct};
+use marquee_ledger::office::OfficeCommand;
+use marquee_ledger::office::till::{ReceiptEvent, Tender, TillCommand};
 use marquee_print::escpos;
-use marquee_services::office::printer::{Fault, Printer};
-use marquee_services::office::{act, read, signer};
-use marquee_services::selling::NotDone;
+use marquee_services::office::printer::{Printer, PrinterFault};
+use marquee_services::office::{read_ledger, signer, submit_action};
+use marquee_services::selling::SalesError;
 use marquee_texts::{Language, Texts};
 use parking_lot::Mutex;
 use serde::Serialize;
 use tokio::sync::watch;
 use utoipa::ToSchema;
 
-use super::receipts::{ReceiptBody, receipt_of};
-use super::slips::paper;
-use crate::{App, Problem, printing};
+use super::receipt_layout::build_printout;
+use super::receipts::{TillReceiptBody, load_receipt};
+#[doc(hidden)]
+pub use crate::compat::office::devices::*;
+use crate::{App, Problem, selling::ticket_pdf};
 
 /// Retry interval for a failed device.
-const AGAIN: Duration = Duration::from_secs(2);
+const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 /// The cash drawer opens only if the receipt being printed is younger than this. Otherwise it could open
 /// unattended when a backlog of receipts is printed later.
-const DRAWER_MS_MAX: u64 = 30_000;
+const DRAWER_OPEN_WINDOW_MS: u64 = 30_000;
 
 /// The last known device status of a group's tills.
 #[derive(Default)]
-pub struct Devices {
+pub struct DeviceMonitor {
     work: watch::Sender<()>,
-    troubles: Mutex<BTreeMap<TillId, Troubles>>,
+    troubles: Mutex<BTreeMap<TillId, DeviceFaults>>,
 }
 
 /// A device fault that needs attention. It does not affect the sale.
 #[derive(Debug, Clone, Copy, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = TillTrouble)]
-pub(super) enum Trouble {
+pub(super) enum DeviceFault {
     PrinterOffline,
     CoverOpen,
     OutOfPaper,
@@ -51,98 +53,101 @@ pub(super) enum Trouble {
 }
 
 #[derive(Clone, Copy, Default)]
-struct Troubles {
-    printer: Option<Fault>,
+struct DeviceFaults {
+    printer: Option<PrinterFault>,
     is_drawer_stuck: bool,
     is_signer_silent: bool,
 }
 
-impl Devices {
+impl DeviceMonitor {
     /// Wakes the device workers because a till has a new job.
-    pub(super) fn wake(&self) {
+    pub(super) fn wake_workers(&self) {
         self.work.send_replace(());
     }
 
-    pub(super) fn troubles(&self, till: TillId) -> Vec<Trouble> {
+    pub(super) fn faults(&self, till: TillId) -> Vec<DeviceFault> {
         let known = self.troubles.lock().get(&till).copied().unwrap_or_default();
         let printer = known.printer.map(|fault| match fault {
-            Fault::Offline => Trouble::PrinterOffline,
-            Fault::CoverOpen => Trouble::CoverOpen,
-            Fault::OutOfPaper => Trouble::OutOfPaper,
+            PrinterFault::Offline => DeviceFault::PrinterOffline,
+            PrinterFault::CoverOpen => DeviceFault::CoverOpen,
+            PrinterFault::OutOfPaper => DeviceFault::OutOfPaper,
         });
         let all = [
             printer,
-            known.is_drawer_stuck.then_some(Trouble::DrawerStuck),
-            known.is_signer_silent.then_some(Trouble::SignerSilent),
+            known.is_drawer_stuck.then_some(DeviceFault::DrawerStuck),
+            known.is_signer_silent.then_some(DeviceFault::SignerSilent),
         ];
         all.into_iter().flatten().collect()
     }
 }
 
 /// Returns the devices configured for a till on this node.
-pub(super) fn devices_of(app: &App, till: TillId) -> Option<&TillDevices> {
+pub(super) fn configured_devices(app: &App, till: TillId) -> Option<&TillDevices> {
     app.settings.tills.iter().find(|devices| devices.id.parse() == Ok(till))
 }
 
 /// Runs a worker for each till with configured devices. A worker is active only while this node leads the
 /// till's group.
-pub async fn serve_all(app: App) {
+pub async fn run_device_workers(app: App) {
     let app = &app;
     let tills: Vec<(TillId, &TillDevices)> =
         app.settings.tills.iter().filter_map(|devices| Some((devices.id.parse().ok()?, devices))).collect();
     if tills.is_empty() {
         return;
     }
-    let worker = app.replica.worker("till-devices");
+    let worker = app.replica.register_worker("till-devices");
     let start = || {
-        let stations = tills.iter().map(|&(till, devices)| Station {
+        let stations = tills.iter().map(|&(till, devices)| TillWorker {
             app,
             till,
             devices,
-            troubles: Troubles::default(),
+            troubles: DeviceFaults::default(),
         });
-        join_all(stations.map(|station| station.serve(&worker))).map(drop)
+        join_all(stations.map(|station| station.run(&worker))).map(drop)
     };
     worker.run_on_leader(start).await;
 }
 
 /// A till with its devices.
-struct Station<'a> {
+struct TillWorker<'a> {
     app: &'a App,
     till: TillId,
     devices: &'a TillDevices,
-    troubles: Troubles,
+    troubles: DeviceFaults,
 }
 
 /// Returns whether a card payment is pending for the receipt or for the order on it. The order is checked too
 /// because a partial return moves the amount due to a later receipt.
-fn awaits_card(app: &App, till: TillId, number: u64) -> Result<bool, Problem> {
-    let tickets = receipt_of(app, till, number)?.0.tickets();
-    let unpaid = read(&app.replica, |ledger| ledger.till(till))?.unpaid;
+fn is_card_payment_pending(app: &App, till: TillId, number: u64) -> Result<bool, Problem> {
+    let tickets = load_receipt(app, till, number)?.0.ticket_order_id();
+    let unpaid = read_ledger(&app.replica, |ledger| ledger.till(till))?.unpaid;
     Ok(unpaid.iter().any(|due| due.receipt == number || (due.amount > 0 && Some(due.order) == tickets)))
 }
 
-impl Station<'_> {
-    async fn serve(mut self, worker: &Worker) {
+impl TillWorker<'_> {
+    async fn run(mut self, worker: &Worker) {
         let (replica, mut work) = (&self.app.replica, self.app.devices.work.subscribe());
         loop {
-            if replica.sells(self.till.partition()).unwrap_or(false)
-                && let Ok(Err(problem)) = worker.round(worker.isolate(self.round(worker))).await
+            if replica.sells_venue(self.till.partition()).unwrap_or(false)
+                && let Ok(Err(problem)) =
+                    worker.run_round(worker.catch_panic(self.process_jobs(worker))).await
             {
-                tracing::warn!(till = %self.till, problem = problem.words(), "failed to process the till's receipts; will retry");
+                tracing::warn!(till = %self.till, problem = problem.message(), "failed to process the till's receipts; will retry");
             }
             self.app.devices.troubles.lock().insert(self.till, self.troubles);
-            let _woken = tokio::time::timeout(AGAIN, work.changed()).await;
+            let _woken = tokio::time::timeout(RETRY_INTERVAL, work.changed()).await;
         }
     }
 
     /// Processes the pending jobs in order. A device that fails is skipped for the rest of the round.
-    async fn round(&mut self, worker: &Worker) -> Result<(), Problem> {
+    async fn process_jobs(&mut self, worker: &Worker) -> Result<(), Problem> {
         let (app, till) = (self.app, self.till);
         let was_silent = std::mem::take(&mut self.troubles.is_signer_silent);
         self.troubles.printer = None;
         let mut first = 0;
-        while let Some((number, job)) = read(&app.replica, |ledger| ledger.jobs(till, first, 1))?.pop() {
+        while let Some((number, job)) =
+            read_ledger(&app.replica, |ledger| ledger.pending_device_jobs(till, first, 1))?.pop()
+        {
             // Stop if this worker is shutting down. Otherwise the next leader could print the same jobs
             // again.
             if worker.is_draining() {
@@ -152,14 +157,15 @@ impl Station<'_> {
             if let Some(program) =
                 self.devices.signer.as_ref().filter(|_program| job.signs && !self.troubles.is_signer_silent)
             {
-                let receipt = ReceiptBody::of(app, till, number, Texts::of(Language::English))?;
+                let receipt =
+                    TillReceiptBody::load(app, till, number, Texts::for_language(Language::English))?;
                 match signer::sign(
                     program,
                     &serde_json::to_vec(&receipt).map_err(|error| Problem::internal(&error))?,
                 )
                 .await
                 {
-                    Ok(signature) => self.note(TillAct::Signed(number, signature)).await?,
+                    Ok(signature) => self.record_in_ledger(TillCommand::Signed(number, signature)).await?,
                     Err(error) => {
                         self.troubles.is_signer_silent = true;
                         if !was_silent {
@@ -170,10 +176,13 @@ impl Station<'_> {
             }
             if let Some(language) = job.prints
                 && self.troubles.printer.is_none()
-                && !awaits_card(app, till, number)?
+                && !is_card_payment_pending(app, till, number)?
             {
                 self.troubles.printer = self
-                    .print(number, Texts::of(Language::by_tag(&language).unwrap_or(Language::English)))
+                    .print_receipt(
+                        number,
+                        Texts::for_language(Language::by_tag(&language).unwrap_or(Language::English)),
+                    )
                     .await?;
             }
         }
@@ -181,35 +190,42 @@ impl Station<'_> {
     }
 
     /// Prints a receipt. Returns the printer fault if it could not be printed.
-    async fn print(&mut self, number: u64, texts: Texts) -> Result<Option<Fault>, Problem> {
+    async fn print_receipt(&mut self, number: u64, texts: Texts) -> Result<Option<PrinterFault>, Problem> {
         let Some(address) = self.devices.printer else { return Ok(None) };
-        let mut printer = match Printer::ready(address).await {
+        let mut printer = match Printer::connect(address).await {
             Ok(printer) => printer,
             Err(fault) => return Ok(Some(fault)),
         };
-        let (receipt, _endorsed) = receipt_of(self.app, self.till, number)?;
-        let opens_drawer = self.devices.drawer != Drawer::None
+        let (receipt, _endorsed) = load_receipt(self.app, self.till, number)?;
+        let opens_drawer = self.devices.drawer != CashDrawer::None
             && matches!(
                 receipt.event,
-                Event::Moved { .. } | Event::Traded { tender: Tender::Cash { .. }, .. }
+                ReceiptEvent::Moved { .. } | ReceiptEvent::Traded { tender: Tender::Cash { .. }, .. }
             )
-            && self.app.replica.now_ms() < receipt.at_ms + DRAWER_MS_MAX;
-        let (tickets, slip) = paper(self.app, self.till, number, texts)?;
-        let bytes =
-            printing::typeset(move || escpos::bytes(tickets.as_ref(), slip.as_ref(), opens_drawer)).await?;
+            && self.app.replica.now_ms() < receipt.at_ms + DRAWER_OPEN_WINDOW_MS;
+        let (tickets, slip) = build_printout(self.app, self.till, number, texts)?;
+        let bytes = ticket_pdf::run_render_job(move || {
+            escpos::encode_job(tickets.as_ref(), slip.as_ref(), opens_drawer)
+        })
+        .await?;
         if let Err(fault) = printer.print(&bytes).await {
             return Ok(Some(fault));
         }
-        self.note(TillAct::Printed(number)).await?;
-        if opens_drawer && self.devices.drawer == Drawer::Sensed {
+        self.record_in_ledger(TillCommand::Printed(number)).await?;
+        if opens_drawer && self.devices.drawer == CashDrawer::Sensed {
             self.troubles.is_drawer_stuck = !printer.has_drawer_moved().await;
         }
         Ok(None)
     }
 
-    async fn note(&self, done: TillAct) -> Result<(), NotDone> {
-        act(&self.app.replica, None, self.till.office(), OfficeAct::Till(self.till.number(), done))
-            .await
-            .map(drop)
+    async fn record_in_ledger(&self, done: TillCommand) -> Result<(), SalesError> {
+        submit_action(
+            &self.app.replica,
+            None,
+            self.till.office(),
+            OfficeCommand::Till(self.till.number(), done),
+        )
+        .await
+        .map(drop)
     }
 }

@@ -4,7 +4,7 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use marquee_texts::{Language, Texts};
 
-use crate::bookings::short;
+use crate::selling::bookings::validate_line;
 use crate::{App, Problem};
 
 /// Maximum length of the name of a member, gate, branch or customer.
@@ -16,23 +16,23 @@ pub(crate) const MINUTES_MAX: u32 = 366 * 24 * 60;
 pub(super) const MINUTE_MS: u64 = 60_000;
 
 /// Translations for the request's `Accept-Language`.
-pub(super) struct Spoken(pub(super) Texts);
+pub(super) struct RequestLanguage(pub(super) Texts);
 
-impl FromRequestParts<App> for Spoken {
+impl FromRequestParts<App> for RequestLanguage {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, _app: &App) -> Result<Self, Problem> {
-        Ok(Self(Texts::of(Language::of_visit(&parts.headers, None))))
+        Ok(Self(Texts::for_language(Language::negotiate(&parts.headers, None))))
     }
 }
 
 /// Validates and trims a required single-line text.
-pub(super) fn said(text: &str, pointer: &str, chars_max: usize) -> Result<String, Problem> {
-    let text = short(text, pointer, chars_max)?.trim().to_owned();
+pub(super) fn validate_required_line(text: &str, pointer: &str, chars_max: usize) -> Result<String, Problem> {
+    let text = validate_line(text, pointer, chars_max)?.trim().to_owned();
     if text.is_empty() { Err(Problem::invalid(pointer, "must not be empty")) } else { Ok(text) }
 }
 
-pub(super) fn minutes_ms(minutes: u32, pointer: &str) -> Result<u64, Problem> {
+pub(super) fn minutes_to_ms(minutes: u32, pointer: &str) -> Result<u64, Problem> {
     if minutes > MINUTES_MAX {
         return Err(Problem::invalid(pointer, &format!("must be at most {MINUTES_MAX}")));
     }

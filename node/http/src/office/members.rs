@@ -4,37 +4,38 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_ledger::OfficeId;
-use marquee_ledger::office::member::{Duty, MemberAct};
-use marquee_ledger::office::{OfficeAct, OfficeOutcome, OfficeRefusal};
+use marquee_ledger::office::member::{MemberCommand, OfficeRole};
+use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use marquee_services::accounts;
-use marquee_services::office::staff::{MemberKey, hash_of};
-use marquee_services::office::{act, read, staff};
+use marquee_services::office::staff::{MemberKey, hash_secret};
+use marquee_services::office::{read_ledger, staff, submit_action};
 use marquee_state::accounts::passwords::Password;
 use marquee_state::accounts::{EmailAddress, Role};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::fields::{NAME_CHARS_MAX, said};
-use super::staff::{Numbered, OfficePath, Staff, Work, manager};
-use crate::extract::{Caller, Client, Id, Idempotency, Json, List};
+use super::fields::{NAME_CHARS_MAX, validate_required_line};
+use super::staff::{IdAndNumber, OfficePathId, StaffCredentials, StaffPermission, require_manager};
+use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
-use crate::{App, Problem, routes, tokens};
+use crate::{App, Problem, routes, selling::guest_tokens};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api(&routes::OFFICE_MEMBERS, routes!(members))
-        .api(&routes::OFFICE_MEMBERS_POST, routes!(enrol))
-        .api(&routes::OFFICE_MEMBER_DELETE, routes!(dismiss))
-        .api(&routes::OFFICE_SHIFTS_POST, routes!(begin_shift))
-        .api(&routes::OFFICE_KEYS_POST, routes!(set_up))
-        .api(&routes::OFFICE_KEY_DELETE, routes!(end_key))
+        .api_route(&routes::OFFICE_MEMBERS, routes!(list_members))
+        .api_route(&routes::OFFICE_MEMBERS_POST, routes!(add_member))
+        .api_route(&routes::OFFICE_MEMBER_DELETE, routes!(remove_member))
+        .api_route(&routes::OFFICE_SHIFTS_POST, routes!(begin_shift))
+        .api_route(&routes::OFFICE_KEYS_POST, routes!(set_up_device))
+        .api_route(&routes::OFFICE_KEY_DELETE, routes!(revoke_key))
 }
 
 /// The role of a box office member.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-enum DutyWord {
+#[schema(as = DutyWord)]
+enum MemberRole {
     Clerk,
     Scanner,
     Reseller,
@@ -46,7 +47,7 @@ enum DutyWord {
 struct MemberForm {
     /// Name printed on receipts. A clerk signs in with it.
     name: String,
-    duty: DutyWord,
+    duty: MemberRole,
     /// A clerk's password for this box office. It is stored locally, so it also works offline.
     password: Option<String>,
     /// E-mail address of a clerk's account with the `box_office` role. The clerk then needs no password.
@@ -75,12 +76,13 @@ struct MemberBody {
     is_invited: bool,
     /// Returned only once, when a scanner or reseller is added.
     #[serde(skip_serializing_if = "Option::is_none")]
-    setup: Option<Setup>,
+    setup: Option<DeviceSetupCode>,
 }
 
 /// A single-use setup code that a device exchanges for its key. It expires after one day.
 #[derive(Debug, Serialize, ToSchema)]
-struct Setup {
+#[schema(as = Setup)]
+struct DeviceSetupCode {
     /// The code for `POST /v1/offices/{id}/keys`.
     code: String,
     /// URL of the scanner page on the box office's leader. Opening it redeems the code.
@@ -92,7 +94,8 @@ struct Setup {
 /// A clerk's credentials for starting a shift.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct ShiftForm {
+#[schema(as = ShiftForm)]
+struct ClerkSignInForm {
     name: String,
     /// The clerk's password for this box office.
     password: String,
@@ -101,7 +104,8 @@ struct ShiftForm {
 /// A request to set up a device.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct SetupForm {
+#[schema(as = SetupForm)]
+struct DeviceSetupForm {
     /// The device's setup code.
     code: String,
 }
@@ -109,7 +113,7 @@ struct SetupForm {
 /// A member's API key.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = MemberKey)]
-struct KeyBody {
+struct MemberKeyBody {
     /// Send it as `Authorization: Bearer …`.
     key: String,
     /// The box office at which the key is valid.
@@ -118,28 +122,28 @@ struct KeyBody {
 }
 
 /// Returns the API name of a member's role, the member's gate, and whether the member may search by name.
-pub(super) fn duty_words(duty: Duty) -> (&'static str, Option<String>, bool) {
+pub(super) fn describe_role(duty: OfficeRole) -> (&'static str, Option<String>, bool) {
     match duty {
-        Duty::Clerk { .. } => ("clerk", None, true),
-        Duty::Scanner { gate, may_search } => ("scanner", Some(gate), may_search),
-        Duty::Reseller => ("reseller", None, false),
+        OfficeRole::Clerk { .. } => ("clerk", None, true),
+        OfficeRole::Scanner { gate, may_search } => ("scanner", Some(gate), may_search),
+        OfficeRole::Reseller => ("reseller", None, false),
     }
 }
 
 /// List a box office's members
 #[utoipa::path(
-    get, path = routes::OFFICE_MEMBERS.path, tag = "box office",
+    get, operation_id = "members", path = routes::OFFICE_MEMBERS.path, tag = "box office",
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
-    responses((status = 200, description = "All members", body = List<MemberBody>)),
+    responses((status = 200, description = "All members", body = PagedList<MemberBody>)),
 )]
-async fn members(
+async fn list_members(
     State(app): State<App>,
-    Id(OfficePath(id)): Id<OfficePath>,
+    Id(OfficePathId(id)): Id<OfficePathId>,
     caller: Caller,
-) -> Result<axum::Json<List<MemberBody>>, Problem> {
-    manager(&app, &caller, id)?;
-    let items = read(&app.replica, |ledger| ledger.members(id))?.into_iter().map(|member| {
-        let (duty, gate, may_search) = duty_words(member.duty);
+) -> Result<axum::Json<PagedList<MemberBody>>, Problem> {
+    require_manager(&app, &caller, id)?;
+    let items = read_ledger(&app.replica, |ledger| ledger.members(id))?.into_iter().map(|member| {
+        let (duty, gate, may_search) = describe_role(member.duty);
         MemberBody {
             number: member.number,
             name: member.name,
@@ -150,57 +154,64 @@ async fn members(
             setup: None,
         }
     });
-    Ok(axum::Json(List::new(items.collect(), None::<()>)))
+    Ok(axum::Json(PagedList::new(items.collect(), None::<()>)))
 }
 
 /// Add a clerk, scanner or reseller
 ///
 /// Scanners belong to a venue's own box office, and resellers to a branch.
 #[utoipa::path(
-    post, path = routes::OFFICE_MEMBERS_POST.path, tag = "box office", request_body = MemberForm,
+    post, operation_id = "enrol", path = routes::OFFICE_MEMBERS_POST.path, tag = "box office", request_body = MemberForm,
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 201, description = "The member; for a device, with its setup code", body = MemberBody)),
 )]
-async fn enrol(
+async fn add_member(
     State(app): State<App>,
-    Id(OfficePath(office)): Id<OfficePath>,
+    Id(OfficePathId(office)): Id<OfficePathId>,
     caller: Caller,
-    key: Idempotency,
+    key: IdempotencyKey,
     Json(form): Json<MemberForm>,
 ) -> Result<(StatusCode, axum::Json<MemberBody>), Problem> {
-    manager(&app, &caller, office)?;
-    let name = said(&form.name, "/name", NAME_CHARS_MAX)?;
-    let gate = said(form.gate.as_ref().unwrap_or(&name), "/gate", NAME_CHARS_MAX)?;
+    require_manager(&app, &caller, office)?;
+    let name = validate_required_line(&form.name, "/name", NAME_CHARS_MAX)?;
+    let gate = validate_required_line(form.gate.as_ref().unwrap_or(&name), "/gate", NAME_CHARS_MAX)?;
     let (duty, secret) = match form.duty {
-        DutyWord::Clerk => (clerk(&app, &form).await?, None),
-        DutyWord::Scanner => (Duty::Scanner { gate, may_search: form.may_search }, Some(tokens::fresh(&key))),
-        DutyWord::Reseller => (Duty::Reseller, Some(tokens::fresh(&key))),
+        MemberRole::Clerk => (build_clerk_role(&app, &form).await?, None),
+        MemberRole::Scanner => {
+            (OfficeRole::Scanner { gate, may_search: form.may_search }, Some(guest_tokens::new_secret(&key)))
+        }
+        MemberRole::Reseller => (OfficeRole::Reseller, Some(guest_tokens::new_secret(&key))),
     };
-    let enrol = MemberAct::Enrol { name: name.clone(), duty: duty.clone(), invitation: secret.map(hash_of) };
-    let outcome = act(&app.replica, key.key(), office, OfficeAct::Member(enrol)).await?;
+    let enrol =
+        MemberCommand::Enrol { name: name.clone(), duty: duty.clone(), invitation: secret.map(hash_secret) };
+    let outcome = submit_action(&app.replica, key.key(), office, OfficeCommand::Member(enrol)).await?;
     let Some(OfficeOutcome::Member(number)) = outcome else { return Err(Problem::unexpected(&outcome)) };
-    let setup = secret.map(|secret| setup(&app, MemberKey { office, member: number, secret })).transpose()?;
-    let (duty, gate, may_search) = duty_words(duty);
+    let setup = secret
+        .map(|secret| build_setup_code(&app, MemberKey { office, member: number, secret }))
+        .transpose()?;
+    let (duty, gate, may_search) = describe_role(duty);
     Ok((
         StatusCode::CREATED,
         axum::Json(MemberBody { number, name, duty, gate, may_search, is_invited: setup.is_some(), setup }),
     ))
 }
 
-async fn clerk(app: &App, form: &MemberForm) -> Result<Duty, Problem> {
+async fn build_clerk_role(app: &App, form: &MemberForm) -> Result<OfficeRole, Problem> {
     let (mut account, mut password) = (None, None);
     if let Some(email) = &form.email {
-        let forms =
-            EmailAddress::known_as(email).map_err(|wrong| Problem::invalid("/email", &wrong.to_string()))?;
-        let known = app.replica.context().account_known_as(app.replica.id(), &forms).await?;
+        let forms = EmailAddress::lookup_forms(email)
+            .map_err(|wrong| Problem::invalid("/email", &wrong.to_string()))?;
+        let known = app.replica.context().account_by_any_email(app.replica.id(), &forms).await?;
         let known = known.filter(|known| known.roles.contains(Role::BoxOffice));
         let words = "no account with the role box_office has this e-mail address: ask an operator, or set a password \
          instead";
-        account = Some(known.ok_or_else(|| Problem::not_found("account").error("/email", words))?.id);
+        account =
+            Some(known.ok_or_else(|| Problem::not_found("account").with_field_error("/email", words))?.id);
     }
     if let Some(chosen) = form.password.as_deref().map(Password::new) {
-        chosen.fits_name(&form.name.to_lowercase()).map_err(accounts::Error::from)?;
-        password = staff::kept(&app.passwords.hash(chosen).await.map_err(accounts::Error::from)?);
+        chosen.validate_for_username(&form.name.to_lowercase()).map_err(accounts::Error::from)?;
+        password =
+            staff::encode_password_hash(&app.passwords.hash(chosen).await.map_err(accounts::Error::from)?);
     }
     if account.is_none() && password.is_none() {
         return Err(Problem::invalid(
@@ -208,32 +219,32 @@ async fn clerk(app: &App, form: &MemberForm) -> Result<Duty, Problem> {
             "a clerk needs a password or the e-mail address of an account",
         ));
     }
-    Ok(Duty::Clerk { account, password })
+    Ok(OfficeRole::Clerk { account, password })
 }
 
-fn setup(app: &App, invitation: MemberKey) -> Result<Setup, Problem> {
+fn build_setup_code(app: &App, invitation: MemberKey) -> Result<DeviceSetupCode, Problem> {
     // The code goes in the URL fragment, which never appears in server logs.
     let url = format!("{}/door#{invitation}", app.public_url);
     let code = qrcode::QrCode::new(&url).map_err(|error| Problem::internal(&error))?;
     let rows = code.render().quiet_zone(false).dark_color('#').light_color('.').build();
-    Ok(Setup { code: invitation.to_string(), url, qr: rows.lines().map(str::to_owned).collect() })
+    Ok(DeviceSetupCode { code: invitation.to_string(), url, qr: rows.lines().map(str::to_owned).collect() })
 }
 
 /// Remove a member
 ///
 /// The member's keys are revoked immediately.
 #[utoipa::path(
-    delete, path = routes::OFFICE_MEMBER_DELETE.path, tag = "box office",
+    delete, operation_id = "dismiss", path = routes::OFFICE_MEMBER_DELETE.path, tag = "box office",
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), ("number" = u64, Path, description = "The member's number")),
     responses((status = 204, description = "The member was removed")),
 )]
-async fn dismiss(
+async fn remove_member(
     State(app): State<App>,
-    Numbered(OfficePath(id), number): Numbered<OfficePath>,
+    IdAndNumber(OfficePathId(id), number): IdAndNumber<OfficePathId>,
     caller: Caller,
 ) -> Result<StatusCode, Problem> {
-    manager(&app, &caller, id)?;
-    act(&app.replica, None, id, OfficeAct::Member(MemberAct::Dismiss(number))).await?;
+    require_manager(&app, &caller, id)?;
+    submit_action(&app.replica, None, id, OfficeCommand::Member(MemberCommand::Dismiss(number))).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -242,81 +253,91 @@ async fn dismiss(
 /// Requires only the box office's leader, so it works while other nodes are unreachable. The key is valid for
 /// one day.
 #[utoipa::path(
-    post, path = routes::OFFICE_SHIFTS_POST.path, tag = "box office", request_body = ShiftForm,
+    post, path = routes::OFFICE_SHIFTS_POST.path, tag = "box office", request_body = ClerkSignInForm,
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
-    responses((status = 201, description = "The clerk's key", body = KeyBody)),
+    responses((status = 201, description = "The clerk's key", body = MemberKeyBody)),
 )]
 async fn begin_shift(
     State(app): State<App>,
-    Id(OfficePath(office)): Id<OfficePath>,
-    Client(address): Client,
-    key: Idempotency,
-    Json(form): Json<ShiftForm>,
-) -> Result<(StatusCode, axum::Json<KeyBody>), Problem> {
-    let name = said(&form.name, "/name", NAME_CHARS_MAX)?;
-    let attempt = app.limits.attempt(&format!("{office} {}", name.to_lowercase()), address, false)?;
-    let member = attempt.judge(
-        staff::by_password(&app.replica, &app.passwords, office, &name, Password::new(&form.password)).await,
+    Id(OfficePathId(office)): Id<OfficePathId>,
+    ClientIp(address): ClientIp,
+    key: IdempotencyKey,
+    Json(form): Json<ClerkSignInForm>,
+) -> Result<(StatusCode, axum::Json<MemberKeyBody>), Problem> {
+    let name = validate_required_line(&form.name, "/name", NAME_CHARS_MAX)?;
+    let attempt =
+        app.limits.start_auth_attempt(&format!("{office} {}", name.to_lowercase()), address, false)?;
+    let member = attempt.record_result(
+        staff::clerk_by_password(&app.replica, &app.passwords, office, &name, Password::new(&form.password))
+            .await,
     )?;
-    give_key(&app, &key, office, member.number, None).await
+    issue_key(&app, &key, office, member.number, None).await
 }
 
 /// Set up a device
 ///
 /// Exchanges a setup code for a key that is valid until the member is removed.
 #[utoipa::path(
-    post, path = routes::OFFICE_KEYS_POST.path, tag = "box office", request_body = SetupForm,
+    post, operation_id = "set_up", path = routes::OFFICE_KEYS_POST.path, tag = "box office", request_body = DeviceSetupForm,
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
-    responses((status = 201, description = "The device's key", body = KeyBody)),
+    responses((status = 201, description = "The device's key", body = MemberKeyBody)),
 )]
-async fn set_up(
+async fn set_up_device(
     State(app): State<App>,
-    Id(OfficePath(office)): Id<OfficePath>,
-    key: Idempotency,
-    Json(form): Json<SetupForm>,
-) -> Result<(StatusCode, axum::Json<KeyBody>), Problem> {
+    Id(OfficePathId(office)): Id<OfficePathId>,
+    key: IdempotencyKey,
+    Json(form): Json<DeviceSetupForm>,
+) -> Result<(StatusCode, axum::Json<MemberKeyBody>), Problem> {
     let invitation =
         form.code.trim().parse::<MemberKey>().ok().filter(|invitation| invitation.office == office);
     let invitation = invitation.ok_or(OfficeRefusal::InvitationSpent)?;
-    give_key(&app, &key, office, invitation.member, Some(hash_of(invitation.secret))).await
+    issue_key(&app, &key, office, invitation.member, Some(hash_secret(invitation.secret))).await
 }
 
-async fn give_key(
+async fn issue_key(
     app: &App,
-    key: &Idempotency,
+    key: &IdempotencyKey,
     office: OfficeId,
     member: u64,
     invitation: Option<u128>,
-) -> Result<(StatusCode, axum::Json<KeyBody>), Problem> {
-    let secret = tokens::fresh(key);
-    act(
+) -> Result<(StatusCode, axum::Json<MemberKeyBody>), Problem> {
+    let secret = guest_tokens::new_secret(key);
+    submit_action(
         &app.replica,
         key.key(),
         office,
-        OfficeAct::Member(MemberAct::SignIn { member, invitation, key: hash_of(secret) }),
+        OfficeCommand::Member(MemberCommand::SignIn { member, invitation, key: hash_secret(secret) }),
     )
     .await?;
     Ok((
         StatusCode::CREATED,
-        axum::Json(KeyBody { key: MemberKey { office, member, secret }.to_string(), office_id: office }),
+        axum::Json(MemberKeyBody {
+            key: MemberKey { office, member, secret }.to_string(),
+            office_id: office,
+        }),
     ))
 }
 
 /// Revoke the current member key
 #[utoipa::path(
-    delete, path = routes::OFFICE_KEY_DELETE.path, tag = "box office",
+    delete, operation_id = "end_key", path = routes::OFFICE_KEY_DELETE.path, tag = "box office",
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 204, description = "The key was revoked")),
 )]
-async fn end_key(
+async fn revoke_key(
     State(app): State<App>,
-    Id(OfficePath(id)): Id<OfficePath>,
-    who: Staff,
+    Id(OfficePathId(id)): Id<OfficePathId>,
+    who: StaffCredentials,
 ) -> Result<StatusCode, Problem> {
-    who.at(&app, id, Work::Look)?;
-    if let Staff::Key(MemberKey { member, secret, .. }) = who {
-        act(&app.replica, None, id, OfficeAct::Member(MemberAct::SignOut { member, key: hash_of(secret) }))
-            .await?;
+    who.authorize(&app, id, StaffPermission::Look)?;
+    if let StaffCredentials::Key(MemberKey { member, secret, .. }) = who {
+        submit_action(
+            &app.replica,
+            None,
+            id,
+            OfficeCommand::Member(MemberCommand::SignOut { member, key: hash_secret(secret) }),
+        )
+        .await?;
     }
     Ok(StatusCode::NO_CONTENT)
 }

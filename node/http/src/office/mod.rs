@@ -14,13 +14,13 @@ mod bookings;
 mod branches;
 pub(crate) mod checkins;
 pub mod devices;
+mod door_manifest;
+pub(crate) mod door_rules;
 pub(crate) mod fields;
-mod manifest;
 mod members;
 mod offices;
+mod receipt_layout;
 mod receipts;
-pub(crate) mod rules;
-mod slips;
 pub(crate) mod staff;
 mod tills;
 
@@ -34,8 +34,8 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(tills::router(app))
         .merge(receipts::router(app))
         .merge(checkins::router(app))
-        .merge(rules::router(app))
-        .merge(manifest::router(app))
+        .merge(door_rules::router(app))
+        .merge(door_manifest::router(app))
         .merge(allotments::router(app))
         .merge(branches::router(app))
 }

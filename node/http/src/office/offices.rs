@@ -1,33 +1,34 @@
 //! A box office and its performances: the data that a till or scanner loads first.
 
 use axum::extract::State;
-use marquee_ledger::office::till::{SELLS_MS_AFTER_START, Till};
+use marquee_ledger::office::till::{LATE_SALE_WINDOW_MS, Till};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Currency, OfficeId, PerformanceId, TillId, VenueId};
-use marquee_services::office::{read, staff};
+use marquee_services::office::{read_ledger, staff};
 use marquee_state::partition::Partition;
 use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::fields::Spoken;
-use super::staff::{OfficePath, Staff, Work};
-use crate::extract::{Caller, Id, List, Page};
-use crate::instant::instant;
-use crate::references::VenueReference;
+use super::fields::RequestLanguage;
+use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
+use crate::api::references::VenueReference;
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Caller, Id, PagedList, Pagination};
 use crate::routing::Routes;
 use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api(&routes::OFFICES, routes!(offices))
-        .api(&routes::OFFICE, routes!(office))
-        .api(&routes::OFFICE_PERFORMANCES, routes!(office_performances))
+        .api_route(&routes::OFFICES, routes!(list_offices))
+        .api_route(&routes::OFFICE, routes!(read_office))
+        .api_route(&routes::OFFICE_PERFORMANCES, routes!(list_office_performances))
 }
 
 /// A venue's own box office.
 #[derive(Debug, Serialize, ToSchema)]
-struct ListedOffice {
+#[schema(as = ListedOffice)]
+struct OfficeSummary {
     #[schema(value_type = String)]
     id: OfficeId,
     venue: VenueReference,
@@ -53,12 +54,13 @@ struct OfficeBody {
     /// The ledger's time in Unix milliseconds.
     now_ms: u64,
     /// Every till that was ever opened, plus the next unused one.
-    tills: Vec<ListedTill>,
+    tills: Vec<TillSummary>,
 }
 
 /// A till of a box office.
 #[derive(Debug, Serialize, ToSchema)]
-struct ListedTill {
+#[schema(as = ListedTill)]
+struct TillSummary {
     #[schema(value_type = String)]
     id: TillId,
     /// Till number, starting at 1.
@@ -107,19 +109,19 @@ struct OfficePrice {
 /// Includes the box offices of your venues. Also includes those where your account is a clerk, if this node
 /// has a replica of the venue.
 #[utoipa::path(
-    get, path = routes::OFFICES.path, tag = "box office",
-    params(Page),
-    responses((status = 200, description = "The box offices, sorted by venue creation time", body = List<ListedOffice>)),
+    get, operation_id = "offices", path = routes::OFFICES.path, tag = "box office",
+    params(Pagination),
+    responses((status = 200, description = "The box offices, sorted by venue creation time", body = PagedList<OfficeSummary>)),
 )]
-async fn offices(
+async fn list_offices(
     State(app): State<App>,
     caller: Caller,
-    page: Page,
-) -> Result<axum::Json<List<ListedOffice>>, Problem> {
-    let (claims, after) = (caller.account()?, page.position::<VenueId>()?);
+    page: Pagination,
+) -> Result<axum::Json<PagedList<OfficeSummary>>, Problem> {
+    let (claims, after) = (caller.account()?, page.decode_cursor::<VenueId>()?);
     let mut venues: Vec<_> = app
         .replica
-        .catalog_copy()
+        .catalog_cache()
         .read()
         .venues_all()
         .filter(|venue| Some(venue.id) > after)
@@ -128,51 +130,52 @@ async fn offices(
     venues.sort_by_key(|venue| venue.id);
     let mut items = Vec::new();
     for venue in venues {
-        let id = OfficeId::own(venue.id.partition());
+        let id = OfficeId::for_venue(venue.id.partition());
         let replica = app.replica.replica_for(Partition::Venue(id.partition()));
-        let clerk = replica.map_or(Ok(None), |replica| staff::by_account(&replica, id, claims))?;
-        if clerk.is_some() || staff::manages(claims, &venue) {
-            items.push(ListedOffice { id, venue: VenueReference::new(&venue) });
+        let clerk = replica.map_or(Ok(None), |replica| staff::clerk_by_account(&replica, id, claims))?;
+        if clerk.is_some() || staff::may_manage_offices(claims, &venue) {
+            items.push(OfficeSummary { id, venue: VenueReference::new(&venue) });
         }
         if items.len() == page.limit {
-            return Ok(axum::Json(List::new(items, Some(venue.id))));
+            return Ok(axum::Json(PagedList::new(items, Some(venue.id))));
         }
     }
-    Ok(axum::Json(List::new(items, None::<()>)))
+    Ok(axum::Json(PagedList::new(items, None::<()>)))
 }
 
 /// Get a box office
 #[utoipa::path(
-    get, path = routes::OFFICE.path, tag = "box office",
+    get, operation_id = "office", path = routes::OFFICE.path, tag = "box office",
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 200, description = "The box office and your role there", body = OfficeBody)),
 )]
-async fn office(
+async fn read_office(
     State(app): State<App>,
-    Id(OfficePath(id)): Id<OfficePath>,
-    who: Staff,
+    Id(OfficePathId(id)): Id<OfficePathId>,
+    who: StaffCredentials,
 ) -> Result<axum::Json<OfficeBody>, Problem> {
-    let worker = who.at(&app, id, Work::Look)?;
-    let (mut tills, branches) =
-        read(&app.replica, |ledger| Ok((ledger.tills(id)?, ledger.branches_here(id.group().unwrap_or(0))?)))?;
+    let worker = who.authorize(&app, id, StaffPermission::Look)?;
+    let (mut tills, branches) = read_ledger(&app.replica, |ledger| {
+        Ok((ledger.tills(id)?, ledger.hosted_branches(id.group().unwrap_or(0))?))
+    })?;
     let branch = branches.into_iter().find_map(|(branch, name)| (branch == id).then_some(name));
-    if branch.is_none() && !id.is_own() {
+    if branch.is_none() && !id.is_venue_office() {
         return Err(Problem::not_found("office"));
     }
     let next = (1..=u8::MAX)
         .map(|number| id.till(number))
         .find(|next| tills.iter().all(|(known, _till)| known != next));
     tills.extend(next.map(|next| (next, Till::default())));
-    let listed = |(id, till): (TillId, Till)| ListedTill {
+    let listed = |(id, till): (TillId, Till)| TillSummary {
         id,
         number: id.number(),
         is_open: till.session.is_some(),
         receipts: till.receipts,
     };
-    let (duty, gate, may_search) = worker.duty.map_or(("manager", None, true), super::members::duty_words);
+    let (duty, gate, may_search) = worker.duty.map_or(("manager", None, true), super::members::describe_role);
     Ok(axum::Json(OfficeBody {
         id,
-        venue: VenueReference::new(&*super::staff::venue(&app, id)?),
+        venue: VenueReference::new(&*super::staff::office_venue(&app, id)?),
         branch,
         you: worker.name,
         duty,
@@ -187,29 +190,29 @@ async fn office(
 ///
 /// Lists the venue's performances, starting 24 hours ago.
 #[utoipa::path(
-    get, path = routes::OFFICE_PERFORMANCES.path, tag = "box office",
-    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), Page),
-    responses((status = 200, description = "The performances, sorted by start time", body = List<OfficePerformance>)),
+    get, operation_id = "office_performances", path = routes::OFFICE_PERFORMANCES.path, tag = "box office",
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), Pagination),
+    responses((status = 200, description = "The performances, sorted by start time", body = PagedList<OfficePerformance>)),
 )]
-async fn office_performances(
+async fn list_office_performances(
     State(app): State<App>,
-    Id(OfficePath(id)): Id<OfficePath>,
-    who: Staff,
-    Spoken(texts): Spoken,
-    page: Page,
-) -> Result<axum::Json<List<OfficePerformance>>, Problem> {
-    who.at(&app, id, Work::Look)?;
-    let first = (app.replica.now_ms().saturating_sub(SELLS_MS_AFTER_START), PerformanceId(0));
-    let after = page.position()?.unwrap_or(first);
-    let dates: Vec<(u64, PerformanceId)> = (app.replica.catalog_copy().read())
-        .starting(after.0, u64::MAX)
+    Id(OfficePathId(id)): Id<OfficePathId>,
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<OfficePerformance>>, Problem> {
+    who.authorize(&app, id, StaffPermission::Look)?;
+    let first = (app.replica.now_ms().saturating_sub(LATE_SALE_WINDOW_MS), PerformanceId(0));
+    let after = page.decode_cursor()?.unwrap_or(first);
+    let dates: Vec<(u64, PerformanceId)> = (app.replica.catalog_cache().read())
+        .performances_between(after.0, u64::MAX)
         .map(|performance| (performance.schedule.starts_at_ms, performance.id))
         .filter(|date| date.1.partition() == id.venue() && *date > after)
         .take(page.limit)
         .collect();
     let mut items = Vec::with_capacity(dates.len());
-    for showing in dates.iter().filter_map(|date| app.selling.showing(date.1)) {
-        let (performance, map) = (&showing.performance, app.selling.map_of(&showing.performance)?);
+    for showing in dates.iter().filter_map(|date| app.selling.performance_details(date.1)) {
+        let (performance, map) = (&showing.performance, app.selling.seat_map(&showing.performance)?);
         let sale = &performance.sale;
         let prices = (0..=u8::MAX).zip(&sale.concessions).flat_map(|(index, key)| {
             sale.prices.iter().filter(move |price| price.concession == index).map(|price| OfficePrice {
@@ -221,14 +224,14 @@ async fn office_performances(
         });
         items.push(OfficePerformance {
             id: performance.id,
-            title: crate::wording::title_words(texts, &showing),
+            title: crate::api::display_text::title_with_formats(texts, &showing),
             hall: showing.hall.name.clone(),
-            starts_at: instant(performance.schedule.starts_at_ms),
+            starts_at: format_timestamp(performance.schedule.starts_at_ms),
             is_cancelled: performance.status == PerformanceStatus::Cancelled,
             currency: sale.currency,
-            currency_digits: marquee_texts::currency::exponent(sale.currency.code()),
+            currency_digits: marquee_texts::currency::decimal_places(sale.currency.code()),
             prices: prices.collect(),
         });
     }
-    Ok(axum::Json(List::new(items, dates.last().filter(|_last| dates.len() == page.limit))))
+    Ok(axum::Json(PagedList::new(items, dates.last().filter(|_last| dates.len() == page.limit))))
 }

@@ -5,43 +5,45 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::HEXLOWER;
 use marquee_cluster::replica::Failure;
-use marquee_formats::cells::harmless;
-use marquee_formats::{amount, table};
-use marquee_ledger::office::OfficeAct;
-use marquee_ledger::office::till::{Endorsements, Event, Lines, Receipt, Session, Tender, TillAct};
+use marquee_formats::csv_escape::escape_formulas;
+use marquee_formats::{amount, csv_table};
+use marquee_ledger::office::OfficeCommand;
+use marquee_ledger::office::till::{
+    Receipt, ReceiptAnnotations, ReceiptEvent, ReceiptLines, Session, Tender, TillCommand,
+};
 use marquee_ledger::{BookingNumber, Currency, Money, OrderId, PerformanceId, TillId};
-use marquee_print::slip;
+use marquee_print::receipt;
 use marquee_services::office::terminal::CardResult;
-use marquee_services::office::{act, read, terminal};
+use marquee_services::office::{read_ledger, submit_action, terminal};
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::bookings::{OfficeBooking, OfficePlace};
-use super::devices::devices_of;
-use super::fields::Spoken;
-use super::slips::paper;
-use super::staff::{Numbered, Staff, Work};
-use crate::extract::{Id, Idempotency, Json, List, Page};
-use crate::instant::instant;
+use super::bookings::{OfficeBooking, OfficeSeat};
+use super::devices::configured_devices;
+use super::fields::RequestLanguage;
+use super::receipt_layout::build_printout;
+use super::staff::{IdAndNumber, StaffCredentials, StaffPermission};
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Id, IdempotencyKey, Json, PagedList, Pagination};
 use crate::routing::Routes;
-use crate::selection::Shop;
-use crate::{App, Problem, printing, routes};
+use crate::selling::selection::SeatResolver;
+use crate::{App, Problem, routes, selling::ticket_pdf};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api(&routes::TILL_RECEIPTS, routes!(receipts))
-        .api(&routes::RECEIPT_PDF, routes!(receipt_pdf))
-        .api(&routes::RECEIPT_SESSION, routes!(session_table))
-        .api(&routes::RECEIPT_CARD, routes!(settle_card))
-        .api(&routes::RECEIPT_PRINT_DELETE, routes!(skip_print))
+        .api_route(&routes::TILL_RECEIPTS, routes!(list_receipts))
+        .api_route(&routes::RECEIPT_PDF, routes!(download_receipt_pdf))
+        .api_route(&routes::RECEIPT_SESSION, routes!(export_session_csv))
+        .api_route(&routes::RECEIPT_CARD, routes!(settle_card_payment))
+        .api_route(&routes::RECEIPT_PRINT_DELETE, routes!(skip_print))
 }
 
 /// The immutable record of a till operation.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = TillReceipt)]
-pub(super) struct ReceiptBody {
+pub(super) struct TillReceiptBody {
     #[schema(value_type = String)]
     till_id: TillId,
     /// Receipt number, starting at 1 and without gaps.
@@ -63,10 +65,10 @@ pub(super) struct ReceiptBody {
     pub(super) change: Option<i64>,
     /// Free text, such as the reason for a return or comp, or the invoice recipient.
     pub(super) note: String,
-    pub(super) sold: Option<LinesBody>,
-    pub(super) returned: Option<LinesBody>,
+    pub(super) sold: Option<ReceiptLinesBody>,
+    pub(super) returned: Option<ReceiptLinesBody>,
     /// For a closing: the session's totals.
-    sums: Option<SessionBody>,
+    sums: Option<TillSessionBody>,
     /// For a closing: cash counted minus cash expected.
     difference: Option<i64>,
     /// Pending card amount; negative for a refund.
@@ -85,13 +87,13 @@ pub(super) struct ReceiptBody {
 /// Tickets of one booking on a receipt.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = ReceiptLines)]
-pub(super) struct LinesBody {
+pub(super) struct ReceiptLinesBody {
     #[schema(value_type = String)]
     booking_id: OrderId,
     pub(super) booking_number: String,
     #[schema(value_type = String)]
     pub(super) performance_id: PerformanceId,
-    pub(super) places: Vec<OfficePlace>,
+    pub(super) places: Vec<OfficeSeat>,
     /// Amount that the till received or paid out for these tickets.
     pub(super) amount: i64,
 }
@@ -99,7 +101,7 @@ pub(super) struct LinesBody {
 /// The totals of a till session, in minor units.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = TillSession)]
-pub(super) struct SessionBody {
+pub(super) struct TillSessionBody {
     /// Session number, starting at 1.
     number: u32,
     #[schema(value_type = String)]
@@ -123,7 +125,8 @@ pub(super) struct SessionBody {
 /// Options for settling a card payment.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct CardForm {
+#[schema(as = CardForm)]
+struct SettleCardForm {
     /// True if the clerk saw the approval on the terminal. Otherwise the node queries the terminal.
     #[serde(default)]
     is_confirmed: bool,
@@ -131,13 +134,14 @@ struct CardForm {
 
 /// The result of a card payment.
 #[derive(Debug, Serialize, ToSchema)]
-struct CardPayment {
+#[schema(as = CardPayment)]
+struct CardPaymentResult {
     /// `approved`, `declined`, `silent` (no response) or `void` (nothing is due).
     /// After `declined` or `silent`, retry, confirm the payment manually, or void the sale.
     result: &'static str,
 }
 
-impl SessionBody {
+impl TillSessionBody {
     pub(super) const fn new(number: u32, session: Session) -> Self {
         let Session { currency, float, moved, cash, card, invoice, sold, returned, .. } = session;
         Self {
@@ -148,23 +152,23 @@ impl SessionBody {
             cash,
             card,
             invoice,
-            drawer: session.drawer(),
+            drawer: session.drawer_balance(),
             tickets_sold: sold,
             tickets_returned: returned,
         }
     }
 }
 
-impl ReceiptBody {
-    pub(super) fn of(app: &App, till: TillId, number: u64, texts: Texts) -> Result<Self, Problem> {
-        let (receipt, Endorsements { card, signature }) = receipt_of(app, till, number)?;
+impl TillReceiptBody {
+    pub(super) fn load(app: &App, till: TillId, number: u64, texts: Texts) -> Result<Self, Problem> {
+        let (receipt, ReceiptAnnotations { card, signature }) = load_receipt(app, till, number)?;
         let hash = HEXLOWER.encode(&receipt.hash());
         let Receipt { session, at_ms, clerk, currency, amount, event, .. } = receipt;
         let body = Self {
             till_id: till,
             number,
             session,
-            at: instant(at_ms),
+            at: format_timestamp(at_ms),
             clerk,
             kind: "opening",
             currency,
@@ -176,25 +180,25 @@ impl ReceiptBody {
             returned: None,
             sums: None,
             difference: None,
-            card_due: card_due(app, till, number)?,
+            card_due: card_amount_due(app, till, number)?,
             card_approval: card,
             signature,
             hash,
             booking: None,
         };
         Ok(match event {
-            Event::Opened => body,
-            Event::Moved { reason } => Self { kind: "movement", note: reason, ..body },
-            Event::HandedOut { order } => {
+            ReceiptEvent::Opened => body,
+            ReceiptEvent::Moved { reason } => Self { kind: "movement", note: reason, ..body },
+            ReceiptEvent::HandedOut { order } => {
                 Self { kind: "handout", note: BookingNumber::from(order).to_string(), ..body }
             }
-            Event::Closed { session: sums } => Self {
+            ReceiptEvent::Closed { session: sums } => Self {
                 kind: "closing",
-                sums: Some(SessionBody::new(session, sums)),
-                difference: Some(amount - sums.drawer()),
+                sums: Some(TillSessionBody::new(session, sums)),
+                difference: Some(amount - sums.drawer_balance()),
                 ..body
             },
-            Event::Traded { sold, returned, reason, tender } => {
+            ReceiptEvent::Traded { sold, returned, reason, tender } => {
                 let (change, note) = match &tender {
                     Tender::Cash { given } => (given.map(|given| given - amount), ""),
                     Tender::Card => (None, ""),
@@ -208,7 +212,7 @@ impl ReceiptBody {
                     (None, _) => "return",
                 };
                 let [sold, returned] = [sold, returned]
-                    .map(|lines| lines.map(|lines| LinesBody::new(app, &lines, texts)).transpose());
+                    .map(|lines| lines.map(|lines| ReceiptLinesBody::new(app, &lines, texts)).transpose());
                 Self {
                     kind,
                     tender: Some(tender.method()),
@@ -222,14 +226,20 @@ impl ReceiptBody {
         })
     }
 
-    pub(super) fn with_booking(app: &App, till: TillId, number: u64, texts: Texts) -> Result<Self, Problem> {
-        let order = receipt_of(app, till, number)?.0.tickets();
-        let booking =
-            order.map(|order| OfficeBooking::with_codes(app, till.office(), order, texts)).transpose()?;
-        Ok(Self { booking, ..Self::of(app, till, number, texts)? })
+    pub(super) fn load_with_booking(
+        app: &App,
+        till: TillId,
+        number: u64,
+        texts: Texts,
+    ) -> Result<Self, Problem> {
+        let order = load_receipt(app, till, number)?.0.ticket_order_id();
+        let booking = order
+            .map(|order| OfficeBooking::load_with_codes(app, till.office(), order, texts))
+            .transpose()?;
+        Ok(Self { booking, ..Self::load(app, till, number, texts)? })
     }
 
-    const COLUMNS: [&str; 17] = [
+    const CSV_COLUMNS: [&str; 17] = [
         "receipt",
         "session",
         "at",
@@ -249,9 +259,13 @@ impl ReceiptBody {
         "hash",
     ];
 
-    fn into_cells(self) -> [String; 17] {
+    fn into_csv_row(self) -> [String; 17] {
         let money = |minor: i64| {
-            format!("{}{}", if minor < 0 { "-" } else { "" }, amount::decimal(minor.abs(), self.currency))
+            format!(
+                "{}{}",
+                if minor < 0 { "-" } else { "" },
+                amount::format_decimal(minor.abs(), self.currency)
+            )
         };
         let [sold, returned] = [self.sold, self.returned].map(|lines| {
             lines.map(|lines| (lines.booking_number, lines.places.len().to_string())).unwrap_or_default()
@@ -260,7 +274,7 @@ impl ReceiptBody {
             self.number.to_string(),
             self.session.to_string(),
             self.at,
-            harmless(&self.clerk),
+            escape_formulas(&self.clerk),
             self.kind.to_owned(),
             self.tender.unwrap_or_default().to_owned(),
             self.currency.to_string(),
@@ -270,74 +284,81 @@ impl ReceiptBody {
             sold.1,
             returned.0,
             returned.1,
-            harmless(&self.note),
-            harmless(&self.card_approval.unwrap_or_default()),
-            harmless(&self.signature.unwrap_or_default()),
+            escape_formulas(&self.note),
+            escape_formulas(&self.card_approval.unwrap_or_default()),
+            escape_formulas(&self.signature.unwrap_or_default()),
             self.hash,
         ]
     }
 }
 
-impl LinesBody {
-    fn new(app: &App, lines: &Lines, texts: Texts) -> Result<Self, Problem> {
-        let shop = Shop::of_sold(app, lines.performance)?;
+impl ReceiptLinesBody {
+    fn new(app: &App, lines: &ReceiptLines, texts: Texts) -> Result<Self, Problem> {
+        let shop = SeatResolver::for_published_or_draft(app, lines.performance)?;
         Ok(Self {
             booking_id: lines.order,
             booking_number: BookingNumber::from(lines.order).to_string(),
             performance_id: lines.performance,
-            places: lines.places.iter().map(|place| OfficePlace::new(&shop, texts, place)).collect(),
+            places: lines.places.iter().map(|place| OfficeSeat::new(&shop, texts, place)).collect(),
             amount: lines.amount,
         })
     }
 }
 
-pub(super) fn receipt_of(app: &App, till: TillId, number: u64) -> Result<(Receipt, Endorsements), Problem> {
-    read(&app.replica, |ledger| ledger.till_receipt(till, number))?
+pub(super) fn load_receipt(
+    app: &App,
+    till: TillId,
+    number: u64,
+) -> Result<(Receipt, ReceiptAnnotations), Problem> {
+    read_ledger(&app.replica, |ledger| ledger.till_receipt(till, number))?
         .ok_or_else(|| Problem::not_found("receipt"))
 }
 
-pub(super) fn card_due(app: &App, till: TillId, number: u64) -> Result<Option<i64>, Failure> {
-    let unpaid = read(&app.replica, |ledger| ledger.till(till))?.unpaid;
+pub(super) fn card_amount_due(app: &App, till: TillId, number: u64) -> Result<Option<i64>, Failure> {
+    let unpaid = read_ledger(&app.replica, |ledger| ledger.till(till))?.unpaid;
     Ok(unpaid.iter().find(|unpaid| unpaid.receipt == number).map(|unpaid| unpaid.amount))
 }
 
 /// List a till's receipts
 #[utoipa::path(
-    get, path = routes::TILL_RECEIPTS.path, tag = "box office",
-    params(("id" = String, Path, description = "The till's id"), Page),
-    responses((status = 200, description = "The receipts, newest first", body = List<ReceiptBody>)),
+    get, operation_id = "receipts", path = routes::TILL_RECEIPTS.path, tag = "box office",
+    params(("id" = String, Path, description = "The till's id"), Pagination),
+    responses((status = 200, description = "The receipts, newest first", body = PagedList<TillReceiptBody>)),
 )]
-async fn receipts(
+async fn list_receipts(
     State(app): State<App>,
     Id(till): Id<TillId>,
-    who: Staff,
-    Spoken(texts): Spoken,
-    page: Page,
-) -> Result<axum::Json<List<ReceiptBody>>, Problem> {
-    who.at(&app, till.office(), Work::Counter)?;
-    let end = read(&app.replica, |ledger| ledger.till(till))?.receipts + 1;
-    let numbers = (1..page.position()?.unwrap_or(end).min(end)).rev().take(page.limit);
-    let items =
-        numbers.map(|number| ReceiptBody::of(&app, till, number, texts)).collect::<Result<Vec<_>, _>>()?;
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<TillReceiptBody>>, Problem> {
+    who.authorize(&app, till.office(), StaffPermission::Counter)?;
+    let end = read_ledger(&app.replica, |ledger| ledger.till(till))?.receipts + 1;
+    let numbers = (1..page.decode_cursor()?.unwrap_or(end).min(end)).rev().take(page.limit);
+    let items = numbers
+        .map(|number| TillReceiptBody::load(&app, till, number, texts))
+        .collect::<Result<Vec<_>, _>>()?;
     let next = items.last().map(|last| last.number).filter(|number| *number > 1);
-    Ok(axum::Json(List::new(items, next)))
+    Ok(axum::Json(PagedList::new(items, next)))
 }
 
 /// Download a receipt and its tickets as PDF
 #[utoipa::path(
-    get, path = routes::RECEIPT_PDF.path, tag = "box office",
+    get, operation_id = "receipt_pdf", path = routes::RECEIPT_PDF.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id"), ("number" = u64, Path, description = "The receipt's number")),
     responses((status = 200, description = "A PDF for an 80 mm roll", content_type = "application/pdf")),
 )]
-async fn receipt_pdf(
+async fn download_receipt_pdf(
     State(app): State<App>,
-    Numbered(till, number): Numbered<TillId>,
-    who: Staff,
-    Spoken(texts): Spoken,
+    IdAndNumber(till, number): IdAndNumber<TillId>,
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
 ) -> Result<Response, Problem> {
-    who.at(&app, till.office(), Work::Counter)?;
-    let (tickets, receipt) = paper(&app, till, number, texts)?;
-    printing::typeset(move || slip::pdf(tickets.as_ref(), receipt.as_ref())).await.map(printing::document)
+    who.authorize(&app, till.office(), StaffPermission::Counter)?;
+    let (tickets, receipt) = build_printout(&app, till, number, texts)?;
+    ticket_pdf::run_render_job(move || receipt::render_pdf(tickets.as_ref(), receipt.as_ref()))
+        .await
+        .map(ticket_pdf::pdf_response)
 }
 
 /// Export a till session as CSV
@@ -345,29 +366,29 @@ async fn receipt_pdf(
 /// Exports the session's receipts from its opening up to this receipt. Use the closing receipt to export the
 /// whole session.
 #[utoipa::path(
-    get, path = routes::RECEIPT_SESSION.path, tag = "box office",
+    get, operation_id = "session_table", path = routes::RECEIPT_SESSION.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id"), ("number" = u64, Path, description = "The receipt's number")),
     responses((status = 200, description = "One row per receipt", content_type = "text/csv")),
 )]
-async fn session_table(
+async fn export_session_csv(
     State(app): State<App>,
-    Numbered(till, last): Numbered<TillId>,
-    who: Staff,
-    Spoken(texts): Spoken,
+    IdAndNumber(till, last): IdAndNumber<TillId>,
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
 ) -> Result<Response, Problem> {
-    who.at(&app, till.office(), Work::Counter)?;
-    let session = receipt_of(&app, till, last)?.0.session;
+    who.authorize(&app, till.office(), StaffPermission::Counter)?;
+    let session = load_receipt(&app, till, last)?.0.session;
     let written = tokio::task::spawn_blocking(move || {
         let mut lines = Vec::new();
         for number in (1..=last).rev() {
-            let body = ReceiptBody::of(&app, till, number, texts)?;
+            let body = TillReceiptBody::load(&app, till, number, texts)?;
             if body.session != session {
                 break;
             }
-            lines.push(body.into_cells());
+            lines.push(body.into_csv_row());
         }
-        lines.push(ReceiptBody::COLUMNS.map(str::to_owned));
-        Ok::<_, Problem>(format!("\u{feff}{}", table::written(lines.into_iter().rev())))
+        lines.push(TillReceiptBody::CSV_COLUMNS.map(str::to_owned));
+        Ok::<_, Problem>(format!("\u{feff}{}", csv_table::serialize_records(lines.into_iter().rev())))
     });
     let headers = [
         (header::CONTENT_TYPE, "text/csv; charset=utf-8".to_owned()),
@@ -384,53 +405,54 @@ async fn session_table(
 /// Waits up to five seconds for the terminal. The request is safe to repeat: the card is charged only once.
 /// The node prints the receipt afterwards.
 #[utoipa::path(
-    post, path = routes::RECEIPT_CARD.path, tag = "box office", request_body = CardForm,
+    post, operation_id = "settle_card", path = routes::RECEIPT_CARD.path, tag = "box office", request_body = SettleCardForm,
     params(("id" = String, Path, description = "The till's id"), ("number" = u64, Path, description = "The receipt's number")),
-    responses((status = 200, description = "The result of the payment", body = CardPayment)),
+    responses((status = 200, description = "The result of the payment", body = CardPaymentResult)),
 )]
-async fn settle_card(
+async fn settle_card_payment(
     State(app): State<App>,
-    Numbered(till, number): Numbered<TillId>,
-    who: Staff,
-    _harmless_twice: Idempotency,
-    Json(form): Json<CardForm>,
-) -> Result<axum::Json<CardPayment>, Problem> {
-    let clerk = who.at(&app, till.office(), Work::Counter)?.name;
-    let due = card_due(&app, till, number)?;
-    let (receipt, endorsed) = receipt_of(&app, till, number)?;
+    IdAndNumber(till, number): IdAndNumber<TillId>,
+    who: StaffCredentials,
+    _harmless_twice: IdempotencyKey,
+    Json(form): Json<SettleCardForm>,
+) -> Result<axum::Json<CardPaymentResult>, Problem> {
+    let clerk = who.authorize(&app, till.office(), StaffPermission::Counter)?.name;
+    let due = card_amount_due(&app, till, number)?;
+    let (receipt, endorsed) = load_receipt(&app, till, number)?;
     let Some(amount) = due else {
-        return Ok(axum::Json(CardPayment {
+        return Ok(axum::Json(CardPaymentResult {
             result: if endorsed.card.is_some() { "approved" } else { "void" },
         }));
     };
-    let result = match (form.is_confirmed, devices_of(&app, till).and_then(|devices| devices.terminal)) {
-        (true, _) => CardResult::Approved(clerk),
-        (false, Some(kind)) => {
-            terminal::ask(
-                kind,
-                &format!("{till}/{number}/{amount}"),
-                Money { amount, currency: receipt.currency },
-            )
-            .await
-        }
-        (false, None) => CardResult::Silent,
-    };
+    let result =
+        match (form.is_confirmed, configured_devices(&app, till).and_then(|devices| devices.terminal)) {
+            (true, _) => CardResult::Approved(clerk),
+            (false, Some(kind)) => {
+                terminal::request_payment(
+                    kind,
+                    &format!("{till}/{number}/{amount}"),
+                    Money { amount, currency: receipt.currency },
+                )
+                .await
+            }
+            (false, None) => CardResult::Silent,
+        };
     let result = match result {
         CardResult::Approved(approval) => {
-            act(
+            submit_action(
                 &app.replica,
                 None,
                 till.office(),
-                OfficeAct::Till(till.number(), TillAct::Paid(number, amount, approval)),
+                OfficeCommand::Till(till.number(), TillCommand::Paid(number, amount, approval)),
             )
             .await?;
-            app.devices.wake();
+            app.devices.wake_workers();
             "approved"
         }
         CardResult::Declined => "declined",
         CardResult::Silent => "silent",
     };
-    Ok(axum::Json(CardPayment { result }))
+    Ok(axum::Json(CardPaymentResult { result }))
 }
 
 /// Remove a receipt from the print queue
@@ -443,10 +465,16 @@ async fn settle_card(
 )]
 async fn skip_print(
     State(app): State<App>,
-    Numbered(till, number): Numbered<TillId>,
-    who: Staff,
+    IdAndNumber(till, number): IdAndNumber<TillId>,
+    who: StaffCredentials,
 ) -> Result<StatusCode, Problem> {
-    who.at(&app, till.office(), Work::Counter)?;
-    act(&app.replica, None, till.office(), OfficeAct::Till(till.number(), TillAct::Printed(number))).await?;
+    who.authorize(&app, till.office(), StaffPermission::Counter)?;
+    submit_action(
+        &app.replica,
+        None,
+        till.office(),
+        OfficeCommand::Till(till.number(), TillCommand::Printed(number)),
+    )
+    .await?;
     Ok(StatusCode::NO_CONTENT)
 }

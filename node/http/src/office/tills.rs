@@ -3,37 +3,39 @@
 
 use axum::http::StatusCode;
 use axum::http::request::Parts;
-use marquee_ledger::office::till::{Job, Operation, Return, Sale, Tender, TillAct, Trade, Wanted};
-use marquee_ledger::office::{OfficeAct, OfficeOutcome};
+use marquee_ledger::office::till::{
+    DeviceJob, Operation, RequestedSeats, Return, Sale, Tender, TillCommand, TillTransaction,
+};
+use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId, TillId};
-use marquee_services::office::{act, read};
+use marquee_services::office::{read_ledger, submit_action};
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::devices::{Trouble, devices_of};
-use super::fields::{NAME_CHARS_MAX, Spoken, TEXT_CHARS_MAX, said};
-use super::receipts::{ReceiptBody, SessionBody};
-use super::staff::{Staff, Work};
-use crate::bookings::{person, short};
-use crate::extract::{Id, Idempotency, Json};
+use super::devices::{DeviceFault, configured_devices};
+use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, validate_required_line};
+use super::receipts::{TillReceiptBody, TillSessionBody};
+use super::staff::{StaffCredentials, StaffPermission};
+use crate::extract::{Id, IdempotencyKey, Json};
 use crate::routing::Routes;
-use crate::selection::{SelectionBody, Shop};
-use crate::{App, Problem, routes, tokens};
+use crate::selling::bookings::{validate_contact, validate_line};
+use crate::selling::selection::{SeatResolver, SeatSelectionBody};
+use crate::{App, Problem, routes, selling::guest_tokens};
 
 /// Maximum number of queued print jobs reported.
-const JOBS_TOLD: usize = 100;
+const LISTED_PRINT_JOBS_MAX: usize = 100;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api(&routes::TILL, routes!(read_till))
-        .api(&routes::TILL_OPENING, routes!(open_till))
-        .api(&routes::TILL_MOVEMENTS, routes!(move_cash))
-        .api(&routes::TILL_TRADES, routes!(trade))
-        .api(&routes::TILL_HANDOUTS, routes!(hand_out))
-        .api(&routes::TILL_CLOSING, routes!(close_till))
+        .api_route(&routes::TILL, routes!(read_till))
+        .api_route(&routes::TILL_OPENING, routes!(open_till))
+        .api_route(&routes::TILL_MOVEMENTS, routes!(move_cash))
+        .api_route(&routes::TILL_TRADES, routes!(record_transaction))
+        .api_route(&routes::TILL_HANDOUTS, routes!(hand_out_tickets))
+        .api_route(&routes::TILL_CLOSING, routes!(close_till))
 }
 
 /// The current state of a till.
@@ -45,9 +47,9 @@ struct TillBody {
     /// Till number, starting at 1.
     number: u8,
     /// The open session; null while the till is closed.
-    session: Option<SessionBody>,
+    session: Option<TillSessionBody>,
     /// Receipts whose card payment is neither confirmed nor voided.
-    unpaid: Vec<ReceiptBody>,
+    unpaid: Vec<TillReceiptBody>,
     /// Whether the node prints for this till. If not, print each receipt's `print.pdf`.
     has_printer: bool,
     /// Whether the node is connected to the till's card terminal.
@@ -55,13 +57,14 @@ struct TillBody {
     /// Numbers of the oldest receipts that are waiting to be printed.
     unprinted: Vec<u64>,
     /// Device faults that need attention.
-    troubles: Vec<Trouble>,
+    troubles: Vec<DeviceFault>,
 }
 
 /// Details for opening a till session.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct OpeningForm {
+#[schema(as = OpeningForm)]
+struct OpenTillForm {
     #[schema(value_type = String)]
     currency: Currency,
     /// Starting cash in the drawer, in minor units.
@@ -71,7 +74,8 @@ struct OpeningForm {
 /// Cash paid in or out.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct MovementForm {
+#[schema(as = MovementForm)]
+struct CashMovementForm {
     /// Amount in minor units; negative to pay out. 0 only opens the drawer.
     amount: i64,
     reason: String,
@@ -80,7 +84,8 @@ struct MovementForm {
 /// Details for closing a till session.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct ClosingForm {
+#[schema(as = ClosingForm)]
+struct CloseTillForm {
     /// Cash counted in the drawer, in minor units.
     counted: i64,
 }
@@ -88,7 +93,8 @@ struct ClosingForm {
 /// The booking whose tickets to print.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct HandoutForm {
+#[schema(as = HandoutForm)]
+struct TicketPickupForm {
     #[schema(value_type = String)]
     booking_id: OrderId,
 }
@@ -96,7 +102,8 @@ struct HandoutForm {
 /// A payment method at a till.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-enum TenderWord {
+#[schema(as = TenderWord)]
+enum TenderType {
     Cash,
     Card,
     Invoice,
@@ -106,11 +113,12 @@ enum TenderWord {
 /// A sale, a return, or both (an exchange).
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct TradeForm {
+#[schema(as = TradeForm)]
+struct TransactionForm {
     sale: Option<SaleForm>,
     #[serde(rename = "return")]
     back: Option<ReturnForm>,
-    tender: TenderWord,
+    tender: TenderType,
     /// Cash received from the customer, in minor units.
     given: Option<i64>,
     /// The invoice recipient, or the reason for a comp. Required for `invoice` and `free` sales.
@@ -125,7 +133,7 @@ struct TradeForm {
 pub(super) struct SaleForm {
     #[schema(value_type = String)]
     performance_id: PerformanceId,
-    selection: Option<SelectionBody>,
+    selection: Option<SeatSelectionBody>,
     #[schema(value_type = Option<String>)]
     reservation_id: Option<HoldId>,
     /// Name printed on the tickets.
@@ -147,17 +155,17 @@ struct ReturnForm {
 }
 
 impl SaleForm {
-    /// Converts the form into a ledger sale. Also returns the `Shop` that maps seat indexes back to ids.
+    /// Converts the form into a ledger sale. Also returns the `SeatResolver` that maps seat indexes back to ids.
     pub(super) fn to_sale(
         &self,
         app: &App,
-        key: &Idempotency,
+        key: &IdempotencyKey,
         texts: Texts,
-    ) -> Result<(Sale, Shop), Problem> {
-        let shop = Shop::open(app, self.performance_id)?;
+    ) -> Result<(Sale, SeatResolver), Problem> {
+        let shop = SeatResolver::for_published(app, self.performance_id)?;
         let places = match (&self.selection, self.reservation_id) {
-            (Some(selection), None) => Wanted::Free(shop.selection(selection)?),
-            (None, Some(reservation)) => Wanted::Reserved(reservation),
+            (Some(selection), None) => RequestedSeats::Free(shop.resolve_selection(selection)?),
+            (None, Some(reservation)) => RequestedSeats::Reserved(reservation),
             (None, None) | (Some(_), Some(_)) => {
                 return Err(Problem::invalid(
                     "",
@@ -165,11 +173,12 @@ impl SaleForm {
                 ));
             }
         };
-        let name = short(self.name.as_deref().unwrap_or_default(), "/name", NAME_CHARS_MAX)?;
+        let name = validate_line(self.name.as_deref().unwrap_or_default(), "/name", NAME_CHARS_MAX)?;
         let buyer = match &self.email {
-            Some(email) => {
-                Buyer { language: app.selling.language(texts.language().tag()), ..person(email, Some(name))? }
-            }
+            Some(email) => Buyer {
+                language: app.selling.order_language(texts.language().tag()),
+                ..validate_contact(email, Some(name))?
+            },
             None => Buyer { name, ..Buyer::default() },
         };
         Ok((
@@ -177,8 +186,8 @@ impl SaleForm {
                 performance: self.performance_id,
                 places,
                 buyer,
-                secret: tokens::fresh(key),
-                seller: app.selling.seller(),
+                secret: guest_tokens::new_secret(key),
+                seller: app.selling.seller_name(),
             },
             shop,
         ))
@@ -186,49 +195,53 @@ impl SaleForm {
 }
 
 /// An authorized clerk at the till in the path.
-struct AtTill {
+struct TillContext {
     app: App,
     till: TillId,
     clerk: String,
-    key: Idempotency,
+    key: IdempotencyKey,
     texts: Texts,
 }
 
-type Rung = Result<(StatusCode, axum::Json<ReceiptBody>), Problem>;
+type ReceiptResponse = Result<(StatusCode, axum::Json<TillReceiptBody>), Problem>;
 
-impl axum::extract::FromRequestParts<App> for AtTill {
+impl axum::extract::FromRequestParts<App> for TillContext {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         let Id(till) = Id::<TillId>::from_request_parts(parts, app).await?;
-        let clerk = Staff::from_request_parts(parts, app).await?.at(app, till.office(), Work::Counter)?.name;
-        let Spoken(texts) = Spoken::from_request_parts(parts, app).await?;
+        let clerk = StaffCredentials::from_request_parts(parts, app)
+            .await?
+            .authorize(app, till.office(), StaffPermission::Counter)?
+            .name;
+        let RequestLanguage(texts) = RequestLanguage::from_request_parts(parts, app).await?;
         Ok(Self {
             app: app.clone(),
             till,
             clerk,
-            key: Idempotency::from_request_parts(parts, app).await?,
+            key: IdempotencyKey::from_request_parts(parts, app).await?,
             texts,
         })
     }
 }
 
-impl AtTill {
-    async fn ring(self, operation: Operation, shop: Option<Shop>) -> Rung {
+impl TillContext {
+    async fn submit_operation(self, operation: Operation, shop: Option<SeatResolver>) -> ReceiptResponse {
         let Self { app, till, clerk, key, texts } = self;
-        let job = devices_of(&app, till).map_or_else(Job::default, |devices| Job {
+        let job = configured_devices(&app, till).map_or_else(DeviceJob::default, |devices| DeviceJob {
             signs: devices.signer.is_some(),
             prints: devices.printer.map(|_address| texts.language().tag().to_owned()),
         });
-        let ring = OfficeAct::Till(till.number(), TillAct::Ring { clerk, operation, job });
-        let outcome =
-            act(&app.replica, key.key(), till.office(), ring).await.map_err(|not_done| match &shop {
-                Some(shop) => shop.problem(not_done),
+        let ring = OfficeCommand::Till(till.number(), TillCommand::Ring { clerk, operation, job });
+        let outcome = submit_action(&app.replica, key.key(), till.office(), ring).await.map_err(
+            |not_done| match &shop {
+                Some(shop) => shop.error_to_problem(not_done),
                 None => not_done.into(),
-            })?;
+            },
+        )?;
         let Some(OfficeOutcome::Receipt(number)) = outcome else { return Err(Problem::unexpected(&outcome)) };
-        app.devices.wake();
-        Ok((StatusCode::CREATED, axum::Json(ReceiptBody::with_booking(&app, till, number, texts)?)))
+        app.devices.wake_workers();
+        Ok((StatusCode::CREATED, axum::Json(TillReceiptBody::load_with_booking(&app, till, number, texts)?)))
     }
 }
 
@@ -238,41 +251,47 @@ impl AtTill {
     params(("id" = String, Path, description = "The till's id")),
     responses((status = 200, description = "The till's session and device status", body = TillBody)),
 )]
-async fn read_till(at: AtTill) -> Result<axum::Json<TillBody>, Problem> {
-    let AtTill { app, till: id, texts, .. } = at;
-    let (till, jobs) = read(&app.replica, |ledger| Ok((ledger.till(id)?, ledger.jobs(id, 0, JOBS_TOLD)?)))?;
-    let unpaid = till.unpaid.iter().map(|unpaid| ReceiptBody::of(&app, id, unpaid.receipt, texts));
-    let devices = devices_of(&app, id);
+async fn read_till(at: TillContext) -> Result<axum::Json<TillBody>, Problem> {
+    let TillContext { app, till: id, texts, .. } = at;
+    let (till, jobs) = read_ledger(&app.replica, |ledger| {
+        Ok((ledger.till(id)?, ledger.pending_device_jobs(id, 0, LISTED_PRINT_JOBS_MAX)?))
+    })?;
+    let unpaid = till.unpaid.iter().map(|unpaid| TillReceiptBody::load(&app, id, unpaid.receipt, texts));
+    let devices = configured_devices(&app, id);
     Ok(axum::Json(TillBody {
         id,
         number: id.number(),
-        session: till.session.map(|session| SessionBody::new(till.sessions, session)),
+        session: till.session.map(|session| TillSessionBody::new(till.sessions, session)),
         unpaid: unpaid.collect::<Result<_, _>>()?,
         has_printer: devices.is_some_and(|devices| devices.printer.is_some()),
         has_terminal: devices.is_some_and(|devices| devices.terminal.is_some()),
         unprinted: jobs.into_iter().filter_map(|(number, job)| job.prints.map(|_language| number)).collect(),
-        troubles: app.devices.troubles(id),
+        troubles: app.devices.faults(id),
     }))
 }
 
 /// Open a till
 #[utoipa::path(
-    post, path = routes::TILL_OPENING.path, tag = "box office", request_body = OpeningForm,
+    post, path = routes::TILL_OPENING.path, tag = "box office", request_body = OpenTillForm,
     params(("id" = String, Path, description = "The till's id")),
-    responses((status = 201, description = "The receipt", body = ReceiptBody)),
+    responses((status = 201, description = "The receipt", body = TillReceiptBody)),
 )]
-async fn open_till(at: AtTill, Json(form): Json<OpeningForm>) -> Rung {
-    at.ring(Operation::Open(form.currency, form.float), None).await
+async fn open_till(at: TillContext, Json(form): Json<OpenTillForm>) -> ReceiptResponse {
+    at.submit_operation(Operation::Open(form.currency, form.float), None).await
 }
 
 /// Pay cash in or out
 #[utoipa::path(
-    post, path = routes::TILL_MOVEMENTS.path, tag = "box office", request_body = MovementForm,
+    post, path = routes::TILL_MOVEMENTS.path, tag = "box office", request_body = CashMovementForm,
     params(("id" = String, Path, description = "The till's id")),
-    responses((status = 201, description = "The receipt", body = ReceiptBody)),
+    responses((status = 201, description = "The receipt", body = TillReceiptBody)),
 )]
-async fn move_cash(at: AtTill, Json(form): Json<MovementForm>) -> Rung {
-    at.ring(Operation::Move(form.amount, said(&form.reason, "/reason", TEXT_CHARS_MAX)?), None).await
+async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> ReceiptResponse {
+    at.submit_operation(
+        Operation::Move(form.amount, validate_required_line(&form.reason, "/reason", TEXT_CHARS_MAX)?),
+        None,
+    )
+    .await
 }
 
 /// Sell, return or exchange tickets
@@ -280,29 +299,36 @@ async fn move_cash(at: AtTill, Json(form): Json<MovementForm>) -> Rung {
 /// The transaction is atomic. To void a sale, return all of it. A card sale takes effect immediately; settle
 /// its payment with `…/card`.
 #[utoipa::path(
-    post, path = routes::TILL_TRADES.path, tag = "box office", request_body = TradeForm,
+    post, operation_id = "trade", path = routes::TILL_TRADES.path, tag = "box office", request_body = TransactionForm,
     params(("id" = String, Path, description = "The till's id")),
-    responses((status = 201, description = "The receipt, with the booking and its codes", body = ReceiptBody)),
+    responses((status = 201, description = "The receipt, with the booking and its codes", body = TillReceiptBody)),
 )]
-async fn trade(at: AtTill, Json(form): Json<TradeForm>) -> Rung {
+async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) -> ReceiptResponse {
     let (sale, shop) = form.sale.map(|sale| sale.to_sale(&at.app, &at.key, at.texts)).transpose()?.unzip();
-    let note = short(&form.note.unwrap_or_default(), "/note", TEXT_CHARS_MAX)?;
-    let needed = || if sale.is_some() { said(&note, "/note", TEXT_CHARS_MAX) } else { Ok(note.clone()) };
+    let note = validate_line(&form.note.unwrap_or_default(), "/note", TEXT_CHARS_MAX)?;
+    let needed = || {
+        if sale.is_some() { validate_required_line(&note, "/note", TEXT_CHARS_MAX) } else { Ok(note.clone()) }
+    };
     let tender = match form.tender {
-        TenderWord::Cash => Tender::Cash { given: form.given },
-        TenderWord::Card => Tender::Card,
-        TenderWord::Invoice => Tender::Invoice { to: needed()? },
-        TenderWord::Free => Tender::Free { reason: needed()? },
+        TenderType::Cash => Tender::Cash { given: form.given },
+        TenderType::Card => Tender::Card,
+        TenderType::Invoice => Tender::Invoice { to: needed()? },
+        TenderType::Free => Tender::Free { reason: needed()? },
     };
     let back = form.back.map(|back| {
-        said(&back.reason, "/return/reason", TEXT_CHARS_MAX).map(|reason| Return {
+        validate_required_line(&back.reason, "/return/reason", TEXT_CHARS_MAX).map(|reason| Return {
             order: back.booking_id,
             tickets: back.ticket_ids,
             reason,
         })
     });
-    at.ring(
-        Operation::Trade(Box::new(Trade { sale, back: back.transpose()?, tender, expected: form.expected })),
+    at.submit_operation(
+        Operation::Trade(Box::new(TillTransaction {
+            sale,
+            back: back.transpose()?,
+            tender,
+            expected: form.expected,
+        })),
         shop,
     )
     .await
@@ -313,20 +339,20 @@ async fn trade(at: AtTill, Json(form): Json<TradeForm>) -> Rung {
 /// For customers who collect their tickets or have lost them. The codes stay the same, and transferred
 /// tickets are left out.
 #[utoipa::path(
-    post, path = routes::TILL_HANDOUTS.path, tag = "box office", request_body = HandoutForm,
+    post, operation_id = "hand_out", path = routes::TILL_HANDOUTS.path, tag = "box office", request_body = TicketPickupForm,
     params(("id" = String, Path, description = "The till's id")),
-    responses((status = 201, description = "The receipt, with the booking and its codes", body = ReceiptBody)),
+    responses((status = 201, description = "The receipt, with the booking and its codes", body = TillReceiptBody)),
 )]
-async fn hand_out(at: AtTill, Json(form): Json<HandoutForm>) -> Rung {
-    at.ring(Operation::HandOut(form.booking_id), None).await
+async fn hand_out_tickets(at: TillContext, Json(form): Json<TicketPickupForm>) -> ReceiptResponse {
+    at.submit_operation(Operation::HandOut(form.booking_id), None).await
 }
 
 /// Close a till
 #[utoipa::path(
-    post, path = routes::TILL_CLOSING.path, tag = "box office", request_body = ClosingForm,
+    post, path = routes::TILL_CLOSING.path, tag = "box office", request_body = CloseTillForm,
     params(("id" = String, Path, description = "The till's id")),
-    responses((status = 201, description = "The receipt, with the session's totals and the cash difference", body = ReceiptBody)),
+    responses((status = 201, description = "The receipt, with the session's totals and the cash difference", body = TillReceiptBody)),
 )]
-async fn close_till(at: AtTill, Json(form): Json<ClosingForm>) -> Rung {
-    at.ring(Operation::Close(form.counted), None).await
+async fn close_till(at: TillContext, Json(form): Json<CloseTillForm>) -> ReceiptResponse {
+    at.submit_operation(Operation::Close(form.counted), None).await
 }

@@ -12,9 +12,9 @@ use axum::{Extension, Router};
 use utoipa::openapi::{OpenApi, RefOr, Schema};
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 
-use super::{Body, Route, Who};
-use crate::extract::{Caller, PageCaller, Upload, read};
-use crate::{App, Problem, csrf};
+use super::{AccessRule, BodyLimit, Route};
+use crate::extract::{Caller, PageCaller, UploadLimit, read_body};
+use crate::{App, Problem, web::csrf};
 
 /// A set of routes with their handlers.
 pub struct Routes {
@@ -32,23 +32,25 @@ impl Routes {
 
     /// Registers a handler for a route.
     #[must_use]
-    pub fn on<T: 'static>(mut self, route: &'static Route, handler: impl Handler<T, App>) -> Self {
-        self.router = self.router.route(route.path, guarded(&self.app, route, on(route.filter, handler)));
+    pub fn route<T: 'static>(mut self, route: &'static Route, handler: impl Handler<T, App>) -> Self {
+        self.router =
+            self.router.route(route.path, add_route_guards(&self.app, route, on(route.filter, handler)));
         self
     }
 
     /// Registers an API handler for a route, together with its OpenAPI documentation.
     #[must_use]
-    pub(crate) fn api(mut self, route: &'static Route, handler: UtoipaMethodRouter<App>) -> Self {
+    pub(crate) fn api_route(mut self, route: &'static Route, handler: UtoipaMethodRouter<App>) -> Self {
         let (schemas, documentation, handler) = handler;
-        self.claim_names(schemas.clone());
-        self.router = self.router.routes((schemas, documentation, guarded(&self.app, route, handler)));
+        self.register_schema_names(schemas.clone());
+        self.router =
+            self.router.routes((schemas, documentation, add_route_guards(&self.app, route, handler)));
         self
     }
 
     /// Adds an extension to all handlers registered so far.
     #[must_use]
-    pub(crate) fn with<T: Clone + Send + Sync + 'static>(mut self, shared: T) -> Self {
+    pub(crate) fn with_extension<T: Clone + Send + Sync + 'static>(mut self, shared: T) -> Self {
         self.router = self.router.layer(Extension(shared));
         self
     }
@@ -56,19 +58,19 @@ impl Routes {
     /// Adds another set of routes.
     #[must_use]
     pub fn merge(mut self, others: Self) -> Self {
-        self.claim_names(others.schemas);
+        self.register_schema_names(others.schemas);
         self.router = self.router.merge(others.router);
         self
     }
 
     /// Returns the router and the OpenAPI documentation of its handlers.
-    pub fn split(self) -> (Router<App>, OpenApi) {
+    pub fn into_parts(self) -> (Router<App>, OpenApi) {
         self.router.split_for_parts()
     }
 
     /// Records the names of OpenAPI schemas. Panics if two different schemas share a name, because `utoipa`
     /// would silently document both types with one of them.
-    fn claim_names(&mut self, schemas: impl IntoIterator<Item = (String, RefOr<Schema>)>) {
+    fn register_schema_names(&mut self, schemas: impl IntoIterator<Item = (String, RefOr<Schema>)>) {
         for (name, schema) in schemas {
             let is_unique = self.schemas.get(&name).is_none_or(|known| *known == schema);
             assert!(is_unique, "two types have the schema name {name}; rename one with #[schema(as = ...)]");
@@ -77,32 +79,36 @@ impl Routes {
     }
 }
 
-fn guarded(app: &App, route: &'static Route, handler: MethodRouter<App>) -> MethodRouter<App> {
+fn add_route_guards(app: &App, route: &'static Route, handler: MethodRouter<App>) -> MethodRouter<App> {
     let handler = match route.body {
-        Body::Small => handler,
-        Body::Large | Body::Photo => handler.route_layer(Extension(Upload(route.body))),
+        BodyLimit::Small => handler,
+        BodyLimit::Large | BodyLimit::Photo => handler.route_layer(Extension(UploadLimit(route.body))),
     };
     match route.who {
-        Who::Anyone | Who::Holder => handler,
-        Who::SignedIn | Who::Staff | Who::Organizer | Who::Support | Who::Operator => {
-            handler.route_layer(from_fn_with_state((app.clone(), route), guard))
+        AccessRule::Anyone | AccessRule::Holder => handler,
+        AccessRule::SignedIn
+        | AccessRule::Staff
+        | AccessRule::Organizer
+        | AccessRule::Support
+        | AccessRule::Operator => {
+            handler.route_layer(from_fn_with_state((app.clone(), route), auth_middleware))
         }
     }
 }
 
-async fn guard(
+async fn auth_middleware(
     State((app, route)): State<(App, &'static Route)>,
     request: Request,
     next: Next,
 ) -> Result<Response, Problem> {
     let (mut parts, body) = request.into_parts();
-    if let Err(refused) = admit(&app, route, &mut parts).await {
+    if let Err(refused) = authorize(&app, route, &mut parts).await {
         if let Some(caller) = parts.extensions.get::<PageCaller>()
             && !parts.method.is_safe()
         {
             // For a form post, report a CSRF error in preference to the permission error. A CSRF mismatch
             // shows that the session ended after the form was loaded, which is more useful to the visitor.
-            let form = read(&parts.headers, body, Body::Small, &app.settings.limits).await?;
+            let form = read_body(&parts.headers, body, BodyLimit::Small, &app.settings.limits).await?;
             let token = form_urlencoded::parse(&form).find(|(name, _value)| name == "csrf");
             csrf::check(&app, caller, &token.map(|(_name, token)| token).unwrap_or_default())?;
         }
@@ -115,15 +121,17 @@ async fn guard(
 ///
 /// # Errors
 /// `unauthenticated` for guests; `forbidden` for accounts without the role.
-pub(crate) async fn admit(app: &App, route: &Route, parts: &mut Parts) -> Result<(), Problem> {
+pub(crate) async fn authorize(app: &App, route: &Route, parts: &mut Parts) -> Result<(), Problem> {
     let caller = match parts.extensions.get::<PageCaller>() {
         Some(caller) => *caller.caller(),
-        None => Caller::of(parts, app)?,
+        None => Caller::authenticate(parts, app)?,
     };
-    match (route.who, route.who.role()) {
+    match (route.who, route.who.required_role()) {
         (_, Some(role)) => caller.require(role).map(drop),
-        (Who::SignedIn, None) => caller.account().map(drop),
-        (Who::Staff, None) => crate::office::staff::Staff::of(&parts.headers, &caller).map(drop),
+        (AccessRule::SignedIn, None) => caller.account().map(drop),
+        (AccessRule::Staff, None) => {
+            crate::office::staff::StaffCredentials::from_request_headers(&parts.headers, &caller).map(drop)
+        }
         (_, None) => Ok(()),
     }
 }

@@ -1,22 +1,24 @@
 //! Route metadata and lookup.
 //!
-//! The table in [`routes`] has one line per method and path. [`find`] looks a request up in it, so that the
+//! The table in [`routes`] has one line per method and path. [`find_route`] looks a request up in it, so that the
 //! request can be forwarded to the responsible leader before it is handled. [`Routes`] wraps each handler in
 //! its route's role check. Registering a handler requires a table entry, so no handler can bypass the table.
 
-mod deciding;
 mod handlers;
+mod partition_lookup;
 
 use std::sync::LazyLock;
 
 use axum::http::Method;
 use axum::routing::MethodFilter;
-pub(crate) use deciding::Asked;
 pub use handlers::Routes;
-pub(crate) use handlers::admit;
+pub(crate) use handlers::authorize;
 use marquee_state::accounts::Role;
+pub(crate) use partition_lookup::RoutingInput;
 
 use super::routes;
+#[doc(hidden)]
+pub use crate::compat::routing::*;
 
 /// A route's method, path, routing rule, authorization and limits.
 #[derive(Debug)]
@@ -28,19 +30,19 @@ pub struct Route {
     /// The path, with its parameters in braces.
     pub path: &'static str,
     /// The node that handles the request.
-    pub decider: Decider,
+    pub decider: RoutingRule,
     /// The required authorization.
-    pub who: Who,
+    pub who: AccessRule,
     /// The rate limit class.
-    pub rate: Rate,
+    pub rate: RateLimitClass,
     /// The body size limit.
-    pub body: Body,
+    pub body: BodyLimit,
 }
 
 /// Determines which node handles a request. A request without a usable routing key is handled by the
 /// receiving node, which usually rejects it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Decider {
+pub enum RoutingRule {
     /// Any node handles the request from its copy of the catalog. A stale response reports its age.
     Copy,
     /// Any node.
@@ -74,7 +76,7 @@ pub enum Decider {
 /// The authorization that a route requires. Ownership of the resource is checked later, by the handler or its
 /// service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Who {
+pub enum AccessRule {
     /// No authentication required.
     Anyone,
     /// A caller with access to the resource: by its token, as its owner, or as its seller.
@@ -91,10 +93,10 @@ pub enum Who {
     Operator,
 }
 
-impl Who {
+impl AccessRule {
     /// Returns the required role, or `None` if no single role is required.
     #[must_use]
-    pub const fn role(self) -> Option<Role> {
+    pub const fn required_role(self) -> Option<Role> {
         match self {
             Self::Anyone | Self::Holder | Self::SignedIn | Self::Staff => None,
             Self::Organizer => Some(Role::Organizer),
@@ -106,7 +108,7 @@ impl Who {
 
 /// The rate limit class of a route. It is descriptive: a handler applies the sign-in limit itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Rate {
+pub enum RateLimitClass {
     /// Limited by `limits.per_address` and `limits.per_account`.
     Usual,
     /// Also limited by `limits.sign_in`, because the route reveals whether a password is correct or an e-mail
@@ -116,7 +118,7 @@ pub enum Rate {
 
 /// The body size limit of a route.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Body {
+pub enum BodyLimit {
     /// Limited by the `limits.body` setting.
     Small,
     /// Limited by the `limits.upload` setting. An unauthorized caller is rejected before the body is read.
@@ -127,14 +129,14 @@ pub enum Body {
 
 /// The route that a request matched.
 #[derive(Debug, Clone, Copy)]
-pub struct Found<'p> {
+pub struct RouteMatch<'p> {
     /// The route.
     pub route: &'static Route,
     /// The value of the path's `{id}` parameter.
     pub id: Option<&'p str>,
 }
 
-impl Found<'_> {
+impl RouteMatch<'_> {
     /// Returns whether the request matched `route`.
     #[must_use]
     pub fn is(&self, route: &'static Route) -> bool {
@@ -144,15 +146,15 @@ impl Found<'_> {
 
 /// Finds the route for a request, or `None` if there is none.
 #[must_use]
-pub fn find<'p>(method: &Method, path: &'p str) -> Option<Found<'p>> {
-    static PATHS: LazyLock<matchit::Router<Vec<&'static Route>>> = LazyLock::new(by_path);
+pub fn find_route<'p>(method: &Method, path: &'p str) -> Option<RouteMatch<'p>> {
+    static PATHS: LazyLock<matchit::Router<Vec<&'static Route>>> = LazyLock::new(build_path_index);
     let method = if method == Method::HEAD { &Method::GET } else { method };
     let found = PATHS.at(path).ok()?;
     let route = found.value.iter().find(|route| route.method == *method)?;
-    Some(Found { route, id: found.params.get("id") })
+    Some(RouteMatch { route, id: found.params.get("id") })
 }
 
-fn by_path() -> matchit::Router<Vec<&'static Route>> {
+fn build_path_index() -> matchit::Router<Vec<&'static Route>> {
     let mut routes = routes::ALL.to_vec();
     routes.sort_by_key(|route| route.path);
     let mut paths = matchit::Router::new();
@@ -173,15 +175,15 @@ mod tests {
     fn every_route_matches_its_own_path() {
         for route in routes::ALL {
             let path = route.path.replace("{*name}", "a/b.js").replace(['{', '}'], "");
-            let found = find(&route.method, &path).unwrap_or_else(|| panic!("{route:?}"));
+            let found = find_route(&route.method, &path).unwrap_or_else(|| panic!("{route:?}"));
             assert!(found.is(route), "{path} matched {:?}", found.route);
             assert_eq!(found.id.is_some(), route.path.contains("{id}"), "{path}");
         }
-        assert!(find(&Method::HEAD, "/v1/events").is_some_and(|found| found.is(&routes::EVENTS)));
+        assert!(find_route(&Method::HEAD, "/v1/events").is_some_and(|found| found.is(&routes::EVENTS)));
         for (method, path) in
             [(Method::GET, "/nothing"), (Method::DELETE, "/v1/events"), (Method::GET, "/v1/events/")]
         {
-            assert!(find(&method, path).is_none(), "{method} {path}");
+            assert!(find_route(&method, path).is_none(), "{method} {path}");
         }
     }
 }

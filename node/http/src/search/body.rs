@@ -5,33 +5,35 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use marquee_cluster::spread::{Free, Spread};
+use marquee_cluster::public_cache::{PublicCache, SeatAvailability};
 use marquee_ledger::{EventId, PerformanceId, VenueId};
-use marquee_search::document::{Class, Currency, Key, Kind, Prices};
-use marquee_search::query::{Facets, Hit, Marked, PriceBand, Results, Understood};
-use marquee_search::suggest::{Suggested, Suggestion};
-use marquee_services::finding::help::ARTICLES;
-use marquee_state::catalog::CatalogCopy;
-use marquee_state::catalog::copy::CatalogIndex;
+use marquee_search::document::{Currency, DocumentKey, EntityClass, Kind, PriceRange};
+use marquee_search::query::{Facets, Hit, PriceBand, QueryInterpretation, Results, TextWithHighlights};
+use marquee_search::suggest::{Suggestion, SuggestionTarget};
+use marquee_services::search::help::ARTICLES;
+use marquee_state::catalog::CatalogCache;
+use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::App;
-use crate::instant::instant;
-use crate::references::{VenueReference, local_time};
-use crate::reviews::RatingBody;
+use crate::api::references::{VenueReference, format_local_time};
+use crate::api::timestamps::format_timestamp;
+use crate::catalog::reviews::RatingBody;
+#[doc(hidden)]
+pub use crate::compat::search::body::*;
 
 /// A page of results.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = SearchResults)]
-pub struct SearchBody {
+pub struct SearchResultsBody {
     /// The results, best first.
-    pub items: Vec<FoundBody>,
+    pub items: Vec<SearchHitBody>,
     /// Total number of results across all pages.
     pub total: usize,
     /// The filters parsed from the search text.
-    pub understood: UnderstoodBody,
+    pub understood: ParsedQueryBody,
     /// A suggested spelling correction.
     pub did_you_mean: Option<String>,
     /// Result counts by facet.
@@ -43,7 +45,7 @@ pub struct SearchBody {
 /// A search result.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Found)]
-pub struct FoundBody {
+pub struct SearchHitBody {
     /// `event`, `venue`, `performer` or `help`.
     #[schema(example = "event")]
     pub class: &'static str,
@@ -55,21 +57,21 @@ pub struct FoundBody {
     /// Path of the result's page.
     pub path: String,
     /// The title or name.
-    pub title: MarkedBody,
+    pub title: HighlightedText,
     /// An excerpt from the description.
-    pub snippet: Option<MarkedBody>,
+    pub snippet: Option<HighlightedText>,
     /// Names of the performers.
     pub performers: Vec<String>,
     /// Genres of the event.
     pub(crate) genres: Vec<String>,
     /// The earliest matching performance.
-    pub performance: Option<FoundPerformance>,
+    pub performance: Option<MatchingPerformance>,
     /// The venue.
     pub venue: Option<VenueReference>,
     /// Distance from the searched location or from the caller, in kilometers.
     pub distance_km: Option<f64>,
     /// Price range.
-    pub prices: Option<PricesBody>,
+    pub prices: Option<PriceRangeBody>,
     /// Aggregate rating.
     pub rating: Option<RatingBody>,
     /// Whether the organizer promotes the event. Label it as promoted wherever you list it.
@@ -79,7 +81,7 @@ pub struct FoundBody {
 /// Text with the matching parts highlighted.
 #[derive(Debug, Clone, Serialize, ToSchema)]
 #[schema(as = Marked)]
-pub struct MarkedBody {
+pub struct HighlightedText {
     /// Plain text.
     pub text: String,
     /// Highlighted byte ranges, each as start (inclusive) and end (exclusive).
@@ -89,7 +91,8 @@ pub struct MarkedBody {
 
 /// A matching performance.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct FoundPerformance {
+#[schema(as = FoundPerformance)]
+pub struct MatchingPerformance {
     /// Unique id of the performance.
     pub(crate) id: String,
     /// Start time.
@@ -108,7 +111,7 @@ pub struct FoundPerformance {
 /// A price range.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Prices)]
-pub struct PricesBody {
+pub struct PriceRangeBody {
     /// Lowest price, in minor units.
     #[schema(example = 2500)]
     pub min: u64,
@@ -123,11 +126,11 @@ pub struct PricesBody {
 /// The filters parsed from a search text.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Understood)]
-pub struct UnderstoodBody {
+pub struct ParsedQueryBody {
     /// The words that were searched for.
     pub text: String,
     /// The location given in `place`, `zip` or the text.
-    pub place: Option<UnderstoodPlaceBody>,
+    pub place: Option<ParsedLocationBody>,
     /// Start of the time range, inclusive.
     pub from: Option<String>,
     /// End of the time range, exclusive.
@@ -143,7 +146,7 @@ pub struct UnderstoodBody {
 /// A location recognized in the search.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = UnderstoodPlace)]
-pub struct UnderstoodPlaceBody {
+pub struct ParsedLocationBody {
     /// Display name, such as `Chicago, IL`.
     pub label: String,
     /// Latitude in degrees.
@@ -200,7 +203,7 @@ pub struct FacetsBody {
 /// Autocomplete suggestions.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Suggestions)]
-pub(crate) struct SuggestBody {
+pub(crate) struct SuggestionListBody {
     /// Up to ten suggestions, best first.
     pub(crate) items: Vec<SuggestionBody>,
 }
@@ -218,51 +221,56 @@ pub(crate) struct SuggestionBody {
 }
 
 /// Ticket availability lookup for searches that run on another thread.
-pub(crate) struct Availability {
-    copy: Arc<CatalogCopy>,
-    spread: Arc<Spread>,
+pub(crate) struct AvailabilityLookup {
+    copy: Arc<CatalogCache>,
+    spread: Arc<PublicCache>,
 }
 
-impl Availability {
+impl AvailabilityLookup {
     pub(crate) fn new(app: &App) -> Self {
         Self {
-            copy: Arc::clone(app.replica.catalog_copy()),
+            copy: Arc::clone(app.replica.catalog_cache()),
             spread: Arc::clone(&app.replica.context().spread),
         }
     }
 
     /// Returns whether the performance of the indexed event and venue (`key`) that starts at `start` has
     /// available tickets. Unknown availability counts as available.
-    pub(crate) fn is_free(&self, key: Key, start: Timestamp) -> bool {
+    pub(crate) fn is_available_at(&self, key: DocumentKey, start: Timestamp) -> bool {
         let catalog = self.copy.read();
-        performance_at(&catalog, key, start).is_none_or(|performance| self.has_free(performance.id))
+        find_performance_by_start(&catalog, key, start)
+            .is_none_or(|performance| self.has_available_seats(performance.id))
     }
 
-    pub(crate) fn has_free(&self, performance: PerformanceId) -> bool {
-        self.spread.free(performance).is_none_or(|told| told.is_scheduled && told.free > 0)
+    pub(crate) fn has_available_seats(&self, performance: PerformanceId) -> bool {
+        self.spread.availability(performance).is_none_or(|told| told.is_scheduled && told.free > 0)
     }
 }
 
 /// Finds the performance of an indexed event and venue that starts at `start`.
-fn performance_at(catalog: &CatalogIndex, key: Key, start: Timestamp) -> Option<&Arc<Performance>> {
+fn find_performance_by_start(
+    catalog: &CatalogIndex,
+    key: DocumentKey,
+    start: Timestamp,
+) -> Option<&Arc<Performance>> {
     let start_s = u64::try_from(start.as_second()).ok()?;
-    let ahead = catalog.ahead_of(EventId(key.id), start_s * 1_000);
+    let ahead = catalog.upcoming_for_event(EventId(key.id), start_s * 1_000);
     // The search index stores times in seconds.
     ahead
         .take_while(|shown| shown.schedule.starts_at_ms / 1_000 == start_s)
         .find(|shown| shown.venue.0 == key.at)
 }
 
-impl SearchBody {
+impl SearchResultsBody {
     pub(crate) fn new(app: &App, found: Results, zone: &TimeZone) -> Self {
-        let catalog = app.replica.catalog_copy().read();
+        let catalog = app.replica.catalog_cache().read();
         let spread = &app.replica.context().spread;
         // Skip hits that were just deleted from the catalog but are still in the index.
-        let items = found.hits.into_iter().filter_map(|hit| FoundBody::new(&catalog, spread, hit));
+        let items = found.hits.into_iter().filter_map(|hit| SearchHitBody::new(&catalog, spread, hit));
         Self {
             items: items.collect(),
             total: found.total,
-            understood: UnderstoodBody {
+            understood: ParsedQueryBody {
                 zone: zone.iana_name().map(str::to_owned),
                 ..found.understood.into()
             },
@@ -273,30 +281,32 @@ impl SearchBody {
     }
 }
 
-impl FoundBody {
-    fn new(catalog: &CatalogIndex, spread: &Spread, hit: Hit) -> Option<Self> {
+impl SearchHitBody {
+    fn new(catalog: &CatalogIndex, spread: &PublicCache, hit: Hit) -> Option<Self> {
         let id = hit.key.id;
         let mut venue = None;
         let mut performance = None;
         let mut rating = None;
         let mut is_promoted = false;
         let (class, id, path) = match hit.key.class {
-            Class::Event => {
+            EntityClass::Event => {
                 let event = catalog.event(EventId(id))?;
                 venue = catalog.venue(VenueId(hit.key.at)).map(|venue| VenueReference::new(venue));
-                let shown = hit.next_start.and_then(|start| performance_at(catalog, hit.key, start));
-                performance = shown.map(|shown| FoundPerformance::new(catalog, shown, spread.free(shown.id)));
-                rating = Some(RatingBody::of(catalog, event.id)).filter(|rating| rating.count > 0);
+                let shown =
+                    hit.next_start.and_then(|start| find_performance_by_start(catalog, hit.key, start));
+                performance = shown
+                    .map(|shown| MatchingPerformance::new(catalog, shown, spread.availability(shown.id)));
+                rating = Some(RatingBody::for_event(catalog, event.id)).filter(|rating| rating.count > 0);
                 is_promoted = event.showcase.is_promoted;
                 ("event", event.id.to_string(), format!("/events/{}", event.id))
             }
-            Class::Venue => {
+            EntityClass::Venue => {
                 let found = catalog.venue(VenueId(id))?;
                 venue = Some(VenueReference::new(found));
                 ("venue", found.id.to_string(), format!("/venues/{}", found.id))
             }
-            Class::Person => ("performer", hit.title.text.clone(), person_path(&hit.title.text)),
-            Class::Help => {
+            EntityClass::Person => ("performer", hit.title.text.clone(), performer_path(&hit.title.text)),
+            EntityClass::Help => {
                 let article = ARTICLES.get(usize::try_from(id).ok()?)?;
                 ("help", article.title.to_owned(), article.address.to_owned())
             }
@@ -307,26 +317,26 @@ impl FoundBody {
             id,
             path,
             title: hit.title.into(),
-            snippet: hit.snippet.map(MarkedBody::from),
+            snippet: hit.snippet.map(HighlightedText::from),
             performers: hit.people,
             genres: hit.genres,
             performance,
             venue,
             distance_km: hit.distance_km.map(|km| (km * 10.0).round() / 10.0),
-            prices: hit.prices.map(PricesBody::from),
+            prices: hit.prices.map(PriceRangeBody::from),
             rating,
             is_promoted,
         })
     }
 }
 
-impl FoundPerformance {
-    pub(crate) fn new(catalog: &CatalogIndex, shown: &Performance, told: Option<Free>) -> Self {
+impl MatchingPerformance {
+    pub(crate) fn new(catalog: &CatalogIndex, shown: &Performance, told: Option<SeatAvailability>) -> Self {
         let starts_at_ms = shown.schedule.starts_at_ms;
         Self {
             id: shown.id.to_string(),
-            starts_at: instant(starts_at_ms),
-            local_starts_at: local_time(starts_at_ms, &catalog.zone(shown.venue)),
+            starts_at: format_timestamp(starts_at_ms),
+            local_starts_at: format_local_time(starts_at_ms, &catalog.time_zone(shown.venue)),
             free: told.map(|told| told.free),
             capacity: told.map(|told| told.capacity),
             starts_at_ms,
@@ -342,28 +352,28 @@ pub fn search_path(text: &str) -> String {
 
 /// Returns the path of a performer's page.
 #[must_use]
-pub fn person_path(name: &str) -> String {
+pub fn performer_path(name: &str) -> String {
     // A literal plus sign is percent-encoded, so every remaining `+` was a space.
     let encoded: String = form_urlencoded::byte_serialize(name.as_bytes()).collect();
     format!("/people/{}", encoded.replace('+', "%20"))
 }
 
-impl From<Marked> for MarkedBody {
-    fn from(marked: Marked) -> Self {
+impl From<TextWithHighlights> for HighlightedText {
+    fn from(marked: TextWithHighlights) -> Self {
         let marks = marked.marks.into_iter().map(|range| [range.start, range.end]).collect();
         Self { text: marked.text, marks }
     }
 }
 
-impl From<Prices> for PricesBody {
-    fn from(prices: Prices) -> Self {
+impl From<PriceRange> for PriceRangeBody {
+    fn from(prices: PriceRange) -> Self {
         Self { min: prices.min_minor, max: prices.max_minor, currency: prices.currency.code().to_owned() }
     }
 }
 
-impl From<Understood> for UnderstoodBody {
-    fn from(understood: Understood) -> Self {
-        let place = understood.place.map(|place| UnderstoodPlaceBody {
+impl From<QueryInterpretation> for ParsedQueryBody {
+    fn from(understood: QueryInterpretation) -> Self {
+        let place = understood.place.map(|place| ParsedLocationBody {
             label: place.label,
             lat: place.point.lat_deg(),
             lon: place.point.lon_deg(),
@@ -415,7 +425,7 @@ impl From<Facets> for FacetsBody {
     }
 }
 
-impl SuggestBody {
+impl SuggestionListBody {
     pub(crate) fn new(found: Vec<Suggestion>) -> Self {
         Self { items: found.into_iter().map(SuggestionBody::new).collect() }
     }
@@ -425,14 +435,14 @@ impl SuggestionBody {
     fn new(Suggestion { text, what }: Suggestion) -> Self {
         let search = search_path(&text);
         let (what, path) = match what {
-            Suggested::City => ("city", search),
-            Suggested::Genre => ("genre", search),
-            Suggested::Named(kind, key) => {
+            SuggestionTarget::City => ("city", search),
+            SuggestionTarget::Genre => ("genre", search),
+            SuggestionTarget::Named(kind, key) => {
                 let path = match key.class {
-                    Class::Event => format!("/events/{}", EventId(key.id)),
-                    Class::Venue => format!("/venues/{}", VenueId(key.id)),
-                    Class::Person => person_path(&text),
-                    Class::Help => usize::try_from(key.id)
+                    EntityClass::Event => format!("/events/{}", EventId(key.id)),
+                    EntityClass::Venue => format!("/venues/{}", VenueId(key.id)),
+                    EntityClass::Person => performer_path(&text),
+                    EntityClass::Help => usize::try_from(key.id)
                         .ok()
                         .and_then(|number| ARTICLES.get(number))
                         .map_or(search, |article| article.address.to_owned()),

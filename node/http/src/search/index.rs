@@ -2,27 +2,27 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_services::finding::Standing;
+use marquee_services::search::IndexStatus;
 use marquee_state::accounts::Role;
 use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use crate::extract::{Caller, Idempotency};
+use crate::extract::{Caller, IdempotencyKey};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::{App, routes};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api(&routes::SEARCH_INDEX, routes!(standing))
-        .api(&routes::SEARCH_REBUILD, routes!(rebuild))
+        .api_route(&routes::SEARCH_INDEX, routes!(read_index_status))
+        .api_route(&routes::SEARCH_REBUILD, routes!(rebuild_index))
 }
 
 /// The status of a node's search index.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = SearchIndex)]
-struct IndexBody {
+struct IndexStatusBody {
     /// The responding node.
     node: String,
     /// Number of indexed documents.
@@ -32,12 +32,13 @@ struct IndexBody {
     /// Number of commits since the node started.
     commits: u64,
     /// The running rebuild or comparison, if any.
-    progress: Option<ProgressBody>,
+    progress: Option<IndexProgressBody>,
 }
 
 /// Progress of a rebuild, or of a comparison with the catalog.
 #[derive(Debug, Serialize, ToSchema)]
-struct ProgressBody {
+#[schema(as = ProgressBody)]
+struct IndexProgressBody {
     /// `rebuild` or `compare`.
     what: &'static str,
     /// Number of events and venues processed.
@@ -46,10 +47,10 @@ struct ProgressBody {
     total: u64,
 }
 
-impl IndexBody {
+impl IndexStatusBody {
     fn new(app: &App) -> Self {
-        let Standing { documents, bytes, commits, progress } = app.finder.standing();
-        let progress = progress.map(|progress| ProgressBody {
+        let IndexStatus { documents, bytes, commits, progress } = app.finder.status();
+        let progress = progress.map(|progress| IndexProgressBody {
             what: if progress.is_rebuild { "rebuild" } else { "compare" },
             done: progress.done,
             total: progress.total,
@@ -62,12 +63,15 @@ impl IndexBody {
 ///
 /// For operators. Reports the index of the responding node.
 #[utoipa::path(
-    get, path = routes::SEARCH_INDEX.path, tag = "cluster",
-    responses((status = 200, description = "The index status", body = IndexBody)),
+    get, operation_id = "standing", path = routes::SEARCH_INDEX.path, tag = "cluster",
+    responses((status = 200, description = "The index status", body = IndexStatusBody)),
 )]
-async fn standing(State(app): State<App>, caller: Caller) -> Result<axum::Json<IndexBody>, Problem> {
+async fn read_index_status(
+    State(app): State<App>,
+    caller: Caller,
+) -> Result<axum::Json<IndexStatusBody>, Problem> {
     caller.require(Role::Operator)?;
-    Ok(axum::Json(IndexBody::new(&app)))
+    Ok(axum::Json(IndexStatusBody::new(&app)))
 }
 
 /// Rebuild the search index
@@ -75,16 +79,16 @@ async fn standing(State(app): State<App>, caller: Caller) -> Result<axum::Json<I
 /// For operators. Rebuilds the responding node's index from its catalog. The existing index serves searches
 /// until the rebuild is done.
 #[utoipa::path(
-    post, path = routes::SEARCH_REBUILD.path, tag = "cluster",
-    responses((status = 202, description = "The rebuild has started", body = IndexBody)),
+    post, operation_id = "rebuild", path = routes::SEARCH_REBUILD.path, tag = "cluster",
+    responses((status = 202, description = "The rebuild has started", body = IndexStatusBody)),
 )]
-async fn rebuild(
+async fn rebuild_index(
     State(app): State<App>,
     caller: Caller,
     // Repeating a rebuild is harmless. The key is only validated, as on other routes.
-    _key: Idempotency,
-) -> Result<(StatusCode, axum::Json<IndexBody>), Problem> {
+    _key: IdempotencyKey,
+) -> Result<(StatusCode, axum::Json<IndexStatusBody>), Problem> {
     caller.require(Role::Operator)?;
     app.finder.rebuild();
-    Ok((StatusCode::ACCEPTED, axum::Json(IndexBody::new(&app))))
+    Ok((StatusCode::ACCEPTED, axum::Json(IndexStatusBody::new(&app))))
 }

@@ -1,36 +1,39 @@
 //! Search, suggestions and the recommendation feed. Every node serves them from its own index.
 
-pub mod asked;
 pub mod body;
-mod feed;
 mod index;
+pub mod locations;
+pub mod params;
+mod recommendations;
 
 use axum::Extension;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
-pub use body::person_path;
-pub(crate) use feed::{FEED_ITEMS, FEED_KM};
-pub use feed::{FeedRequest, feed_of};
+pub use body::performer_path;
 use jiff::Timestamp;
 use marquee_search::query::{Refusal, SearchError};
+pub(crate) use recommendations::{FEED_RADIUS_KM_RANGE, FEED_SIZE_RANGE};
+pub use recommendations::{FeedRequest, build_feed};
 use serde::Deserialize;
 use utoipa_axum::routes;
 
-use self::asked::{Asked, Asker, Sought, near_of};
-use self::body::{SearchBody, SuggestBody};
-use super::extract::{Caller, Client, IfNoneMatch, Query};
+use self::body::{SearchResultsBody, SuggestionListBody};
+use self::params::{CallerLocation, SearchParams, SearchRequest, parse_near};
+use super::extract::{Caller, ClientIp, IfNoneMatch, Query};
 use super::problem::Problem;
 use super::routing::Routes;
-use super::shared_cache::{Lists, encoded_private};
+use super::web::shared_cache::{ListCache, private_response};
 use super::{App, kinds, routes};
+#[doc(hidden)]
+pub use crate::compat::search::*;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api(&routes::SEARCH, routes!(search))
-        .api(&routes::SUGGEST, routes!(suggest))
-        .with(Lists::new())
-        .merge(feed::router(app))
+        .api_route(&routes::SEARCH, routes!(search))
+        .api_route(&routes::SUGGEST, routes!(suggest))
+        .with_extension(ListCache::new())
+        .merge(recommendations::router(app))
         .merge(index::router(app))
 }
 
@@ -41,50 +44,54 @@ pub(crate) fn router(app: &App) -> Routes {
 /// `jazz near 60601 this weekend under $50`. The response shows how the text was interpreted, and explicit
 /// parameters override the text. Each event appears once, with its best matching performance.
 #[utoipa::path(
-    get, path = routes::SEARCH.path, tag = "catalog", params(Asked),
-    responses((status = 200, description = "A page of results", body = SearchBody)),
+    get, path = routes::SEARCH.path, tag = "catalog", params(SearchParams),
+    responses((status = 200, description = "A page of results", body = SearchResultsBody)),
 )]
 async fn search(
     State(app): State<App>,
-    Extension(lists): Extension<Lists>,
+    Extension(lists): Extension<ListCache>,
     caller: Caller,
-    Client(address): Client,
+    ClientIp(address): ClientIp,
     uri: Uri,
     has: IfNoneMatch,
-    Query(asked): Query<Asked>,
+    Query(asked): Query<SearchParams>,
 ) -> Result<Response, Problem> {
-    let asker = Asker::find(&app, caller.account_id(), address).await;
-    let sought = Sought::read(&app, &asked, &asker)?;
+    let asker = CallerLocation::infer(&app, caller.account_id(), address).await;
+    let sought = SearchRequest::from_params(&app, &asked, &asker)?;
     // Results that do not depend on the caller's own location are cached and shared.
     match sought.is_shared {
-        true => lists.answer_by(&app, app.finder.generation(), &uri, &has, answer(&app, sought)).await,
-        false => encoded_private(&answer(&app, sought).await?),
+        true => {
+            lists
+                .get_or_build_async(&app, app.finder.generation(), &uri, &has, run_search(&app, sought))
+                .await
+        }
+        false => private_response(&run_search(&app, sought).await?),
     }
 }
 
 /// Runs a search and builds the response body.
-pub async fn answer(app: &App, sought: Sought) -> Result<SearchBody, Problem> {
+pub async fn run_search(app: &App, sought: SearchRequest) -> Result<SearchResultsBody, Problem> {
     let (query, wants_free) = (sought.query, sought.wants_free);
     let zone = query.zone.clone();
-    let availability = body::Availability::new(app);
+    let availability = body::AvailabilityLookup::new(app);
     let mut found = app
         .finder
-        .run(move |index| {
-            let is_free = |key, start| availability.is_free(key, start);
-            index.search(&query, wants_free.then_some(&is_free as marquee_search::IsAvailable<'_>))
+        .run_search(move |index| {
+            let is_free = |key, start| availability.is_available_at(key, start);
+            index.search(&query, wants_free.then_some(&is_free as marquee_search::AvailabilityCheck<'_>))
         })
         .await
-        .ok_or_else(stopping)?
-        .map_err(refused)?;
+        .ok_or_else(shutting_down_problem)?
+        .map_err(search_error_problem)?;
     found.understood.place = sought.place.or(found.understood.place);
     let zone = found.understood.zone.take().unwrap_or(zone);
-    Ok(SearchBody::new(app, found, &zone))
+    Ok(SearchResultsBody::new(app, found, &zone))
 }
 
 /// Autocomplete parameters.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct Typed {
+pub(crate) struct SuggestParams {
     /// The text typed so far.
     #[param(example = "ham")]
     q: Option<String>,
@@ -97,41 +104,41 @@ pub(crate) struct Typed {
 /// Returns up to ten names of events, performers, venues, cities and genres that start with the text,
 /// allowing for typos.
 #[utoipa::path(
-    get, path = routes::SUGGEST.path, tag = "catalog", params(Typed),
-    responses((status = 200, description = "The suggestions", body = SuggestBody)),
+    get, path = routes::SUGGEST.path, tag = "catalog", params(SuggestParams),
+    responses((status = 200, description = "The suggestions", body = SuggestionListBody)),
 )]
 async fn suggest(
     State(app): State<App>,
-    Extension(lists): Extension<Lists>,
+    Extension(lists): Extension<ListCache>,
     uri: Uri,
     has: IfNoneMatch,
-    Query(typed): Query<Typed>,
+    Query(typed): Query<SuggestParams>,
 ) -> Result<Response, Problem> {
-    let near = near_of(&typed.near)?;
+    let near = parse_near(&typed.near)?;
     let text = typed.q.unwrap_or_default();
     let now = Timestamp::now();
     let make = async {
-        let found = app.finder.run(move |index| index.suggest(&text, near, now)).await;
-        Ok(SuggestBody::new(found.ok_or_else(stopping)?.map_err(refused)?))
+        let found = app.finder.run_search(move |index| index.suggest(&text, near, now)).await;
+        Ok(SuggestionListBody::new(found.ok_or_else(shutting_down_problem)?.map_err(search_error_problem)?))
     };
-    lists.answer_by(&app, app.finder.generation(), &uri, &has, make).await
+    lists.get_or_build_async(&app, app.finder.generation(), &uri, &has, make).await
 }
 
-fn stopping() -> Problem {
+fn shutting_down_problem() -> Problem {
     Problem::new(kinds::STOPPING)
 }
 
 /// Converts a search error into a problem.
-pub(crate) fn refused(error: SearchError) -> Problem {
+pub(crate) fn search_error_problem(error: SearchError) -> Problem {
     let detail = error.to_string();
-    let of = |parameter: &str| super::venues::strange(parameter, &detail);
+    let of = |parameter: &str| super::catalog::venues::invalid_param(parameter, &detail);
     match error {
         SearchError::Index(failed) => Problem::internal(&failed),
         SearchError::Refused(refusal) => match refusal {
             Refusal::Text(_) => of("q"),
             Refusal::UnknownZip(unknown) => {
                 let near: Vec<_> = unknown.near.iter().map(ToString::to_string).collect();
-                Problem::new(kinds::UNKNOWN_ZIP).detail(detail).with("near", near)
+                Problem::new(kinds::UNKNOWN_ZIP).detail(detail).with_extension("near", near)
             }
             Refusal::NowhereZip(_) => of("zip"),
             Refusal::Radius => of("radius_km"),

@@ -14,19 +14,19 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
 /// The maximum number of stored messages. The oldest is evicted first.
-const KEPT: usize = 500;
+const MESSAGES_MAX: usize = 500;
 
 /// A running mail catcher, with a web page that lists the received e-mails. It stops when dropped.
-pub struct Catcher {
+pub struct MailCatcher {
     smtp: SocketAddr,
     http: SocketAddr,
-    caught: Arc<Caught>,
+    caught: Arc<Inbox>,
     _stopping: DropGuard,
 }
 
 /// The received messages, oldest first.
 #[derive(Default)]
-struct Caught(Mutex<Vec<CaughtMessage>>);
+struct Inbox(Mutex<Vec<CaughtMessage>>);
 
 /// An e-mail received by the catcher.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -42,7 +42,7 @@ pub struct CaughtMessage {
     /// The HTML body.
     pub html: String,
     /// The attached files.
-    pub attachments: Vec<CaughtFile>,
+    pub attachments: Vec<CaughtAttachment>,
     /// The `Reply-To` address; empty if there is none.
     pub reply_to: String,
     /// The `List-Unsubscribe` URL; empty if there is none.
@@ -55,14 +55,14 @@ pub struct CaughtMessage {
 
 /// An attachment of a received e-mail.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-pub struct CaughtFile {
+pub struct CaughtAttachment {
     /// The file name.
     pub name: String,
     /// The size in bytes.
     pub bytes: usize,
 }
 
-impl Catcher {
+impl MailCatcher {
     /// Starts the catcher on free loopback ports.
     ///
     /// # Errors
@@ -79,7 +79,7 @@ impl Catcher {
         let http = page.local_addr()?;
         let mail = TcpListener::bind("127.0.0.1:0").await?;
         let smtp = mail.local_addr()?;
-        let (caught, stopping) = (Arc::<Caught>::default(), CancellationToken::new());
+        let (caught, stopping) = (Arc::<Inbox>::default(), CancellationToken::new());
         let tracker = TaskTracker::new();
         tracker.spawn(stopping.clone().run_until_cancelled_owned(smtp::serve(mail, Arc::clone(&caught))));
         tracker.spawn(stopping.clone().run_until_cancelled_owned(page::serve(page, Arc::clone(&caught))));
@@ -101,24 +101,24 @@ impl Catcher {
     /// Returns the received messages, newest first.
     #[must_use]
     pub fn messages(&self) -> Vec<CaughtMessage> {
-        self.caught.all()
+        self.caught.newest_first()
     }
 }
 
-impl Caught {
+impl Inbox {
     /// Stores a message. Like a mail client, ignores a duplicate with the same id and recipients.
     fn add(&self, message: CaughtMessage) {
         let mut all = self.0.lock();
         if all.iter().any(|known| known.id == message.id && known.to == message.to) {
             return;
         }
-        if all.len() >= KEPT {
+        if all.len() >= MESSAGES_MAX {
             all.remove(0);
         }
         all.push(message);
     }
 
-    fn all(&self) -> Vec<CaughtMessage> {
+    fn newest_first(&self) -> Vec<CaughtMessage> {
         self.0.lock().iter().rev().cloned().collect()
     }
 }

@@ -10,36 +10,37 @@ use axum::routing::get;
 use axum::{Json, Router};
 use tokio::net::TcpListener;
 
-use super::{Caught, CaughtMessage};
+use super::{CaughtMessage, Inbox};
 
-const HEAD: &str = "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"viewport\" \
+const PAGE_HEAD: &str = "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"viewport\" \
 content=\"width=device-width\"><meta http-equiv=\"refresh\" content=\"5\"><title>Demo inbox</title><style>\
 :root{color-scheme:light dark}body{font:16px/1.5 system-ui,sans-serif;max-width:46rem;margin:2rem auto;padding:0 1rem}\
 article{overflow-wrap:anywhere;border:1px solid #8886;border-radius:.5rem;padding:0 1rem;margin:1rem 0}pre{white-space:pre-wrap;font:inherit}\
 small{opacity:.7}</style><h1>Demo inbox</h1><p>These e-mails were not delivered.</p>";
 
-pub(super) async fn serve(listener: TcpListener, caught: Arc<Caught>) {
-    let router = Router::new().route("/", get(page)).route("/messages", get(messages)).with_state(caught);
+pub(super) async fn serve(listener: TcpListener, caught: Arc<Inbox>) {
+    let router =
+        Router::new().route("/", get(show_inbox)).route("/messages", get(list_messages)).with_state(caught);
     if let Err(error) = axum::serve(listener, router).await {
         tracing::error!(%error, "the mail catcher's web server stopped");
     }
 }
 
-async fn messages(State(caught): State<Arc<Caught>>) -> Json<Vec<CaughtMessage>> {
-    Json(caught.all())
+async fn list_messages(State(caught): State<Arc<Inbox>>) -> Json<Vec<CaughtMessage>> {
+    Json(caught.newest_first())
 }
 
-async fn page(State(caught): State<Arc<Caught>>) -> impl IntoResponse {
-    let mut page = HEAD.to_owned();
-    for CaughtMessage { to, subject, text, attachments, .. } in caught.all() {
-        let files: Vec<_> = attachments.iter().map(|file| escaped(&file.name)).collect();
+async fn show_inbox(State(caught): State<Arc<Inbox>>) -> impl IntoResponse {
+    let mut page = PAGE_HEAD.to_owned();
+    for CaughtMessage { to, subject, text, attachments, .. } in caught.newest_first() {
+        let files: Vec<_> = attachments.iter().map(|file| escape_html(&file.name)).collect();
         // Writing to a `String` cannot fail.
         let _ = write!(
             page,
             "<article><h2>{}</h2><small>To {}</small><pre>{}</pre><p><small>{}</small></article>",
-            escaped(&subject),
-            escaped(&to.join(", ")),
-            with_links(&text),
+            escape_html(&subject),
+            escape_html(&to.join(", ")),
+            linkify(&text),
             files.join(", "),
         );
     }
@@ -47,13 +48,13 @@ async fn page(State(caught): State<Arc<Caught>>) -> impl IntoResponse {
     ([(header::CONTENT_SECURITY_POLICY, policy)], Html(page))
 }
 
-fn escaped(text: &str) -> String {
+fn escape_html(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
 /// Escapes `text` as HTML and turns its URLs into links.
-fn with_links(text: &str) -> String {
-    let words = escaped(text);
+fn linkify(text: &str) -> String {
+    let words = escape_html(text);
     let mut page = String::with_capacity(words.len());
     for word in words.split_inclusive(char::is_whitespace) {
         let address = word.trim_end();
@@ -73,7 +74,7 @@ mod tests {
 
     #[test]
     fn message_text_is_escaped_and_linked() {
-        let shown = with_links("See http://127.0.0.1/?a=1&b=\"x\"\n<script>");
+        let shown = linkify("See http://127.0.0.1/?a=1&b=\"x\"\n<script>");
         assert_eq!(
             shown,
             "See <a href=\"http://127.0.0.1/?a=1&amp;b=&quot;x&quot;\">http://127.0.0.1/?a=1&amp;b=&quot;x&quot;</a>\n&lt;script&gt;"

@@ -8,55 +8,59 @@ use mail_parser::{MessageParser, MimeHeaders};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
-use super::{Caught, CaughtFile, CaughtMessage};
+use super::{CaughtAttachment, CaughtMessage, Inbox};
 
 /// The maximum message size in bytes.
-const BYTES_MAX: usize = 32 << 20;
+const MESSAGE_BYTES_MAX: usize = 32 << 20;
 /// The maximum line length in bytes.
-const LINE_MAX: u64 = 64 << 10;
+const LINE_BYTES_MAX: u64 = 64 << 10;
 /// The maximum duration of a connection.
-const PATIENCE: Duration = Duration::from_secs(300);
+const CONNECTION_TIMEOUT: Duration = Duration::from_secs(300);
 /// Recipients in this domain are rejected, so that tests can provoke a rejection.
-const NOBODY: &str = "@invalid>";
+const REJECTED_DOMAIN: &str = "@invalid>";
 
-pub(super) async fn serve(listener: TcpListener, caught: Arc<Caught>) {
+pub(super) async fn serve(listener: TcpListener, caught: Arc<Inbox>) {
     loop {
         let Ok((stream, _client)) = listener.accept().await else { continue };
         let caught = Arc::clone(&caught);
         tokio::spawn(async move {
-            if let Ok(Err(error)) = tokio::time::timeout(PATIENCE, talk(stream, &caught)).await {
+            if let Ok(Err(error)) =
+                tokio::time::timeout(CONNECTION_TIMEOUT, handle_connection(stream, &caught)).await
+            {
                 tracing::debug!(%error, "mail catcher connection failed");
             }
         });
     }
 }
 
-async fn talk(mut stream: TcpStream, caught: &Caught) -> io::Result<()> {
+async fn handle_connection(mut stream: TcpStream, caught: &Inbox) -> io::Result<()> {
     let (reader, mut writer) = stream.split();
     let mut reader = BufReader::new(reader);
     let (mut to, mut from): (Vec<String>, String) = Default::default();
     writer.write_all(b"220 mail catcher\r\n").await?;
-    while let Some(line) = line(&mut reader).await? {
+    while let Some(line) = read_line(&mut reader).await? {
         let line = String::from_utf8_lossy(&line).trim_end().to_owned();
         let verb = line.split(' ').next().unwrap_or_default().to_ascii_uppercase();
         let answer = match verb.as_str() {
             "EHLO" => "250-mail catcher\r\n250-8BITMIME\r\n250 SMTPUTF8",
             "HELO" | "NOOP" | "RSET" | "MAIL" => {
                 to.clear();
-                from = address(&line).unwrap_or_default().to_owned();
+                from = parse_address(&line).unwrap_or_default().to_owned();
                 "250 OK"
             }
-            "RCPT" if line.to_ascii_lowercase().contains(NOBODY) => "550 there is nobody of that name",
+            "RCPT" if line.to_ascii_lowercase().contains(REJECTED_DOMAIN) => {
+                "550 there is nobody of that name"
+            }
             "RCPT" => {
-                to.extend(address(&line).map(ToOwned::to_owned));
+                to.extend(parse_address(&line).map(ToOwned::to_owned));
                 "250 OK"
             }
             "DATA" if to.is_empty() => "503 to whom?",
             "DATA" => {
                 writer.write_all(b"354 go on\r\n").await?;
-                let Some(message) = content(&mut reader).await? else { return Ok(()) };
+                let Some(message) = read_data(&mut reader).await? else { return Ok(()) };
                 let returns_to = std::mem::take(&mut from);
-                caught.add(CaughtMessage { returns_to, ..read(&message, std::mem::take(&mut to)) });
+                caught.add(CaughtMessage { returns_to, ..parse_message(&message, std::mem::take(&mut to)) });
                 "250 OK"
             }
             "QUIT" => {
@@ -71,38 +75,38 @@ async fn talk(mut stream: TcpStream, caught: &Caught) -> io::Result<()> {
 }
 
 /// Extracts the e-mail address from a `MAIL` or `RCPT` command.
-fn address(command: &str) -> Option<&str> {
+fn parse_address(command: &str) -> Option<&str> {
     let (address, _rest) = command.split_once('<')?.1.split_once('>')?;
     Some(address)
 }
 
 /// Reads a line, including its terminator. Returns `None` at end of stream or if the line is too long.
-async fn line(reader: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
+async fn read_line(reader: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
     let mut line = Vec::new();
-    reader.take(LINE_MAX).read_until(b'\n', &mut line).await?;
+    reader.take(LINE_BYTES_MAX).read_until(b'\n', &mut line).await?;
     Ok(line.ends_with(b"\n").then_some(line))
 }
 
 /// Reads a message up to the line with a single dot, and undoes dot-stuffing.
-async fn content(reader: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
+async fn read_data(reader: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
     let mut content = Vec::new();
-    while let Some(line) = line(reader).await? {
+    while let Some(line) = read_line(reader).await? {
         if line == b".\r\n" {
             return Ok(Some(content));
         }
         content.extend_from_slice(line.strip_prefix(b".").unwrap_or(&line));
-        if content.len() > BYTES_MAX {
+        if content.len() > MESSAGE_BYTES_MAX {
             break;
         }
     }
     Ok(None)
 }
 
-fn read(message: &[u8], to: Vec<String>) -> CaughtMessage {
+fn parse_message(message: &[u8], to: Vec<String>) -> CaughtMessage {
     let Some(message) = MessageParser::default().parse(message) else {
         return CaughtMessage { to, ..CaughtMessage::default() };
     };
-    let file = |part: &mail_parser::MessagePart<'_>| CaughtFile {
+    let file = |part: &mail_parser::MessagePart<'_>| CaughtAttachment {
         name: part.attachment_name().unwrap_or_default().to_owned(),
         bytes: part.contents().len(),
     };

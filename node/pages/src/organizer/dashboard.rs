@@ -7,37 +7,37 @@ use std::time::Duration;
 use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
-use marquee_http::extract::{Page, cursor_of};
-use marquee_http::webhook_endpoints::reach;
+use marquee_http::extract::{Pagination, encode_cursor};
+use marquee_http::webhooks::endpoints::allowed_destinations;
 use marquee_ledger::PerformanceId;
-use marquee_services::selling::books::counted::Of;
+use marquee_services::selling::reports::revenue_cache::RevenueScope;
 use marquee_state::catalog::entity::{Event, Performance};
-use marquee_texts::When;
+use marquee_texts::FormattedTime;
 
-use super::super::visit::{Frame, Here, Visit};
-use super::rights::Desk;
-use super::shown::{Bar, amounts};
+use super::super::web::visit::{NavItem, PageContext, PageLayout};
+use super::access::OrganizerContext;
+use super::view_models::{OccupancyBar, format_amounts};
 
 /// Events per page, and performances per event.
-const EVENTS: usize = 12;
-const DATES: usize = 3;
+const PAGE_SIZE: usize = 12;
+const PERFORMANCES_PER_EVENT: usize = 3;
 /// Timeout for computing an event's revenue.
-const COUNT_WAIT: Duration = Duration::from_millis(200);
+const REVENUE_TIMEOUT: Duration = Duration::from_millis(200);
 
 #[derive(Template)]
 #[template(path = "organizer/dashboard.html")]
 struct DashboardPage {
-    frame: Frame,
+    frame: PageLayout,
     sees_all: bool,
     /// Whether webhooks are enabled.
     has_webhooks: bool,
-    steps: Option<Steps>,
-    cards: Vec<Card>,
+    steps: Option<SetupChecklist>,
+    cards: Vec<DashboardEventCard>,
     next: Option<String>,
 }
 
 /// Progress on the checklist that leads to the first sale.
-struct Steps {
+struct SetupChecklist {
     has_venue: bool,
     has_hall: bool,
     has_event: bool,
@@ -47,67 +47,69 @@ struct Steps {
     date_href: Option<String>,
 }
 
-struct Card {
+struct DashboardEventCard {
     href: String,
     title: String,
     kind: String,
     is_draft: bool,
     is_promoted: bool,
-    dates: Vec<DateLine>,
+    dates: Vec<UpcomingPerformanceRow>,
     dates_count: String,
     /// `None` while it is still being computed.
     revenue: Option<String>,
     tickets: Option<String>,
 }
 
-struct DateLine {
+struct UpcomingPerformanceRow {
     href: String,
-    when: When,
+    when: FormattedTime,
     place: String,
-    bar: Bar,
+    bar: OccupancyBar,
 }
 
 /// An event with its next performances and their total number.
-struct Own {
+struct EventOverview {
     event: Arc<Event>,
     next: Vec<Arc<Performance>>,
     count: usize,
 }
 
 /// Shows the dashboard.
-pub(super) async fn dashboard(visit: Visit, page: Page) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let skip = page.position::<usize>()?.unwrap_or(0);
-    let (own, more) = own_events(&desk, skip);
+pub(super) async fn show_dashboard(visit: PageContext, page: Pagination) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
+    let (own, more) = list_own_events(&desk, skip);
     let say = desk.say;
     let selling = &desk.visit.app.selling;
     let ids: Vec<PerformanceId> = own.iter().flat_map(|own| &own.next).map(|next| next.id).collect();
-    let mut counts = selling.place_counts(&ids)?.into_iter();
-    let takings = own.iter().map(|own| selling.takings(Of::Event(own.event.id), COUNT_WAIT));
+    let mut counts = selling.seat_counts(&ids)?.into_iter();
+    let takings = own.iter().map(|own| selling.revenue(RevenueScope::Event(own.event.id), REVENUE_TIMEOUT));
     let takings = futures_util::future::join_all(takings).await;
     let mut cards = Vec::with_capacity(own.len());
     for (own, takings) in own.iter().zip(takings) {
         let currency = own.next.first().map(|next| next.sale.currency);
         let dates = own.next.iter().zip(counts.by_ref().take(own.next.len()));
-        let dates = dates.map(|(performance, counts)| date_line(&desk, performance, Bar::new(&say, counts)));
-        cards.push(Card {
+        let dates = dates.map(|(performance, counts)| {
+            performance_row(&desk, performance, OccupancyBar::new(&say, counts))
+        });
+        cards.push(DashboardEventCard {
             href: format!("/organizer/events/{}", own.event.id),
             title: own.event.facts.title.clone(),
-            kind: say.kind(own.event.facts.kind),
+            kind: say.event_kind_label(own.event.facts.kind),
             is_draft: own.event.is_draft(),
             is_promoted: own.event.showcase.is_promoted,
             dates: dates.collect(),
             dates_count: say.count("org-dates", own.count as u64),
-            revenue: takings.as_ref().map(|takings| amounts(&say, takings, currency, |sums| sums.net)),
+            revenue: takings.as_ref().map(|takings| format_amounts(&say, takings, currency, |sums| sums.net)),
             tickets: takings.as_ref().map(|takings| say.count("org-tickets", takings.tickets)),
         });
     }
-    let next = more.then_some(skip + EVENTS).and_then(cursor_of);
-    desk.visit.show(&DashboardPage {
-        frame: desk.visit.frame(Here::Organize),
-        sees_all: desk.sees_all(),
-        has_webhooks: reach(desk.visit.app.settings.cluster.webhooks.receivers).is_some(),
-        steps: steps(&desk, cards.iter().any(|card| !card.dates.is_empty())),
+    let next = more.then_some(skip + PAGE_SIZE).and_then(encode_cursor);
+    desk.visit.render(&DashboardPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        sees_all: desk.is_operator(),
+        has_webhooks: allowed_destinations(desk.visit.app.settings.cluster.webhooks.receivers).is_some(),
+        steps: build_checklist(&desk, cards.iter().any(|card| !card.dates.is_empty())),
         cards,
         next: next.map(|cursor| format!("/organizer?cursor={cursor}")),
     })
@@ -115,54 +117,58 @@ pub(super) async fn dashboard(visit: Visit, page: Page) -> Result<Response, Prob
 
 /// Returns a page of the organizer's events, and whether more follow. Events are ordered by next performance;
 /// past ones come last, newest first.
-fn own_events(desk: &Desk, skip: usize) -> (Vec<Own>, bool) {
+fn list_own_events(desk: &OrganizerContext, skip: usize) -> (Vec<EventOverview>, bool) {
     let now_ms = desk.say.now_ms();
-    let catalog = desk.visit.app.replica.catalog_copy().read();
-    let own = catalog.events_and_drafts().filter(|event| desk.is_shown(event.stamp.owner));
+    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let own = catalog.events_and_drafts().filter(|event| desk.can_access(event.stamp.owner));
     let mut own: Vec<_> = own
         .map(|event| {
-            let next = catalog.next_of(event.id, now_ms);
+            let next = catalog.next_performance(event.id, now_ms);
             (next.map_or(u64::MAX, |next| next.schedule.starts_at_ms), std::cmp::Reverse(event.id))
         })
         .collect();
     own.sort_unstable();
-    let more = own.len() > skip + EVENTS;
-    let shown = own.into_iter().skip(skip).take(EVENTS).filter_map(|(_, std::cmp::Reverse(id))| {
+    let more = own.len() > skip + PAGE_SIZE;
+    let shown = own.into_iter().skip(skip).take(PAGE_SIZE).filter_map(|(_, std::cmp::Reverse(id))| {
         let scheduled = marquee_ledger::terms::PerformanceStatus::Scheduled;
-        let next = catalog.ahead_of(id, now_ms).filter(|next| next.status == scheduled);
-        Some(Own {
+        let next = catalog.upcoming_for_event(id, now_ms).filter(|next| next.status == scheduled);
+        Some(EventOverview {
             event: Arc::clone(catalog.event_or_draft(id)?),
-            next: next.take(DATES).cloned().collect(),
-            count: catalog.ahead_of(id, now_ms).count(),
+            next: next.take(PERFORMANCES_PER_EVENT).cloned().collect(),
+            count: catalog.upcoming_for_event(id, now_ms).count(),
         })
     });
     (shown.collect(), more)
 }
 
-fn date_line(desk: &Desk, performance: &Performance, bar: Bar) -> DateLine {
-    let catalog = desk.visit.app.replica.catalog_copy().read();
-    let zone = catalog.zone(performance.venue);
+fn performance_row(
+    desk: &OrganizerContext,
+    performance: &Performance,
+    bar: OccupancyBar,
+) -> UpcomingPerformanceRow {
+    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let zone = catalog.time_zone(performance.venue);
     let venue = catalog.venue(performance.venue).map_or("", |venue| venue.facts.name.as_str());
     let hall = catalog.hall(performance.hall).map_or("", |hall| hall.name.as_str());
     let place = if hall == venue { venue.to_owned() } else { format!("{venue}, {hall}") };
-    DateLine {
+    UpcomingPerformanceRow {
         href: format!("/organizer/performances/{}", performance.id),
-        when: desk.say.when(performance.schedule.starts_at_ms, &zone),
+        when: desk.say.format_time(performance.schedule.starts_at_ms, &zone),
         place,
         bar,
     }
 }
 
 /// Returns the checklist, or `None` once something is on sale.
-fn steps(desk: &Desk, is_on_sale: bool) -> Option<Steps> {
-    if is_on_sale || desk.sees_all() {
+fn build_checklist(desk: &OrganizerContext, is_on_sale: bool) -> Option<SetupChecklist> {
+    if is_on_sale || desk.is_operator() {
         return None;
     }
-    let catalog = desk.visit.app.replica.catalog_copy().read();
-    let venue = catalog.venues_all().find(|venue| desk.is_shown(venue.stamp.owner));
+    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let venue = catalog.venues_all().find(|venue| desk.can_access(venue.stamp.owner));
     let hall = venue.and_then(|venue| catalog.halls_of(venue.id).next());
-    let event = catalog.events_and_drafts().find(|event| desk.is_shown(event.stamp.owner));
-    Some(Steps {
+    let event = catalog.events_and_drafts().find(|event| desk.can_access(event.stamp.owner));
+    Some(SetupChecklist {
         has_venue: venue.is_some(),
         has_hall: hall.is_some(),
         has_event: event.is_some(),

@@ -6,43 +6,43 @@ use std::time::Duration;
 use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
-use marquee_http::extract::{Id, Page, Query, cursor_of};
-use marquee_http::programme::preview_path;
+use marquee_http::catalog::publishing::preview_path;
+use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId};
-use marquee_services::selling::books::counted::Of;
+use marquee_services::selling::reports::revenue_cache::RevenueScope;
 use marquee_state::catalog::Performance;
 use serde::Deserialize;
 
-use super::super::visit::{Frame, Here, Visit};
-use super::dates::{self, DATES, Row, Shown, Wanted};
-use super::programme::EventPanel;
-use super::rights::Desk;
-use super::shown::{Crumb, amounts};
+use super::super::web::visit::{NavItem, PageContext, PageLayout};
+use super::access::OrganizerContext;
+use super::performance_table::{self, PerformanceRow, PerformanceSelector, ROWS_PER_PAGE, StatusFilter};
+use super::publishing::PublicationPanel;
+use super::view_models::{Breadcrumb, format_amounts};
 
 /// Timeout for computing the event's revenue.
-const COUNT_WAIT: Duration = Duration::from_millis(150);
+const REVENUE_TIMEOUT: Duration = Duration::from_millis(150);
 
 /// Number of upcoming performances checked for hall conflicts, and number of conflicts listed.
-const TWICE_LOOKED: usize = 2_000;
-const TWICE_TOLD: usize = 10;
+const CONFLICT_SCAN_LIMIT: usize = 2_000;
+const CONFLICTS_SHOWN_MAX: usize = 10;
 
 #[derive(Template)]
 #[template(path = "organizer/event.html")]
 struct EventPage {
-    frame: Frame,
-    trail: Vec<Crumb>,
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
     here: String,
     public_href: String,
     analytics_href: String,
     title: String,
     kind: String,
     /// `None` while it is still being computed.
-    takings: Option<TakingsView>,
-    panel: EventPanel,
+    takings: Option<RevenueView>,
+    panel: PublicationPanel,
     dates_count: String,
     filter: FilterView,
-    rows: Vec<Row>,
+    rows: Vec<PerformanceRow>,
     /// Whether this is the full list, whose rows are streamed after the page is rendered.
     is_whole: bool,
     next: Option<String>,
@@ -56,7 +56,7 @@ struct EventPage {
     has_hall: bool,
 }
 
-struct TakingsView {
+struct RevenueView {
     revenue: String,
     refunded: String,
     tickets: String,
@@ -72,7 +72,7 @@ struct FilterView {
 /// Query parameters that filter the performances.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-pub(super) struct Filter {
+pub(super) struct PerformanceListQuery {
     from: String,
     show: String,
     /// Whether to list all performances on one page.
@@ -81,83 +81,92 @@ pub(super) struct Filter {
 }
 
 /// Finds upcoming performances that overlap another one in the same hall without being marked as sharing it.
-fn hall_twice(desk: &Desk, event: EventId) -> Option<(String, Vec<String>)> {
+fn find_hall_conflicts(desk: &OrganizerContext, event: EventId) -> Option<(String, Vec<String>)> {
     let say = &desk.say;
-    let catalog = desk.visit.app.replica.catalog_copy().read();
-    let ahead = catalog.ahead_of(event, say.now_ms()).take(TWICE_LOOKED);
+    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let ahead = catalog.upcoming_for_event(event, say.now_ms()).take(CONFLICT_SCAN_LIMIT);
     let other = |shown: &std::sync::Arc<Performance>| {
         let (hall, schedule) = (catalog.hall(shown.hall)?, shown.schedule);
         let is_meant = schedule.shares_hall() || shown.status == PerformanceStatus::Cancelled;
-        let (from_ms, until_ms) = (schedule.starts_at_ms, schedule.hall_until_ms());
-        let other = catalog.in_hall(hall, Some(shown.id), from_ms, until_ms).filter(|_other| !is_meant)?;
+        let (from_ms, until_ms) = (schedule.starts_at_ms, schedule.occupied_until_ms());
+        let other =
+            catalog.find_hall_conflict(hall, Some(shown.id), from_ms, until_ms).filter(|_other| !is_meant)?;
         // An overlap is intended if either performance is marked as sharing the hall.
         let title =
             &catalog.event_or_draft(other.event).filter(|_event| !other.schedule.shares_hall())?.facts.title;
-        Some(format!("{}: {title}", say.when(from_ms, &catalog.zone(shown.venue)).text))
+        Some(format!("{}: {title}", say.format_time(from_ms, &catalog.time_zone(shown.venue)).text))
     };
     let mut dates: Vec<String> = ahead.filter_map(other).collect();
     let count = dates.len();
-    dates.truncate(TWICE_TOLD);
+    dates.truncate(CONFLICTS_SHOWN_MAX);
     (count > 0).then(|| (say.count("org-hall-twice", count as u64), dates))
 }
 
 /// Shows an event with its performances.
-pub(super) async fn event(
-    visit: Visit,
+pub(super) async fn show_event(
+    visit: PageContext,
     Id(id): Id<EventId>,
-    Query(filter): Query<Filter>,
-    page: Page,
+    Query(filter): Query<PerformanceListQuery>,
+    page: Pagination,
 ) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let event = desk.event(id)?;
+    let desk = OrganizerContext::authorize(visit)?;
+    let event = desk.load_event(id)?;
     let say = desk.say;
-    let shown = Shown::of(&filter.show);
-    let after = page.position::<(u64, PerformanceId)>()?;
-    let most = if filter.whole { usize::MAX } else { DATES };
+    let shown = StatusFilter::from_query_value(&filter.show);
+    let after = page.decode_cursor::<(u64, PerformanceId)>()?;
+    let most = if filter.whole { usize::MAX } else { ROWS_PER_PAGE };
     let ((performances, more), fault, dates_count, has_hall) = {
-        let catalog = desk.visit.app.replica.catalog_copy().read();
-        let (from_ms, fault) = match dates::from_of(&catalog, id, &filter.from) {
-            Ok(from_ms) => (from_ms.unwrap_or_else(|| shown.begins_ms(say.now_ms())), None),
-            Err(()) => (shown.begins_ms(say.now_ms()), Some(say.t("org-filter-from-fault"))),
+        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let (from_ms, fault) = match performance_table::parse_day_start(&catalog, id, &filter.from) {
+            Ok(from_ms) => (from_ms.unwrap_or_else(|| shown.default_start_ms(say.now_ms())), None),
+            Err(()) => (shown.default_start_ms(say.now_ms()), Some(say.t("org-filter-from-fault"))),
         };
-        let own = |owner| desk.is_shown(owner);
+        let own = |owner| desk.can_access(owner);
         let has_hall = catalog.halls().any(|hall| own(hall.stamp.owner));
         (
-            dates::walk(&catalog, &Wanted { event: id, shown, from_ms, after, now_ms: say.now_ms() }, most),
+            performance_table::select_performances(
+                &catalog,
+                &PerformanceSelector { event: id, shown, from_ms, after, now_ms: say.now_ms() },
+                most,
+            ),
             fault,
             catalog.performances_of(id).count(),
             has_hall,
         )
     };
-    let rows = if filter.whole { Vec::new() } else { dates::rows(&desk.visit.app, &say, &performances)? };
-    let takings = desk.visit.app.selling.takings(Of::Event(id), COUNT_WAIT).await;
+    let rows = if filter.whole {
+        Vec::new()
+    } else {
+        performance_table::build_rows(&desk.visit.app, &say, &performances)?
+    };
+    let takings = desk.visit.app.selling.revenue(RevenueScope::Event(id), REVENUE_TIMEOUT).await;
     let currency = performances.first().map(|performance| performance.sale.currency);
     let here = format!("/organizer/events/{id}");
     let last = performances.last().filter(|_last| more);
-    let next = last.and_then(|last| cursor_of((last.schedule.starts_at_ms, last.id)));
-    let frame = desk.visit.frame(Here::Organize);
+    let next = last.and_then(|last| encode_cursor((last.schedule.starts_at_ms, last.id)));
+    let frame = desk.visit.layout(NavItem::Organize);
     let address = |name: &str, value: &str| {
         let mut query = form_urlencoded::Serializer::new(String::new());
-        query.append_pair("show", shown.word()).append_pair("from", &filter.from);
+        query.append_pair("show", shown.query_value()).append_pair("from", &filter.from);
         format!("{here}?{}", query.append_pair(name, value).finish())
     };
     let page = EventPage {
         frame: frame.clone(),
-        trail: vec![Crumb::desk(&say)],
+        trail: vec![Breadcrumb::dashboard(&say)],
         public_href: preview_path(&event).unwrap_or_else(|| format!("/events/{id}")),
         analytics_href: format!("/organizer/analytics?event={id}"),
         title: event.facts.title.clone(),
-        kind: say.kind(event.facts.kind),
-        takings: takings.map(|takings| TakingsView {
-            revenue: amounts(&say, &takings, currency, |sums| sums.net),
-            refunded: amounts(&say, &takings, currency, |sums| sums.refunded),
-            tickets: say.number(takings.tickets),
-            orders: say.number(takings.booked),
+        kind: say.event_kind_label(event.facts.kind),
+        takings: takings.map(|takings| RevenueView {
+            revenue: format_amounts(&say, &takings, currency, |sums| sums.net),
+            refunded: format_amounts(&say, &takings, currency, |sums| sums.refunded),
+            tickets: say.format_number(takings.tickets),
+            orders: say.format_number(takings.booked),
         }),
-        panel: EventPanel::new(&desk, &event),
+        panel: PublicationPanel::new(&desk, &event),
         dates_count: say.count("org-dates-all", dates_count as u64),
         filter: FilterView {
-            shown: Shown::ALL.map(|each| (each.word(), each.name(&say), each == shown)).into(),
+            shown: StatusFilter::ALL.map(|each| (each.query_value(), each.label(&say), each == shown)).into(),
             fault,
             from: filter.from.clone(),
         },
@@ -167,11 +176,11 @@ pub(super) async fn event(
         whole_href: address("whole", "true"),
         made: filter.made.map(|made| say.count("org-performances-made", made)),
         has_hall,
-        twice: hall_twice(&desk, id),
+        twice: find_hall_conflicts(&desk, id),
         here: here.clone(),
     };
     match page.is_whole {
-        true => dates::show_all(&desk.visit, &page, frame, performances),
-        false => desk.visit.show(&page),
+        true => performance_table::stream_all_rows(&desk.visit, &page, frame, performances),
+        false => desk.visit.render(&page),
     }
 }

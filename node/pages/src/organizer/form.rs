@@ -1,36 +1,38 @@
 //! Form rendering. Input is preserved, and errors appear at their fields and in a summary above the form.
 //!
 //! A form is declared once as groups of fields, and the template `organizer/parts.html` renders any form.
-//! Errors come from the API's validators as JSON pointers, which [`Faulty`] maps to fields.
+//! Errors come from the API's validators as JSON pointers, which [`FieldErrors`] maps to fields.
 
 use std::collections::BTreeMap;
 
 use axum::http::Uri;
-use marquee_formats::counts;
+use marquee_formats::numbers;
 use marquee_http::Problem;
-use marquee_state::catalog::checks::{Fault, Faults};
+use marquee_state::catalog::validation::{FieldFault, FieldFaults};
 use serde::Deserialize;
 
-use super::super::visit::random_text;
-use super::document::Holds;
-use super::filled::Filled;
-use super::say::Say;
+use super::super::web::visit::random_token;
+use super::form_json::JsonValueKind;
+use super::form_state::FormState;
+use super::localizer::Localizer;
 
 /// Form values as name and value pairs, in field order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct Fields(Vec<(String, String)>);
+pub(crate) struct FormValues(Vec<(String, String)>);
 
-impl Fields {
+impl FormValues {
     /// Creates a set of initial values.
-    pub(super) fn of<N: Into<String>, V: Into<String>>(values: impl IntoIterator<Item = (N, V)>) -> Self {
+    pub(super) fn from_pairs<N: Into<String>, V: Into<String>>(
+        values: impl IntoIterator<Item = (N, V)>,
+    ) -> Self {
         Self(values.into_iter().map(|(name, value)| (name.into(), value.into())).collect())
     }
 
     /// Reads the fields of a `GET` form from the query string.
-    pub(super) fn asked(uri: &Uri) -> Self {
+    pub(super) fn from_query(uri: &Uri) -> Self {
         let query = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
-        Self::of(query.map(|(name, value)| (name.into_owned(), value.into_owned())))
+        Self::from_pairs(query.map(|(name, value)| (name.into_owned(), value.into_owned())))
     }
 
     /// Adds a value.
@@ -39,14 +41,14 @@ impl Fields {
     }
 
     /// Transforms the values of a field.
-    pub(super) fn rewrite(&mut self, name: &str, write: impl Fn(&str) -> String) {
+    pub(super) fn map_values(&mut self, name: &str, write: impl Fn(&str) -> String) {
         for (_, value) in self.0.iter_mut().filter(|(known, _)| known == name) {
             *value = write(value);
         }
     }
 
     /// Removes the fields whose names match a predicate.
-    pub(super) fn remove(&mut self, is_removed: impl Fn(&str) -> bool) {
+    pub(super) fn remove_matching(&mut self, is_removed: impl Fn(&str) -> bool) {
         self.0.retain(|(name, _)| !is_removed(name));
     }
 
@@ -57,7 +59,7 @@ impl Fields {
     }
 
     /// Like `get`, but returns `None` for an empty value.
-    pub(super) fn some(&self, name: &str) -> Option<String> {
+    pub(super) fn get_non_empty(&self, name: &str) -> Option<String> {
         Some(self.get(name)).filter(|value| !value.is_empty())
     }
 
@@ -67,20 +69,24 @@ impl Fields {
     }
 
     /// Returns every value of a repeated field.
-    pub(super) fn all(&self, name: &str) -> Vec<String> {
+    pub(super) fn get_all(&self, name: &str) -> Vec<String> {
         self.0.iter().filter(|(known, _)| known == name).map(|(_, value)| value.clone()).collect()
     }
 
     /// Returns whether a field is present.
-    pub(super) fn has(&self, name: &str) -> bool {
+    pub(super) fn contains(&self, name: &str) -> bool {
         self.0.iter().any(|(known, _)| known == name)
     }
 
     /// Parses an integer field. Returns `None` if it is empty, or if it is invalid, which also records an
     /// error.
-    pub(super) fn number<T: std::str::FromStr>(&self, name: &str, faulty: &mut Faulty) -> Option<T> {
-        let text = self.some(name)?;
-        let number = counts::whole(&text, name);
+    pub(super) fn parse_number<T: std::str::FromStr>(
+        &self,
+        name: &str,
+        faulty: &mut FieldErrors,
+    ) -> Option<T> {
+        let text = self.get_non_empty(name)?;
+        let number = numbers::parse_integer(&text, name);
         if number.is_none() {
             faulty.add(name, "must be a whole number");
         }
@@ -90,9 +96,9 @@ impl Fields {
 
 /// Validation errors by field name.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Faulty(Vec<(String, String)>);
+pub(super) struct FieldErrors(Vec<(String, String)>);
 
-impl Faulty {
+impl FieldErrors {
     pub(super) fn add(&mut self, field: impl Into<String>, detail: impl Into<String>) {
         self.0.push((field.into(), detail.into()));
     }
@@ -103,24 +109,24 @@ impl Faulty {
 
     /// Returns the names of the invalid fields.
     #[cfg(test)]
-    pub(super) fn fields(&self) -> Vec<&str> {
+    pub(super) fn field_names(&self) -> Vec<&str> {
         self.0.iter().map(|(field, _detail)| field.as_str()).collect()
     }
 
     /// Adds the errors from validating a document. `field` maps a JSON pointer, without its leading slash, to
     /// a field name.
-    pub(super) fn take(&mut self, faults: Faults, field: impl Fn(&str) -> String) {
-        self.take_all(faults.finish().err().unwrap_or_default(), field);
+    pub(super) fn add_faults(&mut self, faults: FieldFaults, field: impl Fn(&str) -> String) {
+        self.add_fault_list(faults.finish().err().unwrap_or_default(), field);
     }
 
-    fn take_all(&mut self, faults: Vec<Fault>, field: impl Fn(&str) -> String) {
-        for Fault { pointer, detail } in faults {
+    fn add_fault_list(&mut self, faults: Vec<FieldFault>, field: impl Fn(&str) -> String) {
+        for FieldFault { pointer, detail } in faults {
             self.add(field(pointer.trim_start_matches('/')), detail);
         }
     }
 
     /// Adds a problem's field errors. Returns the problem itself if it has none.
-    pub(super) fn take_problem(
+    pub(super) fn add_from_problem(
         &mut self,
         problem: Problem,
         field: impl Fn(&str) -> String,
@@ -135,15 +141,19 @@ impl Faulty {
     }
 
     /// Returns a field's errors, translated and joined.
-    pub(super) fn at(&self, field: &str, say: &Say) -> Option<String> {
-        let told: Vec<String> =
-            self.0.iter().filter(|(name, _)| name == field).map(|(_, detail)| say.fault(detail)).collect();
+    pub(super) fn message_for(&self, field: &str, say: &Localizer) -> Option<String> {
+        let told: Vec<String> = self
+            .0
+            .iter()
+            .filter(|(name, _)| name == field)
+            .map(|(_, detail)| say.translate_error(detail))
+            .collect();
         (!told.is_empty()).then(|| told.join(" "))
     }
 }
 
 /// Returns the first segment of a JSON pointer, which is the field name in most cases.
-pub(super) fn first_part(pointer: &str) -> String {
+pub(super) fn first_pointer_segment(pointer: &str) -> String {
     pointer.split('/').next().unwrap_or_default().to_owned()
 }
 
@@ -151,9 +161,9 @@ pub(super) fn first_part(pointer: &str) -> String {
 pub(super) struct FormView {
     pub(super) action: String,
     pub(super) hidden: Vec<(String, String)>,
-    pub(super) groups: Vec<Group>,
+    pub(super) groups: Vec<FieldGroup>,
     /// The error summary, with a link to each field.
-    pub(super) faults: Vec<FaultView>,
+    pub(super) faults: Vec<ErrorSummaryItem>,
     /// Idempotency key of this submission.
     pub(super) request: String,
     pub(super) submit: String,
@@ -162,7 +172,7 @@ pub(super) struct FormView {
 }
 
 /// A group of related fields.
-pub(super) struct Group {
+pub(super) struct FieldGroup {
     pub(super) legend: String,
     pub(super) hint: String,
     pub(super) fields: Vec<Field>,
@@ -171,7 +181,7 @@ pub(super) struct Group {
 }
 
 /// An entry in the error summary.
-pub(super) struct FaultView {
+pub(super) struct ErrorSummaryItem {
     pub(super) id: String,
     pub(super) label: String,
     pub(super) detail: String,
@@ -194,36 +204,36 @@ pub(super) struct Field {
     pub(super) is_required: bool,
     /// Whether the field spans the full width.
     pub(super) is_wide: bool,
-    pub(super) options: Vec<Choice>,
+    pub(super) options: Vec<FieldOption>,
     /// Autocomplete suggestions.
-    pub(super) suggestions: Vec<Choice>,
+    pub(super) suggestions: Vec<FieldOption>,
     pub(super) autocomplete: &'static str,
     pub(super) inputmode: &'static str,
     pub(super) chars_max: usize,
-    pub(super) holds: Holds,
-    pub(super) grid: Option<Grid>,
+    pub(super) holds: JsonValueKind,
+    pub(super) grid: Option<PriceGrid>,
 }
 
 /// An option of a select, checkbox group or suggestion list.
-pub(super) struct Choice {
+pub(super) struct FieldOption {
     pub(super) value: String,
     pub(super) label: String,
     pub(super) is_chosen: bool,
 }
 
 /// The price table, by price category and concession.
-pub(super) struct Grid {
+pub(super) struct PriceGrid {
     pub(super) columns: Vec<String>,
-    pub(super) rows: Vec<GridRow>,
+    pub(super) rows: Vec<PriceGridRow>,
 }
 
-pub(super) struct GridRow {
+pub(super) struct PriceGridRow {
     pub(super) label: String,
     pub(super) color: String,
-    pub(super) cells: Vec<Cell>,
+    pub(super) cells: Vec<PriceCell>,
 }
 
-pub(super) struct Cell {
+pub(super) struct PriceCell {
     pub(super) name: String,
     pub(super) label: String,
     pub(super) value: String,
@@ -235,25 +245,30 @@ pub(super) struct Cell {
 impl Field {
     /// Creates a single-line text field.
     pub(super) fn text(name: &str, label: String) -> Self {
-        Self::of("text", name, label)
+        Self::with_kind("text", name, label)
     }
 
     /// Creates a field of the given kind.
-    pub(super) fn of(kind: &'static str, name: &str, label: String) -> Self {
+    pub(super) fn with_kind(kind: &'static str, name: &str, label: String) -> Self {
         Self { kind, name: name.to_owned(), label, autocomplete: "off", chars_max: 300, ..Self::default() }
     }
 
     /// Creates an integer field.
     pub(super) fn number(name: &str, label: String) -> Self {
-        Self { inputmode: "numeric", chars_max: 9, holds: Holds::Number, ..Self::of("text", name, label) }
+        Self {
+            inputmode: "numeric",
+            chars_max: 9,
+            holds: JsonValueKind::Number,
+            ..Self::with_kind("text", name, label)
+        }
     }
 
     /// Creates a drop-down field.
-    pub(super) fn select(name: &str, label: String, options: Vec<Choice>) -> Self {
-        Self { options, ..Self::of("select", name, label) }
+    pub(super) fn select(name: &str, label: String, options: Vec<FieldOption>) -> Self {
+        Self { options, ..Self::with_kind("select", name, label) }
     }
 
-    pub(super) fn hint(mut self, hint: String) -> Self {
+    pub(super) fn with_hint(mut self, hint: String) -> Self {
         self.hint = hint;
         self
     }
@@ -263,18 +278,18 @@ impl Field {
         self
     }
 
-    pub(super) const fn wide(mut self) -> Self {
+    pub(super) const fn full_width(mut self) -> Self {
         self.is_wide = true;
         self
     }
 
-    pub(super) const fn chars(mut self, chars_max: usize) -> Self {
+    pub(super) const fn with_max_chars(mut self, chars_max: usize) -> Self {
         self.chars_max = chars_max;
         self
     }
 
     /// Sets how the field's text maps to a JSON value.
-    pub(super) const fn holds(mut self, holds: Holds) -> Self {
+    pub(super) const fn with_json_kind(mut self, holds: JsonValueKind) -> Self {
         self.holds = holds;
         self
     }
@@ -284,14 +299,14 @@ impl Field {
         self
     }
 
-    pub(super) fn suggest(mut self, suggestions: Vec<Choice>) -> Self {
+    pub(super) fn with_suggestions(mut self, suggestions: Vec<FieldOption>) -> Self {
         self.suggestions = suggestions;
         self
     }
 
     /// Returns the HTML element id.
     pub(super) fn id(&self) -> String {
-        id_of(&self.name)
+        element_id(&self.name)
     }
 
     /// Returns the `aria-describedby` value: the ids of the hint, the stored value and the error.
@@ -302,22 +317,24 @@ impl Field {
         hint.into_iter().chain(by_now).chain(fault).collect::<Vec<_>>().join(" ")
     }
 
-    fn fill(&mut self, filled: &Filled, say: &Say) {
-        let Filled { fields, faulty, by_now, .. } = filled;
-        self.fault = faulty.at(&self.name, say);
+    fn fill_from_state(&mut self, filled: &FormState, say: &Localizer) {
+        let FormState { fields, faulty, by_now, .. } = filled;
+        self.fault = faulty.message_for(&self.name, say);
         match self.kind {
             "checks" => {
-                let chosen = fields.all(&self.name);
+                let chosen = fields.get_all(&self.name);
                 self.options.iter_mut().for_each(|option| {
                     option.is_chosen = chosen.contains(&option.value);
                 });
-                let others = by_now.as_ref().map(|fields| fields.all(&self.name));
+                let others = by_now.as_ref().map(|fields| fields.get_all(&self.name));
                 let is_other = |others: &Vec<String>| {
                     self.options.iter().any(|option| option.is_chosen != others.contains(&option.value))
                 };
                 self.by_now = others.filter(is_other).map(|others| {
                     let ticked = self.options.iter().filter(|option| others.contains(&option.value));
-                    say.by_now(&ticked.map(|option| &*option.label).collect::<Vec<_>>().join(", "))
+                    say.current_value_note(
+                        &ticked.map(|option| &*option.label).collect::<Vec<_>>().join(", "),
+                    )
                 });
             }
             "prices" => {
@@ -325,9 +342,11 @@ impl Field {
                     self.grid.iter_mut().flat_map(|grid| &mut grid.rows).flat_map(|row| &mut row.cells);
                 for cell in cells {
                     cell.value = fields.get(&cell.name);
-                    cell.fault = faulty.at(&cell.name, say);
+                    cell.fault = faulty.message_for(&cell.name, say);
                     let other = by_now.as_ref().map(|fields| fields.get(&cell.name));
-                    cell.by_now = other.filter(|other| *other != cell.value).map(|other| say.by_now(&other));
+                    cell.by_now = other
+                        .filter(|other| *other != cell.value)
+                        .map(|other| say.current_value_note(&other));
                 }
             }
             _one_value => {
@@ -338,7 +357,7 @@ impl Field {
                     by_now.as_ref().map(|fields| fields.get(&self.name)).filter(|other| other != value);
                 self.by_now = other.map(|other| {
                     let option = self.options.iter().find(|option| option.value == other);
-                    say.by_now(option.map_or(&other, |option| &option.label))
+                    say.current_value_note(option.map_or(&other, |option| &option.label))
                 });
                 // Fall back to a text input for values that a date picker cannot hold, such as the UTC offset
                 // needed when daylight saving time repeats an hour.
@@ -352,13 +371,13 @@ impl Field {
     }
 }
 
-impl Choice {
+impl FieldOption {
     pub(super) fn new(value: impl Into<String>, label: impl Into<String>) -> Self {
         Self { value: value.into(), label: label.into(), is_chosen: false }
     }
 }
 
-impl Group {
+impl FieldGroup {
     pub(super) fn new(legend: String, fields: Vec<Field>) -> Self {
         Self { legend, hint: String::new(), fields, is_folded: false }
     }
@@ -367,7 +386,7 @@ impl Group {
         self.fields.iter().any(|field| !field.value.is_empty() || field.fault.is_some())
     }
 
-    pub(super) fn hint(mut self, hint: String) -> Self {
+    pub(super) fn with_hint(mut self, hint: String) -> Self {
         self.hint = hint;
         self
     }
@@ -375,44 +394,49 @@ impl Group {
 
 impl FormView {
     /// Builds a form with its values and errors.
-    pub(super) fn new(say: &Say, action: String, mut groups: Vec<Group>, filled: &Filled) -> Self {
+    pub(super) fn new(
+        say: &Localizer,
+        action: String,
+        mut groups: Vec<FieldGroup>,
+        filled: &FormState,
+    ) -> Self {
         let faulty = &filled.faulty;
         let all = groups.iter_mut().flat_map(|group| &mut group.fields);
-        all.for_each(|field| field.fill(filled, say));
-        let labels = labels(&groups);
-        let faults = faulty.0.iter().map(|(name, detail)| FaultView {
-            id: id_of(name),
+        all.for_each(|field| field.fill_from_state(filled, say));
+        let labels = labels_by_field(&groups);
+        let faults = faulty.0.iter().map(|(name, detail)| ErrorSummaryItem {
+            id: element_id(name),
             label: labels.get(name).cloned().unwrap_or_default(),
-            detail: say.fault(detail),
+            detail: say.translate_error(detail),
         });
         Self {
             action,
             hidden: Vec::new(),
             faults: faults.collect(),
             groups,
-            request: random_text(),
+            request: random_token(),
             submit: say.t("org-save"),
             back: String::new(),
         }
     }
 
-    pub(super) fn submit(mut self, label: String) -> Self {
+    pub(super) fn with_submit_label(mut self, label: String) -> Self {
         self.submit = label;
         self
     }
 
-    pub(super) fn back(mut self, address: impl Into<String>) -> Self {
+    pub(super) fn with_cancel_link(mut self, address: impl Into<String>) -> Self {
         self.back = address.into();
         self
     }
 
-    pub(super) fn hide(mut self, name: &str, value: impl Into<String>) -> Self {
+    pub(super) fn with_hidden_field(mut self, name: &str, value: impl Into<String>) -> Self {
         self.hidden.push((name.to_owned(), value.into()));
         self
     }
 }
 
-fn labels(groups: &[Group]) -> BTreeMap<String, String> {
+fn labels_by_field(groups: &[FieldGroup]) -> BTreeMap<String, String> {
     let mut labels = BTreeMap::new();
     for field in groups.iter().flat_map(|group| &group.fields) {
         labels.insert(field.name.clone(), field.label.clone());
@@ -423,6 +447,6 @@ fn labels(groups: &[Group]) -> BTreeMap<String, String> {
     labels
 }
 
-fn id_of(name: &str) -> String {
+fn element_id(name: &str) -> String {
     format!("field-{name}")
 }

@@ -9,15 +9,15 @@ use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::{HallId, PerformanceId, VenueId};
-use marquee_texts::When;
+use marquee_texts::FormattedTime;
 
-use super::super::visit::{Frame, Here, Visit};
-use super::rights::Desk;
+use super::super::web::visit::{NavItem, PageContext, PageLayout};
+use super::access::OrganizerContext;
 
 #[derive(Template)]
 #[template(path = "organizer/hall.html")]
-struct HallPage {
-    frame: Frame,
+struct HallEditorPage {
+    frame: PageLayout,
     /// Empty for a new hall.
     hall_id: String,
     venue_id: String,
@@ -27,20 +27,20 @@ struct HallPage {
 
 #[derive(Template)]
 #[template(path = "organizer/kills.html")]
-struct KillsPage {
-    frame: Frame,
+struct SeatKillsPage {
+    frame: PageLayout,
     performance_id: String,
     title: String,
-    when: When,
+    when: FormattedTime,
     hall: String,
 }
 
 /// Shows the editor for a new hall in a venue.
-pub(super) async fn blank(visit: Visit, Id(id): Id<VenueId>) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let venue = desk.venue(id)?;
-    desk.visit.show(&HallPage {
-        frame: desk.visit.frame(Here::Organize),
+pub(super) async fn show_new_hall(visit: PageContext, Id(id): Id<VenueId>) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let venue = desk.load_venue(id)?;
+    desk.visit.render(&HallEditorPage {
+        frame: desk.visit.layout(NavItem::Organize),
         hall_id: String::new(),
         venue_id: id.to_string(),
         venue: venue.facts.name.clone(),
@@ -49,14 +49,14 @@ pub(super) async fn blank(visit: Visit, Id(id): Id<VenueId>) -> Result<Response,
 }
 
 /// Shows the editor for an existing hall.
-pub(super) async fn hall(visit: Visit, Id(id): Id<HallId>) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let hall = desk.visit.app.replica.catalog_copy().read().hall(id).cloned();
+pub(super) async fn show_hall_editor(visit: PageContext, Id(id): Id<HallId>) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let hall = desk.visit.app.replica.catalog_cache().read().hall(id).cloned();
     let hall = hall.ok_or_else(|| Problem::not_found("hall"))?;
     // A hall belongs to the owner of its venue.
-    let venue = desk.venue(hall.venue)?;
-    desk.visit.show(&HallPage {
-        frame: desk.visit.frame(Here::Organize),
+    let venue = desk.load_venue(hall.venue)?;
+    desk.visit.render(&HallEditorPage {
+        frame: desk.visit.layout(NavItem::Organize),
         hall_id: id.to_string(),
         venue_id: hall.venue.to_string(),
         venue: venue.facts.name.clone(),
@@ -65,15 +65,18 @@ pub(super) async fn hall(visit: Visit, Id(id): Id<HallId>) -> Result<Response, P
 }
 
 /// Shows the page for taking a performance's seats off sale and releasing them.
-pub(super) async fn kills(visit: Visit, Id(id): Id<PerformanceId>) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let showing = desk.showing(id)?;
-    let frame = desk.visit.frame(Here::Organize);
+pub(super) async fn show_seat_kills(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let showing = desk.load_performance(id)?;
+    let frame = desk.visit.layout(NavItem::Organize);
     let now_ms = desk.visit.app.now_ms();
-    desk.visit.show(&KillsPage {
+    desk.visit.render(&SeatKillsPage {
         performance_id: id.to_string(),
         title: showing.event.facts.title.clone(),
-        when: frame.texts().when(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
+        when: frame.texts().format_time(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
         hall: showing.hall.name.clone(),
         frame,
     })

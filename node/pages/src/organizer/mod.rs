@@ -2,63 +2,63 @@
 //!
 //! Organizers see their own data, and operators see everything. Each step is a form that works without
 //! JavaScript; scripts only keep figures up to date. A [`form`] is declared in Rust and rendered by one
-//! template. Errors appear at their fields and input is preserved ([`filled`]). Cancellations and refunds
+//! template. Errors appear at their fields and input is preserved ([`form_state`]). Cancellations and refunds
 //! have a confirmation page that shows the people and amounts affected.
 //!
 //! | module | pages |
 //! |---|---|
 //! | [`dashboard`] | `/organizer` |
 //! | [`venues`] | venues and their halls |
-//! | [`office`] | a venue's clerks, scanners, branches and allotments |
-//! | [`pictures`] | images of an event or venue |
+//! | [`box_office`] | a venue's clerks, scanners, branches and allotments |
+//! | [`images`] | images of an event or venue |
 //! | [`halls`] | the editors for seat maps and kills |
-//! | [`events`], [`event`], [`dates`] | event forms, and an event with its performances |
-//! | [`programme`] | drafts and their publication; promoted events |
-//! | [`offers`], [`series`] | time, hall and sales terms of one performance or a series |
-//! | [`live`] | live sales of a performance |
-//! | [`orders`], [`order`], [`refunding`] | orders and refunds; support has the order pages under `/support` |
-//! | [`tables`] | CSV exports of performances and orders |
+//! | [`event_form`], [`event`], [`performance_table`] | event forms, and an event with its performances |
+//! | [`publishing`] | drafts and their publication; promoted events |
+//! | [`performance_form`], [`performance_series`] | time, hall and sales terms of one performance or a series |
+//! | [`live_sales`] | live sales of a performance |
+//! | [`orders`], [`order`], [`refunds`] | orders and refunds; support has the order pages under `/support` |
+//! | [`csv_exports`] | CSV exports of performances and orders |
 //! | [`analytics`] | sales reports |
-//! | [`announcing`], [`timed`] | immediate and scheduled e-mails to ticket holders |
+//! | [`announcement_page`], [`scheduled_emails`] | immediate and scheduled e-mails to ticket holders |
 //! | [`webhooks`] | webhook endpoints and their deliveries |
-//! | [`calling_off`], [`rescheduling`] | cancelling and rescheduling a performance |
+//! | [`cancellation`], [`rescheduling`] | cancelling and rescheduling a performance |
 //!
 //! **Architecture invariant**: like all pages, these contain no business logic. They call the same catalog
 //! writer, ledger and accounting services as the API.
 
+mod access;
 mod analytics;
-mod announcing;
-mod buyer;
-mod calling_off;
+mod announcement_page;
+mod box_office;
+mod bulk_actions;
+mod cancellation;
+mod change_buyer;
+mod csv_exports;
 mod dashboard;
-mod dates;
-mod document;
 mod event;
-mod events;
-mod faults;
-mod filled;
+mod event_form;
 mod form;
+mod form_json;
+mod form_state;
+mod hall_selection;
 mod halls;
-mod live;
-mod many;
-mod offers;
-mod office;
+mod images;
+mod input_preview;
+mod live_sales;
+mod localizer;
 mod order;
 mod orders;
-mod pictures;
-mod programme;
-mod refunding;
+mod performance_form;
+mod performance_series;
+mod performance_table;
+mod publishing;
+mod refunds;
 mod rescheduling;
-mod rights;
-mod say;
-mod series;
-mod shown;
-mod stage;
-mod tables;
-mod terms;
-mod timed;
-mod understood;
+mod scheduled_emails;
+mod terms_form;
+mod validation_messages;
 mod venues;
+mod view_models;
 mod webhooks;
 
 use marquee_http::routing::Routes;
@@ -67,67 +67,67 @@ use marquee_http::{App, routes};
 /// Builds the routes of the organizer pages.
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .on(&routes::ORGANIZER, dashboard::dashboard)
-        .on(&routes::ORGANIZER_VENUES, venues::list)
-        .on(&routes::ORGANIZER_VENUE_NEW, venues::blank)
-        .on(&routes::ORGANIZER_VENUE_NEW_POST, venues::create)
-        .on(&routes::ORGANIZER_VENUE, venues::venue)
-        .on(&routes::ORGANIZER_VENUE_POST, venues::save)
-        .on(&routes::ORGANIZER_VENUE_DELETION, venues::delete)
-        .on(&routes::ORGANIZER_OFFICE, office::office)
-        .on(&routes::ORGANIZER_VENUE_PICTURES, pictures::of_venue)
-        .on(&routes::ORGANIZER_EVENT_PICTURES, pictures::of_event)
-        .on(&routes::ORGANIZER_EVENT_NEW, events::blank)
-        .on(&routes::ORGANIZER_EVENT_NEW_POST, events::create)
-        .on(&routes::ORGANIZER_DRAFTS, events::blank)
-        .on(&routes::ORGANIZER_DRAFTS_POST, events::create)
-        .on(&routes::ORGANIZER_PROGRAMME, programme::show)
-        .on(&routes::ORGANIZER_PROGRAMME_POST, programme::change)
-        .on(&routes::ORGANIZER_EVENT, event::event)
-        .on(&routes::ORGANIZER_EVENT_EDIT, events::edit)
-        .on(&routes::ORGANIZER_EVENT_EDIT_POST, events::save)
-        .on(&routes::ORGANIZER_EVENT_DELETION, events::delete)
-        .on(&routes::ORGANIZER_EVENT_ORDERS, orders::of_event)
-        .on(&routes::ORGANIZER_PERFORMANCE_NEW, offers::blank)
-        .on(&routes::ORGANIZER_PERFORMANCE_NEW_POST, offers::create)
-        .on(&routes::ORGANIZER_SERIES, series::blank)
-        .on(&routes::ORGANIZER_SERIES_POST, series::create)
-        .on(&routes::ORGANIZER_PERFORMANCE, live::live)
-        .on(&routes::ORGANIZER_PERFORMANCE_EDIT, offers::edit)
-        .on(&routes::ORGANIZER_PERFORMANCE_EDIT_POST, offers::save)
-        .on(&routes::ORGANIZER_PERFORMANCE_DELETION, offers::delete)
-        .on(&routes::ORGANIZER_PERFORMANCE_ORDERS, orders::of_performance)
-        .on(&routes::ORGANIZER_PERFORMANCE_CANCELLATION, calling_off::preview)
-        .on(&routes::ORGANIZER_PERFORMANCE_CANCELLATION_POST, calling_off::call_off)
-        .on(&routes::ORGANIZER_PERFORMANCE_RESCHEDULE, rescheduling::ask)
-        .on(&routes::ORGANIZER_PERFORMANCE_RESCHEDULE_POST, rescheduling::reschedule)
-        .on(&routes::ORGANIZER_ANNOUNCEMENTS, announcing::ask)
-        .on(&routes::ORGANIZER_ANNOUNCEMENTS_POST, announcing::write)
-        .on(&routes::ORGANIZER_MESSAGES, timed::list)
-        .on(&routes::ORGANIZER_MESSAGES_POST, timed::save)
-        .on(&routes::ORGANIZER_EVENT_DATES_TABLE, tables::dates)
-        .on(&routes::ORGANIZER_EVENT_ORDERS_TABLE, tables::orders_of_event)
-        .on(&routes::ORGANIZER_PERFORMANCE_ORDERS_TABLE, tables::orders_of_performance)
-        .on(&routes::ORGANIZER_ANALYTICS, analytics::analytics)
-        .on(&routes::ORGANIZER_ANALYTICS_TABLE, analytics::download)
-        .on(&routes::ORGANIZER_WEBHOOKS, webhooks::list)
-        .on(&routes::ORGANIZER_WEBHOOKS_POST, webhooks::add)
-        .on(&routes::ORGANIZER_WEBHOOK, webhooks::endpoint)
-        .on(&routes::ORGANIZER_WEBHOOK_POST, webhooks::act)
-        .on(&routes::ORGANIZER_ORDER_SEARCH, orders::search)
-        .on(&routes::ORGANIZER_ORDER, order::order)
-        .on(&routes::ORGANIZER_ORDER_REFUND, refunding::ask)
-        .on(&routes::ORGANIZER_ORDER_REFUND_POST, refunding::refund)
-        .on(&routes::ORGANIZER_ORDER_LETTERS, order::send_again)
-        .on(&routes::ORGANIZER_ORDER_BUYER, buyer::ask)
-        .on(&routes::ORGANIZER_ORDER_BUYER_POST, buyer::exchange)
-        .on(&routes::SUPPORT_ORDER, order::order)
-        .on(&routes::SUPPORT_ORDER_BUYER, buyer::ask)
-        .on(&routes::SUPPORT_ORDER_BUYER_POST, buyer::exchange)
-        .on(&routes::SUPPORT_ORDER_REFUND, refunding::ask)
-        .on(&routes::SUPPORT_ORDER_REFUND_POST, refunding::refund)
-        .on(&routes::SUPPORT_ORDER_LETTERS, order::send_again)
-        .on(&routes::ORGANIZER_HALL_NEW, halls::blank)
-        .on(&routes::ORGANIZER_HALL, halls::hall)
-        .on(&routes::ORGANIZER_KILLS, halls::kills)
+        .route(&routes::ORGANIZER, dashboard::show_dashboard)
+        .route(&routes::ORGANIZER_VENUES, venues::list_venues)
+        .route(&routes::ORGANIZER_VENUE_NEW, venues::show_new_venue)
+        .route(&routes::ORGANIZER_VENUE_NEW_POST, venues::create_venue)
+        .route(&routes::ORGANIZER_VENUE, venues::show_venue)
+        .route(&routes::ORGANIZER_VENUE_POST, venues::update_venue)
+        .route(&routes::ORGANIZER_VENUE_DELETION, venues::delete_venue)
+        .route(&routes::ORGANIZER_OFFICE, box_office::show_box_office)
+        .route(&routes::ORGANIZER_VENUE_PICTURES, images::show_venue_images)
+        .route(&routes::ORGANIZER_EVENT_PICTURES, images::show_event_images)
+        .route(&routes::ORGANIZER_EVENT_NEW, event_form::show_new_event)
+        .route(&routes::ORGANIZER_EVENT_NEW_POST, event_form::create_event)
+        .route(&routes::ORGANIZER_DRAFTS, event_form::show_new_event)
+        .route(&routes::ORGANIZER_DRAFTS_POST, event_form::create_event)
+        .route(&routes::ORGANIZER_PROGRAMME, publishing::show_drafts)
+        .route(&routes::ORGANIZER_PROGRAMME_POST, publishing::submit_publishing_action)
+        .route(&routes::ORGANIZER_EVENT, event::show_event)
+        .route(&routes::ORGANIZER_EVENT_EDIT, event_form::show_edit_event)
+        .route(&routes::ORGANIZER_EVENT_EDIT_POST, event_form::update_event)
+        .route(&routes::ORGANIZER_EVENT_DELETION, event_form::delete_event)
+        .route(&routes::ORGANIZER_EVENT_ORDERS, orders::list_event_orders)
+        .route(&routes::ORGANIZER_PERFORMANCE_NEW, performance_form::show_new_performance)
+        .route(&routes::ORGANIZER_PERFORMANCE_NEW_POST, performance_form::create_performance)
+        .route(&routes::ORGANIZER_SERIES, performance_series::show_series_form)
+        .route(&routes::ORGANIZER_SERIES_POST, performance_series::preview_or_create_series)
+        .route(&routes::ORGANIZER_PERFORMANCE, live_sales::show_live_sales)
+        .route(&routes::ORGANIZER_PERFORMANCE_EDIT, performance_form::show_edit_performance)
+        .route(&routes::ORGANIZER_PERFORMANCE_EDIT_POST, performance_form::update_performance)
+        .route(&routes::ORGANIZER_PERFORMANCE_DELETION, performance_form::delete_performance)
+        .route(&routes::ORGANIZER_PERFORMANCE_ORDERS, orders::list_performance_orders)
+        .route(&routes::ORGANIZER_PERFORMANCE_CANCELLATION, cancellation::preview_cancellation)
+        .route(&routes::ORGANIZER_PERFORMANCE_CANCELLATION_POST, cancellation::cancel_performance)
+        .route(&routes::ORGANIZER_PERFORMANCE_RESCHEDULE, rescheduling::show_reschedule_form)
+        .route(&routes::ORGANIZER_PERFORMANCE_RESCHEDULE_POST, rescheduling::reschedule_performance)
+        .route(&routes::ORGANIZER_ANNOUNCEMENTS, announcement_page::show_announcements)
+        .route(&routes::ORGANIZER_ANNOUNCEMENTS_POST, announcement_page::submit_announcement)
+        .route(&routes::ORGANIZER_MESSAGES, scheduled_emails::list_scheduled_emails)
+        .route(&routes::ORGANIZER_MESSAGES_POST, scheduled_emails::submit_scheduled_email)
+        .route(&routes::ORGANIZER_EVENT_DATES_TABLE, csv_exports::export_performances)
+        .route(&routes::ORGANIZER_EVENT_ORDERS_TABLE, csv_exports::export_event_tickets)
+        .route(&routes::ORGANIZER_PERFORMANCE_ORDERS_TABLE, csv_exports::export_performance_tickets)
+        .route(&routes::ORGANIZER_ANALYTICS, analytics::show_sales_report)
+        .route(&routes::ORGANIZER_ANALYTICS_TABLE, analytics::export_sales_csv)
+        .route(&routes::ORGANIZER_WEBHOOKS, webhooks::list_endpoints)
+        .route(&routes::ORGANIZER_WEBHOOKS_POST, webhooks::add_endpoint)
+        .route(&routes::ORGANIZER_WEBHOOK, webhooks::show_endpoint)
+        .route(&routes::ORGANIZER_WEBHOOK_POST, webhooks::submit_endpoint_action)
+        .route(&routes::ORGANIZER_ORDER_SEARCH, orders::search_orders)
+        .route(&routes::ORGANIZER_ORDER, order::show_order)
+        .route(&routes::ORGANIZER_ORDER_REFUND, refunds::show_refund_form)
+        .route(&routes::ORGANIZER_ORDER_REFUND_POST, refunds::issue_refund)
+        .route(&routes::ORGANIZER_ORDER_LETTERS, order::resend_or_stop_email)
+        .route(&routes::ORGANIZER_ORDER_BUYER, change_buyer::show_buyer_form)
+        .route(&routes::ORGANIZER_ORDER_BUYER_POST, change_buyer::submit_buyer_change)
+        .route(&routes::SUPPORT_ORDER, order::show_order)
+        .route(&routes::SUPPORT_ORDER_BUYER, change_buyer::show_buyer_form)
+        .route(&routes::SUPPORT_ORDER_BUYER_POST, change_buyer::submit_buyer_change)
+        .route(&routes::SUPPORT_ORDER_REFUND, refunds::show_refund_form)
+        .route(&routes::SUPPORT_ORDER_REFUND_POST, refunds::issue_refund)
+        .route(&routes::SUPPORT_ORDER_LETTERS, order::resend_or_stop_email)
+        .route(&routes::ORGANIZER_HALL_NEW, halls::show_new_hall)
+        .route(&routes::ORGANIZER_HALL, halls::show_hall_editor)
+        .route(&routes::ORGANIZER_KILLS, halls::show_seat_kills)
 }

@@ -3,47 +3,48 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_http::extract::{Id, Storefront};
-use marquee_http::wording::{hall_words, venue_words};
-use marquee_http::{Problem, hashed_text, tokens};
-use marquee_ledger::calls::Call;
-use marquee_ledger::change::Notice;
-use marquee_ledger::money::Account;
+use marquee_http::api::display_text::{distinct_hall_name, format_venue};
+use marquee_http::extract::{Id, StorefrontUrl};
+use marquee_http::{Problem, hashed_text, selling::guest_tokens};
+use marquee_ledger::change::OrderNotice;
+use marquee_ledger::gateway_calls::GatewayCall;
+use marquee_ledger::money::PostingAccount;
 use marquee_ledger::order::{
-    Deed, GatewayAct, OrderStatus, PaymentStatus, Posting, RefundStatus, Remark, TicketStatus,
+    AuditRemark, GatewayRefundState, OrderAction, OrderStatus, PaymentStatus, Posting, RefundStatus,
+    TicketStatus,
 };
 use marquee_ledger::{AccountId, BookingNumber, Order, OrderId};
-use marquee_services::posting;
-use marquee_services::selling::rights::{Hand, Standing};
-use marquee_state::messages::{About, State};
-use marquee_texts::When;
+use marquee_services::messaging::email_delivery;
+use marquee_services::selling::permissions::{OrderRole, TicketRole};
+use marquee_state::messages::{MessageStatus, MessageSubject};
+use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
-use super::super::booking::{Paid, counter_payment, said};
-use super::super::helpers::names;
-use super::super::passing::whose;
-use super::super::visit::{Frame, Posted, Visit, go_to};
-use super::orders::order_mark;
-use super::rights::Desk;
-use super::say::Say;
-use super::shown::{Crumb, Mark};
+use super::super::selling::booking::{PaymentTotals, till_payment_key, translate_reason};
+use super::super::selling::transfers::describe_recipient;
+use super::super::support::staff_names::load_account_names;
+use super::super::web::visit::{PageContext, PageLayout, PostedForm, redirect_to};
+use super::access::OrganizerContext;
+use super::localizer::Localizer;
+use super::orders::order_badge;
+use super::view_models::{Badge, Breadcrumb};
 
 #[derive(Template)]
 #[template(path = "organizer/order.html")]
 struct OrderPage {
-    frame: Frame,
-    trail: Vec<Crumb>,
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
     here: String,
     number: String,
     title: String,
-    when: When,
+    when: FormattedTime,
     place: String,
-    status: Mark,
-    placed: When,
+    status: Badge,
+    placed: FormattedTime,
     buyer: String,
     email: String,
     has_account: bool,
-    tickets: Vec<TicketLine>,
+    tickets: Vec<TicketRow>,
     total: String,
     /// The total after refunds, if there were any.
     remains: Option<String>,
@@ -52,52 +53,52 @@ struct OrderPage {
     is_paid_at_counter: bool,
     refundable: String,
     /// The buyer's cancellation deadline, if valid tickets remain.
-    cancel_until: Option<When>,
-    refunds: Vec<RefundLine>,
-    history: Vec<Happened>,
+    cancel_until: Option<FormattedTime>,
+    refunds: Vec<RefundRow>,
+    history: Vec<HistoryEntry>,
     receipt: Option<String>,
     /// Link to the refund page. `None` if there is nothing to refund or cancel.
     refund_href: Option<String>,
     /// Link to the page that changes the buyer. `None` unless the order is booked.
     buyer_href: Option<String>,
-    letters: Vec<LetterLine>,
+    letters: Vec<EmailRow>,
     /// The buyer's link to the booking.
     link: String,
 }
 
-struct TicketLine {
+struct TicketRow {
     place: String,
     kind: String,
     price: String,
-    status: Mark,
+    status: Badge,
     /// The holder or the recipient of a pending transfer, if that is not the buyer.
     whose: Option<String>,
 }
 
-struct RefundLine {
+struct RefundRow {
     amount: String,
     reason: String,
-    at: When,
-    status: Mark,
+    at: FormattedTime,
+    status: Badge,
     failure: String,
     /// The staff member who issued the refund, unless the buyer requested it.
     by: Option<String>,
 }
 
 /// An entry in the order history.
-struct Happened {
-    at: When,
+struct HistoryEntry {
+    at: FormattedTime,
     words: String,
     /// The reason given, and the name of the person who gave it.
     because: Option<String>,
 }
 
 /// An e-mail about the order.
-struct LetterLine {
+struct EmailRow {
     id: String,
     about: String,
-    at: When,
-    status: Mark,
+    at: FormattedTime,
+    status: Badge,
     /// The reason it was not delivered.
     because: String,
     /// Whether it is still queued and can be stopped.
@@ -106,7 +107,7 @@ struct LetterLine {
 
 /// Form that resends or stops an e-mail.
 #[derive(Deserialize)]
-pub(super) struct Again {
+pub(super) struct EmailActionForm {
     letter: String,
     /// `stop` stops the e-mail; any other value resends it.
     #[serde(rename = "do", default)]
@@ -114,58 +115,60 @@ pub(super) struct Again {
 }
 
 /// Resends an e-mail, or stops a queued one.
-pub(super) async fn send_again(
-    visit: Visit,
+pub(super) async fn resend_or_stop_email(
+    visit: PageContext,
     Id(id): Id<OrderId>,
-    posted: Posted<Again>,
+    posted: PostedForm<EmailActionForm>,
 ) -> Result<Response, Problem> {
-    let desk = Desk::of_orders(visit)?;
-    let (proved, _showing) = desk.order(id)?;
+    let desk = OrganizerContext::authorize_for_orders(visit)?;
+    let (proved, _showing) = desk.load_order(id)?;
     let replica = &desk.visit.app.replica;
-    let letters = posting::written_about(replica, &proved.order).await;
+    let letters = email_delivery::emails_for_order(replica, &proved.order).await;
     let wanted = letters.iter().find(|letter| letter.draft.id.to_string() == posted.form.letter);
     let wanted = wanted.ok_or_else(|| Problem::not_found("order"))?;
     if posted.form.what == "stop" {
-        tracing::info!(order = %id, letter = %wanted.draft.id, by = %desk.writer.by().account, "stopping a queued e-mail");
-        posting::stop(replica, wanted).await?;
+        tracing::info!(order = %id, letter = %wanted.draft.id, by = %desk.writer.actor().account, "stopping a queued e-mail");
+        email_delivery::cancel_email(replica, wanted).await?;
     } else {
-        posting::write_again(replica, wanted).await?;
+        email_delivery::resend_email(replica, wanted).await?;
     }
-    Ok(go_to(&desk.order_page(id)))
+    Ok(redirect_to(&desk.order_path(id)))
 }
 
 /// Shows an order.
-pub(super) async fn order(
-    visit: Visit,
+pub(super) async fn show_order(
+    visit: PageContext,
     Id(id): Id<OrderId>,
-    storefront: Storefront,
+    storefront: StorefrontUrl,
 ) -> Result<Response, Problem> {
-    let desk = Desk::of_orders(visit)?;
-    let (proved, showing) = desk.order(id)?;
+    let desk = OrganizerContext::authorize_for_orders(visit)?;
+    let (proved, showing) = desk.load_order(id)?;
     let order = &proved.order;
     let say = &desk.say;
-    let hall = desk.visit.app.selling.map_of(&showing.performance)?;
-    let (hall_name, venue) = (hall_words(&showing), venue_words(&showing));
-    let when = say.when(showing.performance.schedule.starts_at_ms, &showing.zone);
-    let at = |at_ms: u64| say.when(at_ms, &showing.zone);
+    let hall = desk.visit.app.selling.seat_map(&showing.performance)?;
+    let (hall_name, venue) = (distinct_hall_name(&showing), format_venue(&showing));
+    let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
+    let at = |at_ms: u64| say.format_time(at_ms, &showing.zone);
     let tickets = order.tickets.iter().map(|ticket| {
-        let words = say.line(&hall, &showing.performance.sale, &ticket.place);
-        TicketLine {
+        let words = say.format_ticket_line(&hall, &showing.performance.sale, &ticket.place);
+        TicketRow {
             place: words.place,
             kind: words.kind,
-            price: say.money(ticket.place.price, order.currency),
-            status: ticket_mark(say, ticket.status),
-            whose: whose(desk.visit.texts(), ticket, Some(Hand::Of(Standing::Seller))),
+            price: say.format_money(ticket.place.price, order.currency),
+            status: ticket_badge(say, ticket.status),
+            whose: describe_recipient(desk.visit.texts(), ticket, Some(TicketRole::Of(OrderRole::Seller))),
         }
     });
     let by = order.refunds.iter().filter_map(|refund| refund.by);
-    let names = names(&desk.visit, by.chain(order.remarks().filter_map(|(_at_ms, remark)| remark.by))).await;
+    let names =
+        load_account_names(&desk.visit, by.chain(order.remarks().filter_map(|(_at_ms, remark)| remark.by)))
+            .await;
     // Fall back to the id if the account was deleted.
     let name = |by: AccountId| names.get(&by).cloned().unwrap_or_else(|| by.to_string());
     let refunds = order.refunds.iter().map(|refund| {
-        let (status, failure) = refund_mark(say, order, &refund.status);
-        RefundLine {
-            amount: say.money(refund.amount, order.currency),
+        let (status, failure) = refund_badge(say, order, &refund.status);
+        RefundRow {
+            amount: say.format_money(refund.amount, order.currency),
             reason: hashed_text::display(&refund.reason),
             at: at(refund.requested_at_ms),
             status,
@@ -174,154 +177,155 @@ pub(super) async fn order(
         }
     });
     let refundable = order.refundable().max(0);
-    let letters = posting::written_about(&desk.visit.app.replica, order).await;
+    let letters = email_delivery::emails_for_order(&desk.visit.app.replica, order).await;
     let letters = letters.iter().map(|letter| {
-        let (status, because) = letter_mark(say, &letter.state);
+        let (status, because) = email_status_badge(say, &letter.state);
         let (id, at) = (letter.draft.id.to_string(), at(letter.written_ms));
-        let waits = matches!(letter.state, State::Waiting { .. });
-        LetterLine { id, about: letter_words(say, &letter.draft.about), at, status, because, waits }
+        let waits = matches!(letter.state, MessageStatus::Waiting { .. });
+        EmailRow { id, about: email_kind_label(say, &letter.draft.about), at, status, because, waits }
     });
     // Show payment gateway calls only to support agents, because they may contain details that organizers
     // must not see.
-    let calls = if desk.helps() { calls_of(&desk.visit.app.replica, id)? } else { Vec::new() };
+    let calls =
+        if desk.is_support_agent() { load_gateway_calls(&desk.visit.app.replica, id)? } else { Vec::new() };
     let page = OrderPage {
-        frame: desk.frame(),
-        trail: desk.trail(&showing, &when),
-        here: desk.order_page(id),
+        frame: desk.order_page_layout(),
+        trail: desk.order_breadcrumbs(&showing, &when),
+        here: desk.order_path(id),
         number: BookingNumber::from(id).to_string(),
         title: showing.event.facts.title.clone(),
         place: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
-        status: order_mark(say, order.status),
+        status: order_badge(say, order.status),
         placed: at(order.placed_at_ms),
         buyer: order.buyer.name.clone(),
         email: order.buyer.email.clone(),
         has_account: order.buyer.account.is_some(),
         tickets: tickets.collect(),
-        total: say.money(order.total, order.currency),
-        remains: Paid::of(order)
+        total: say.format_money(order.total, order.currency),
+        remains: PaymentTotals::from_order(order)
             .filter(|paid| paid.back > 0)
-            .map(|paid| say.money(paid.remains(), order.currency)),
-        payment: payment_words(say, order),
+            .map(|paid| say.format_money(paid.net_amount(), order.currency)),
+        payment: describe_payment(say, order),
         gateway: order.intent.clone().unwrap_or_default(),
         is_paid_at_counter: order.is_paid_at_counter(),
-        refundable: say.money(refundable, order.currency),
+        refundable: say.format_money(refundable, order.currency),
         cancel_until: order
             .valid_tickets()
             .next()
             .filter(|_ticket| order.cancel_until_ms > 0)
             .map(|_ticket| at(order.cancel_until_ms)),
         refunds: refunds.collect(),
-        history: history(say, order, &calls, name)
+        history: build_history(say, order, &calls, name)
             .into_iter()
-            .map(|(at_ms, words, because)| Happened { at: at(at_ms), words, because })
+            .map(|(at_ms, words, because)| HistoryEntry { at: at(at_ms), words, because })
             .collect(),
         receipt: proved.receipt.as_ref().map(|receipt| receipt.index.to_string()),
         refund_href: (refundable > 0 || order.valid_tickets().next().is_some())
-            .then(|| format!("{}/refund", desk.order_page(id))),
-        buyer_href: (order.status == OrderStatus::Booked).then(|| format!("{}/buyer", desk.order_page(id))),
+            .then(|| format!("{}/refund", desk.order_path(id))),
+        buyer_href: (order.status == OrderStatus::Booked).then(|| format!("{}/buyer", desk.order_path(id))),
         letters: letters.collect(),
-        link: link(order, &storefront),
+        link: booking_url(order, &storefront),
         when,
     };
-    desk.visit.show(&page)
+    desk.visit.render(&page)
 }
 
 /// Returns the booking URL. A guest's includes the token; account holders sign in instead.
-fn link(order: &Order, storefront: &Storefront) -> String {
+fn booking_url(order: &Order, storefront: &StorefrontUrl) -> String {
     let here = format!("{}/bookings/{}", storefront.0, order.id);
     match order.buyer.account {
         Some(_account) => here,
-        None => format!("{here}?key={}", tokens::text(order.secret)),
+        None => format!("{here}?key={}", guest_tokens::encode(order.secret)),
     }
 }
 
-fn ticket_mark(say: &Say, status: TicketStatus) -> Mark {
+fn ticket_badge(say: &Localizer, status: TicketStatus) -> Badge {
     match status {
-        TicketStatus::Pending => Mark { key: "pending", name: say.t("org-ticket-pending"), kind: "warn" },
-        TicketStatus::Valid => Mark { key: "valid", name: say.t("org-ticket-valid"), kind: "good" },
+        TicketStatus::Pending => Badge { key: "pending", name: say.t("org-ticket-pending"), kind: "warn" },
+        TicketStatus::Valid => Badge { key: "valid", name: say.t("org-ticket-valid"), kind: "good" },
         TicketStatus::Cancelled => {
-            Mark { key: "cancelled", name: say.t("org-ticket-cancelled"), kind: "bad" }
+            Badge { key: "cancelled", name: say.t("org-ticket-cancelled"), kind: "bad" }
         }
     }
 }
 
-fn refund_mark(say: &Say, order: &Order, status: &RefundStatus) -> (Mark, String) {
+fn refund_badge(say: &Localizer, order: &Order, status: &RefundStatus) -> (Badge, String) {
     match status {
         RefundStatus::Requested => {
             let words = if order.is_paid_at_counter() { "counter-owed" } else { "org-refund-requested" };
-            (Mark { key: "requested", name: say.t(words), kind: "warn" }, String::new())
+            (Badge { key: "requested", name: say.t(words), kind: "warn" }, String::new())
         }
         RefundStatus::Settled => {
-            (Mark { key: "settled", name: say.t("org-refund-settled"), kind: "good" }, String::new())
+            (Badge { key: "settled", name: say.t("org-refund-settled"), kind: "good" }, String::new())
         }
         RefundStatus::Failed { message } => {
-            (Mark { key: "failed", name: say.t("org-refund-failed"), kind: "bad" }, message.clone())
+            (Badge { key: "failed", name: say.t("org-refund-failed"), kind: "bad" }, message.clone())
         }
         RefundStatus::AtGateway { name, act } => {
             let (key, words, kind) = match act {
-                GatewayAct::Refunded => ("settled", "org-refund-at-gateway", "good"),
-                GatewayAct::RefundFailed => ("failed", "org-refund-failed", "bad"),
-                GatewayAct::Disputed => ("disputed", "dispute-open", "warn"),
-                GatewayAct::DisputeWon => ("dispute_won", "dispute-won", "good"),
-                GatewayAct::DisputeLost => ("dispute_lost", "dispute-lost", "bad"),
+                GatewayRefundState::Refunded => ("settled", "org-refund-at-gateway", "good"),
+                GatewayRefundState::RefundFailed => ("failed", "org-refund-failed", "bad"),
+                GatewayRefundState::Disputed => ("disputed", "dispute-open", "warn"),
+                GatewayRefundState::DisputeWon => ("dispute_won", "dispute-won", "good"),
+                GatewayRefundState::DisputeLost => ("dispute_lost", "dispute-lost", "bad"),
             };
-            (Mark { key, name: say.t(words), kind }, name.clone())
+            (Badge { key, name: say.t(words), kind }, name.clone())
         }
     }
 }
 
-fn letter_words(say: &Say, about: &About) -> String {
+fn email_kind_label(say: &Localizer, about: &MessageSubject) -> String {
     say.t(match about {
-        About::Order { notice: Notice::Booked, .. } => "org-letter-booked",
-        About::Order { notice: Notice::Unfulfilled, .. } => "org-letter-unfulfilled",
-        About::Order { notice: Notice::Cancelled { .. }, .. } => "org-letter-cancelled",
-        About::Order { notice: Notice::Refunded { .. }, .. } => "org-letter-refunded",
-        About::Order { notice: Notice::Moved { .. }, .. } => "org-letter-moved",
-        About::Order { notice: Notice::Declined, .. } => "org-letter-unpaid",
-        About::Order { notice: Notice::Ticket { .. }, .. } => "org-letter-given",
-        About::Reminder(_) => "org-letter-reminder",
-        About::Announcement { .. } => "org-letter-announcement",
-        About::Returned => "org-letter-returned",
-        About::Password { .. }
-        | About::Bookings
-        | About::Conversation { .. }
-        | About::News { .. }
-        | About::Dispute { .. }
-        | About::Address { .. }
-        | About::AddressChange { .. }
-        | About::SignIn { .. }
-        | About::Question { .. } => return String::new(),
+        MessageSubject::Order { notice: OrderNotice::Booked, .. } => "org-letter-booked",
+        MessageSubject::Order { notice: OrderNotice::Unfulfilled, .. } => "org-letter-unfulfilled",
+        MessageSubject::Order { notice: OrderNotice::Cancelled { .. }, .. } => "org-letter-cancelled",
+        MessageSubject::Order { notice: OrderNotice::Refunded { .. }, .. } => "org-letter-refunded",
+        MessageSubject::Order { notice: OrderNotice::Moved { .. }, .. } => "org-letter-moved",
+        MessageSubject::Order { notice: OrderNotice::Declined, .. } => "org-letter-unpaid",
+        MessageSubject::Order { notice: OrderNotice::Ticket { .. }, .. } => "org-letter-given",
+        MessageSubject::Reminder(_) => "org-letter-reminder",
+        MessageSubject::Announcement { .. } => "org-letter-announcement",
+        MessageSubject::Returned => "org-letter-returned",
+        MessageSubject::Password { .. }
+        | MessageSubject::Bookings
+        | MessageSubject::Conversation { .. }
+        | MessageSubject::News { .. }
+        | MessageSubject::Dispute { .. }
+        | MessageSubject::Address { .. }
+        | MessageSubject::AddressChange { .. }
+        | MessageSubject::SignIn { .. }
+        | MessageSubject::Question { .. } => return String::new(),
     })
 }
 
-fn letter_mark(say: &Say, state: &State) -> (Mark, String) {
+fn email_status_badge(say: &Localizer, state: &MessageStatus) -> (Badge, String) {
     match state {
-        State::Waiting { because, .. } => {
-            (Mark { key: "waiting", name: say.t("org-letter-waiting"), kind: "warn" }, because.clone())
+        MessageStatus::Waiting { because, .. } => {
+            (Badge { key: "waiting", name: say.t("org-letter-waiting"), kind: "warn" }, because.clone())
         }
-        State::Sent { .. } => {
-            (Mark { key: "sent", name: say.t("org-letter-sent"), kind: "good" }, String::new())
+        MessageStatus::Sent { .. } => {
+            (Badge { key: "sent", name: say.t("org-letter-sent"), kind: "good" }, String::new())
         }
-        State::GivenUp { because, .. } if because == posting::STOPPED => {
-            (Mark { key: "stopped", name: say.t("org-letter-stopped"), kind: "" }, String::new())
+        MessageStatus::GivenUp { because, .. } if because == email_delivery::STOPPED_REASON => {
+            (Badge { key: "stopped", name: say.t("org-letter-stopped"), kind: "" }, String::new())
         }
-        State::GivenUp { because, .. } => (
-            Mark { key: "given-up", name: say.t("org-letter-given-up"), kind: "bad" },
+        MessageStatus::GivenUp { because, .. } => (
+            Badge { key: "given-up", name: say.t("org-letter-given-up"), kind: "bad" },
             hashed_text::display(because),
         ),
-        State::Bounced { because, .. } => {
-            (Mark { key: "bounced", name: say.t("org-letter-bounced"), kind: "bad" }, because.clone())
+        MessageStatus::Bounced { because, .. } => {
+            (Badge { key: "bounced", name: say.t("org-letter-bounced"), kind: "bad" }, because.clone())
         }
-        State::Unwanted { .. } => {
-            (Mark { key: "unwanted", name: say.t("org-letter-unwanted"), kind: "" }, String::new())
+        MessageStatus::Unwanted { .. } => {
+            (Badge { key: "unwanted", name: say.t("org-letter-unwanted"), kind: "" }, String::new())
         }
     }
 }
 
-fn payment_words(say: &Say, order: &Order) -> String {
+fn describe_payment(say: &Localizer, order: &Order) -> String {
     match &order.payment {
         PaymentStatus::Captured { .. } if order.is_blocked() => say.t("org-payment-disputed"),
-        PaymentStatus::Captured { .. } if order.is_paid_at_counter() => say.t(counter_payment(order)),
+        PaymentStatus::Captured { .. } if order.is_paid_at_counter() => say.t(till_payment_key(order)),
         PaymentStatus::Free => say.t("org-payment-free"),
         PaymentStatus::Pending => say.t("org-payment-pending"),
         PaymentStatus::ActionRequired { .. } => say.t("org-payment-action"),
@@ -330,41 +334,43 @@ fn payment_words(say: &Say, order: &Order) -> String {
     }
 }
 
-fn calls_of(replica: &Replica, order: OrderId) -> Result<Vec<Call>, Failure> {
-    Ok(replica.snapshot()?.ledger()?.calls(order)?)
+fn load_gateway_calls(replica: &Replica, order: OrderId) -> Result<Vec<GatewayCall>, Failure> {
+    Ok(replica.snapshot()?.ledger()?.gateway_calls(order)?)
 }
 
 /// Builds the order history from its ledger postings and gateway calls. The postings are documented in the
 /// ledger's `apply::refunds`.
-fn history(
-    say: &Say,
+fn build_history(
+    say: &Localizer,
     order: &Order,
-    calls: &[Call],
+    calls: &[GatewayCall],
     name: impl Fn(AccountId) -> String,
 ) -> Vec<(u64, String, Option<String>)> {
     let mut history = vec![(order.placed_at_ms, say.t("org-history-placed"), None)];
     for posting in &order.postings {
         let (words, because) = match &posting.remark {
-            None => (posting_words(say, order, posting), None),
-            Some(Remark { deed, reason, by }) => {
+            None => (describe_ledger_posting(say, order, posting), None),
+            Some(AuditRemark { deed, reason, by }) => {
                 let words = match deed {
-                    Deed::Cancelled { tickets } => say.count("org-history-given-back", (*tickets).into()),
-                    Deed::BuyerChanged { .. } => say.t("org-history-buyer"),
+                    OrderAction::Cancelled { tickets } => {
+                        say.count("org-history-given-back", (*tickets).into())
+                    }
+                    OrderAction::BuyerChanged { .. } => say.t("org-history-buyer"),
                 };
                 // API clients may cancel without a reason.
-                let said = (!reason.is_empty()).then(|| said(say.texts(), reason));
+                let said = (!reason.is_empty()).then(|| translate_reason(say.texts(), reason));
                 let because: Vec<String> = said.into_iter().chain(by.map(&name)).collect();
                 (words, Some(because.join(" · ")).filter(|because| !because.is_empty()))
             }
         };
         history.push((posting.at_ms, words, because));
     }
-    history.extend(calls.iter().map(|call| (call.at_ms, call_words(say, call), None)));
+    history.extend(calls.iter().map(|call| (call.at_ms, describe_gateway_call(say, call), None)));
     history.sort_by_key(|(at_ms, _words, _because)| *at_ms);
     history
 }
 
-fn call_words(say: &Say, call: &Call) -> String {
+fn describe_gateway_call(say: &Localizer, call: &GatewayCall) -> String {
     let key = match (call.event.is_empty(), call.refund) {
         (true, None) => "org-history-asked-payment",
         (true, Some(_refund)) => "org-history-asked-refund",
@@ -374,13 +380,14 @@ fn call_words(say: &Say, call: &Call) -> String {
     say.with2(key, "count", &call.tries.to_string(), "said", &call.said)
 }
 
-fn posting_words(say: &Say, order: &Order, posting: &Posting) -> String {
-    let sum = |account: Account| -> i64 {
+fn describe_ledger_posting(say: &Localizer, order: &Order, posting: &Posting) -> String {
+    let sum = |account: PostingAccount| -> i64 {
         posting.lines.iter().filter(|line| line.0 == account).map(|line| line.1).sum()
     };
-    let (gateway, sales, goodwill) = (sum(Account::Gateway), sum(Account::Sales), sum(Account::Goodwill));
-    let (fees, owed) = (sum(Account::Fees), sum(Account::Owed));
-    let money = |amount: i64| say.money(amount, order.currency);
+    let (gateway, sales, goodwill) =
+        (sum(PostingAccount::Gateway), sum(PostingAccount::Sales), sum(PostingAccount::Goodwill));
+    let (fees, owed) = (sum(PostingAccount::Fees), sum(PostingAccount::Owed));
+    let money = |amount: i64| say.format_money(amount, order.currency);
     if sales > 0 {
         let (price, back) = (money(sales), money(-owed));
         return match fees {
@@ -401,7 +408,7 @@ fn posting_words(say: &Say, order: &Order, posting: &Posting) -> String {
     };
     let amount = money(amount);
     match key {
-        "paid" if order.is_paid_at_counter() => format!("{}: {amount}", say.t(counter_payment(order))),
+        "paid" if order.is_paid_at_counter() => format!("{}: {amount}", say.t(till_payment_key(order))),
         "paid" => say.with("org-history-paid", "amount", &amount),
         "paid-late" => say.with("org-history-paid-late", "amount", &amount),
         "refunded" => say.with("org-history-refunded", "amount", &amount),

@@ -2,33 +2,33 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_cluster::books::finding::{OrderCursor, OrdersFound, Words};
+use marquee_cluster::reports::order_search::{Keywords, OrderCursor, OrderSearchPage};
 use marquee_http::Problem;
-use marquee_http::extract::{Id, Page, Query, cursor_of};
+use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{EventId, Order, OrderId, PerformanceId, TicketId};
-use marquee_texts::When;
+use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
-use super::super::booking::live_tickets;
-use super::super::visit::{Frame, Here, Visit, go_to};
-use super::rights::Desk;
-use super::say::Say;
-use super::shown::{Crumb, Mark};
+use super::super::selling::booking::count_active_tickets;
+use super::super::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
+use super::access::OrganizerContext;
+use super::localizer::Localizer;
+use super::view_models::{Badge, Breadcrumb};
 
 /// Orders per page.
-const ORDERS: usize = 50;
+const PAGE_SIZE: usize = 50;
 
 #[derive(Template)]
 #[template(path = "organizer/orders.html")]
 struct OrdersPage {
-    frame: Frame,
-    trail: Vec<Crumb>,
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
     heading: String,
     lead: String,
     here: String,
     words: String,
-    rows: Vec<Row>,
+    rows: Vec<OrderListRow>,
     next: Option<String>,
     /// Whether each row shows its performance.
     with_dates: bool,
@@ -38,55 +38,58 @@ struct OrdersPage {
     is_partial: bool,
 }
 
-struct Row {
+struct OrderListRow {
     href: String,
     number: String,
-    placed: When,
+    placed: FormattedTime,
     buyer: String,
     email: String,
     tickets: String,
     total: String,
-    status: Mark,
-    date: Option<When>,
+    status: Badge,
+    date: Option<FormattedTime>,
 }
 
 /// The search query.
 #[derive(Debug, Default, Deserialize)]
-pub(super) struct Sought {
+pub(super) struct OrderSearchBoxQuery {
     #[serde(default)]
     q: String,
 }
 
 /// Finds any order by its number, or searches the organizer's events by name, e-mail address or seat.
-pub(super) async fn search(visit: Visit, Query(Sought { q }): Query<Sought>) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    match by_number(&desk, &q).await? {
-        Some(order) => Ok(go_to(&format!("/organizer/orders/{order}"))),
+pub(super) async fn search_orders(
+    visit: PageContext,
+    Query(OrderSearchBoxQuery { q }): Query<OrderSearchBoxQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    match resolve_order_number(&desk, &q).await? {
+        Some(order) => Ok(redirect_to(&format!("/organizer/orders/{order}"))),
         None => {
-            let by = desk.writer.by();
-            let found = desk.visit.app.selling.seek(&q, (!by.operator).then_some(by.account)).await;
+            let by = desk.writer.actor();
+            let found = desk.visit.app.selling.search_orders(&q, (!by.operator).then_some(by.account)).await;
             let page = OrdersPage {
-                frame: desk.visit.frame(Here::Organize),
-                trail: vec![Crumb::desk(&desk.say)],
+                frame: desk.visit.layout(NavItem::Organize),
+                trail: vec![Breadcrumb::dashboard(&desk.say)],
                 heading: desk.say.t("org-order-search"),
                 lead: desk.say.t("org-order-search-words"),
                 here: "/organizer/orders".to_owned(),
                 words: q,
-                rows: found.orders.iter().map(|order| Row::new(&desk, order, true)).collect(),
+                rows: found.orders.iter().map(|order| OrderListRow::new(&desk, order, true)).collect(),
                 next: None,
                 with_dates: true,
                 has_table: false,
                 is_partial: found.is_partial,
             };
-            desk.visit.show(&page)
+            desk.visit.render(&page)
         }
     }
 }
 
 /// Resolves a booking number, order id or ticket id to an order id.
-async fn by_number(desk: &Desk, text: &str) -> Result<Option<OrderId>, Problem> {
+async fn resolve_order_number(desk: &OrganizerContext, text: &str) -> Result<Option<OrderId>, Problem> {
     if let Ok(number) = text.parse() {
-        return Ok(desk.visit.app.selling.numbered(number).await?);
+        return Ok(desk.visit.app.selling.find_by_booking_number(number).await?);
     }
     let text = text.trim().to_ascii_lowercase();
     let ticket = || text.parse::<TicketId>().ok().map(TicketId::order);
@@ -94,63 +97,63 @@ async fn by_number(desk: &Desk, text: &str) -> Result<Option<OrderId>, Problem> 
 }
 
 /// Lists the orders of a performance.
-pub(super) async fn of_performance(
-    visit: Visit,
+pub(super) async fn list_performance_orders(
+    visit: PageContext,
     Id(id): Id<PerformanceId>,
-    Query(Sought { q }): Query<Sought>,
-    page: Page,
+    Query(OrderSearchBoxQuery { q }): Query<OrderSearchBoxQuery>,
+    page: Pagination,
 ) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let showing = desk.showing(id)?;
-    if let Some(order) = by_number(&desk, &q).await? {
-        return Ok(go_to(&format!("/organizer/orders/{order}")));
+    let desk = OrganizerContext::authorize(visit)?;
+    let showing = desk.load_performance(id)?;
+    if let Some(order) = resolve_order_number(&desk, &q).await? {
+        return Ok(redirect_to(&format!("/organizer/orders/{order}")));
     }
-    let cursor = page.position::<OrderCursor>()?;
+    let cursor = page.decode_cursor::<OrderCursor>()?;
     let selling = &desk.visit.app.selling;
-    let found = selling.orders_of_performance(id, cursor, Words::new(&q), ORDERS).await?;
+    let found = selling.orders_of_performance(id, cursor, Keywords::new(&q), PAGE_SIZE).await?;
     let say = &desk.say;
     let event = &showing.event;
     let here = format!("/organizer/performances/{id}");
-    let when = say.when(showing.performance.schedule.starts_at_ms, &showing.zone);
-    let trail = Crumb::to_performance(say, &showing, &when);
+    let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
+    let trail = Breadcrumb::performance_trail(say, &showing, &when);
     let lead = format!("{}, {}", event.facts.title, when.text);
-    let page = list(&desk, &found, trail, lead, format!("{here}/orders"), q, false);
-    desk.visit.show(&page)
+    let page = build_page(&desk, &found, trail, lead, format!("{here}/orders"), q, false);
+    desk.visit.render(&page)
 }
 
 /// Lists the orders of an event, grouped by performance.
-pub(super) async fn of_event(
-    visit: Visit,
+pub(super) async fn list_event_orders(
+    visit: PageContext,
     Id(id): Id<EventId>,
-    Query(Sought { q }): Query<Sought>,
-    page: Page,
+    Query(OrderSearchBoxQuery { q }): Query<OrderSearchBoxQuery>,
+    page: Pagination,
 ) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let event = desk.event(id)?;
-    if let Some(order) = by_number(&desk, &q).await? {
-        return Ok(go_to(&format!("/organizer/orders/{order}")));
+    let desk = OrganizerContext::authorize(visit)?;
+    let event = desk.load_event(id)?;
+    if let Some(order) = resolve_order_number(&desk, &q).await? {
+        return Ok(redirect_to(&format!("/organizer/orders/{order}")));
     }
-    let cursor = page.position::<OrderCursor>()?;
-    let found = desk.visit.app.selling.orders_of_event(id, cursor, Words::new(&q), ORDERS).await?;
+    let cursor = page.decode_cursor::<OrderCursor>()?;
+    let found = desk.visit.app.selling.orders_of_event(id, cursor, Keywords::new(&q), PAGE_SIZE).await?;
     let here = format!("/organizer/events/{id}");
     let title = event.facts.title.clone();
-    let trail = vec![Crumb::desk(&desk.say), Crumb::new(here.clone(), title.clone())];
-    let page = list(&desk, &found, trail, title, format!("{here}/orders"), q, true);
-    desk.visit.show(&page)
+    let trail = vec![Breadcrumb::dashboard(&desk.say), Breadcrumb::new(here.clone(), title.clone())];
+    let page = build_page(&desk, &found, trail, title, format!("{here}/orders"), q, true);
+    desk.visit.render(&page)
 }
 
-fn list(
-    desk: &Desk,
-    found: &OrdersFound,
-    trail: Vec<Crumb>,
+fn build_page(
+    desk: &OrganizerContext,
+    found: &OrderSearchPage,
+    trail: Vec<Breadcrumb>,
     lead: String,
     here: String,
     words: String,
     with_dates: bool,
 ) -> OrdersPage {
-    let next = found.next.and_then(cursor_of);
+    let next = found.next.and_then(encode_cursor);
     OrdersPage {
-        frame: desk.visit.frame(Here::Organize),
+        frame: desk.visit.layout(NavItem::Organize),
         trail,
         heading: desk.say.t("org-orders"),
         lead,
@@ -160,42 +163,42 @@ fn list(
         }),
         here,
         words,
-        rows: found.orders.iter().map(|order| Row::new(desk, order, with_dates)).collect(),
+        rows: found.orders.iter().map(|order| OrderListRow::new(desk, order, with_dates)).collect(),
         with_dates,
         has_table: true,
         is_partial: false,
     }
 }
 
-impl Row {
-    fn new(desk: &Desk, order: &Order, with_date: bool) -> Self {
+impl OrderListRow {
+    fn new(desk: &OrganizerContext, order: &Order, with_date: bool) -> Self {
         let say = &desk.say;
         let (zone, starts_at_ms) = {
-            let catalog = desk.visit.app.replica.catalog_copy().read();
+            let catalog = desk.visit.app.replica.catalog_cache().read();
             let performance = catalog.performance(order.performance);
-            let zone = performance.map_or(jiff::tz::TimeZone::UTC, |known| catalog.zone(known.venue));
+            let zone = performance.map_or(jiff::tz::TimeZone::UTC, |known| catalog.time_zone(known.venue));
             (zone, performance.map(|known| known.schedule.starts_at_ms))
         };
         Self {
             href: format!("/organizer/orders/{}", order.id),
             number: order.id.to_string(),
-            placed: say.when(order.placed_at_ms, &zone),
+            placed: say.format_time(order.placed_at_ms, &zone),
             buyer: if order.is_paid_at_counter() && order.buyer.name.is_empty() {
                 say.t("counter-customer")
             } else {
                 order.buyer.name.clone()
             },
             email: order.buyer.email.clone(),
-            tickets: say.number(live_tickets(order) as u64),
-            total: say.money(order.total, order.currency),
-            status: order_mark(say, order.status),
-            date: starts_at_ms.filter(|_at| with_date).map(|at_ms| say.when(at_ms, &zone)),
+            tickets: say.format_number(count_active_tickets(order) as u64),
+            total: say.format_money(order.total, order.currency),
+            status: order_badge(say, order.status),
+            date: starts_at_ms.filter(|_at| with_date).map(|at_ms| say.format_time(at_ms, &zone)),
         }
     }
 }
 
 /// Returns the status badge of an order for its seller.
-pub(super) fn order_mark(say: &Say, status: OrderStatus) -> Mark {
+pub(super) fn order_badge(say: &Localizer, status: OrderStatus) -> Badge {
     let (key, name, kind) = match status {
         OrderStatus::AwaitingPayment => ("awaiting_payment", say.t("org-order-awaiting"), "warn"),
         OrderStatus::Lapsed => ("lapsed", say.t("org-order-lapsed"), "warn"),
@@ -204,5 +207,5 @@ pub(super) fn order_mark(say: &Say, status: OrderStatus) -> Mark {
         OrderStatus::Unfulfilled => ("unfulfilled", say.t("org-order-unfulfilled"), "bad"),
         OrderStatus::Cancelled => ("cancelled", say.t("org-order-cancelled"), "bad"),
     };
-    Mark { key, name, kind }
+    Badge { key, name, kind }
 }

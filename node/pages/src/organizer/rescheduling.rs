@@ -3,45 +3,45 @@
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_cluster::books::takings::for_each_order;
 use marquee_cluster::replica::Failure;
+use marquee_cluster::reports::revenue::for_each_order;
 use marquee_formats::forms::TimesForm;
-use marquee_formats::forms::series::{local_minute, not_past};
+use marquee_formats::forms::series::{check_not_past, format_local_minute};
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{Order, PerformanceId};
-use marquee_services::selling::Showing;
-use marquee_state::catalog::checks::Faults;
+use marquee_services::selling::PerformanceDetails;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::Schedule;
-use marquee_texts::When;
+use marquee_state::catalog::validation::FieldFaults;
+use marquee_texts::FormattedTime;
 
-use super::super::problems::ProblemView;
-use super::super::visit::{Frame, Here, Posted, Visit, go_to};
-use super::calling_off::takes_place;
-use super::filled::Filled;
-use super::form::{Field, Fields, FormView, Group, first_part};
-use super::rights::Desk;
-use super::shown::Crumb;
+use super::super::web::error_pages::ProblemView;
+use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use super::access::OrganizerContext;
+use super::cancellation::is_still_scheduled;
+use super::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
+use super::form_state::FormState;
+use super::view_models::Breadcrumb;
 
 #[derive(Template)]
 #[template(path = "organizer/rescheduling.html")]
 struct ReschedulingPage {
-    frame: Frame,
-    trail: Vec<Crumb>,
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
     lead: String,
     problem: Option<ProblemView>,
     form: FormView,
-    preview: Option<Preview>,
+    preview: Option<ReschedulePreview>,
 }
 
 /// The effect of the rescheduling, shown before confirmation.
-struct Preview {
-    before: When,
-    after: When,
-    doors: Option<When>,
-    sale_until: When,
+struct ReschedulePreview {
+    before: FormattedTime,
+    after: FormattedTime,
+    doors: Option<FormattedTime>,
+    sale_until: FormattedTime,
     orders: String,
     tickets: String,
     may_cancel: String,
@@ -53,7 +53,7 @@ struct Preview {
 
 /// Totals of the orders affected by a rescheduling.
 #[derive(Default)]
-struct Affected {
+struct AffectedOrders {
     orders: u64,
     tickets: u64,
     /// Number of orders whose buyers can then cancel for a refund.
@@ -63,96 +63,104 @@ struct Affected {
 }
 
 /// Shows the rescheduling form, or the review step if the query has `review`.
-pub(super) async fn ask(visit: Visit, Id(id): Id<PerformanceId>, uri: Uri) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let showing = desk.showing(id)?;
-    if !takes_place(&showing) {
-        return Ok(go_to(&format!("/organizer/performances/{id}")));
+pub(super) async fn show_reschedule_form(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    uri: Uri,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let showing = desk.load_performance(id)?;
+    if !is_still_scheduled(&showing) {
+        return Ok(redirect_to(&format!("/organizer/performances/{id}")));
     }
-    let mut filled = Filled::with(Fields::asked(&uri));
-    desk.say.read_times(&showing.venue.facts.country, &mut filled.fields);
+    let mut filled = FormState::from_fields(FormValues::from_query(&uri));
+    desk.say.normalize_time_fields(&showing.venue.facts.country, &mut filled.fields);
     let mut shown = None;
-    if filled.fields.has("review") {
-        if let Some(schedule) = read(&desk, &showing, &mut filled) {
-            shown = Some(preview(&desk, &showing, &filled.fields, schedule).await?);
+    if filled.fields.contains("review") {
+        if let Some(schedule) = parse_new_schedule(&desk, &showing, &mut filled) {
+            shown = Some(build_preview(&desk, &showing, &filled.fields, schedule).await?);
         }
     } else {
-        let start = local_minute(showing.performance.schedule.starts_at_ms, &showing.zone);
+        let start = format_local_minute(showing.performance.schedule.starts_at_ms, &showing.zone);
         filled.fields.push("starts_at", start);
     }
-    let mut page = page(&desk, &showing, &filled);
+    let mut page = build_page(&desk, &showing, &filled);
     page.preview = shown;
-    if filled.faulty.is_empty() { desk.visit.show(&page) } else { desk.refuse(&filled, &page) }
+    if filled.faulty.is_empty() { desk.visit.render(&page) } else { desk.show_rejected_form(&filled, &page) }
 }
 
 /// Applies the reviewed start time.
-pub(super) async fn reschedule(
-    visit: Visit,
+pub(super) async fn reschedule_performance(
+    visit: PageContext,
     Id(id): Id<PerformanceId>,
-    posted: Posted<Fields>,
+    posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let showing = desk.showing(id)?;
-    let mut filled = Filled::sent(&posted);
-    desk.say.read_times(&showing.venue.facts.country, &mut filled.fields);
+    let desk = OrganizerContext::authorize(visit)?;
+    let showing = desk.load_performance(id)?;
+    let mut filled = FormState::from_submission(&posted);
+    desk.say.normalize_time_fields(&showing.venue.facts.country, &mut filled.fields);
     let version = filled.version();
-    let schedule = read(&desk, &showing, &mut filled);
+    let schedule = parse_new_schedule(&desk, &showing, &mut filled);
     let action = schedule.map(|schedule| Action::Reschedule { performance: id, version, schedule });
-    match desk.write(&posted, &mut filled, action, first_part).await? {
-        Some(_written) => Ok(go_to(&format!("/organizer/performances/{id}?done=rescheduled"))),
-        None => desk.refuse(&filled, &page(&desk, &showing, &filled)),
+    match desk.submit_action(&posted, &mut filled, action, first_pointer_segment).await? {
+        Some(_written) => Ok(redirect_to(&format!("/organizer/performances/{id}?done=rescheduled"))),
+        None => desk.show_rejected_form(&filled, &build_page(&desk, &showing, &filled)),
     }
 }
 
-fn read(desk: &Desk, showing: &Showing, filled: &mut Filled) -> Option<Schedule> {
-    let Filled { fields, faulty, .. } = filled;
+fn parse_new_schedule(
+    desk: &OrganizerContext,
+    showing: &PerformanceDetails,
+    filled: &mut FormState,
+) -> Option<Schedule> {
+    let FormState { fields, faulty, .. } = filled;
     let before = showing.performance.schedule;
     let form = TimesForm {
         starts_at: fields.get("starts_at"),
-        doors_at: fields.some("doors_at"),
+        doors_at: fields.get_non_empty("doors_at"),
         on_sale_from: None,
-        on_sale_until: fields.some("on_sale_until"),
+        on_sale_until: fields.get_non_empty("on_sale_until"),
     };
-    let mut faults = Faults::default();
-    let schedule = form.moved(before, &showing.zone, &mut faults);
+    let mut faults = FieldFaults::default();
+    let schedule = form.reschedule(before, &showing.zone, &mut faults);
     if let Some(schedule) = schedule {
-        not_past("/starts_at", schedule.starts_at_ms, desk.say.now_ms(), &mut faults);
+        check_not_past("/starts_at", schedule.starts_at_ms, desk.say.now_ms(), &mut faults);
     }
-    faulty.take(faults, first_part);
+    faulty.add_faults(faults, first_pointer_segment);
     schedule.filter(|_schedule| faulty.is_empty())
 }
 
-async fn preview(
-    desk: &Desk,
-    showing: &Showing,
-    fields: &Fields,
+async fn build_preview(
+    desk: &OrganizerContext,
+    showing: &PerformanceDetails,
+    fields: &FormValues,
     schedule: Schedule,
-) -> Result<Preview, Problem> {
+) -> Result<ReschedulePreview, Problem> {
     let say = &desk.say;
     let performance = &showing.performance;
     let (app, id) = (desk.visit.app.clone(), performance.id);
-    let read = move || -> Result<Affected, Failure> {
-        let mut affected = Affected::default();
+    let read = move || -> Result<AffectedOrders, Failure> {
+        let mut affected = AffectedOrders::default();
         let snapshot = app.replica.snapshot()?;
-        for_each_order(&snapshot.ledger()?, id, |order| affected.add(order))?;
+        for_each_order(&snapshot.ledger()?, id, |order| affected.add_order(order))?;
         Ok(affected)
     };
     let affected = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)??;
-    let at = |at_ms: u64| say.when(at_ms, &showing.zone);
+    let at = |at_ms: u64| say.format_time(at_ms, &showing.zone);
     let (from_ms, lasts_ms) = (schedule.starts_at_ms, showing.event.facts.length_ms());
     let hall_is_taken = {
-        let catalog = desk.visit.app.replica.catalog_copy().read();
-        catalog.in_hall(&showing.hall, Some(performance.id), from_ms, from_ms + lasts_ms).is_some()
+        let catalog = desk.visit.app.replica.catalog_cache().read();
+        catalog.find_hall_conflict(&showing.hall, Some(performance.id), from_ms, from_ms + lasts_ms).is_some()
     };
-    Ok(Preview {
+    Ok(ReschedulePreview {
         before: at(performance.schedule.starts_at_ms),
         after: at(schedule.starts_at_ms),
         doors: schedule.doors_at_ms.map(at),
         sale_until: at(schedule.on_sale_until_ms),
-        orders: say.number(affected.orders),
-        tickets: say.number(affected.tickets),
-        may_cancel: say.number(affected.may_cancel),
-        at_most: say.money(affected.at_most, performance.sale.currency),
+        orders: say.format_number(affected.orders),
+        tickets: say.format_number(affected.tickets),
+        may_cancel: say.format_number(affected.may_cancel),
+        at_most: say.format_money(affected.at_most, performance.sale.currency),
         hall_is_taken,
         schedule: vec![
             ("starts_at", fields.get("starts_at")),
@@ -163,9 +171,9 @@ async fn preview(
     })
 }
 
-impl Affected {
+impl AffectedOrders {
     /// Counts an order. After a rescheduling, every buyer can get a full refund for a limited time.
-    fn add(&mut self, order: &Order) {
+    fn add_order(&mut self, order: &Order) {
         if order.status != OrderStatus::Booked {
             return;
         }
@@ -180,27 +188,27 @@ impl Affected {
     }
 }
 
-fn page(desk: &Desk, showing: &Showing, filled: &Filled) -> ReschedulingPage {
+fn build_page(desk: &OrganizerContext, showing: &PerformanceDetails, filled: &FormState) -> ReschedulingPage {
     let say = &desk.say;
     let performance = &showing.performance;
     let event = &showing.event;
     let here = format!("/organizer/performances/{}", performance.id);
-    let when = say.when(performance.schedule.starts_at_ms, &showing.zone);
-    let at = |name: &str, label: String| Field::of("datetime-local", name, label).chars(40);
+    let when = say.format_time(performance.schedule.starts_at_ms, &showing.zone);
+    let at = |name: &str, label: String| Field::with_kind("datetime-local", name, label).with_max_chars(40);
     let times = vec![
         at("starts_at", say.t("org-starts-at")).required(),
-        at("doors_at", say.t("org-doors-at")).hint(say.t("org-moves-along")),
-        at("on_sale_until", say.t("org-on-sale-until")).hint(say.t("org-moves-along")),
+        at("doors_at", say.t("org-doors-at")).with_hint(say.t("org-moves-along")),
+        at("on_sale_until", say.t("org-on-sale-until")).with_hint(say.t("org-moves-along")),
     ];
     let zone = &showing.venue.facts.time_zone;
-    let group = Group::new(say.t("org-when"), times).hint(say.with("org-when-hint", "zone", zone));
+    let group = FieldGroup::new(say.t("org-when"), times).with_hint(say.with("org-when-hint", "zone", zone));
     let form = FormView::new(say, format!("{here}/reschedule"), vec![group], filled);
     ReschedulingPage {
-        frame: desk.visit.frame(Here::Organize),
-        trail: Crumb::to_performance(say, showing, &when),
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(say, showing, &when),
         lead: format!("{}, {}", event.facts.title, when.text),
-        problem: filled.told(),
-        form: form.submit(say.t("org-reschedule-see")).back(here),
+        problem: filled.problem_view(),
+        form: form.with_submit_label(say.t("org-reschedule-see")).with_cancel_link(here),
         preview: None,
     }
 }

@@ -4,33 +4,33 @@ use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use marquee_formats::forms::VenueForm;
-use marquee_formats::forms::venue::{PointForm, complete};
+use marquee_formats::forms::venue::{CoordinatesForm, fill_in_location};
 use marquee_http::Problem;
-use marquee_http::extract::{Id, Page, cursor_of};
+use marquee_http::extract::{Id, Pagination, encode_cursor};
 use marquee_ledger::VenueId;
 use marquee_search::places::Country;
 use marquee_state::catalog::VenueKind;
-use marquee_state::catalog::checks::Faults;
-use marquee_state::catalog::command::{Action, Created};
-use marquee_state::catalog::entity::{Point, Venue, VenueFacts};
+use marquee_state::catalog::command::{Action, CreatedEntity};
+use marquee_state::catalog::entity::{Point, Venue, VenueDetails};
+use marquee_state::catalog::validation::FieldFaults;
 
-use super::super::problems::ProblemView;
-use super::super::visit::{Frame, Here, NoFields, Posted, Visit, go_to};
-use super::document;
-use super::filled::Filled;
-use super::form::{Choice, Faulty, Field, Fields, FormView, Group, first_part};
-use super::rights::Desk;
-use super::say::Say;
-use super::shown::Crumb;
+use super::super::web::error_pages::ProblemView;
+use super::super::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use super::access::OrganizerContext;
+use super::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
+use super::form_json;
+use super::form_state::FormState;
+use super::localizer::Localizer;
+use super::view_models::Breadcrumb;
 
 /// Venues per page.
-const VENUES: usize = 50;
+const PAGE_SIZE: usize = 50;
 
 #[derive(Template)]
 #[template(path = "organizer/venues.html")]
 struct VenuesPage {
-    frame: Frame,
-    trail: Vec<Crumb>,
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
     venues: Vec<VenueCard>,
     next: Option<String>,
 }
@@ -47,27 +47,27 @@ struct VenueCard {
 #[derive(Template)]
 #[template(path = "organizer/venue.html")]
 struct VenuePage {
-    frame: Frame,
-    trail: Vec<Crumb>,
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
     heading: String,
     problem: Option<ProblemView>,
     form: FormView,
     /// `None` for a new venue.
-    known: Option<Known>,
+    known: Option<ExistingVenueView>,
 }
 
 /// Data shown only for an existing venue.
-struct Known {
+struct ExistingVenueView {
     public_href: String,
     hall_new_href: String,
     office_href: String,
     deletion: String,
     has_performances: bool,
     embed_line: String,
-    halls: Vec<HallLine>,
+    halls: Vec<HallRow>,
 }
 
-struct HallLine {
+struct HallRow {
     href: String,
     name: String,
     seats: String,
@@ -77,38 +77,38 @@ struct HallLine {
 }
 
 /// Lists the organizer's venues.
-pub(super) async fn list(visit: Visit, page: Page) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let skip = page.position::<usize>()?.unwrap_or(0);
+pub(super) async fn list_venues(visit: PageContext, page: Pagination) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
     let say = desk.say;
     let (venues, more) = {
-        let catalog = desk.visit.app.replica.catalog_copy().read();
-        let own = catalog.venues_all().filter(|venue| desk.is_shown(venue.stamp.owner)).skip(skip);
-        let own: Vec<_> = own.take(VENUES + 1).collect();
-        let cards = own.iter().take(VENUES).map(|venue| {
-            let maps = catalog.halls_of(venue.id).map(|hall| hall.map(hall.latest_map()));
+        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let own = catalog.venues_all().filter(|venue| desk.can_access(venue.stamp.owner)).skip(skip);
+        let own: Vec<_> = own.take(PAGE_SIZE + 1).collect();
+        let cards = own.iter().take(PAGE_SIZE).map(|venue| {
+            let maps = catalog.halls_of(venue.id).map(|hall| hall.map_summary(hall.latest_map_version()));
             let capacities: Vec<u64> = maps.map(|map| map.map_or(0, |map| map.capacity())).collect();
             VenueCard {
                 href: format!("/organizer/venues/{}", venue.id),
                 name: venue.facts.name.clone(),
-                kind: say.venue_kind(venue.facts.kind),
-                place: place_words(&venue.facts),
+                kind: say.venue_kind_label(venue.facts.kind),
+                place: format_street_address(&venue.facts),
                 halls: say.count("org-halls", capacities.len() as u64),
                 capacity: say.count("org-places", capacities.iter().sum()),
             }
         });
-        (cards.collect(), own.len() > VENUES)
+        (cards.collect(), own.len() > PAGE_SIZE)
     };
-    let next = more.then_some(skip + VENUES).and_then(cursor_of);
-    desk.visit.show(&VenuesPage {
-        frame: desk.visit.frame(Here::Organize),
-        trail: vec![Crumb::desk(&say)],
+    let next = more.then_some(skip + PAGE_SIZE).and_then(encode_cursor);
+    desk.visit.render(&VenuesPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(&say)],
         venues,
         next: next.map(|cursor| format!("/organizer/venues?cursor={cursor}")),
     })
 }
 
-pub(super) fn place_words(facts: &VenueFacts) -> String {
+pub(super) fn format_street_address(facts: &VenueDetails) -> String {
     let parts = [&facts.address, &facts.city, &facts.region, &facts.country];
     let parts: Vec<&str> = parts.into_iter().map(String::as_str).filter(|part| !part.is_empty()).collect();
     parts.join(", ")
@@ -116,102 +116,120 @@ pub(super) fn place_words(facts: &VenueFacts) -> String {
 
 /// Shows the form for a new venue. The query can prefill fields, which the page uses to preview what is
 /// inferred from a street address.
-pub(super) async fn blank(visit: Visit, uri: Uri) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let mut fields = Fields::asked(&uri);
-    if !fields.has("kind") {
+pub(super) async fn show_new_venue(visit: PageContext, uri: Uri) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let mut fields = FormValues::from_query(&uri);
+    if !fields.contains("kind") {
         fields.push("kind", "theater");
     }
-    let filled = Filled::with(fields);
-    desk.visit.show(&new_page(&desk, &filled))
+    let filled = FormState::from_fields(fields);
+    desk.visit.render(&build_new_page(&desk, &filled))
 }
 
 /// Creates a venue.
-pub(super) async fn create(visit: Visit, posted: Posted<Fields>) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let mut filled = Filled::sent(&posted);
-    let key = filled.fields.some("key");
-    let action = read(&desk.say, &mut filled).map(|facts| Action::CreateVenue { number: None, key, facts });
-    match desk.create(&posted, &mut filled, action, field_of, Created::venue).await? {
-        Some(id) => Ok(go_to(&format!("/organizer/venues/{id}"))),
-        None => desk.refuse(&filled, &new_page(&desk, &filled)),
+pub(super) async fn create_venue(
+    visit: PageContext,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let mut filled = FormState::from_submission(&posted);
+    let key = filled.fields.get_non_empty("key");
+    let action = parse_venue_form(&desk.say, &mut filled).map(|facts| Action::CreateVenue {
+        number: None,
+        key,
+        facts,
+    });
+    match desk
+        .submit_create_action(&posted, &mut filled, action, field_for_pointer, CreatedEntity::venue)
+        .await?
+    {
+        Some(id) => Ok(redirect_to(&format!("/organizer/venues/{id}"))),
+        None => desk.show_rejected_form(&filled, &build_new_page(&desk, &filled)),
     }
 }
 
-fn new_page(desk: &Desk, filled: &Filled) -> VenuePage {
+fn build_new_page(desk: &OrganizerContext, filled: &FormState) -> VenuePage {
     let say = &desk.say;
     let form = FormView::new(
         say,
         "/organizer/venues/new".to_owned(),
-        groups(say, true, understood(say, &filled.fields)),
+        field_groups(say, true, describe_inferred_location(say, &filled.fields)),
         filled,
     );
     VenuePage {
-        frame: desk.visit.frame(Here::Organize),
-        trail: vec![Crumb::desk(say), Crumb::new("/organizer/venues", say.t("org-venues"))],
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(say), Breadcrumb::new("/organizer/venues", say.t("org-venues"))],
         heading: say.t("org-venue-new"),
-        problem: filled.told(),
-        form: form.submit(say.t("org-venue-make")).back("/organizer/venues"),
+        problem: filled.problem_view(),
+        form: form.with_submit_label(say.t("org-venue-make")).with_cancel_link("/organizer/venues"),
         known: None,
     }
 }
 
 /// Shows a venue.
-pub(super) async fn venue(visit: Visit, Id(id): Id<VenueId>) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let venue = desk.venue(id)?;
-    desk.visit.show(&page(&desk, &venue, &Filled::with(written(&desk.say, &venue))))
+pub(super) async fn show_venue(visit: PageContext, Id(id): Id<VenueId>) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let venue = desk.load_venue(id)?;
+    desk.visit.render(&build_edit_page(
+        &desk,
+        &venue,
+        &FormState::from_fields(venue_to_fields(&desk.say, &venue)),
+    ))
 }
 
 /// Updates a venue.
-pub(super) async fn save(
-    visit: Visit,
+pub(super) async fn update_venue(
+    visit: PageContext,
     Id(id): Id<VenueId>,
-    posted: Posted<Fields>,
+    posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let venue = desk.venue(id)?;
-    let mut filled = Filled::sent(&posted);
+    let desk = OrganizerContext::authorize(visit)?;
+    let venue = desk.load_venue(id)?;
+    let mut filled = FormState::from_submission(&posted);
     let version = filled.version();
-    let action = read(&desk.say, &mut filled).map(|facts| Action::UpdateVenue { venue: id, version, facts });
-    match desk.write(&posted, &mut filled, action, field_of).await? {
-        Some(_written) => Ok(go_to(&format!("/organizer/venues/{id}"))),
+    let action = parse_venue_form(&desk.say, &mut filled).map(|facts| Action::UpdateVenue {
+        venue: id,
+        version,
+        facts,
+    });
+    match desk.submit_action(&posted, &mut filled, action, field_for_pointer).await? {
+        Some(_written) => Ok(redirect_to(&format!("/organizer/venues/{id}"))),
         None => {
-            filled.catch_up(written(&desk.say, &venue));
-            desk.refuse(&filled, &page(&desk, &venue, &filled))
+            filled.refresh_after_conflict(venue_to_fields(&desk.say, &venue));
+            desk.show_rejected_form(&filled, &build_edit_page(&desk, &venue, &filled))
         }
     }
 }
 
 /// Deletes a venue and its halls.
-pub(super) async fn delete(
-    visit: Visit,
+pub(super) async fn delete_venue(
+    visit: PageContext,
     Id(id): Id<VenueId>,
-    posted: Posted<NoFields>,
+    posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let venue = desk.venue(id)?;
-    let mut filled = Filled::with(written(&desk.say, &venue));
+    let desk = OrganizerContext::authorize(visit)?;
+    let venue = desk.load_venue(id)?;
+    let mut filled = FormState::from_fields(venue_to_fields(&desk.say, &venue));
     let action = Action::DeleteVenue { venue: id, version: None };
-    match desk.write(&posted, &mut filled, Some(action), field_of).await? {
-        Some(_gone) => Ok(go_to("/organizer/venues")),
-        None => desk.refuse(&filled, &page(&desk, &venue, &filled)),
+    match desk.submit_action(&posted, &mut filled, Some(action), field_for_pointer).await? {
+        Some(_gone) => Ok(redirect_to("/organizer/venues")),
+        None => desk.show_rejected_form(&filled, &build_edit_page(&desk, &venue, &filled)),
     }
 }
 
-fn page(desk: &Desk, venue: &Venue, filled: &Filled) -> VenuePage {
+fn build_edit_page(desk: &OrganizerContext, venue: &Venue, filled: &FormState) -> VenuePage {
     let say = &desk.say;
     let here = format!("/organizer/venues/{}", venue.id);
-    let catalog = desk.visit.app.replica.catalog_copy().read();
+    let catalog = desk.visit.app.replica.catalog_cache().read();
     let halls = catalog.halls_of(venue.id).map(|hall| {
-        let map = hall.map(hall.latest_map());
-        let number = |number: u32| say.number(number.into());
-        HallLine {
+        let map = hall.map_summary(hall.latest_map_version());
+        let number = |number: u32| say.format_number(number.into());
+        HallRow {
             href: format!("/organizer/halls/{}", hall.id),
             name: hall.name.clone(),
             seats: number(map.map_or(0, |map| map.seats)),
             standing: number(map.map_or(0, |map| map.standing)),
-            capacity: say.number(map.map_or(0, |map| map.capacity())),
+            capacity: say.format_number(map.map_or(0, |map| map.capacity())),
             categories: map
                 .into_iter()
                 .flat_map(|map| &map.categories)
@@ -219,32 +237,40 @@ fn page(desk: &Desk, venue: &Venue, filled: &Filled) -> VenuePage {
                 .collect(),
         }
     });
-    let known = Known {
+    let known = ExistingVenueView {
         public_href: format!("/venues/{}", venue.id),
         hall_new_href: format!("{here}/halls/new"),
         office_href: format!("{here}/office"),
         deletion: format!("{here}/deletion"),
         has_performances: catalog.has_performances(venue.id),
-        embed_line: crate::embedding::line(&desk.visit, venue.id),
+        embed_line: crate::catalog::embed::embed_snippet(&desk.visit, venue.id),
         halls: halls.collect(),
     };
-    let form = FormView::new(say, here, groups(say, false, understood(say, &filled.fields)), filled);
+    let form = FormView::new(
+        say,
+        here,
+        field_groups(say, false, describe_inferred_location(say, &filled.fields)),
+        filled,
+    );
     VenuePage {
-        frame: desk.visit.frame(Here::Organize),
-        trail: vec![Crumb::desk(say), Crumb::new("/organizer/venues", say.t("org-venues"))],
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(say), Breadcrumb::new("/organizer/venues", say.t("org-venues"))],
         heading: venue.facts.name.clone(),
-        problem: filled.told(),
-        form: form.hide("version", filled.fields.get("version")),
+        problem: filled.problem_view(),
+        form: form.with_hidden_field("version", filled.fields.get("version")),
         known: Some(known),
     }
 }
 
-fn written(say: &Say, venue: &Venue) -> Fields {
-    let mut fields = document::written(&groups(say, false, String::new()), &VenueForm::of(venue));
+fn venue_to_fields(say: &Localizer, venue: &Venue) -> FormValues {
+    let mut fields = form_json::document_to_fields(
+        &field_groups(say, false, String::new()),
+        &VenueForm::from_venue(venue),
+    );
     // Leave inferred fields empty, so that they are inferred again when the street address changes.
-    let mut bare = VenueFacts { country: String::new(), time_zone: String::new(), ..venue.facts.clone() };
-    if complete(&mut bare).is_ok() && bare == venue.facts {
-        fields.remove(|name| ["country", "time_zone"].contains(&name));
+    let mut bare = VenueDetails { country: String::new(), time_zone: String::new(), ..venue.facts.clone() };
+    if fill_in_location(&mut bare).is_ok() && bare == venue.facts {
+        fields.remove_matching(|name| ["country", "time_zone"].contains(&name));
     }
     fields.push("version", venue.stamp.version.to_string());
     if let Some(point) = venue.facts.point {
@@ -254,85 +280,85 @@ fn written(say: &Say, venue: &Venue) -> Fields {
     fields
 }
 
-fn groups(say: &Say, is_new: bool, understood: String) -> Vec<Group> {
-    let kinds = VenueKind::ALL.iter().map(|kind| Choice::new(kind.word(), say.venue_kind(*kind)));
-    let countries =
-        Country::all().map(|country| Choice::new(country.code(), country.name(say.texts().language().tag())));
+fn field_groups(say: &Localizer, is_new: bool, understood: String) -> Vec<FieldGroup> {
+    let kinds = VenueKind::ALL.iter().map(|kind| FieldOption::new(kind.word(), say.venue_kind_label(*kind)));
+    let countries = Country::all()
+        .map(|country| FieldOption::new(country.code(), country.name(say.texts().language().tag())));
     let zones = jiff::tz::db().available().filter(|name| name.as_str().contains('/'));
-    let zones = zones.map(|name| Choice::new(name.as_str(), ""));
+    let zones = zones.map(|name| FieldOption::new(name.as_str(), ""));
     let mut about = vec![
         Field::text("name", say.t("org-venue-name")).required(),
         Field::select("kind", say.t("org-kind"), kinds.collect()).required(),
     ];
     if is_new {
-        let key = Field::text("key", say.t("org-key")).chars(200);
-        about.push(key.hint(say.t("org-key-hint")).wide());
+        let key = Field::text("key", say.t("org-key")).with_max_chars(200);
+        about.push(key.with_hint(say.t("org-key-hint")).full_width());
     }
     let place = vec![
-        Field::text("address", say.t("org-address")).autocomplete("street-address").wide(),
+        Field::text("address", say.t("org-address")).autocomplete("street-address").full_width(),
         Field::text("city", say.t("org-city")).autocomplete("address-level2"),
         Field::text("zip", say.t("org-zip")).autocomplete("postal-code"),
         Field::text("region", say.t("org-region")).autocomplete("address-level1"),
     ];
     let by_hand = vec![
         Field::text("country", say.t("org-country"))
-            .hint(say.t("org-country-hint"))
-            .suggest(countries.collect()),
+            .with_hint(say.t("org-country-hint"))
+            .with_suggestions(countries.collect()),
         Field::text("time_zone", say.t("org-time-zone"))
-            .hint(say.t("org-time-zone-hint"))
-            .suggest(zones.collect()),
-        Field { inputmode: "text", ..Field::text("lat", say.t("org-latitude")).chars(20) },
-        Field { inputmode: "text", ..Field::text("lon", say.t("org-longitude")).chars(20) },
+            .with_hint(say.t("org-time-zone-hint"))
+            .with_suggestions(zones.collect()),
+        Field { inputmode: "text", ..Field::text("lat", say.t("org-latitude")).with_max_chars(20) },
+        Field { inputmode: "text", ..Field::text("lon", say.t("org-longitude")).with_max_chars(20) },
     ];
     vec![
-        Group::new(say.t("org-venue-about"), about),
-        Group::new(say.t("org-venue-place"), place).hint(understood),
-        Group {
+        FieldGroup::new(say.t("org-venue-about"), about),
+        FieldGroup::new(say.t("org-venue-place"), place).with_hint(understood),
+        FieldGroup {
             is_folded: true,
-            ..Group::new(say.t("org-place-by-hand"), by_hand).hint(say.t("org-place-by-hand-hint"))
+            ..FieldGroup::new(say.t("org-place-by-hand"), by_hand).with_hint(say.t("org-place-by-hand-hint"))
         },
     ]
 }
 
 /// Describes the location and time zone that would be saved.
-fn understood(say: &Say, fields: &Fields) -> String {
+fn describe_inferred_location(say: &Localizer, fields: &FormValues) -> String {
     let [city, region, country, zip, time_zone] =
         ["city", "region", "country", "zip", "time_zone"].map(|name| fields.get(name));
     if city.is_empty() && zip.is_empty() {
         return say.t("org-place-follows");
     }
-    let point =
-        point(fields, &mut Faulty::default()).and_then(|point| Point::from_degrees(point.lat, point.lon));
-    let mut facts = VenueFacts { city, region, country, zip, point, time_zone, ..VenueFacts::default() };
-    if let Err(unsure) = complete(&mut facts) {
-        return say.fault(&unsure.to_string());
+    let point = parse_coordinates(fields, &mut FieldErrors::default())
+        .and_then(|point| Point::from_degrees(point.lat, point.lon));
+    let mut facts = VenueDetails { city, region, country, zip, point, time_zone, ..VenueDetails::default() };
+    if let Err(unsure) = fill_in_location(&mut facts) {
+        return say.translate_error(&unsure.to_string());
     }
     if let Some(country) = Country::new(&facts.country) {
         country.name(say.texts().language().tag()).clone_into(&mut facts.country);
     }
-    say.with2("org-place-understood", "place", &place_words(&facts), "zone", &facts.time_zone)
+    say.with2("org-place-understood", "place", &format_street_address(&facts), "zone", &facts.time_zone)
 }
 
-fn field_of(pointer: &str) -> String {
-    if pointer == "point" { "lat".to_owned() } else { first_part(pointer) }
+fn field_for_pointer(pointer: &str) -> String {
+    if pointer == "point" { "lat".to_owned() } else { first_pointer_segment(pointer) }
 }
 
-fn read(say: &Say, filled: &mut Filled) -> Option<VenueFacts> {
-    let Filled { fields, faulty, .. } = filled;
-    let mut groups = groups(say, true, String::new());
+fn parse_venue_form(say: &Localizer, filled: &mut FormState) -> Option<VenueDetails> {
+    let FormState { fields, faulty, .. } = filled;
+    let mut groups = field_groups(say, true, String::new());
     // Latitude and longitude are two form fields but one JSON value, so they are parsed separately.
     groups.iter_mut().for_each(|group| group.fields.retain(|field| !["lat", "lon"].contains(&&*field.name)));
-    let mut form: VenueForm = document::read(&groups, fields, faulty)?;
-    form.point = point(fields, faulty);
-    let mut faults = Faults::default();
-    let facts = form.facts(&mut faults);
-    faulty.take(faults, field_of);
+    let mut form: VenueForm = form_json::fields_to_document(&groups, fields, faulty)?;
+    form.point = parse_coordinates(fields, faulty);
+    let mut faults = FieldFaults::default();
+    let facts = form.validate(&mut faults);
+    faulty.add_faults(faults, field_for_pointer);
     facts
 }
 
-fn point(fields: &Fields, faulty: &mut Faulty) -> Option<PointForm> {
+fn parse_coordinates(fields: &FormValues, faulty: &mut FieldErrors) -> Option<CoordinatesForm> {
     let mut degrees = |name: &str| {
-        let text = fields.some(name)?;
+        let text = fields.get_non_empty(name)?;
         let degrees = text.replace(',', ".").parse::<f64>().ok().filter(|degrees| degrees.is_finite());
         if degrees.is_none() {
             faulty.add(name, "must be a number of degrees such as 37.8083");
@@ -341,7 +367,7 @@ fn point(fields: &Fields, faulty: &mut Faulty) -> Option<PointForm> {
     };
     match (degrees("lat"), degrees("lon")) {
         (None, None) => None,
-        (Some(lat), Some(lon)) => Some(PointForm { lat: lat?, lon: lon? }),
+        (Some(lat), Some(lon)) => Some(CoordinatesForm { lat: lat?, lon: lon? }),
         (Some(_), None) => {
             faulty.add("lon", "must be there if the latitude is");
             None

@@ -8,45 +8,48 @@ use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_http::Problem;
 use marquee_http::extract::Query;
-use marquee_http::webhook_endpoints::{address, chosen, named, own};
-use marquee_services::webhooks::{Changes, Webhooks};
-use marquee_state::webhooks::{
-    Attempt, Delivery, DeliveryId, Endpoint, EndpointId, Kind, Place, Secret, Standing, State,
+use marquee_http::webhooks::endpoints::{
+    organizer_webhooks, parse_endpoint_id, parse_event_types, validate_url,
 };
-use marquee_texts::When;
-use marquee_webhooks::secret_text;
+use marquee_services::webhooks::{EndpointPatch, WebhookEndpoints};
+use marquee_state::webhooks::{
+    Attempt, Delivery, DeliveryCursor, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus,
+    Secret, WebhookEventType,
+};
+use marquee_texts::FormattedTime;
+use marquee_webhooks::format_secret;
 use serde::Deserialize;
 
-use super::super::visit::{Frame, Here, Posted, Visit, go_to, random_text};
-use super::form::Fields;
-use super::rights::Desk;
-use super::shown::Crumb;
-use crate::problems::ProblemView;
+use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use super::access::OrganizerContext;
+use super::form::FormValues;
+use super::view_models::Breadcrumb;
+use crate::web::error_pages::ProblemView;
 
 /// Deliveries per page.
-const SHOWN: usize = 50;
+const DELIVERIES_PER_PAGE: usize = 50;
 const HOUR_MS: u64 = 3_600_000;
 
 #[derive(Template)]
 #[template(path = "organizer/webhooks.html")]
-struct ListPage {
-    frame: Frame,
-    trail: Vec<Crumb>,
+struct EndpointListPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
     problem: Option<ProblemView>,
     endpoints: Vec<EndpointRow>,
     url: String,
-    kinds: Vec<KindChoice>,
+    kinds: Vec<EventTypeCheckbox>,
     request: String,
 }
 
 #[derive(Template)]
 #[template(path = "organizer/webhook.html")]
 struct EndpointPage {
-    frame: Frame,
-    trail: Vec<Crumb>,
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
     problem: Option<ProblemView>,
     endpoint: EndpointRow,
-    kinds: Vec<KindChoice>,
+    kinds: Vec<EventTypeCheckbox>,
     /// The signing secret, if it was just created.
     secret: Option<String>,
     /// The action that was just completed (`saved` or `sent`), which selects the success message.
@@ -65,7 +68,7 @@ struct EndpointRow {
 }
 
 /// A checkbox for one event type.
-struct KindChoice {
+struct EventTypeCheckbox {
     word: &'static str,
     name: String,
     is_chosen: bool,
@@ -75,22 +78,22 @@ struct KindChoice {
 struct DeliveryRow {
     id: String,
     name: String,
-    at: When,
+    at: FormattedTime,
     /// `waiting`, `delivered` or `given-up`.
     state: &'static str,
-    next: Option<When>,
+    next: Option<FormattedTime>,
     attempts: Vec<AttemptRow>,
 }
 
 struct AttemptRow {
-    at: When,
+    at: FormattedTime,
     status: Option<u16>,
     said: String,
 }
 
 /// Query parameters: the action that was just completed, and the delivery log cursor.
 #[derive(Debug, Default, Deserialize)]
-pub(super) struct Asked {
+pub(super) struct EndpointPageQuery {
     #[serde(default)]
     done: String,
     #[serde(default)]
@@ -98,60 +101,70 @@ pub(super) struct Asked {
 }
 
 /// Lists the endpoints and shows the form for a new one.
-pub(super) async fn list(visit: Visit) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    desk.visit.show(&list_page(&desk, None, &Fields::default())?)
+pub(super) async fn list_endpoints(visit: PageContext) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    desk.visit.render(&build_list_page(&desk, None, &FormValues::default())?)
 }
 
 /// Adds an endpoint and shows its signing secret.
-pub(super) async fn add(visit: Visit, posted: Posted<Fields>) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
+pub(super) async fn add_endpoint(
+    visit: PageContext,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
     let form = &posted.form;
     let added = async {
-        let (url, kinds) = (address(&desk.visit.app, &form.get("url"))?, chosen(&form.all("kinds"))?);
-        let (id, secret) = (EndpointId(posted.token().0), Secret(marquee_state::keys::random()));
-        Ok(own(&desk.visit.app, desk.visit.caller.caller())?.add(id, url, kinds, secret).await?)
+        let (url, kinds) =
+            (validate_url(&desk.visit.app, &form.get("url"))?, parse_event_types(&form.get_all("kinds"))?);
+        let (id, secret) = (EndpointId(posted.derive_token().0), Secret(marquee_state::keys::random_bytes()));
+        Ok(organizer_webhooks(&desk.visit.app, desk.visit.caller.caller())?
+            .add(id, url, kinds, secret)
+            .await?)
     };
     match added.await {
         Ok(endpoint) => {
-            let secret = Some(secret_text(&endpoint.secret.0));
-            desk.visit.show(&EndpointPage { secret, ..endpoint_page(&desk, &endpoint, &Asked::default())? })
+            let secret = Some(format_secret(&endpoint.secret.0));
+            desk.visit.render(&EndpointPage {
+                secret,
+                ..build_endpoint_page(&desk, &endpoint, &EndpointPageQuery::default())?
+            })
         }
-        Err(problem) => refused(&desk, problem, |view| list_page(&desk, Some(view), form)),
+        Err(problem) => show_rejected_form(&desk, problem, |view| build_list_page(&desk, Some(view), form)),
     }
 }
 
 /// Shows an endpoint and its deliveries.
-pub(super) async fn endpoint(
-    visit: Visit,
+pub(super) async fn show_endpoint(
+    visit: PageContext,
     Path(id): Path<String>,
-    Query(asked): Query<Asked>,
+    Query(asked): Query<EndpointPageQuery>,
 ) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let endpoint = own(&desk.visit.app, desk.visit.caller.caller())?.find(named(&id)?)?;
-    desk.visit.show(&endpoint_page(&desk, &endpoint, &asked)?)
+    let desk = OrganizerContext::authorize(visit)?;
+    let endpoint =
+        organizer_webhooks(&desk.visit.app, desk.visit.caller.caller())?.find(parse_endpoint_id(&id)?)?;
+    desk.visit.render(&build_endpoint_page(&desk, &endpoint, &asked)?)
 }
 
 /// Handles the buttons on the endpoint page.
-pub(super) async fn act(
-    visit: Visit,
+pub(super) async fn submit_endpoint_action(
+    visit: PageContext,
     Path(id): Path<String>,
-    posted: Posted<Fields>,
+    posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let id = named(&id)?;
-    let webhooks = own(&desk.visit.app, desk.visit.caller.caller())?;
-    if posted.form.has("secret") {
-        let endpoint = webhooks.roll(id, Secret(posted.secret())).await?;
-        let secret = Some(secret_text(&endpoint.secret.0));
-        let page = endpoint_page(&desk, &endpoint, &Asked::default())?;
-        return desk.visit.show(&EndpointPage { secret, ..page });
+    let desk = OrganizerContext::authorize(visit)?;
+    let id = parse_endpoint_id(&id)?;
+    let webhooks = organizer_webhooks(&desk.visit.app, desk.visit.caller.caller())?;
+    if posted.form.contains("secret") {
+        let endpoint = webhooks.rotate_secret(id, Secret(posted.derive_secret())).await?;
+        let secret = Some(format_secret(&endpoint.secret.0));
+        let page = build_endpoint_page(&desk, &endpoint, &EndpointPageQuery::default())?;
+        return desk.visit.render(&EndpointPage { secret, ..page });
     }
-    match done(&desk, webhooks, id, &posted.form).await {
-        Ok(Some(done)) => Ok(go_to(&format!("/organizer/webhooks/{id}?done={done}"))),
-        Ok(None) => Ok(go_to("/organizer/webhooks")),
-        Err(problem) => refused(&desk, problem, |view| {
-            let page = endpoint_page(&desk, &webhooks.find(id)?, &Asked::default())?;
+    match run_endpoint_action(&desk, webhooks, id, &posted.form).await {
+        Ok(Some(done)) => Ok(redirect_to(&format!("/organizer/webhooks/{id}?done={done}"))),
+        Ok(None) => Ok(redirect_to("/organizer/webhooks")),
+        Err(problem) => show_rejected_form(&desk, problem, |view| {
+            let page = build_endpoint_page(&desk, &webhooks.find(id)?, &EndpointPageQuery::default())?;
             Ok(EndpointPage { problem: Some(view), ..page })
         }),
     }
@@ -159,30 +172,30 @@ pub(super) async fn act(
 
 /// Performs the action that the form requests. Returns `saved` or `sent` to select the success message, or
 /// `None` if the endpoint was deleted.
-async fn done(
-    desk: &Desk,
-    webhooks: Webhooks<'_>,
+async fn run_endpoint_action(
+    desk: &OrganizerContext,
+    webhooks: WebhookEndpoints<'_>,
     id: EndpointId,
-    form: &Fields,
+    form: &FormValues,
 ) -> Result<Option<&'static str>, Problem> {
-    if form.has("remove") {
+    if form.contains("remove") {
         webhooks.remove(id).await?;
         return Ok(None);
     }
-    if form.has("test") {
-        webhooks.test(id).await?;
-    } else if let Some(delivery) = form.some("delivery") {
+    if form.contains("test") {
+        webhooks.send_test_event(id).await?;
+    } else if let Some(delivery) = form.get_non_empty("delivery") {
         let unknown = |_no_id| Problem::not_found("delivery");
         webhooks.replay(id, delivery.parse::<DeliveryId>().map_err(unknown)?).await?;
-    } else if let Some(hours) = form.some("hours") {
+    } else if let Some(hours) = form.get_non_empty("hours") {
         let hours: u64 = hours.parse().map_err(|_garbage| Problem::invalid("/hours", "must be a number"))?;
         let since_ms = desk.visit.app.now_ms().saturating_sub(hours.saturating_mul(HOUR_MS));
         webhooks.replay_since(id, since_ms).await?;
     } else {
-        let changes = Changes {
-            url: Some(address(&desk.visit.app, &form.get("url"))?),
-            kinds: Some(chosen(&form.all("kinds"))?),
-            is_on: Some(form.has("enabled")),
+        let changes = EndpointPatch {
+            url: Some(validate_url(&desk.visit.app, &form.get("url"))?),
+            kinds: Some(parse_event_types(&form.get_all("kinds"))?),
+            is_on: Some(form.contains("enabled")),
         };
         webhooks.change(id, changes).await?;
         return Ok(Some("saved"));
@@ -191,70 +204,89 @@ async fn done(
 }
 
 /// Shows a rejected form again with its error.
-fn refused<P: Template>(
-    desk: &Desk,
+fn show_rejected_form<P: Template>(
+    desk: &OrganizerContext,
     problem: Problem,
     page: impl FnOnce(ProblemView) -> Result<P, Problem>,
 ) -> Result<Response, Problem> {
     if problem.status().is_server_error() {
         return Err(problem);
     }
-    desk.visit.show_refused(problem.status(), &page(ProblemView::of_form(&problem))?)
+    desk.visit.render_with_status(problem.status(), &page(ProblemView::for_form(&problem))?)
 }
 
-fn list_page(desk: &Desk, problem: Option<ProblemView>, form: &Fields) -> Result<ListPage, Problem> {
-    let endpoints = own(&desk.visit.app, desk.visit.caller.caller())?.list()?;
-    let typed = form.all("kinds");
+fn build_list_page(
+    desk: &OrganizerContext,
+    problem: Option<ProblemView>,
+    form: &FormValues,
+) -> Result<EndpointListPage, Problem> {
+    let endpoints = organizer_webhooks(&desk.visit.app, desk.visit.caller.caller())?.list()?;
+    let typed = form.get_all("kinds");
     // A blank form has all event types selected.
-    let is_chosen = |kind: Kind| !form.has("url") || typed.iter().any(|word| word == kind.word());
-    Ok(ListPage {
-        frame: desk.visit.frame(Here::Organize),
-        trail: vec![Crumb::desk(&desk.say)],
+    let is_chosen =
+        |kind: WebhookEventType| !form.contains("url") || typed.iter().any(|word| word == kind.as_str());
+    Ok(EndpointListPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(&desk.say)],
         problem,
         endpoints: endpoints.iter().map(EndpointRow::new).collect(),
         url: form.get("url"),
-        kinds: choices(desk, is_chosen),
-        request: random_text(),
+        kinds: event_type_checkboxes(desk, is_chosen),
+        request: random_token(),
     })
 }
 
-fn endpoint_page(desk: &Desk, endpoint: &Endpoint, asked: &Asked) -> Result<EndpointPage, Problem> {
-    let webhooks = own(&desk.visit.app, desk.visit.caller.caller())?;
-    let mut told = webhooks.log(endpoint.id, place(&asked.before), SHOWN + 1)?;
-    let has_more = told.len() > SHOWN;
-    told.truncate(SHOWN);
+fn build_endpoint_page(
+    desk: &OrganizerContext,
+    endpoint: &Endpoint,
+    asked: &EndpointPageQuery,
+) -> Result<EndpointPage, Problem> {
+    let webhooks = organizer_webhooks(&desk.visit.app, desk.visit.caller.caller())?;
+    let mut told =
+        webhooks.delivery_log(endpoint.id, parse_delivery_cursor(&asked.before), DELIVERIES_PER_PAGE + 1)?;
+    let has_more = told.len() > DELIVERIES_PER_PAGE;
+    told.truncate(DELIVERIES_PER_PAGE);
     let last = told.last().filter(|_last| has_more);
     let next =
         last.map(|last| format!("/organizer/webhooks/{}?before={}.{}", endpoint.id, last.told_ms, last.id));
-    let trail = vec![Crumb::desk(&desk.say), Crumb::new("/organizer/webhooks", desk.say.t("webhooks-title"))];
+    let trail = vec![
+        Breadcrumb::dashboard(&desk.say),
+        Breadcrumb::new("/organizer/webhooks", desk.say.t("webhooks-title")),
+    ];
     Ok(EndpointPage {
-        frame: desk.visit.frame(Here::Organize),
+        frame: desk.visit.layout(NavItem::Organize),
         trail,
         problem: None,
-        kinds: choices(desk, |kind| endpoint.kinds.has(kind)),
+        kinds: event_type_checkboxes(desk, |kind| endpoint.kinds.has(kind)),
         endpoint: EndpointRow::new(endpoint),
         secret: None,
         done: asked.done.clone(),
         deliveries: told.into_iter().map(|delivery| DeliveryRow::new(desk, delivery)).collect(),
         next,
-        request: random_text(),
+        request: random_token(),
     })
 }
 
 /// Parses a delivery log cursor.
-fn place(text: &str) -> Option<Place> {
+fn parse_delivery_cursor(text: &str) -> Option<DeliveryCursor> {
     let (told_ms, id) = text.split_once('.')?;
     Some((told_ms.parse().ok()?, id.parse().ok()?))
 }
 
-fn choices(desk: &Desk, is_chosen: impl Fn(Kind) -> bool) -> Vec<KindChoice> {
-    let choice =
-        |kind: Kind| KindChoice { word: kind.word(), name: name(desk, kind), is_chosen: is_chosen(kind) };
-    Kind::ALL.into_iter().map(choice).collect()
+fn event_type_checkboxes(
+    desk: &OrganizerContext,
+    is_chosen: impl Fn(WebhookEventType) -> bool,
+) -> Vec<EventTypeCheckbox> {
+    let choice = |kind: WebhookEventType| EventTypeCheckbox {
+        word: kind.as_str(),
+        name: event_type_label(desk, kind),
+        is_chosen: is_chosen(kind),
+    };
+    WebhookEventType::ALL.into_iter().map(choice).collect()
 }
 
-fn name(desk: &Desk, kind: Kind) -> String {
-    desk.visit.texts().word("webhook", &kind.word().replace('.', "_"))
+fn event_type_label(desk: &OrganizerContext, kind: WebhookEventType) -> String {
+    desk.visit.texts().word("webhook", &kind.as_str().replace('.', "_"))
 }
 
 impl EndpointRow {
@@ -262,24 +294,24 @@ impl EndpointRow {
         Self {
             id: endpoint.id.to_string(),
             url: endpoint.url.clone(),
-            is_on: endpoint.standing == Standing::On,
-            is_gone: matches!(endpoint.standing, Standing::Gone(_)),
+            is_on: endpoint.standing == EndpointStatus::On,
+            is_gone: matches!(endpoint.standing, EndpointStatus::Gone(_)),
         }
     }
 }
 
 impl DeliveryRow {
-    fn new(desk: &Desk, delivery: Delivery) -> Self {
-        let when = |at_ms: u64| desk.say.when(at_ms, &TimeZone::UTC);
+    fn new(desk: &OrganizerContext, delivery: Delivery) -> Self {
+        let when = |at_ms: u64| desk.say.format_time(at_ms, &TimeZone::UTC);
         let attempt = |Attempt { at_ms, status, said, .. }| AttemptRow { at: when(at_ms), status, said };
         let (state, next) = match delivery.state {
-            State::Waiting(next_ms) => ("waiting", Some(when(next_ms))),
-            State::Delivered => ("delivered", None),
-            State::GivenUp => ("given-up", None),
+            DeliveryStatus::Waiting(next_ms) => ("waiting", Some(when(next_ms))),
+            DeliveryStatus::Delivered => ("delivered", None),
+            DeliveryStatus::GivenUp => ("given-up", None),
         };
         Self {
             id: delivery.id.to_string(),
-            name: name(desk, delivery.happening.kind),
+            name: event_type_label(desk, delivery.happening.kind),
             at: when(delivery.told_ms),
             state,
             next,

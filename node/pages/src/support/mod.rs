@@ -3,15 +3,19 @@
 //! Support staff see all conversations; organizers see those about bookings for their events. Bookings are
 //! changed on the order page, which records who made each change and why.
 
-mod desk;
+mod agent_view;
+pub(crate) mod conversations;
+pub(crate) mod help_articles;
+pub(crate) mod help_center;
 mod queue;
+pub(crate) mod staff_names;
 
 use marquee_http::routing::Routes;
 use marquee_http::{App, routes};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .on(&routes::PAGE_SUPPORT, queue::queue)
-        .on(&routes::PAGE_SUPPORT_CONVERSATION, desk::conversation)
-        .on(&routes::PAGE_SUPPORT_CONVERSATION_POST, desk::act)
+        .route(&routes::PAGE_SUPPORT, queue::show_queue)
+        .route(&routes::PAGE_SUPPORT_CONVERSATION, agent_view::show_conversation)
+        .route(&routes::PAGE_SUPPORT_CONVERSATION_POST, agent_view::submit_agent_action)
 }

@@ -5,32 +5,32 @@ use std::time::Duration;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_cluster::books::finding::Words;
-use marquee_cluster::queries::support::ConversationWish;
+use marquee_cluster::queries::support::ConversationSearchQuery;
+use marquee_cluster::reports::order_search::Keywords;
 use marquee_http::Problem;
-use marquee_http::extract::{Page, Query, cursor_of};
+use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_ledger::{BookingNumber, Order};
-use marquee_services::support::{Reach, list_to_help};
-use marquee_state::support::{Conversation, Place, State};
-use marquee_texts::When;
+use marquee_services::support::{AgentScope, list_for_agent};
+use marquee_state::support::{Conversation, ConversationStatus, QueueCursor};
+use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
-use super::super::booking::{Status, status_of};
-use super::super::conversations::{status, when};
-use super::super::visit::{Frame, Here, Visit, age_words, go_to};
+use super::super::selling::booking::{StatusBadge, order_status_badge};
+use super::super::support::conversations::{conversation_badge, format_utc_time};
+use super::super::web::visit::{NavItem, PageContext, PageLayout, format_age, redirect_to};
 
 /// Conversations per page.
-const CONVERSATIONS: usize = 50;
+const PAGE_SIZE: usize = 50;
 
 #[derive(Template)]
 #[template(path = "support/queue.html")]
 struct QueuePage {
-    frame: Frame,
+    frame: PageLayout,
     words: String,
     is_mine: bool,
-    states: Vec<StateLink>,
+    states: Vec<StateFilterLink>,
     state: &'static str,
-    rows: Vec<Row>,
+    rows: Vec<QueueRow>,
     next: Option<String>,
     /// Whether some conversations could not be loaded.
     is_partial: bool,
@@ -44,23 +44,23 @@ struct QueuePage {
 struct OrderRow {
     href: String,
     title: String,
-    when: When,
+    when: FormattedTime,
     buyer: String,
-    status: Status,
+    status: StatusBadge,
 }
 
-struct StateLink {
+struct StateFilterLink {
     word: &'static str,
     name: String,
     href: String,
 }
 
-struct Row {
+struct QueueRow {
     id: String,
     subject: String,
     who: String,
     email: String,
-    since: When,
+    since: FormattedTime,
     /// How long the requester has been waiting.
     waits: Option<String>,
     is_mine: bool,
@@ -69,7 +69,7 @@ struct Row {
 
 /// Query parameters that filter the conversations.
 #[derive(Debug, Default, Deserialize)]
-pub(super) struct Sought {
+pub(super) struct QueueQuery {
     #[serde(default)]
     q: String,
     #[serde(default)]
@@ -78,8 +78,8 @@ pub(super) struct Sought {
     mine: bool,
 }
 
-impl Sought {
-    fn address(&self, state: &str, cursor: Option<&str>) -> String {
+impl QueueQuery {
+    fn build_url(&self, state: &str, cursor: Option<&str>) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
         query.append_pair("state", state);
         if !self.q.is_empty() {
@@ -96,65 +96,71 @@ impl Sought {
 }
 
 /// Lists the conversations that the signed-in agent may handle.
-pub(super) async fn queue(
-    visit: Visit,
-    Query(sought): Query<Sought>,
-    page: Page,
+pub(super) async fn show_queue(
+    visit: PageContext,
+    Query(sought): Query<QueueQuery>,
+    page: Pagination,
 ) -> Result<Response, Problem> {
     let by = *visit.caller.caller().account()?;
-    let Some(reach) = Reach::of(by.account, by.roles) else { return Ok(go_to("/conversations")) };
+    let Some(reach) = AgentScope::from_roles(by.account, by.roles) else {
+        return Ok(redirect_to("/conversations"));
+    };
     // A booking number leads straight to the order, whether or not it has a conversation.
-    if reach == Reach::All
+    if reach == AgentScope::All
         && let Ok(number) = sought.q.trim().parse::<BookingNumber>()
-        && let Some(order) = visit.app.selling.numbered(number).await?
+        && let Some(order) = visit.app.selling.find_by_booking_number(number).await?
     {
-        return Ok(go_to(&format!("/support/orders/{order}")));
+        return Ok(redirect_to(&format!("/support/orders/{order}")));
     }
-    let state = State::ALL.into_iter().find(|state| state.word() == sought.state).unwrap_or(State::Open);
-    let wish = ConversationWish {
+    let state = ConversationStatus::ALL
+        .into_iter()
+        .find(|state| state.as_str() == sought.state)
+        .unwrap_or(ConversationStatus::Open);
+    let wish = ConversationSearchQuery {
         state,
         seller: None,
         assignee: sought.mine.then_some(by.account),
-        words: Words::new(&sought.q),
-        after: page.position::<Place>()?,
-        limit: CONVERSATIONS,
+        words: Keywords::new(&sought.q),
+        after: page.decode_cursor::<QueueCursor>()?,
+        limit: PAGE_SIZE,
     };
     let (seller, root) = match reach {
-        Reach::All => (None, "/support"),
-        Reach::Own(account) => (Some(account), "/organizer"),
+        AgentScope::All => (None, "/support"),
+        AgentScope::Own(account) => (Some(account), "/organizer"),
     };
-    let listed = list_to_help(&visit.app.replica, &by, wish);
-    let (listed, found) = tokio::join!(listed, visit.app.selling.seek(&sought.q, seller));
+    let listed = list_for_agent(&visit.app.replica, &by, wish);
+    let (listed, found) = tokio::join!(listed, visit.app.selling.search_orders(&sought.q, seller));
     let listed = listed?;
     let texts = visit.texts();
     let row = |one: &Conversation| {
         let waited_ms = visit.app.now_ms().saturating_sub(one.since_ms);
-        Row {
+        QueueRow {
             id: one.id.to_string(),
             subject: one.subject.clone(),
             who: one.requester.name.clone(),
             email: one.requester.email.to_string(),
-            since: when(&visit, one.since_ms),
-            waits: (state == State::Open).then(|| age_words(texts, Duration::from_millis(waited_ms))),
+            since: format_utc_time(&visit, one.since_ms),
+            waits: (state == ConversationStatus::Open)
+                .then(|| format_age(texts, Duration::from_millis(waited_ms))),
             is_mine: one.assignee == Some(by.account),
             is_taken: one.assignee.is_some(),
         }
     };
     let rows = listed.conversations.iter().map(row).collect();
-    let states = State::ALL.map(|state| StateLink {
-        word: state.word(),
-        name: status(texts, state).name.into_owned(),
-        href: sought.address(state.word(), None),
+    let states = ConversationStatus::ALL.map(|state| StateFilterLink {
+        word: state.as_str(),
+        name: conversation_badge(texts, state).name.into_owned(),
+        href: sought.build_url(state.as_str(), None),
     });
-    let next = listed.next.and_then(cursor_of);
-    visit.show(&QueuePage {
-        frame: visit.frame(Here::Support),
+    let next = listed.next.and_then(encode_cursor);
+    visit.render(&QueuePage {
+        frame: visit.layout(NavItem::Support),
         orders: found.orders.iter().filter_map(|order| OrderRow::new(&visit, order, root)).collect(),
         has_more_orders: found.is_partial,
         states: states.into(),
-        state: state.word(),
+        state: state.as_str(),
         rows,
-        next: next.map(|cursor| sought.address(state.word(), Some(&cursor))),
+        next: next.map(|cursor| sought.build_url(state.as_str(), Some(&cursor))),
         is_partial: listed.silent > 0,
         is_mine: sought.mine,
         words: sought.q,
@@ -162,15 +168,15 @@ pub(super) async fn queue(
 }
 
 impl OrderRow {
-    fn new(visit: &Visit, order: &Order, root: &str) -> Option<Self> {
-        let showing = visit.app.selling.showing_or_draft(order.performance)?;
+    fn new(visit: &PageContext, order: &Order, root: &str) -> Option<Self> {
+        let showing = visit.app.selling.performance_details_or_draft(order.performance)?;
         let starts_at_ms = showing.performance.schedule.starts_at_ms;
         Some(Self {
             href: format!("{root}/orders/{}", order.id),
             title: showing.event.facts.title.clone(),
-            when: visit.texts().when(starts_at_ms, &showing.zone, visit.app.now_ms()),
+            when: visit.texts().format_time(starts_at_ms, &showing.zone, visit.app.now_ms()),
             buyer: format!("{} {}", order.buyer.name, order.buyer.email),
-            status: status_of(visit.texts(), order.status),
+            status: order_status_badge(visit.texts(), order.status),
         })
     }
 }

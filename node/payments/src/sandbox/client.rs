@@ -8,21 +8,22 @@ use http_body_util::Full;
 use jiff::Timestamp;
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::records::origin;
+use super::records::url_origin;
 use super::wire::{
-    Capture, Delivery, DisputeState, DisputeView, ErrorBody, EventView, Failure, IntentBody, IntentView,
-    List, RefundBody, RefundState, RefundView, Status, Subject,
+    CaptureMode, DisputeState, DisputeView, ErrorBody, ErrorDetail, EventPayload, EventView, IntentBody,
+    IntentState, IntentView, ListResponse, RefundBody, RefundState, RefundView, WebhookBody,
 };
 use crate::{
-    Answer, ChargeRequest, Dispute, DisputeId, DisputeStatus, EventId, EventKind, EventPage, FormSources,
-    GatewayError, GatewayEvent, Intent, IntentId, IntentStatus, InvalidOptions, Money, PaymentForm,
-    PaymentGateway, Refund, RefundId, RefundRequest, RefundStatus, Secret, StandardWebhook, WebhookError,
-    gateway::path_segment,
-    http::{HttpClient, base_url, bearer},
+    ChargeRequest, Dispute, DisputeId, DisputeStatus, EventId, EventKind, EventPage, FormCspSources,
+    GatewayError, GatewayEvent, GatewayFuture, Intent, IntentId, IntentStatus, InvalidOptions, Money,
+    PaymentForm, PaymentGateway, Refund, RefundId, RefundRequest, RefundStatus, Secret, StandardWebhook,
+    WebhookError,
+    gateway::validate_path_segment,
+    http::{HttpClient, bearer_header, parse_base_url},
 };
 
 /// The page size for listing events.
-const EVENTS_LISTED: usize = 500;
+const EVENTS_PAGE_SIZE: usize = 500;
 
 /// Connection settings of a [`Client`].
 #[derive(Clone, Debug)]
@@ -55,9 +56,9 @@ impl Client {
         Ok(Self {
             http: HttpClient::new(options.deadline),
             deadline: options.deadline,
-            base_url: base_url(&options.base_url)?,
-            public_url: base_url(options.public_url.as_ref().unwrap_or(&options.base_url))?,
-            authorization: bearer(&options.api_key)?,
+            base_url: parse_base_url(&options.base_url)?,
+            public_url: parse_base_url(options.public_url.as_ref().unwrap_or(&options.base_url))?,
+            authorization: bearer_header(&options.api_key)?,
             webhooks: StandardWebhook::new(&options.webhook_secret)?,
         })
     }
@@ -95,7 +96,7 @@ impl Client {
             .header(header::CONTENT_TYPE, HeaderValue::from_static("application/json"))
             .body(Full::new(body))
             .map_err(|error| GatewayError::refused("invalid_request", error.to_string()))?;
-        let answer = self.http.ask(request).await?;
+        let answer = self.http.call_gateway(request).await?;
         if answer.status.is_success() {
             return answer.json();
         }
@@ -105,7 +106,7 @@ impl Client {
         if is_unknown && told.is_err() {
             return Err(GatewayError::refused("not_found", format!("there is no {path}")));
         }
-        let ErrorBody { error: Failure { code, message } } = told?;
+        let ErrorBody { error: ErrorDetail { code, message } } = told?;
         match answer.status {
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => Err(GatewayError::Unauthorized { message }),
             _ => Err(GatewayError::Refused { code, message }),
@@ -118,7 +119,7 @@ impl PaymentGateway for Client {
         "sandbox"
     }
 
-    fn charge(&self, request: ChargeRequest) -> Answer<'_, Intent> {
+    fn charge(&self, request: ChargeRequest) -> GatewayFuture<'_, Intent> {
         Box::pin(async move {
             let body = IntentBody {
                 order: request.order,
@@ -127,31 +128,31 @@ impl PaymentGateway for Client {
                 method: request.method,
                 email: request.email,
                 return_url: request.return_url,
-                capture: Capture::Automatic,
+                capture: CaptureMode::Automatic,
             };
             let view: IntentView = self.post("/v1/intents", Some(&request.key), &body).await?;
             Ok(view.into())
         })
     }
 
-    fn intent(&self, intent: IntentId) -> Answer<'_, Intent> {
+    fn intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
         Box::pin(async move {
-            let path = format!("/v1/intents/{}", path_segment(intent.as_str())?);
+            let path = format!("/v1/intents/{}", validate_path_segment(intent.as_str())?);
             Ok(self.get::<IntentView>(&path).await?.into())
         })
     }
 
-    fn find(&self, order: String) -> Answer<'_, Option<Intent>> {
+    fn find(&self, order: String) -> GatewayFuture<'_, Option<Intent>> {
         Box::pin(async move {
             let query = form_urlencoded::Serializer::new(String::new()).append_pair("order", &order).finish();
-            let mut found: List<IntentView> = self.get(&format!("/v1/intents?{query}")).await?;
-            let paid = found.data.iter().position(|intent| intent.status == Status::Succeeded);
+            let mut found: ListResponse<IntentView> = self.get(&format!("/v1/intents?{query}")).await?;
+            let paid = found.data.iter().position(|intent| intent.status == IntentState::Succeeded);
             let place = paid.unwrap_or(0);
             Ok((place < found.data.len()).then(|| found.data.swap_remove(place).into()))
         })
     }
 
-    fn refund(&self, request: RefundRequest) -> Answer<'_, Refund> {
+    fn refund(&self, request: RefundRequest) -> GatewayFuture<'_, Refund> {
         Box::pin(async move {
             let body = RefundBody {
                 intent: request.intent.as_str().to_owned(),
@@ -171,43 +172,43 @@ impl PaymentGateway for Client {
         self.deadline
     }
 
-    fn find_refund(&self, intent: IntentId, key: String) -> Answer<'_, Option<Refund>> {
+    fn find_refund(&self, intent: IntentId, key: String) -> GatewayFuture<'_, Option<Refund>> {
         Box::pin(async move {
             let query = form_urlencoded::Serializer::new(String::new()).append_pair("key", &key).finish();
-            let found: List<RefundView> = self.get(&format!("/v1/refunds?{query}")).await?;
+            let found: ListResponse<RefundView> = self.get(&format!("/v1/refunds?{query}")).await?;
             Ok(found.data.into_iter().map(Refund::from).find(|refund| refund.intent == intent))
         })
     }
 
-    fn refund_status(&self, refund: RefundId) -> Answer<'_, Refund> {
+    fn refund_status(&self, refund: RefundId) -> GatewayFuture<'_, Refund> {
         Box::pin(async move {
-            let path = format!("/v1/refunds/{}", path_segment(refund.as_str())?);
+            let path = format!("/v1/refunds/{}", validate_path_segment(refund.as_str())?);
             Ok(self.get::<RefundView>(&path).await?.into())
         })
     }
 
-    fn cancel_intent(&self, intent: IntentId) -> Answer<'_, Intent> {
+    fn cancel_intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
         Box::pin(async move {
-            let path = format!("/v1/intents/{}/cancel", path_segment(intent.as_str())?);
+            let path = format!("/v1/intents/{}/cancel", validate_path_segment(intent.as_str())?);
             Ok(self.post::<IntentView>(&path, None, &serde_json::Map::new()).await?.into())
         })
     }
 
-    fn dispute(&self, dispute: DisputeId) -> Answer<'_, Dispute> {
+    fn dispute(&self, dispute: DisputeId) -> GatewayFuture<'_, Dispute> {
         Box::pin(async move {
-            let path = format!("/v1/disputes/{}", path_segment(dispute.as_str())?);
+            let path = format!("/v1/disputes/{}", validate_path_segment(dispute.as_str())?);
             Ok(self.get::<DisputeView>(&path).await?.into())
         })
     }
 
-    fn events(&self, since: Timestamp, after: Option<EventId>) -> Answer<'_, EventPage> {
+    fn events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, EventPage> {
         Box::pin(async move {
             let query = form_urlencoded::Serializer::new(String::new())
-                .append_pair("limit", &EVENTS_LISTED.to_string())
+                .append_pair("limit", &EVENTS_PAGE_SIZE.to_string())
                 .extend_pairs(after.iter().map(|last| ("after", last.as_str())))
                 .finish();
-            let listed: List<EventView> = self.get(&format!("/v1/events?{query}")).await?;
-            let is_last = listed.data.len() < EVENTS_LISTED;
+            let listed: ListResponse<EventView> = self.get(&format!("/v1/events?{query}")).await?;
+            let is_last = listed.data.len() < EVENTS_PAGE_SIZE;
             let next =
                 listed.data.last().map(|event| EventId::new(event.id.clone())).filter(|_last| !is_last);
             let recent = listed.data.into_iter().filter(|event| event.created_ms >= since.as_millisecond());
@@ -216,7 +217,7 @@ impl PaymentGateway for Client {
     }
 
     fn form(&self, amount: &Money) -> Option<PaymentForm> {
-        let origin = origin(&self.public_url)?;
+        let origin = url_origin(&self.public_url)?;
         Some(PaymentForm {
             script: format!("{}/form.js", self.public_url),
             function: "MarqueeSandbox",
@@ -224,7 +225,7 @@ impl PaymentGateway for Client {
             amount: amount.minor,
             currency: amount.currency.to_ascii_lowercase(),
             excluded: &[],
-            sources: FormSources { scripts: origin.clone(), frames: origin, connections: String::new() },
+            sources: FormCspSources { scripts: origin.clone(), frames: origin, connections: String::new() },
         })
     }
 
@@ -235,7 +236,8 @@ impl PaymentGateway for Client {
         now: Timestamp,
     ) -> Result<Vec<GatewayEvent>, WebhookError> {
         self.webhooks.verify(headers, body, now)?;
-        let delivery: Delivery<EventView> = serde_json::from_slice(body).map_err(WebhookError::Malformed)?;
+        let delivery: WebhookBody<EventView> =
+            serde_json::from_slice(body).map_err(WebhookError::Malformed)?;
         Ok(delivery.data.into_iter().map(Into::into).collect())
     }
 }
@@ -243,7 +245,7 @@ impl PaymentGateway for Client {
 impl From<IntentView> for Intent {
     fn from(view: IntentView) -> Self {
         Self {
-            status: status_of(&view),
+            status: to_intent_status(&view),
             id: IntentId::new(view.id),
             order: view.order,
             amount: Money { minor: view.amount_minor, currency: view.currency },
@@ -288,19 +290,19 @@ impl From<EventView> for GatewayEvent {
     fn from(event: EventView) -> Self {
         let id = EventId::new(event.id);
         match event.subject {
-            Subject::Intent(view) => Self {
+            EventPayload::Intent(view) => Self {
                 id,
-                kind: EventKind::Intent(status_of(&view)),
+                kind: EventKind::Intent(to_intent_status(&view)),
                 intent: IntentId::new(view.id),
                 order: Some(view.order),
             },
-            Subject::Refund(view) => Self {
+            EventPayload::Refund(view) => Self {
                 id,
                 intent: IntentId::new(view.intent.clone()),
                 order: Some(view.order.clone()),
                 kind: EventKind::Refund(view.into()),
             },
-            Subject::Dispute(view) => Self {
+            EventPayload::Dispute(view) => Self {
                 id,
                 intent: IntentId::new(view.intent.clone()),
                 order: Some(view.order.clone()),
@@ -310,20 +312,20 @@ impl From<EventView> for GatewayEvent {
     }
 }
 
-fn status_of(view: &IntentView) -> IntentStatus {
+fn to_intent_status(view: &IntentView) -> IntentStatus {
     match (view.status, &view.action_url) {
-        (Status::RequiresAction, Some(url)) => IntentStatus::RequiresAction { url: url.clone() },
-        (Status::Processing | Status::RequiresCapture | Status::RequiresAction, _) => {
+        (IntentState::RequiresAction, Some(url)) => IntentStatus::RequiresAction { url: url.clone() },
+        (IntentState::Processing | IntentState::RequiresCapture | IntentState::RequiresAction, _) => {
             IntentStatus::Processing
         }
-        (Status::Succeeded, _) => IntentStatus::Succeeded,
-        (Status::Failed, _) => {
+        (IntentState::Succeeded, _) => IntentStatus::Succeeded,
+        (IntentState::Failed, _) => {
             let failure = view.failure.clone();
             let unexplained =
-                || Failure { code: "failed".to_owned(), message: "The payment failed.".to_owned() };
-            let Failure { code, message } = failure.unwrap_or_else(unexplained);
+                || ErrorDetail { code: "failed".to_owned(), message: "The payment failed.".to_owned() };
+            let ErrorDetail { code, message } = failure.unwrap_or_else(unexplained);
             IntentStatus::Failed { code, message }
         }
-        (Status::Canceled, _) => IntentStatus::Canceled,
+        (IntentState::Canceled, _) => IntentStatus::Canceled,
     }
 }

@@ -10,29 +10,29 @@ use marquee_retry::Backoff;
 use tokio::task::JoinSet;
 
 use super::{
-    Limits, Webhooks,
-    server::{Shared, StartError},
-    wire::{Delivery, DeliveryKind, EventView},
+    Limits, WebhookTarget,
+    server::{ServerState, StartError},
+    wire::{EventView, WebhookBody, WebhookKind},
 };
 use crate::{StandardWebhook, http::HttpClient};
 
 /// The timeout of one delivery attempt.
-const DEADLINE: Duration = Duration::from_secs(10);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 const BACKOFF_MAX: Duration = Duration::from_secs(60);
 
 /// Signs and sends webhooks to the configured endpoint.
-pub(super) struct Sender {
+pub(super) struct WebhookSender {
     client: HttpClient,
     url: Uri,
     signer: StandardWebhook,
     limits: Limits,
 }
 
-impl Sender {
-    pub(super) fn new(to: &Webhooks, limits: Limits) -> Result<Self, StartError> {
+impl WebhookSender {
+    pub(super) fn new(to: &WebhookTarget, limits: Limits) -> Result<Self, StartError> {
         let url: Option<Uri> = to.url.parse().ok().filter(|url: &Uri| url.host().is_some());
         Ok(Self {
-            client: HttpClient::new(DEADLINE),
+            client: HttpClient::new(ATTEMPT_TIMEOUT),
             url: url.ok_or_else(|| StartError::WebhookUrl(to.url.clone()))?,
             signer: StandardWebhook::new(&to.secret)?,
             limits,
@@ -47,7 +47,7 @@ impl Sender {
             if attempt > 1 {
                 tokio::time::sleep(delays.advance()).await;
             }
-            match self.client.send(self.request(id, body)).await {
+            match self.client.send(self.build_request(id, body)).await {
                 Ok(answer) if answer.status.is_success() => return true,
                 Ok(answer) => {
                     tracing::debug!(id, attempt, status = %answer.status, "webhook endpoint rejected a delivery")
@@ -60,7 +60,7 @@ impl Sender {
     }
 
     /// Builds the request. Each attempt is signed again, so that its timestamp is current.
-    fn request(&self, id: &str, body: &Bytes) -> Request<Full<Bytes>> {
+    fn build_request(&self, id: &str, body: &Bytes) -> Request<Full<Bytes>> {
         let mut request = Request::new(Full::new(body.clone()));
         *request.method_mut() = axum::http::Method::POST;
         *request.uri_mut() = self.url.clone();
@@ -71,7 +71,7 @@ impl Sender {
 }
 
 /// Delivers events until the server stops. Deliveries in flight or queued at that point are dropped.
-pub(super) async fn run(shared: Arc<Shared>, sender: Sender) {
+pub(super) async fn run(shared: Arc<ServerState>, sender: WebhookSender) {
     let sender = Arc::new(sender);
     let mut under_way = JoinSet::new();
     loop {
@@ -80,25 +80,25 @@ pub(super) async fn run(shared: Arc<Shared>, sender: Sender) {
             Some(_) = under_way.join_next(), if !under_way.is_empty() => {}
             () = shared.deliverable.notified(), if under_way.len() < sender.limits.deliveries_in_flight.max(1) => {
                 // If events remain after this batch, `with_book` wakes this task again.
-                let batch = shared.with_book(|book, _| book.take_batch());
+                let batch = shared.with_state(|book, _| book.take_event_batch());
                 if !batch.is_empty() {
-                    under_way.spawn(carry(Arc::clone(&shared), Arc::clone(&sender), batch));
+                    under_way.spawn(deliver_batch(Arc::clone(&shared), Arc::clone(&sender), batch));
                 }
             }
         }
     }
 }
 
-async fn carry(shared: Arc<Shared>, sender: Arc<Sender>, batch: Vec<Arc<EventView>>) {
+async fn deliver_batch(shared: Arc<ServerState>, sender: Arc<WebhookSender>, batch: Vec<Arc<EventView>>) {
     let data: Vec<&EventView> = batch.iter().map(AsRef::as_ref).collect();
     let Some(first) = data.first() else { return };
     let id = format!("msg_{}", first.id);
-    let delivery = Delivery { kind: DeliveryKind::Events, timestamp: Timestamp::now(), data };
+    let delivery = WebhookBody { kind: WebhookKind::Events, timestamp: Timestamp::now(), data };
     // The views contain only strings and numbers.
     let body = serde_json::to_vec(&delivery).expect("a struct of strings and numbers serializes to JSON");
     drop(batch);
     let taken = sender.deliver(&id, &body.into()).await;
-    shared.with_book(|book, _| {
+    shared.with_state(|book, _| {
         book.stats.deliveries += 1;
         book.stats.deliveries_given_up += u64::from(!taken);
     });

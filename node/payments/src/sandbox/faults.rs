@@ -38,7 +38,7 @@ impl Faults {
     }
 
     /// Returns the next call's fault and decrements its counter.
-    pub(super) fn take(&mut self) -> Fault {
+    pub(super) fn take_next(&mut self) -> Fault {
         for (counter, fault) in [
             (&mut self.unavailable_next, Fault::Unavailable),
             (&mut self.rate_limited_next, Fault::RateLimited),
@@ -61,7 +61,7 @@ mod tests {
     #[test]
     fn counters_are_consumed_in_field_order() {
         let mut faults = Faults { unavailable_next: 1, answer_lost_next: 2, ..Faults::default() };
-        let taken: Vec<_> = (0..4).map(|_| faults.take()).collect();
+        let taken: Vec<_> = (0..4).map(|_| faults.take_next()).collect();
         assert_eq!(taken, [Fault::Unavailable, Fault::AnswerLost, Fault::AnswerLost, Fault::None]);
     }
 }

@@ -23,7 +23,7 @@ struct TestCard {
     hint: &'static str,
 }
 
-const fn card(
+const fn test_card(
     number: &'static str,
     method: &'static str,
     name: &'static str,
@@ -33,25 +33,34 @@ const fn card(
 }
 
 /// The test cards that the form offers. Their numbers are not real, but pass the Luhn check.
-const CARDS: &[TestCard] = &[
-    card("4242424242424242", "card_ok", "card-ok", "card-ok-hint"),
-    card("4000002760003184", "card_two_step", "card-two-step", "card-two-step-hint"),
-    card("4000000000000002", "card_declined", "card-declined", "card-declined-hint"),
-    card("4000000000003410", "card_slow", "card-slow", "card-slow-hint"),
-    card("4000000000009805", "card_late", "card-late", "card-late-hint"),
-    card("4000000000002230", "card_twice", "card-twice", "card-twice-hint"),
-    card("4000000000005076", "card_lost", "card-lost", "card-lost-hint"),
+const TEST_CARDS: &[TestCard] = &[
+    test_card("4242424242424242", "card_ok", "card-ok", "card-ok-hint"),
+    test_card("4000002760003184", "card_two_step", "card-two-step", "card-two-step-hint"),
+    test_card("4000000000000002", "card_declined", "card-declined", "card-declined-hint"),
+    test_card("4000000000003410", "card_slow", "card-slow", "card-slow-hint"),
+    test_card("4000000000009805", "card_late", "card-late", "card-late-hint"),
+    test_card("4000000000002230", "card_twice", "card-twice", "card-twice-hint"),
+    test_card("4000000000005076", "card_lost", "card-lost", "card-lost-hint"),
 ];
 
 pub(super) fn router<S: Clone + Send + Sync + 'static>() -> Router<S> {
     Router::new()
-        .route("/form.js", get(async || file("text/javascript; charset=utf-8", include_str!("form.js"))))
-        .route("/form/card.js", get(async || file("text/javascript; charset=utf-8", include_str!("card.js"))))
-        .route("/form/card.css", get(async || file("text/css; charset=utf-8", include_str!("card.css"))))
-        .route("/form", get(form))
+        .route(
+            "/form.js",
+            get(async || static_file_response("text/javascript; charset=utf-8", include_str!("form.js"))),
+        )
+        .route(
+            "/form/card.js",
+            get(async || static_file_response("text/javascript; charset=utf-8", include_str!("card.js"))),
+        )
+        .route(
+            "/form/card.css",
+            get(async || static_file_response("text/css; charset=utf-8", include_str!("card.css"))),
+        )
+        .route("/form", get(show_card_form))
 }
 
-fn file(kind: &'static str, text: &'static str) -> Response {
+fn static_file_response(kind: &'static str, text: &'static str) -> Response {
     let headers = [
         (header::CONTENT_TYPE, kind),
         (header::CACHE_CONTROL, "max-age=3600"),
@@ -61,7 +70,7 @@ fn file(kind: &'static str, text: &'static str) -> Response {
 }
 
 #[derive(Deserialize)]
-struct Asked {
+struct CardFormParams {
     lang: Option<String>,
 }
 
@@ -72,9 +81,9 @@ struct CardForm {
     cards: &'static [TestCard],
 }
 
-async fn form(Query(asked): Query<Asked>, headers: HeaderMap) -> Response {
-    let texts = Texts::of(Language::of_visit(&headers, asked.lang.as_deref()));
-    let Ok(html) = (CardForm { texts, cards: CARDS }).render() else {
+async fn show_card_form(Query(asked): Query<CardFormParams>, headers: HeaderMap) -> Response {
+    let texts = Texts::for_language(Language::negotiate(&headers, asked.lang.as_deref()));
+    let Ok(html) = (CardForm { texts, cards: TEST_CARDS }).render() else {
         return StatusCode::INTERNAL_SERVER_ERROR.into_response();
     };
     let headers = [
@@ -93,17 +102,17 @@ async fn form(Query(asked): Query<Asked>, headers: HeaderMap) -> Response {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sandbox::records::Card;
+    use crate::sandbox::records::TestCardKind;
 
     #[test]
     fn each_card_passes_luhn_check_and_is_known() {
-        for card in CARDS {
+        for card in TEST_CARDS {
             let sum: u32 = (card.number.bytes().rev().enumerate())
                 .map(|(place, digit)| u32::from(digit - b'0') * if place % 2 == 1 { 2 } else { 1 })
                 .map(|value| value / 10 + value % 10)
                 .sum();
             assert_eq!(sum % 10, 0, "{}", card.number);
-            assert!(Card::parse(card.method).is_some(), "{}", card.method);
+            assert!(TestCardKind::parse(card.method).is_some(), "{}", card.method);
         }
     }
 }

@@ -63,23 +63,25 @@
 //! is bounded too: the oldest event is dropped and counted. Stopping the server discards all state, including
 //! undelivered events.
 
-mod book;
+mod approval_page;
+mod bounded_store;
 mod client;
 mod deliveries;
 mod faults;
 mod form;
 mod handlers;
-mod page;
 mod records;
 mod server;
 mod settings;
-mod shelf;
+mod state;
 mod wire;
 
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use crate::compat::sandbox::*;
 pub use client::{Client, ClientOptions};
 pub use faults::Faults;
-pub use server::{SandboxOptions, Server, StartError, Webhooks};
-pub use settings::{Delays, Limits, USUAL_API_KEY, USUAL_WEBHOOK_SECRET};
+pub use server::{SandboxOptions, Server, StartError, WebhookTarget};
+pub use settings::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET, Delays, Limits};

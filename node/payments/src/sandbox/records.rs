@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use axum::http::{StatusCode, Uri};
 
-use super::wire::{Capture, DisputeState, Failure, IntentBody, RefundBody, RefundState, Status};
-use crate::{HOSTED, currency};
+use super::wire::{CaptureMode, DisputeState, ErrorDetail, IntentBody, IntentState, RefundBody, RefundState};
+use crate::{HOSTED_PAGE_METHOD, currency};
 
 /// The test cards, described in the `sandbox` module's documentation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Card {
+pub(super) enum TestCardKind {
     Ok,
     Declined,
     TwoStep,
@@ -21,12 +21,12 @@ pub(super) enum Card {
     RefundFails,
 }
 
-impl Card {
+impl TestCardKind {
     pub(super) fn parse(method: &str) -> Option<Self> {
         Some(match method {
             "card_ok" => Self::Ok,
             "card_declined" => Self::Declined,
-            "card_two_step" | HOSTED => Self::TwoStep,
+            "card_two_step" | HOSTED_PAGE_METHOD => Self::TwoStep,
             "card_slow" => Self::Slow,
             "card_late" => Self::Late,
             "card_twice" => Self::Twice,
@@ -39,22 +39,22 @@ impl Card {
 
 /// A request for an intent whose amount, currency, card and return URL are valid.
 pub(super) struct NewIntent {
-    pub(super) fingerprint: Fingerprint,
+    pub(super) fingerprint: RequestHash,
     pub(super) order: Arc<str>,
     pub(super) amount_minor: i64,
     pub(super) currency: String,
-    pub(super) card: Card,
-    pub(super) capture: Capture,
+    pub(super) card: TestCardKind,
+    pub(super) capture: CaptureMode,
     pub(super) return_url: String,
 }
 
 /// A hash of a request body, which distinguishes a retry from a different request with the same key.
-pub(super) type Fingerprint = blake3::Hash;
+pub(super) type RequestHash = blake3::Hash;
 
 impl NewIntent {
     pub(super) fn parse(body: IntentBody) -> Result<Self, Rejection> {
-        let fingerprint = fingerprint(&body);
-        let card = Card::parse(&body.method).ok_or(Rejection::UnknownMethod(body.method))?;
+        let fingerprint = hash_request(&body);
+        let card = TestCardKind::parse(&body.method).ok_or(Rejection::UnknownMethod(body.method))?;
         if body.amount_minor <= 0 {
             return Err(Rejection::InvalidAmount);
         }
@@ -64,7 +64,7 @@ impl NewIntent {
         if body.order.is_empty() || body.order.len() > KEY_BYTES_MAX {
             return Err(Rejection::InvalidOrder);
         }
-        if origin(&body.return_url).is_none() {
+        if url_origin(&body.return_url).is_none() {
             return Err(Rejection::InvalidReturnUrl);
         }
         Ok(Self {
@@ -81,7 +81,7 @@ impl NewIntent {
 
 /// A refund request that still has to be checked against its intent.
 pub(super) struct NewRefund {
-    pub(super) fingerprint: Fingerprint,
+    pub(super) fingerprint: RequestHash,
     pub(super) intent: String,
     pub(super) order: String,
     pub(super) amount_minor: i64,
@@ -94,7 +94,7 @@ impl NewRefund {
             return Err(Rejection::InvalidAmount);
         }
         Ok(Self {
-            fingerprint: fingerprint(&body),
+            fingerprint: hash_request(&body),
             intent: body.intent,
             order: body.order,
             amount_minor: body.amount_minor,
@@ -111,7 +111,7 @@ pub(super) type TimerKey = (i64, u64);
 
 /// A stored intent.
 pub(super) struct IntentRecord {
-    pub(super) fingerprint: Fingerprint,
+    pub(super) fingerprint: RequestHash,
     pub(super) order: Arc<str>,
     /// The previous intent of the same order.
     pub(super) previous_of_order: Option<u64>,
@@ -120,9 +120,9 @@ pub(super) struct IntentRecord {
     /// The refunded total, excluding failed refunds.
     pub(super) refunded_minor: i64,
     pub(super) currency: String,
-    pub(super) card: Card,
-    pub(super) capture: Capture,
-    pub(super) status: Status,
+    pub(super) card: TestCardKind,
+    pub(super) capture: CaptureMode,
+    pub(super) status: IntentState,
     pub(super) timer: Option<TimerKey>,
     /// The state of the dispute, if there is one.
     pub(super) dispute: Option<DisputeState>,
@@ -134,14 +134,14 @@ impl IntentRecord {
     /// Returns whether the intent has a final status.
     pub(super) fn is_settled(&self) -> bool {
         match self.status {
-            Status::Succeeded | Status::Failed | Status::Canceled => true,
-            Status::Processing | Status::RequiresAction | Status::RequiresCapture => false,
+            IntentState::Succeeded | IntentState::Failed | IntentState::Canceled => true,
+            IntentState::Processing | IntentState::RequiresAction | IntentState::RequiresCapture => false,
         }
     }
 
     /// Returns the failure of a failed intent, which is always a decline.
-    pub(super) fn failure(&self) -> Option<Failure> {
-        (self.status == Status::Failed).then(|| Failure {
+    pub(super) fn failure(&self) -> Option<ErrorDetail> {
+        (self.status == IntentState::Failed).then(|| ErrorDetail {
             code: "card_declined".to_owned(),
             message: "The card was declined.".to_owned(),
         })
@@ -150,7 +150,7 @@ impl IntentRecord {
 
 /// A stored refund.
 pub(super) struct RefundRecord {
-    pub(super) fingerprint: Fingerprint,
+    pub(super) fingerprint: RequestHash,
     pub(super) intent: u64,
     pub(super) intent_id: String,
     pub(super) order: String,
@@ -237,7 +237,7 @@ impl Rejection {
 
 /// Returns the origin (scheme, host and port) of an absolute HTTP URL, if it is safe to put in a security
 /// header.
-pub(super) fn origin(url: &str) -> Option<String> {
+pub(super) fn url_origin(url: &str) -> Option<String> {
     let uri: Uri = url.parse().ok()?;
     let scheme = uri.scheme_str().filter(|scheme| matches!(*scheme, "http" | "https"))?;
     let authority = uri.authority()?.as_str();
@@ -245,7 +245,7 @@ pub(super) fn origin(url: &str) -> Option<String> {
     plain.then(|| format!("{scheme}://{authority}"))
 }
 
-fn fingerprint(body: &impl serde::Serialize) -> Fingerprint {
+fn hash_request(body: &impl serde::Serialize) -> RequestHash {
     let mut hasher = blake3::Hasher::new();
     // Writing to a hasher cannot fail, and the bodies contain only strings and numbers.
     serde_json::to_writer(&mut hasher, body).expect("a struct of strings and numbers serializes to JSON");
@@ -269,7 +269,7 @@ mod tests {
             ("https://user@a.example/", None),
             ("ftp://a.example/", None),
         ] {
-            assert_eq!(origin(url).as_deref(), expected, "{url}");
+            assert_eq!(url_origin(url).as_deref(), expected, "{url}");
         }
     }
 }

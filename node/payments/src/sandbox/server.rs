@@ -10,10 +10,10 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::{
     Delays, Faults, Limits,
-    book::Book,
-    deliveries::{self, Sender},
+    deliveries::{self, WebhookSender},
     handlers,
-    settings::Setup,
+    settings::RunConfig,
+    state::SandboxState,
 };
 use crate::{InvalidWebhookSecret, Secret};
 
@@ -23,7 +23,7 @@ pub struct SandboxOptions {
     /// The API key that callers must present.
     pub api_key: Secret,
     /// The webhook endpoint. With `None`, callers must poll.
-    pub webhooks: Option<Webhooks>,
+    pub webhooks: Option<WebhookTarget>,
     /// The base URL for browsers. Defaults to the listening address.
     pub public_url: Option<String>,
     /// The delays of the test cards.
@@ -36,7 +36,7 @@ pub struct SandboxOptions {
 
 /// The endpoint that receives the sandbox's webhooks.
 #[derive(Clone, Debug)]
-pub struct Webhooks {
+pub struct WebhookTarget {
     /// The URL to which events are posted.
     pub url: String,
     /// The signing secret: `whsec_` followed by base64.
@@ -86,9 +86,10 @@ impl Server {
     pub fn start(listener: TcpListener, options: SandboxOptions) -> Result<Self, StartError> {
         let address = listener.local_addr().map_err(StartError::Listener)?;
         let stopping = CancellationToken::new();
-        let sender = options.webhooks.as_ref().map(|to| Sender::new(to, options.limits)).transpose()?;
+        let sender =
+            options.webhooks.as_ref().map(|to| WebhookSender::new(to, options.limits)).transpose()?;
         let public_url = options.public_url.unwrap_or_else(|| format!("http://{address}"));
-        let setup = Setup {
+        let setup = RunConfig {
             run: format!("{:08x}", getrandom::u32().map_err(StartError::Randomness)?),
             pages: format!("{}/pay", public_url.trim_end_matches('/')),
             page_key: random_key()?,
@@ -96,8 +97,8 @@ impl Server {
             limits: options.limits,
             webhooks: sender.is_some(),
         };
-        let shared = Arc::new(Shared {
-            book: Mutex::new(Book::new(setup)),
+        let shared = Arc::new(ServerState {
+            book: Mutex::new(SandboxState::new(setup)),
             faults: Mutex::new(options.faults),
             authorization: Secret::new(format!("Bearer {}", options.api_key.expose())),
             clock: Clock::start(),
@@ -108,7 +109,7 @@ impl Server {
 
         let mut tasks = JoinSet::new();
         tasks.spawn(serve(listener, Arc::clone(&shared)));
-        tasks.spawn(keep_time(Arc::clone(&shared)));
+        tasks.spawn(run_timers(Arc::clone(&shared)));
         if let Some(sender) = sender {
             tasks.spawn(deliveries::run(shared, sender));
         }
@@ -133,8 +134,8 @@ impl Server {
 }
 
 /// The state shared by the handlers and background tasks.
-pub(super) struct Shared {
-    book: Mutex<Book>,
+pub(super) struct ServerState {
+    book: Mutex<SandboxState>,
     pub(super) faults: Mutex<Faults>,
     /// The expected `Authorization` header.
     pub(super) authorization: Secret,
@@ -146,9 +147,9 @@ pub(super) struct Shared {
     pub(super) stopping: CancellationToken,
 }
 
-impl Shared {
+impl ServerState {
     /// Runs `work` on the state with the current time, then wakes the background tasks that have work to do.
-    pub(super) fn with_book<R>(&self, work: impl FnOnce(&mut Book, i64) -> R) -> R {
+    pub(super) fn with_state<R>(&self, work: impl FnOnce(&mut SandboxState, i64) -> R) -> R {
         let now_ms = self.clock.now_ms();
         let mut book = self.book.lock();
         let due_before = book.next_due_ms();
@@ -184,12 +185,12 @@ impl Clock {
     }
 
     /// Returns the instant at which [`now_ms`](Self::now_ms) reaches `at_ms`.
-    fn instant(&self, at_ms: i64) -> Instant {
+    fn instant_at(&self, at_ms: i64) -> Instant {
         self.started + std::time::Duration::from_millis(at_ms.abs_diff(self.started_ms))
     }
 }
 
-async fn serve(listener: TcpListener, shared: Arc<Shared>) {
+async fn serve(listener: TcpListener, shared: Arc<ServerState>) {
     let stopping = shared.stopping.clone();
     let listener = listener.tap_io(|connection| {
         // Failing to set `TCP_NODELAY` only affects latency, so keep the connection.
@@ -202,9 +203,9 @@ async fn serve(listener: TcpListener, shared: Arc<Shared>) {
 }
 
 /// Runs all timers, sleeping until the next one is due.
-async fn keep_time(shared: Arc<Shared>) {
+async fn run_timers(shared: Arc<ServerState>) {
     loop {
-        let due = shared.book.lock().next_due_ms().map(|due_ms| shared.clock.instant(due_ms));
+        let due = shared.book.lock().next_due_ms().map(|due_ms| shared.clock.instant_at(due_ms));
         let wait = async {
             match due {
                 Some(due) => tokio::time::sleep_until(due).await,
@@ -214,7 +215,7 @@ async fn keep_time(shared: Arc<Shared>) {
         tokio::select! {
             () = shared.stopping.cancelled() => return,
             () = shared.due_changed.notified() => {}
-            () = wait => shared.with_book(|book, now_ms| book.advance(now_ms)),
+            () = wait => shared.with_state(|book, now_ms| book.fire_due_timers(now_ms)),
         }
     }
 }

@@ -5,9 +5,9 @@ use std::time::Duration;
 use serde::Serialize;
 
 /// The default API key of the sandbox and its clients. It is not secret, because the sandbox moves no money.
-pub const USUAL_API_KEY: &str = "sk_sandbox";
+pub const DEFAULT_API_KEY: &str = "sk_sandbox";
 /// The default webhook secret of the sandbox and its clients. It is not secret either.
-pub const USUAL_WEBHOOK_SECRET: &str = "whsec_bWFycXVlZS1zYW5kYm94LXdlYmhvb2tzLXNlY3JldA==";
+pub const DEFAULT_WEBHOOK_SECRET: &str = "whsec_bWFycXVlZS1zYW5kYm94LXdlYmhvb2tzLXNlY3JldA==";
 
 /// The delays of the test cards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,7 +68,7 @@ impl Default for Limits {
 }
 
 /// The values that are fixed while the server runs.
-pub(super) struct Setup {
+pub(super) struct RunConfig {
     /// A random string generated at startup and included in every id. A ledger may still hold ids from before
     /// a restart, and those must not match new records.
     pub(super) run: String,

@@ -13,13 +13,13 @@ pub(super) struct IntentBody {
     pub(super) email: String,
     pub(super) return_url: String,
     #[serde(default)]
-    pub(super) capture: Capture,
+    pub(super) capture: CaptureMode,
 }
 
 /// Whether an approved intent is captured automatically or by a separate call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Capture {
+pub(super) enum CaptureMode {
     #[default]
     Automatic,
     Manual,
@@ -45,7 +45,7 @@ pub(super) struct RefundBody {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Status {
+pub(super) enum IntentState {
     Processing,
     RequiresAction,
     RequiresCapture,
@@ -70,11 +70,11 @@ pub(super) struct IntentView {
     pub(super) currency: String,
     pub(super) captured_minor: i64,
     pub(super) refunded_minor: i64,
-    pub(super) status: Status,
+    pub(super) status: IntentState,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) action_url: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) failure: Option<Failure>,
+    pub(super) failure: Option<ErrorDetail>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,7 +87,7 @@ pub(super) struct RefundView {
     pub(super) currency: String,
     pub(super) status: RefundState,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) failure: Option<Failure>,
+    pub(super) failure: Option<ErrorDetail>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,19 +117,19 @@ pub(super) struct DisputeBody {
 
 /// An error code and message, used in failed objects and in error responses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Failure {
+pub(super) struct ErrorDetail {
     pub(super) code: String,
     pub(super) message: String,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct ErrorBody {
-    pub(super) error: Failure,
+    pub(super) error: ErrorDetail,
 }
 
 /// A list response. Each endpoint documents the order of `data`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct List<T> {
+pub(super) struct ListResponse<T> {
     pub(super) data: Vec<T>,
 }
 
@@ -138,12 +138,12 @@ pub(super) struct EventView {
     pub(super) id: String,
     pub(super) created_ms: i64,
     #[serde(flatten)]
-    pub(super) subject: Subject,
+    pub(super) subject: EventPayload,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", content = "object")]
-pub(super) enum Subject {
+pub(super) enum EventPayload {
     #[serde(rename = "intent.updated")]
     Intent(IntentView),
     #[serde(rename = "refund.updated")]
@@ -154,15 +154,15 @@ pub(super) enum Subject {
 
 /// The body of a webhook. It is generic so that events can be serialized by reference.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Delivery<E> {
+pub(super) struct WebhookBody<E> {
     #[serde(rename = "type")]
-    pub(super) kind: DeliveryKind,
+    pub(super) kind: WebhookKind,
     pub(super) timestamp: jiff::Timestamp,
     pub(super) data: Vec<E>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum DeliveryKind {
+pub(super) enum WebhookKind {
     Events,
 }

@@ -9,10 +9,10 @@
 //! - UGX is rejected. Stripe's documentation has been inconsistent about its decimals, and a charge that is
 //!   wrong by a factor of 100 is worse than none.
 
-use crate::currency::display;
+use crate::currency::format_amount;
 use crate::{GatewayError, Money};
 
-enum Rule {
+enum ConversionRule {
     AsIso,
     HundredOfOurs,
     HundredthOfOurs,
@@ -20,19 +20,19 @@ enum Rule {
     Refused,
 }
 
-fn rule(currency: &str) -> Rule {
+fn conversion_rule(currency: &str) -> ConversionRule {
     match currency {
-        "ISK" => Rule::HundredthOfOurs,
-        "MGA" => Rule::HundredOfOurs,
-        "BHD" | "JOD" | "KWD" | "OMR" | "TND" => Rule::LastDigitZero,
-        "UGX" => Rule::Refused,
-        _ => Rule::AsIso,
+        "ISK" => ConversionRule::HundredthOfOurs,
+        "MGA" => ConversionRule::HundredOfOurs,
+        "BHD" | "JOD" | "KWD" | "OMR" | "TND" => ConversionRule::LastDigitZero,
+        "UGX" => ConversionRule::Refused,
+        _ => ConversionRule::AsIso,
     }
 }
 
 /// The minimum charge per currency, in minor units. An account that settles in another currency may have a
 /// higher minimum.
-const LEAST: &[(&str, i64)] = &[
+const MINIMUM_CHARGES: &[(&str, i64)] = &[
     ("AED", 200),
     ("AUD", 50),
     ("BRL", 50),
@@ -59,7 +59,7 @@ const LEAST: &[(&str, i64)] = &[
 ];
 
 /// Returns the maximum amount that Stripe accepts, in Stripe's units.
-fn most(currency: &str) -> i64 {
+fn maximum_charge(currency: &str) -> i64 {
     match currency {
         "IDR" => 999_999_999_999,
         "COP" => 9_999_999_999,
@@ -78,16 +78,17 @@ pub fn check_price(minor: i64, currency: &str) -> Result<(), String> {
         return Ok(());
     }
     let number = to_stripe(&Money { minor, currency: currency.to_owned() })
-        .map_err(|_refused| format!("Stripe cannot charge {}", display(minor, currency)))?;
-    let least = LEAST.iter().find(|(known, _least)| *known == currency).map_or(1, |(_known, least)| *least);
+        .map_err(|_refused| format!("Stripe cannot charge {}", format_amount(minor, currency)))?;
+    let least =
+        MINIMUM_CHARGES.iter().find(|(known, _least)| *known == currency).map_or(1, |(_known, least)| *least);
     if minor < least {
         return Err(format!(
             "Stripe's minimum charge is {}; free tickets are also allowed",
-            display(least, currency)
+            format_amount(least, currency)
         ));
     }
-    if number > most(currency) {
-        return Err(format!("{} exceeds Stripe's maximum charge", display(minor, currency)));
+    if number > maximum_charge(currency) {
+        return Err(format!("{} exceeds Stripe's maximum charge", format_amount(minor, currency)));
     }
     Ok(())
 }
@@ -95,12 +96,12 @@ pub fn check_price(minor: i64, currency: &str) -> Result<(), String> {
 /// Converts an amount to Stripe's units. Fails if the conversion is not exact.
 pub(super) fn to_stripe(amount: &Money) -> Result<i64, GatewayError> {
     let Money { minor, currency } = amount;
-    let exact = match rule(currency) {
-        Rule::AsIso => Some(*minor),
-        Rule::HundredOfOurs => (minor % 100 == 0).then_some(minor / 100),
-        Rule::HundredthOfOurs => minor.checked_mul(100),
-        Rule::LastDigitZero => (minor % 10 == 0).then_some(*minor),
-        Rule::Refused => None,
+    let exact = match conversion_rule(currency) {
+        ConversionRule::AsIso => Some(*minor),
+        ConversionRule::HundredOfOurs => (minor % 100 == 0).then_some(minor / 100),
+        ConversionRule::HundredthOfOurs => minor.checked_mul(100),
+        ConversionRule::LastDigitZero => (minor % 10 == 0).then_some(*minor),
+        ConversionRule::Refused => None,
     };
     exact.ok_or_else(|| {
         GatewayError::refused(
@@ -113,10 +114,10 @@ pub(super) fn to_stripe(amount: &Money) -> Result<i64, GatewayError> {
 /// Converts an amount from Stripe's units.
 pub(super) fn from_stripe(number: i64, currency: &str) -> Money {
     let currency = currency.to_ascii_uppercase();
-    let minor = match rule(&currency) {
-        Rule::AsIso | Rule::LastDigitZero | Rule::Refused => number,
-        Rule::HundredOfOurs => number.saturating_mul(100),
-        Rule::HundredthOfOurs => number / 100,
+    let minor = match conversion_rule(&currency) {
+        ConversionRule::AsIso | ConversionRule::LastDigitZero | ConversionRule::Refused => number,
+        ConversionRule::HundredOfOurs => number.saturating_mul(100),
+        ConversionRule::HundredthOfOurs => number / 100,
     };
     Money { minor, currency }
 }

@@ -8,16 +8,16 @@
 use serde::Deserialize;
 
 use super::{
-    Stripe, fine, left_out,
+    Stripe, error_for_status, excluded_method_fields,
     wire::{ErrorBody, IntentObject, Metadata},
 };
 use crate::{
-    ChargeRequest, GatewayError, Intent, IntentId, IntentStatus, gateway::path_segment,
+    ChargeRequest, GatewayError, Intent, IntentId, IntentStatus, gateway::validate_path_segment,
     stripe::amount::from_stripe,
 };
 
 /// The value of `metadata[page]` on an intent created by a Checkout session.
-pub(super) const PAGE: &str = "checkout";
+pub(super) const CHECKOUT_MARKER: &str = "checkout";
 
 /// A Checkout Session.
 #[derive(Debug, Deserialize)]
@@ -33,13 +33,13 @@ struct SessionObject {
 }
 
 /// Returns whether the id belongs to a Checkout session.
-pub(super) fn is_checkout(intent: &IntentId) -> bool {
+pub(super) fn is_checkout_session(intent: &IntentId) -> bool {
     intent.as_str().starts_with("cs_")
 }
 
 impl Stripe {
     /// Creates a session, or returns the one already created with the same key.
-    pub(super) async fn open_checkout(
+    pub(super) async fn create_checkout_session(
         &self,
         request: &ChargeRequest,
         amount: &str,
@@ -57,38 +57,42 @@ impl Stripe {
             ("customer_email", &request.email),
             ("metadata[order]", &request.order),
             ("payment_intent_data[metadata][order]", &request.order),
-            ("payment_intent_data[metadata][page]", PAGE),
+            ("payment_intent_data[metadata][page]", CHECKOUT_MARKER),
         ];
-        form.extend(left_out());
+        form.extend(excluded_method_fields());
         let answer = self.post("/v1/checkout/sessions", Some(&request.key), &form).await?;
-        self.followed_session(fine(&answer)?.json()?).await
+        self.session_to_intent(error_for_status(&answer)?.json()?).await
     }
 
-    pub(super) async fn checkout(&self, session: &IntentId) -> Result<Intent, GatewayError> {
-        let answer = self.get(&format!("/v1/checkout/sessions/{}", path_segment(session.as_str())?)).await?;
-        self.followed_session(fine(&answer)?.json()?).await
+    pub(super) async fn fetch_checkout_session(&self, session: &IntentId) -> Result<Intent, GatewayError> {
+        let answer =
+            self.get(&format!("/v1/checkout/sessions/{}", validate_path_segment(session.as_str())?)).await?;
+        self.session_to_intent(error_for_status(&answer)?.json()?).await
     }
 
     /// Expires a session so that it can no longer be paid. A session that was already paid is returned
     /// unchanged.
     pub(super) async fn expire_checkout(&self, session: &IntentId) -> Result<Intent, GatewayError> {
-        let path = format!("/v1/checkout/sessions/{}/expire", path_segment(session.as_str())?);
+        let path = format!("/v1/checkout/sessions/{}/expire", validate_path_segment(session.as_str())?);
         let answer = self.post(&path, None, &[]).await?;
         if answer.status.is_success() {
-            return self.followed_session(answer.json()?).await;
+            return self.session_to_intent(answer.json()?).await;
         }
         let refused = answer.json::<ErrorBody>()?.error.into_gateway_error(answer.status);
         if matches!(refused, GatewayError::Refused { .. }) {
-            return self.checkout(session).await;
+            return self.fetch_checkout_session(session).await;
         }
         Err(refused)
     }
 
     /// Fetches the payment intent of a completed Checkout session. The inner result is `Ok` with the intent
     /// if it succeeded or was canceled. Otherwise it is `Err` with the status to report for the session.
-    async fn paid(&self, payment: &str) -> Result<Result<Intent, IntentStatus>, GatewayError> {
-        let answer = self.get(&format!("/v1/payment_intents/{}", path_segment(payment)?)).await?;
-        let object: IntentObject = fine(&answer)?.json()?;
+    async fn fetch_session_payment(
+        &self,
+        payment: &str,
+    ) -> Result<Result<Intent, IntentStatus>, GatewayError> {
+        let answer = self.get(&format!("/v1/payment_intents/{}", validate_path_segment(payment)?)).await?;
+        let object: IntentObject = error_for_status(&answer)?.json()?;
         // The session is complete, so the customer cannot try another payment method.
         let is_over = object.status == "requires_payment_method";
         let intent = Intent::try_from(object)?;
@@ -104,9 +108,9 @@ impl Stripe {
         })
     }
 
-    async fn followed_session(&self, session: SessionObject) -> Result<Intent, GatewayError> {
+    async fn session_to_intent(&self, session: SessionObject) -> Result<Intent, GatewayError> {
         let status = match (session.status.as_deref(), session.payment_intent, session.url) {
-            (Some("complete"), Some(payment), _) => match self.paid(&payment).await? {
+            (Some("complete"), Some(payment), _) => match self.fetch_session_payment(&payment).await? {
                 Ok(intent) => return Ok(intent),
                 Err(status) => status,
             },

@@ -10,7 +10,7 @@
 //! |---|---|
 //! | form | Stripe.js with the Payment Element, which returns a confirmation token; needs a publishable key |
 //! | charge | `POST /v1/payment_intents` with `confirm=true`, automatic payment methods and the order in `metadata[order]` |
-//! | charge by [`HOSTED`] | `POST /v1/checkout/sessions`: see `checkout` |
+//! | charge by [`HOSTED_PAGE_METHOD`] | `POST /v1/checkout/sessions`: see `checkout` |
 //! | `Processing` | `processing`, `requires_confirmation`, `requires_capture`, and `requires_payment_method` before any attempt |
 //! | `RequiresAction` | `requires_action` with `redirect_to_url` |
 //! | `Failed` | `requires_payment_method` after an attempt (`last_payment_error`), a 402 with its intent, and a `requires_action` that needs Stripe.js |
@@ -20,7 +20,7 @@
 //! | find a refund | `GET /v1/refunds` of the intent, by `metadata[key]` |
 //!
 //! Cards, wallets and instant bank payments are offered as enabled in the Stripe account. Methods that settle
-//! days later, such as vouchers and direct debits, are excluded (`TOO_SLOW`), because seats cannot be held
+//! days later, such as vouchers and direct debits, are excluded (`EXCLUDED_METHODS`), because seats cannot be held
 //! that long. A bank that authenticates its customer does so on its own page.
 //!
 //! In Marquee `Failed` is final, and a new attempt is a new charge with a new key. At Stripe, anyone with the
@@ -29,7 +29,7 @@
 //!
 //! **Idempotency keys.** Stripe keeps a key for at least 24 hours together with the first response, *even a
 //! 500*. A retry therefore returns the intent's original state; call [`intent`](PaymentGateway::intent) for
-//! the current one. A retry after a 500 remains [`Fate::Unknown`](super::Fate::Unknown) until a webhook or
+//! the current one. A retry after a 500 remains [`FailureOutcome::Unknown`](super::FailureOutcome::Unknown) until a webhook or
 //! `find` reveals the outcome. After the key expires, a retry creates a second charge or refund, so a late
 //! retry must search first.
 //!
@@ -62,11 +62,11 @@ use self::wire::{
     DisputeObject, DomainObject, ErrorBody, EventList, IntentObject, RefundList, RefundObject, SearchResult,
 };
 use super::{
-    Answer, ChargeRequest, Dispute, DisputeId, DomainStatus, EventId, EventPage, FormSources, GatewayError,
-    GatewayEvent, HOSTED, Intent, IntentId, IntentStatus, InvalidOptions, Money, PaymentForm, PaymentGateway,
-    Refund, RefundId, RefundRequest, Secret, WebhookError,
-    gateway::path_segment,
-    http::{HttpAnswer, HttpClient, base_url, bearer},
+    ChargeRequest, Dispute, DisputeId, DomainStatus, EventId, EventPage, FormCspSources, GatewayError,
+    GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent, IntentId, IntentStatus, InvalidOptions, Money,
+    PaymentForm, PaymentGateway, Refund, RefundId, RefundRequest, Secret, WebhookError,
+    gateway::validate_path_segment,
+    http::{HttpClient, HttpResponse, bearer_header, parse_base_url},
 };
 
 /// The API version that the adapter targets. It is the first in which payment methods can be excluded in
@@ -74,9 +74,9 @@ use super::{
 /// <https://docs.stripe.com/changelog/clover/2025-09-30/exclude-payment-methods-checkout-sessions>.
 const API_VERSION: HeaderValue = HeaderValue::from_static("2025-09-30.clover");
 /// The Stripe.js release that matches the API version.
-const SCRIPT: &str = "https://js.stripe.com/clover/stripe.js";
+const STRIPE_JS_URL: &str = "https://js.stripe.com/clover/stripe.js";
 /// Excluded payment methods: they settle after minutes or days, or require scanning a code.
-const TOO_SLOW: &[&str] = &[
+const EXCLUDED_METHODS: &[&str] = &[
     "acss_debit",
     "au_becs_debit",
     "bacs_debit",
@@ -96,12 +96,12 @@ const TOO_SLOW: &[&str] = &[
     "wechat_pay",
 ];
 /// The prefix of a confirmation token.
-const CONFIRMATION_TOKEN: &str = "ctoken_";
+const CONFIRMATION_TOKEN_PREFIX: &str = "ctoken_";
 /// The assumed search lag. It is normally under a minute, but longer in an outage:
 /// <https://docs.stripe.com/search#data-freshness>.
 const SEARCH_LAG: Duration = Duration::from_secs(60 * 60);
 /// Stripe's maximum page size.
-const LISTED_MAX: &str = "100";
+const PAGE_SIZE_MAX: &str = "100";
 /// Stripe's maximum length of a metadata value.
 const METADATA_CHARS_MAX: usize = 500;
 
@@ -143,14 +143,14 @@ impl Stripe {
     pub fn new(options: &StripeOptions) -> Result<Self, InvalidOptions> {
         Ok(Self {
             http: HttpClient::new(options.deadline),
-            base_url: base_url(&options.base_url)?,
-            authorization: bearer(&options.api_key)?,
+            base_url: parse_base_url(&options.base_url)?,
+            authorization: bearer_header(&options.api_key)?,
             webhook_secret: options.webhook_secret.clone(),
             publishable_key: options.publishable_key.clone(),
         })
     }
 
-    async fn get(&self, path: &str) -> Result<HttpAnswer, GatewayError> {
+    async fn get(&self, path: &str) -> Result<HttpResponse, GatewayError> {
         self.call(Method::GET, path, None, String::new()).await
     }
 
@@ -160,7 +160,7 @@ impl Stripe {
         path: &str,
         key: Option<&str>,
         form: &[(&str, &str)],
-    ) -> Result<HttpAnswer, GatewayError> {
+    ) -> Result<HttpResponse, GatewayError> {
         let body = Serializer::new(String::new()).extend_pairs(form).finish();
         self.call(Method::POST, path, key, body).await
     }
@@ -171,7 +171,7 @@ impl Stripe {
         path: &str,
         key: Option<&str>,
         body: String,
-    ) -> Result<HttpAnswer, GatewayError> {
+    ) -> Result<HttpResponse, GatewayError> {
         let mut request = Request::builder()
             .method(method)
             .uri(format!("{}{path}", self.base_url))
@@ -187,14 +187,14 @@ impl Stripe {
         let request = request
             .body(Full::new(Bytes::from(body)))
             .map_err(|error| GatewayError::refused("invalid_request", error.to_string()))?;
-        self.http.ask(request).await
+        self.http.call_gateway(request).await
     }
 
     /// Converts Stripe's payment intent to an [`Intent`]. If it requires a customer action that Marquee
     /// cannot present, it is canceled first. Otherwise it could still be paid after the seats were sold to
     /// someone else.
-    async fn followed(&self, object: IntentObject) -> Result<Intent, GatewayError> {
-        if !object.waits_in_vain() {
+    async fn convert_or_cancel_intent(&self, object: IntentObject) -> Result<Intent, GatewayError> {
+        if !object.needs_unsupported_action() {
             return object.try_into();
         }
         let mut intent = self.cancel_intent(IntentId::new(object.id)).await?;
@@ -213,12 +213,12 @@ impl PaymentGateway for Stripe {
         "stripe"
     }
 
-    fn charge(&self, request: ChargeRequest) -> Answer<'_, Intent> {
+    fn charge(&self, request: ChargeRequest) -> GatewayFuture<'_, Intent> {
         Box::pin(async move {
             let amount = amount::to_stripe(&request.amount)?.to_string();
             let currency = request.amount.currency.to_ascii_lowercase();
-            if request.method == HOSTED {
-                return self.open_checkout(&request, &amount, &currency).await;
+            if request.method == HOSTED_PAGE_METHOD {
+                return self.create_checkout_session(&request, &amount, &currency).await;
             }
             let mut form = vec![
                 ("amount", amount.as_str()),
@@ -229,7 +229,7 @@ impl PaymentGateway for Stripe {
                 ("receipt_email", &request.email),
                 ("metadata[order]", &request.order),
             ];
-            if request.method.starts_with(CONFIRMATION_TOKEN) {
+            if request.method.starts_with(CONFIRMATION_TOKEN_PREFIX) {
                 // With a confirmation token, Stripe by default expects Stripe.js to authenticate the
                 // customer. The customer has left the page that loads Stripe.js by now, so request a redirect
                 // instead.
@@ -237,10 +237,10 @@ impl PaymentGateway for Stripe {
             } else {
                 form.push(("payment_method", &request.method));
             }
-            form.extend(left_out());
+            form.extend(excluded_method_fields());
             let answer = self.post("/v1/payment_intents", Some(&request.key), &form).await?;
             if answer.status != StatusCode::PAYMENT_REQUIRED {
-                return self.followed(fine(&answer)?.json()?).await;
+                return self.convert_or_cancel_intent(error_for_status(&answer)?.json()?).await;
             }
             // A decline is an error response that includes the failed intent.
             let error = answer.json::<ErrorBody>()?.error;
@@ -253,17 +253,18 @@ impl PaymentGateway for Stripe {
         })
     }
 
-    fn intent(&self, intent: IntentId) -> Answer<'_, Intent> {
+    fn intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
         Box::pin(async move {
-            if checkout::is_checkout(&intent) {
-                return self.checkout(&intent).await;
+            if checkout::is_checkout_session(&intent) {
+                return self.fetch_checkout_session(&intent).await;
             }
-            let answer = self.get(&format!("/v1/payment_intents/{}", path_segment(intent.as_str())?)).await?;
-            self.followed(fine(&answer)?.json()?).await
+            let answer =
+                self.get(&format!("/v1/payment_intents/{}", validate_path_segment(intent.as_str())?)).await?;
+            self.convert_or_cancel_intent(error_for_status(&answer)?.json()?).await
         })
     }
 
-    fn find(&self, order: String) -> Answer<'_, Option<Intent>> {
+    fn find(&self, order: String) -> GatewayFuture<'_, Option<Intent>> {
         Box::pin(async move {
             let order = order.replace('\\', "\\\\").replace('\'', "\\'");
             let query = Serializer::new(String::new())
@@ -271,17 +272,17 @@ impl PaymentGateway for Stripe {
                 .append_pair("limit", "100")
                 .finish();
             let answer = self.get(&format!("/v1/payment_intents/search?{query}")).await?;
-            let mut found = fine(&answer)?.json::<SearchResult>()?.data;
+            let mut found = error_for_status(&answer)?.json::<SearchResult>()?.data;
             // Prefer a succeeded intent, then the newest.
             found.sort_by_key(|object| (object.status == "succeeded", object.created));
             match found.pop() {
-                Some(object) => self.followed(object).await.map(Some),
+                Some(object) => self.convert_or_cancel_intent(object).await.map(Some),
                 None => Ok(None),
             }
         })
     }
 
-    fn refund(&self, request: RefundRequest) -> Answer<'_, Refund> {
+    fn refund(&self, request: RefundRequest) -> GatewayFuture<'_, Refund> {
         Box::pin(async move {
             let amount = amount::to_stripe(&request.amount)?.to_string();
             let reason: String = request.reason.chars().take(METADATA_CHARS_MAX).collect();
@@ -293,7 +294,7 @@ impl PaymentGateway for Stripe {
                 ("metadata[reason]", &reason),
             ];
             let answer = self.post("/v1/refunds", Some(&request.key), &form).await?;
-            fine(&answer)?.json::<RefundObject>()?.try_into()
+            error_for_status(&answer)?.json::<RefundObject>()?.try_into()
         })
     }
 
@@ -301,17 +302,17 @@ impl PaymentGateway for Stripe {
         SEARCH_LAG
     }
 
-    fn find_refund(&self, intent: IntentId, key: String) -> Answer<'_, Option<Refund>> {
+    fn find_refund(&self, intent: IntentId, key: String) -> GatewayFuture<'_, Option<Refund>> {
         Box::pin(async move {
             let mut after: Option<String> = None;
             loop {
                 let query = Serializer::new(String::new())
                     .append_pair("payment_intent", intent.as_str())
-                    .append_pair("limit", LISTED_MAX)
+                    .append_pair("limit", PAGE_SIZE_MAX)
                     .extend_pairs(after.iter().map(|last| ("starting_after", last)))
                     .finish();
                 let answer = self.get(&format!("/v1/refunds?{query}")).await?;
-                let RefundList { data, has_more } = fine(&answer)?.json()?;
+                let RefundList { data, has_more } = error_for_status(&answer)?.json()?;
                 after = data.last().map(|last| last.id.clone());
                 let ours = data.into_iter().find(|refund| refund.metadata.key.as_deref() == Some(&key));
                 if let Some(ours) = ours {
@@ -324,19 +325,20 @@ impl PaymentGateway for Stripe {
         })
     }
 
-    fn refund_status(&self, refund: RefundId) -> Answer<'_, Refund> {
+    fn refund_status(&self, refund: RefundId) -> GatewayFuture<'_, Refund> {
         Box::pin(async move {
-            let answer = self.get(&format!("/v1/refunds/{}", path_segment(refund.as_str())?)).await?;
-            fine(&answer)?.json::<RefundObject>()?.try_into()
+            let answer =
+                self.get(&format!("/v1/refunds/{}", validate_path_segment(refund.as_str())?)).await?;
+            error_for_status(&answer)?.json::<RefundObject>()?.try_into()
         })
     }
 
-    fn cancel_intent(&self, intent: IntentId) -> Answer<'_, Intent> {
+    fn cancel_intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
         Box::pin(async move {
-            if checkout::is_checkout(&intent) {
+            if checkout::is_checkout_session(&intent) {
                 return self.expire_checkout(&intent).await;
             }
-            let path = format!("/v1/payment_intents/{}/cancel", path_segment(intent.as_str())?);
+            let path = format!("/v1/payment_intents/{}/cancel", validate_path_segment(intent.as_str())?);
             let answer = self.post(&path, None, &[]).await?;
             if answer.status.is_success() {
                 return answer.json::<IntentObject>()?.try_into();
@@ -352,26 +354,27 @@ impl PaymentGateway for Stripe {
         })
     }
 
-    fn dispute(&self, dispute: DisputeId) -> Answer<'_, Dispute> {
+    fn dispute(&self, dispute: DisputeId) -> GatewayFuture<'_, Dispute> {
         Box::pin(async move {
-            let answer = self.get(&format!("/v1/disputes/{}", path_segment(dispute.as_str())?)).await?;
-            fine(&answer)?.json::<DisputeObject>()?.try_into()
+            let answer =
+                self.get(&format!("/v1/disputes/{}", validate_path_segment(dispute.as_str())?)).await?;
+            error_for_status(&answer)?.json::<DisputeObject>()?.try_into()
         })
     }
 
     /// Lists the events since `since`. Stripe keeps events for only 30 days.
-    fn events(&self, since: Timestamp, after: Option<EventId>) -> Answer<'_, EventPage> {
+    fn events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, EventPage> {
         Box::pin(async move {
             let query = Serializer::new(String::new())
                 .append_pair("created[gte]", &since.as_second().to_string())
-                .append_pair("limit", LISTED_MAX)
+                .append_pair("limit", PAGE_SIZE_MAX)
                 .extend_pairs(after.iter().map(|last| ("starting_after", last.as_str())))
                 .finish();
             let answer = self.get(&format!("/v1/events?{query}")).await?;
-            let EventList { data, has_more } = fine(&answer)?.json()?;
+            let EventList { data, has_more } = error_for_status(&answer)?.json()?;
             let last = data.last().and_then(|event| Some(EventId::new(event.get("id")?.as_str()?)));
             let unreadable = |error: serde_json::Error| GatewayError::unknown(format!("an event: {error}"));
-            let read = |event: serde_json::Value| webhook::read(&serde_json::to_vec(&event)?);
+            let read = |event: serde_json::Value| webhook::parse_event(&serde_json::to_vec(&event)?);
             let events = data.into_iter().filter_map(|event| read(event).transpose());
             Ok(EventPage {
                 events: events.collect::<Result<_, _>>().map_err(unreadable)?,
@@ -381,13 +384,13 @@ impl PaymentGateway for Stripe {
     }
 
     /// Registers the domain, which is idempotent, then revalidates it, which may activate a wallet.
-    fn register_domain(&self, domain: String) -> Answer<'_, DomainStatus> {
+    fn register_domain(&self, domain: String) -> GatewayFuture<'_, DomainStatus> {
         Box::pin(async move {
             let form = [("domain_name", domain.as_str())];
             let answer = self.post("/v1/payment_method_domains", None, &form).await?;
-            let known: DomainObject = fine(&answer)?.json()?;
-            let path = format!("/v1/payment_method_domains/{}/validate", path_segment(&known.id)?);
-            Ok(fine(&self.post(&path, None, &[]).await?)?.json::<DomainObject>()?.into())
+            let known: DomainObject = error_for_status(&answer)?.json()?;
+            let path = format!("/v1/payment_method_domains/{}/validate", validate_path_segment(&known.id)?);
+            Ok(error_for_status(&self.post(&path, None, &[]).await?)?.json::<DomainObject>()?.into())
         })
     }
 
@@ -396,13 +399,13 @@ impl PaymentGateway for Stripe {
         let key = self.publishable_key.clone()?;
         let units = amount::to_stripe(amount).ok()?;
         Some(PaymentForm {
-            script: SCRIPT.to_owned(),
+            script: STRIPE_JS_URL.to_owned(),
             function: "Stripe",
             key,
             amount: units,
             currency: amount.currency.to_ascii_lowercase(),
-            excluded: TOO_SLOW,
-            sources: FormSources {
+            excluded: EXCLUDED_METHODS,
+            sources: FormCspSources {
                 scripts: "https://js.stripe.com https://*.js.stripe.com".to_owned(),
                 frames: "https://js.stripe.com https://*.js.stripe.com https://hooks.stripe.com".to_owned(),
                 connections: "https://api.stripe.com".to_owned(),
@@ -417,17 +420,17 @@ impl PaymentGateway for Stripe {
         now: Timestamp,
     ) -> Result<Vec<GatewayEvent>, WebhookError> {
         webhook::verify(&self.webhook_secret, headers, body, now)?;
-        Ok(webhook::read(body).map_err(WebhookError::Malformed)?.into_iter().collect())
+        Ok(webhook::parse_event(body).map_err(WebhookError::Malformed)?.into_iter().collect())
     }
 }
 
 /// Returns the form fields that exclude slow payment methods.
-fn left_out<'a>() -> impl Iterator<Item = (&'a str, &'a str)> {
-    TOO_SLOW.iter().map(|kind| ("excluded_payment_method_types[]", *kind))
+fn excluded_method_fields<'a>() -> impl Iterator<Item = (&'a str, &'a str)> {
+    EXCLUDED_METHODS.iter().map(|kind| ("excluded_payment_method_types[]", *kind))
 }
 
 /// Returns the response if it succeeded, or else the error in its body.
-fn fine(answer: &HttpAnswer) -> Result<&HttpAnswer, GatewayError> {
+fn error_for_status(answer: &HttpResponse) -> Result<&HttpResponse, GatewayError> {
     if answer.status.is_success() {
         return Ok(answer);
     }

@@ -15,9 +15,9 @@ use tokio::{net::TcpListener, task::AbortHandle};
 
 use super::*;
 use crate::{
-    DisputeStatus, EventKind, Fate, Money, RefundStatus,
-    contract::{self, Bench, charge, refund},
-    signature::mac,
+    DisputeStatus, EventKind, FailureOutcome, Money, RefundStatus,
+    contract_tests::{self, GatewayFixture, charge_request, refund_request},
+    signature::hmac_sha256,
 };
 
 macro_rules! shape {
@@ -26,11 +26,11 @@ macro_rules! shape {
     };
 }
 
-const SECRET: &str = "whsec_test";
-const PAID: &str = "pi_3SpaidKwdIwHu7ix28a3tqPa";
+const WEBHOOK_SECRET: &str = "whsec_test";
+const PAID_INTENT_ID: &str = "pi_3SpaidKwdIwHu7ix28a3tqPa";
 
 /// An expected request and its response.
-struct Exchange {
+struct MockExchange {
     method: &'static str,
     /// The exact path, or a prefix of the path and query.
     path: &'static str,
@@ -40,22 +40,22 @@ struct Exchange {
     body: &'static str,
 }
 
-const fn exchange(
+const fn mock_exchange(
     method: &'static str,
     path: &'static str,
     form: &'static [(&'static str, &'static str)],
     status: u16,
     body: &'static str,
-) -> Exchange {
-    Exchange { method, path, form, status, body }
+) -> MockExchange {
+    MockExchange { method, path, form, status, body }
 }
 
-const INTENTS: &str = "/v1/payment_intents";
-const SESSIONS: &str = "/v1/checkout/sessions";
-const EXCHANGES: &[Exchange] = &[
-    exchange(
+const INTENTS_PATH: &str = "/v1/payment_intents";
+const SESSIONS_PATH: &str = "/v1/checkout/sessions";
+const MOCK_EXCHANGES: &[MockExchange] = &[
+    mock_exchange(
         "POST",
-        INTENTS,
+        INTENTS_PATH,
         &[
             ("amount", "2500"),
             ("currency", "eur"),
@@ -69,52 +69,76 @@ const EXCHANGES: &[Exchange] = &[
         200,
         shape!("intent_succeeded"),
     ),
-    exchange("POST", INTENTS, &[("payment_method", "pm_declined")], 402, shape!("error_card_declined")),
-    exchange("POST", INTENTS, &[("payment_method", "pm_two_step")], 200, shape!("intent_requires_action")),
-    exchange("POST", INTENTS, &[("payment_method", "pm_none")], 400, shape!("error_no_such_method")),
-    exchange("POST", INTENTS, &[("payment_method", "pm_sepa")], 200, shape!("intent_processing")),
-    exchange("POST", INTENTS, &[("payment_method", "pm_sdk")], 200, shape!("intent_requires_sdk")),
-    exchange(
+    mock_exchange(
+        "POST",
+        INTENTS_PATH,
+        &[("payment_method", "pm_declined")],
+        402,
+        shape!("error_card_declined"),
+    ),
+    mock_exchange(
+        "POST",
+        INTENTS_PATH,
+        &[("payment_method", "pm_two_step")],
+        200,
+        shape!("intent_requires_action"),
+    ),
+    mock_exchange(
+        "POST",
+        INTENTS_PATH,
+        &[("payment_method", "pm_none")],
+        400,
+        shape!("error_no_such_method"),
+    ),
+    mock_exchange("POST", INTENTS_PATH, &[("payment_method", "pm_sepa")], 200, shape!("intent_processing")),
+    mock_exchange("POST", INTENTS_PATH, &[("payment_method", "pm_sdk")], 200, shape!("intent_requires_sdk")),
+    mock_exchange(
         "POST",
         "/v1/payment_intents/pi_3SsdkKwdIwHu7ix28a3tqPc/cancel",
         &[],
         200,
         shape!("intent_canceled"),
     ),
-    exchange("POST", INTENTS, &[("payment_method", "pm_rush")], 429, shape!("error_rate_limit")),
-    exchange("POST", INTENTS, &[("payment_method", "pm_busy")], 409, shape!("error_key_in_use")),
-    exchange("POST", INTENTS, &[("payment_method", "pm_500")], 500, shape!("error_api")),
-    exchange("POST", INTENTS, &[("payment_method", "pm_401")], 401, shape!("error_invalid_key")),
-    exchange("POST", INTENTS, &[("payment_method", "pm_html")], 200, "<html>a proxy's page</html>"),
-    exchange("GET", "/v1/payment_intents/pi_3SpaidKwdIwHu7ix28a3tqPa", &[], 200, shape!("intent_succeeded")),
-    exchange("GET", "/v1/payment_intents/pi_declined", &[], 200, shape!("intent_declined")),
-    exchange("GET", "/v1/payment_intents/pi_none", &[], 404, shape!("error_no_such_intent")),
-    exchange(
+    mock_exchange("POST", INTENTS_PATH, &[("payment_method", "pm_rush")], 429, shape!("error_rate_limit")),
+    mock_exchange("POST", INTENTS_PATH, &[("payment_method", "pm_busy")], 409, shape!("error_key_in_use")),
+    mock_exchange("POST", INTENTS_PATH, &[("payment_method", "pm_500")], 500, shape!("error_api")),
+    mock_exchange("POST", INTENTS_PATH, &[("payment_method", "pm_401")], 401, shape!("error_invalid_key")),
+    mock_exchange("POST", INTENTS_PATH, &[("payment_method", "pm_html")], 200, "<html>a proxy's page</html>"),
+    mock_exchange(
+        "GET",
+        "/v1/payment_intents/pi_3SpaidKwdIwHu7ix28a3tqPa",
+        &[],
+        200,
+        shape!("intent_succeeded"),
+    ),
+    mock_exchange("GET", "/v1/payment_intents/pi_declined", &[], 200, shape!("intent_declined")),
+    mock_exchange("GET", "/v1/payment_intents/pi_none", &[], 404, shape!("error_no_such_intent")),
+    mock_exchange(
         "GET",
         "/v1/payment_intents/search?query=metadata%5B%27order%27%5D%3A%27ord_paid%27&",
         &[],
         200,
         shape!("search_one"),
     ),
-    exchange(
+    mock_exchange(
         "GET",
         "/v1/payment_intents/search?query=metadata%5B%27order%27%5D%3A%27ord_never%5C%27seen%27&",
         &[],
         200,
         shape!("search_none"),
     ),
-    exchange(
+    mock_exchange(
         "POST",
         "/v1/payment_intents/pi_3SpaidKwdIwHu7ix28a3tqPa/cancel",
         &[],
         400,
         shape!("error_unexpected_state"),
     ),
-    exchange(
+    mock_exchange(
         "POST",
         "/v1/refunds",
         &[
-            ("payment_intent", PAID),
+            ("payment_intent", PAID_INTENT_ID),
             ("amount", "1000"),
             ("metadata[order]", "ord_paid"),
             ("metadata[key]", "refund_1"),
@@ -123,25 +147,31 @@ const EXCHANGES: &[Exchange] = &[
         200,
         shape!("refund_succeeded"),
     ),
-    exchange("POST", "/v1/refunds", &[("amount", "9900")], 400, shape!("error_refund_too_large")),
-    exchange("POST", "/v1/refunds", &[("metadata[key]", "refund_pending")], 200, shape!("refund_pending")),
-    exchange(
+    mock_exchange("POST", "/v1/refunds", &[("amount", "9900")], 400, shape!("error_refund_too_large")),
+    mock_exchange(
+        "POST",
+        "/v1/refunds",
+        &[("metadata[key]", "refund_pending")],
+        200,
+        shape!("refund_pending"),
+    ),
+    mock_exchange(
         "GET",
         "/v1/refunds?payment_intent=pi_3SpaidKwdIwHu7ix28a3tqPa&limit=100&starting_after=re_3SpendKwdIwHu7ix0",
         &[],
         200,
         shape!("refunds_last"),
     ),
-    exchange(
+    mock_exchange(
         "GET",
         "/v1/refunds?payment_intent=pi_3SpaidKwdIwHu7ix28a3tqPa&limit=100",
         &[],
         200,
         shape!("refunds_first"),
     ),
-    exchange(
+    mock_exchange(
         "POST",
-        INTENTS,
+        INTENTS_PATH,
         &[
             ("confirmation_token", "ctoken_1"),
             ("use_stripe_sdk", "false"),
@@ -150,9 +180,9 @@ const EXCHANGES: &[Exchange] = &[
         200,
         shape!("intent_requires_action"),
     ),
-    exchange(
+    mock_exchange(
         "POST",
-        SESSIONS,
+        SESSIONS_PATH,
         &[
             ("mode", "payment"),
             ("line_items[0][quantity]", "1"),
@@ -167,72 +197,84 @@ const EXCHANGES: &[Exchange] = &[
         200,
         shape!("checkout_open"),
     ),
-    exchange("GET", "/v1/checkout/sessions/cs_test_a1Hosted", &[], 200, shape!("checkout_open")),
-    exchange("GET", "/v1/checkout/sessions/cs_test_a1Paid", &[], 200, shape!("checkout_paid")),
-    exchange("POST", "/v1/checkout/sessions/cs_test_a1Hosted/expire", &[], 200, shape!("checkout_expired")),
-    exchange(
+    mock_exchange("GET", "/v1/checkout/sessions/cs_test_a1Hosted", &[], 200, shape!("checkout_open")),
+    mock_exchange("GET", "/v1/checkout/sessions/cs_test_a1Paid", &[], 200, shape!("checkout_paid")),
+    mock_exchange(
+        "POST",
+        "/v1/checkout/sessions/cs_test_a1Hosted/expire",
+        &[],
+        200,
+        shape!("checkout_expired"),
+    ),
+    mock_exchange(
         "POST",
         "/v1/checkout/sessions/cs_test_a1Paid/expire",
         &[],
         400,
         shape!("error_checkout_not_open"),
     ),
-    exchange("GET", "/v1/disputes/dp_1Mlost", &[], 200, shape!("dispute_lost")),
-    exchange(
+    mock_exchange("GET", "/v1/disputes/dp_1Mlost", &[], 200, shape!("dispute_lost")),
+    mock_exchange(
         "GET",
         "/v1/events?created%5Bgte%5D=1764000000&limit=100&starting_after=evt_3Scustomer",
         &[],
         200,
         shape!("events_last"),
     ),
-    exchange("GET", "/v1/events?created%5Bgte%5D=1764000000&limit=100", &[], 200, shape!("events_first")),
-    exchange(
+    mock_exchange(
+        "GET",
+        "/v1/events?created%5Bgte%5D=1764000000&limit=100",
+        &[],
+        200,
+        shape!("events_first"),
+    ),
+    mock_exchange(
         "POST",
         "/v1/payment_method_domains",
         &[("domain_name", "tickets.example.com")],
         200,
         shape!("domain"),
     ),
-    exchange("POST", "/v1/payment_method_domains/pmd_1Nnr/validate", &[], 200, shape!("domain")),
-    exchange("GET", "/v1/refunds/re_3SoneKwdIwHu7ix0", &[], 200, shape!("refund_succeeded")),
-    exchange("GET", "/v1/refunds/re_3SpendKwdIwHu7ix0", &[], 200, shape!("refund_pending")),
-    exchange("GET", "/v1/refunds/re_3SfailKwdIwHu7ix0", &[], 200, shape!("refund_failed")),
+    mock_exchange("POST", "/v1/payment_method_domains/pmd_1Nnr/validate", &[], 200, shape!("domain")),
+    mock_exchange("GET", "/v1/refunds/re_3SoneKwdIwHu7ix0", &[], 200, shape!("refund_succeeded")),
+    mock_exchange("GET", "/v1/refunds/re_3SpendKwdIwHu7ix0", &[], 200, shape!("refund_pending")),
+    mock_exchange("GET", "/v1/refunds/re_3SfailKwdIwHu7ix0", &[], 200, shape!("refund_failed")),
 ];
 
 /// The request path, request body and response for each idempotency key.
-type Answered = Arc<Mutex<HashMap<String, (String, String, u16, &'static str)>>>;
+type IdempotencyCache = Arc<Mutex<HashMap<String, (String, String, u16, &'static str)>>>;
 
-struct Replay {
+struct MockStripe {
     stripe: Stripe,
     server: AbortHandle,
 }
 
-impl Replay {
+impl MockStripe {
     async fn start() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let base_url = format!("http://{}/", listener.local_addr().unwrap());
-        let app = Router::new().fallback(replay).with_state(Answered::default());
+        let app = Router::new().fallback(handle_mock_request).with_state(IdempotencyCache::default());
         let server = tokio::spawn(async move { axum::serve(listener, app).await.unwrap() }).abort_handle();
         let options = StripeOptions {
             base_url,
             deadline: Duration::from_secs(5),
-            ..StripeOptions::new(Secret::new("sk_test_1"), Secret::new(SECRET))
+            ..StripeOptions::new(Secret::new("sk_test_1"), Secret::new(WEBHOOK_SECRET))
         };
         Self { stripe: Stripe::new(&options).unwrap(), server }
     }
 
     async fn charge(&self, method: &str) -> Result<Intent, GatewayError> {
-        self.stripe.charge(charge(&format!("ord_{method}"), method)).await
+        self.stripe.charge(charge_request(&format!("ord_{method}"), method)).await
     }
 }
 
-impl Drop for Replay {
+impl Drop for MockStripe {
     fn drop(&mut self) {
         self.server.abort();
     }
 }
 
-async fn replay(State(answered): State<Answered>, request: Request) -> Response {
+async fn handle_mock_request(State(answered): State<IdempotencyCache>, request: Request) -> Response {
     let (head, body) = request.into_parts();
     let body = axum::body::to_bytes(body, 1 << 20).await.unwrap();
     let body = String::from_utf8(body.to_vec()).unwrap();
@@ -249,7 +291,7 @@ async fn replay(State(answered): State<Answered>, request: Request) -> Response 
         return if same { respond(status, answer) } else { respond(400, shape!("error_idempotency")) };
     }
     let form: HashMap<_, _> = form_urlencoded::parse(body.as_bytes()).into_owned().collect();
-    let found = EXCHANGES.iter().find(|exchange| {
+    let found = MOCK_EXCHANGES.iter().find(|exchange| {
         let is_path =
             if exchange.path.contains('?') { path.starts_with(exchange.path) } else { path == exchange.path };
         let has = |(name, value): &(&str, &str)| form.get(*name).is_some_and(|sent| sent == value);
@@ -269,14 +311,15 @@ fn respond(status: u16, body: &'static str) -> Response {
     (StatusCode::from_u16(status).unwrap(), [(header::RETRY_AFTER, retry)], body).into_response()
 }
 
-fn sign(body: &str, now: Timestamp) -> HeaderMap {
+fn sign_webhook(body: &str, now: Timestamp) -> HeaderMap {
     let t = now.as_second();
-    let tag = mac(SECRET.as_bytes(), &[format!("{t}.{body}").as_bytes()]).finalize().into_bytes();
+    let tag =
+        hmac_sha256(WEBHOOK_SECRET.as_bytes(), &[format!("{t}.{body}").as_bytes()]).finalize().into_bytes();
     let header = format!("t={t},v1={},v0=00", HEXLOWER.encode(&tag));
     HeaderMap::from_iter([(axum::http::HeaderName::from_static("stripe-signature"), header.parse().unwrap())])
 }
 
-impl Bench for Replay {
+impl GatewayFixture for MockStripe {
     const PAYING: &str = "pm_paying";
     const DECLINED: &str = "pm_declined";
     const TWO_STEP: &str = "pm_two_step";
@@ -288,18 +331,18 @@ impl Bench for Replay {
 
     async fn webhook(&self, _: &Intent) -> (HeaderMap, Bytes, Timestamp) {
         let (body, now) = (shape!("event_intent_succeeded"), Timestamp::now());
-        (sign(body, now), Bytes::from_static(body.as_bytes()), now)
+        (sign_webhook(body, now), Bytes::from_static(body.as_bytes()), now)
     }
 }
 
 #[tokio::test]
 async fn passes_gateway_contract() {
-    contract::holds(&Replay::start().await).await;
+    contract_tests::assert_gateway_contract(&MockStripe::start().await).await;
 }
 
 #[tokio::test]
 async fn statuses_are_mapped_as_documented() {
-    let replay = Replay::start().await;
+    let replay = MockStripe::start().await;
     assert_eq!(replay.charge("pm_sepa").await.unwrap().status, IntentStatus::Processing);
     let sdk_only = replay.charge("pm_sdk").await.unwrap().status;
     assert!(matches!(sdk_only, IntentStatus::Failed { code, .. } if code == "action_not_supported"));
@@ -309,24 +352,27 @@ async fn statuses_are_mapped_as_documented() {
 
 #[tokio::test]
 async fn errors_map_to_expected_outcomes() {
-    let replay = Replay::start().await;
+    let replay = MockStripe::start().await;
     let rush = replay.charge("pm_rush").await.unwrap_err();
     assert_eq!(rush, GatewayError::Busy { retry_after: Some(Duration::from_secs(7)) });
-    for (method, fate) in [("pm_busy", Fate::Unknown), ("pm_500", Fate::Unknown), ("pm_html", Fate::Unknown)]
-    {
-        assert_eq!(replay.charge(method).await.unwrap_err().fate(), fate, "{method}");
+    for (method, fate) in [
+        ("pm_busy", FailureOutcome::Unknown),
+        ("pm_500", FailureOutcome::Unknown),
+        ("pm_html", FailureOutcome::Unknown),
+    ] {
+        assert_eq!(replay.charge(method).await.unwrap_err().outcome(), fate, "{method}");
     }
     assert!(matches!(replay.charge("pm_401").await, Err(GatewayError::Unauthorized { .. })));
     let inexpressible = ChargeRequest {
         amount: Money { minor: 5_124, currency: "KWD".into() },
-        ..charge("ord_kwd", "pm_paying")
+        ..charge_request("ord_kwd", "pm_paying")
     };
-    assert_eq!(replay.stripe.charge(inexpressible).await.unwrap_err().fate(), Fate::Refused);
+    assert_eq!(replay.stripe.charge(inexpressible).await.unwrap_err().outcome(), FailureOutcome::Refused);
 }
 
 #[tokio::test]
 async fn confirmation_token_is_charged_and_redirects_to_bank() {
-    let replay = Replay::start().await;
+    let replay = MockStripe::start().await;
     let asked = replay.charge("ctoken_1").await.unwrap().status;
     assert!(
         matches!(asked, IntentStatus::RequiresAction { url } if url.starts_with("https://hooks.stripe.com/"))
@@ -337,7 +383,7 @@ async fn confirmation_token_is_charged_and_redirects_to_bank() {
 
 #[test]
 fn form_amount_matches_charge_amount() {
-    let mut options = StripeOptions::new(Secret::new("sk_test_1"), Secret::new(SECRET));
+    let mut options = StripeOptions::new(Secret::new("sk_test_1"), Secret::new(WEBHOOK_SECRET));
     options.publishable_key = Some("pk_test_1".to_owned());
     let stripe = Stripe::new(&options).unwrap();
     let form = |minor, currency: &str| stripe.form(&Money { minor, currency: currency.into() });
@@ -349,8 +395,8 @@ fn form_amount_matches_charge_amount() {
 
 #[tokio::test]
 async fn checkout_session_is_the_intent_until_paid() {
-    let replay = Replay::start().await;
-    let open = replay.charge(HOSTED).await.unwrap();
+    let replay = MockStripe::start().await;
+    let open = replay.charge(HOSTED_PAGE_METHOD).await.unwrap();
     let url = "https://checkout.stripe.com/c/pay/cs_test_a1Hosted#fid".to_owned();
     assert_eq!((open.id.as_str(), &open.status), ("cs_test_a1Hosted", &IntentStatus::RequiresAction { url }));
     assert_eq!(replay.stripe.intent(open.id.clone()).await.unwrap(), open);
@@ -359,20 +405,20 @@ async fn checkout_session_is_the_intent_until_paid() {
     let paid = IntentId::new("cs_test_a1Paid");
     for known in [replay.stripe.intent(paid.clone()).await, replay.stripe.cancel_intent(paid).await] {
         let known = known.unwrap();
-        assert_eq!((known.id.as_str(), known.status), (PAID, IntentStatus::Succeeded));
+        assert_eq!((known.id.as_str(), known.status), (PAID_INTENT_ID, IntentStatus::Succeeded));
     }
     // A decline on Checkout is not final, because the customer can try another card.
     let (tried, now) = (shape!("event_intent_tried_on_page"), Timestamp::now());
-    assert_eq!(replay.stripe.webhook(&sign(tried, now), tried.as_bytes(), now).unwrap(), []);
+    assert_eq!(replay.stripe.webhook(&sign_webhook(tried, now), tried.as_bytes(), now).unwrap(), []);
 }
 
 #[tokio::test]
 async fn events_are_paginated() {
-    let replay = Replay::start().await;
+    let replay = MockStripe::start().await;
     let since = Timestamp::from_second(1_764_000_000).unwrap();
     let first = replay.stripe.events(since, None).await.unwrap();
     let EventKind::Dispute(dispute) = &first.events[0].kind else { panic!("{first:?}") };
-    assert_eq!((dispute.intent.as_str(), dispute.status), (PAID, DisputeStatus::Open));
+    assert_eq!((dispute.intent.as_str(), dispute.status), (PAID_INTENT_ID, DisputeStatus::Open));
     assert_eq!(first.events.len(), 1, "other events are left out");
     let last = replay.stripe.events(since, first.next).await.unwrap();
     assert_eq!((last.events[0].order.as_deref(), last.next), (Some("ord_paid"), None));
@@ -382,7 +428,7 @@ async fn events_are_paginated() {
 
 #[tokio::test]
 async fn domain_registration_reports_wallet_status() {
-    let replay = Replay::start().await;
+    let replay = MockStripe::start().await;
     let told = replay.stripe.register_domain("tickets.example.com".to_owned()).await.unwrap();
     let missing = "The domain association file was not found.".to_owned();
     let wallets = vec![("Apple Pay", Err(missing)), ("Google Pay", Ok(())), ("Link", Ok(()))];
@@ -391,8 +437,12 @@ async fn domain_registration_reports_wallet_status() {
 
 #[tokio::test]
 async fn refund_statuses_are_mapped() {
-    let replay = Replay::start().await;
-    let pending = replay.stripe.refund(refund("refund_pending", &IntentId::new(PAID), 1_000)).await.unwrap();
+    let replay = MockStripe::start().await;
+    let pending = replay
+        .stripe
+        .refund(refund_request("refund_pending", &IntentId::new(PAID_INTENT_ID), 1_000))
+        .await
+        .unwrap();
     assert_eq!(pending.status, RefundStatus::Pending);
     let failed = replay.stripe.refund_status(RefundId::new("re_3SfailKwdIwHu7ix0")).await.unwrap();
     assert_eq!(failed.status, RefundStatus::Failed { code: "expired_or_canceled_card".into() });
@@ -400,10 +450,10 @@ async fn refund_statuses_are_mapped() {
 
 #[tokio::test]
 async fn events_are_parsed_and_unrelated_ones_ignored() {
-    let replay = Replay::start().await;
+    let replay = MockStripe::start().await;
     let read = |body: &str| {
         let now = Timestamp::now();
-        replay.stripe.webhook(&sign(body, now), body.as_bytes(), now)
+        replay.stripe.webhook(&sign_webhook(body, now), body.as_bytes(), now)
     };
     let failed = read(shape!("event_intent_failed")).unwrap().remove(0);
     assert!(
@@ -411,13 +461,13 @@ async fn events_are_parsed_and_unrelated_ones_ignored() {
     );
 
     let refunded = read(shape!("event_refund_failed")).unwrap().remove(0);
-    assert_eq!((refunded.order.as_deref(), refunded.intent.as_str()), (Some("ord_paid"), PAID));
+    assert_eq!((refunded.order.as_deref(), refunded.intent.as_str()), (Some("ord_paid"), PAID_INTENT_ID));
     let EventKind::Refund(refund) = refunded.kind else { panic!("a refund's event") };
     assert_eq!(refund.key.as_deref(), Some("refund_failed"));
     assert_eq!(refund.status, RefundStatus::Failed { code: "expired_or_canceled_card".into() });
 
     let by_dashboard = read(shape!("event_refund_by_dashboard")).unwrap().remove(0);
-    assert_eq!((by_dashboard.order, by_dashboard.intent.as_str()), (None, PAID));
+    assert_eq!((by_dashboard.order, by_dashboard.intent.as_str()), (None, PAID_INTENT_ID));
 
     assert_eq!(read(shape!("event_intent_foreign")).unwrap(), []);
     assert_eq!(read(shape!("event_customer_created")).unwrap(), []);

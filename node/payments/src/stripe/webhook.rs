@@ -9,10 +9,10 @@ use serde::{Deserialize, de::IgnoredAny};
 use super::wire::{DisputeObject, IntentObject, RefundObject};
 use crate::{
     Dispute, EventId, EventKind, GatewayError, GatewayEvent, Intent, Refund, Secret, WebhookError,
-    signature::{check_fresh, mac, text},
+    signature::{check_timestamp, header_text, hmac_sha256},
 };
 
-const SIGNATURE: &str = "stripe-signature";
+const SIGNATURE_HEADER: &str = "stripe-signature";
 
 /// Checks `Stripe-Signature: t=<Unix seconds>,v1=<hex>[,v1=…]`, an HMAC-SHA256 over `t.body`. Other schemes are ignored.
 pub(super) fn verify(
@@ -21,22 +21,24 @@ pub(super) fn verify(
     body: &[u8],
     now: Timestamp,
 ) -> Result<(), WebhookError> {
-    let parts =
-        || text(headers, SIGNATURE).map(|header| header.split(',').filter_map(|part| part.split_once('=')));
+    let parts = || {
+        header_text(headers, SIGNATURE_HEADER)
+            .map(|header| header.split(',').filter_map(|part| part.split_once('=')))
+    };
     let timestamp = parts()?.find_map(|(name, value)| (name == "t").then_some(value));
-    let timestamp = timestamp.ok_or(WebhookError::Unsigned(SIGNATURE))?;
-    let signed_at_s = timestamp.parse().ok().ok_or(WebhookError::Unsigned(SIGNATURE))?;
+    let timestamp = timestamp.ok_or(WebhookError::Unsigned(SIGNATURE_HEADER))?;
+    let signed_at_s = timestamp.parse().ok().ok_or(WebhookError::Unsigned(SIGNATURE_HEADER))?;
     let genuine = parts()?
         .filter(|(name, _)| *name == "v1")
         .filter_map(|(_, tag)| HEXLOWER_PERMISSIVE.decode(tag.as_bytes()).ok())
         .any(|tag| {
-            let mac = mac(secret.expose().as_bytes(), &[timestamp.as_bytes(), b".", body]);
+            let mac = hmac_sha256(secret.expose().as_bytes(), &[timestamp.as_bytes(), b".", body]);
             mac.verify_slice(&tag).is_ok()
         });
     if !genuine {
         return Err(WebhookError::Forged);
     }
-    check_fresh(signed_at_s, now)
+    check_timestamp(signed_at_s, now)
 }
 
 #[derive(Deserialize)]
@@ -44,17 +46,17 @@ struct Event<T> {
     id: String,
     #[serde(rename = "type")]
     kind: String,
-    data: Data<T>,
+    data: EventData<T>,
 }
 
 #[derive(Deserialize)]
-struct Data<T> {
+struct EventData<T> {
     object: T,
 }
 
 /// Parses an event. Returns `None` if its type is not handled or it concerns an object that Marquee did not
 /// create.
-pub(super) fn read(body: &[u8]) -> serde_json::Result<Option<GatewayEvent>> {
+pub(super) fn parse_event(body: &[u8]) -> serde_json::Result<Option<GatewayEvent>> {
     let Event { id, kind, .. } = serde_json::from_slice::<Event<IgnoredAny>>(body)?;
     let id = EventId::new(id);
     Ok(match kind.as_str() {
@@ -66,10 +68,10 @@ pub(super) fn read(body: &[u8]) -> serde_json::Result<Option<GatewayEvent>> {
             let object = serde_json::from_slice::<Event<IntentObject>>(body)?.data.object;
             // A failed attempt on Checkout is not final. Until the intent succeeds or is canceled, the
             // session determines the status.
-            if object.is_of_checkout() && !matches!(object.status.as_str(), "succeeded" | "canceled") {
+            if object.is_from_checkout() && !matches!(object.status.as_str(), "succeeded" | "canceled") {
                 return Ok(None);
             }
-            followed(Intent::try_from(object)).map(|intent| GatewayEvent {
+            ok_or_log(Intent::try_from(object)).map(|intent| GatewayEvent {
                 id,
                 intent: intent.id,
                 order: Some(intent.order),
@@ -79,7 +81,7 @@ pub(super) fn read(body: &[u8]) -> serde_json::Result<Option<GatewayEvent>> {
         "refund.created" | "refund.updated" | "refund.failed" => {
             let object = serde_json::from_slice::<Event<RefundObject>>(body)?.data.object;
             let order = object.metadata.order.clone();
-            followed(Refund::try_from(object)).map(|refund| GatewayEvent {
+            ok_or_log(Refund::try_from(object)).map(|refund| GatewayEvent {
                 id,
                 intent: refund.intent.clone(),
                 order,
@@ -92,7 +94,7 @@ pub(super) fn read(body: &[u8]) -> serde_json::Result<Option<GatewayEvent>> {
         | "charge.dispute.funds_reinstated"
         | "charge.dispute.closed" => {
             let object = serde_json::from_slice::<Event<DisputeObject>>(body)?.data.object;
-            followed(Dispute::try_from(object)).map(|dispute| GatewayEvent {
+            ok_or_log(Dispute::try_from(object)).map(|dispute| GatewayEvent {
                 id,
                 intent: dispute.intent.clone(),
                 order: None,
@@ -103,6 +105,6 @@ pub(super) fn read(body: &[u8]) -> serde_json::Result<Option<GatewayEvent>> {
     })
 }
 
-fn followed<T>(object: Result<T, GatewayError>) -> Option<T> {
+fn ok_or_log<T>(object: Result<T, GatewayError>) -> Option<T> {
     object.inspect_err(|error| tracing::debug!(%error, "ignoring a Stripe event")).ok()
 }

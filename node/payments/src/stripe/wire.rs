@@ -174,23 +174,23 @@ impl ErrorObject {
 impl IntentObject {
     /// Returns whether the intent was created by Checkout, where the customer can retry until the session
     /// ends.
-    pub(super) fn is_of_checkout(&self) -> bool {
-        self.metadata.page.as_deref() == Some(checkout::PAGE)
+    pub(super) fn is_from_checkout(&self) -> bool {
+        self.metadata.page.as_deref() == Some(checkout::CHECKOUT_MARKER)
     }
 
     /// Returns whether the intent requires an action that Marquee cannot present, such as scanning a code.
     /// Such an intent would stay open for days.
-    pub(super) fn waits_in_vain(&self) -> bool {
+    pub(super) fn needs_unsupported_action(&self) -> bool {
         let next = self.next_action.as_ref();
         let is_stuck = self.status == "requires_action" && next.is_none_or(|next| next.url().is_none());
-        is_stuck && !self.is_of_checkout()
+        is_stuck && !self.is_from_checkout()
     }
 
     fn status(&self) -> Result<IntentStatus, GatewayError> {
         Ok(match (self.status.as_str(), &self.last_payment_error, &self.next_action) {
             ("succeeded", _, _) => IntentStatus::Succeeded,
             ("canceled", _, _) => IntentStatus::Canceled,
-            ("requires_payment_method" | "requires_action", _, _) if self.is_of_checkout() => {
+            ("requires_payment_method" | "requires_action", _, _) if self.is_from_checkout() => {
                 IntentStatus::Processing
             }
             ("requires_payment_method", Some(error), _) => {

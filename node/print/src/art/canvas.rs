@@ -1,10 +1,10 @@
 //! Palettes, random numbers and shapes. A color is given as a *tone*: 0 is the palette's darkest color,
-//! [`INKS`] its lightest, and fractions interpolate.
+//! [`LIGHTEST_TONE`] its lightest, and fractions interpolate.
 
 use std::fmt::{Arguments, Write};
 
 /// The highest tone value, which selects the lightest color of a palette. Tone 0 selects the darkest.
-pub(super) const INKS: f32 = 4.0;
+pub(super) const LIGHTEST_TONE: f32 = 4.0;
 
 /// Palettes of five colors each, from dark to light.
 pub(super) const PALETTES: [[u32; 5]; 16] = [
@@ -44,67 +44,73 @@ impl Canvas {
         Self { width, height, middle, palette, dice: fastrand::Rng::with_seed(seed), shapes: String::new() }
     }
 
-    pub(super) fn between(&mut self, least: f32, most: f32) -> f32 {
+    pub(super) fn random_between(&mut self, least: f32, most: f32) -> f32 {
         least + self.dice.f32() * (most - least)
     }
 
-    pub(super) fn one_of<T: Copy, const N: usize>(&mut self, choices: [T; N]) -> T {
+    pub(super) fn random_choice<T: Copy, const N: usize>(&mut self, choices: [T; N]) -> T {
         choices[self.dice.u32(0..N as u32) as usize]
     }
 
     /// Returns a random point within `spread` of the center, between the fractions `top` and `bottom` of the
     /// height.
-    pub(super) fn spot(&mut self, spread: f32, top: f32, bottom: f32) -> Point {
-        (self.middle + self.between(-spread, spread), self.height * self.between(top, bottom))
+    pub(super) fn random_point(&mut self, spread: f32, top: f32, bottom: f32) -> Point {
+        (self.middle + self.random_between(-spread, spread), self.height * self.random_between(top, bottom))
     }
 
     /// Fills the background with a vertical gradient that ends at the fraction `until` of the height. Call at
     /// most once per image.
-    pub(super) fn wash(&mut self, tones: &[f32], until: f32) {
-        self.write(format_args!(r#"<linearGradient id="w" x2="0" y2="{until:.2}">"#));
+    pub(super) fn fill_gradient(&mut self, tones: &[f32], until: f32) {
+        self.write_markup(format_args!(r#"<linearGradient id="w" x2="0" y2="{until:.2}">"#));
         for (nth, tone) in tones.iter().enumerate() {
-            let (offset, ink) = (nth as f32 / (tones.len() - 1) as f32, self.ink(*tone));
-            self.write(format_args!(r#"<stop offset="{offset:.2}" stop-color="{ink}"/>"#));
+            let (offset, ink) = (nth as f32 / (tones.len() - 1) as f32, self.color_for_tone(*tone));
+            self.write_markup(format_args!(r#"<stop offset="{offset:.2}" stop-color="{ink}"/>"#));
         }
         let (width, height) = (self.width, self.height + 1.0);
-        self.write(format_args!(
+        self.write_markup(format_args!(
             r#"</linearGradient><path d="M0 0H{width}V{height:.0}H0z" fill="url(#w)"/>"#
         ));
     }
 
-    pub(super) fn rect(&mut self, (x, y): Point, (width, height): Point, tone: f32) {
-        self.path(&format!("M{x:.0} {y:.0}h{width:.0}v{height:.0}H{x:.0}z"), tone, 1.0);
+    pub(super) fn fill_rect(&mut self, (x, y): Point, (width, height): Point, tone: f32) {
+        self.fill_path(&format!("M{x:.0} {y:.0}h{width:.0}v{height:.0}H{x:.0}z"), tone, 1.0);
     }
 
-    pub(super) fn disc(&mut self, (x, y): Point, radius: f32, tone: f32, opacity: f32) {
-        let ink = self.ink(tone);
-        self.write(format_args!(r#"<circle cx="{x:.0}" cy="{y:.0}" r="{radius:.0}" fill="{ink}""#));
-        self.close(opacity);
+    pub(super) fn fill_circle(&mut self, (x, y): Point, radius: f32, tone: f32, opacity: f32) {
+        let ink = self.color_for_tone(tone);
+        self.write_markup(format_args!(r#"<circle cx="{x:.0}" cy="{y:.0}" r="{radius:.0}" fill="{ink}""#));
+        self.close_element(opacity);
     }
 
-    pub(super) fn path(&mut self, data: &str, tone: f32, opacity: f32) {
-        let ink = self.ink(tone);
-        self.write(format_args!(r#"<path d="{data}" fill="{ink}""#));
-        self.close(opacity);
+    pub(super) fn fill_path(&mut self, data: &str, tone: f32, opacity: f32) {
+        let ink = self.color_for_tone(tone);
+        self.write_markup(format_args!(r#"<path d="{data}" fill="{ink}""#));
+        self.close_element(opacity);
     }
 
     /// Strokes a path with round caps, so a zero-length line draws a dot.
-    pub(super) fn line(&mut self, data: &str, width: f32, tone: f32, opacity: f32) {
-        let ink = self.ink(tone);
-        self.write(format_args!(r#"<path d="{data}" stroke="{ink}" stroke-width="{width:.1}""#));
-        self.close(opacity);
+    pub(super) fn stroke_path(&mut self, data: &str, width: f32, tone: f32, opacity: f32) {
+        let ink = self.color_for_tone(tone);
+        self.write_markup(format_args!(r#"<path d="{data}" stroke="{ink}" stroke-width="{width:.1}""#));
+        self.close_element(opacity);
     }
 
     /// Runs `paint` with the origin moved to a point, rotated by `turn` degrees and scaled.
-    pub(super) fn placed(&mut self, (x, y): Point, turn: f32, scale: f32, paint: impl FnOnce(&mut Self)) {
-        self.write(format_args!(
+    pub(super) fn with_transform(
+        &mut self,
+        (x, y): Point,
+        turn: f32,
+        scale: f32,
+        paint: impl FnOnce(&mut Self),
+    ) {
+        self.write_markup(format_args!(
             r#"<g transform="translate({x:.0} {y:.0}) rotate({turn:.0}) scale({scale:.2})">"#
         ));
         paint(self);
         self.shapes.push_str("</g>");
     }
 
-    pub(super) fn svg(self, (width, height): (u16, u16)) -> String {
+    pub(super) fn into_svg(self, (width, height): (u16, u16)) -> String {
         format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" \
              viewBox=\"0 0 {width} {height}\" fill=\"none\" stroke-linecap=\"round\">{}</svg>",
@@ -112,8 +118,8 @@ impl Canvas {
         )
     }
 
-    fn ink(&self, tone: f32) -> String {
-        let tone = tone.clamp(0.0, INKS);
+    fn color_for_tone(&self, tone: f32) -> String {
+        let tone = tone.clamp(0.0, LIGHTEST_TONE);
         let [dark, light] = [tone.floor(), tone.ceil()].map(|ink| self.palette[ink as usize].to_be_bytes());
         let [red, green, blue] = [1, 2, 3].map(|part| {
             (f32::from(dark[part]) * (1.0 - tone.fract()) + f32::from(light[part]) * tone.fract()) as u8
@@ -121,26 +127,26 @@ impl Canvas {
         format!("#{red:02x}{green:02x}{blue:02x}")
     }
 
-    fn close(&mut self, opacity: f32) {
+    fn close_element(&mut self, opacity: f32) {
         if opacity < 1.0 {
-            self.write(format_args!(r#" opacity="{opacity:.2}""#));
+            self.write_markup(format_args!(r#" opacity="{opacity:.2}""#));
         }
         self.shapes.push_str("/>");
     }
 
-    fn write(&mut self, markup: Arguments<'_>) {
+    fn write_markup(&mut self, markup: Arguments<'_>) {
         // Writing to a `String` cannot fail.
         _ = self.shapes.write_fmt(markup);
     }
 }
 
 /// Iterates from `first` up to but excluding `end`, in increments of `step`.
-pub(super) fn steps(first: f32, end: f32, step: f32) -> impl Iterator<Item = f32> {
+pub(super) fn float_range(first: f32, end: f32, step: f32) -> impl Iterator<Item = f32> {
     (0..u16::MAX).map(move |nth| first + f32::from(nth) * step).take_while(move |at| *at < end)
 }
 
 /// Returns the point at a distance and an angle in degrees from another point.
-pub(super) fn around((x, y): Point, distance: f32, degrees: f32) -> Point {
+pub(super) fn polar_offset((x, y): Point, distance: f32, degrees: f32) -> Point {
     let (sin, cos) = degrees.to_radians().sin_cos();
     (x + distance * cos, y + distance * sin)
 }

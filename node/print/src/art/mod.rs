@@ -12,32 +12,39 @@ mod lettering;
 mod patterns;
 mod scenes;
 
-use canvas::{Canvas, INKS, PALETTES};
-use lettering::Title;
-use patterns::{grooves, lanes, pipes, rays, ribbons, tiles};
-use scenes::{arches, forest, orbits, ridges, sea, skyline};
+#[doc(hidden)]
+pub use crate::compat::art::*;
+use canvas::{Canvas, LIGHTEST_TONE, PALETTES};
+use lettering::PosterTitle;
+use patterns::{
+    draw_organ_pipes, draw_record_grooves, draw_ribbons, draw_running_track, draw_starburst, draw_tiles,
+};
+use scenes::{draw_arches, draw_forest, draw_mountains, draw_planet, draw_sea, draw_skyline};
 use twox_hash::XxHash3_64;
 
 /// Width and height of a poster.
-pub const POSTER: (u16, u16) = (600, 900);
+pub const POSTER_SIZE: (u16, u16) = (600, 900);
 /// Width and height of a backdrop.
-pub const BACKDROP: (u16, u16) = (1_600, 680);
+pub const BACKDROP_SIZE: (u16, u16) = (1_600, 680);
 
-type Motif = fn(&mut Canvas);
+type DrawMotifFn = fn(&mut Canvas);
 
 /// Title keywords that select a motif.
-const THEMES: [(&str, Motif); 6] = [
-    ("sea ocean lake river harbor harbour ferry whale blue island tempest meer fluss hafen mar río", sea),
-    ("orbit planet sky star starlight space galaxy moon stern sterne mond estrella luna", orbits),
-    ("city metropolis street neon broadway stadt ciudad", skyline),
-    ("forest wood orchard winter christmas nutcracker hound wald weihnachten bosque navidad", forest),
-    ("mountain canyon basin country sunrise desert dust valley berg montaña", ridges),
-    ("pipe organ piano bamboo variation orgel klavier", pipes),
+const MOTIF_KEYWORDS: [(&str, DrawMotifFn); 6] = [
+    (
+        "sea ocean lake river harbor harbour ferry whale blue island tempest meer fluss hafen mar río",
+        draw_sea,
+    ),
+    ("orbit planet sky star starlight space galaxy moon stern sterne mond estrella luna", draw_planet),
+    ("city metropolis street neon broadway stadt ciudad", draw_skyline),
+    ("forest wood orchard winter christmas nutcracker hound wald weihnachten bosque navidad", draw_forest),
+    ("mountain canyon basin country sunrise desert dust valley berg montaña", draw_mountains),
+    ("pipe organ piano bamboo variation orgel klavier", draw_organ_pipes),
 ];
 
 /// The event or venue to illustrate.
 #[derive(Debug, Clone, Copy)]
-pub struct Subject<'t> {
+pub struct ArtworkSubject<'t> {
     /// The kind of event or venue, as spelled in the API.
     pub kind: &'t str,
     /// The event's title or the venue's name.
@@ -46,59 +53,64 @@ pub struct Subject<'t> {
     pub id: u128,
 }
 
-impl Subject<'_> {
+impl ArtworkSubject<'_> {
     /// Renders a portrait-format SVG with the title below the motif.
     #[must_use]
     pub fn poster(&self) -> String {
-        let (width, height) = (f32::from(POSTER.0), f32::from(POSTER.1));
-        let title = Title::set(self.title, width);
+        let (width, height) = (f32::from(POSTER_SIZE.0), f32::from(POSTER_SIZE.1));
+        let title = PosterTitle::lay_out(self.title, width);
         let top = height - title.height();
-        let mut canvas = self.painted(width, top, 0.5);
-        let (ground, ink) = if self.choice("band", 3) == 0 { (0.0, INKS) } else { (INKS, 0.0) };
-        canvas.rect((0.0, top), (width, height), ground);
-        canvas.path(&title.outlines(top), ink, 1.0);
-        canvas.svg(POSTER)
+        let mut canvas = self.draw_motif(width, top, 0.5);
+        let (ground, ink) =
+            if self.index_from_title("band", 3) == 0 { (0.0, LIGHTEST_TONE) } else { (LIGHTEST_TONE, 0.0) };
+        canvas.fill_rect((0.0, top), (width, height), ground);
+        canvas.fill_path(&title.svg_path_data(top), ink, 1.0);
+        canvas.into_svg(POSTER_SIZE)
     }
 
     /// Renders a wide SVG without text. The motif is on the right, because pages overlay text on the left.
     #[must_use]
     pub fn backdrop(&self) -> String {
-        self.painted(BACKDROP.0.into(), BACKDROP.1.into(), 0.82).svg(BACKDROP)
+        self.draw_motif(BACKDROP_SIZE.0.into(), BACKDROP_SIZE.1.into(), 0.82).into_svg(BACKDROP_SIZE)
     }
 
-    fn painted(&self, width: f32, height: f32, middle: f32) -> Canvas {
+    fn draw_motif(&self, width: f32, height: f32, middle: f32) -> Canvas {
         // Ids increment in their second byte, so events created together cycle through the palettes.
         let palette = PALETTES[usize::from((self.id >> 8) as u8) % PALETTES.len()];
         let seed = XxHash3_64::oneshot(&self.id.to_le_bytes());
         let mut canvas = Canvas::new((width, height), width * middle, palette, seed);
-        self.motif()(&mut canvas);
+        self.select_motif()(&mut canvas);
         canvas
     }
 
-    fn motif(&self) -> Motif {
-        let usual: &[Motif] = match self.kind {
+    fn select_motif(&self) -> DrawMotifFn {
+        let usual: &[DrawMotifFn] = match self.kind {
             // Ignore title keywords, because teams are named after lakes and cities.
-            "sport" | "stadium" | "arena" => return lanes,
-            "movie" => &[skyline, arches, ridges, ribbons, forest],
-            "cinema" => &[skyline],
-            "concert" | "concert_hall" | "club" => &[grooves, ribbons, pipes, tiles],
-            "theatre" | "theater" | "opera" | "opera_house" => &[arches, arches, arches, ribbons],
-            "musical" => &[rays, skyline],
-            "dance" => &[ribbons],
-            "comedy" | "comedy_club" | "family" => &[rays, tiles],
-            "festival" | "open_air" => &[ridges],
-            _other => &[tiles, grooves, orbits],
+            "sport" | "stadium" | "arena" => return draw_running_track,
+            "movie" => &[draw_skyline, draw_arches, draw_mountains, draw_ribbons, draw_forest],
+            "cinema" => &[draw_skyline],
+            "concert" | "concert_hall" | "club" => {
+                &[draw_record_grooves, draw_ribbons, draw_organ_pipes, draw_tiles]
+            }
+            "theatre" | "theater" | "opera" | "opera_house" => {
+                &[draw_arches, draw_arches, draw_arches, draw_ribbons]
+            }
+            "musical" => &[draw_starburst, draw_skyline],
+            "dance" => &[draw_ribbons],
+            "comedy" | "comedy_club" | "family" => &[draw_starburst, draw_tiles],
+            "festival" | "open_air" => &[draw_mountains],
+            _other => &[draw_tiles, draw_record_grooves, draw_planet],
         };
         let title = self.title.to_lowercase();
         let themed = title.split(|letter: char| !letter.is_alphabetic()).find_map(|word| {
             let is_it = |known: &str| word == known || word.strip_suffix('s') == Some(known);
-            THEMES.iter().find(|(words, _motif)| words.split(' ').any(is_it))
+            MOTIF_KEYWORDS.iter().find(|(words, _motif)| words.split(' ').any(is_it))
         });
-        themed.map_or_else(|| usual[self.choice("motif", usual.len())], |(_words, motif)| *motif)
+        themed.map_or_else(|| usual[self.index_from_title("motif", usual.len())], |(_words, motif)| *motif)
     }
 
     /// Picks an index below `count` by hashing the title.
-    fn choice(&self, of: &str, count: usize) -> usize {
+    fn index_from_title(&self, of: &str, count: usize) -> usize {
         (XxHash3_64::oneshot([of, self.title].concat().as_bytes()) % count as u64) as usize
     }
 }
@@ -117,7 +129,7 @@ mod tests {
         for kind in ["movie", "concert", "opera", "musical", "dance", "sport", "comedy", "talk"] {
             for title in ["Hamlet", "Aida", "Up", "Swan Lake", "The Planets", "Dust", "Winter", "Pipes"] {
                 for _again in 0..2 {
-                    let subject = Subject { kind, title, id: seen.len() as u128 };
+                    let subject = ArtworkSubject { kind, title, id: seen.len() as u128 };
                     assert_eq!(subject.backdrop(), subject.backdrop());
                     for svg in [subject.poster(), subject.backdrop()] {
                         assert!(svg.len() < 40_000 && !svg.contains("NaN"), "{subject:?}: {}", svg.len());
@@ -133,7 +145,7 @@ mod tests {
         let (long, wide) = ("Wagner ".repeat(42), "W".repeat(300));
         for title in ["<script>&\"'", &long, &wide, "東京の夜 🎭", "أم كلثوم", "Åsa: Ljög", "!!!", ": –"]
         {
-            let svg = Subject { kind: "concert", title, id: 1 }.poster();
+            let svg = ArtworkSubject { kind: "concert", title, id: 1 }.poster();
             assert!(svg.is_ascii() && !svg.contains("script"), "{title}");
             let tree = Tree::from_str(&svg, &Options::default()).unwrap();
             let letters = tree.root().children().last().unwrap().bounding_box();

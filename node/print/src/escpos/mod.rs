@@ -13,49 +13,51 @@ use escpos::driver::Driver;
 use escpos::errors::PrinterError;
 use escpos::printer::Printer;
 use escpos::utils::{JustifyMode, PageCode, Protocol, QRCodeCorrectionLevel, QRCodeModel, QRCodeOption};
-pub use status::{ASK_STATUS, STATUS_BYTES, Status};
+pub use status::{PrinterStatus, STATUS_REQUEST, STATUS_RESPONSE_LEN};
 
 use super::PrintError;
 use super::column::LINES_MAX;
-use super::slip::{Line, Slip};
-use super::ticket::{BRAND, Sheet, Ticket};
-use super::typeface::{Weight, legible};
+use super::receipt::{PrintoutLine, ReceiptPrintout};
+use super::ticket::{BRAND_NAME, PrintableBooking, PrintableTicket};
+use super::typeface::{FontWeight, sanitize_text};
+#[doc(hidden)]
+pub use crate::compat::escpos::*;
 
-const COLUMNS: usize = 42;
+const CHARS_PER_LINE: usize = 42;
 /// Line width in dots. A character of font A is twelve dots wide.
-const DOTS: usize = COLUMNS * 12;
+const LINE_WIDTH_DOTS: usize = CHARS_PER_LINE * 12;
 /// `GS W`: sets the same print area on printers of both widths.
-const PRINT_AREA: [u8; 4] = [0x1d, b'W', (DOTS % 256) as u8, (DOTS / 256) as u8];
+const SET_PRINT_AREA: [u8; 4] = [0x1d, b'W', (LINE_WIDTH_DOTS % 256) as u8, (LINE_WIDTH_DOTS / 256) as u8];
 /// `ESC p`: pulses pin 2, on for 100 ms and off for 500 ms. The `escpos` crate's command omits the two
 /// durations, so a printer would consume the next two bytes instead.
-const DRAWER_PULSE: [u8; 5] = [0x1b, b'p', 0, 50, 250];
+const OPEN_DRAWER_COMMAND: [u8; 5] = [0x1b, b'p', 0, 50, 250];
 /// Maximum QR code payload. It keeps the code's squares at least three dots wide, and ensures that the
 /// printer cannot mistake the two length bytes for a real-time command.
-const CODE_BYTES_MAX: usize = 1_000;
+const QR_BYTES_MAX: usize = 1_000;
 /// Maximum size of a QR code module (one square) in dots, so that the required four-module margin fits into
 /// one empty line.
-const MODULE_DOTS_MAX: usize = 7;
+const QR_MODULE_DOTS_MAX: usize = 7;
 
 /// Builds a print job. The drawer opens first, so that the clerk can give change during printing. Then each
 /// ticket and the receipt (`slip`) are printed and cut.
 ///
 /// # Errors
 /// Fails if a code is empty, exceeds 1,000 bytes, or contains a control character.
-pub fn bytes(
-    tickets: Option<&Sheet>,
-    slip: Option<&Slip>,
+pub fn encode_job(
+    tickets: Option<&PrintableBooking>,
+    slip: Option<&ReceiptPrintout>,
     opens_drawer: bool,
 ) -> Result<Vec<u8>, PrintError> {
-    let mut job = Job(Printer::new(Spool::default(), Protocol::default(), None));
-    job.0.init()?.page_code(PageCode::WPC1252)?.custom(&PRINT_AREA)?;
+    let mut job = PrintJob(Printer::new(MemoryDriver::default(), Protocol::default(), None));
+    job.0.init()?.page_code(PageCode::WPC1252)?.custom(&SET_PRINT_AREA)?;
     if opens_drawer {
-        job.0.custom(&DRAWER_PULSE)?;
+        job.0.custom(&OPEN_DRAWER_COMMAND)?;
     }
     if let Some(sheet) = tickets {
-        sheet.tickets.iter().try_for_each(|ticket| job.ticket(sheet, ticket))?;
+        sheet.tickets.iter().try_for_each(|ticket| job.print_ticket(sheet, ticket))?;
     }
     if let Some(slip) = slip {
-        job.slip(slip)?;
+        job.print_receipt(slip)?;
     }
     job.0.print()?;
     Ok(job.0.driver().0.into_inner())
@@ -75,75 +77,86 @@ enum Emphasis {
     Tall,
 }
 
-struct Job(Printer<Spool>);
+struct PrintJob(Printer<MemoryDriver>);
 
-impl Job {
-    fn ticket(&mut self, sheet: &Sheet, ticket: &Ticket) -> Result<(), PrintError> {
-        self.text(Emphasis::Bold, BRAND)?;
-        self.text(Emphasis::Tall, &sheet.event)?;
-        self.text(Emphasis::Bold, &sheet.when)?;
-        self.text(Emphasis::Plain, &sheet.when_more)?;
-        self.text(Emphasis::Bold, &sheet.place)?;
-        self.text(Emphasis::Plain, &sheet.address)?;
-        self.rule()?;
-        ticket.place.iter().try_for_each(|(word, value)| self.pair(Emphasis::Tall, word, value))?;
-        self.rule()?;
-        ticket.facts.iter().try_for_each(|(word, value)| self.pair(Emphasis::Plain, word, value))?;
-        self.code(&ticket.code)?;
-        self.text(Emphasis::Bold, &ticket.counted)?;
-        self.text(Emphasis::Plain, &ticket.id)?;
+impl PrintJob {
+    fn print_ticket(&mut self, sheet: &PrintableBooking, ticket: &PrintableTicket) -> Result<(), PrintError> {
+        self.print_text(Emphasis::Bold, BRAND_NAME)?;
+        self.print_text(Emphasis::Tall, &sheet.event)?;
+        self.print_text(Emphasis::Bold, &sheet.when)?;
+        self.print_text(Emphasis::Plain, &sheet.when_more)?;
+        self.print_text(Emphasis::Bold, &sheet.place)?;
+        self.print_text(Emphasis::Plain, &sheet.address)?;
+        self.print_rule()?;
+        ticket
+            .place
+            .iter()
+            .try_for_each(|(word, value)| self.print_label_value(Emphasis::Tall, word, value))?;
+        self.print_rule()?;
+        ticket
+            .facts
+            .iter()
+            .try_for_each(|(word, value)| self.print_label_value(Emphasis::Plain, word, value))?;
+        self.print_qr_code(&ticket.code)?;
+        self.print_text(Emphasis::Bold, &ticket.counted)?;
+        self.print_text(Emphasis::Plain, &ticket.id)?;
         self.0.feed()?.cut()?;
         Ok(())
     }
 
-    fn slip(&mut self, slip: &Slip) -> Result<(), PrintError> {
+    fn print_receipt(&mut self, slip: &ReceiptPrintout) -> Result<(), PrintError> {
         slip.lines.iter().try_for_each(|line| match line {
-            Line::Heading(text) => self.text(Emphasis::Tall, text),
-            Line::Text(text) => self.text(Emphasis::Plain, text),
-            Line::Pair(words, value) => self.pair(Emphasis::Plain, words, value),
-            Line::Total(words, value) => self.pair(Emphasis::Tall, words, value),
-            Line::Rule => self.rule(),
-            Line::Code(text) => self.code(text),
+            PrintoutLine::Heading(text) => self.print_text(Emphasis::Tall, text),
+            PrintoutLine::Text(text) => self.print_text(Emphasis::Plain, text),
+            PrintoutLine::Pair(words, value) => self.print_label_value(Emphasis::Plain, words, value),
+            PrintoutLine::Total(words, value) => self.print_label_value(Emphasis::Tall, words, value),
+            PrintoutLine::Rule => self.print_rule(),
+            PrintoutLine::Code(text) => self.print_qr_code(text),
         })?;
         self.0.feed()?.cut()?;
         Ok(())
     }
 
-    fn rule(&mut self) -> Result<(), PrintError> {
-        self.text(Emphasis::Plain, &"-".repeat(COLUMNS))
+    fn print_rule(&mut self) -> Result<(), PrintError> {
+        self.print_text(Emphasis::Plain, &"-".repeat(CHARS_PER_LINE))
     }
 
-    fn text(&mut self, emphasis: Emphasis, text: &str) -> Result<(), PrintError> {
-        self.pair(emphasis, text, "")
+    fn print_text(&mut self, emphasis: Emphasis, text: &str) -> Result<(), PrintError> {
+        self.print_label_value(emphasis, text, "")
     }
 
     /// Prints a label and a value. All text passes through here and is sanitized.
-    fn pair(&mut self, emphasis: Emphasis, words: &str, value: &str) -> Result<(), PrintError> {
-        let (words, value) = (legible(words), legible(value));
+    fn print_label_value(&mut self, emphasis: Emphasis, words: &str, value: &str) -> Result<(), PrintError> {
+        let (words, value) = (sanitize_text(words), sanitize_text(value));
         let (is_bold, is_tall) = (emphasis != Emphasis::Plain, emphasis == Emphasis::Tall);
         if words.chars().chain(value.chars()).all(is_in_code_page) {
             self.0.bold(is_bold)?.size(1, if is_tall { 2 } else { 1 })?;
-            for line in paired(&words, &value) {
+            for line in lay_out_label_value(&words, &value) {
                 self.0.writeln(&line)?;
             }
         } else {
-            let weight = if is_bold { Weight::Bold } else { Weight::Regular };
-            self.0.custom(&raster::pair(weight, if is_tall { 36.0 } else { 26.0 }, &words, &value)?)?;
+            let weight = if is_bold { FontWeight::Bold } else { FontWeight::Regular };
+            self.0.custom(&raster::rasterize_label_value(
+                weight,
+                if is_tall { 36.0 } else { 26.0 },
+                &words,
+                &value,
+            )?)?;
         }
         Ok(())
     }
 
-    fn code(&mut self, text: &str) -> Result<(), PrintError> {
+    fn print_qr_code(&mut self, text: &str) -> Result<(), PrintError> {
         // Printers execute real-time commands even inside QR code data.
-        if !(1..=CODE_BYTES_MAX).contains(&text.len()) || text.contains(char::is_control) {
+        if !(1..=QR_BYTES_MAX).contains(&text.len()) || text.contains(char::is_control) {
             return Err(PrintError::Escpos(format!(
-                "a QR code must have 1 to {CODE_BYTES_MAX} bytes and no control characters"
+                "a QR code must have 1 to {QR_BYTES_MAX} bytes and no control characters"
             )));
         }
         // Size for the worst case: a printer that encodes everything in byte mode.
         let modules =
             qrcode::QrCode::with_error_correction_level("a".repeat(text.len()), qrcode::EcLevel::M)?.width();
-        let dots = (DOTS / (modules + 8)).min(MODULE_DOTS_MAX) as u8;
+        let dots = (LINE_WIDTH_DOTS / (modules + 8)).min(QR_MODULE_DOTS_MAX) as u8;
         let option = QRCodeOption::new(QRCodeModel::Model2, dots, QRCodeCorrectionLevel::M);
         self.0.feed()?.justify(JustifyMode::CENTER)?.qrcode_option(text, option)?;
         self.0.feed()?.justify(JustifyMode::LEFT)?;
@@ -157,21 +170,21 @@ fn is_in_code_page(letter: char) -> bool {
 
 /// Lays out a label on the left and a value on the right. The value shares the label's last line if it fits,
 /// and goes below it otherwise.
-fn paired(words: &str, value: &str) -> Vec<String> {
-    let mut lines = wrapped(words);
-    for right in wrapped(value) {
-        let room = COLUMNS - right.chars().count();
+fn lay_out_label_value(words: &str, value: &str) -> Vec<String> {
+    let mut lines = wrap_text(words);
+    for right in wrap_text(value) {
+        let room = CHARS_PER_LINE - right.chars().count();
         let left = lines.pop_if(|last| last.chars().count() < room).unwrap_or_default();
         lines.push(format!("{left:room$}{right}"));
     }
     lines
 }
 
-fn wrapped(mut rest: &str) -> Vec<String> {
+fn wrap_text(mut rest: &str) -> Vec<String> {
     let mut lines = Vec::new();
-    while let Some((edge, beyond)) = rest.char_indices().nth(COLUMNS) {
+    while let Some((edge, beyond)) = rest.char_indices().nth(CHARS_PER_LINE) {
         if lines.len() + 1 == LINES_MAX {
-            lines.push(rest.chars().take(COLUMNS - 1).chain(['…']).collect());
+            lines.push(rest.chars().take(CHARS_PER_LINE - 1).chain(['…']).collect());
             return lines;
         }
         let end = rest[..edge + beyond.len_utf8()].rfind(' ').unwrap_or(edge);
@@ -184,9 +197,9 @@ fn wrapped(mut rest: &str) -> Vec<String> {
 
 /// A driver that collects the `escpos` crate's output in memory.
 #[derive(Default)]
-struct Spool(RefCell<Vec<u8>>);
+struct MemoryDriver(RefCell<Vec<u8>>);
 
-impl Driver for Spool {
+impl Driver for MemoryDriver {
     fn name(&self) -> String {
         "spool".to_owned()
     }

@@ -3,51 +3,56 @@
 use resvg::tiny_skia::{FillRule, Mask, PathBuilder, Transform};
 use ttf_parser::{GlyphId, OutlineBuilder};
 
-use super::DOTS;
+use super::LINE_WIDTH_DOTS;
 use crate::PrintError;
 use crate::column::Column;
-use crate::pen::{INK, Style};
-use crate::run::runs;
-use crate::typeface::Weight;
+use crate::painter::{TEXT_COLOR, TextStyle};
+use crate::text_run::split_into_runs;
+use crate::typeface::FontWeight;
 
 /// Space above and below the baseline, as fractions of the font size. Thai stacks marks above it; Khmer and
 /// Telugu stack them below.
-const ABOVE: f32 = 1.15;
-const BELOW: f32 = 0.55;
+const ASCENT_RATIO: f32 = 1.15;
+const DESCENT_RATIO: f32 = 0.55;
 /// Minimum coverage, out of 255, at which a dot is printed. It is below half, so that thin strokes stay
 /// connected.
-const COVERED: u8 = 96;
+const COVERAGE_THRESHOLD: u8 = 96;
 
 /// Renders a label on the left and a value on the right, as one `GS v 0` command per line. `size` is in dots.
-pub(super) fn pair(weight: Weight, size: f32, words: &str, value: &str) -> Result<Vec<u8>, PrintError> {
-    let style = Style::new(weight, size, INK);
-    let (words, values, skipped) = Column::new(DOTS as f32).paired(&style, words, value);
-    let height = (size * (ABOVE + BELOW)).ceil() as u8;
+pub(super) fn rasterize_label_value(
+    weight: FontWeight,
+    size: f32,
+    words: &str,
+    value: &str,
+) -> Result<Vec<u8>, PrintError> {
+    let style = TextStyle::new(weight, size, TEXT_COLOR);
+    let (words, values, skipped) = Column::new(LINE_WIDTH_DOTS as f32).wrap_label_value(&style, words, value);
+    let height = (size * (ASCENT_RATIO + DESCENT_RATIO)).ceil() as u8;
     let mut commands = Vec::new();
     for nth in 0..skipped + values.len() {
-        let mut mask = Mask::new(DOTS as u32, height.into())
+        let mut mask = Mask::new(LINE_WIDTH_DOTS as u32, height.into())
             .ok_or_else(|| PrintError::Picture("a line has no height".to_owned()))?;
         if let Some(line) = words.get(nth) {
-            paint(&mut mask, &style, 0.0, line);
+            draw_text(&mut mask, &style, 0.0, line);
         }
         if let Some(line) = nth.checked_sub(skipped).and_then(|nth| values.get(nth)) {
-            let width: f32 = runs(weight, line).iter().map(|run| run.width(size)).sum();
-            paint(&mut mask, &style, DOTS as f32 - width, line);
+            let width: f32 = split_into_runs(weight, line).iter().map(|run| run.width(size)).sum();
+            draw_text(&mut mask, &style, LINE_WIDTH_DOTS as f32 - width, line);
         }
-        commands.extend([0x1d, b'v', b'0', 0, (DOTS / 8) as u8, 0, height, 0]);
-        commands.extend(packed(&mask));
+        commands.extend([0x1d, b'v', b'0', 0, (LINE_WIDTH_DOTS / 8) as u8, 0, height, 0]);
+        commands.extend(pack_bits(&mask));
     }
     Ok(commands)
 }
 
-fn paint(mask: &mut Mask, style: &Style, mut x: f32, line: &str) {
-    let baseline = (style.size * ABOVE).round();
-    for run in runs(style.weight, line) {
+fn draw_text(mask: &mut Mask, style: &TextStyle, mut x: f32, line: &str) {
+    let baseline = (style.size * ASCENT_RATIO).round();
+    for run in split_into_runs(style.weight, line) {
         let face = run.typeface.face();
         let scale = style.size / f32::from(face.units_per_em());
-        let shaped = run.typeface.shaped(run.text, run.is_rtl);
+        let shaped = run.typeface.shape_text(run.text, run.is_rtl);
         for (glyph, at) in shaped.glyph_infos().iter().zip(shaped.glyph_positions()) {
-            let mut outline = Outline(PathBuilder::new());
+            let mut outline = GlyphOutline(PathBuilder::new());
             face.outline_glyph(GlyphId(glyph.glyph_id as u16), &mut outline);
             if let Some(path) = outline.0.finish() {
                 let (left, up) = (x + at.x_offset as f32 * scale, at.y_offset as f32 * scale);
@@ -60,8 +65,9 @@ fn paint(mask: &mut Mask, style: &Style, mut x: f32, line: &str) {
 }
 
 /// Packs eight dots per byte, with the leftmost in the highest bit.
-fn packed(mask: &Mask) -> Vec<u8> {
-    let byte = |dots: &[u8]| dots.iter().fold(0, |byte, dot| (byte << 1) | u8::from(*dot >= COVERED));
+fn pack_bits(mask: &Mask) -> Vec<u8> {
+    let byte =
+        |dots: &[u8]| dots.iter().fold(0, |byte, dot| (byte << 1) | u8::from(*dot >= COVERAGE_THRESHOLD));
     let mut bytes: Vec<u8> = mask.data().chunks(8).map(byte).collect();
     for at in 1..bytes.len() {
         // Printers execute `DLE EOT`, `DLE ENQ` and `DLE DC4` even inside image data. Setting one more dot
@@ -73,9 +79,9 @@ fn packed(mask: &Mask) -> Vec<u8> {
     bytes
 }
 
-struct Outline(PathBuilder);
+struct GlyphOutline(PathBuilder);
 
-impl OutlineBuilder for Outline {
+impl OutlineBuilder for GlyphOutline {
     fn move_to(&mut self, x: f32, y: f32) {
         self.0.move_to(x, y);
     }
@@ -107,6 +113,6 @@ mod tests {
         for dot in [3, 11, 13, 19] {
             mask.data_mut()[dot] = 255;
         }
-        assert_eq!(packed(&mask), [0x18, 0x14, 0x10]);
+        assert_eq!(pack_bits(&mask), [0x18, 0x14, 0x10]);
     }
 }

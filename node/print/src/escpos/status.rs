@@ -2,13 +2,13 @@
 
 /// `DLE EOT` 1, 2 and 4: requests the printer status, the offline cause and the paper status. Printers
 /// respond immediately, even while offline.
-pub const ASK_STATUS: &[u8] = &[0x10, 0x04, 1, 0x10, 0x04, 2, 0x10, 0x04, 4];
-/// Length of the response to [`ASK_STATUS`].
-pub const STATUS_BYTES: usize = 3;
+pub const STATUS_REQUEST: &[u8] = &[0x10, 0x04, 1, 0x10, 0x04, 2, 0x10, 0x04, 4];
+/// Length of the response to [`STATUS_REQUEST`].
+pub const STATUS_RESPONSE_LEN: usize = 3;
 
-/// A printer's response to [`ASK_STATUS`].
+/// A printer's response to [`STATUS_REQUEST`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Status {
+pub struct PrinterStatus {
     /// The printer is not printing, because its cover is open, it is out of paper, or it has an error such as
     /// a jammed cutter.
     pub is_offline: bool,
@@ -20,12 +20,12 @@ pub struct Status {
     pub is_drawer_signal_high: bool,
 }
 
-impl Status {
-    /// Parses a response. Returns `None` unless it has [`STATUS_BYTES`] bytes that each match the fixed
+impl PrinterStatus {
+    /// Parses a response. Returns `None` unless it has [`STATUS_RESPONSE_LEN`] bytes that each match the fixed
     /// status bits `0xx1xx10`.
     #[must_use]
-    pub fn read(answer: &[u8]) -> Option<Self> {
-        let [printer, cause, paper] = <[u8; STATUS_BYTES]>::try_from(answer).ok()?;
+    pub fn parse(answer: &[u8]) -> Option<Self> {
+        let [printer, cause, paper] = <[u8; STATUS_RESPONSE_LEN]>::try_from(answer).ok()?;
         answer.iter().all(|byte| byte & 0b1001_0011 == 0b0001_0010).then_some(Self {
             is_offline: printer & 0x08 != 0,
             is_cover_open: cause & 0x04 != 0,

@@ -1,11 +1,11 @@
 //! A printer emulator that accepts only the commands and ranges common to the Epson TM-T88 and TM-T20, and
 //! panics on anything else.
 
-const PAPER_DOTS: usize = 512;
+const PAPER_WIDTH_DOTS: usize = 512;
 
 /// The paper between two cuts.
 #[derive(Debug, Default, PartialEq)]
-pub(crate) struct Piece {
+pub(crate) struct PaperSegment {
     pub(crate) lines: Vec<String>,
     pub(crate) codes: Vec<String>,
     /// The dot rows of all raster images.
@@ -13,10 +13,10 @@ pub(crate) struct Piece {
 }
 
 #[derive(Default)]
-pub(crate) struct Printer {
-    pub(crate) pieces: Vec<Piece>,
+pub(crate) struct PrinterEmulator {
+    pub(crate) pieces: Vec<PaperSegment>,
     pub(crate) pulses: usize,
-    piece: Piece,
+    piece: PaperSegment,
     line: Vec<u8>,
     area: usize,
     letter_dots: usize,
@@ -26,23 +26,23 @@ pub(crate) struct Printer {
     symbol: Vec<u8>,
 }
 
-impl Printer {
-    pub(crate) fn given(job: &[u8]) -> Self {
+impl PrinterEmulator {
+    pub(crate) fn run_job(job: &[u8]) -> Self {
         assert!(
             !job.windows(2).any(|two| matches!(two, [0x10, 0x04 | 0x05 | 0x14])),
             "the job contains a real-time command"
         );
         let mut rest = job.strip_prefix(b"\x1b@").expect("a job begins with ESC @");
-        let mut printer = Self { area: PAPER_DOTS, letter_dots: 12, module_dots: 3, ..Self::default() };
+        let mut printer = Self { area: PAPER_WIDTH_DOTS, letter_dots: 12, module_dots: 3, ..Self::default() };
         while !rest.is_empty() {
-            rest = &rest[printer.obey(rest)..];
+            rest = &rest[printer.execute_command(rest)..];
         }
-        assert!(printer.line.is_empty() && printer.piece == Piece::default(), "paper is left uncut");
+        assert!(printer.line.is_empty() && printer.piece == PaperSegment::default(), "paper is left uncut");
         printer
     }
 
     /// Executes the first command and returns its length in bytes.
-    fn obey(&mut self, bytes: &[u8]) -> usize {
+    fn execute_command(&mut self, bytes: &[u8]) -> usize {
         let number = |low, high| usize::from(u16::from_le_bytes([low, high]));
         let begins_line = self.line.is_empty();
         match *bytes {
@@ -71,7 +71,7 @@ impl Printer {
                 self.letter_dots = 12 * usize::from((size >> 4) + 1);
                 3
             }
-            [0x1d, b'W', low, high, ..] if begins_line && number(low, high) <= PAPER_DOTS => {
+            [0x1d, b'W', low, high, ..] if begins_line && number(low, high) <= PAPER_WIDTH_DOTS => {
                 self.area = number(low, high);
                 4
             }
@@ -89,14 +89,14 @@ impl Printer {
                 8 + width * height
             }
             [0x1d, b'(', b'k', low, high, ..] if begins_line => {
-                self.qr(&bytes[5..][..number(low, high)]);
+                self.execute_qr_function(&bytes[5..][..number(low, high)]);
                 5 + number(low, high)
             }
             _ => panic!("not allowed here: {:02x?}", &bytes[..bytes.len().min(8)]),
         }
     }
 
-    fn qr(&mut self, function: &[u8]) {
+    fn execute_qr_function(&mut self, function: &[u8]) {
         use qrcode::EcLevel::{H, L, M, Q};
         match *function {
             [49, 65, 50, 0] => {}

@@ -9,30 +9,36 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::stream::{FuturesUnordered, StreamExt};
-use marquee_cluster::queries::branches::{AllottedTo, BranchNews, due_back_ms, fingerprint};
+use marquee_cluster::queries::branches::{
+    AllotmentsQuery, AllotmentsResponse, return_deadline_ms, terms_fingerprint,
+};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::workers::Worker;
-use marquee_ledger::office::allotment::{BranchAct, Claim, Consignment, StandingRule, VenueAct};
-use marquee_ledger::office::{OfficeAct, OfficeOutcome};
+use marquee_ledger::office::allotment::{
+    AllotmentCommand, AutoAllotmentRule, BranchCommand, BranchRequest, Consignment,
+};
+use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::{AllotmentId, OfficeId, PerformanceId};
 use marquee_state::levels;
 use tokio::time::{sleep, timeout};
 
-use super::read;
-use crate::selling::{NotDone, misplaced};
+use super::read_ledger;
+#[doc(hidden)]
+pub use crate::compat::office::branches::*;
+use crate::selling::{SalesError, unexpected_outcome};
 
 /// The pause between two rounds.
-const ROUND: Duration = Duration::from_millis(500);
+const SYNC_INTERVAL: Duration = Duration::from_millis(500);
 /// The timeout for a request to the venue. It is short so that a restored connection is used promptly.
-const ANSWER_MAX: Duration = Duration::from_secs(3);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 /// The maximum number of sales and voids that a branch reports to its venue in one command.
-const ENTRIES_MAX: u32 = 200;
+const MAX_ENTRIES_PER_REPORT: u32 = 200;
 /// The number of rounds between catalog scans for performances that the branch is allotted automatically.
-const ROUNDS_PER_LOOK: u32 = 10;
+const ROUNDS_PER_CATALOG_SCAN: u32 = 10;
 
 /// Synchronizes a group's branches whenever this node is its leader. Never returns.
-pub async fn tend_all(replica: Replica) {
-    let worker = replica.worker("branch-sync");
+pub async fn run_branch_sync_worker(replica: Replica) {
+    let worker = replica.register_worker("branch-sync");
     worker.run(|| sync_branches(&worker, &replica)).await;
 }
 
@@ -40,45 +46,46 @@ async fn sync_branches(worker: &Worker, replica: &Replica) {
     let (mut known, mut tending) = (BTreeSet::new(), FuturesUnordered::new());
     loop {
         let branches =
-            read(replica, |ledger| ledger.branches_here(replica.id().0 as u32)).unwrap_or_default();
+            read_ledger(replica, |ledger| ledger.hosted_branches(replica.id().0 as u32)).unwrap_or_default();
         for (branch, _name) in branches.into_iter().filter(|(branch, _name)| known.insert(*branch)) {
-            tending
-                .push(Keeper { replica, branch, rounds: 0, rule: None, asked: BTreeSet::new() }.run(worker));
+            tending.push(
+                BranchSyncer { replica, branch, rounds: 0, rule: None, asked: BTreeSet::new() }.run(worker),
+            );
         }
         tokio::select! {
             biased;
             Some(()) = tending.next() => {}
-            () = sleep(2 * ROUND) => {}
+            () = sleep(2 * SYNC_INTERVAL) => {}
         }
     }
 }
 
 /// Returns the action for an orderly return of an allotment at this group's feature level.
 #[must_use]
-pub fn giving_back(replica: &Replica, id: AllotmentId) -> BranchAct {
+pub fn return_allotment_action(replica: &Replica, id: AllotmentId) -> BranchCommand {
     if replica.group().level() >= levels::COUNTER_SALES {
-        BranchAct::GiveBack(id)
+        BranchCommand::GiveBack(id)
     } else {
-        BranchAct::Relinquish(id)
+        BranchCommand::Relinquish(id)
     }
 }
 
 /// Synchronizes one branch.
-struct Keeper<'r> {
+struct BranchSyncer<'r> {
     replica: &'r Replica,
     branch: OfficeId,
     rounds: u32,
-    rule: Option<StandingRule>,
+    rule: Option<AutoAllotmentRule>,
     /// The upcoming performances for which an allotment has already been requested under `rule`.
     asked: BTreeSet<PerformanceId>,
 }
 
-impl Keeper<'_> {
+impl BranchSyncer<'_> {
     async fn run(mut self, worker: &Worker) {
         let mut was_in_step = true;
         loop {
             // Branches are expected to go offline, so an error here is not a failure of the worker.
-            if let Some(round) = worker.leader_round(self.round()).await {
+            if let Some(round) = worker.run_round_if_leader(self.sync_once()).await {
                 match (&round, was_in_step) {
                     (Err(why), true) => {
                         tracing::warn!(branch = %self.branch, %why, "failed to synchronize a branch with its venue; it keeps selling and will retry")
@@ -90,26 +97,27 @@ impl Keeper<'_> {
                 }
                 was_in_step = round.is_ok();
             }
-            sleep(ROUND).await;
+            sleep(SYNC_INTERVAL).await;
         }
     }
 
-    async fn round(&mut self) -> Result<(), NotDone> {
+    async fn sync_once(&mut self) -> Result<(), SalesError> {
         let (replica, branch) = (self.replica, self.branch);
         // Read the branch's allotments before querying the venue. Any that the response then omits have been
         // reclaimed by the venue.
-        let held: Vec<Consignment> = read(replica, |ledger| {
+        let held: Vec<Consignment> = read_ledger(replica, |ledger| {
             let open = ledger.open_allotments(branch)?.into_iter();
             open.filter_map(|(id, _performance)| ledger.consignment(branch, id).transpose()).collect()
         })?;
-        let accepted = held.iter().map(|held| (held.id, (held.seq, fingerprint(&held.terms)))).collect();
-        let question = AllottedTo { branch, accepted };
+        let accepted =
+            held.iter().map(|held| (held.id, (held.seq, terms_fingerprint(&held.terms)))).collect();
+        let question = AllotmentsQuery { branch, accepted };
         let asked =
-            timeout(ANSWER_MAX, replica.context().query_venue(replica.id(), branch.venue(), &question));
-        let BranchNews { now_ms, rule, open, grants } =
+            timeout(REQUEST_TIMEOUT, replica.context().query_venue(replica.id(), branch.venue(), &question));
+        let AllotmentsResponse { now_ms, rule, open, grants } =
             asked.await.unwrap_or(Err(Failure::OutcomeUnknown))?;
         for grant in grants {
-            self.here(BranchAct::Accept(Box::new(grant))).await?;
+            self.submit_to_branch(BranchCommand::Accept(Box::new(grant))).await?;
         }
         let mut all: BTreeMap<_, _> = held.iter().map(|held| (held.id, (0, true))).collect();
         all.extend(
@@ -117,18 +125,23 @@ impl Keeper<'_> {
         );
         let mut refused = Ok(());
         for (id, (reported, is_wanted)) in all {
-            match self.tend(id, reported, is_wanted).await {
+            match self.sync_allotment(id, reported, is_wanted).await {
                 // One rejected allotment must not block the others.
-                Err(NotDone::Refused(refusal)) => refused = Err(refusal.into()),
+                Err(SalesError::Refused(refusal)) => refused = Err(refusal.into()),
                 tended => tended?,
             }
         }
-        self.follow_rule(rule, now_ms).await?;
+        self.request_automatic_allotments(rule, now_ms).await?;
         refused
     }
 
-    async fn tend(&self, id: AllotmentId, mut reported: u32, is_wanted: bool) -> Result<(), NotDone> {
-        let Some(held) = read(self.replica, |ledger| ledger.consignment(self.branch, id))? else {
+    async fn sync_allotment(
+        &self,
+        id: AllotmentId,
+        mut reported: u32,
+        is_wanted: bool,
+    ) -> Result<(), SalesError> {
+        let Some(held) = read_ledger(self.replica, |ledger| ledger.consignment(self.branch, id))? else {
             return Ok(());
         };
         let has_forgotten = reported > held.entries;
@@ -136,56 +149,66 @@ impl Keeper<'_> {
             tracing::error!(branch = %self.branch, %id, "a branch has lost sales that it had already reported and stops selling the allotment; \
              recall it with accept_loss");
         }
-        if !held.is_relinquished && (has_forgotten || self.is_to_give_back(&held, is_wanted)?) {
+        if !held.is_relinquished && (has_forgotten || self.should_return_allotment(&held, is_wanted)?) {
             // A later round sees that the allotment is relinquished, and reports its final sales.
-            let act = if has_forgotten { BranchAct::Relinquish(id) } else { giving_back(self.replica, id) };
-            self.here(act).await?;
+            let act = if has_forgotten {
+                BranchCommand::Relinquish(id)
+            } else {
+                return_allotment_action(self.replica, id)
+            };
+            self.submit_to_branch(act).await?;
         }
         while reported < held.entries {
-            let entries =
-                read(self.replica, |ledger| ledger.entries(self.branch, id, reported, ENTRIES_MAX))?;
-            let outcome = self.claim(held.performance, Claim::Report(id, reported, entries)).await?;
+            let entries = read_ledger(self.replica, |ledger| {
+                ledger.sales_log_entries(self.branch, id, reported, MAX_ENTRIES_PER_REPORT)
+            })?;
+            let outcome =
+                self.submit_to_venue(held.performance, BranchRequest::Report(id, reported, entries)).await?;
             reported = match outcome {
                 Some(OfficeOutcome::Reported(known)) if known != reported => known,
-                _no_progress => return Err(misplaced(&reported)),
+                _no_progress => return Err(unexpected_outcome(&reported)),
             };
         }
         if held.is_relinquished {
-            self.claim(held.performance, Claim::Reclaim(id, held.entries)).await?;
-            self.here(BranchAct::Settle(id)).await?;
+            self.submit_to_venue(held.performance, BranchRequest::Reclaim(id, held.entries)).await?;
+            self.submit_to_branch(BranchCommand::Settle(id)).await?;
         }
         Ok(())
     }
 
     /// Returns whether to take the next step in returning an allotment. Sales stop as soon as the venue wants
     /// it back. The return then waits for the card payments that are still open at the tills.
-    fn is_to_give_back(&self, held: &Consignment, is_wanted: bool) -> Result<bool, Failure> {
-        read(self.replica, |ledger| {
+    fn should_return_allotment(&self, held: &Consignment, is_wanted: bool) -> Result<bool, Failure> {
+        read_ledger(self.replica, |ledger| {
             if !ledger.has_stopped_selling(self.branch, held.id)? {
                 return Ok(is_wanted);
             }
-            Ok(!ledger.tills(self.branch)?.iter().any(|(_id, till)| held.is_unpaid_at(till)))
+            Ok(!ledger.tills(self.branch)?.iter().any(|(_id, till)| held.has_unconfirmed_payment(till)))
         })
     }
 
-    async fn follow_rule(&mut self, rule: Option<StandingRule>, now_ms: u64) -> Result<(), NotDone> {
-        self.rounds = (self.rounds + 1) % ROUNDS_PER_LOOK;
+    async fn request_automatic_allotments(
+        &mut self,
+        rule: Option<AutoAllotmentRule>,
+        now_ms: u64,
+    ) -> Result<(), SalesError> {
+        self.rounds = (self.rounds + 1) % ROUNDS_PER_CATALOG_SCAN;
         if rule != self.rule {
             (self.rule, self.asked, self.rounds) = (rule, BTreeSet::new(), 0);
         }
         let (Some(rule), 0) = (&self.rule, self.rounds) else { return Ok(()) };
-        let due: BTreeSet<PerformanceId> = (self.replica.catalog_copy().read())
-            .starting(now_ms, now_ms.saturating_add(rule.from_ms_before))
+        let due: BTreeSet<PerformanceId> = (self.replica.catalog_cache().read())
+            .performances_between(now_ms, now_ms.saturating_add(rule.from_ms_before))
             .filter(|performance| performance.id.partition() == self.branch.venue())
             .filter(|performance| {
-                now_ms < due_back_ms(performance.schedule.starts_at_ms, rule.back_ms_before)
+                now_ms < return_deadline_ms(performance.schedule.starts_at_ms, rule.back_ms_before)
             })
             .map(|performance| performance.id)
             .collect();
         self.asked.retain(|performance| due.contains(performance));
         for performance in &due - &self.asked {
-            match self.claim(performance, Claim::ByRule).await {
-                Err(NotDone::Refused(why)) => {
+            match self.submit_to_venue(performance, BranchRequest::ByRule).await {
+                Err(SalesError::Refused(why)) => {
                     tracing::info!(branch = %self.branch, %performance, %why, "the venue rejected an allotment request under a standing rule")
                 }
                 claimed => drop(claimed?),
@@ -195,17 +218,19 @@ impl Keeper<'_> {
         Ok(())
     }
 
-    async fn here(&self, act: BranchAct) -> Result<(), NotDone> {
-        super::act(self.replica, None, self.branch, OfficeAct::Branch(act)).await.map(drop)
+    async fn submit_to_branch(&self, act: BranchCommand) -> Result<(), SalesError> {
+        super::submit_action(self.replica, None, self.branch, OfficeCommand::Branch(act)).await.map(drop)
     }
 
-    async fn claim(
+    async fn submit_to_venue(
         &self,
         performance: PerformanceId,
-        claim: Claim,
-    ) -> Result<Option<OfficeOutcome>, NotDone> {
-        let act = OfficeAct::Venue(VenueAct::Claim(self.branch, performance, claim));
-        let claimed = timeout(ANSWER_MAX, super::act(self.replica, None, performance.office(), act)).await;
+        claim: BranchRequest,
+    ) -> Result<Option<OfficeOutcome>, SalesError> {
+        let act = OfficeCommand::Venue(AllotmentCommand::Claim(self.branch, performance, claim));
+        let claimed =
+            timeout(REQUEST_TIMEOUT, super::submit_action(self.replica, None, performance.office(), act))
+                .await;
         claimed.unwrap_or_else(|_late| Err(Failure::OutcomeUnknown.into()))
     }
 }

@@ -12,28 +12,32 @@ pub mod staff;
 pub mod terminal;
 
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::office::{OfficeAct, OfficeOutcome};
+use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::read::Reader;
-use marquee_ledger::{Broken, Command, Key, OfficeId, Outcome, Request};
+use marquee_ledger::{Command, FatalError, OfficeId, Outcome, Request, RequestKey};
 
-use crate::selling::NotDone;
+#[doc(hidden)]
+pub use crate::compat::office::*;
+use crate::selling::SalesError;
 
 /// Executes an office action on the leader of the office's group, and returns its outcome if it has one.
-pub async fn act(
+pub async fn submit_action(
     replica: &Replica,
-    key: Option<Key>,
+    key: Option<RequestKey>,
     office: OfficeId,
-    act: OfficeAct,
-) -> Result<Option<OfficeOutcome>, NotDone> {
-    let outcome =
-        replica.ledger(Request { key, command: Command::Office(office, Box::new(act)) }).await?.result?;
+    act: OfficeCommand,
+) -> Result<Option<OfficeOutcome>, SalesError> {
+    let outcome = replica
+        .submit_ledger(Request { key, command: Command::Office(office, Box::new(act)) })
+        .await?
+        .result?;
     Ok(if let Outcome::Office(outcome) = outcome { Some(*outcome) } else { None })
 }
 
 /// Runs a query against a consistent snapshot of a replica's ledger.
-pub fn read<T>(
+pub fn read_ledger<T>(
     replica: &Replica,
-    question: impl FnOnce(&Reader<'_>) -> Result<T, Broken>,
+    question: impl FnOnce(&Reader<'_>) -> Result<T, FatalError>,
 ) -> Result<T, Failure> {
     Ok(question(&replica.snapshot()?.ledger()?)?)
 }

@@ -8,21 +8,23 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use marquee_print::escpos::{ASK_STATUS, STATUS_BYTES, Status};
+#[doc(hidden)]
+pub use crate::compat::office::printer::*;
+use marquee_print::escpos::{PrinterStatus, STATUS_REQUEST, STATUS_RESPONSE_LEN};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
 /// The timeout for connecting and for a status response.
-const ANSWER_MAX: Duration = Duration::from_secs(3);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 /// The timeout for a job. A printer reads data only as fast as it prints.
-const JOB_MAX: Duration = Duration::from_secs(180);
+const JOB_TIMEOUT: Duration = Duration::from_secs(180);
 /// The polling interval for the cash drawer's switch.
-const DRAWER_LOOK: Duration = Duration::from_millis(100);
+const DRAWER_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The reason a printer cannot print.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fault {
+pub enum PrinterFault {
     /// The printer does not respond or reports that it is offline.
     Offline,
     /// The cover is open.
@@ -31,7 +33,7 @@ pub enum Fault {
     OutOfPaper,
 }
 
-impl From<io::Error> for Fault {
+impl From<io::Error> for PrinterFault {
     fn from(_error: io::Error) -> Self {
         Self::Offline
     }
@@ -47,44 +49,44 @@ pub struct Printer {
 
 impl Printer {
     /// Connects to a printer and checks that it is ready.
-    pub async fn ready(address: SocketAddr) -> Result<Self, Fault> {
+    pub async fn connect(address: SocketAddr) -> Result<Self, PrinterFault> {
         let call = async {
             let mut line = TcpStream::connect(address).await?;
-            let drawer_signal = status(&mut line).await?.is_drawer_signal_high;
+            let drawer_signal = query_status(&mut line).await?.is_drawer_signal_high;
             Ok(Self { line, drawer_signal })
         };
-        timeout(ANSWER_MAX, call).await.unwrap_or(Err(Fault::Offline))
+        timeout(RESPONSE_TIMEOUT, call).await.unwrap_or(Err(PrinterFault::Offline))
     }
 
     /// Sends a job and checks the printer's status afterwards.
-    pub async fn print(&mut self, bytes: &[u8]) -> Result<(), Fault> {
+    pub async fn print(&mut self, bytes: &[u8]) -> Result<(), PrinterFault> {
         let job = async {
             self.line.write_all(bytes).await?;
-            status(&mut self.line).await.map(drop)
+            query_status(&mut self.line).await.map(drop)
         };
-        timeout(JOB_MAX, job).await.unwrap_or(Err(Fault::Offline))
+        timeout(JOB_TIMEOUT, job).await.unwrap_or(Err(PrinterFault::Offline))
     }
 
     /// Returns whether the cash drawer has moved since connecting, waiting briefly for it.
     pub async fn has_drawer_moved(mut self) -> bool {
         let watch = async {
-            while status(&mut self.line).await?.is_drawer_signal_high == self.drawer_signal {
-                sleep(DRAWER_LOOK).await;
+            while query_status(&mut self.line).await?.is_drawer_signal_high == self.drawer_signal {
+                sleep(DRAWER_POLL_INTERVAL).await;
             }
-            Ok::<_, Fault>(())
+            Ok::<_, PrinterFault>(())
         };
-        timeout(ANSWER_MAX, watch).await == Ok(Ok(()))
+        timeout(RESPONSE_TIMEOUT, watch).await == Ok(Ok(()))
     }
 }
 
-async fn status(line: &mut TcpStream) -> Result<Status, Fault> {
-    let mut answer = [0; STATUS_BYTES];
-    line.write_all(ASK_STATUS).await?;
+async fn query_status(line: &mut TcpStream) -> Result<PrinterStatus, PrinterFault> {
+    let mut answer = [0; STATUS_RESPONSE_LEN];
+    line.write_all(STATUS_REQUEST).await?;
     line.read_exact(&mut answer).await?;
-    match Status::read(&answer) {
-        Some(status) if status.is_cover_open => Err(Fault::CoverOpen),
-        Some(status) if status.is_out_of_paper => Err(Fault::OutOfPaper),
+    match PrinterStatus::parse(&answer) {
+        Some(status) if status.is_cover_open => Err(PrinterFault::CoverOpen),
+        Some(status) if status.is_out_of_paper => Err(PrinterFault::OutOfPaper),
         Some(status) if !status.is_offline => Ok(status),
-        Some(_) | None => Err(Fault::Offline),
+        Some(_) | None => Err(PrinterFault::Offline),
     }
 }

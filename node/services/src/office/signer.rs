@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 
-const ANSWER_MAX: Duration = Duration::from_secs(5);
+const SIGNING_TIMEOUT: Duration = Duration::from_secs(5);
 /// The longest signature that fits in a QR code on receipt paper.
 const SIGNATURE_BYTES_MAX: usize = 700;
 
@@ -44,5 +44,5 @@ pub async fn sign(program: &Path, receipt: &[u8]) -> io::Result<String> {
              {SIGNATURE_BYTES_MAX} bytes"
         )))
     };
-    tokio::time::timeout(ANSWER_MAX, asked).await?
+    tokio::time::timeout(SIGNING_TIMEOUT, asked).await?
 }

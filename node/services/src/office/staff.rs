@@ -9,12 +9,14 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::OfficeId;
 use marquee_ledger::command::Secret;
 use marquee_ledger::migration::Blob;
-use marquee_ledger::office::member::{Duty, Member};
-use marquee_state::accounts::passwords::{Checked, Password, PasswordHash};
-use marquee_state::accounts::{Claims, Passwords, Role};
+use marquee_ledger::office::member::{Member, OfficeRole};
+use marquee_state::accounts::passwords::{Password, PasswordCheck, PasswordHash};
+use marquee_state::accounts::{Claims, PasswordHasher, Role};
 use marquee_state::catalog::entity::Venue;
 
 use crate::accounts;
+#[doc(hidden)]
+pub use crate::compat::office::staff::*;
 
 /// An office member's API key or invitation: `mqk.OFFICE.MEMBER.SECRET`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,7 +31,7 @@ pub struct MemberKey {
 
 /// Returns the hash that the ledger stores in place of a secret.
 #[must_use]
-pub fn hash_of(secret: Secret) -> u128 {
+pub fn hash_secret(secret: Secret) -> u128 {
     let mut hash = [0; 16];
     let mut hasher = blake3::Hasher::new_derive_key("marquee 2026 key of a box office's member");
     hasher.update(&secret.0.to_be_bytes()).finalize_xof().fill(&mut hash);
@@ -60,25 +62,29 @@ impl FromStr for MemberKey {
 }
 
 /// Returns the member that a key authenticates, or `None` if the key is invalid, expired or revoked.
-pub fn by_key(replica: &Replica, key: MemberKey) -> Result<Option<Member>, Failure> {
-    let (hash, now_ms) = (hash_of(key.secret), replica.now_ms());
+pub fn member_by_key(replica: &Replica, key: MemberKey) -> Result<Option<Member>, Failure> {
+    let (hash, now_ms) = (hash_secret(key.secret), replica.now_ms());
     let member = replica.snapshot()?.ledger()?.member(key.office, key.member)?;
-    Ok(member.filter(|member| member.keys.iter().any(|pass| pass.admits(hash, now_ms))))
+    Ok(member.filter(|member| member.keys.iter().any(|pass| pass.is_valid_for(hash, now_ms))))
 }
 
 /// Returns the clerk linked to an account that has the `box_office` role.
-pub fn by_account(replica: &Replica, office: OfficeId, claims: &Claims) -> Result<Option<Member>, Failure> {
+pub fn clerk_by_account(
+    replica: &Replica,
+    office: OfficeId,
+    claims: &Claims,
+) -> Result<Option<Member>, Failure> {
     if !claims.roles.contains(Role::BoxOffice) {
         return Ok(None);
     }
-    let is_theirs = |member: &Member| matches!(member.duty, Duty::Clerk { account, .. } if account == Some(claims.account));
+    let is_theirs = |member: &Member| matches!(member.duty, OfficeRole::Clerk { account, .. } if account == Some(claims.account));
     Ok(replica.snapshot()?.ledger()?.members(office)?.into_iter().find(is_theirs))
 }
 
 /// Returns the clerk with this name and password. An unknown name takes as long as a wrong password.
-pub async fn by_password(
+pub async fn clerk_by_password(
     replica: &Replica,
-    passwords: &Passwords,
+    passwords: &PasswordHasher,
     office: OfficeId,
     name: &str,
     password: Password,
@@ -86,30 +92,30 @@ pub async fn by_password(
     let members = replica.snapshot()?.ledger()?.members(office).map_err(Failure::from)?;
     let member = members.into_iter().find(|member| member.name.eq_ignore_ascii_case(name));
     let hash = member.as_ref().and_then(|member| match &member.duty {
-        Duty::Clerk { password, .. } => rmp_serde::from_slice(&password.as_ref()?.0).ok(),
-        Duty::Scanner { .. } | Duty::Reseller => None,
+        OfficeRole::Clerk { password, .. } => rmp_serde::from_slice(&password.as_ref()?.0).ok(),
+        OfficeRole::Scanner { .. } | OfficeRole::Reseller => None,
     });
     match (passwords.check(password, hash).await?, member) {
-        (Checked::Right { .. }, Some(member)) => Ok(member),
-        (Checked::Wrong, _) | (_, None) => Err(accounts::Error::CredentialsWrong),
+        (PasswordCheck::Right { .. }, Some(member)) => Ok(member),
+        (PasswordCheck::Wrong, _) | (_, None) => Err(accounts::Error::CredentialsWrong),
     }
 }
 
 /// Encodes a password hash for storage in the ledger.
 #[must_use]
-pub fn kept(hash: &PasswordHash) -> Option<Blob> {
+pub fn encode_password_hash(hash: &PasswordHash) -> Option<Blob> {
     rmp_serde::to_vec(hash).ok().map(Blob)
 }
 
 /// Returns the venue that an office sells for.
 #[must_use]
-pub fn venue_of(replica: &Replica, office: OfficeId) -> Option<Arc<Venue>> {
-    replica.catalog_copy().read().venues_all().find(|venue| venue.id.partition() == office.venue()).cloned()
+pub fn office_venue(replica: &Replica, office: OfficeId) -> Option<Arc<Venue>> {
+    replica.catalog_cache().read().venues_all().find(|venue| venue.id.partition() == office.venue()).cloned()
 }
 
 /// Returns whether an account may manage a venue's offices. The venue's organizer and operators may.
 #[must_use]
-pub fn manages(claims: &Claims, venue: &Venue) -> bool {
+pub fn may_manage_offices(claims: &Claims, venue: &Venue) -> bool {
     claims.roles.contains(Role::Operator)
         || (claims.roles.contains(Role::Organizer) && venue.stamp.owner == claims.account)
 }

@@ -3,12 +3,14 @@
 
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::office::terminal::*;
 use futures_util::future::BoxFuture;
 use marquee_config::TerminalKind;
 use marquee_ledger::Money;
 
 /// The timeout of one request to a terminal. The payment continues after a timeout and is polled again.
-const ANSWER_MAX: Duration = Duration::from_secs(5);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An adapter for a card terminal.
 pub trait Terminal: Send + Sync {
@@ -32,18 +34,20 @@ pub enum CardResult {
 }
 
 /// Starts or polls a payment at a terminal, waiting at most a few seconds.
-pub async fn ask(kind: TerminalKind, reference: &str, amount: Money) -> CardResult {
+pub async fn request_payment(kind: TerminalKind, reference: &str, amount: Money) -> CardResult {
     let terminal: &dyn Terminal = match kind {
-        TerminalKind::Simulated => &Simulated,
+        TerminalKind::Simulated => &SimulatedTerminal,
     };
-    tokio::time::timeout(ANSWER_MAX, terminal.pay(reference, amount)).await.unwrap_or(CardResult::Silent)
+    tokio::time::timeout(RESPONSE_TIMEOUT, terminal.pay(reference, amount))
+        .await
+        .unwrap_or(CardResult::Silent)
 }
 
 /// A simulated terminal that moves no money. It declines amounts ending in 51 minor units, never responds to
 /// those ending in 52, and approves all others.
-struct Simulated;
+struct SimulatedTerminal;
 
-impl Terminal for Simulated {
+impl Terminal for SimulatedTerminal {
     fn pay(&self, reference: &str, amount: Money) -> BoxFuture<'_, CardResult> {
         let approval = format!("SIMULATED {}", &blake3::hash(reference.as_bytes()).to_hex()[..6]);
         Box::pin(async move {
@@ -62,8 +66,13 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn silent_terminal_times_out_and_retry_is_idempotent() {
-        let pay =
-            |amount| ask(TerminalKind::Simulated, "1/7", Money { amount, currency: "USD".parse().unwrap() });
+        let pay = |amount| {
+            request_payment(
+                TerminalKind::Simulated,
+                "1/7",
+                Money { amount, currency: "USD".parse().unwrap() },
+            )
+        };
         assert_eq!((pay(1_051).await, pay(1_052).await), (CardResult::Declined, CardResult::Silent));
         let first = pay(1_000).await;
         assert!(matches!(first, CardResult::Approved(_)));

@@ -9,23 +9,25 @@
 //! would take the money. Instead, the task searches for an earlier charge until the gateway's search lag has
 //! passed. If money arrives anyway, the ledger books or refunds it.
 
-use marquee_cluster::workers::Busy;
+use marquee_cluster::workers::BusyGuard;
 use marquee_ledger::command::{PaymentChoice, PaymentResult};
-use marquee_ledger::migration::News;
+use marquee_ledger::migration::GatewayResult;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{Money, OrderId};
-use marquee_payments::{ChargeRequest, Fate, GatewayError, Intent, IntentId, IntentStatus, PaymentGateway};
+use marquee_payments::{
+    ChargeRequest, FailureOutcome, GatewayError, Intent, IntentId, IntentStatus, PaymentGateway,
+};
 use tokio::time::Instant;
 
-use super::calls::{Calls, intent_words};
-use super::{Asked, End, Outbox, Pause};
+use super::call_log::{CallAttempts, format_intent_status};
+use super::{FinalPaymentStatus, Outbox, PriorAttempt, RetryBackoff};
 
 /// How long a gateway is assumed to keep an idempotency key. Stripe guarantees 24 hours:
 /// <https://docs.stripe.com/api/idempotent_requests>.
-const KEY_KEPT_MS: u64 = 20 * 60 * 60 * 1_000;
+const IDEMPOTENCY_KEY_TTL_MS: u64 = 20 * 60 * 60 * 1_000;
 
 /// The parameters of a charge task.
-pub(super) struct Charge {
+pub(super) struct ChargeTask {
     pub(super) order: OrderId,
     pub(super) total: Money,
     pub(super) choice: PaymentChoice,
@@ -34,7 +36,7 @@ pub(super) struct Charge {
 
 /// The state of an order during its charge task.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Standing {
+enum ChargeState {
     /// The order should still be charged.
     Wanted,
     /// The hold has expired or is past its expiry time, or the idempotency key may have expired.
@@ -45,10 +47,10 @@ enum Standing {
 
 impl Outbox {
     /// Charges an order, retrying until the payment is captured or declined.
-    pub(super) async fn charge(&self, task: Charge, asked: Asked) {
-        let (mut calls, mut busy) = (self.begin_calls(None), None);
-        if let Some(result) = self.end_of_charge(&task, asked, &mut calls, &mut busy).await {
-            tokio::join!(self.settle(task.order, result), self.end_calls(task.order, &calls));
+    pub(super) async fn charge(&self, task: ChargeTask, asked: PriorAttempt) {
+        let (mut calls, mut busy) = (self.start_call_log(None), None);
+        if let Some(result) = self.charge_until_final(&task, asked, &mut calls, &mut busy).await {
+            tokio::join!(self.settle_payment(task.order, result), self.finish_call_log(task.order, &calls));
         }
     }
 
@@ -57,12 +59,12 @@ impl Outbox {
     ///
     /// `busy` stays set after the last gateway call, so that a shutdown also waits until the result is
     /// reported to the ledger.
-    async fn end_of_charge<'o>(
+    async fn charge_until_final<'o>(
         &'o self,
-        task: &Charge,
-        asked: Asked,
-        calls: &mut Calls,
-        busy: &mut Option<Busy<'o>>,
+        task: &ChargeTask,
+        asked: PriorAttempt,
+        calls: &mut CallAttempts,
+        busy: &mut Option<BusyGuard<'o>>,
     ) -> Option<PaymentResult> {
         let Some(gateway) = self.0.gateways.get(&task.choice.gateway).cloned() else {
             let gateway = &task.choice.gateway;
@@ -70,77 +72,83 @@ impl Outbox {
             return Some(declined("gateway_unknown", "This way to pay is not offered any more."));
         };
         let request = self.charge_request(task);
-        let mut pause = Pause::new();
+        let mut pause = RetryBackoff::new();
         let mut known: Option<Intent> = None;
         // The time since which a charge with an unknown outcome may exist, made by this leader or a previous
         // one.
-        let mut in_doubt = (asked == Asked::Perhaps).then(Instant::now);
+        let mut in_doubt = (asked == PriorAttempt::Perhaps).then(Instant::now);
         // A new task starts right after its order is placed, so the order need not be read.
-        let mut standing = Standing::Wanted;
+        let mut standing = ChargeState::Wanted;
         if in_doubt.is_some() {
-            standing = self.standing_read(task.order, &mut pause).await?;
+            standing = self.read_state_with_retry(task.order, &mut pause).await?;
             // Fetch a previous leader's intent by id, because a search does not find an unpaid Checkout
             // session.
-            known = self.given(task.order, &request);
+            known = self.recorded_intent(task.order, &request);
         }
         loop {
-            *busy = Some(self.0.worker.admit().await);
+            *busy = Some(self.0.worker.begin_work().await);
             match (standing, &known, in_doubt) {
-                (Standing::Wanted, _, _) | (Standing::Lapsed, None, Some(_)) => {}
-                (Standing::Decided, _, _) => return None,
-                (Standing::Lapsed, Some(intent), _) => self.call_off(&*gateway, intent).await,
-                (Standing::Lapsed, None, None) => return Some(too_late()),
+                (ChargeState::Wanted, _, _) | (ChargeState::Lapsed, None, Some(_)) => {}
+                (ChargeState::Decided, _, _) => return None,
+                (ChargeState::Lapsed, Some(intent), _) => self.cancel_pending_intent(&*gateway, intent).await,
+                (ChargeState::Lapsed, None, None) => return Some(timeout_decline()),
             }
             // Once the search lag has passed, any earlier charge is visible to `find`.
             let is_seen = in_doubt.is_none_or(|since| since.elapsed() > gateway.search_lag());
             let (answer, is_outdated) = {
                 let call = self.0.asking.begin(task.order);
                 (
-                    self.ask(&*gateway, (task.order, &request), known.as_ref(), standing).await,
-                    call.passed_over(),
+                    self.charge_or_poll(&*gateway, (task.order, &request), known.as_ref(), standing).await,
+                    call.was_webhook_skipped(),
                 )
             };
-            calls.add(words_of(&answer));
+            calls.add(format_call_result(&answer));
             match answer {
                 Ok(Some(intent)) => {
                     let is_news = known.as_ref().is_none_or(|before| before.status != intent.status);
-                    let result = result_of(&intent);
-                    if end_of(&result).is_some() {
+                    let result = to_payment_result(&intent);
+                    if final_status(&result).is_some() {
                         return Some(result);
                     }
                     if is_news {
-                        self.settle(task.order, result).await;
+                        self.settle_payment(task.order, result).await;
                     }
                     known = Some(intent);
                 }
-                Ok(None) if is_seen && !is_outdated => return Some(too_late()),
+                Ok(None) if is_seen && !is_outdated => return Some(timeout_decline()),
                 Ok(None) => {}
-                Err(error) => match error.fate() {
+                Err(error) => match error.outcome() {
                     // The gateway rejects even the search.
-                    Fate::Refused if known.is_none() && standing == Standing::Lapsed && is_seen => {
-                        return Some(too_late());
+                    FailureOutcome::Refused
+                        if known.is_none() && standing == ChargeState::Lapsed && is_seen =>
+                    {
+                        return Some(timeout_decline());
                     }
                     // The gateway no longer has the intent.
-                    Fate::Refused if known.is_some() => (known, in_doubt) = (None, Some(Instant::now())),
+                    FailureOutcome::Refused if known.is_some() => {
+                        (known, in_doubt) = (None, Some(Instant::now()))
+                    }
                     // A previous leader may have charged with different parameters. If so, use the payment
                     // intent that it created.
-                    Fate::Refused if standing == Standing::Wanted => {
+                    FailureOutcome::Refused if standing == ChargeState::Wanted => {
                         match gateway.find(request.order.clone()).await {
                             Ok(Some(intent)) => {
-                                self.settle(task.order, result_of(&intent)).await;
+                                self.settle_payment(task.order, to_payment_result(&intent)).await;
                                 known = Some(intent);
                             }
-                            Ok(None) if is_taken(&error) && !(is_seen && in_doubt.is_some()) => {
+                            Ok(None) if is_key_reused(&error) && !(is_seen && in_doubt.is_some()) => {
                                 in_doubt.get_or_insert_with(Instant::now);
                             }
-                            Ok(None) => return Some(refused(&error)),
+                            Ok(None) => return Some(decline_from_error(&error)),
                             Err(error) => {
                                 tracing::debug!(order = %task.order, %error, "failed to search for a charge; will retry")
                             }
                         }
                     }
-                    Fate::Unknown if standing == Standing::Wanted => in_doubt = Some(Instant::now()),
-                    Fate::Refused | Fate::Unknown | Fate::NotDone => {
+                    FailureOutcome::Unknown if standing == ChargeState::Wanted => {
+                        in_doubt = Some(Instant::now())
+                    }
+                    FailureOutcome::Refused | FailureOutcome::Unknown | FailureOutcome::NotDone => {
                         tracing::debug!(order = %task.order, %error, "charge failed; will retry")
                     }
                 },
@@ -149,52 +157,52 @@ impl Outbox {
             if is_outdated {
                 continue;
             }
-            self.go_on_with_calls(task.order, calls, &pause).await;
-            self.pause(&mut pause).await?;
-            standing = self.standing_read(task.order, &mut pause).await?;
+            self.log_interim_calls(task.order, calls, &pause).await;
+            self.back_off(&mut pause).await?;
+            standing = self.read_state_with_retry(task.order, &mut pause).await?;
         }
     }
 
-    async fn ask(
+    async fn charge_or_poll(
         &self,
         gateway: &dyn PaymentGateway,
         (order, request): (OrderId, &ChargeRequest),
         known: Option<&Intent>,
-        standing: Standing,
+        standing: ChargeState,
     ) -> Result<Option<Intent>, GatewayError> {
         match known {
             Some(intent) => gateway.intent(IntentId::clone(&intent.id)).await.map(Some),
-            None if standing == Standing::Wanted => {
-                self.in_turn(order, gateway.charge(request.clone())).await.map(Some)
+            None if standing == ChargeState::Wanted => {
+                self.call_with_hold_extension(order, gateway.charge(request.clone())).await.map(Some)
             }
             None => gateway.find(request.order.clone()).await,
         }
     }
 
     /// Reads an order's state, retrying until that succeeds. Returns `None` if the outbox stops.
-    async fn standing_read(&self, order: OrderId, pause: &mut Pause) -> Option<Standing> {
+    async fn read_state_with_retry(&self, order: OrderId, pause: &mut RetryBackoff) -> Option<ChargeState> {
         loop {
-            match self.standing(order) {
+            match self.charge_state(order) {
                 Some(standing) => return Some(standing),
-                None => self.pause(pause).await?,
+                None => self.back_off(pause).await?,
             }
         }
     }
 
-    fn charge_request(&self, task: &Charge) -> ChargeRequest {
+    fn charge_request(&self, task: &ChargeTask) -> ChargeRequest {
         let order = task.order.to_string();
         ChargeRequest {
             return_url: format!("{}{order}", task.choice.return_url),
             key: order.clone(),
             order,
-            amount: money_of(task.total),
+            amount: to_gateway_money(task.total),
             method: task.choice.method.clone(),
             email: task.email.clone(),
         }
     }
 
     /// Returns the intent recorded on the order, without calling the gateway.
-    fn given(&self, order: OrderId, request: &ChargeRequest) -> Option<Intent> {
+    fn recorded_intent(&self, order: OrderId, request: &ChargeRequest) -> Option<Intent> {
         let order = self.0.replica.snapshot().and_then(|state| Ok(state.ledger()?.order(order)?)).ok()??;
         Some(Intent {
             id: IntentId::new(order.intent?),
@@ -205,7 +213,7 @@ impl Outbox {
     }
 
     /// Cancels an intent that is waiting for the customer. The next poll reveals the result.
-    async fn call_off(&self, gateway: &dyn PaymentGateway, intent: &Intent) {
+    async fn cancel_pending_intent(&self, gateway: &dyn PaymentGateway, intent: &Intent) {
         if matches!(intent.status, IntentStatus::RequiresAction { .. })
             && let Err(error) = gateway.cancel_intent(intent.id.clone()).await
         {
@@ -215,7 +223,7 @@ impl Outbox {
 
     /// Returns the order's state, or `None` if it cannot be read. The gateway must not be called in that
     /// case.
-    fn standing(&self, order: OrderId) -> Option<Standing> {
+    fn charge_state(&self, order: OrderId) -> Option<ChargeState> {
         let read = self.0.replica.snapshot().and_then(|state| {
             let ledger = state.ledger()?;
             let Some(order) = ledger.order(order)? else { return Ok(None) };
@@ -224,7 +232,7 @@ impl Outbox {
         });
         let (order, hold) = match read {
             Ok(Some(read)) => read,
-            Ok(None) => return Some(Standing::Decided),
+            Ok(None) => return Some(ChargeState::Decided),
             Err(error) => {
                 tracing::error!(%order, %error, "failed to read an order");
                 return None;
@@ -233,28 +241,28 @@ impl Outbox {
         let now_ms = self.0.replica.now_ms();
         // After long downtime, a hold may be past its expiry time but not yet released.
         let is_over = hold.is_some_and(|hold| hold.expires_at_ms <= now_ms);
-        let is_old = now_ms > order.placed_at_ms.saturating_add(KEY_KEPT_MS);
+        let is_old = now_ms > order.placed_at_ms.saturating_add(IDEMPOTENCY_KEY_TTL_MS);
         Some(if order.charge_task.is_none() {
-            Standing::Decided
+            ChargeState::Decided
         } else if order.status == OrderStatus::Lapsed || is_over || is_old {
-            Standing::Lapsed
+            ChargeState::Lapsed
         } else {
-            Standing::Wanted
+            ChargeState::Wanted
         })
     }
 
     /// Returns whether no charge task is polling the order's payment.
-    pub(super) fn is_left_alone(&self, order: OrderId) -> bool {
-        self.standing(order).is_none_or(|standing| standing == Standing::Decided)
+    pub(super) fn has_no_charge_task(&self, order: OrderId) -> bool {
+        self.charge_state(order).is_none_or(|standing| standing == ChargeState::Decided)
     }
 
     /// Reports a payment's result to the ledger.
-    pub(super) async fn settle(&self, order: OrderId, result: PaymentResult) {
-        let end = end_of(&result);
+    pub(super) async fn settle_payment(&self, order: OrderId, result: PaymentResult) {
+        let end = final_status(&result);
         if end.is_some_and(|end| self.is_settled(order, end)) {
             return;
         }
-        match self.tell_of(order, News::Payment(result)).await {
+        match self.report_gateway_result(order, GatewayResult::Payment(result)).await {
             Ok(_status) => {
                 if let Some(end) = end {
                     self.0.settled.insert(order, end);
@@ -267,22 +275,22 @@ impl Outbox {
     }
 
     /// Returns whether this result has already been reported or is superseded by a capture.
-    pub(super) fn is_settled(&self, order: OrderId, end: End) -> bool {
-        self.0.settled.get(&order).is_some_and(|known| known == End::Captured || known == end)
+    pub(super) fn is_settled(&self, order: OrderId, end: FinalPaymentStatus) -> bool {
+        self.0.settled.get(&order).is_some_and(|known| known == FinalPaymentStatus::Captured || known == end)
     }
 }
 
 /// Summarizes a call's result for the call log.
-fn words_of(answer: &Result<Option<Intent>, GatewayError>) -> String {
+fn format_call_result(answer: &Result<Option<Intent>, GatewayError>) -> String {
     match answer {
-        Ok(Some(intent)) => intent_words(&intent.status),
+        Ok(Some(intent)) => format_intent_status(&intent.status),
         Ok(None) => "no payment is found".to_owned(),
         Err(error) => error.to_string(),
     }
 }
 
 /// Converts an intent's status to the ledger's payment result.
-pub(super) fn result_of(intent: &Intent) -> PaymentResult {
+pub(super) fn to_payment_result(intent: &Intent) -> PaymentResult {
     let name = intent.id.to_string();
     match &intent.status {
         IntentStatus::Processing => PaymentResult::Processing { intent: name },
@@ -298,24 +306,24 @@ pub(super) fn result_of(intent: &Intent) -> PaymentResult {
 }
 
 /// Returns the payment's final result, if it has one.
-pub(super) const fn end_of(result: &PaymentResult) -> Option<End> {
+pub(super) const fn final_status(result: &PaymentResult) -> Option<FinalPaymentStatus> {
     match result {
-        PaymentResult::Captured { .. } => Some(End::Captured),
-        PaymentResult::Declined { .. } => Some(End::Declined),
+        PaymentResult::Captured { .. } => Some(FinalPaymentStatus::Captured),
+        PaymentResult::Declined { .. } => Some(FinalPaymentStatus::Declined),
         PaymentResult::Processing { .. } | PaymentResult::ActionRequired { .. } => None,
     }
 }
 
 /// Returns whether the order's idempotency key was already used for a different request.
-fn is_taken(error: &GatewayError) -> bool {
+fn is_key_reused(error: &GatewayError) -> bool {
     matches!(error, GatewayError::Refused { code, .. } if code == "idempotency_key_reused")
 }
 
-fn too_late() -> PaymentResult {
+fn timeout_decline() -> PaymentResult {
     declined("gateway_unreachable", "The payment could not be made in time.")
 }
 
-fn refused(error: &GatewayError) -> PaymentResult {
+fn decline_from_error(error: &GatewayError) -> PaymentResult {
     match error {
         GatewayError::Refused { code, message } => declined(code, message),
         other @ (GatewayError::Unknown { .. }
@@ -329,6 +337,6 @@ fn declined(code: &str, message: &str) -> PaymentResult {
     PaymentResult::Declined { code: code.to_owned(), message: message.to_owned() }
 }
 
-pub(super) fn money_of(money: Money) -> marquee_payments::Money {
+pub(super) fn to_gateway_money(money: Money) -> marquee_payments::Money {
     marquee_payments::Money { minor: money.amount, currency: money.currency.to_string() }
 }

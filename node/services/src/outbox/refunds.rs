@@ -3,21 +3,23 @@
 //! A refund can be pending for days, longer than the gateway keeps its idempotency key. If the outcome of an
 //! earlier call is unknown, the task therefore searches for the refund before requesting it again.
 
-use marquee_cluster::workers::Busy;
-use marquee_ledger::migration::News;
+use marquee_cluster::workers::BusyGuard;
+use marquee_ledger::migration::GatewayResult;
 use marquee_ledger::order::RefundId;
 use marquee_ledger::{Money, OrderId};
-use marquee_payments::{Fate, GatewayError, IntentId, PaymentGateway, Refund, RefundRequest, RefundStatus};
+use marquee_payments::{
+    FailureOutcome, GatewayError, IntentId, PaymentGateway, Refund, RefundRequest, RefundStatus,
+};
 
-use super::calls::{Calls, refund_words};
-use super::charges::money_of;
-use super::{Asked, Outbox, Pause};
+use super::call_log::{CallAttempts, format_refund_status};
+use super::charges::to_gateway_money;
+use super::{Outbox, PriorAttempt, RetryBackoff};
 
 /// The separator between the order id and the refund number in an idempotency key.
-const KEY_INFIX: &str = "-refund-";
+const IDEMPOTENCY_KEY_INFIX: &str = "-refund-";
 
 /// The parameters of a refund task.
-pub(super) struct Payback {
+pub(super) struct RefundTask {
     pub(super) order: OrderId,
     pub(super) refund: RefundId,
     pub(super) amount: Money,
@@ -27,11 +29,11 @@ pub(super) struct Payback {
 
 impl Outbox {
     /// Requests a refund, retrying until it succeeds or fails permanently.
-    pub(super) async fn refund(&self, task: Payback, asked: Asked) {
+    pub(super) async fn refund(&self, task: RefundTask, asked: PriorAttempt) {
         let (order, refund) = (task.order, task.refund);
-        let (mut calls, mut busy) = (self.begin_calls(Some(refund)), None);
-        if let Some(result) = self.end_of_refund(task, asked, &mut calls, &mut busy).await {
-            tokio::join!(self.refunded(order, refund, result), self.end_calls(order, &calls));
+        let (mut calls, mut busy) = (self.start_call_log(Some(refund)), None);
+        if let Some(result) = self.refund_until_final(task, asked, &mut calls, &mut busy).await {
+            tokio::join!(self.settle_refund(order, refund, result), self.finish_call_log(order, &calls));
         }
     }
 
@@ -40,54 +42,54 @@ impl Outbox {
     ///
     /// `busy` stays set after the last gateway call, so that a shutdown also waits until the result is
     /// reported to the ledger.
-    async fn end_of_refund<'o>(
+    async fn refund_until_final<'o>(
         &'o self,
-        task: Payback,
-        asked: Asked,
-        calls: &mut Calls,
-        busy: &mut Option<Busy<'o>>,
+        task: RefundTask,
+        asked: PriorAttempt,
+        calls: &mut CallAttempts,
+        busy: &mut Option<BusyGuard<'o>>,
     ) -> Option<Result<(), String>> {
         let Some(gateway) = self.0.gateways.get(&task.gateway).cloned() else {
             tracing::error!(order = %task.order, gateway = task.gateway, "refund failed: its payment gateway is not configured");
             return Some(Err(format!("the gateway {} is not configured", task.gateway)));
         };
         let request = RefundRequest {
-            key: key(task.order, task.refund),
+            key: idempotency_key(task.order, task.refund),
             order: task.order.to_string(),
             intent: IntentId::new(task.intent),
-            amount: money_of(task.amount),
+            amount: to_gateway_money(task.amount),
             reason: "refund".to_owned(),
         };
-        let mut pause = Pause::new();
+        let mut pause = RetryBackoff::new();
         let mut known: Option<Refund> = None;
         // Whether a refund with an unknown outcome may exist at the gateway.
-        let mut in_doubt = asked == Asked::Perhaps;
+        let mut in_doubt = asked == PriorAttempt::Perhaps;
         loop {
-            *busy = Some(self.0.worker.admit().await);
-            let answer = ask(&*gateway, &request, known.as_ref(), in_doubt).await;
+            *busy = Some(self.0.worker.begin_work().await);
+            let answer = request_or_poll_refund(&*gateway, &request, known.as_ref(), in_doubt).await;
             calls.add(match &answer {
-                Ok(refund) => refund_words(&refund.status),
+                Ok(refund) => format_refund_status(&refund.status),
                 Err(error) => error.to_string(),
             });
             match answer {
                 Ok(refund) => {
-                    if let Some(result) = result_of(&refund.status) {
+                    if let Some(result) = to_refund_result(&refund.status) {
                         return Some(result);
                     }
                     known = Some(refund);
                 }
-                Err(error) => match error.fate() {
-                    Fate::Refused if known.is_some() => (known, in_doubt) = (None, true),
-                    Fate::Refused => return Some(Err(error.to_string())),
-                    fate @ (Fate::Unknown | Fate::NotDone) => {
-                        in_doubt |= fate == Fate::Unknown;
+                Err(error) => match error.outcome() {
+                    FailureOutcome::Refused if known.is_some() => (known, in_doubt) = (None, true),
+                    FailureOutcome::Refused => return Some(Err(error.to_string())),
+                    fate @ (FailureOutcome::Unknown | FailureOutcome::NotDone) => {
+                        in_doubt |= fate == FailureOutcome::Unknown;
                         tracing::debug!(order = %task.order, %error, "refund request failed; will retry");
                     }
                 },
             }
             *busy = None;
-            self.go_on_with_calls(task.order, calls, &pause).await;
-            self.pause(&mut pause).await?;
+            self.log_interim_calls(task.order, calls, &pause).await;
+            self.back_off(&mut pause).await?;
             if self.is_refunded(task.order, task.refund) {
                 return None;
             }
@@ -110,14 +112,16 @@ impl Outbox {
     }
 
     /// Reports a refund's result to the ledger.
-    pub(super) async fn refunded(&self, order: OrderId, refund: RefundId, result: Result<(), String>) {
-        if let Err(refusal) = self.tell_of(order, News::Refund { refund, result }).await {
+    pub(super) async fn settle_refund(&self, order: OrderId, refund: RefundId, result: Result<(), String>) {
+        if let Err(refusal) =
+            self.report_gateway_result(order, GatewayResult::Refund { refund, result }).await
+        {
             tracing::error!(%order, %refusal, "the ledger rejected a refund result from the gateway");
         }
     }
 }
 
-async fn ask(
+async fn request_or_poll_refund(
     gateway: &dyn PaymentGateway,
     request: &RefundRequest,
     known: Option<&Refund>,
@@ -131,7 +135,7 @@ async fn ask(
             Ok(Some(found)) => return Ok(found),
             Ok(None) => {}
             // An older sandbox does not support this lookup, but never expires its keys.
-            Err(error) if error.fate() == Fate::Refused => {}
+            Err(error) if error.outcome() == FailureOutcome::Refused => {}
             Err(error) => return Err(error),
         }
     }
@@ -139,7 +143,7 @@ async fn ask(
 }
 
 /// Converts a refund's status to the ledger's result. Returns `None` while the refund is pending.
-pub(super) fn result_of(status: &RefundStatus) -> Option<Result<(), String>> {
+pub(super) fn to_refund_result(status: &RefundStatus) -> Option<Result<(), String>> {
     match status {
         RefundStatus::Pending => None,
         RefundStatus::Succeeded => Some(Ok(())),
@@ -148,13 +152,13 @@ pub(super) fn result_of(status: &RefundStatus) -> Option<Result<(), String>> {
 }
 
 /// Returns a refund's idempotency key.
-pub(super) fn key(order: OrderId, refund: RefundId) -> String {
-    format!("{order}{KEY_INFIX}{}", refund.0)
+pub(super) fn idempotency_key(order: OrderId, refund: RefundId) -> String {
+    format!("{order}{IDEMPOTENCY_KEY_INFIX}{}", refund.0)
 }
 
 /// Parses the order and refund number from an idempotency key that Marquee created.
-pub(super) fn read_key(key: &str) -> Option<(OrderId, RefundId)> {
-    let (order, number) = key.rsplit_once(KEY_INFIX)?;
+pub(super) fn parse_idempotency_key(key: &str) -> Option<(OrderId, RefundId)> {
+    let (order, number) = key.rsplit_once(IDEMPOTENCY_KEY_INFIX)?;
     Some((order.parse().ok()?, RefundId(number.parse().ok()?)))
 }
 
@@ -165,7 +169,7 @@ mod tests {
     #[test]
     fn refund_key_round_trips() {
         let order = OrderId::from_parts(1_764_000_000_000, 7, 41);
-        assert_eq!(read_key(&key(order, RefundId(3))), Some((order, RefundId(3))));
-        assert_eq!(read_key("re_of_somebody_else"), None);
+        assert_eq!(parse_idempotency_key(&idempotency_key(order, RefundId(3))), Some((order, RefundId(3))));
+        assert_eq!(parse_idempotency_key("re_of_somebody_else"), None);
     }
 }

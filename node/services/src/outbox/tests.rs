@@ -5,16 +5,16 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use futures_util::FutureExt as _;
 use http::HeaderMap;
 use jiff::Timestamp;
-use marquee_ledger::command::{CancelGround, HoldRequest, Holder, PaymentChoice, Secret, Selection};
+use marquee_ledger::command::{CancellingParty, HoldRequest, Holder, PaymentChoice, Secret, Selection};
 use marquee_ledger::layout::{Layout, Row, Seat, SeatKind};
 use marquee_ledger::order::{Buyer, OrderStatus, PaymentStatus, RefundStatus as Returned};
 use marquee_ledger::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::{Change, EventId, HallId, Order};
 use marquee_payments::{
-    Answer, ChargeRequest, GatewayError, GatewayEvent, Intent, IntentId, IntentStatus, Refund, RefundId,
-    RefundRequest, RefundStatus, WebhookError,
+    ChargeRequest, GatewayError, GatewayEvent, GatewayFuture, Intent, IntentId, IntentStatus, Refund,
+    RefundId, RefundRequest, RefundStatus, WebhookError,
 };
-use marquee_state::machine::Listener as _;
+use marquee_state::machine::CommitListener as _;
 use parking_lot::Mutex;
 
 use super::*;
@@ -22,12 +22,12 @@ use super::*;
 mod faults;
 
 const VENUE: u32 = 7;
-const SHOW: PerformanceId = PerformanceId::from_parts(1, VENUE, 1);
+const PERFORMANCE: PerformanceId = PerformanceId::from_parts(1, VENUE, 1);
 const START_MS: u64 = 1_000_000_000;
 const HOLD_MS: u64 = 600_000;
 const PRICE: i64 = 5_000;
 /// The mock gateway's search lag.
-const LAG: Duration = Duration::from_secs(300);
+const SEARCH_LAG: Duration = Duration::from_secs(300);
 
 #[tokio::test(start_paused = true)]
 async fn outbox_stops_while_ledger_is_unavailable() {
@@ -37,17 +37,17 @@ async fn outbox_stops_while_ledger_is_unavailable() {
     store.close().await.unwrap();
 
     // Reads fail, so the outbox proposes a hold expiry that never gets a response.
-    outbox.begin();
-    tokio::time::sleep(Pause::FIRST * 10).await;
-    tokio::time::timeout(Pause::LONGEST * 10, outbox.rest()).await.unwrap();
+    outbox.launch();
+    tokio::time::sleep(RetryBackoff::INITIAL_DELAY * 10).await;
+    tokio::time::timeout(RetryBackoff::MAX_DELAY * 10, outbox.stop()).await.unwrap();
 }
 
 /// A gateway that ignores idempotency keys, so every charge or refund request moves money again.
 #[derive(Default)]
-struct Forgetful(Mutex<Book>);
+struct NonIdempotentGateway(Mutex<MockGatewayState>);
 
 #[derive(Default)]
-struct Book {
+struct MockGatewayState {
     charges: Vec<Intent>,
     refunds: Vec<Refund>,
     /// Fails charges with an unknown outcome, without executing them.
@@ -60,23 +60,23 @@ struct Book {
     panics: bool,
 }
 
-impl Forgetful {
-    fn answer<T: Send + 'static>(
+impl NonIdempotentGateway {
+    fn respond<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&mut Book) -> Result<T, GatewayError>,
-    ) -> Answer<'_, T> {
+        work: impl FnOnce(&mut MockGatewayState) -> Result<T, GatewayError>,
+    ) -> GatewayFuture<'_, T> {
         let answer = work(&mut self.0.lock());
         async move { answer }.boxed()
     }
 }
 
-impl PaymentGateway for Forgetful {
+impl PaymentGateway for NonIdempotentGateway {
     fn name(&self) -> &'static str {
         "forgetful"
     }
 
-    fn charge(&self, request: ChargeRequest) -> Answer<'_, Intent> {
-        self.answer(|book| {
+    fn charge(&self, request: ChargeRequest) -> GatewayFuture<'_, Intent> {
+        self.respond(|book| {
             if book.is_busy {
                 return Err(GatewayError::Busy { retry_after: None });
             }
@@ -92,26 +92,26 @@ impl PaymentGateway for Forgetful {
         })
     }
 
-    fn intent(&self, intent: IntentId) -> Answer<'_, Intent> {
-        self.answer(|book| {
+    fn intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
+        self.respond(|book| {
             let known = book.charges.iter().find(|known| known.id == intent);
-            known.cloned().ok_or_else(|| unknown("no such intent"))
+            known.cloned().ok_or_else(|| refusal_error("no such intent"))
         })
     }
 
-    fn find(&self, order: String) -> Answer<'_, Option<Intent>> {
-        self.answer(|book| {
+    fn find(&self, order: String) -> GatewayFuture<'_, Option<Intent>> {
+        self.respond(|book| {
             assert!(!book.panics);
             Ok(book.charges.iter().find(|known| known.order == order).cloned())
         })
     }
 
     fn search_lag(&self) -> Duration {
-        LAG
+        SEARCH_LAG
     }
 
-    fn refund(&self, request: RefundRequest) -> Answer<'_, Refund> {
-        self.answer(|book| {
+    fn refund(&self, request: RefundRequest) -> GatewayFuture<'_, Refund> {
+        self.respond(|book| {
             let refund = Refund {
                 id: RefundId::new(format!("re_{}", book.refunds.len())),
                 intent: request.intent,
@@ -124,23 +124,23 @@ impl PaymentGateway for Forgetful {
         })
     }
 
-    fn find_refund(&self, _intent: IntentId, key: String) -> Answer<'_, Option<Refund>> {
-        self.answer(|book| {
+    fn find_refund(&self, _intent: IntentId, key: String) -> GatewayFuture<'_, Option<Refund>> {
+        self.respond(|book| {
             let is_solvent = book.is_solvent;
             let known = book.refunds.iter().find(|known| known.key.as_ref() == Some(&key)).cloned();
-            Ok(known.map(|refund| Refund { status: status(is_solvent), ..refund }))
+            Ok(known.map(|refund| Refund { status: mock_refund_status(is_solvent), ..refund }))
         })
     }
 
-    fn refund_status(&self, refund: RefundId) -> Answer<'_, Refund> {
-        self.answer(|book| {
+    fn refund_status(&self, refund: RefundId) -> GatewayFuture<'_, Refund> {
+        self.respond(|book| {
             let known = book.refunds.iter().find(|known| known.id == refund).cloned();
-            let known = known.ok_or_else(|| unknown("no such refund"))?;
-            Ok(Refund { status: status(book.is_solvent), ..known })
+            let known = known.ok_or_else(|| refusal_error("no such refund"))?;
+            Ok(Refund { status: mock_refund_status(book.is_solvent), ..known })
         })
     }
 
-    fn cancel_intent(&self, intent: IntentId) -> Answer<'_, Intent> {
+    fn cancel_intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
         self.intent(intent)
     }
 
@@ -154,34 +154,35 @@ impl PaymentGateway for Forgetful {
     }
 }
 
-fn unknown(what: &str) -> GatewayError {
+fn refusal_error(what: &str) -> GatewayError {
     GatewayError::Refused { code: "none".to_owned(), message: what.to_owned() }
 }
 
-const fn status(is_solvent: bool) -> RefundStatus {
+const fn mock_refund_status(is_solvent: bool) -> RefundStatus {
     if is_solvent { RefundStatus::Succeeded } else { RefundStatus::Pending }
 }
 
 /// A leader with two seats on sale, its outbox and a mock gateway.
-struct Stage<G> {
+struct OutboxFixture<G> {
     replica: Replica,
     outbox: Outbox,
     gateway: Arc<G>,
     now_ms: Arc<AtomicU64>,
-    door: Arc<Door>,
+    door: Arc<TaskChannel>,
     store: marquee_replication::Store,
 }
 
-impl<G: PaymentGateway + Default> Stage<G> {
+impl<G: PaymentGateway + Default> OutboxFixture<G> {
     async fn new() -> Self {
         let now_ms = Arc::new(AtomicU64::new(START_MS));
         let clock = Arc::clone(&now_ms);
-        let (replica, store) = Replica::in_memory_at(Arc::new(move || clock.load(Ordering::Relaxed))).await;
-        replica.raise(replica.first_limits()).await.unwrap();
+        let (replica, store) =
+            Replica::in_memory_with_clock(Arc::new(move || clock.load(Ordering::Relaxed))).await;
+        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
         let gateway = Arc::new(G::default());
         let named = Arc::clone(&gateway) as Arc<dyn PaymentGateway>;
         let gateways = Gateways::from([("forgetful".to_owned(), named)]);
-        let door = Arc::<Door>::default();
+        let door = Arc::<TaskChannel>::default();
         let outbox = Outbox::new(replica.clone(), gateways, Arc::clone(&door));
         let stage = Self { replica, outbox, gateway, now_ms, door, store };
         let hall = HallId::from_parts(1, VENUE, 2);
@@ -198,7 +199,7 @@ impl<G: PaymentGateway + Default> Stage<G> {
             areas: Vec::new(),
             sight: None,
         };
-        stage.tell(Command::DefineLayout { hall, version: 1, layout }).await;
+        stage.submit(Command::DefineLayout { hall, version: 1, layout }).await;
         let terms = Terms {
             event: EventId::from_parts(1, VENUE, 3),
             hall,
@@ -216,17 +217,18 @@ impl<G: PaymentGateway + Default> Stage<G> {
             payment_ms: HOLD_MS,
             occupancy: None,
         };
-        stage.tell(Command::OpenPerformance { performance: SHOW, terms }).await;
+        stage.submit(Command::OpenPerformance { performance: PERFORMANCE, terms }).await;
         stage
     }
 
-    async fn tell(&self, command: Command) -> Outcome {
-        self.replica.ledger(Request { key: None, command }).await.unwrap().result.unwrap()
+    async fn submit(&self, command: Command) -> Outcome {
+        self.replica.submit_ledger(Request { key: None, command }).await.unwrap().result.unwrap()
     }
 
     async fn buy_both_seats(&self) -> OrderId {
         let selection = Selection::Seats(vec![(0, 0), (1, 0)]);
-        let hold = HoldRequest { performance: SHOW, holder: Holder::Guest(1), selection, secret: Secret(1) };
+        let hold =
+            HoldRequest { performance: PERFORMANCE, holder: Holder::Guest(1), selection, secret: Secret(1) };
         let buyer = Buyer {
             account: None,
             email: "ann@example.org".to_owned(),
@@ -239,7 +241,7 @@ impl<G: PaymentGateway + Default> Stage<G> {
             return_url: String::new(),
             seller: String::new(),
         };
-        let bought = self.tell(Command::Buy { hold, buyer, payment }).await;
+        let bought = self.submit(Command::Buy { hold, buyer, payment }).await;
         let Outcome::Ordered { order, .. } = bought else { panic!("{bought:?}") };
         order
     }
@@ -263,41 +265,41 @@ impl<G: PaymentGateway + Default> Stage<G> {
     }
 
     /// Passes the stored tasks to the running outbox, as a node does after a commit.
-    fn tell_of_tasks(&self) {
-        let tasks = self.replica.snapshot().unwrap().ledger().unwrap().tasks(0, TASKS_READ).unwrap();
+    fn publish_stored_tasks(&self) {
+        let tasks = self.replica.snapshot().unwrap().ledger().unwrap().tasks(0, TASK_BATCH_SIZE).unwrap();
         let changes = tasks.into_iter().map(|(number, task)| Change::Task { number, task, is_begun: false });
         self.door.ledger_changed(&changes.collect::<Vec<_>>());
     }
 
     /// Stops all background work.
     async fn close(self) {
-        self.outbox.rest().await;
+        self.outbox.stop().await;
         self.replica.close().await;
         self.store.close().await.unwrap();
     }
 
     /// Simulates stopping the node and restarting it at `now_ms`.
-    async fn rest_until(&self, now_ms: u64) {
-        self.outbox.rest().await;
+    async fn restart_at(&self, now_ms: u64) {
+        self.outbox.stop().await;
         self.now_ms.store(now_ms, Ordering::Relaxed);
-        self.outbox.begin();
+        self.outbox.launch();
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn refund_pending_for_a_day_is_not_paid_twice() {
-    let stage = Stage::<Forgetful>::new().await;
+    let stage = OutboxFixture::<NonIdempotentGateway>::new().await;
     let order = stage.buy_both_seats().await;
-    stage.outbox.begin();
+    stage.outbox.launch();
     stage.await_order(order, |order| order.status == OrderStatus::Booked).await;
     let (tickets, reason) = (vec![order.ticket(0)], "ill".to_owned());
     stage
-        .tell(Command::CancelTickets { order, tickets, ground: CancelGround::Seller, reason, by: None })
+        .submit(Command::CancelTickets { order, tickets, ground: CancellingParty::Seller, reason, by: None })
         .await;
-    stage.rest_until(START_MS).await;
+    stage.restart_at(START_MS).await;
     stage.await_order(order, |_order| !stage.gateway.0.lock().refunds.is_empty()).await;
 
-    stage.rest_until(START_MS + 25 * 3_600_000).await;
+    stage.restart_at(START_MS + 25 * 3_600_000).await;
     stage.gateway.0.lock().is_solvent = true;
     let order = stage.await_order(order, |order| order.refunds[0].status == Returned::Settled).await;
     assert_eq!(order.refunds.len(), 1);
@@ -306,19 +308,19 @@ async fn refund_pending_for_a_day_is_not_paid_twice() {
 
 #[tokio::test(start_paused = true)]
 async fn a_payment_that_panics_is_reported_and_resumed() {
-    let stage = Stage::<Forgetful>::new().await;
+    let stage = OutboxFixture::<NonIdempotentGateway>::new().await;
     stage.gateway.0.lock().panics = true;
     // The outbox reads the empty table first, so the task arrives as a new one and is charged without a
     // lookup.
-    stage.outbox.begin();
+    stage.outbox.launch();
     tokio::time::sleep(Duration::from_secs(1)).await;
     let order = stage.buy_both_seats().await;
     // By now a gateway has forgotten the key, so a retry must search for the charge instead of repeating it.
     stage.now_ms.store(START_MS + 25 * 3_600_000, Ordering::Relaxed);
-    stage.tell_of_tasks();
+    stage.publish_stored_tasks();
     let failing = || stage.replica.context().workers.failing();
-    stage.await_order(order, |_order| failing().iter().any(|id| id.name == TASKS_WORKER)).await;
-    assert_eq!(stage.outbox.under_way(), 1);
+    stage.await_order(order, |_order| failing().iter().any(|id| id.name == TASKS_WORKER_NAME)).await;
+    assert_eq!(stage.outbox.running_tasks(), 1);
 
     stage.gateway.0.lock().panics = false;
     stage.await_order(order, |order| order.charge_task.is_none() && order.intent.is_some()).await;
@@ -330,20 +332,20 @@ async fn a_payment_that_panics_is_reported_and_resumed() {
 #[tokio::test(start_paused = true)]
 async fn a_draining_outbox_starts_no_task_and_repeats_no_gateway_call() {
     for is_started in [false, true] {
-        let stage = Stage::<Forgetful>::new().await;
+        let stage = OutboxFixture::<NonIdempotentGateway>::new().await;
         stage.gateway.0.lock().is_broken = true;
-        stage.outbox.begin();
+        stage.outbox.launch();
         tokio::time::sleep(Duration::from_secs(1)).await;
         let order = stage.buy_both_seats().await;
         if is_started {
-            stage.tell_of_tasks();
-            stage.await_order(order, |_order| stage.outbox.under_way() == 1).await;
+            stage.publish_stored_tasks();
+            stage.await_order(order, |_order| stage.outbox.running_tasks() == 1).await;
         }
         stage.replica.context().workers.drain_groups().await;
         stage.gateway.0.lock().is_broken = false;
-        stage.tell_of_tasks();
-        tokio::time::sleep(Pause::LONGEST * 10).await;
-        assert_eq!(stage.outbox.under_way(), usize::from(is_started));
+        stage.publish_stored_tasks();
+        tokio::time::sleep(RetryBackoff::MAX_DELAY * 10).await;
+        assert_eq!(stage.outbox.running_tasks(), usize::from(is_started));
         assert_eq!(stage.gateway.0.lock().charges.len(), 0);
         stage.close().await;
     }
@@ -353,7 +355,7 @@ async fn a_draining_outbox_starts_no_task_and_repeats_no_gateway_call() {
 async fn a_notice_that_panics_does_not_block_its_batch() {
     let worker = marquee_cluster::workers::Workers::default().register(None, "test");
     let done = &Mutex::new(Vec::<u8>::new());
-    let is_done = notices::process_batch(&worker, &[1, 2, 3], |items| async move {
+    let is_done = notifications::process_batch(&worker, &[1, 2, 3], |items| async move {
         assert!(!items.contains(&2));
         done.lock().extend(items);
     });
@@ -363,18 +365,18 @@ async fn a_notice_that_panics_does_not_block_its_batch() {
 
 #[tokio::test(start_paused = true)]
 async fn expired_order_is_not_charged_late() {
-    let stage = Stage::<Forgetful>::new().await;
+    let stage = OutboxFixture::<NonIdempotentGateway>::new().await;
     stage.gateway.0.lock().is_broken = true;
     let order = stage.buy_both_seats().await;
-    stage.outbox.begin();
-    let said = || stage.replica.snapshot().unwrap().ledger().unwrap().calls(order).unwrap();
+    stage.outbox.launch();
+    let said = || stage.replica.snapshot().unwrap().ledger().unwrap().gateway_calls(order).unwrap();
     let order_now = stage.await_order(order, |_order| !said().is_empty()).await;
     assert_eq!(order_now.status, OrderStatus::AwaitingPayment);
     assert_eq!((said()[0].tries, said()[0].said.contains("status 500")), (8, true), "{:?}", said());
     assert!(said()[0].next_ms > START_MS, "a retry should be scheduled");
 
     stage.gateway.0.lock().is_broken = false;
-    stage.rest_until(START_MS + 25 * 3_600_000).await;
+    stage.restart_at(START_MS + 25 * 3_600_000).await;
     let is_over = |order: &Order| matches!(order.payment, PaymentStatus::Declined { .. });
     stage.await_order(order, is_over).await;
     assert_eq!(stage.gateway.0.lock().charges.len(), 0, "released seats must not be charged");
@@ -382,10 +384,10 @@ async fn expired_order_is_not_charged_late() {
 
 #[tokio::test(start_paused = true)]
 async fn hold_is_extended_while_gateway_is_rate_limiting() {
-    let stage = Stage::<Forgetful>::new().await;
+    let stage = OutboxFixture::<NonIdempotentGateway>::new().await;
     stage.gateway.0.lock().is_busy = true;
     let order = stage.buy_both_seats().await;
-    stage.outbox.begin();
+    stage.outbox.launch();
     let end_ms = |order: &Order| {
         stage.replica.snapshot().unwrap().ledger().unwrap().hold(order.hold).unwrap().unwrap().expires_at_ms
     };
@@ -402,12 +404,18 @@ async fn hold_is_extended_while_gateway_is_rate_limiting() {
 
 #[tokio::test]
 async fn hold_is_extended_to_at_most_half_an_hour() {
-    let stage = Stage::<Forgetful>::new().await;
+    let stage = OutboxFixture::<NonIdempotentGateway>::new().await;
     let command = Command::AwaitTurn { order: stage.buy_both_seats().await };
     let mut ends = Vec::new();
     for minute in 0..40 {
         stage.now_ms.store(START_MS + minute * 60_000, Ordering::Relaxed);
-        match stage.replica.ledger(Request { key: None, command: command.clone() }).await.unwrap().result {
+        match stage
+            .replica
+            .submit_ledger(Request { key: None, command: command.clone() })
+            .await
+            .unwrap()
+            .result
+        {
             Ok(Outcome::Extended { expires_at_ms }) => ends.push((expires_at_ms - START_MS) / 60_000),
             refused => assert_eq!(refused, Err(Refusal::NotExtendable)),
         }

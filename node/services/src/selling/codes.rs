@@ -2,7 +2,7 @@
 //!
 //! A code is `MQ1.` followed by these bytes in base64url: version (1), key number (4), ticket (16),
 //! performance (16), serial (4), performance start in Unix milliseconds (6), and the Ed25519 signature over
-//! `DOMAIN` and all of these (64). All numbers are big-endian.
+//! `SIGNATURE_DOMAIN` and all of these (64). All numbers are big-endian.
 //!
 //! A scanner needs the public keys and its performance's id. It admits each code once, and only the code with
 //! a ticket's highest serial, because a transfer changes the code. A code does not show whether the ticket
@@ -17,30 +17,32 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::selling::codes::*;
 use data_encoding::BASE64URL_NOPAD;
 use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_replication::NodeId;
-use marquee_state::directory::{Office, Views};
-use marquee_state::keys::{KeyError, KeyFolder, PublicKeys, office_ticket_key, verifying};
+use marquee_state::directory::{ConfinedOffice, SharedDirectoryView};
+use marquee_state::keys::{KeyError, KeyFolder, PublicKeys, office_ticket_key, to_verifying_keys};
 use parking_lot::Mutex;
 
 /// The domain separation prefix, which keeps any other Marquee signature from passing as a ticket.
-const DOMAIN: &[u8] = b"marquee ticket v1\0";
+const SIGNATURE_DOMAIN: &[u8] = b"marquee ticket v1\0";
 const PREFIX: &str = "MQ1.";
 const VERSION: u8 = 1;
 const CLAIMS_BYTES: usize = 1 + 4 + 16 + 16 + 4 + 6;
 const SIGNATURE_BYTES: usize = 64;
 /// How long after the performance's start a code remains valid.
-const ADMITS_AFTER_START: Duration = Duration::from_secs(24 * 60 * 60);
+const VALIDITY_AFTER_START: Duration = Duration::from_secs(24 * 60 * 60);
 /// How long after a box office was reported stolen its tickets are still accepted, in milliseconds. This
 /// allows for clock skew.
-const SOLD_AFTER_THEFT_MS: u64 = 24 * 3_600_000;
+const STOLEN_KEY_GRACE_MS: u64 = 24 * 3_600_000;
 
 /// Returns when the codes for a performance expire, in Unix milliseconds.
 #[must_use]
-pub const fn admits_until_ms(starts_at_ms: u64) -> u64 {
-    starts_at_ms.saturating_add(ADMITS_AFTER_START.as_millis() as u64)
+pub const fn code_expiry_ms(starts_at_ms: u64) -> u64 {
+    starts_at_ms.saturating_add(VALIDITY_AFTER_START.as_millis() as u64)
 }
 
 /// The claims in a ticket code.
@@ -76,7 +78,7 @@ pub struct TicketKeys {
     keys: BTreeMap<u32, VerifyingKey>,
     /// The private keys from the data directory. There is at least one, and the last is used for signing.
     signers: Vec<(u32, SigningKey)>,
-    views: Arc<Views>,
+    views: Arc<SharedDirectoryView>,
     /// A cache of box offices' signing keys; `None` for those that this node cannot derive.
     derived: Mutex<BTreeMap<NodeId, Option<SigningKey>>>,
 }
@@ -87,7 +89,7 @@ impl TicketKeys {
     /// # Errors
     /// If the keys cannot be read or generated.
     pub fn open(folder: &KeyFolder) -> Result<Self, KeyError> {
-        let secrets = folder.numbered("ticket")?;
+        let secrets = folder.numbered_secrets("ticket")?;
         let signers: Vec<_> =
             secrets.iter().map(|(number, secret)| (*number, SigningKey::from_bytes(secret))).collect();
         let keys = signers.iter().map(|(number, signer)| (*number, signer.verifying_key())).collect();
@@ -97,29 +99,29 @@ impl TicketKeys {
     /// Adds the keys of the box offices in the cluster directory, and the cluster's public keys that are not
     /// stored locally.
     #[must_use]
-    pub fn in_cluster(mut self, views: Arc<Views>, of_cluster: &PublicKeys) -> Self {
-        self.keys.extend(verifying(of_cluster));
+    pub fn with_cluster_keys(mut self, views: Arc<SharedDirectoryView>, of_cluster: &PublicKeys) -> Self {
+        self.keys.extend(to_verifying_keys(of_cluster));
         Self { views, ..self }
     }
 
     /// Returns a ticket's signed code.
     #[must_use]
-    pub fn code(&self, claims: &TicketClaims) -> String {
-        let (view, venue) = (self.views.now(), claims.performance.partition());
+    pub fn sign_code(&self, claims: &TicketClaims) -> String {
+        let (view, venue) = (self.views.current(), claims.performance.partition());
         let office = view.office_of(view.group_of_venue(venue));
         let office = office.filter(|office| office.stolen_ms.is_none() && may_sign(office, claims));
-        let derived = office.and_then(|office| self.signer_of(office));
-        claims.signed(derived.as_ref().unwrap_or(&self.signers[self.signers.len() - 1]))
+        let derived = office.and_then(|office| self.office_signing_key(office));
+        claims.sign(derived.as_ref().unwrap_or(&self.signers[self.signers.len() - 1]))
     }
 
     /// Returns every code that may have been issued for a ticket and that this node can produce. A confined
     /// box office produces only its own.
     #[must_use]
-    pub fn codes(&self, claims: &TicketClaims) -> Vec<String> {
-        let view = self.views.now();
+    pub fn all_possible_codes(&self, claims: &TicketClaims) -> Vec<String> {
+        let view = self.views.current();
         let offices = view.offices().values().filter(|office| may_sign(office, claims));
-        let derived: Vec<_> = offices.filter_map(|office| self.signer_of(office)).collect();
-        self.signers.iter().chain(&derived).map(|signer| claims.signed(signer)).collect()
+        let derived: Vec<_> = offices.filter_map(|office| self.office_signing_key(office)).collect();
+        self.signers.iter().chain(&derived).map(|signer| claims.sign(signer)).collect()
     }
 
     /// Verifies a code and returns its claims, unless it has expired at `now_ms`. A stolen box office's key
@@ -134,44 +136,45 @@ impl TicketKeys {
         let (payload, signature) = bytes.split_first_chunk::<CLAIMS_BYTES>().ok_or(CodeError::Invalid)?;
         let signature: [u8; SIGNATURE_BYTES] = signature.try_into().map_err(|_length| CodeError::Invalid)?;
         let (claims, number) = TicketClaims::from_bytes(payload).ok_or(CodeError::Invalid)?;
-        let key = self.key(number, &claims)?;
+        let key = self.verifying_key(number, &claims)?;
         let signature = Signature::from_bytes(&signature);
-        key.verify_strict(&message(payload), &signature).map_err(|_forged| CodeError::Invalid)?;
-        if now_ms > admits_until_ms(claims.starts_at_ms) { Err(CodeError::Over) } else { Ok(claims) }
+        key.verify_strict(&signing_payload(payload), &signature).map_err(|_forged| CodeError::Invalid)?;
+        if now_ms > code_expiry_ms(claims.starts_at_ms) { Err(CodeError::Over) } else { Ok(claims) }
     }
 
     /// Returns the numbered public keys of all venues for scanners, excluding those of stolen box offices.
-    pub fn public(&self) -> impl Iterator<Item = (u32, [u8; 32])> {
-        self.trusted(|_office| true).into_iter()
+    pub fn public_keys(&self) -> impl Iterator<Item = (u32, [u8; 32])> {
+        self.trusted_keys(|_office| true).into_iter()
     }
 
     /// Returns the numbered public keys that a venue's scanner may trust offline.
     #[must_use]
-    pub fn public_of(&self, venue: u32) -> Vec<(u32, [u8; 32])> {
-        self.trusted(|office| office.has(venue)).into_iter().collect()
+    pub fn public_keys_for_venue(&self, venue: u32) -> Vec<(u32, [u8; 32])> {
+        self.trusted_keys(|office| office.covers_partition(venue)).into_iter().collect()
     }
 
-    fn trusted(&self, is_wanted: impl Fn(&Office) -> bool) -> PublicKeys {
-        let view = self.views.now();
+    fn trusted_keys(&self, is_wanted: impl Fn(&ConfinedOffice) -> bool) -> PublicKeys {
+        let view = self.views.current();
         let offices =
             view.offices().values().filter(|office| office.stolen_ms.is_none() && is_wanted(office));
-        let offices = offices.map(|office| (Office::number_of(office.node), office.keys.ticket));
+        let offices =
+            offices.map(|office| (ConfinedOffice::partition_for_node(office.node), office.keys.ticket));
         self.keys.iter().map(|(number, key)| (*number, key.to_bytes())).chain(offices).collect()
     }
 
     /// Returns the key with this number, if it is valid for these claims.
-    fn key(&self, number: u32, claims: &TicketClaims) -> Result<VerifyingKey, CodeError> {
+    fn verifying_key(&self, number: u32, claims: &TicketClaims) -> Result<VerifyingKey, CodeError> {
         if let Some(key) = self.keys.get(&number) {
             return Ok(*key);
         }
-        let view = self.views.now();
-        let node = number.checked_sub(Office::MARK).map(|node| NodeId(node.into()));
+        let view = self.views.current();
+        let node = number.checked_sub(ConfinedOffice::PARTITION_FLAG).map(|node| NodeId(node.into()));
         let office = node.and_then(|node| view.offices().get(&node)).ok_or(CodeError::UnknownKey)?;
         let key = VerifyingKey::from_bytes(&office.keys.ticket).ok();
         key.filter(|_key| may_sign(office, claims)).ok_or(CodeError::Invalid)
     }
 
-    fn signer_of(&self, office: &Office) -> Option<(u32, SigningKey)> {
+    fn office_signing_key(&self, office: &ConfinedOffice) -> Option<(u32, SigningKey)> {
         let derive = || {
             let secrets = self
                 .signers
@@ -182,30 +185,30 @@ impl TicketKeys {
                 .find(|key| key.verifying_key().to_bytes() == office.keys.ticket)
         };
         let signer = self.derived.lock().entry(office.node).or_insert_with(derive).clone()?;
-        Some((Office::number_of(office.node), signer))
+        Some((ConfinedOffice::partition_for_node(office.node), signer))
     }
 }
 
 /// Returns whether a box office's key is valid for a ticket.
-fn may_sign(office: &Office, claims: &TicketClaims) -> bool {
-    office.has(claims.performance.partition())
-        && office.has(claims.ticket.partition())
-        && office.stolen_ms.is_none_or(|stolen_ms| claims.ticket.millis() <= stolen_ms + SOLD_AFTER_THEFT_MS)
+fn may_sign(office: &ConfinedOffice, claims: &TicketClaims) -> bool {
+    office.covers_partition(claims.performance.partition())
+        && office.covers_partition(claims.ticket.partition())
+        && office.stolen_ms.is_none_or(|stolen_ms| claims.ticket.millis() <= stolen_ms + STOLEN_KEY_GRACE_MS)
 }
 
 impl TicketClaims {
     /// Parses a code without verifying it, which is enough to route a request.
     #[must_use]
-    pub fn unverified(code: &str) -> Option<Self> {
+    pub fn parse_unverified(code: &str) -> Option<Self> {
         let bytes = BASE64URL_NOPAD.decode(code.strip_prefix(PREFIX)?.as_bytes()).ok()?;
         Self::from_bytes(bytes.first_chunk()?).map(|(claims, _key)| claims)
     }
 
-    fn signed(&self, (number, signer): &(u32, SigningKey)) -> String {
+    fn sign(&self, (number, signer): &(u32, SigningKey)) -> String {
         let payload = self.to_bytes(*number);
         let mut bytes = [0; CLAIMS_BYTES + SIGNATURE_BYTES];
         bytes[..CLAIMS_BYTES].copy_from_slice(&payload);
-        bytes[CLAIMS_BYTES..].copy_from_slice(&signer.sign(&message(&payload)).to_bytes());
+        bytes[CLAIMS_BYTES..].copy_from_slice(&signer.sign(&signing_payload(&payload)).to_bytes());
         let mut code = String::with_capacity(PREFIX.len() + BASE64URL_NOPAD.encode_len(bytes.len()));
         code.push_str(PREFIX);
         BASE64URL_NOPAD.encode_append(&bytes, &mut code);
@@ -242,10 +245,10 @@ impl TicketClaims {
     }
 }
 
-fn message(payload: &[u8; CLAIMS_BYTES]) -> [u8; DOMAIN.len() + CLAIMS_BYTES] {
-    let mut message = [0; DOMAIN.len() + CLAIMS_BYTES];
-    message[..DOMAIN.len()].copy_from_slice(DOMAIN);
-    message[DOMAIN.len()..].copy_from_slice(payload);
+fn signing_payload(payload: &[u8; CLAIMS_BYTES]) -> [u8; SIGNATURE_DOMAIN.len() + CLAIMS_BYTES] {
+    let mut message = [0; SIGNATURE_DOMAIN.len() + CLAIMS_BYTES];
+    message[..SIGNATURE_DOMAIN.len()].copy_from_slice(SIGNATURE_DOMAIN);
+    message[SIGNATURE_DOMAIN.len()..].copy_from_slice(payload);
     message
 }
 
@@ -270,7 +273,7 @@ mod tests {
     fn code_is_valid_until_a_day_after_the_start() {
         let folder = tempfile::tempdir().unwrap();
         let keys = TicketKeys::open(&KeyFolder::open(folder.path()).unwrap()).unwrap();
-        let code = keys.code(&claims());
+        let code = keys.sign_code(&claims());
         assert_eq!(code.len(), 152);
         assert_eq!(keys.verify(&code, 0), Ok(claims()));
         assert_eq!(keys.verify(&code, START_MS + 86_400_000), Ok(claims()));
@@ -281,7 +284,7 @@ mod tests {
     fn altered_or_truncated_code_is_rejected() {
         let folder = tempfile::tempdir().unwrap();
         let keys = TicketKeys::open(&KeyFolder::open(folder.path()).unwrap()).unwrap();
-        let code = keys.code(&claims());
+        let code = keys.sign_code(&claims());
         let bytes = BASE64URL_NOPAD.decode(&code.as_bytes()[PREFIX.len()..]).unwrap();
         for bit in 0..bytes.len() * 8 {
             let mut forged = bytes.clone();
@@ -309,21 +312,21 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let folder = KeyFolder::open(folder.path()).unwrap();
         let first = TicketKeys::open(&folder).unwrap();
-        let old = first.code(&claims());
+        let old = first.sign_code(&claims());
         let other = tempfile::tempdir().unwrap();
         let stranger = TicketKeys::open(&KeyFolder::open(other.path()).unwrap()).unwrap();
         assert_eq!(stranger.verify(&old, 0), Err(CodeError::Invalid));
         let path = other.path().join("keys/ticket-2.key");
         std::fs::write(path, "2a".repeat(32)).unwrap();
         std::fs::write(other.path().join("keys/ticket-1.key"), {
-            let secret = folder.numbered("ticket").unwrap().remove(0).1;
+            let secret = folder.numbered_secrets("ticket").unwrap().remove(0).1;
             data_encoding::HEXLOWER.encode(&*secret)
         })
         .unwrap();
         let both = TicketKeys::open(&KeyFolder::open(other.path()).unwrap()).unwrap();
         assert_eq!(both.verify(&old, 0), Ok(claims()));
-        let fresh = both.code(&claims());
+        let fresh = both.sign_code(&claims());
         assert_eq!(first.verify(&fresh, 0), Err(CodeError::UnknownKey));
-        assert_eq!(both.public().map(|key| key.0).collect::<Vec<_>>(), [1, 2]);
+        assert_eq!(both.public_keys().map(|key| key.0).collect::<Vec<_>>(), [1, 2]);
     }
 }

@@ -9,17 +9,19 @@ use std::sync::Arc;
 
 use marquee_cluster::replica::Failure;
 use marquee_ledger::layout::SeatIndex;
-use marquee_ledger::{Broken, HallId};
-use marquee_state::catalog::seat_map::{MapArea, SeatFlags, SeatMap};
+use marquee_ledger::{FatalError, HallId};
+use marquee_state::catalog::seat_map::{SeatFlags, SeatMap, StandingArea};
 use moka::sync::Cache;
 
-use super::tables;
+use super::table_detection;
+#[doc(hidden)]
+pub use crate::compat::selling::hall::*;
 
 /// The total number of seats in cached maps, at about 70 bytes each.
-const SEATS_KEPT_MAX: u64 = 500_000;
+const MAX_CACHED_SEATS: u64 = 500_000;
 /// The cache weight of a seat map's fixed overhead, as an equivalent number of seats.
-const MAP_BASE_SEATS: u32 = 64;
-const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
+const MAP_BASE_WEIGHT: u32 = 64;
+const TAG_ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 
 /// One version of a hall's seat map.
 pub struct HallMap {
@@ -29,7 +31,7 @@ pub struct HallMap {
     pub version: u32,
     /// The seat map's data.
     pub map: SeatMap,
-    tag: Tag,
+    tag: SeatIdPrefix,
     // The index of each row's first seat.
     first_seats: Vec<SeatIndex>,
     // Whether each row is a table.
@@ -38,7 +40,7 @@ pub struct HallMap {
 
 /// The prefix of the seat and area ids of one seat map version.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct Tag([u8; 4]);
+pub struct SeatIdPrefix([u8; 4]);
 
 /// The labels and attributes of a seat.
 #[derive(Debug, Clone, Copy)]
@@ -59,13 +61,13 @@ pub struct SeatLabel<'m> {
 
 /// The public id of a seat or an area.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct PlaceId {
-    tag: Tag,
+pub struct SeatOrAreaId {
+    tag: SeatIdPrefix,
     is_area: bool,
     index: u32,
 }
 
-impl Tag {
+impl SeatIdPrefix {
     /// Returns the tag of a hall's seat map version.
     #[must_use]
     pub fn new(hall: HallId, version: u32) -> Self {
@@ -74,7 +76,7 @@ impl Tag {
         let hash = hasher.finalize();
         let mut tag = [0; 4];
         tag.iter_mut().zip(hash.as_bytes()).for_each(|(letter, byte)| {
-            *letter = LETTERS[usize::from(byte & 31)];
+            *letter = TAG_ALPHABET[usize::from(byte & 31)];
         });
         Self(tag)
     }
@@ -82,24 +84,24 @@ impl Tag {
     /// Returns the tag as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
-        // The bytes come from `LETTERS`, so they are ASCII.
+        // The bytes come from `TAG_ALPHABET`, so they are ASCII.
         std::str::from_utf8(&self.0).unwrap_or("")
     }
 
     /// Returns the id of a seat.
     #[must_use]
-    pub const fn seat(self, index: SeatIndex) -> PlaceId {
-        PlaceId { tag: self, is_area: false, index }
+    pub const fn seat_id(self, index: SeatIndex) -> SeatOrAreaId {
+        SeatOrAreaId { tag: self, is_area: false, index }
     }
 
     /// Returns the id of an area.
     #[must_use]
-    pub fn area(self, index: u16) -> PlaceId {
-        PlaceId { tag: self, is_area: true, index: u32::from(index) }
+    pub fn area_id(self, index: u16) -> SeatOrAreaId {
+        SeatOrAreaId { tag: self, is_area: true, index: u32::from(index) }
     }
 
     /// Parses the index from an id that has this tag, followed by `mark`.
-    fn number(self, id: &str, mark: &str) -> Option<u32> {
+    fn parse_index(self, id: &str, mark: &str) -> Option<u32> {
         let digits = id.strip_prefix(self.as_str())?.strip_prefix('-')?.strip_prefix(mark)?;
         let is_plain =
             digits.bytes().all(|byte| byte.is_ascii_digit()) && (digits == "0" || !digits.starts_with('0'));
@@ -107,13 +109,13 @@ impl Tag {
     }
 }
 
-impl fmt::Debug for Tag {
+impl fmt::Debug for SeatIdPrefix {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.as_str())
     }
 }
 
-impl fmt::Display for PlaceId {
+impl fmt::Display for SeatOrAreaId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}-{}{}", self.tag.as_str(), if self.is_area { "a" } else { "" }, self.index)
     }
@@ -131,28 +133,28 @@ impl HallMap {
             let first = next;
             next += row.seats;
             let seats = first as usize..next as usize;
-            (first, tables::is_table(&row.label, &map.seats.x[seats.clone()], &map.seats.y[seats]))
+            (first, table_detection::is_table(&row.label, &map.seats.x[seats.clone()], &map.seats.y[seats]))
         });
         let (first_seats, tables) = rows.unzip();
-        Some(Self { hall, version, tag: Tag::new(hall, version), first_seats, tables, map })
+        Some(Self { hall, version, tag: SeatIdPrefix::new(hall, version), first_seats, tables, map })
     }
 
     /// Returns the prefix of this map's seat and area ids.
     #[must_use]
-    pub const fn tag(&self) -> Tag {
+    pub const fn id_prefix(&self) -> SeatIdPrefix {
         self.tag
     }
 
     /// Returns the index of the seat with this id.
     #[must_use]
     pub fn seat_index(&self, id: &str) -> Option<SeatIndex> {
-        self.tag.number(id, "").filter(|index| (*index as usize) < self.map.seats.len())
+        self.tag.parse_index(id, "").filter(|index| (*index as usize) < self.map.seats.len())
     }
 
     /// Returns the index of the area with this id.
     #[must_use]
     pub fn area_index(&self, id: &str) -> Option<u16> {
-        let index = u16::try_from(self.tag.number(id, "a")?).ok()?;
+        let index = u16::try_from(self.tag.parse_index(id, "a")?).ok()?;
         (usize::from(index) < self.map.areas.len()).then_some(index)
     }
 
@@ -190,7 +192,7 @@ impl HallMap {
         Some(SeatLabel {
             section: &self.map.sections[usize::from(row.section)].name,
             row: &row.label,
-            table: is_table.then(|| tables::number(&row.label)),
+            table: is_table.then(|| table_detection::table_number(&row.label)),
             number,
             category: self.category(self.map.seats.categories[at]),
             flags: self.map.seats.flags[at],
@@ -199,22 +201,22 @@ impl HallMap {
 
     /// Returns an area and the name of its section.
     #[must_use]
-    pub fn area(&self, index: u16) -> Option<(&MapArea, &str)> {
+    pub fn area(&self, index: u16) -> Option<(&StandingArea, &str)> {
         let area = self.map.areas.get(usize::from(index))?;
         Some((area, &self.map.sections[usize::from(area.section)].name))
     }
 }
 
 /// A cache of seat maps. Entries never become stale, because changing a map creates a new version.
-pub(super) struct Halls(Cache<(HallId, u32), Arc<HallMap>>);
+pub(super) struct HallMapCache(Cache<(HallId, u32), Arc<HallMap>>);
 
-impl Halls {
+impl HallMapCache {
     pub(super) fn new() -> Self {
         let weigh = |_key: &(HallId, u32), map: &Arc<HallMap>| {
             // A map has at most 120,000 seats, so the cast cannot truncate.
-            MAP_BASE_SEATS + map.map.seats.len() as u32
+            MAP_BASE_WEIGHT + map.map.seats.len() as u32
         };
-        Self(Cache::builder().weigher(weigh).max_capacity(SEATS_KEPT_MAX).build())
+        Self(Cache::builder().weigher(weigh).max_capacity(MAX_CACHED_SEATS).build())
     }
 
     /// Returns a seat map version from the cache, or loads it with `read`.
@@ -228,7 +230,7 @@ impl Halls {
             return Ok(known);
         }
         let map = read()?.and_then(|map| HallMap::new(hall, version, map)).ok_or_else(|| {
-            Broken::Contradiction { what: format!("{hall} has no usable seat map {version}") }
+            FatalError::Contradiction { what: format!("{hall} has no usable seat map {version}") }
         })?;
         let map = Arc::new(map);
         self.0.insert((hall, version), Arc::clone(&map));
@@ -249,18 +251,18 @@ mod tests {
         let other_hall = HallMap::new(HallId::from_parts(1, 1, 2), 1, small_map()).unwrap();
         let other_version = HallMap::new(HallId::from_parts(1, 1, 1), 2, small_map()).unwrap();
         for index in 0..5 {
-            let id = here.tag().seat(index).to_string();
+            let id = here.id_prefix().seat_id(index).to_string();
             assert_eq!(here.seat_index(&id), Some(index));
             assert_eq!((other_hall.seat_index(&id), other_version.seat_index(&id)), (None, None));
             assert_eq!(here.area_index(&id), None);
         }
-        assert_eq!(here.area_index(&here.tag().area(0).to_string()), Some(0));
+        assert_eq!(here.area_index(&here.id_prefix().area_id(0).to_string()), Some(0));
     }
 
     #[test]
     fn malformed_ids_match_nothing() {
         let here = HallMap::new(HallId::from_parts(1, 1, 1), 1, small_map()).unwrap();
-        let tag = here.tag().as_str().to_owned();
+        let tag = here.id_prefix().as_str().to_owned();
         for wrong in ["-5", "-05", "-+1", "-", "", "-a1", "-a", "1", "- 1", "-1 ", "-4294967296", "-99999"] {
             let id = format!("{tag}{wrong}");
             assert_eq!((here.seat_index(&id), here.area_index(&id)), (None, None), "{id}");

@@ -1,30 +1,30 @@
 //! Holds: seats reserved temporarily while a buyer checks out.
 
 use marquee_cluster::replica::Failure;
-use marquee_ledger::command::{Held, HoldRequest, Holder, Secret, Selection};
-use marquee_ledger::{AccountId, Command, Hold, HoldId, Key, Order, Outcome, Refusal};
+use marquee_ledger::command::{HoldRequest, Holder, PlacedHold, Secret, Selection};
+use marquee_ledger::{AccountId, Command, Hold, HoldId, Order, Outcome, Refusal, RequestKey};
 
-use super::unpaid::{Asked, Network, Wish};
-use super::{NotDone, Selling, misplaced};
+use super::unpaid_limit::{ClientNetwork, CountedRequest, SeatRequest};
+use super::{SalesError, SalesService, unexpected_outcome};
 
-impl Selling {
+impl SalesService {
     /// Places a hold. The seats count toward the unpaid-seat limit of the client's network; `from` is `None`
     /// for exempt clients.
     ///
     /// # Errors
     /// If the network is over its limit, or the ledger rejects the command or does not respond.
-    pub async fn hold(
+    pub async fn place_hold(
         &self,
-        from: Option<Network>,
-        key: Option<Key>,
+        from: Option<ClientNetwork>,
+        key: Option<RequestKey>,
         request: HoldRequest,
-    ) -> Result<Held, NotDone> {
+    ) -> Result<PlacedHold, SalesError> {
         self.check_published(&request)?;
-        let asked = self.count(from, key, &request)?;
-        let outcome = self.ask_for(asked.as_ref(), key, Command::Hold(request)).await?;
-        let Outcome::Held(held) = outcome else { return Err(misplaced(&outcome)) };
+        let asked = self.count_unpaid_seats(from, key, &request)?;
+        let outcome = self.submit_counted(asked.as_ref(), key, Command::Hold(request)).await?;
+        let Outcome::Held(held) = outcome else { return Err(unexpected_outcome(&outcome)) };
         if let Some(asked) = &asked {
-            self.0.unpaid.granted(asked, held.hold.0, held.expires_at_ms, self.0.replica.now_ms());
+            self.0.unpaid.record_grant(asked, held.hold.0, held.expires_at_ms, self.0.replica.now_ms());
         }
         Ok(held)
     }
@@ -32,52 +32,52 @@ impl Selling {
     /// Rejects a request for a draft event, or for an event that this node does not know yet and that may be
     /// a draft.
     pub(super) fn check_published(&self, request: &HoldRequest) -> Result<(), Refusal> {
-        let catalog = self.0.replica.catalog_copy().read();
+        let catalog = self.0.replica.catalog_cache().read();
         let known = catalog.performance_or_draft(request.performance);
         let is_hidden = known.is_some_and(|known| catalog.event(known.event).is_none());
         if is_hidden { Err(Refusal::UnknownPerformance) } else { Ok(()) }
     }
 
     /// Counts a request toward its network's unpaid-seat limit. Returns `None` if it is exempt.
-    pub(super) fn count(
+    pub(super) fn count_unpaid_seats(
         &self,
-        from: Option<Network>,
-        key: Option<Key>,
+        from: Option<ClientNetwork>,
+        key: Option<RequestKey>,
         request: &HoldRequest,
-    ) -> Result<Option<Asked>, NotDone> {
+    ) -> Result<Option<CountedRequest>, SalesError> {
         let Some(network) = from else { return Ok(None) };
         let now_ms = self.0.replica.now_ms();
         let wish = {
-            let catalog = self.0.replica.catalog_copy().read();
+            let catalog = self.0.replica.catalog_cache().read();
             // The ledger rejects unknown performances itself.
             let Some(performance) = catalog.performance(request.performance) else { return Ok(None) };
             let map = catalog
                 .hall(performance.hall)
                 .and_then(|hall| hall.maps.get((performance.seat_map_version as usize).checked_sub(1)?));
-            Wish {
+            SeatRequest {
                 network,
                 performance: performance.id,
                 capacity: map.map_or(0, |map| map.seats.saturating_add(map.standing)),
-                places: places_in(&request.selection),
+                places: seat_count(&request.selection),
                 until_ms: now_ms.saturating_add(performance.sale.pace.hold_ms),
             }
         };
-        Ok(self.0.unpaid.ask(wish, key, now_ms)?)
+        Ok(self.0.unpaid.try_acquire(wish, key, now_ms)?)
     }
 
     /// Submits a command whose seats were counted toward the network's unpaid-seat limit. If the outcome is
     /// unknown, the seats still count toward the limit, so disconnecting early does not bypass it.
-    pub(super) async fn ask_for(
+    pub(super) async fn submit_counted(
         &self,
-        asked: Option<&Asked>,
-        key: Option<Key>,
+        asked: Option<&CountedRequest>,
+        key: Option<RequestKey>,
         command: Command,
-    ) -> Result<Outcome, NotDone> {
-        let answered = self.ask(key, command).await;
+    ) -> Result<Outcome, SalesError> {
+        let answered = self.submit(key, command).await;
         if let (Some(asked), Err(not_done)) = (asked, &answered)
-            && !not_done.may_be_done()
+            && !not_done.may_have_applied()
         {
-            self.0.unpaid.refused(asked);
+            self.0.unpaid.record_rejection(asked);
         }
         answered
     }
@@ -87,13 +87,13 @@ impl Selling {
     /// # Errors
     /// [`Refusal::UnknownHold`] for other callers or if the hold has expired at `now_ms`;
     /// [`Refusal::HoldOrdered`] if it has become an order. Also fails if storage fails.
-    pub fn hold_for(
+    pub fn authorized_hold(
         &self,
         id: HoldId,
         secret: Option<Secret>,
         account: Option<AccountId>,
         now_ms: u64,
-    ) -> Result<Hold, NotDone> {
+    ) -> Result<Hold, SalesError> {
         let hold = self.0.replica.snapshot()?.ledger()?.hold(id).map_err(Failure::from)?;
         let may = |hold: &Hold| {
             secret == Some(hold.secret)
@@ -102,7 +102,7 @@ impl Selling {
         let hold = hold.filter(|hold| may(hold) && hold.expires_at_ms > now_ms);
         match hold {
             Some(hold) => Ok(hold),
-            None => Err(self.gone(id, secret, account)?.into()),
+            None => Err(self.missing_hold_refusal(id, secret, account)?.into()),
         }
     }
 
@@ -111,7 +111,7 @@ impl Selling {
     ///
     /// # Errors
     /// If storage fails.
-    pub fn secret_of(&self, id: HoldId, account: AccountId) -> Result<Option<Secret>, Failure> {
+    pub fn hold_secret(&self, id: HoldId, account: AccountId) -> Result<Option<Secret>, Failure> {
         let snapshot = self.0.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
         if let Some(hold) = ledger.hold(id)? {
@@ -123,7 +123,7 @@ impl Selling {
 
     /// Returns the rejection for a missing hold. It reveals that the hold became an order only to callers who
     /// may see that order.
-    pub(super) fn gone(
+    pub(super) fn missing_hold_refusal(
         &self,
         id: HoldId,
         secret: Option<Secret>,
@@ -141,10 +141,15 @@ impl Selling {
     ///
     /// # Errors
     /// If the ledger rejects the command or does not respond.
-    pub async fn release(&self, key: Option<Key>, hold: HoldId, secret: Secret) -> Result<(), NotDone> {
-        let outcome = self.ask(key, Command::ReleaseHold { hold, secret }).await?;
-        let Outcome::Done = outcome else { return Err(misplaced(&outcome)) };
-        self.0.unpaid.given_back(hold.0, self.0.replica.now_ms());
+    pub async fn release_hold(
+        &self,
+        key: Option<RequestKey>,
+        hold: HoldId,
+        secret: Secret,
+    ) -> Result<(), SalesError> {
+        let outcome = self.submit(key, Command::ReleaseHold { hold, secret }).await?;
+        let Outcome::Done = outcome else { return Err(unexpected_outcome(&outcome)) };
+        self.0.unpaid.record_release(hold.0, self.0.replica.now_ms());
         Ok(())
     }
 
@@ -152,16 +157,21 @@ impl Selling {
     ///
     /// # Errors
     /// If the ledger rejects the command or does not respond.
-    pub async fn extend(&self, key: Option<Key>, hold: HoldId, secret: Secret) -> Result<u64, NotDone> {
-        let outcome = self.ask(key, Command::ExtendHold { hold, secret }).await?;
-        let Outcome::Extended { expires_at_ms } = outcome else { return Err(misplaced(&outcome)) };
-        self.0.unpaid.prolonged(hold.0, expires_at_ms);
+    pub async fn extend_hold(
+        &self,
+        key: Option<RequestKey>,
+        hold: HoldId,
+        secret: Secret,
+    ) -> Result<u64, SalesError> {
+        let outcome = self.submit(key, Command::ExtendHold { hold, secret }).await?;
+        let Outcome::Extended { expires_at_ms } = outcome else { return Err(unexpected_outcome(&outcome)) };
+        self.0.unpaid.record_extension(hold.0, expires_at_ms);
         Ok(expires_at_ms)
     }
 }
 
 /// Returns the number of seats in a selection.
-fn places_in(selection: &Selection) -> u32 {
+fn seat_count(selection: &Selection) -> u32 {
     match selection {
         Selection::Seats(seats) => u32::try_from(seats.len()).unwrap_or(u32::MAX),
         Selection::BestAvailable(best) => u32::try_from(best.concessions.len()).unwrap_or(u32::MAX),

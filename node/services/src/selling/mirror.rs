@@ -12,9 +12,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use marquee_cluster::context::NodeContext;
-use marquee_cluster::home_client::RpcResponse;
+use marquee_cluster::leader_client::RpcResponse;
 use marquee_cluster::replica::Failure;
-use marquee_cluster::rpc::{self, Reply, RpcRequest, SeatNews};
+use marquee_cluster::rpc::{self, Reply, RpcRequest, SeatUpdate};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::change::{SeatChange, SeatStatus};
 use marquee_ledger::read::Availability;
@@ -27,33 +27,35 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::live::{Base, Live, SeatWatch};
+use super::live::{LiveUpdates, SeatSnapshot, SeatWatch};
+#[doc(hidden)]
+pub use crate::compat::selling::mirror::*;
 
 /// The timeout for starting a subscription.
-const BEGIN_MAX: Duration = Duration::from_secs(5);
+const SUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Delays between attempts to resubscribe.
-const RETRY: Backoff = Backoff::exponential(Duration::from_millis(20), Duration::from_secs(1));
+const RETRY_BACKOFF: Backoff = Backoff::exponential(Duration::from_millis(20), Duration::from_secs(1));
 /// The interval for checking whether there are still watchers.
-const LOOK: Duration = Duration::from_secs(15);
+const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(15);
 
 /// Serves live seat updates for performances of which this node has no replica.
-pub struct Mirror {
+pub struct SeatMirror {
     context: Arc<NodeContext>,
     /// The node's own group.
     here: GroupId,
-    live: Live,
-    relays: Mutex<HashMap<PerformanceId, Arc<Relay>>>,
+    live: LiveUpdates,
+    relays: Mutex<HashMap<PerformanceId, Arc<SeatRelay>>>,
     stopping: CancellationToken,
 }
 
 /// One performance's seats, as last reported by its leader.
-struct Relay {
+struct SeatRelay {
     performance: PerformanceId,
-    known: watch::Sender<Known>,
+    known: watch::Sender<MirroredSeats>,
 }
 
 #[derive(Default)]
-enum Known {
+enum MirroredSeats {
     /// No report has arrived yet.
     #[default]
     NotYet,
@@ -63,17 +65,17 @@ enum Known {
     Nothing,
 }
 
-impl Mirror {
+impl SeatMirror {
     /// Creates a mirror with no subscriptions.
     #[must_use]
     pub fn new(context: Arc<NodeContext>, here: GroupId, stopping: CancellationToken) -> Arc<Self> {
-        let live = Live::new(&context.workers, None);
+        let live = LiveUpdates::new(&context.workers, None);
         Arc::new(Self { context, here, live, relays: Mutex::default(), stopping })
     }
 
     /// Returns the number of performances to which this node is subscribed.
     #[must_use]
-    pub fn subscriptions(&self) -> usize {
+    pub fn subscription_count(&self) -> usize {
         self.relays.lock().len()
     }
 
@@ -82,8 +84,8 @@ impl Mirror {
         let watch = self.live.watch_seats(performance, max)?;
         let mut relays = self.relays.lock();
         relays.entry(performance).or_insert_with(|| {
-            let relay = Arc::new(Relay { performance, known: watch::Sender::default() });
-            let following = Arc::clone(self).follow(Arc::clone(&relay));
+            let relay = Arc::new(SeatRelay { performance, known: watch::Sender::default() });
+            let following = Arc::clone(self).run_subscription(Arc::clone(&relay));
             tokio::spawn(self.stopping.clone().run_until_cancelled_owned(following));
             relay
         });
@@ -94,59 +96,59 @@ impl Mirror {
     ///
     /// # Errors
     /// [`Failure::NotHome`] if its leader is unreachable.
-    pub async fn current(&self, performance: PerformanceId) -> Result<Option<u64>, Failure> {
-        self.with(performance, |seats| seats.seq).await
+    pub async fn current_seq(&self, performance: PerformanceId) -> Result<Option<u64>, Failure> {
+        self.with_availability(performance, |seats| seats.seq).await
     }
 
     /// Returns the snapshot from which a watch starts, or `None` if the performance does not exist.
     ///
     /// # Errors
-    /// See [`current`](Self::current).
+    /// See [`current_seq`](Self::current_seq).
     pub async fn begin_watch(
         &self,
         performance: PerformanceId,
         watch: &mut SeatWatch,
-    ) -> Result<Option<Arc<Base>>, Failure> {
-        watch.begin(async || self.with(performance, Availability::clone).await).await
+    ) -> Result<Option<Arc<SeatSnapshot>>, Failure> {
+        watch.initial_snapshot(async || self.with_availability(performance, Availability::clone).await).await
     }
 
-    async fn with<T>(
+    async fn with_availability<T>(
         &self,
         performance: PerformanceId,
         read: impl FnOnce(&Availability) -> T,
     ) -> Result<Option<T>, Failure> {
-        let group = self.context.group(Partition::Venue(performance.partition()), self.here);
+        let group = self.context.owning_group(Partition::Venue(performance.partition()), self.here);
         let silent = || Failure::NotHome { group, home: None };
         let relay = self.relays.lock().get(&performance).cloned().ok_or_else(silent)?;
         let mut known = relay.known.subscribe();
-        let told = known.wait_for(|known| !matches!(known, Known::NotYet));
-        let told = tokio::time::timeout(BEGIN_MAX, told).await.map_err(|_elapsed| silent())?;
+        let told = known.wait_for(|known| !matches!(known, MirroredSeats::NotYet));
+        let told = tokio::time::timeout(SUBSCRIBE_TIMEOUT, told).await.map_err(|_elapsed| silent())?;
         match &*told.map_err(|_ended| silent())? {
-            Known::Seats(seats) => Ok(Some(read(seats))),
-            Known::Nothing | Known::NotYet => Ok(None),
+            MirroredSeats::Seats(seats) => Ok(Some(read(seats))),
+            MirroredSeats::Nothing | MirroredSeats::NotYet => Ok(None),
         }
     }
 
     /// Stays subscribed, reconnecting as needed, for as long as there are watchers.
-    async fn follow(self: Arc<Self>, relay: Arc<Relay>) {
+    async fn run_subscription(self: Arc<Self>, relay: Arc<SeatRelay>) {
         let performance = relay.performance;
-        let mut delays = RETRY.delays();
+        let mut delays = RETRY_BACKOFF.delays();
         loop {
-            if !self.is_wanted(&relay) {
+            if !self.retain_if_watched(&relay) {
                 return;
             }
-            let group = self.context.group(Partition::Venue(performance.partition()), self.here);
+            let group = self.context.owning_group(Partition::Venue(performance.partition()), self.here);
             let request = RpcRequest::WatchSeats { performance, after: relay.seq() };
-            let deadline = Instant::now() + BEGIN_MAX;
+            let deadline = Instant::now() + SUBSCRIBE_TIMEOUT;
             match self.context.home_client.send(group, &request, deadline, true).await {
                 Ok(RpcResponse { reply: Reply::Seats, rest: Some(news) }) => {
-                    if self.read(&relay, group, news).await {
+                    if self.consume_updates(&relay, group, news).await {
                         delays.reset();
                     }
                 }
                 Ok(RpcResponse { reply: Reply::Nothing, .. }) => {
-                    relay.known.send_replace(Known::Nothing);
-                    self.live.begin_anew(performance);
+                    relay.known.send_replace(MirroredSeats::Nothing);
+                    self.live.reset_watchers(performance);
                     self.relays.lock().remove(&performance);
                     return;
                 }
@@ -162,7 +164,7 @@ impl Mirror {
     }
 
     /// Returns whether the relay has watchers, and removes it if not.
-    fn is_wanted(&self, relay: &Relay) -> bool {
+    fn retain_if_watched(&self, relay: &SeatRelay) -> bool {
         let mut relays = self.relays.lock();
         let is_wanted = self.live.is_watched(relay.performance);
         if !is_wanted {
@@ -172,32 +174,37 @@ impl Mirror {
     }
 
     /// Processes a subscription until it ends or the leader changes. Returns whether any update arrived.
-    async fn read(&self, relay: &Relay, group: GroupId, mut news: Box<dyn FrameReceiver>) -> bool {
-        let mut hints = self.context.home_client.changes();
-        let mut places = self.context.views.changes();
-        let told_by: Option<(NodeId, u64)> = self.context.home_client.home_of(group);
-        let mut look = tokio::time::interval_at(Instant::now() + LOOK, LOOK);
+    async fn consume_updates(
+        &self,
+        relay: &SeatRelay,
+        group: GroupId,
+        mut news: Box<dyn FrameReceiver>,
+    ) -> bool {
+        let mut hints = self.context.home_client.watch_hints();
+        let mut places = self.context.views.subscribe();
+        let told_by: Option<(NodeId, u64)> = self.context.home_client.leader_of(group);
+        let mut look = tokio::time::interval_at(Instant::now() + IDLE_CHECK_INTERVAL, IDLE_CHECK_INTERVAL);
         let mut has_told = false;
         loop {
             tokio::select! {
                 biased;
                 frame = news.receive() => {
                     let Ok(Some(frame)) = frame else { return has_told };
-                    let Some(told) = rpc::read::<SeatNews>(&frame) else { return has_told };
-                    if !self.take(relay, told) {
+                    let Some(told) = rpc::decode_message::<SeatUpdate>(&frame) else { return has_told };
+                    if !self.apply_update(relay, told) {
                         return has_told;
                     }
                     has_told = true;
                 }
                 changed = hints.changed() => {
-                    let is_another = self.context.home_client.home_of(group) != told_by;
+                    let is_another = self.context.home_client.leader_of(group) != told_by;
                     if changed.is_err() || (is_another && told_by.is_some()) {
                         return has_told;
                     }
                 }
                 changed = places.changed() => {
                     let owner = Partition::Venue(relay.performance.partition());
-                    if changed.is_err() || self.context.group(owner, self.here) != group {
+                    if changed.is_err() || self.context.owning_group(owner, self.here) != group {
                         return has_told;
                     }
                 }
@@ -210,23 +217,23 @@ impl Mirror {
 
     /// Applies an update and forwards it to the watchers. Returns `false` if it is inconsistent with the
     /// known state.
-    fn take(&self, relay: &Relay, news: SeatNews) -> bool {
+    fn apply_update(&self, relay: &SeatRelay, news: SeatUpdate) -> bool {
         let change = match news {
-            SeatNews::All { seq, statuses, areas } => {
-                let Some(statuses) = read_statuses(&statuses) else { return false };
-                relay.take_all(Availability { seq, statuses, areas })
+            SeatUpdate::All { seq, statuses, areas } => {
+                let Some(statuses) = decode_statuses(&statuses) else { return false };
+                relay.apply_snapshot(Availability { seq, statuses, areas })
             }
-            SeatNews::Changed { first_seq, seq, seats, areas } => {
-                let Some(seats) = read_seats(&seats) else { return false };
+            SeatUpdate::Changed { first_seq, seq, seats, areas } => {
+                let Some(seats) = decode_seats(&seats) else { return false };
                 let change = SeatChange { performance: relay.performance, seq, seats, areas };
-                relay.take_change(first_seq, change)
+                relay.apply_change(first_seq, change)
             }
         };
         match change {
-            Taken::NoNews => {}
-            Taken::Changed(first_seq, change) => self.live.publish_seats(first_seq, change),
-            Taken::Other => self.live.begin_anew(relay.performance),
-            Taken::Gap => return false,
+            UpdateEffect::NoNews => {}
+            UpdateEffect::Changed(first_seq, change) => self.live.publish_seats(first_seq, change),
+            UpdateEffect::Other => self.live.reset_watchers(relay.performance),
+            UpdateEffect::Gap => return false,
         }
         true
     }
@@ -234,7 +241,7 @@ impl Mirror {
 
 /// The effect of applying an update.
 #[derive(Debug, PartialEq, Eq)]
-enum Taken {
+enum UpdateEffect {
     /// There is nothing to forward.
     NoNews,
     /// A change to forward, with the first sequence number that it covers.
@@ -245,31 +252,31 @@ enum Taken {
     Gap,
 }
 
-impl Relay {
+impl SeatRelay {
     fn seq(&self) -> Option<u64> {
         match &*self.known.borrow() {
-            Known::Seats(seats) => Some(seats.seq),
-            Known::NotYet | Known::Nothing => None,
+            MirroredSeats::Seats(seats) => Some(seats.seq),
+            MirroredSeats::NotYet | MirroredSeats::Nothing => None,
         }
     }
 
     /// Replaces the state with a snapshot and returns the difference.
-    fn take_all(&self, now: Availability) -> Taken {
-        let mut taken = Taken::NoNews;
+    fn apply_snapshot(&self, now: Availability) -> UpdateEffect {
+        let mut taken = UpdateEffect::NoNews;
         self.known.send_modify(|known| {
-            if let Known::Seats(before) = known {
-                taken = difference(self.performance, before, &now);
+            if let MirroredSeats::Seats(before) = known {
+                taken = diff_snapshots(self.performance, before, &now);
             }
-            *known = Known::Seats(now);
+            *known = MirroredSeats::Seats(now);
         });
         taken
     }
 
     /// Applies a change that follows the known state without a gap.
-    fn take_change(&self, first_seq: u64, change: SeatChange) -> Taken {
-        let mut taken = Taken::Gap;
+    fn apply_change(&self, first_seq: u64, change: SeatChange) -> UpdateEffect {
+        let mut taken = UpdateEffect::Gap;
         self.known.send_modify(|known| {
-            let Known::Seats(seats) = known else { return };
+            let MirroredSeats::Seats(seats) = known else { return };
             let fits = first_seq <= seats.seq + 1
                 && change.seats.iter().all(|(seat, _)| (*seat as usize) < seats.statuses.len())
                 && change.areas.iter().all(|(area, _)| usize::from(*area) < seats.areas.len());
@@ -277,7 +284,7 @@ impl Relay {
                 return;
             }
             if change.seq <= seats.seq {
-                taken = Taken::NoNews;
+                taken = UpdateEffect::NoNews;
                 return;
             }
             seats.seq = change.seq;
@@ -287,17 +294,17 @@ impl Relay {
             for (area, free) in &change.areas {
                 seats.areas[usize::from(*area)] = *free;
             }
-            taken = Taken::Changed(first_seq, change);
+            taken = UpdateEffect::Changed(first_seq, change);
         });
         taken
     }
 }
 
 /// Returns the difference between two snapshots of a performance's seats.
-fn difference(performance: PerformanceId, before: &Availability, now: &Availability) -> Taken {
+fn diff_snapshots(performance: PerformanceId, before: &Availability, now: &Availability) -> UpdateEffect {
     let is_same_map = before.statuses.len() == now.statuses.len() && before.areas.len() == now.areas.len();
     if !is_same_map || now.seq < before.seq {
-        return Taken::Other;
+        return UpdateEffect::Other;
     }
     // The hall's size bounds both counters, so they cannot overflow.
     let seats = (0..).zip(&now.statuses).zip(&before.statuses);
@@ -305,14 +312,14 @@ fn difference(performance: PerformanceId, before: &Availability, now: &Availabil
     let areas = (0..).zip(&now.areas).zip(&before.areas);
     let areas = areas.filter(|((_, now), before)| now != before).map(|((area, now), _)| (area, *now));
     let change = SeatChange { performance, seq: now.seq, seats: seats.collect(), areas: areas.collect() };
-    Taken::Changed(before.seq + 1, change)
+    UpdateEffect::Changed(before.seq + 1, change)
 }
 
-fn read_statuses(bytes: &Bytes) -> Option<Vec<SeatStatus>> {
+fn decode_statuses(bytes: &Bytes) -> Option<Vec<SeatStatus>> {
     bytes.iter().map(|byte| SeatStatus::from_byte(*byte)).collect()
 }
 
-fn read_seats(seats: &[(u32, u8)]) -> Option<Vec<(u32, SeatStatus)>> {
+fn decode_seats(seats: &[(u32, u8)]) -> Option<Vec<(u32, SeatStatus)>> {
     seats.iter().map(|(seat, status)| Some((*seat, SeatStatus::from_byte(*status)?))).collect()
 }
 
@@ -331,27 +338,34 @@ mod tests {
     #[test]
     fn new_snapshot_is_forwarded_as_a_difference() {
         use SeatStatus::{Booked, Free, Held};
-        let relay = Relay { performance: PerformanceId(1), known: watch::Sender::default() };
-        assert_eq!(relay.take_all(seats(7, &[Free, Free, Held], &[9])), Taken::NoNews);
+        let relay = SeatRelay { performance: PerformanceId(1), known: watch::Sender::default() };
+        assert_eq!(relay.apply_snapshot(seats(7, &[Free, Free, Held], &[9])), UpdateEffect::NoNews);
         let changed = change(9, &[(0, Held)], &[]);
-        assert_eq!(relay.take_change(8, changed.clone()), Taken::Changed(8, changed));
+        assert_eq!(relay.apply_change(8, changed.clone()), UpdateEffect::Changed(8, changed));
         let different = change(14, &[(2, Booked)], &[(0, 8)]);
-        assert_eq!(relay.take_all(seats(14, &[Held, Free, Booked], &[8])), Taken::Changed(10, different));
+        assert_eq!(
+            relay.apply_snapshot(seats(14, &[Held, Free, Booked], &[8])),
+            UpdateEffect::Changed(10, different)
+        );
         assert_eq!(relay.seq(), Some(14));
-        assert_eq!(relay.take_all(seats(13, &[Free, Free, Free], &[9])), Taken::Other, "it is older");
-        assert_eq!(relay.take_all(seats(20, &[Free], &[9])), Taken::Other, "it is another map");
+        assert_eq!(
+            relay.apply_snapshot(seats(13, &[Free, Free, Free], &[9])),
+            UpdateEffect::Other,
+            "it is older"
+        );
+        assert_eq!(relay.apply_snapshot(seats(20, &[Free], &[9])), UpdateEffect::Other, "it is another map");
     }
 
     #[test]
     fn change_after_gap_or_for_unknown_seats_is_rejected() {
         use SeatStatus::{Free, Held};
-        let relay = Relay { performance: PerformanceId(1), known: watch::Sender::default() };
-        assert_eq!(relay.take_change(1, change(1, &[], &[])), Taken::Gap, "nothing is known yet");
-        relay.take_all(seats(7, &[Free, Free], &[]));
-        assert_eq!(relay.take_change(9, change(9, &[(0, Held)], &[])), Taken::Gap);
-        assert_eq!(relay.take_change(8, change(8, &[(2, Held)], &[])), Taken::Gap);
-        assert_eq!(relay.take_change(8, change(8, &[], &[(0, 1)])), Taken::Gap);
-        assert_eq!(relay.take_change(5, change(6, &[(0, Held)], &[])), Taken::NoNews, "it is known");
+        let relay = SeatRelay { performance: PerformanceId(1), known: watch::Sender::default() };
+        assert_eq!(relay.apply_change(1, change(1, &[], &[])), UpdateEffect::Gap, "nothing is known yet");
+        relay.apply_snapshot(seats(7, &[Free, Free], &[]));
+        assert_eq!(relay.apply_change(9, change(9, &[(0, Held)], &[])), UpdateEffect::Gap);
+        assert_eq!(relay.apply_change(8, change(8, &[(2, Held)], &[])), UpdateEffect::Gap);
+        assert_eq!(relay.apply_change(8, change(8, &[], &[(0, 1)])), UpdateEffect::Gap);
+        assert_eq!(relay.apply_change(5, change(6, &[(0, Held)], &[])), UpdateEffect::NoNews, "it is known");
         assert_eq!(relay.seq(), Some(7));
     }
 }

@@ -2,84 +2,91 @@
 //!
 //! The ledger makes all decisions about seats and money. This module authorizes requests to it, combines
 //! catalog and ledger data, and notifies waiting clients: browsers with an open seat map ([`live`]) and
-//! buyers whose payment is in progress ([`Selling::settled`]).
+//! buyers whose payment is in progress ([`SalesService::await_payment`]).
 //!
-//! Reading order: [`hall`] (seat ids and labels), [`live`], [`rights`], [`unpaid`] (the unpaid-seat limit),
+//! Reading order: [`hall`] (seat ids and labels), [`live`], [`permissions`], [`unpaid_limit`] (the unpaid-seat limit),
 //! then the services [`holds`], [`orders`] and [`tickets`] with their [`codes`], `joining` (linking guest
-//! orders), and the organizer's reports in [`books`].
+//! orders), and the organizer's reports in [`reports`].
 //!
 //! **Architecture invariant**: nothing here deals with JSON or HTTP status codes, and nothing here decides
 //! whether a seat is available.
 
-pub mod books;
 pub mod codes;
+pub mod consistency_check;
+mod guest_linking;
 pub mod hall;
 pub mod holds;
-mod joining;
 pub mod live;
 pub mod mirror;
 pub mod orders;
-pub mod rights;
-mod tables;
+pub mod permissions;
+pub mod reports;
+pub mod sales_totals;
+mod table_detection;
 pub mod tickets;
-pub mod unpaid;
+pub mod unpaid_limit;
+pub mod view_counts;
+pub mod waitlist;
+pub mod wallets;
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use books::counted::Counts;
+#[doc(hidden)]
+pub use crate::compat::selling::*;
 use codes::TicketKeys;
-use hall::{HallMap, Halls};
+use hall::{HallMap, HallMapCache};
 use jiff::tz::TimeZone;
-use live::{Base, Live, SeatWatch};
+use live::{LiveUpdates, SeatSnapshot, SeatWatch};
+use marquee_cluster::public_cache::SeatAvailability;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
-use marquee_cluster::spread::Free;
 use marquee_config::GatewayKind;
 use marquee_ledger::read::{self, Availability};
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{Command, Key, Outcome, PerformanceId, Refusal, Request};
+use marquee_ledger::{Command, Outcome, PerformanceId, Refusal, Request, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::catalog::entity::{Event, Hall, Performance, Venue};
 use marquee_state::levels;
 use marquee_state::partition::Partition;
-use unpaid::{TooMuchUnpaid, Unpaid};
+use reports::revenue_cache::RevenueCache;
+use unpaid_limit::{UnpaidLimitExceeded, UnpaidSeatLimiter};
 
 /// The sales service. Cheap to clone.
 #[derive(Clone)]
-pub struct Selling(Arc<Parts>);
+pub struct SalesService(Arc<SalesServiceInner>);
 
-struct Parts {
+struct SalesServiceInner {
     replica: Replica,
-    live: Arc<Live>,
-    halls: Halls,
+    live: Arc<LiveUpdates>,
+    halls: HallMapCache,
     keys: Arc<TicketKeys>,
     gateway: GatewayKind,
     /// The seller's name from the settings.
     seller: String,
     /// Whether e-mail is enabled.
     writes: bool,
-    counts: Counts,
-    unpaid: Arc<Unpaid>,
+    counts: RevenueCache,
+    unpaid: Arc<UnpaidSeatLimiter>,
 }
 
 /// The reason a sales operation failed.
 #[derive(Debug, thiserror::Error)]
-pub enum NotDone {
+pub enum SalesError {
     /// The ledger rejected the command. Nothing changed.
     #[error(transparent)]
     Refused(#[from] Refusal),
     /// The caller's network is over its unpaid-seat limit. No command was submitted.
     #[error(transparent)]
-    TooMuchUnpaid(#[from] TooMuchUnpaid),
+    TooMuchUnpaid(#[from] UnpaidLimitExceeded),
     /// The group failed or did not respond.
     #[error(transparent)]
     Failed(#[from] Failure),
 }
 
-impl NotDone {
+impl SalesError {
     /// Returns whether the command may have been applied despite the error.
-    const fn may_be_done(&self) -> bool {
+    const fn may_have_applied(&self) -> bool {
         match self {
             Self::Refused(_) | Self::TooMuchUnpaid(_) => false,
             Self::Failed(failure) => match failure {
@@ -100,7 +107,7 @@ impl NotDone {
 
 /// A performance with its event, venue and hall from the catalog.
 #[derive(Clone)]
-pub struct Showing {
+pub struct PerformanceDetails {
     /// The performance itself.
     pub performance: Arc<Performance>,
     /// The performance's event.
@@ -114,7 +121,7 @@ pub struct Showing {
 }
 
 /// A consistent snapshot of a performance's seats.
-pub struct SeatsNow {
+pub struct SeatMapState {
     /// The performance's terms and seat counts.
     pub performance: read::Performance,
     /// The status of every seat and area.
@@ -123,46 +130,50 @@ pub struct SeatsNow {
     pub map: Arc<HallMap>,
 }
 
-impl Selling {
+impl SalesService {
     /// Creates the sales service for `replica`. `live` and `unpaid` must be registered as its listeners.
     #[must_use]
     pub fn new(
         replica: Replica,
-        live: Arc<Live>,
-        unpaid: Arc<Unpaid>,
+        live: Arc<LiveUpdates>,
+        unpaid: Arc<UnpaidSeatLimiter>,
         keys: Arc<TicketKeys>,
         settings: &marquee_config::Cluster,
     ) -> Self {
-        Self(Arc::new(Parts {
+        Self(Arc::new(SalesServiceInner {
             replica,
             live,
-            halls: Halls::new(),
+            halls: HallMapCache::new(),
             keys,
             gateway: settings.payments.gateway,
             seller: settings.seller.name.clone(),
-            writes: settings.mail.is_sent(),
-            counts: Counts::default(),
+            writes: settings.mail.is_enabled(),
+            counts: RevenueCache::default(),
             unpaid,
         }))
     }
 
     /// Returns the buyer's language to store on an order. It is empty if this group sends no e-mail.
     #[must_use]
-    pub fn language(&self, tag: &str) -> String {
-        let writes = self.0.writes && self.0.replica.group().level() >= levels::MESSAGES;
+    pub fn order_language(&self, tag: &str) -> String {
+        let writes = self.0.writes && self.0.replica.group().level() >= levels::EMAIL_MESSAGES;
         if writes { tag.to_owned() } else { String::new() }
     }
 
     /// Returns the seller's name to store on an order. It is empty if this group's feature level does not
     /// support it.
     #[must_use]
-    pub fn seller(&self) -> String {
-        if self.0.replica.group().level() >= levels::SELLERS { self.0.seller.clone() } else { String::new() }
+    pub fn seller_name(&self) -> String {
+        if self.0.replica.group().level() >= levels::ORDER_SELLERS {
+            self.0.seller.clone()
+        } else {
+            String::new()
+        }
     }
 
     /// Returns the name of the configured payment gateway.
     #[must_use]
-    pub fn gateway(&self) -> &'static str {
+    pub fn gateway_name(&self) -> &'static str {
         match self.0.gateway {
             GatewayKind::Sandbox => "sandbox",
             GatewayKind::Stripe => "stripe",
@@ -171,45 +182,45 @@ impl Selling {
 
     /// Returns the maximum number of seats per hold.
     #[must_use]
-    pub fn places_max(&self) -> u32 {
-        self.0.replica.limits_now().places_per_hold_max
+    pub fn max_seats_per_hold(&self) -> u32 {
+        self.0.replica.current_limits().places_per_hold_max
     }
 
     /// Returns the keys that sign ticket codes.
     #[must_use]
-    pub fn keys(&self) -> &TicketKeys {
+    pub fn ticket_keys(&self) -> &TicketKeys {
         &self.0.keys
     }
 
     /// Returns a published performance from the catalog.
     #[must_use]
     pub fn performance(&self, id: PerformanceId) -> Option<Arc<Performance>> {
-        self.0.replica.catalog_copy().read().performance(id).cloned()
+        self.0.replica.catalog_cache().read().performance(id).cloned()
     }
 
     /// Returns a performance, published or not. Use this for its owner and for existing sales, since this
     /// node's catalog copy may not have the publication yet.
     #[must_use]
     pub fn performance_or_draft(&self, id: PerformanceId) -> Option<Arc<Performance>> {
-        self.0.replica.catalog_copy().read().performance_or_draft(id).cloned()
+        self.0.replica.catalog_cache().read().performance_or_draft(id).cloned()
     }
 
     /// Returns a published performance with its event, venue and hall.
     #[must_use]
-    pub fn showing(&self, id: PerformanceId) -> Option<Showing> {
-        self.showing_or_draft(id).filter(|showing| !showing.event.is_draft())
+    pub fn performance_details(&self, id: PerformanceId) -> Option<PerformanceDetails> {
+        self.performance_details_or_draft(id).filter(|showing| !showing.event.is_draft())
     }
 
-    /// Like [`showing`](Self::showing), but includes drafts, which only their owner may see.
+    /// Like [`performance_details`](Self::performance_details), but includes drafts, which only their owner may see.
     #[must_use]
-    pub fn showing_or_draft(&self, id: PerformanceId) -> Option<Showing> {
-        let catalog = self.0.replica.catalog_copy().read();
+    pub fn performance_details_or_draft(&self, id: PerformanceId) -> Option<PerformanceDetails> {
+        let catalog = self.0.replica.catalog_cache().read();
         let performance = Arc::clone(catalog.performance_or_draft(id)?);
-        Some(Showing {
+        Some(PerformanceDetails {
             event: Arc::clone(catalog.event_or_draft(performance.event)?),
             venue: Arc::clone(catalog.venue(performance.venue)?),
             hall: Arc::clone(catalog.hall(performance.hall)?),
-            zone: catalog.zone(performance.venue),
+            zone: catalog.time_zone(performance.venue),
             performance,
         })
     }
@@ -218,7 +229,7 @@ impl Selling {
     ///
     /// # Errors
     /// If storage fails or the map is missing.
-    pub fn map_of(&self, performance: &Performance) -> Result<Arc<HallMap>, Failure> {
+    pub fn seat_map(&self, performance: &Performance) -> Result<Arc<HallMap>, Failure> {
         let (hall, version) = (performance.hall, performance.seat_map_version);
         self.0.halls.get(hall, version, || self.0.replica.seat_map(hall, version))
     }
@@ -227,21 +238,21 @@ impl Selling {
     ///
     /// # Errors
     /// If storage fails.
-    pub fn seats_now(&self, id: PerformanceId) -> Result<Option<SeatsNow>, Failure> {
+    pub fn current_seats(&self, id: PerformanceId) -> Result<Option<SeatMapState>, Failure> {
         let snapshot = self.0.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
         let Some(performance) = ledger.performance(id)? else { return Ok(None) };
         let Some(availability) = ledger.availability(id)? else { return Ok(None) };
         let (hall, version) = (performance.terms.hall, performance.terms.layout_version);
         let map = self.0.halls.get(hall, version, || Ok(snapshot.catalog().seat_map(hall, version)?))?;
-        Ok(Some(SeatsNow { performance, availability, map }))
+        Ok(Some(SeatMapState { performance, availability, map }))
     }
 
     /// Returns a performance's current terms and seat counts from the ledger.
     ///
     /// # Errors
     /// If storage fails.
-    pub fn sold(&self, id: PerformanceId) -> Result<Option<read::Performance>, Failure> {
+    pub fn ledger_performance(&self, id: PerformanceId) -> Result<Option<read::Performance>, Failure> {
         Ok(self.0.replica.snapshot()?.ledger()?.performance(id)?)
     }
 
@@ -251,13 +262,13 @@ impl Selling {
     ///
     /// # Errors
     /// If storage fails.
-    pub fn free(&self, ids: &[PerformanceId]) -> Result<Vec<Option<Free>>, Failure> {
+    pub fn availability(&self, ids: &[PerformanceId]) -> Result<Vec<Option<SeatAvailability>>, Failure> {
         let mut snapshots: BTreeMap<GroupId, Option<Snapshot>> = BTreeMap::new();
         let context = self.0.replica.context();
         let mut all = Vec::with_capacity(ids.len());
         for id in ids {
             let owner = Partition::Venue(id.partition());
-            let snapshot = match snapshots.entry(context.group(owner, self.0.replica.id())) {
+            let snapshot = match snapshots.entry(context.owning_group(owner, self.0.replica.id())) {
                 Entry::Occupied(known) => known.into_mut(),
                 Entry::Vacant(unknown) => {
                     let replica = self.0.replica.replica_for(owner);
@@ -265,8 +276,8 @@ impl Selling {
                 }
             };
             all.push(match snapshot {
-                Some(snapshot) => snapshot.ledger()?.performance(*id)?.map(|sold| free_of(&sold)),
-                None => context.spread.free(*id),
+                Some(snapshot) => snapshot.ledger()?.performance(*id)?.map(|sold| availability_of(&sold)),
+                None => context.spread.availability(*id),
             });
         }
         Ok(all)
@@ -276,12 +287,12 @@ impl Selling {
     ///
     /// # Errors
     /// If storage fails.
-    pub fn full(
+    pub fn sold_out_performances(
         &self,
         ids: impl IntoIterator<Item = PerformanceId>,
     ) -> Result<BTreeSet<PerformanceId>, Failure> {
         let ids: Vec<_> = ids.into_iter().collect();
-        let free = self.free(&ids)?;
+        let free = self.availability(&ids)?;
         let listed = ids.into_iter().zip(free);
         Ok(listed
             .filter(|(_id, free)| free.is_some_and(|free| free.free == 0))
@@ -298,35 +309,35 @@ impl Selling {
     ///
     /// # Errors
     /// If storage fails.
-    pub async fn begin_watch(
+    pub async fn begin_seat_watch(
         &self,
         id: PerformanceId,
         watch: &mut SeatWatch,
-    ) -> Result<Option<Arc<Base>>, Failure> {
+    ) -> Result<Option<Arc<SeatSnapshot>>, Failure> {
         let replica = self.0.replica.clone();
         // Reading a stadium's seats takes milliseconds, so use a blocking thread.
         let read = async || {
             let read = move || Ok::<_, Failure>(replica.snapshot()?.ledger()?.availability(id)?);
             tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)?
         };
-        watch.begin(read).await
+        watch.initial_snapshot(read).await
     }
 
     /// Submits a command to the ledger and returns its outcome.
-    async fn ask(&self, key: Option<Key>, command: Command) -> Result<Outcome, NotDone> {
-        Ok(self.0.replica.ledger(Request { key, command }).await?.result?)
+    async fn submit(&self, key: Option<RequestKey>, command: Command) -> Result<Outcome, SalesError> {
+        Ok(self.0.replica.submit_ledger(Request { key, command }).await?.result?)
     }
 }
 
 /// Computes a performance's availability from its seat and area counts.
 #[must_use]
-pub fn free_of(sold: &read::Performance) -> Free {
+pub fn availability_of(sold: &read::Performance) -> SeatAvailability {
     let sum = |count: fn(&read::AreaCounts) -> u32| {
         sold.areas.iter().fold(0u32, |sum, area| sum.saturating_add(count(area)))
     };
     let is_scheduled = sold.status == PerformanceStatus::Scheduled;
     let free = sold.seats.free.saturating_add(sum(|area| area.free));
-    Free {
+    SeatAvailability {
         free: if is_scheduled { free } else { 0 },
         capacity: sold.seats.capacity().saturating_add(sum(|area| area.free + area.held + area.booked)),
         is_scheduled,
@@ -334,7 +345,7 @@ pub fn free_of(sold: &read::Performance) -> Free {
 }
 
 /// Returns the error for an outcome that does not match its command, which is a bug.
-pub(crate) fn misplaced(outcome: &impl std::fmt::Debug) -> NotDone {
+pub(crate) fn unexpected_outcome(outcome: &impl std::fmt::Debug) -> SalesError {
     let what = format!("a ledger command returned an unexpected outcome: {outcome:?}");
-    Failure::Broken(marquee_ledger::Broken::Contradiction { what }).into()
+    Failure::Broken(marquee_ledger::FatalError::Contradiction { what }).into()
 }

@@ -2,49 +2,55 @@
 
 use std::time::Duration;
 
-use marquee_cluster::queries::orders::OrderNumbered;
+use marquee_cluster::queries::orders::OrderByNumberQuery;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::command::{
-    BuyerChange, CancelGround, Cancellation, HoldRequest, OrderRequest, PaymentChoice,
+    BuyerChange, Cancellation, CancellingParty, HoldRequest, OrderRequest, PaymentChoice,
 };
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::order::{Buyer, OrderStatus, PaymentStatus};
 use marquee_ledger::{
-    AccountId, BookingNumber, Command, Key, Order, OrderId, Outcome, PerformanceId, Refusal, TicketId,
+    AccountId, BookingNumber, Command, Order, OrderId, Outcome, PerformanceId, Refusal, RequestKey, TicketId,
 };
 use marquee_state::levels;
 use tokio::time::Instant;
 
-use super::unpaid::{Network, is_paid};
-use super::{NotDone, Selling, misplaced};
+use super::unpaid_limit::{ClientNetwork, is_paid};
+use super::{SalesError, SalesService, unexpected_outcome};
+#[doc(hidden)]
+pub use crate::compat::selling::orders::*;
 
 /// An order with its receipt: the journal's hash chain link that proves the order's current state.
 #[derive(Debug, Clone)]
-pub struct Proved {
+pub struct OrderWithReceipt {
     /// The order itself.
     pub order: Order,
     /// The journal's hash chain link for the entry that last changed the order.
     pub receipt: Option<ChainLink>,
 }
 
-impl Selling {
+impl SalesService {
     /// Places an order for a hold's seats. The payment is in progress when this returns.
     ///
     /// # Errors
     /// If the ledger rejects the command or does not respond.
-    pub async fn order(&self, key: Option<Key>, request: OrderRequest) -> Result<OrderId, NotDone> {
+    pub async fn place_order(
+        &self,
+        key: Option<RequestKey>,
+        request: OrderRequest,
+    ) -> Result<OrderId, SalesError> {
         let (hold, secret) = (request.hold, request.secret);
-        let outcome = match self.ask(key, Command::PlaceOrder(request)).await {
+        let outcome = match self.submit(key, Command::PlaceOrder(request)).await {
             // A retry with a different idempotency key learns whether the first attempt created an order.
-            Err(NotDone::Refused(Refusal::UnknownHold)) => {
-                return Err(self.gone(hold, Some(secret), None)?.into());
+            Err(SalesError::Refused(Refusal::UnknownHold)) => {
+                return Err(self.missing_hold_refusal(hold, Some(secret), None)?.into());
             }
             answered => answered?,
         };
-        let Outcome::Ordered { order, .. } = outcome else { return Err(misplaced(&outcome)) };
+        let Outcome::Ordered { order, .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         if let Some(performance) = self.0.unpaid.performance_of(hold.0) {
-            self.0.unpaid.ordered(hold.0, order, self.pay_until(performance));
-            self.look_whether_paid(order)?;
+            self.0.unpaid.record_order(hold.0, order, self.payment_deadline_ms(performance));
+            self.stop_counting_if_paid(order)?;
         }
         Ok(order)
     }
@@ -56,36 +62,36 @@ impl Selling {
     /// If the network is over its limit, or the ledger rejects the command or does not respond.
     pub async fn buy(
         &self,
-        from: Option<Network>,
-        key: Option<Key>,
+        from: Option<ClientNetwork>,
+        key: Option<RequestKey>,
         hold: HoldRequest,
         buyer: Buyer,
         payment: PaymentChoice,
-    ) -> Result<OrderId, NotDone> {
+    ) -> Result<OrderId, SalesError> {
         self.check_published(&hold)?;
-        let (asked, performance) = (self.count(from, key, &hold)?, hold.performance);
-        let outcome = self.ask_for(asked.as_ref(), key, Command::Buy { hold, buyer, payment }).await?;
-        let Outcome::Ordered { order, .. } = outcome else { return Err(misplaced(&outcome)) };
+        let (asked, performance) = (self.count_unpaid_seats(from, key, &hold)?, hold.performance);
+        let outcome = self.submit_counted(asked.as_ref(), key, Command::Buy { hold, buyer, payment }).await?;
+        let Outcome::Ordered { order, .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         if let Some(asked) = &asked {
-            let (until_ms, now_ms) = (self.pay_until(performance), self.0.replica.now_ms());
-            self.0.unpaid.granted(asked, order.0, until_ms, now_ms);
-            self.look_whether_paid(order)?;
+            let (until_ms, now_ms) = (self.payment_deadline_ms(performance), self.0.replica.now_ms());
+            self.0.unpaid.record_grant(asked, order.0, until_ms, now_ms);
+            self.stop_counting_if_paid(order)?;
         }
         Ok(order)
     }
 
     /// Returns the earliest time at which an order placed now could expire unpaid.
-    fn pay_until(&self, performance: PerformanceId) -> u64 {
+    fn payment_deadline_ms(&self, performance: PerformanceId) -> u64 {
         let payment_ms = self.performance(performance).map_or(0, |known| known.sale.pace.payment_ms);
         self.0.replica.now_ms().saturating_add(payment_ms)
     }
 
     /// Stops counting an order's seats as unpaid if the order was paid before the unpaid-seat limiter learned
     /// its id.
-    fn look_whether_paid(&self, id: OrderId) -> Result<(), Failure> {
+    fn stop_counting_if_paid(&self, id: OrderId) -> Result<(), Failure> {
         let order = self.0.replica.snapshot()?.ledger()?.order(id)?;
         if order.is_some_and(|order| is_paid(order.status)) {
-            self.0.unpaid.paid(id.0);
+            self.0.unpaid.record_payment(id.0);
         }
         Ok(())
     }
@@ -95,18 +101,22 @@ impl Selling {
     ///
     /// # Errors
     /// If storage fails or the order's venue is moving to another group.
-    pub async fn settled(&self, id: OrderId, wait: Duration) -> Result<Option<Proved>, Failure> {
+    pub async fn await_payment(
+        &self,
+        id: OrderId,
+        wait: Duration,
+    ) -> Result<Option<OrderWithReceipt>, Failure> {
         let deadline = Instant::now() + wait;
         loop {
             // Watch before reading, so that no later change is missed.
             let watch = self.0.live.watch_order(id);
-            match self.read(id, |order| !is_under_way(order))? {
+            match self.read_order(id, |order| !is_payment_processing(order))? {
                 Some((_order, false)) => {}
                 Some((proved, true)) => return Ok(Some(proved)),
                 None => return Ok(None),
             }
             if tokio::time::timeout_at(deadline, watch.changed()).await.is_err() {
-                return self.proved(id);
+                return self.order_with_receipt(id);
             }
         }
     }
@@ -115,23 +125,27 @@ impl Selling {
     ///
     /// # Errors
     /// If storage fails.
-    pub fn proved(&self, id: OrderId) -> Result<Option<Proved>, Failure> {
-        Ok(self.read(id, |_order| true)?.map(|(proved, _proof)| proved))
+    pub fn order_with_receipt(&self, id: OrderId) -> Result<Option<OrderWithReceipt>, Failure> {
+        Ok(self.read_order(id, |_order| true)?.map(|(proved, _proof)| proved))
     }
 
     /// Reads an order, and its receipt if `wants` returns true for the order. The returned flag is the result
     /// of `wants`.
-    fn read(&self, id: OrderId, wants: impl Fn(&Order) -> bool) -> Result<Option<(Proved, bool)>, Failure> {
+    fn read_order(
+        &self,
+        id: OrderId,
+        wants: impl Fn(&Order) -> bool,
+    ) -> Result<Option<(OrderWithReceipt, bool)>, Failure> {
         let snapshot = self.0.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
         // If the venue is moving, the order may already have changed in the new group.
-        if !ledger.standing(id.partition())?.sells() {
+        if !ledger.migration_state(id.partition())?.is_selling() {
             return Err(Failure::Moved { group: self.0.replica.id() });
         }
         let Some(order) = ledger.order(id)? else { return Ok(None) };
         let wanted = wants(&order);
-        let receipt = if wanted { ledger.receipt(order.changed_at_index)? } else { None };
-        Ok(Some((Proved { order, receipt }, wanted)))
+        let receipt = if wanted { ledger.chain_link_at(order.changed_at_index)? } else { None };
+        Ok(Some((OrderWithReceipt { order, receipt }, wanted)))
     }
 
     /// Returns up to `limit` of an account's orders before the cursor `before`, newest first. Each is read
@@ -139,24 +153,24 @@ impl Selling {
     ///
     /// # Errors
     /// If a group does not respond.
-    pub async fn orders_of(
+    pub async fn account_orders(
         &self,
         account: AccountId,
         before: Option<OrderId>,
         limit: usize,
-    ) -> Result<Vec<Proved>, Failure> {
+    ) -> Result<Vec<OrderWithReceipt>, Failure> {
         let replica = &self.0.replica;
-        let orders = replica.context().orders_of(replica.id(), account, before, limit).await?;
-        Ok(orders.into_iter().map(|(order, receipt)| Proved { order, receipt }).collect())
+        let orders = replica.context().account_orders(replica.id(), account, before, limit).await?;
+        Ok(orders.into_iter().map(|(order, receipt)| OrderWithReceipt { order, receipt }).collect())
     }
 
     /// Returns the id of the order with a booking number.
     ///
     /// # Errors
     /// If the venue's group does not respond.
-    pub async fn numbered(&self, number: BookingNumber) -> Result<Option<OrderId>, Failure> {
+    pub async fn find_by_booking_number(&self, number: BookingNumber) -> Result<Option<OrderId>, Failure> {
         let replica = &self.0.replica;
-        let asked = OrderNumbered { venue: number.venue, number: number.to_string() };
+        let asked = OrderByNumberQuery { venue: number.venue, number: number.to_string() };
         Ok(replica.context().query_venue(replica.id(), number.venue, &asked).await?.into_iter().next())
     }
 
@@ -165,7 +179,7 @@ impl Selling {
     ///
     /// # Errors
     /// If the account's group does not respond.
-    pub async fn buyer_of(&self, account: AccountId, name: Option<String>) -> Result<Buyer, Failure> {
+    pub async fn default_buyer(&self, account: AccountId, name: Option<String>) -> Result<Buyer, Failure> {
         let replica = &self.0.replica;
         let known = replica.context().account(replica.id(), account).await?;
         let (email, own_name) = known.map_or_else(Default::default, |known| {
@@ -178,23 +192,23 @@ impl Selling {
     ///
     /// # Errors
     /// If the ledger rejects the command or does not respond.
-    pub async fn cancel(
+    pub async fn cancel_tickets(
         &self,
-        key: Option<Key>,
+        key: Option<RequestKey>,
         order: OrderId,
         tickets: Vec<TicketId>,
-        ground: CancelGround,
+        ground: CancellingParty,
         reason: String,
         by: Option<AccountId>,
-    ) -> Result<(), NotDone> {
-        let by = self.told_to_the_ledger(order, by);
-        let command = if self.0.replica.group().level() >= levels::REMARKS {
+    ) -> Result<(), SalesError> {
+        let by = self.audit_actor(order, by);
+        let command = if self.0.replica.group().level() >= levels::ORDER_REMARKS {
             Command::Cancel(Cancellation { order, tickets, ground, reason, by })
         } else {
             Command::CancelTickets { order, tickets, ground, reason, by }
         };
-        let outcome = self.ask(key, command).await?;
-        let Outcome::Refunding { .. } = outcome else { return Err(misplaced(&outcome)) };
+        let outcome = self.submit(key, command).await?;
+        let Outcome::Refunding { .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         Ok(())
     }
 
@@ -202,9 +216,9 @@ impl Selling {
     ///
     /// # Errors
     /// If the ledger rejects the command or does not respond.
-    pub async fn note_coming(&self, order: OrderId) -> Result<(), NotDone> {
-        let outcome = self.ask(None, Command::NoteComing { order }).await?;
-        let Outcome::Treated { .. } = outcome else { return Err(misplaced(&outcome)) };
+    pub async fn confirm_attendance(&self, order: OrderId) -> Result<(), SalesError> {
+        let outcome = self.submit(None, Command::NoteComing { order }).await?;
+        let Outcome::Treated { .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         Ok(())
     }
 
@@ -212,10 +226,10 @@ impl Selling {
     ///
     /// # Errors
     /// If the ledger rejects the command or does not respond.
-    pub async fn change_buyer(&self, key: Option<Key>, change: BuyerChange) -> Result<(), NotDone> {
+    pub async fn change_buyer(&self, key: Option<RequestKey>, change: BuyerChange) -> Result<(), SalesError> {
         tracing::info!(order = %change.order, by = ?change.by, "changing an order's buyer name or e-mail address");
-        let outcome = self.ask(key, Command::ChangeBuyer(change)).await?;
-        let Outcome::Done = outcome else { return Err(misplaced(&outcome)) };
+        let outcome = self.submit(key, Command::ChangeBuyer(change)).await?;
+        let Outcome::Done = outcome else { return Err(unexpected_outcome(&outcome)) };
         Ok(())
     }
 
@@ -225,31 +239,31 @@ impl Selling {
     /// If the ledger rejects the command or does not respond.
     pub async fn refund(
         &self,
-        key: Option<Key>,
+        key: Option<RequestKey>,
         order: OrderId,
         amount: Option<i64>,
         reason: String,
         by: Option<AccountId>,
-    ) -> Result<(), NotDone> {
-        let by = self.told_to_the_ledger(order, by);
-        let outcome = self.ask(key, Command::RefundOrder { order, amount, reason, by }).await?;
-        let Outcome::Refunding { .. } = outcome else { return Err(misplaced(&outcome)) };
+    ) -> Result<(), SalesError> {
+        let by = self.audit_actor(order, by);
+        let outcome = self.submit(key, Command::RefundOrder { order, amount, reason, by }).await?;
+        let Outcome::Refunding { .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         Ok(())
     }
 }
 
-impl Selling {
+impl SalesService {
     /// Logs the account that acts on someone else's order. Returns it for the ledger if the group's feature
     /// level can record it.
-    fn told_to_the_ledger(&self, order: OrderId, by: Option<AccountId>) -> Option<AccountId> {
+    fn audit_actor(&self, order: OrderId, by: Option<AccountId>) -> Option<AccountId> {
         let by = by?;
         tracing::info!(%order, %by, "canceling or refunding an order on the buyer's behalf");
-        (self.0.replica.group().level() >= levels::ACTORS).then_some(by)
+        (self.0.replica.group().level() >= levels::REFUND_ISSUERS).then_some(by)
     }
 }
 
 /// Returns whether the order's payment is pending and needs no action from the buyer.
-fn is_under_way(order: &Order) -> bool {
+fn is_payment_processing(order: &Order) -> bool {
     match order.status {
         OrderStatus::AwaitingPayment => match order.payment {
             PaymentStatus::Pending => true,
@@ -272,6 +286,7 @@ pub fn refund_if_cancelled(order: &Order, now_ms: u64) -> i64 {
     if order.status != OrderStatus::Booked || now_ms >= order.cancel_until_ms {
         return 0;
     }
-    let shares = order.valid_tickets().map(|(_index, ticket)| order.back_of(ticket.place.price, now_ms));
+    let shares =
+        order.valid_tickets().map(|(_index, ticket)| order.refund_for_price(ticket.place.price, now_ms));
     shares.sum::<i64>().min(order.refundable()).max(0)
 }

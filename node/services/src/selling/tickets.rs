@@ -1,33 +1,41 @@
 //! Ticket codes and transfers.
 
-use marquee_cluster::admission::may_have;
+use marquee_cluster::admission::is_order_trusted;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::command::Secret;
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{AccountId, Command, Key, Order, OrderId, Outcome, TicketId};
+use marquee_ledger::{AccountId, Command, Order, OrderId, Outcome, RequestKey, TicketId};
 use marquee_state::catalog::entity::Performance;
 
 use super::codes::TicketClaims;
-use super::orders::Proved;
-use super::rights::Asker;
-use super::{NotDone, Selling, misplaced};
+use super::orders::OrderWithReceipt;
+use super::permissions::CallerCredentials;
+use super::{SalesError, SalesService, unexpected_outcome};
+#[doc(hidden)]
+pub use crate::compat::selling::tickets::*;
 
 /// The batch size for reading an account's orders.
-const ORDERS: usize = 100;
+const ORDER_BATCH_SIZE: usize = 100;
 
-impl Selling {
+impl SalesService {
     /// Returns a ticket's code if the ticket is valid and the caller may use it. Unlike `TicketKeys::code`,
     /// this checks authorization.
     #[must_use]
-    pub fn code(&self, order: &Order, index: u8, performance: &Performance, asker: &Asker) -> Option<String> {
+    pub fn ticket_code(
+        &self,
+        order: &Order,
+        index: u8,
+        performance: &Performance,
+        asker: &CallerCredentials,
+    ) -> Option<String> {
         let ticket = order.tickets.get(usize::from(index))?;
         let replica = &self.0.replica;
-        if !self.may_bear(order, ticket, asker)
-            || !may_have(&replica.context().views.now(), replica.id(), order)
+        if !self.may_see_ticket_code(order, ticket, asker)
+            || !is_order_trusted(&replica.context().views.current(), replica.id(), order)
         {
             return None;
         }
-        Some(self.0.keys.code(&TicketClaims {
+        Some(self.0.keys.sign_code(&TicketClaims {
             ticket: order.id.ticket(index),
             performance: order.performance,
             serial: ticket.serial,
@@ -39,35 +47,40 @@ impl Selling {
     ///
     /// # Errors
     /// If the ledger rejects the command or does not respond.
-    pub async fn transfer(&self, key: Option<Key>, ticket: TicketId, to: Buyer) -> Result<(), NotDone> {
-        self.passed(key, Command::TransferTicket { ticket, to }).await
+    pub async fn transfer_ticket(
+        &self,
+        key: Option<RequestKey>,
+        ticket: TicketId,
+        to: Buyer,
+    ) -> Result<(), SalesError> {
+        self.submit_transfer(key, Command::TransferTicket { ticket, to }).await
     }
 
     /// Accepts the transfer of a ticket with this serial. `secret` becomes a guest holder's access token.
     ///
     /// # Errors
     /// If the ledger rejects the command or does not respond.
-    pub async fn accept(
+    pub async fn accept_transfer(
         &self,
-        key: Option<Key>,
+        key: Option<RequestKey>,
         (ticket, serial): (TicketId, u32),
         holder: Buyer,
         secret: Secret,
-    ) -> Result<(), NotDone> {
-        self.passed(key, Command::AcceptTicket { ticket, serial, holder, secret }).await
+    ) -> Result<(), SalesError> {
+        self.submit_transfer(key, Command::AcceptTicket { ticket, serial, holder, secret }).await
     }
 
     /// Cancels a pending transfer.
     ///
     /// # Errors
     /// If the ledger rejects the command or does not respond.
-    pub async fn call_back(&self, key: Option<Key>, ticket: TicketId) -> Result<(), NotDone> {
-        self.passed(key, Command::CallBackTicket { ticket }).await
+    pub async fn cancel_transfer(&self, key: Option<RequestKey>, ticket: TicketId) -> Result<(), SalesError> {
+        self.submit_transfer(key, Command::CallBackTicket { ticket }).await
     }
 
-    async fn passed(&self, key: Option<Key>, command: Command) -> Result<(), NotDone> {
-        let outcome = self.ask(key, command).await?;
-        let Outcome::Transferred { .. } = outcome else { return Err(misplaced(&outcome)) };
+    async fn submit_transfer(&self, key: Option<RequestKey>, command: Command) -> Result<(), SalesError> {
+        let outcome = self.submit(key, command).await?;
+        let Outcome::Transferred { .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         Ok(())
     }
 
@@ -76,26 +89,29 @@ impl Selling {
     ///
     /// # Errors
     /// If a group does not respond.
-    pub async fn given_to(
+    pub async fn orders_transferred_to(
         &self,
         account: AccountId,
         before: Option<OrderId>,
         limit: usize,
-    ) -> Result<Vec<Proved>, Failure> {
-        self.orders_that(account, before, limit, |order| given(order, account).next().is_some()).await
+    ) -> Result<Vec<OrderWithReceipt>, Failure> {
+        self.filter_account_orders(account, before, limit, |order| {
+            tickets_transferred_to(order, account).next().is_some()
+        })
+        .await
     }
 
     /// Returns up to `limit` orders that an account placed, before the cursor `before`, newest first.
     ///
     /// # Errors
     /// If a group does not respond.
-    pub async fn bought_by(
+    pub async fn orders_bought_by(
         &self,
         account: AccountId,
         before: Option<OrderId>,
         limit: usize,
-    ) -> Result<Vec<Proved>, Failure> {
-        self.orders_that(account, before, limit, |order| order.buyer.account == Some(account)).await
+    ) -> Result<Vec<OrderWithReceipt>, Failure> {
+        self.filter_account_orders(account, before, limit, |order| order.buyer.account == Some(account)).await
     }
 
     /// Returns up to `limit` orders that an account placed or received tickets from, before the cursor
@@ -103,33 +119,34 @@ impl Selling {
     ///
     /// # Errors
     /// If a group does not respond.
-    pub async fn concerning(
+    pub async fn orders_involving(
         &self,
         account: AccountId,
         before: Option<OrderId>,
         limit: usize,
-    ) -> Result<Vec<Proved>, Failure> {
-        let wanted =
-            |order: &Order| order.buyer.account == Some(account) || given(order, account).next().is_some();
-        self.orders_that(account, before, limit, wanted).await
+    ) -> Result<Vec<OrderWithReceipt>, Failure> {
+        let wanted = |order: &Order| {
+            order.buyer.account == Some(account) || tickets_transferred_to(order, account).next().is_some()
+        };
+        self.filter_account_orders(account, before, limit, wanted).await
     }
 
     /// Filters an account's order index, which also lists orders in which it only holds or held a ticket.
     /// Links guest bookings before the first page.
-    async fn orders_that(
+    async fn filter_account_orders(
         &self,
         account: AccountId,
         mut before: Option<OrderId>,
         limit: usize,
         wanted: impl Fn(&Order) -> bool,
-    ) -> Result<Vec<Proved>, Failure> {
+    ) -> Result<Vec<OrderWithReceipt>, Failure> {
         if before.is_none() {
-            self.join_guest_orders(account).await;
+            self.link_guest_orders(account).await;
         }
         let mut found = Vec::new();
-        let at_once = limit.max(ORDERS);
+        let at_once = limit.max(ORDER_BATCH_SIZE);
         loop {
-            let orders = self.orders_of(account, before, at_once).await?;
+            let orders = self.account_orders(account, before, at_once).await?;
             before = orders.last().map(|proved| proved.order.id);
             let is_end = orders.len() < at_once;
             found.extend(orders.into_iter().filter(|proved| wanted(&proved.order)));
@@ -142,10 +159,10 @@ impl Selling {
 }
 
 /// Returns the indexes of an order's tickets that were transferred to `account`.
-pub fn given(order: &Order, account: AccountId) -> impl Iterator<Item = u8> {
+pub fn tickets_transferred_to(order: &Order, account: AccountId) -> impl Iterator<Item = u8> {
     // An order has at most 200 tickets, so the cast cannot truncate.
     order
-        .tickets_of(account)
+        .tickets_held_by(account)
         .filter(|(_index, ticket)| ticket.gift.is_some())
         .map(|(index, _ticket)| index as u8)
 }

@@ -4,31 +4,36 @@
 //! link. Support staff can handle all conversations, and organizers those about orders for their own events.
 //! Conversations are sharded, so listing the queue queries every group and reports how many did not respond.
 
-pub mod letters;
-pub mod waiting;
+pub mod emails;
+pub mod open_count;
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use marquee_cluster::queries::orders::Orders;
+use marquee_cluster::queries::orders::OrdersByIdQuery;
 use marquee_cluster::queries::support::{
-    ConversationById, ConversationWish, ConversationsFound, ConversationsOf, Said,
+    AccountConversationsQuery, ConversationById, ConversationSearchPage, ConversationSearchQuery,
+    ConversationThread,
 };
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::{AccountId, ConversationId, Key, OrderId};
+use marquee_ledger::{AccountId, ConversationId, OrderId, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::accounts::{Claims, EmailAddress, Role, Roles};
-use marquee_state::directory::SHARDS;
+use marquee_state::directory::SHARD_COUNT;
 use marquee_state::partition::Partition;
-use marquee_state::support::command::{Command, Opening, Outcome, Refusal};
-use marquee_state::support::{Author, Conversation, Line, Place, Requester, State};
+use marquee_state::support::command::{Command, OpenConversation, Outcome, Refusal};
+use marquee_state::support::{
+    Author, Conversation, ConversationStatus, QueueCursor, Requester, SupportMessage,
+};
 
-use crate::selling::rights::Asker;
+#[doc(hidden)]
+pub use crate::compat::support::*;
+use crate::selling::permissions::CallerCredentials;
 
 /// The timeout per group when querying all groups.
-const GROUP_MAX: Duration = Duration::from_secs(2);
+const GROUP_QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The reason a support operation failed.
 #[derive(Debug, thiserror::Error)]
@@ -65,17 +70,17 @@ impl From<Refusal> for Error {
 
 /// The conversations that an agent may handle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Reach {
+pub enum AgentScope {
     /// All conversations.
     All,
     /// The conversations about this account's events.
     Own(AccountId),
 }
 
-impl Reach {
+impl AgentScope {
     /// Returns the scope that these roles grant, or `None` if the account is not an agent.
     #[must_use]
-    pub fn of(account: AccountId, roles: Roles) -> Option<Self> {
+    pub fn from_roles(account: AccountId, roles: Roles) -> Option<Self> {
         if roles.may_act_as(Role::Support) {
             Some(Self::All)
         } else {
@@ -85,14 +90,14 @@ impl Reach {
 
     fn includes(self, replica: &Replica, conversation: &Conversation) -> bool {
         let Self::Own(seller) = self else { return true };
-        let catalog = replica.catalog_copy().read();
+        let catalog = replica.catalog_cache().read();
         let event = conversation.event.and_then(|event| catalog.event(event));
         event.is_some_and(|event| event.stamp.owner == seller)
     }
 
     /// Returns whether the agent may read a message. Organizers see only their own internal notes, because
     /// others may be about them.
-    fn reads(self, line: &Line) -> bool {
+    fn may_read(self, line: &SupportMessage) -> bool {
         match (self, line.by) {
             (Self::Own(account), Author::Note(by)) => by == account,
             (Self::All, _) | (Self::Own(_), Author::Requester | Author::Agent(_)) => true,
@@ -104,14 +109,14 @@ impl Reach {
 ///
 /// # Errors
 /// [`Error::UnknownOrder`]; [`Refusal::Unfit`], [`Refusal::TooMany`], [`Refusal::WrittenEnough`].
-pub async fn open(
+pub async fn open_conversation(
     replica: &Replica,
-    key: Option<Key>,
-    mut opening: Opening,
+    key: Option<RequestKey>,
+    mut opening: OpenConversation,
 ) -> Result<ConversationId, Error> {
     if let Some(order) = opening.order {
-        let group = replica.context().group(Partition::Venue(order.partition()), replica.id());
-        match replica.context().query(group, Orders(vec![order])).await {
+        let group = replica.context().owning_group(Partition::Venue(order.partition()), replica.id());
+        match replica.context().query(group, OrdersByIdQuery(vec![order])).await {
             Ok(found) => {
                 let (order, _receipt) = found.first().ok_or(Error::UnknownOrder)?;
                 opening.event = Some(order.event);
@@ -122,14 +127,14 @@ pub async fn open(
             }
         }
     }
-    match replica.support(key, Command::Open(Box::new(opening))).await?? {
+    match replica.submit_support(key, Command::Open(Box::new(opening))).await?? {
         Outcome::Opened(id) => Ok(id),
         Outcome::Said(_) | Outcome::Noted => Err(Error::Unknown),
     }
 }
 
-async fn read(replica: &Replica, id: ConversationId) -> Result<Said, Error> {
-    let group = replica.context().group(Partition::Shard(id.partition()), replica.id());
+async fn fetch_conversation(replica: &Replica, id: ConversationId) -> Result<ConversationThread, Error> {
+    let group = replica.context().owning_group(Partition::Shard(id.partition()), replica.id());
     let said = replica.context().query(group, ConversationById(id)).await?;
     said.map(|said| *said).ok_or(Error::Unknown)
 }
@@ -138,8 +143,12 @@ async fn read(replica: &Replica, id: ConversationId) -> Result<Said, Error> {
 ///
 /// # Errors
 /// [`Error::Unknown`], also if the caller may not see it.
-pub async fn read_own(replica: &Replica, id: ConversationId, asker: &Asker) -> Result<Said, Error> {
-    let mut said = read(replica, id).await?;
+pub async fn read_as_requester(
+    replica: &Replica,
+    id: ConversationId,
+    asker: &CallerCredentials,
+) -> Result<ConversationThread, Error> {
+    let mut said = fetch_conversation(replica, id).await?;
     let conversation = &said.conversation;
     let is_theirs = match conversation.requester.account {
         Some(account) => asker.account.is_some_and(|(asks, _roles)| asks == account),
@@ -156,14 +165,18 @@ pub async fn read_own(replica: &Replica, id: ConversationId, asker: &Asker) -> R
 ///
 /// # Errors
 /// [`Error::Forbidden`]; [`Error::Unknown`], also if the conversation is outside the agent's scope.
-pub async fn read_to_help(replica: &Replica, id: ConversationId, by: &Claims) -> Result<Said, Error> {
-    let reach = Reach::of(by.account, by.roles).ok_or(Error::Forbidden)?;
-    let mut said = read(replica, id).await?;
+pub async fn read_as_agent(
+    replica: &Replica,
+    id: ConversationId,
+    by: &Claims,
+) -> Result<ConversationThread, Error> {
+    let reach = AgentScope::from_roles(by.account, by.roles).ok_or(Error::Forbidden)?;
+    let mut said = fetch_conversation(replica, id).await?;
     if !reach.includes(replica, &said.conversation) {
         tracing::info!(account = %by.account, conversation = %id, "conversation access denied: it is about another organizer's event");
         return Err(Error::Unknown);
     }
-    said.lines.retain(|line| reach.reads(line));
+    said.lines.retain(|line| reach.may_read(line));
     Ok(said)
 }
 
@@ -172,7 +185,10 @@ pub async fn read_to_help(replica: &Replica, id: ConversationId, by: &Claims) ->
 ///
 /// # Errors
 /// If the account's group does not respond.
-pub async fn address_of(replica: &Replica, requester: &Requester) -> Result<Option<EmailAddress>, Failure> {
+pub async fn requester_email(
+    replica: &Replica,
+    requester: &Requester,
+) -> Result<Option<EmailAddress>, Failure> {
     let Some(account) = requester.account else { return Ok(Some(requester.email.clone())) };
     Ok(replica.context().account(replica.id(), account).await?.map(|account| account.email))
 }
@@ -182,14 +198,14 @@ pub async fn address_of(replica: &Replica, requester: &Requester) -> Result<Opti
 /// # Errors
 /// [`Refusal::Unfit`], [`Refusal::Full`], [`Refusal::WrittenEnough`]; [`Refusal::Asked`] if someone else has
 /// already replied.
-pub async fn say(
+pub async fn add_message(
     replica: &Replica,
-    key: Option<Key>,
+    key: Option<RequestKey>,
     id: ConversationId,
-    line: Saying,
+    line: NewSupportMessage,
 ) -> Result<u16, Error> {
-    let Saying { by, text, seen, is_mailed } = line;
-    match replica.support(key, Command::Say { conversation: id, by, text, seen, is_mailed }).await?? {
+    let NewSupportMessage { by, text, seen, is_mailed } = line;
+    match replica.submit_support(key, Command::Say { conversation: id, by, text, seen, is_mailed }).await?? {
         Outcome::Said(number) => Ok(number),
         Outcome::Opened(_) | Outcome::Noted => Err(Error::Unknown),
     }
@@ -197,7 +213,7 @@ pub async fn say(
 
 /// A message to add to a conversation.
 #[derive(Debug, Clone)]
-pub struct Saying {
+pub struct NewSupportMessage {
     /// The message's author.
     pub by: Author,
     /// The message's text.
@@ -213,7 +229,7 @@ pub struct Saying {
 /// # Errors
 /// If the group does not respond.
 pub async fn assign(replica: &Replica, id: ConversationId, to: Option<AccountId>) -> Result<(), Error> {
-    replica.support(None, Command::Assign { conversation: id, to }).await??;
+    replica.submit_support(None, Command::Assign { conversation: id, to }).await??;
     Ok(())
 }
 
@@ -221,8 +237,13 @@ pub async fn assign(replica: &Replica, id: ConversationId, to: Option<AccountId>
 ///
 /// # Errors
 /// [`Refusal::Asked`].
-pub async fn mark(replica: &Replica, id: ConversationId, state: State, seen: u16) -> Result<(), Error> {
-    replica.support(None, Command::Mark { conversation: id, state, seen }).await??;
+pub async fn set_state(
+    replica: &Replica,
+    id: ConversationId,
+    state: ConversationStatus,
+    seen: u16,
+) -> Result<(), Error> {
+    replica.submit_support(None, Command::Mark { conversation: id, state, seen }).await??;
     Ok(())
 }
 
@@ -234,7 +255,7 @@ pub async fn remove(replica: &Replica, id: ConversationId, by: &Claims) -> Resul
     if !by.roles.contains(Role::Operator) {
         return Err(Error::Forbidden);
     }
-    replica.support(None, Command::Remove { conversation: id }).await??;
+    replica.submit_support(None, Command::Remove { conversation: id }).await??;
     Ok(())
 }
 
@@ -242,23 +263,27 @@ pub async fn remove(replica: &Replica, id: ConversationId, by: &Claims) -> Resul
 ///
 /// # Errors
 /// If the group does not respond.
-pub async fn list_own(
+pub async fn list_for_requester(
     replica: &Replica,
     account: AccountId,
     before: Option<ConversationId>,
     limit: usize,
 ) -> Result<Vec<Conversation>, Failure> {
-    let group = replica.context().group(Partition::Shard(account.partition()), replica.id());
-    Ok(replica.context().query(group, ConversationsOf { account, before, limit }).await?.conversations)
+    let group = replica.context().owning_group(Partition::Shard(account.partition()), replica.id());
+    Ok(replica
+        .context()
+        .query(group, AccountConversationsQuery { account, before, limit })
+        .await?
+        .conversations)
 }
 
 /// A page of conversations from all groups.
 #[derive(Debug, Default)]
-pub struct Listed {
+pub struct SupportQueuePage {
     /// The conversations, in queue order.
     pub conversations: Vec<Conversation>,
     /// The cursor of the next page, if there may be more.
-    pub next: Option<Place>,
+    pub next: Option<QueueCursor>,
     /// The number of groups that did not respond, whose conversations are missing.
     pub silent: usize,
 }
@@ -267,21 +292,23 @@ pub struct Listed {
 ///
 /// # Errors
 /// [`Error::Forbidden`].
-pub async fn list_to_help(
+pub async fn list_for_agent(
     replica: &Replica,
     by: &Claims,
-    mut wish: ConversationWish,
-) -> Result<Listed, Error> {
-    wish.seller = match Reach::of(by.account, by.roles).ok_or(Error::Forbidden)? {
-        Reach::All => None,
-        Reach::Own(account) => Some(account),
+    mut wish: ConversationSearchQuery,
+) -> Result<SupportQueuePage, Error> {
+    wish.seller = match AgentScope::from_roles(by.account, by.roles).ok_or(Error::Forbidden)? {
+        AgentScope::All => None,
+        AgentScope::Own(account) => Some(account),
     };
     let context = replica.context();
-    let group = |shard| context.group(Partition::Shard(shard), replica.id());
-    let groups: BTreeSet<GroupId> = (0..SHARDS).map(group).collect();
+    let group = |shard| context.owning_group(Partition::Shard(shard), replica.id());
+    let groups: BTreeSet<GroupId> = (0..SHARD_COUNT).map(group).collect();
     let ask = |group| {
         let asked = context.query(group, wish.clone());
-        async move { tokio::time::timeout(GROUP_MAX, asked).await.unwrap_or(Err(Failure::OutcomeUnknown)) }
+        async move {
+            tokio::time::timeout(GROUP_QUERY_TIMEOUT, asked).await.unwrap_or(Err(Failure::OutcomeUnknown))
+        }
     };
     let (mut found, mut silent) = (Vec::new(), 0);
     for answer in join_all(groups.into_iter().map(ask)).await {
@@ -293,15 +320,19 @@ pub async fn list_to_help(
             }
         }
     }
-    Ok(Listed { silent, ..merged(wish.state, wish.limit, found) })
+    Ok(SupportQueuePage { silent, ..merge_pages(wish.state, wish.limit, found) })
 }
 
 /// Merges the queues of several groups. Conversations beyond the earliest of the groups' cursors are left for
 /// the next page.
-fn merged(state: State, limit: usize, found: Vec<ConversationsFound>) -> Listed {
-    let rank = |(since_ms, id): Place| match state {
-        State::Open => (Some((since_ms, id)), None),
-        State::Answered | State::Closed => (None, Some(Reverse((since_ms, id)))),
+fn merge_pages(
+    state: ConversationStatus,
+    limit: usize,
+    found: Vec<ConversationSearchPage>,
+) -> SupportQueuePage {
+    let rank = |(since_ms, id): QueueCursor| match state {
+        ConversationStatus::Open => (Some((since_ms, id)), None),
+        ConversationStatus::Answered | ConversationStatus::Closed => (None, Some(Reverse((since_ms, id)))),
     };
     let place = |conversation: &Conversation| (conversation.since_ms, conversation.id);
     let mut next = found.iter().filter_map(|some| some.next).min_by_key(|next| rank(*next));
@@ -313,12 +344,12 @@ fn merged(state: State, limit: usize, found: Vec<ConversationsFound>) -> Listed 
         conversations.truncate(limit);
         next = conversations.last().map(place);
     }
-    Listed { conversations, next, silent: 0 }
+    SupportQueuePage { conversations, next, silent: 0 }
 }
 
 /// Parses user input as an order id or a ticket id, and returns the order's id.
 #[must_use]
-pub fn order_named(text: &str) -> Option<OrderId> {
+pub fn parse_order_reference(text: &str) -> Option<OrderId> {
     let text = text.trim().to_ascii_lowercase();
     let ticket = || text.parse().ok().map(marquee_ledger::TicketId::order);
     text.parse().ok().or_else(ticket)
@@ -330,7 +361,7 @@ mod tests {
 
     use super::*;
 
-    fn at(since_ms: u64) -> Conversation {
+    fn conversation_at(since_ms: u64) -> Conversation {
         let (account, name, language) = (None, String::new(), "en".to_owned());
         let email = "ann@example.org".parse().unwrap();
         Conversation {
@@ -340,7 +371,7 @@ mod tests {
             subject: String::new(),
             order: None,
             event: None,
-            state: State::Open,
+            state: ConversationStatus::Open,
             since_ms,
             assignee: None,
             lines: 1,
@@ -349,13 +380,13 @@ mod tests {
         }
     }
 
-    fn group(times: &[u64], goes_on: bool) -> ConversationsFound {
-        let conversations: Vec<_> = times.iter().copied().map(at).collect();
+    fn group_page(times: &[u64], goes_on: bool) -> ConversationSearchPage {
+        let conversations: Vec<_> = times.iter().copied().map(conversation_at).collect();
         let next = conversations.last().filter(|_last| goes_on).map(|last| (last.since_ms, last.id));
-        ConversationsFound { conversations, next }
+        ConversationSearchPage { conversations, next }
     }
 
-    fn times(listed: &Listed) -> (Vec<u64>, Option<u64>) {
+    fn page_timestamps(listed: &SupportQueuePage) -> (Vec<u64>, Option<u64>) {
         let times = listed.conversations.iter().map(|one| one.since_ms).collect();
         (times, listed.next.map(|next| next.0))
     }
@@ -369,20 +400,33 @@ mod tests {
             (Author::Note(organizer), true),
             (Author::Note(helper), false),
         ] {
-            let line = Line { number: 1, by, text: String::new(), at_ms: 0 };
-            assert_eq!(Reach::Own(organizer).reads(&line), is_read, "{by:?}");
-            assert!(Reach::All.reads(&line), "{by:?}");
+            let line = SupportMessage { number: 1, by, text: String::new(), at_ms: 0 };
+            assert_eq!(AgentScope::Own(organizer).may_read(&line), is_read, "{by:?}");
+            assert!(AgentScope::All.may_read(&line), "{by:?}");
         }
     }
 
     #[test]
     fn queues_of_several_groups_are_merged_in_order() {
-        let open = |limit, found| times(&merged(State::Open, limit, found));
-        assert_eq!(open(9, vec![group(&[1, 4], false), group(&[2, 3], false)]), (vec![1, 2, 3, 4], None));
-        assert_eq!(open(3, vec![group(&[1, 4], false), group(&[2, 3], false)]), (vec![1, 2, 3], Some(3)));
+        let open = |limit, found| page_timestamps(&merge_pages(ConversationStatus::Open, limit, found));
+        assert_eq!(
+            open(9, vec![group_page(&[1, 4], false), group_page(&[2, 3], false)]),
+            (vec![1, 2, 3, 4], None)
+        );
+        assert_eq!(
+            open(3, vec![group_page(&[1, 4], false), group_page(&[2, 3], false)]),
+            (vec![1, 2, 3], Some(3))
+        );
         // The first group may have more conversations before 4.
-        assert_eq!(open(9, vec![group(&[1, 3], true), group(&[2, 4], false)]), (vec![1, 2, 3], Some(3)));
-        let closed = merged(State::Closed, 9, vec![group(&[5, 3], true), group(&[4, 2], false)]);
-        assert_eq!(times(&closed), (vec![5, 4, 3], Some(3)));
+        assert_eq!(
+            open(9, vec![group_page(&[1, 3], true), group_page(&[2, 4], false)]),
+            (vec![1, 2, 3], Some(3))
+        );
+        let closed = merge_pages(
+            ConversationStatus::Closed,
+            9,
+            vec![group_page(&[5, 3], true), group_page(&[4, 2], false)],
+        );
+        assert_eq!(page_timestamps(&closed), (vec![5, 4, 3], Some(3)));
     }
 }

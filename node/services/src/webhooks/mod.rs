@@ -1,16 +1,18 @@
 //! Management of the webhook endpoints at which organizers receive notifications about their events.
 //!
-//! Webhook events originate in the [outbox](crate::outbox) of each venue's group. [`delivering`] sends them
+//! Webhook events originate in the [outbox](crate::outbox) of each venue's group. [`delivery`] sends them
 //! from the leader of the group that owns the organizer's account.
 
-pub mod delivering;
+pub mod delivery;
 
+#[doc(hidden)]
+pub use crate::compat::webhooks::*;
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::{AccountId, Broken};
-use marquee_state::keys::random;
+use marquee_ledger::{AccountId, FatalError};
+use marquee_state::keys::random_bytes;
 use marquee_state::webhooks::{
-    Command, Delivery, DeliveryId, Endpoint, EndpointId, Happening, Kind, Kinds, Outcome, Place, Refusal,
-    Replayed, Secret,
+    Command, Delivery, DeliveryCursor, DeliveryId, Endpoint, EndpointId, Outcome, Refusal, ReplayProgress,
+    Secret, WebhookEvent, WebhookEventType, WebhookEventTypes,
 };
 
 /// The reason a webhook operation failed.
@@ -26,26 +28,26 @@ pub enum Error {
 
 /// Changes to an endpoint. A `None` field is left unchanged.
 #[derive(Debug, Clone, Default)]
-pub struct Changes {
+pub struct EndpointPatch {
     /// The endpoint's URL.
     pub url: Option<String>,
     /// The subscribed event types.
-    pub kinds: Option<Kinds>,
+    pub kinds: Option<WebhookEventTypes>,
     /// Whether the endpoint is enabled.
     pub is_on: Option<bool>,
 }
 
 /// An account's webhook endpoints, accessed on the leader of its shard.
 #[derive(Clone, Copy)]
-pub struct Webhooks<'r> {
+pub struct WebhookEndpoints<'r> {
     replica: &'r Replica,
     account: AccountId,
 }
 
-impl<'r> Webhooks<'r> {
+impl<'r> WebhookEndpoints<'r> {
     /// Returns a handle to the endpoints of `account`.
     #[must_use]
-    pub const fn of(replica: &'r Replica, account: AccountId) -> Self {
+    pub const fn for_account(replica: &'r Replica, account: AccountId) -> Self {
         Self { replica, account }
     }
 
@@ -72,10 +74,15 @@ impl<'r> Webhooks<'r> {
     ///
     /// # Errors
     /// [`Refusal::UnknownEndpoint`].
-    pub fn log(self, id: EndpointId, before: Option<Place>, limit: usize) -> Result<Vec<Delivery>, Error> {
+    pub fn delivery_log(
+        self,
+        id: EndpointId,
+        before: Option<DeliveryCursor>,
+        limit: usize,
+    ) -> Result<Vec<Delivery>, Error> {
         self.find(id)?;
         let state = self.replica.snapshot()?;
-        Ok(state.webhooks().log(id, before, limit).map_err(Failure::from)?)
+        Ok(state.webhooks().delivery_log(id, before, limit).map_err(Failure::from)?)
     }
 
     /// Adds an endpoint. A retry with the same id returns the existing endpoint with its original secret.
@@ -86,11 +93,11 @@ impl<'r> Webhooks<'r> {
         self,
         id: EndpointId,
         url: String,
-        kinds: Kinds,
+        kinds: WebhookEventTypes,
         secret: Secret,
     ) -> Result<Endpoint, Error> {
-        let added = self.ask(Command::Add { account: self.account, id, url, kinds, secret }).await?;
-        let endpoint = endpoint(added)?;
+        let added = self.submit(Command::Add { account: self.account, id, url, kinds, secret }).await?;
+        let endpoint = extract_endpoint(added)?;
         tracing::info!(account = %self.account, endpoint = %id, "webhook endpoint added");
         Ok(endpoint)
     }
@@ -99,17 +106,17 @@ impl<'r> Webhooks<'r> {
     ///
     /// # Errors
     /// [`Refusal::UnknownEndpoint`].
-    pub async fn change(self, id: EndpointId, changes: Changes) -> Result<Endpoint, Error> {
-        let Changes { url, kinds, is_on } = changes;
-        endpoint(self.ask(Command::Change { account: self.account, id, url, kinds, is_on }).await?)
+    pub async fn change(self, id: EndpointId, changes: EndpointPatch) -> Result<Endpoint, Error> {
+        let EndpointPatch { url, kinds, is_on } = changes;
+        extract_endpoint(self.submit(Command::Change { account: self.account, id, url, kinds, is_on }).await?)
     }
 
     /// Rotates an endpoint's signing secret.
     ///
     /// # Errors
     /// [`Refusal::UnknownEndpoint`].
-    pub async fn roll(self, id: EndpointId, secret: Secret) -> Result<Endpoint, Error> {
-        endpoint(self.ask(Command::Roll { account: self.account, id, secret }).await?)
+    pub async fn rotate_secret(self, id: EndpointId, secret: Secret) -> Result<Endpoint, Error> {
+        extract_endpoint(self.submit(Command::Roll { account: self.account, id, secret }).await?)
     }
 
     /// Removes an endpoint and its delivery log.
@@ -117,17 +124,17 @@ impl<'r> Webhooks<'r> {
     /// # Errors
     /// If the group does not respond.
     pub async fn remove(self, id: EndpointId) -> Result<(), Error> {
-        self.ask(Command::Remove { account: self.account, id }).await.map(drop)
+        self.submit(Command::Remove { account: self.account, id }).await.map(drop)
     }
 
     /// Queues a test event for an endpoint and returns the delivery's id.
     ///
     /// # Errors
     /// [`Refusal::UnknownEndpoint`].
-    pub async fn test(self, id: EndpointId) -> Result<DeliveryId, Error> {
-        let (delivery, at_ms) = (DeliveryId(u128::from_be_bytes(random())), self.replica.now_ms());
-        let happening = Happening {
-            kind: Kind::Test,
+    pub async fn send_test_event(self, id: EndpointId) -> Result<DeliveryId, Error> {
+        let (delivery, at_ms) = (DeliveryId(u128::from_be_bytes(random_bytes())), self.replica.now_ms());
+        let happening = WebhookEvent {
+            kind: WebhookEventType::Test,
             at_ms,
             event: None,
             performance: None,
@@ -135,7 +142,7 @@ impl<'r> Webhooks<'r> {
             ticket: None,
             amount: None,
         };
-        self.ask(Command::Try { account: self.account, id, told: (delivery, happening) }).await?;
+        self.submit(Command::Try { account: self.account, id, told: (delivery, happening) }).await?;
         Ok(delivery)
     }
 
@@ -144,7 +151,7 @@ impl<'r> Webhooks<'r> {
     /// # Errors
     /// [`Refusal::UnknownEndpoint`] and [`Refusal::UnknownDelivery`].
     pub async fn replay(self, id: EndpointId, delivery: DeliveryId) -> Result<(), Error> {
-        self.ask(Command::Replay { account: self.account, id, delivery }).await.map(drop)
+        self.submit(Command::Replay { account: self.account, id, delivery }).await.map(drop)
     }
 
     /// Queues again all deliveries created since `since_ms` (Unix milliseconds), and returns their number.
@@ -155,8 +162,8 @@ impl<'r> Webhooks<'r> {
         let (mut count, mut after) = (0, (since_ms.saturating_sub(1), DeliveryId(u128::MAX)));
         loop {
             let command = Command::ReplayAfter { account: self.account, id, after };
-            let Outcome::Replayed(Replayed { count: some, next }) = self.ask(command).await? else {
-                return Err(unexpected());
+            let Outcome::Replayed(ReplayProgress { count: some, next }) = self.submit(command).await? else {
+                return Err(unexpected_outcome());
             };
             count += some;
             match next {
@@ -166,30 +173,30 @@ impl<'r> Webhooks<'r> {
         }
     }
 
-    async fn ask(self, command: Command) -> Result<Outcome, Error> {
-        Ok(self.replica.webhooks(command).await??)
+    async fn submit(self, command: Command) -> Result<Outcome, Error> {
+        Ok(self.replica.submit_webhooks(command).await??)
     }
 }
 
-fn endpoint(outcome: Outcome) -> Result<Endpoint, Error> {
-    if let Outcome::Endpoint(endpoint) = outcome { Ok(*endpoint) } else { Err(unexpected()) }
+fn extract_endpoint(outcome: Outcome) -> Result<Endpoint, Error> {
+    if let Outcome::Endpoint(endpoint) = outcome { Ok(*endpoint) } else { Err(unexpected_outcome()) }
 }
 
-fn unexpected() -> Error {
+fn unexpected_outcome() -> Error {
     let what = "a webhook command returned an unexpected outcome".to_owned();
-    Error::Replica(Failure::Broken(Broken::Contradiction { what }))
+    Error::Replica(Failure::Broken(FatalError::Contradiction { what }))
 }
 
 /// Deletes all of an account's endpoints.
 ///
 /// # Errors
 /// If the group does not respond.
-pub async fn forget(replica: &Replica, account: AccountId) -> Result<(), Failure> {
-    match replica.webhooks(Command::Forget { account }).await {
+pub async fn delete_account_endpoints(replica: &Replica, account: AccountId) -> Result<(), Failure> {
+    match replica.submit_webhooks(Command::Forget { account }).await {
         // A group at an older feature level has no endpoints.
         Err(Failure::TooNew { .. }) => Ok(()),
         Ok(Ok(_forgotten)) => Ok(()),
-        Ok(Err(refusal)) => Err(Failure::Broken(Broken::Contradiction { what: refusal.to_string() })),
+        Ok(Err(refusal)) => Err(Failure::Broken(FatalError::Contradiction { what: refusal.to_string() })),
         Err(failure) => Err(failure),
     }
 }

@@ -2,19 +2,19 @@
 
 use std::process::ExitCode;
 
-use marquee_http::cluster::document::{ChangeBody, TokenBody};
+use marquee_http::cluster::status_types::{ChangePlanBody, JoinTokenBody};
 use serde_json::{Value, json};
 
-use super::client::Client;
-use crate::cli::{Failed, output};
+use super::client::OperatorClient;
+use crate::cli::{CliError, output};
 
-pub(super) async fn token(
-    client: &mut Client,
+pub(super) async fn create_token(
+    client: &mut OperatorClient,
     lifetime_seconds: Option<u64>,
     box_office: bool,
     plan: bool,
     json: bool,
-) -> Result<ExitCode, Failed> {
+) -> Result<ExitCode, CliError> {
     let mut form = json!({});
     if let Some(seconds) = lifetime_seconds {
         form["lifetime_seconds"] = seconds.into();
@@ -22,17 +22,18 @@ pub(super) async fn token(
     if box_office {
         form["box_office"] = true.into();
     }
-    let made: TokenBody = client.ask("POST", &format!("/v1/cluster/tokens?plan={plan}"), Some(&form)).await?;
+    let made: JoinTokenBody =
+        client.request_json("POST", &format!("/v1/cluster/tokens?plan={plan}"), Some(&form)).await?;
     if json {
         output::json(&made);
     } else {
-        output::text(&token_words(&made));
+        output::text(&format_token(&made));
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn token_words(made: &TokenBody) -> String {
-    let TokenBody { token, expires_at, address } = made;
+fn format_token(made: &JoinTokenBody) -> String {
+    let JoinTokenBody { token, expires_at, address } = made;
     match token {
         None => format!("The token would let one node join until {expires_at}. No token was created.\n"),
         Some(token) => format!(
@@ -43,25 +44,25 @@ fn token_words(made: &TokenBody) -> String {
 }
 
 /// Sends a change request and prints the resulting plan.
-pub(super) async fn change(
-    client: &mut Client,
+pub(super) async fn submit_change(
+    client: &mut OperatorClient,
     (method, path): (&str, &str),
     body: Option<&Value>,
     plan: bool,
     json: bool,
-) -> Result<ExitCode, Failed> {
+) -> Result<ExitCode, CliError> {
     let and = if path.contains('?') { '&' } else { '?' };
     let path = format!("/v1/cluster/{path}{and}plan={plan}");
-    let told: ChangeBody = client.ask(method, &path, body).await?;
+    let told: ChangePlanBody = client.request_json(method, &path, body).await?;
     if json {
         output::json(&told);
     } else {
-        output::text(&change_words(&told));
+        output::text(&format_change(&told));
     }
     Ok(ExitCode::SUCCESS)
 }
 
-pub(super) fn change_words(told: &ChangeBody) -> String {
+pub(super) fn format_change(told: &ChangePlanBody) -> String {
     let mut text = String::new();
     if !told.steps.is_empty() {
         text.push_str(if told.decided {
@@ -86,46 +87,46 @@ pub(super) fn change_words(told: &ChangeBody) -> String {
 
 #[cfg(test)]
 mod tests {
-    use marquee_http::cluster::document::StepBody;
+    use marquee_http::cluster::status_types::PlanStepBody;
 
     use super::*;
 
-    fn step(words: &str) -> StepBody {
-        StepBody { words: words.to_owned(), ..StepBody::default() }
+    fn step(words: &str) -> PlanStepBody {
+        PlanStepBody { words: words.to_owned(), ..PlanStepBody::default() }
     }
 
     #[test]
     fn output_distinguishes_planned_from_accepted_changes() {
-        let mut told = ChangeBody {
+        let mut told = ChangePlanBody {
             decided: false,
             steps: vec![step("Leadership of g2 moves from n2 to n3.")],
             warnings: vec![step("g4 stays on n2.")],
         };
         assert_eq!(
-            change_words(&told),
+            format_change(&told),
             "Planned changes:\n  Leadership of g2 moves from n2 to n3.\n! g4 stays on n2.\n\
              Nothing was changed. Run without --plan to apply.\n"
         );
         told.decided = true;
         assert_eq!(
-            change_words(&told),
+            format_change(&told),
             "Accepted. The cluster will make these changes:\n  Leadership of g2 moves from n2 to n3.\n\
              ! g4 stays on n2.\nFollow the progress with: marquee cluster watch\n"
         );
         told.steps.clear();
-        assert_eq!(change_words(&told), "! g4 stays on n2.\n");
+        assert_eq!(format_change(&told), "! g4 stays on n2.\n");
     }
 
     #[test]
     fn token_output_includes_the_join_command() {
-        let made = TokenBody {
+        let made = JoinTokenBody {
             token: Some("mqt1abc".to_owned()),
             expires_at: "2026-12-05T19:30:00Z".to_owned(),
             address: "10.0.0.1:7400".to_owned(),
         };
-        let words = token_words(&made);
+        let words = format_token(&made);
         assert!(words.starts_with("mqt1abc\n"), "the first line is the token: {words}");
         assert!(words.contains("marquee cluster join 10.0.0.1:7400 --token mqt1abc --config"), "{words}");
-        assert!(token_words(&TokenBody { token: None, ..made }).contains("No token was created"));
+        assert!(format_token(&JoinTokenBody { token: None, ..made }).contains("No token was created"));
     }
 }

@@ -11,11 +11,11 @@ use hyper_rustls::HttpsConnector;
 use hyper_util::client::legacy;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
-use marquee_cluster::identity::Belonging;
-use marquee_http::cluster::document::ClusterBody;
+use marquee_cluster::identity::ClusterMembership;
+use marquee_http::cluster::status_types::ClusterStatusBody;
 use marquee_ledger::AccountId;
 use marquee_payments::http::connector;
-use marquee_state::accounts::tokens::{SessionId, Tokens};
+use marquee_state::accounts::tokens::{AccessTokens, SessionId};
 use marquee_state::accounts::{Role, Roles};
 use marquee_state::keys::KeyFolder;
 use serde::Deserialize;
@@ -23,20 +23,20 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
-use super::Asking;
-use crate::cli::{Failed, account, load, words};
+use super::ConnectionArgs;
+use crate::cli::{CliError, account, format_error_chain, load_settings};
 
-const CONNECT_MAX: Duration = Duration::from_secs(5);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Response timeout. A node normally responds within its own request timeout, unless that was raised.
-const ANSWER_MAX: Duration = Duration::from_secs(60);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum response size. Enough for a cluster with 100,000 venues.
-const ANSWER_BYTES_MAX: usize = 64 << 20;
+const RESPONSE_BYTES_MAX: usize = 64 << 20;
 
 /// Lifetime of an access token signed with a node's own keys.
-const OWN_TOKEN_LIFETIME: Duration = Duration::from_secs(3_600);
+const LOCAL_TOKEN_LIFETIME: Duration = Duration::from_secs(3_600);
 
 /// An authenticated client for one node.
-pub(in crate::cli) struct Client {
+pub(in crate::cli) struct OperatorClient {
     http: legacy::Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
     node: String,
     credentials: Option<Credentials>,
@@ -50,7 +50,7 @@ struct Credentials {
 
 /// The fields of a problem document that are shown to the user.
 #[derive(Deserialize)]
-struct Refused {
+struct ProblemResponse {
     title: String,
     detail: String,
     code: String,
@@ -58,21 +58,21 @@ struct Refused {
 
 /// Issues an operator access token signed with the local node's keys. This grants no new privilege: anyone
 /// who can read those keys already controls the node.
-fn own_token(config: &Path) -> Result<Zeroizing<String>, Failed> {
-    let folder = load(config)?.storage.data_dir;
+fn issue_local_token(config: &Path) -> Result<Zeroizing<String>, CliError> {
+    let folder = load_settings(config)?.storage.data_dir;
     if !folder.join("keys").is_dir() {
         let words = format!(
             "{} has no keys: the node with this configuration has never been started",
             folder.display()
         );
-        return Err(Failed::usage(words));
+        return Err(CliError::usage(words));
     }
-    if Belonging::read(&folder).ok().flatten().is_some_and(|belonging| belonging.is_confined()) {
+    if ClusterMembership::read(&folder).ok().flatten().is_some_and(|belonging| belonging.is_confined()) {
         let words = "a confined box office's keys cannot authenticate an operator; use --email, and specify another \
          node with --node";
-        return Err(Failed::usage(words.to_owned()));
+        return Err(CliError::usage(words.to_owned()));
     }
-    let tokens = Tokens::open(&KeyFolder::open(&folder)?, OWN_TOKEN_LIFETIME, Arc::default())?;
+    let tokens = AccessTokens::open(&KeyFolder::open(&folder)?, LOCAL_TOKEN_LIFETIME, Arc::default())?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let now_ms = u64::try_from(now.as_millis()).unwrap_or(u64::MAX);
     let roles = Roles::default().with(Role::Operator);
@@ -80,9 +80,9 @@ fn own_token(config: &Path) -> Result<Zeroizing<String>, Failed> {
     Ok(Zeroizing::new(token))
 }
 
-impl Client {
+impl OperatorClient {
     /// Creates a client, reading the password if needed. Sends no request yet.
-    pub(in crate::cli) fn new(asking: &Asking) -> Result<Self, Failed> {
+    pub(in crate::cli) fn new(asking: &ConnectionArgs) -> Result<Self, CliError> {
         let node = asking.node.trim_end_matches('/').to_owned();
         let uri = node.parse::<axum::http::Uri>().ok();
         let is_base = uri.is_some_and(|uri| {
@@ -92,10 +92,10 @@ impl Client {
         });
         if !is_base {
             let words = format!("--node {node:?} is not a URL such as https://london-1.example.com");
-            return Err(Failed::usage(words));
+            return Err(CliError::usage(words));
         }
         let access_token = match &asking.config {
-            Some(config) => Some(own_token(config)?),
+            Some(config) => Some(issue_local_token(config)?),
             None => asking.access_token.clone().map(Zeroizing::new),
         };
         let credentials = match (&access_token, &asking.email) {
@@ -103,48 +103,55 @@ impl Client {
             (None, Some(email)) => {
                 let password = match &asking.password {
                     Some(password) if !asking.password_stdin => password.clone(),
-                    Some(_) | None => account::password(asking.password_stdin)?,
+                    Some(_) | None => account::read_password(asking.password_stdin)?,
                 };
                 Some(Credentials { email: email.clone(), password: Zeroizing::new(password) })
             }
             (None, None) => {
                 let words = "operator credentials required: use --email (with a password) or --access-token; on a \
                  node's own machine, you can use --config instead";
-                return Err(Failed::usage(words.to_owned()));
+                return Err(CliError::usage(words.to_owned()));
             }
         };
-        let http = legacy::Client::builder(TokioExecutor::new()).build(connector(CONNECT_MAX));
+        let http = legacy::Client::builder(TokioExecutor::new()).build(connector(CONNECT_TIMEOUT));
         Ok(Self { http, node, credentials, access_token })
     }
 
     /// Fetches the cluster status, including at most `venues` venues.
-    pub(super) async fn cluster(&mut self, venues: usize) -> Result<ClusterBody, Failed> {
-        self.ask("GET", &format!("/v1/cluster?venues={venues}"), None).await
+    pub(super) async fn fetch_status(&mut self, venues: usize) -> Result<ClusterStatusBody, CliError> {
+        self.request_json("GET", &format!("/v1/cluster?venues={venues}"), None).await
     }
 
     /// Sends an authenticated request. Signs in first, and again if the session has expired.
-    pub(in crate::cli) async fn ask<T: DeserializeOwned>(
+    pub(in crate::cli) async fn request_json<T: DeserializeOwned>(
         &mut self,
         method: &str,
         path: &str,
         body: Option<&Value>,
-    ) -> Result<T, Failed> {
-        let (status, answer) = self.exchange(method, path, body).await?;
-        self.read(status, &answer)
+    ) -> Result<T, CliError> {
+        let (status, answer) = self.send_authenticated(method, path, body).await?;
+        self.parse_response(status, &answer)
     }
 
     /// Fetches a resource, returning `None` on 404.
-    pub(super) async fn find<T: DeserializeOwned>(&mut self, path: &str) -> Result<Option<T>, Failed> {
-        let (status, answer) = self.exchange("GET", path, None).await?;
-        if status == StatusCode::NOT_FOUND { Ok(None) } else { self.read(status, &answer).map(Some) }
+    pub(super) async fn get_optional<T: DeserializeOwned>(
+        &mut self,
+        path: &str,
+    ) -> Result<Option<T>, CliError> {
+        let (status, answer) = self.send_authenticated("GET", path, None).await?;
+        if status == StatusCode::NOT_FOUND {
+            Ok(None)
+        } else {
+            self.parse_response(status, &answer).map(Some)
+        }
     }
 
-    async fn exchange(
+    async fn send_authenticated(
         &mut self,
         method: &str,
         path: &str,
         body: Option<&Value>,
-    ) -> Result<(StatusCode, Bytes), Failed> {
+    ) -> Result<(StatusCode, Bytes), CliError> {
         if self.access_token.is_none() {
             self.sign_in().await?;
         }
@@ -157,16 +164,21 @@ impl Client {
     }
 
     /// Sends a request and discards the response body.
-    pub(super) async fn tell(&mut self, method: &str, path: &str, body: &Value) -> Result<(), Failed> {
-        let (status, answer) = self.exchange(method, path, Some(body)).await?;
+    pub(super) async fn send_ignoring_body(
+        &mut self,
+        method: &str,
+        path: &str,
+        body: &Value,
+    ) -> Result<(), CliError> {
+        let (status, answer) = self.send_authenticated(method, path, Some(body)).await?;
         if status == StatusCode::NO_CONTENT {
             return Ok(());
         }
-        let _words: Value = self.read(status, &answer)?;
+        let _words: Value = self.parse_response(status, &answer)?;
         Ok(())
     }
 
-    async fn sign_in(&mut self) -> Result<(), Failed> {
+    async fn sign_in(&mut self) -> Result<(), CliError> {
         #[derive(Deserialize)]
         struct Session {
             access_token: String,
@@ -175,7 +187,7 @@ impl Client {
         let body = json!({"email": email, "password": password.as_str()});
         self.access_token = None;
         let (status, answer) = self.send("POST", "/v1/sessions", Some(&body)).await?;
-        let session: Session = self.read(status, &answer)?;
+        let session: Session = self.parse_response(status, &answer)?;
         self.access_token = Some(Zeroizing::new(session.access_token));
         Ok(())
     }
@@ -193,53 +205,60 @@ impl Client {
         method: &str,
         path: &str,
         body: Option<&Value>,
-    ) -> Result<(StatusCode, Bytes), Failed> {
+    ) -> Result<(StatusCode, Bytes), CliError> {
         let method: Method = method.parse()?;
         let mut request = Request::builder().method(&method).uri(format!("{}{path}", self.node));
         if let Some(token) = &self.access_token {
             request = request.header(header::AUTHORIZATION, format!("Bearer {}", token.as_str()));
         }
         if method == Method::POST {
-            let key = u128::from_be_bytes(marquee_state::keys::random());
+            let key = u128::from_be_bytes(marquee_state::keys::random_bytes());
             request = request.header("idempotency-key", format!("cli-{key:032x}"));
         }
         if body.is_some() {
             request = request.header(header::CONTENT_TYPE, "application/json");
         }
         let body = body.map(Value::to_string).unwrap_or_default();
-        let request = request.body(Full::from(body)).map_err(|error| Failed::usage(error.to_string()))?;
+        let request = request.body(Full::from(body)).map_err(|error| CliError::usage(error.to_string()))?;
         let exchange = async {
-            let response = self.http.request(request).await.map_err(|error| self.silent(&words(&error)))?;
+            let response = self
+                .http
+                .request(request)
+                .await
+                .map_err(|error| self.unreachable_error(&format_error_chain(&error)))?;
             let (head, body) = response.into_parts();
-            let body = Limited::new(body, ANSWER_BYTES_MAX).collect().await;
-            let body = body.map_err(|error| self.silent(&error.to_string()))?;
+            let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await;
+            let body = body.map_err(|error| self.unreachable_error(&error.to_string()))?;
             Ok((head.status, body.to_bytes()))
         };
-        let answered = tokio::time::timeout(ANSWER_MAX, exchange).await;
-        answered.unwrap_or_else(|_elapsed| Err(self.silent("the request timed out")))
+        let answered = tokio::time::timeout(RESPONSE_TIMEOUT, exchange).await;
+        answered.unwrap_or_else(|_elapsed| Err(self.unreachable_error("the request timed out")))
     }
 
-    fn silent(&self, why: &str) -> Failed {
-        Failed::new(format!("cannot reach {}: {why}; specify another node with --node", self.node))
+    fn unreachable_error(&self, why: &str) -> CliError {
+        CliError::new(format!("cannot reach {}: {why}; specify another node with --node", self.node))
     }
 
-    fn read<T: DeserializeOwned>(&self, status: StatusCode, answer: &[u8]) -> Result<T, Failed> {
+    fn parse_response<T: DeserializeOwned>(&self, status: StatusCode, answer: &[u8]) -> Result<T, CliError> {
         if status.is_success() {
             return serde_json::from_slice(answer).map_err(|error| {
-                Failed::new(format!("unexpected response from {}; is it a Marquee node? {error}", self.node))
+                CliError::new(format!(
+                    "unexpected response from {}; is it a Marquee node? {error}",
+                    self.node
+                ))
             });
         }
-        match serde_json::from_slice::<Refused>(answer) {
-            Ok(Refused { title, detail, code }) => {
+        match serde_json::from_slice::<ProblemResponse>(answer) {
+            Ok(ProblemResponse { title, detail, code }) => {
                 let hint = if code == "not-home" && self.credentials.is_some() {
                     " On a node's own machine, use --config instead of --email; it works even while \
                      sign-in is unavailable."
                 } else {
                     ""
                 };
-                Err(Failed::new(format!("refused ({code}): {title}. {detail}{hint}")))
+                Err(CliError::new(format!("refused ({code}): {title}. {detail}{hint}")))
             }
-            Err(_no_problem) => Err(Failed::new(format!("{} responded with status {status}", self.node))),
+            Err(_no_problem) => Err(CliError::new(format!("{} responded with status {status}", self.node))),
         }
     }
 }

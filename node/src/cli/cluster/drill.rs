@@ -2,43 +2,47 @@
 
 use std::process::ExitCode;
 
-use marquee_http::cluster::document::{ClusterBody, DrillBody};
+use marquee_http::cluster::status_types::{ClusterStatusBody, TakeoverDrillBody};
 use serde::Serialize;
 
-use super::client::Client;
-use super::promoting::conflicts_table;
-use super::{show, word};
-use crate::cli::{Failed, output};
+use super::client::OperatorClient;
+use super::takeover::conflicts_table;
+use super::{encode_path_segment, show};
+use crate::cli::{CliError, output};
 
 /// JSON output for one venue's drill.
 #[derive(Serialize)]
-struct Told {
+struct DrillOutput {
     venue: String,
     #[serde(flatten)]
-    drill: DrillBody,
+    drill: TakeoverDrillBody,
 }
 
 /// Simulates the loss of a box office for one venue, for one node's venues, or for all box offices.
-pub(super) async fn box_office_lost(
-    client: &mut Client,
+pub(super) async fn simulate_box_office_loss(
+    client: &mut OperatorClient,
     of: Option<&str>,
     json: bool,
-) -> Result<ExitCode, Failed> {
-    let venues = venues(&client.cluster(show::VENUES_ALL).await?, of);
+) -> Result<ExitCode, CliError> {
+    let venues = select_venues(&client.fetch_status(show::ALL_VENUES_LIMIT).await?, of);
     if venues.is_empty() {
-        return Err(Failed::new("nothing to simulate: no matching box office has a venue".to_owned()));
+        return Err(CliError::new("nothing to simulate: no matching box office has a venue".to_owned()));
     }
     let mut all = Vec::new();
     for (called, venue) in venues {
-        let asked = client.ask("POST", &format!("/v1/cluster/venues/{}/drill", word(&called)), None).await;
+        let asked = client
+            .request_json("POST", &format!("/v1/cluster/venues/{}/drill", encode_path_segment(&called)), None)
+            .await;
         // If the drill is rejected, a real takeover would be too. Record that as a failure and continue with
         // the other venues.
-        let drill =
-            asked.unwrap_or_else(|failed| DrillBody { failures: vec![failed.words], ..DrillBody::default() });
+        let drill = asked.unwrap_or_else(|failed| TakeoverDrillBody {
+            failures: vec![failed.words],
+            ..TakeoverDrillBody::default()
+        });
         if !json {
-            output::text(&words(&venue, &drill));
+            output::text(&format_drill(&venue, &drill));
         }
-        all.push(Told { venue, drill });
+        all.push(DrillOutput { venue, drill });
     }
     if json {
         output::json(&all);
@@ -53,7 +57,7 @@ pub(super) async fn box_office_lost(
 }
 
 /// Returns the selected venues, each as its URL identifier and its display name.
-fn venues(cluster: &ClusterBody, of: Option<&str>) -> Vec<(String, String)> {
+fn select_venues(cluster: &ClusterStatusBody, of: Option<&str>) -> Vec<(String, String)> {
     let node =
         of.and_then(|called| cluster.nodes.iter().find(|node| node.id == called || node.name == called));
     if let (Some(venue), None) = (of, node) {
@@ -67,8 +71,8 @@ fn venues(cluster: &ClusterBody, of: Option<&str>) -> Vec<(String, String)> {
     venues.map(|venue| (venue.id.clone(), venue.name.clone())).collect()
 }
 
-fn words(venue: &str, drill: &DrillBody) -> String {
-    let DrillBody { plan, entries_behind, orders, tickets, takeover_ms, conflicts, failures } = drill;
+fn format_drill(venue: &str, drill: &TakeoverDrillBody) -> String {
+    let TakeoverDrillBody { plan, entries_behind, orders, tickets, takeover_ms, conflicts, failures } = drill;
     let mut words = format!(
         "If the box office of {venue} were lost, `marquee cluster promote --accept-loss` would do this:\n"
     );

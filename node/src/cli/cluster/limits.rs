@@ -2,46 +2,46 @@
 
 use std::process::ExitCode;
 
-use marquee_http::cluster::document::LimitsChangeBody;
+use marquee_http::cluster::status_types::LimitsChangeBody;
 use serde_json::{Map, Value};
 
-use super::client::Client;
+use super::client::OperatorClient;
 use super::table::Table;
-use crate::cli::{Failed, output};
+use crate::cli::{CliError, output};
 
 /// The settings that can be changed.
-const KNOWN: [&str; 2] = ["places_per_hold", "holds_per_buyer"];
+const SETTING_NAMES: [&str; 2] = ["places_per_hold", "holds_per_buyer"];
 
 /// Parses `NAME=NUMBER`.
-pub(super) fn setting(text: &str) -> Result<(String, u32), String> {
+pub(super) fn parse_setting(text: &str) -> Result<(String, u32), String> {
     let (name, number) = text.split_once('=').ok_or("expected NAME=NUMBER")?;
-    if !KNOWN.contains(&name) {
-        return Err(format!("unknown setting; expected one of: {}", KNOWN.join(", ")));
+    if !SETTING_NAMES.contains(&name) {
+        return Err(format!("unknown setting; expected one of: {}", SETTING_NAMES.join(", ")));
     }
     let number = number.parse().map_err(|_garbage| format!("{number:?} is not a whole number"))?;
     Ok((name.to_owned(), number))
 }
 
 pub(super) async fn set(
-    client: &mut Client,
+    client: &mut OperatorClient,
     settings: &[(String, u32)],
     plan: bool,
     json: bool,
-) -> Result<ExitCode, Failed> {
+) -> Result<ExitCode, CliError> {
     let form: Map<String, Value> =
         settings.iter().map(|(name, number)| (name.clone(), Value::from(*number))).collect();
     let path = format!("/v1/cluster/limits?plan={plan}");
-    let told: LimitsChangeBody = client.ask("PUT", &path, Some(&Value::Object(form))).await?;
+    let told: LimitsChangeBody = client.request_json("PUT", &path, Some(&Value::Object(form))).await?;
     if json {
         output::json(&told);
     } else {
-        output::text(&words(&told));
+        output::text(&format_limits(&told));
     }
     let is_everywhere = told.groups.iter().all(|group| group.limits.is_some());
     Ok(if is_everywhere { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn words(told: &LimitsChangeBody) -> String {
+fn format_limits(told: &LimitsChangeBody) -> String {
     let mut table = Table::new(&["group", "places_per_hold#", "holds_per_buyer#", ""]);
     for group in &told.groups {
         let numbers = match &group.limits {
@@ -50,9 +50,9 @@ fn words(told: &LimitsChangeBody) -> String {
         };
         let [places, holds] = numbers;
         let why = group.unchanged_because.as_ref().map(|why| format!("unchanged: {why}"));
-        table.row([group.group.clone(), places, holds, why.unwrap_or_default()]);
+        table.add_row([group.group.clone(), places, holds, why.unwrap_or_default()]);
     }
-    let mut text = table.text();
+    let mut text = table.render();
     if !told.decided {
         text.push_str("Nothing was changed. Run without --plan to apply.\n");
     } else if told.groups.iter().any(|group| group.limits.is_none()) {
@@ -66,23 +66,23 @@ fn words(told: &LimitsChangeBody) -> String {
 
 #[cfg(test)]
 mod tests {
-    use marquee_http::cluster::document::{GroupLimitsBody, LimitsBody};
+    use marquee_http::cluster::status_types::{GroupLimitsBody, HoldLimitsBody};
 
     use super::*;
 
     #[test]
     fn unreachable_group_is_reported_with_advice() {
-        let limits = Some(LimitsBody { places_per_hold: 20, holds_per_buyer: 5 });
+        let limits = Some(HoldLimitsBody { places_per_hold: 20, holds_per_buyer: 5 });
         let one = GroupLimitsBody { group: "g1".to_owned(), limits, unchanged_because: None };
         let because = Some("it has no leader".to_owned());
         let other = GroupLimitsBody { group: "g2".to_owned(), limits: None, unchanged_because: because };
         let told = LimitsChangeBody { decided: true, groups: vec![one.clone(), other] };
-        let text = words(&told);
+        let text = format_limits(&told);
         assert!(
             text.contains("unchanged: it has no leader") && text.contains("Run this command again"),
             "{text}"
         );
-        let planned = words(&LimitsChangeBody { decided: false, groups: vec![one] });
+        let planned = format_limits(&LimitsChangeBody { decided: false, groups: vec![one] });
         assert!(planned.contains("20") && planned.ends_with("Run without --plan to apply.\n"), "{planned}");
     }
 }

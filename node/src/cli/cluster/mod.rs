@@ -3,36 +3,36 @@
 //! `init`, `join` and `recover` work on the data directory of a stopped node. The other commands call the
 //! operator API of any running node.
 
+mod bootstrap;
 mod changes;
 pub(super) mod client;
 mod drill;
-mod founding;
 mod limits;
-mod missing;
-mod moving;
-mod promoting;
-mod recovering;
+mod missing_orders;
+mod recovery;
 mod show;
 pub(super) mod table;
+mod takeover;
+mod venue_move;
 mod watch;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use client::Client;
+use client::OperatorClient;
 use serde_json::{Value, json};
 
-use super::{Failed, runtime};
+use super::{CliError, build_runtime};
 
-const ASKING: &str = "Examples:\n  marquee cluster status --email ops@example.com\n  \
+const QUERY_EXAMPLES: &str = "Examples:\n  marquee cluster status --email ops@example.com\n  \
     MARQUEE_EMAIL=ops@example.com MARQUEE_PASSWORD=… marquee cluster nodes --node https://london-1.example.com --json";
-const CHANGING: &str = "Examples:\n  marquee cluster drain london-1 --plan --email ops@example.com\n  \
+const CHANGE_EXAMPLES: &str = "Examples:\n  marquee cluster drain london-1 --plan --email ops@example.com\n  \
     marquee cluster drain n2 --email ops@example.com";
 
 /// Cluster administration commands.
 #[derive(Debug, Subcommand)]
-pub(super) enum Command {
+pub(super) enum ClusterCommand {
     /// Create a cluster with this node as its first member.
     ///
     /// Generates the cluster's certificate authority in the data directory. A node that ran standalone keeps
@@ -86,56 +86,56 @@ pub(super) enum Command {
         #[arg(long)]
         plan: bool,
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
     /// Show cluster health. Exits with 1 if the cluster is degraded.
-    #[command(after_help = ASKING)]
+    #[command(after_help = QUERY_EXAMPLES)]
     Status {
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
     /// List the nodes.
-    #[command(after_help = ASKING)]
+    #[command(after_help = QUERY_EXAMPLES)]
     Nodes {
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
     /// List the Raft groups with their leaders, replicas, log positions and feed lag.
-    #[command(after_help = ASKING)]
+    #[command(after_help = QUERY_EXAMPLES)]
     Groups {
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
     /// List the venues and their home nodes.
-    #[command(after_help = ASKING)]
+    #[command(after_help = QUERY_EXAMPLES)]
     Venues {
         /// List only the venues of this group.
         #[arg(long, value_name = "GROUP")]
         group: Option<String>,
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
     /// List the venues and account shards that each group owns, and any moves in progress.
-    #[command(after_help = ASKING)]
+    #[command(after_help = QUERY_EXAMPLES)]
     Placements {
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
     /// Move leadership away from a node so that it can be stopped.
-    #[command(after_help = CHANGING)]
+    #[command(after_help = CHANGE_EXAMPLES)]
     Drain {
         /// Node id or name.
         of: String,
         #[command(flatten)]
-        change: Change,
+        change: ChangeArgs,
     },
     /// Return a drained node to service.
-    #[command(after_help = CHANGING)]
+    #[command(after_help = CHANGE_EXAMPLES)]
     Rejoin {
         /// Node id or name.
         of: String,
         #[command(flatten)]
-        change: Change,
+        change: ChangeArgs,
     },
     /// Permanently remove a lost node, or one that is drained and stopped. Its replicas are rebuilt on other
     /// nodes.
@@ -150,7 +150,7 @@ pub(super) enum Command {
         #[arg(long)]
         stolen: bool,
         #[command(flatten)]
-        change: Change,
+        change: ChangeArgs,
     },
     /// Set the nodes that hold a group's replicas. The first is the preferred leader.
     #[command(after_help = "Example:\n  marquee cluster replicas g2 london-1 paris-1 new-york-1 --plan")]
@@ -161,7 +161,7 @@ pub(super) enum Command {
         #[arg(required = true, value_name = "NODE")]
         nodes: Vec<String>,
         #[command(flatten)]
-        change: Change,
+        change: ChangeArgs,
     },
     /// Choose which replica is correct when a group's replicas have diverged and no majority agrees.
     ///
@@ -178,7 +178,7 @@ pub(super) enum Command {
         #[arg(long, value_name = "NODE")]
         right: String,
         #[command(flatten)]
-        change: Change,
+        change: ChangeArgs,
     },
     /// Change cluster-wide limits. The values in the configuration file apply only when a cluster is created.
     #[command(after_help = "Settings:\n  places_per_hold  maximum seats in one hold, from 1 to 1000\n  \
@@ -186,10 +186,10 @@ pub(super) enum Command {
         Examples:\n  marquee cluster set places_per_hold=20 --plan\n  marquee cluster set places_per_hold=20 holds_per_buyer=3")]
     Set {
         /// Settings to change, each as NAME=NUMBER.
-        #[arg(required = true, value_name = "NAME=NUMBER", value_parser = limits::setting)]
+        #[arg(required = true, value_name = "NAME=NUMBER", value_parser = limits::parse_setting)]
         settings: Vec<(String, u32)>,
         #[command(flatten)]
-        change: Change,
+        change: ChangeArgs,
     },
     /// Move a venue to another node's group while it keeps selling.
     ///
@@ -205,7 +205,7 @@ pub(super) enum Command {
         #[arg(long, value_name = "NODE")]
         to: String,
         #[command(flatten)]
-        change: Change,
+        change: ChangeArgs,
     },
     /// Take over one or all venues of a box office that is lost or offline.
     ///
@@ -226,7 +226,7 @@ pub(super) enum Command {
         #[arg(long)]
         accept_loss: bool,
         #[command(flatten)]
-        change: Change,
+        change: ChangeArgs,
     },
     /// List and resolve the sales that a box office made after a takeover. Exits with 1 while any are
     /// unresolved.
@@ -252,11 +252,11 @@ pub(super) enum Command {
         #[arg(long, requires = "venue")]
         settle: bool,
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
     /// Simulate an emergency on a copy, without changing the cluster. Exits with 1 if the drill fails.
     #[command(subcommand)]
-    Drill(Drill),
+    Drill(DrillCommand),
     /// Make this stopped node continue alone after the other nodes are permanently lost.
     ///
     /// The node becomes the only replica of every group that it holds, and its own log becomes authoritative.
@@ -284,19 +284,19 @@ pub(super) enum Command {
     )]
     Missing {
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
     /// Show nodes and groups, refreshing every second until Ctrl-C.
     #[command(after_help = "Example:\n  marquee cluster watch --email ops@example.com")]
     Watch {
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
 }
 
 /// The emergency to simulate.
 #[derive(Debug, Subcommand)]
-pub(super) enum Drill {
+pub(super) enum DrillCommand {
     /// Simulate the loss of a box office: `promote --accept-loss`, followed by conflict resolution.
     #[command(
         after_help = "Examples:\n  marquee cluster drill box-office-lost --email ops@example.com\n  marquee cluster drill box-office-lost \"Globe Theatre\""
@@ -307,13 +307,13 @@ pub(super) enum Drill {
         #[arg(value_name = "VENUE|NODE")]
         of: Option<String>,
         #[command(flatten)]
-        asking: Asking,
+        asking: ConnectionArgs,
     },
 }
 
 /// Connection and authentication options.
 #[derive(Debug, Args)]
-pub(super) struct Asking {
+pub(super) struct ConnectionArgs {
     /// URL of any node in the cluster.
     #[arg(long, env = "MARQUEE_NODE", default_value = "http://127.0.0.1:8080", value_name = "URL")]
     node: String,
@@ -340,115 +340,143 @@ pub(super) struct Asking {
 
 /// Options for commands that change the cluster.
 #[derive(Debug, Args)]
-pub(super) struct Change {
+pub(super) struct ChangeArgs {
     /// Show what would happen, without changing anything.
     #[arg(long)]
     plan: bool,
     #[command(flatten)]
-    asking: Asking,
+    asking: ConnectionArgs,
 }
 
-pub(super) fn run(command: Command) -> Result<ExitCode, Failed> {
+pub(super) fn run(command: ClusterCommand) -> Result<ExitCode, CliError> {
     match command {
-        Command::Init { config, name, json } => founding::init(&config, &name, json),
-        Command::Join { address, token, config, solo, json } => {
-            founding::join(&config, (&address, &token), solo, json)
+        ClusterCommand::Init { config, name, json } => bootstrap::init(&config, &name, json),
+        ClusterCommand::Join { address, token, config, solo, json } => {
+            bootstrap::join(&config, (&address, &token), solo, json)
         }
-        Command::Token { lifetime, box_office, plan, asking } => {
-            ask(&asking, async |client| changes::token(client, lifetime, box_office, plan, asking.json).await)
+        ClusterCommand::Token { lifetime, box_office, plan, asking } => {
+            with_client(&asking, async |client| {
+                changes::create_token(client, lifetime, box_office, plan, asking.json).await
+            })
         }
-        Command::Status { asking } => shown(&asking, 0, show::status),
-        Command::Nodes { asking } => shown(&asking, 0, show::nodes),
-        Command::Groups { asking } => shown(&asking, 0, show::groups),
-        Command::Venues { group, asking } => {
-            shown(&asking, show::VENUES_ALL, |cluster| show::venues(cluster, group.as_deref()))
+        ClusterCommand::Status { asking } => print_status_view(&asking, 0, show::render_status),
+        ClusterCommand::Nodes { asking } => print_status_view(&asking, 0, show::render_nodes),
+        ClusterCommand::Groups { asking } => print_status_view(&asking, 0, show::render_groups),
+        ClusterCommand::Venues { group, asking } => {
+            print_status_view(&asking, show::ALL_VENUES_LIMIT, |cluster| {
+                show::render_venues(cluster, group.as_deref())
+            })
         }
-        Command::Placements { asking } => shown(&asking, show::VENUES_ALL, show::placements),
-        Command::Drain { of, change } => {
-            changed(&change, "POST", &format!("nodes/{}/drain", word(&of)), None)
+        ClusterCommand::Placements { asking } => {
+            print_status_view(&asking, show::ALL_VENUES_LIMIT, show::render_placements)
         }
-        Command::Rejoin { of, change } => {
-            changed(&change, "POST", &format!("nodes/{}/rejoin", word(&of)), None)
+        ClusterCommand::Drain { of, change } => {
+            run_change(&change, "POST", &format!("nodes/{}/drain", encode_path_segment(&of)), None)
         }
-        Command::Remove { of, force, stolen, change } => {
+        ClusterCommand::Rejoin { of, change } => {
+            run_change(&change, "POST", &format!("nodes/{}/rejoin", encode_path_segment(&of)), None)
+        }
+        ClusterCommand::Remove { of, force, stolen, change } => {
             let force = if force { "force=true" } else { "" };
             let how = if stolen { "stolen=true" } else { force };
-            changed(&change, "POST", &format!("nodes/{}/removal?{how}", word(&of)), None)
+            run_change(&change, "POST", &format!("nodes/{}/removal?{how}", encode_path_segment(&of)), None)
         }
-        Command::Replicas { of, nodes, change } => {
+        ClusterCommand::Replicas { of, nodes, change } => {
             let body = json!({"nodes": nodes});
-            changed(&change, "PUT", &format!("groups/{}/replicas", word(&of)), Some(&body))
+            run_change(&change, "PUT", &format!("groups/{}/replicas", encode_path_segment(&of)), Some(&body))
         }
-        Command::Reconcile { of, right, change } => {
+        ClusterCommand::Reconcile { of, right, change } => {
             let body = json!({"right": right});
-            changed(&change, "POST", &format!("groups/{}/reconciliation", word(&of)), Some(&body))
+            run_change(
+                &change,
+                "POST",
+                &format!("groups/{}/reconciliation", encode_path_segment(&of)),
+                Some(&body),
+            )
         }
-        Command::Set { settings, change: Change { plan, asking } } => {
-            ask(&asking, async |client| limits::set(client, &settings, plan, asking.json).await)
+        ClusterCommand::Set { settings, change: ChangeArgs { plan, asking } } => {
+            with_client(&asking, async |client| limits::set(client, &settings, plan, asking.json).await)
         }
-        Command::Move { venue, to, change: Change { plan, asking } } => ask(&asking, async |client| {
-            moving::move_venue(client, &word(&venue), &to, plan, asking.json).await
-        }),
-        Command::Promote { of, to, accept_loss, change: Change { plan, asking } } => {
-            ask(&asking, async |client| {
-                let asked = promoting::Promotion { of: of.clone(), to: to.clone(), accept_loss, plan };
-                promoting::promote(client, &asked, asking.json).await
+        ClusterCommand::Move { venue, to, change: ChangeArgs { plan, asking } } => {
+            with_client(&asking, async |client| {
+                venue_move::move_venue(client, &encode_path_segment(&venue), &to, plan, asking.json).await
             })
         }
-        Command::Conflicts { venue, keep, refund, leave, settle, asking } => {
-            let verdicts = promoting::Verdicts { keep, refund, leave, settle };
-            ask(&asking, async |client| {
-                promoting::conflicts(client, venue.as_deref(), &verdicts, asking.json).await
+        ClusterCommand::Promote { of, to, accept_loss, change: ChangeArgs { plan, asking } } => {
+            with_client(&asking, async |client| {
+                let asked = takeover::PromoteArgs { of: of.clone(), to: to.clone(), accept_loss, plan };
+                takeover::promote(client, &asked, asking.json).await
             })
         }
-        Command::Drill(Drill::BoxOfficeLost { of, asking }) => {
-            ask(&asking, async |client| drill::box_office_lost(client, of.as_deref(), asking.json).await)
+        ClusterCommand::Conflicts { venue, keep, refund, leave, settle, asking } => {
+            let verdicts = takeover::ConflictVerdicts { keep, refund, leave, settle };
+            with_client(&asking, async |client| {
+                takeover::resolve_conflicts(client, venue.as_deref(), &verdicts, asking.json).await
+            })
         }
-        Command::Recover { config, accept_loss, json } => recovering::recover(&config, accept_loss, json),
-        Command::Missing { asking } => {
+        ClusterCommand::Drill(DrillCommand::BoxOfficeLost { of, asking }) => {
+            with_client(&asking, async |client| {
+                drill::simulate_box_office_loss(client, of.as_deref(), asking.json).await
+            })
+        }
+        ClusterCommand::Recover { config, accept_loss, json } => {
+            recovery::recover(&config, accept_loss, json)
+        }
+        ClusterCommand::Missing { asking } => {
             let config = asking.config.clone().ok_or_else(|| {
-                Failed::usage(
+                CliError::usage(
                     "--config is required: specify the configuration file of the node whose sales to check"
                         .to_owned(),
                 )
             })?;
-            ask(&asking, async |client| missing::missing(client, &config, asking.json).await)
+            with_client(&asking, async |client| {
+                missing_orders::list_missing_orders(client, &config, asking.json).await
+            })
         }
-        Command::Watch { asking } => ask(&asking, async |client| watch::watch(client, asking.json).await),
+        ClusterCommand::Watch { asking } => {
+            with_client(&asking, async |client| watch::watch(client, asking.json).await)
+        }
     }
 }
 
 /// Runs `work` with an operator client, then signs out.
-fn ask(
-    asking: &Asking,
-    work: impl AsyncFnOnce(&mut Client) -> Result<ExitCode, Failed>,
-) -> Result<ExitCode, Failed> {
-    let mut client = Client::new(asking)?;
-    runtime()?.block_on(async {
+fn with_client(
+    asking: &ConnectionArgs,
+    work: impl AsyncFnOnce(&mut OperatorClient) -> Result<ExitCode, CliError>,
+) -> Result<ExitCode, CliError> {
+    let mut client = OperatorClient::new(asking)?;
+    build_runtime()?.block_on(async {
         let done = work(&mut client).await;
         client.sign_out().await;
         done
     })
 }
 
-fn shown(
-    asking: &Asking,
+fn print_status_view(
+    asking: &ConnectionArgs,
     venues: usize,
-    show: impl Fn(&show::Cluster) -> show::Shown,
-) -> Result<ExitCode, Failed> {
-    ask(asking, async |client| {
-        let cluster = client.cluster(venues).await?;
+    show: impl Fn(&show::ClusterStatus) -> show::CommandOutput,
+) -> Result<ExitCode, CliError> {
+    with_client(asking, async |client| {
+        let cluster = client.fetch_status(venues).await?;
         Ok(show(&cluster).print(asking.json))
     })
 }
 
-fn changed(change: &Change, method: &str, path: &str, body: Option<&Value>) -> Result<ExitCode, Failed> {
-    let Change { plan, asking } = change;
-    ask(asking, async |client| changes::change(client, (method, path), body, *plan, asking.json).await)
+fn run_change(
+    change: &ChangeArgs,
+    method: &str,
+    path: &str,
+    body: Option<&Value>,
+) -> Result<ExitCode, CliError> {
+    let ChangeArgs { plan, asking } = change;
+    with_client(asking, async |client| {
+        changes::submit_change(client, (method, path), body, *plan, asking.json).await
+    })
 }
 
 /// Percent-encodes a URL path segment.
-fn word(text: &str) -> String {
+fn encode_path_segment(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace('+', "%20")
 }
 
@@ -459,22 +487,25 @@ mod tests {
     use super::*;
 
     #[derive(Parser)]
-    struct Line {
+    struct TestCli {
         #[command(subcommand)]
-        command: Command,
+        command: ClusterCommand,
     }
 
-    fn parsed(line: &str) -> Result<Command, clap::Error> {
-        Line::try_parse_from(std::iter::once("cluster").chain(line.split(' '))).map(|line| line.command)
+    fn parse_command(line: &str) -> Result<ClusterCommand, clap::Error> {
+        TestCli::try_parse_from(std::iter::once("cluster").chain(line.split(' '))).map(|line| line.command)
     }
 
     #[test]
     fn promote_requires_a_target_and_accepts_a_successor() {
-        let Ok(Command::Promote { of, to, accept_loss, change }) = parsed("promote n3 --accept-loss") else {
+        let Ok(ClusterCommand::Promote { of, to, accept_loss, change }) =
+            parse_command("promote n3 --accept-loss")
+        else {
             panic!()
         };
         assert_eq!((of.as_str(), to, accept_loss, change.plan), ("n3", None, true, false));
-        let Ok(Command::Promote { to, accept_loss, change, .. }) = parsed("promote 7 --to n2 --plan --json")
+        let Ok(ClusterCommand::Promote { to, accept_loss, change, .. }) =
+            parse_command("promote 7 --to n2 --plan --json")
         else {
             panic!()
         };
@@ -482,25 +513,33 @@ mod tests {
             (to.as_deref(), accept_loss, change.plan, change.asking.json),
             (Some("n2"), false, true, true)
         );
-        assert!(parsed("promote").is_err(), "the venue or node is required");
+        assert!(parse_command("promote").is_err(), "the venue or node is required");
     }
 
     #[test]
     fn conflicts_accepts_verdicts_per_order() {
-        let Ok(Command::Conflicts { venue: None, keep, refund, leave, .. }) = parsed("conflicts") else {
+        let Ok(ClusterCommand::Conflicts { venue: None, keep, refund, leave, .. }) =
+            parse_command("conflicts")
+        else {
             panic!()
         };
         assert!(keep.is_empty() && refund.is_empty() && leave.is_empty());
         let line = "conflicts 7 --keep ord_1 --refund ord_2 --refund ord_3 --leave ord_4";
-        let Ok(Command::Conflicts { venue, keep, refund, leave, .. }) = parsed(line) else { panic!() };
+        let Ok(ClusterCommand::Conflicts { venue, keep, refund, leave, .. }) = parse_command(line) else {
+            panic!()
+        };
         assert_eq!((venue.as_deref(), keep.len(), refund.len(), leave.len()), (Some("7"), 1, 2, 1));
-        assert!(matches!(parsed("conflicts 7 --settle"), Ok(Command::Conflicts { settle: true, .. })));
-        assert!(parsed("conflicts --settle").is_err(), "--settle requires a venue");
+        assert!(matches!(
+            parse_command("conflicts 7 --settle"),
+            Ok(ClusterCommand::Conflicts { settle: true, .. })
+        ));
+        assert!(parse_command("conflicts --settle").is_err(), "--settle requires a venue");
     }
 
     #[test]
     fn set_parses_name_and_number_pairs() {
-        let Ok(Command::Set { settings, change }) = parsed("set places_per_hold=20 holds_per_buyer=0 --plan")
+        let Ok(ClusterCommand::Set { settings, change }) =
+            parse_command("set places_per_hold=20 holds_per_buyer=0 --plan")
         else {
             panic!()
         };
@@ -512,7 +551,7 @@ mod tests {
             ("set places_per_hold=many", "a whole number"),
             ("set ticket_limit=3", "places_per_hold"),
         ] {
-            let refused = parsed(line).unwrap_err().to_string();
+            let refused = parse_command(line).unwrap_err().to_string();
             assert!(refused.contains(words), "{refused}");
         }
     }
@@ -520,7 +559,10 @@ mod tests {
     #[test]
     fn join_accepts_the_solo_flag() {
         let line = "join london:7400 --token t --config node.toml";
-        assert!(matches!(parsed(line), Ok(Command::Join { solo: false, .. })));
-        assert!(matches!(parsed(&format!("{line} --solo")), Ok(Command::Join { solo: true, .. })));
+        assert!(matches!(parse_command(line), Ok(ClusterCommand::Join { solo: false, .. })));
+        assert!(matches!(
+            parse_command(&format!("{line} --solo")),
+            Ok(ClusterCommand::Join { solo: true, .. })
+        ));
     }
 }

@@ -2,26 +2,28 @@
 
 use std::process::ExitCode;
 
-use marquee_http::cluster::document::{ClusterBody, GroupBody, NodeBody, ReplicaBody};
+use marquee_http::cluster::status_types::{
+    ClusterStatusBody, GroupStatusBody, NodeStatusBody, ReplicaStatusBody,
+};
 use serde_json::{Value, json};
 
 use super::table::Table;
 use crate::cli::output;
 
 /// Value of the `venues` query parameter that is high enough to list every venue of any cluster.
-pub(super) const VENUES_ALL: usize = 100_000;
+pub(super) const ALL_VENUES_LIMIT: usize = 100_000;
 
-pub(super) type Cluster = ClusterBody;
+pub(super) type ClusterStatus = ClusterStatusBody;
 
 /// A command's output, as both text and JSON.
-pub(super) struct Shown {
+pub(super) struct CommandOutput {
     pub(super) words: String,
     pub(super) value: Value,
     /// Whether the exit status is 0.
     pub(super) is_well: bool,
 }
 
-impl Shown {
+impl CommandOutput {
     pub(super) fn print(&self, json: bool) -> ExitCode {
         if json {
             output::json(&self.value);
@@ -32,19 +34,19 @@ impl Shown {
     }
 }
 
-fn shown(words: String, value: Value) -> Shown {
-    Shown { words, value, is_well: true }
+fn success_output(words: String, value: Value) -> CommandOutput {
+    CommandOutput { words, value, is_well: true }
 }
 
 /// Renders the cluster's health and any problems.
-pub(super) fn status(cluster: &Cluster) -> Shown {
-    let mut words = heading(cluster);
-    words.push_str(&findings(cluster));
-    Shown { words, value: json!(cluster), is_well: cluster.healthy }
+pub(super) fn render_status(cluster: &ClusterStatus) -> CommandOutput {
+    let mut words = format_heading(cluster);
+    words.push_str(&format_findings(cluster));
+    CommandOutput { words, value: json!(cluster), is_well: cluster.healthy }
 }
 
-fn heading(cluster: &Cluster) -> String {
-    let by = name_of(cluster, &cluster.answered_by);
+fn format_heading(cluster: &ClusterStatus) -> String {
+    let by = node_label(cluster, &cluster.answered_by);
     let name = match &cluster.cluster {
         Some(name) => format!("Cluster {name:?}"),
         None => "Standalone node".to_owned(),
@@ -61,7 +63,7 @@ fn heading(cluster: &Cluster) -> String {
     )
 }
 
-fn findings(cluster: &Cluster) -> String {
+fn format_findings(cluster: &ClusterStatus) -> String {
     if cluster.findings.is_empty() {
         return "The cluster is healthy.\n".to_owned();
     }
@@ -70,11 +72,11 @@ fn findings(cluster: &Cluster) -> String {
 }
 
 /// Renders the node table.
-pub(super) fn nodes(cluster: &Cluster) -> Shown {
-    shown(nodes_table(cluster).text(), json!(cluster.nodes))
+pub(super) fn render_nodes(cluster: &ClusterStatus) -> CommandOutput {
+    success_output(nodes_table(cluster).render(), json!(cluster.nodes))
 }
 
-fn nodes_table(cluster: &Cluster) -> Table {
+fn nodes_table(cluster: &ClusterStatus) -> Table {
     let mut table = Table::new(&[
         "node",
         "name",
@@ -95,15 +97,15 @@ fn nodes_table(cluster: &Cluster) -> Table {
             None => "–".to_owned(),
         };
         let load = node.load_permille.map_or_else(|| "–".to_owned(), |load| format!("{} %", load / 10));
-        table.row([
+        table.add_row([
             node.id.clone(),
             node.name.clone(),
             node.region.clone(),
             node.zone.clone(),
-            state(node),
+            format_node_state(node),
             round_trip,
             load,
-            or_none(node.homes.join(" ")),
+            dash_if_empty(node.homes.join(" ")),
             node.replicas.to_string(),
             node.version.clone().unwrap_or_else(|| "–".to_owned()),
             node.http.clone(),
@@ -112,7 +114,7 @@ fn nodes_table(cluster: &Cluster) -> Table {
     table
 }
 
-fn state(node: &NodeBody) -> String {
+fn format_node_state(node: &NodeStatusBody) -> String {
     match (node.liveness.as_str(), node.status.as_str()) {
         ("alive", "active") => "alive".to_owned(),
         (liveness, "active") => liveness.to_uppercase(),
@@ -122,11 +124,11 @@ fn state(node: &NodeBody) -> String {
 }
 
 /// Renders the group table.
-pub(super) fn groups(cluster: &Cluster) -> Shown {
-    shown(groups_table(cluster).text(), json!(cluster.groups))
+pub(super) fn render_groups(cluster: &ClusterStatus) -> CommandOutput {
+    success_output(groups_table(cluster).render(), json!(cluster.groups))
 }
 
-fn groups_table(cluster: &Cluster) -> Table {
+fn groups_table(cluster: &ClusterStatus) -> Table {
     let mut table = Table::new(&[
         "group",
         "leader",
@@ -139,15 +141,16 @@ fn groups_table(cluster: &Cluster) -> Table {
         "feed lag",
     ]);
     for group in &cluster.groups {
-        let mut home = group.home.as_ref().map_or_else(|| "NONE".to_owned(), |home| name_of(cluster, home));
+        let mut home =
+            group.home.as_ref().map_or_else(|| "NONE".to_owned(), |home| node_label(cluster, home));
         if group.home.as_ref().is_some_and(|home| *home != group.preferred) {
             home.push_str(&format!(" (preferred: {})", group.preferred));
         }
         if group.kind == "solo" {
             home.push_str(" (solo)");
         }
-        let replicas: Vec<_> = group.replicas.iter().map(|of| replica(of, group)).collect();
-        table.row([
+        let replicas: Vec<_> = group.replicas.iter().map(|of| format_replica(of, group)).collect();
+        table.add_row([
             group.id.clone(),
             home,
             group.term.to_string(),
@@ -156,14 +159,14 @@ fn groups_table(cluster: &Cluster) -> Table {
             group.applied_index.to_string(),
             group.commands_waiting.to_string(),
             group.venues.to_string(),
-            news(group),
+            format_feed_lag(group),
         ]);
     }
     table
 }
 
-fn replica(replica: &ReplicaBody, group: &GroupBody) -> String {
-    let ReplicaBody { node, role, lag, .. } = replica;
+fn format_replica(replica: &ReplicaStatusBody, group: &GroupStatusBody) -> String {
+    let ReplicaStatusBody { node, role, lag, .. } = replica;
     if replica.parted_since.is_some() || replica.split_since.is_some() {
         return format!("{node}(DIFFERS)");
     }
@@ -177,7 +180,7 @@ fn replica(replica: &ReplicaBody, group: &GroupBody) -> String {
     }
 }
 
-fn news(group: &GroupBody) -> String {
+fn format_feed_lag(group: &GroupStatusBody) -> String {
     match group.feed.as_ref().map(|feed| feed.silent_ms) {
         None => "–".to_owned(),
         Some(None) => "never received".to_owned(),
@@ -187,79 +190,79 @@ fn news(group: &GroupBody) -> String {
 }
 
 /// Renders the venue table, optionally for one group.
-pub(super) fn venues(cluster: &Cluster, group: Option<&str>) -> Shown {
+pub(super) fn render_venues(cluster: &ClusterStatus, group: Option<&str>) -> CommandOutput {
     let mut table = Table::new(&["venue", "name", "city", "group", "leader", "epoch#", "moving to"]);
     let venues = cluster.venues.iter();
     let venues: Vec<_> = venues.filter(|venue| group.is_none_or(|group| venue.group == group)).collect();
     for venue in &venues {
-        table.row([
+        table.add_row([
             venue.id.clone(),
             venue.name.clone(),
             venue.city.clone(),
             venue.group.clone(),
-            home_of(cluster, &venue.group),
+            leader_label(cluster, &venue.group),
             venue.epoch.to_string(),
             venue.moving_to.clone().unwrap_or_default(),
         ]);
     }
-    let words = if venues.is_empty() { "No venues found.\n".to_owned() } else { table.text() };
-    shown(words, json!(venues))
+    let words = if venues.is_empty() { "No venues found.\n".to_owned() } else { table.render() };
+    success_output(words, json!(venues))
 }
 
 /// Renders the venues and account shards of each group.
-pub(super) fn placements(cluster: &Cluster) -> Shown {
+pub(super) fn render_placements(cluster: &ClusterStatus) -> CommandOutput {
     let mut table = Table::new(&["group", "leader", "venues#", "shards#", "account shards", "moving away"]);
     let mut values = Vec::with_capacity(cluster.groups.len());
     for group in &cluster.groups {
         let moving =
             cluster.venues.iter().filter(|venue| venue.group == group.id && venue.moving_to.is_some());
         let moving: Vec<_> = moving.map(|venue| venue.id.clone()).collect();
-        table.row([
+        table.add_row([
             group.id.clone(),
-            home_of(cluster, &group.id),
+            leader_label(cluster, &group.id),
             group.venues.to_string(),
             group.account_shards.len().to_string(),
-            or_none(ranges(&group.account_shards)),
-            or_none(moving.join(" ")),
+            dash_if_empty(format_ranges(&group.account_shards)),
+            dash_if_empty(moving.join(" ")),
         ]);
         values.push(json!({
             "group": group.id, "home": group.home, "venues": group.venues,
             "account_shards": group.account_shards, "moving": moving,
         }));
     }
-    shown(table.text(), json!(values))
+    success_output(table.render(), json!(values))
 }
 
 /// Renders health, nodes and groups together, for `watch`.
-pub(super) fn everything(cluster: &Cluster) -> Shown {
+pub(super) fn render_overview(cluster: &ClusterStatus) -> CommandOutput {
     let parts = [
-        heading(cluster),
-        findings(cluster),
+        format_heading(cluster),
+        format_findings(cluster),
         "\n".to_owned(),
-        nodes_table(cluster).text(),
+        nodes_table(cluster).render(),
         "\n".to_owned(),
-        groups_table(cluster).text(),
+        groups_table(cluster).render(),
     ];
-    Shown { words: parts.concat(), value: json!(cluster), is_well: cluster.healthy }
+    CommandOutput { words: parts.concat(), value: json!(cluster), is_well: cluster.healthy }
 }
 
-fn name_of(cluster: &Cluster, id: &str) -> String {
+fn node_label(cluster: &ClusterStatus, id: &str) -> String {
     let node = cluster.nodes.iter().find(|node| node.id == id);
     node.map_or_else(|| id.to_owned(), |node| format!("{id} {}", node.name))
 }
 
-fn home_of(cluster: &Cluster, id: &str) -> String {
+fn leader_label(cluster: &ClusterStatus, id: &str) -> String {
     let group = cluster.groups.iter().find(|group| group.id == id);
     let home = group.and_then(|group| group.home.as_ref());
-    home.map_or_else(|| "NONE".to_owned(), |home| name_of(cluster, home))
+    home.map_or_else(|| "NONE".to_owned(), |home| node_label(cluster, home))
 }
 
-fn or_none(text: String) -> String {
+fn dash_if_empty(text: String) -> String {
     if text.is_empty() { "–".to_owned() } else { text }
 }
 
 /// Formats sorted numbers as ranges, such as `0-3 7 9-10`.
-fn ranges(numbers: &[u32]) -> String {
+fn format_ranges(numbers: &[u32]) -> String {
     let mut ranges: Vec<(u32, u32)> = Vec::new();
     for number in numbers {
         match ranges.last_mut() {
@@ -273,13 +276,13 @@ fn ranges(numbers: &[u32]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use marquee_http::cluster::document::{FeedBody, Finding, VenueBody};
+    use marquee_http::cluster::status_types::{FeedPositionBody, HealthFinding, VenuePlacementBody};
 
     use super::*;
 
-    fn cluster() -> Cluster {
+    fn sample_cluster() -> ClusterStatus {
         let text = str::to_owned;
-        let node = |id: &str, name: &str, liveness: &str, status: &str, homes: &[&str]| NodeBody {
+        let node = |id: &str, name: &str, liveness: &str, status: &str, homes: &[&str]| NodeStatusBody {
             id: text(id),
             name: text(name),
             region: text(name),
@@ -292,31 +295,33 @@ mod tests {
             version: Some(text("0.1.0")),
             homes: homes.iter().map(|home| text(home)).collect(),
             replicas: 2,
-            ..NodeBody::default()
+            ..NodeStatusBody::default()
         };
-        let voter = |node: &str, lag: Option<u64>| ReplicaBody {
+        let voter = |node: &str, lag: Option<u64>| ReplicaStatusBody {
             node: text(node),
             role: text("voter"),
             lag,
-            ..ReplicaBody::default()
+            ..ReplicaStatusBody::default()
         };
-        let group =
-            |id: &str, home: Option<&str>, replicas: Vec<ReplicaBody>, silent_ms: Option<u64>| GroupBody {
-                id: text(id),
-                preferred: text("n1"),
-                home: home.map(text),
-                term: 4,
-                told_by: text("home"),
-                replicas,
-                log_index: 1_200,
-                applied_index: 1_199,
-                commands_waiting: 1,
-                venues: 1,
-                account_shards: vec![0, 1, 2, 5, 63],
-                feed: Some(FeedBody { epoch: 0, index: 7, silent_ms }),
-                ..GroupBody::default()
-            };
-        let venue = |id: &str, group: &str, moving_to: Option<&str>| VenueBody {
+        let group = |id: &str,
+                     home: Option<&str>,
+                     replicas: Vec<ReplicaStatusBody>,
+                     silent_ms: Option<u64>| GroupStatusBody {
+            id: text(id),
+            preferred: text("n1"),
+            home: home.map(text),
+            term: 4,
+            told_by: text("home"),
+            replicas,
+            log_index: 1_200,
+            applied_index: 1_199,
+            commands_waiting: 1,
+            venues: 1,
+            account_shards: vec![0, 1, 2, 5, 63],
+            feed: Some(FeedPositionBody { epoch: 0, index: 7, silent_ms }),
+            ..GroupStatusBody::default()
+        };
+        let venue = |id: &str, group: &str, moving_to: Option<&str>| VenuePlacementBody {
             id: text(id),
             name: format!("Hall {id}"),
             city: text("Oakland"),
@@ -324,14 +329,14 @@ mod tests {
             epoch: 1,
             moving_to: moving_to.map(text),
         };
-        Cluster {
+        ClusterStatus {
             cluster: Some(text("stage")),
             answered_by: text("n1"),
             at: text("2026-12-05T19:30:00Z"),
-            findings: vec![Finding {
+            findings: vec![HealthFinding {
                 code: text("node-down"),
                 words: text("n3 is away."),
-                ..Finding::default()
+                ..HealthFinding::default()
             }],
             nodes: vec![
                 node("n1", "us-east", "alive", "active", &["g1"]),
@@ -349,14 +354,14 @@ mod tests {
             ],
             venues_total: 2,
             venues: vec![venue("v1", "g1", Some("g2")), venue("v2", "g2", None)],
-            ..Cluster::default()
+            ..ClusterStatus::default()
         }
     }
 
     #[test]
     fn status_lists_problems_and_fails() {
-        let mut cluster = cluster();
-        let told = status(&cluster);
+        let mut cluster = sample_cluster();
+        let told = render_status(&cluster);
         assert!(!told.is_well);
         assert_eq!(
             told.words,
@@ -366,13 +371,16 @@ mod tests {
         );
         cluster.findings.clear();
         cluster.healthy = true;
-        assert!(status(&cluster).is_well && status(&cluster).words.ends_with("The cluster is healthy.\n"));
+        assert!(
+            render_status(&cluster).is_well
+                && render_status(&cluster).words.ends_with("The cluster is healthy.\n")
+        );
     }
 
     #[test]
     fn nodes_render_as_a_table() {
         assert_eq!(
-            nodes(&cluster()).words,
+            render_nodes(&sample_cluster()).words,
             "NODE  NAME      REGION    ZONE  STATE         RTT  LOAD  LEADER OF  REPLICAS  VERSION  ADDRESS\n\
              n1    us-east   us-east   a     alive        here  12 %  g1                2  0.1.0    http://us-east.test\n\
              n2    eu-west   eu-west   a     draining  76.2 ms     –  –                 2  0.1.0    http://eu-west.test\n\
@@ -383,7 +391,7 @@ mod tests {
     #[test]
     fn groups_render_as_a_table() {
         assert_eq!(
-            groups(&cluster()).words,
+            render_groups(&sample_cluster()).words,
             "GROUP  LEADER      TERM  REPLICAS (ENTRIES BEHIND)   LOG  APPLIED  WAITING  VENUES  FEED LAG\n\
              g1     n1 us-east     4  n1* n2(-3) n3(?)           1200     1199        1       1  current\n\
              g2     NONE           4  n2(?)                      1200     1199        1       1  7 s old\n"
@@ -392,17 +400,17 @@ mod tests {
 
     #[test]
     fn venues_and_placements_render_as_tables() {
-        let cluster = cluster();
+        let cluster = sample_cluster();
         assert_eq!(
-            venues(&cluster, None).words,
+            render_venues(&cluster, None).words,
             "VENUE  NAME     CITY     GROUP  LEADER      EPOCH  MOVING TO\n\
              v1     Hall v1  Oakland  g1     n1 us-east      1  g2\n\
              v2     Hall v2  Oakland  g2     NONE            1\n"
         );
-        assert_eq!(venues(&cluster, Some("g1")).value.as_array().unwrap().len(), 1);
-        assert_eq!(venues(&cluster, Some("g9")).words, "No venues found.\n");
+        assert_eq!(render_venues(&cluster, Some("g1")).value.as_array().unwrap().len(), 1);
+        assert_eq!(render_venues(&cluster, Some("g9")).words, "No venues found.\n");
         assert_eq!(
-            placements(&cluster).words,
+            render_placements(&cluster).words,
             "GROUP  LEADER      VENUES  SHARDS  ACCOUNT SHARDS  MOVING AWAY\n\
              g1     n1 us-east       1       5  0-2 5 63        v1\n\
              g2     NONE             1       5  0-2 5 63        –\n"

@@ -2,14 +2,14 @@
 
 /// Column alignment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::cli) enum Side {
+pub(in crate::cli) enum Alignment {
     Left,
     Right,
 }
 
 /// A text table with aligned columns.
 pub(in crate::cli) struct Table {
-    head: Vec<(&'static str, Side)>,
+    head: Vec<(&'static str, Alignment)>,
     rows: Vec<Vec<String>>,
 }
 
@@ -17,19 +17,19 @@ impl Table {
     /// Creates a table with these columns. A name that ends in `#` marks a right-aligned numeric column.
     pub(in crate::cli) fn new(columns: &[&'static str]) -> Self {
         let side = |name: &&'static str| match name.strip_suffix('#') {
-            Some(name) => (name, Side::Right),
-            None => (*name, Side::Left),
+            Some(name) => (name, Alignment::Right),
+            None => (*name, Alignment::Left),
         };
         Self { head: columns.iter().map(side).collect(), rows: Vec::new() }
     }
 
     /// Adds a row. Missing cells are left empty.
-    pub(in crate::cli) fn row(&mut self, cells: impl IntoIterator<Item = String>) {
+    pub(in crate::cli) fn add_row(&mut self, cells: impl IntoIterator<Item = String>) {
         self.rows.push(cells.into_iter().collect());
     }
 
     /// Renders the table without trailing whitespace. Returns an empty string if there are no rows.
-    pub(in crate::cli) fn text(&self) -> String {
+    pub(in crate::cli) fn render(&self) -> String {
         if self.rows.is_empty() {
             return String::new();
         }
@@ -46,8 +46,8 @@ impl Table {
                 let space = " ".repeat(width - text.chars().count());
                 line.push_str(if column == 0 { "" } else { "  " });
                 match side {
-                    Side::Left => line.push_str(&(text + &space)),
-                    Side::Right => line.push_str(&(space + &text)),
+                    Alignment::Left => line.push_str(&(text + &space)),
+                    Alignment::Right => line.push_str(&(space + &text)),
                 }
             }
             line.trim_end().to_owned() + "\n"
@@ -65,11 +65,11 @@ mod tests {
     #[test]
     fn columns_are_aligned_and_numbers_are_right_aligned() {
         let mut table = Table::new(&["node", "lag#", "home of"]);
-        assert_eq!(table.text(), "", "a table without rows prints nothing");
-        table.row(["n1".to_owned(), "7".to_owned(), "g1, g4".to_owned()]);
-        table.row(["zürich-1".to_owned(), "1200".to_owned()]);
+        assert_eq!(table.render(), "", "a table without rows prints nothing");
+        table.add_row(["n1".to_owned(), "7".to_owned(), "g1, g4".to_owned()]);
+        table.add_row(["zürich-1".to_owned(), "1200".to_owned()]);
         assert_eq!(
-            table.text(),
+            table.render(),
             "NODE       LAG  HOME OF\n\
              n1           7  g1, g4\n\
              zürich-1  1200\n"

@@ -1,47 +1,47 @@
 //! `marquee demo`: a cluster of three nodes, the sandbox gateway and a catalog, on this machine.
 
-mod single;
-mod trio;
+mod single_node;
+mod three_nodes;
 
 use std::net::{IpAddr, SocketAddr};
 use std::process::ExitCode;
 
 use marquee_config::Settings;
-use marquee_mail::Catcher;
+use marquee_mail::MailCatcher;
 use marquee_services::accounts::NewAccount;
 use marquee_services::accounts::{Error, create_account};
 use marquee_state::accounts::{self, Password, Role};
 use serde::Serialize;
 use tokio::net::TcpListener;
 
-use super::{DemoArguments, Failed, output};
+use super::{CliError, DemoArguments, output};
 use crate::node::Node;
 
-const SETTINGS: &str = include_str!("../../../../config/demo.toml");
+const SETTINGS_TOML: &str = include_str!("../../../../config/demo.toml");
 /// Sender of the demo's e-mails.
 const MAIL_FROM: &str = "Marquee <tickets@marquee.example>";
 const PASSWORD: &str = "marquee-demo";
 /// The demo accounts: role, e-mail address, name and zip code.
-const PEOPLE: [(Role, &str, &str, &str); 5] = [
+const DEMO_ACCOUNTS: [(Role, &str, &str, &str); 5] = [
     (Role::Customer, "demo@marquee.example", "Dana Demo", "10001"),
-    (Role::Organizer, ORGANIZER, "Olive Organizer", "10001"),
+    (Role::Organizer, ORGANIZER_EMAIL, "Olive Organizer", "10001"),
     (Role::BoxOffice, "boxoffice@marquee.example", "Bo Office", "10001"),
     (Role::Support, "support@marquee.example", "Sam Support", "10001"),
     (Role::Operator, "operator@marquee.example", "Opal Operator", "10001"),
 ];
-const ORGANIZER: &str = "organizer@marquee.example";
+const ORGANIZER_EMAIL: &str = "organizer@marquee.example";
 
 /// JSON output of the command.
 #[derive(Serialize)]
-struct Told {
-    nodes: Vec<ToldNode>,
+struct DemoOutput {
+    nodes: Vec<DemoNodeOutput>,
     gateway: String,
     mail: String,
-    accounts: Vec<ToldAccount>,
+    accounts: Vec<DemoAccountOutput>,
 }
 
 #[derive(Serialize)]
-struct ToldNode {
+struct DemoNodeOutput {
     name: String,
     region: String,
     http: String,
@@ -49,13 +49,13 @@ struct ToldNode {
 }
 
 #[derive(Serialize)]
-struct ToldAccount {
+struct DemoAccountOutput {
     role: &'static str,
     email: &'static str,
     password: &'static str,
 }
 
-pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, Failed> {
+pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
     let address = arguments.listen.ip();
     if !address.is_loopback() {
         output::notice(&format!(
@@ -63,11 +63,11 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, Failed> {
              the passwords are public. Without --listen, only this machine can connect."
         ));
     }
-    if arguments.single { single::run(arguments) } else { trio::run(arguments) }
+    if arguments.single { single_node::run(arguments) } else { three_nodes::run(arguments) }
 }
 
-fn settings() -> Result<Settings, Failed> {
-    Settings::parse(SETTINGS, "config/demo.toml").map_err(|error| Failed::usage(error.to_string()))
+fn settings() -> Result<Settings, CliError> {
+    Settings::parse(SETTINGS_TOML, "config/demo.toml").map_err(|error| CliError::usage(error.to_string()))
 }
 
 /// Returns the sandbox gateway's listen address, which uses the port after the first node's. If the node uses
@@ -83,17 +83,17 @@ const fn gateway_address(node: SocketAddr) -> SocketAddr {
 }
 
 /// Starts the mail catcher, serving its web page on a free port.
-async fn catch_mail(address: IpAddr) -> Result<Catcher, Failed> {
+async fn start_mail_catcher(address: IpAddr) -> Result<MailCatcher, CliError> {
     let page = TcpListener::bind((address, 0)).await?;
-    Catcher::start_at(page)
+    MailCatcher::start_at(page)
         .await
-        .map_err(|error| Failed::new(format!("cannot start the demo's mail catcher: {error}")))
+        .map_err(|error| CliError::new(format!("cannot start the demo's mail catcher: {error}")))
 }
 
 /// Creates the demo accounts that do not exist yet.
-async fn make_accounts(node: &Node) -> Result<(), Failed> {
+async fn create_demo_accounts(node: &Node) -> Result<(), CliError> {
     let app = node.app();
-    for (role, email, name, zip) in PEOPLE {
+    for (role, email, name, zip) in DEMO_ACCOUNTS {
         let account = NewAccount {
             email: email.parse()?,
             password: Password::new(PASSWORD),
@@ -110,16 +110,20 @@ async fn make_accounts(node: &Node) -> Result<(), Failed> {
     Ok(())
 }
 
-impl Told {
-    fn new(nodes: Vec<ToldNode>, gateway: String, mail: String) -> Self {
-        let accounts = PEOPLE
+impl DemoOutput {
+    fn new(nodes: Vec<DemoNodeOutput>, gateway: String, mail: String) -> Self {
+        let accounts = DEMO_ACCOUNTS
             .iter()
-            .map(|(role, email, _name, _zip)| ToldAccount { role: role.name(), email, password: PASSWORD })
+            .map(|(role, email, _name, _zip)| DemoAccountOutput {
+                role: role.name(),
+                email,
+                password: PASSWORD,
+            })
             .collect();
         Self { nodes, gateway, mail, accounts }
     }
 
-    fn tell(&self, arguments: &DemoArguments) {
+    fn print(&self, arguments: &DemoArguments) {
         if arguments.json {
             return output::json(self);
         }

@@ -4,13 +4,13 @@ use hickory_resolver::proto::op::{Message, MessageType, ResponseCode};
 use hickory_resolver::proto::rr::rdata::{MX, TXT};
 use hickory_resolver::proto::rr::{Name, RData, Record};
 use marquee_config::MailServer;
-use marquee_mail::Catcher;
+use marquee_mail::MailCatcher;
 use tokio::net::UdpSocket;
 
 use super::*;
 
 /// Starts a mock DNS server on loopback with these records.
-async fn serve(names: BTreeMap<String, Vec<RData>>) -> SocketAddr {
+async fn start_mock_dns(names: BTreeMap<String, Vec<RData>>) -> SocketAddr {
     let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let address = socket.local_addr().unwrap();
     tokio::spawn(async move {
@@ -37,11 +37,11 @@ async fn serve(names: BTreeMap<String, Vec<RData>>) -> SocketAddr {
 }
 
 /// Builds a TXT record split into chunks, as long records are.
-fn text(text: &str) -> RData {
+fn txt_record(text: &str) -> RData {
     RData::TXT(TXT::try_new(text.as_bytes().chunks(200)).unwrap())
 }
 
-fn right(findings: &[Finding]) -> Vec<(&str, bool)> {
+fn check_outcomes(findings: &[CheckResult]) -> Vec<(&str, bool)> {
     findings.iter().map(|finding| (&*finding.what, finding.right)).collect()
 }
 
@@ -51,7 +51,7 @@ async fn check_compares_dns_records_with_the_configuration() {
     let file = folder.path().join("dkim.pem");
     write_key(&file, KeyKind::Ed25519).unwrap();
     assert!(write_key(&file, KeyKind::Ed25519).is_err(), "an existing key must not be overwritten");
-    let catcher = Catcher::start().await.unwrap();
+    let catcher = MailCatcher::start().await.unwrap();
     let mail = Mail {
         from: "Marquee <tickets@shop.example.com>".to_owned(),
         servers: vec![MailServer { url: catcher.smtp_url(), ..MailServer::default() }],
@@ -59,26 +59,27 @@ async fn check_compares_dns_records_with_the_configuration() {
         returns: Some("bounces@back.example.com".to_owned()),
         ..Mail::default()
     };
-    let record = signer(&mail, mail.dkim.as_ref().unwrap()).unwrap().record();
+    let record = load_dkim_signer(&mail, mail.dkim.as_ref().unwrap()).unwrap().record();
     let mx = RData::MX(MX::new(10, Name::from_ascii("mx.example.com.").unwrap()));
     let mut names = BTreeMap::from([
         (
             "back.example.com.".to_owned(),
-            vec![text("v=spf1 include:smtp.example.net -all"), text("other"), mx],
+            vec![txt_record("v=spf1 include:smtp.example.net -all"), txt_record("other"), mx],
         ),
-        ("s1._domainkey.shop.example.com.".to_owned(), vec![text(&record)]),
-        ("_dmarc.example.com.".to_owned(), vec![text("v=DMARC1; p=reject")]),
+        ("s1._domainkey.shop.example.com.".to_owned(), vec![txt_record(&record)]),
+        ("_dmarc.example.com.".to_owned(), vec![txt_record("v=DMARC1; p=reject")]),
     ]);
-    let dns = serve(names.clone()).await;
+    let dns = start_mock_dns(names.clone()).await;
     let findings = check(&mail, Some("ann@example.org".to_owned()), Some(dns)).await.unwrap();
-    assert!(findings.iter().all(|finding| finding.right), "{}", table(&findings));
+    assert!(findings.iter().all(|finding| finding.right), "{}", format_results(&findings));
     assert_eq!(findings.len(), 6);
     assert_eq!(catcher.messages()[0].to, ["ann@example.org"]);
 
-    names.insert("back.example.com.".to_owned(), vec![text("v=spf1 +all")]);
-    names.insert("s1._domainkey.shop.example.com.".to_owned(), vec![text("v=DKIM1; k=ed25519; p=AAAA")]);
+    names.insert("back.example.com.".to_owned(), vec![txt_record("v=spf1 +all")]);
+    names
+        .insert("s1._domainkey.shop.example.com.".to_owned(), vec![txt_record("v=DKIM1; k=ed25519; p=AAAA")]);
     names.remove("_dmarc.example.com.");
-    let dns = serve(names).await;
+    let dns = start_mock_dns(names).await;
     let mut mail = mail;
     mail.servers[0].url = "smtp://127.0.0.1:1".to_owned();
     let findings = check(&mail, None, Some(dns)).await.unwrap();
@@ -89,7 +90,7 @@ async fn check_compares_dns_records_with_the_configuration() {
         ("returns", false),
         ("smtp://127.0.0.1:1", false),
     ];
-    assert_eq!(right(&findings), wrong, "{}", table(&findings));
+    assert_eq!(check_outcomes(&findings), wrong, "{}", format_results(&findings));
     assert!(
         findings[1].words.contains(&record),
         "the finding should include the expected record: {}",
@@ -100,6 +101,6 @@ async fn check_compares_dns_records_with_the_configuration() {
 
 #[test]
 fn missing_dkim_setting_is_reported_with_an_example() {
-    let refused = key(&Mail::default(), false).unwrap_err();
+    let refused = ensure_dkim_key(&Mail::default(), false).unwrap_err();
     assert!(refused.status == 2 && refused.words.contains("dkim = {"), "{}", refused.words);
 }

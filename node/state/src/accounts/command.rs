@@ -4,20 +4,22 @@ use marquee_ledger::{AccountId, EventId, OrderId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::agent::UserAgent;
 use super::email::EmailAddress;
-use super::follows::{FOLLOWS_MAX, Followed};
-use super::lists::{LISTED_MAX, LISTS_MAX, ListEdit};
+use super::event_lists::{LIST_EVENTS_MAX, LISTS_MAX, ListEdit};
+use super::follows::{FOLLOWS_MAX, FollowTarget};
 use super::passwords::PasswordHash;
-use super::person::{PersonName, ZipCode};
-use super::refresh::RefreshHash;
+use super::personal_data::{PersonName, ZipCode};
+use super::refresh_token::RefreshHash;
 use super::roles::Roles;
 use super::tokens::SessionId;
+use super::user_agent::UserAgent;
+#[doc(hidden)]
+pub use crate::compat::accounts::command::*;
 
 /// The maximum number of sessions per account. Opening another ends the least recently used one.
 pub const SESSIONS_MAX: usize = 20;
 /// The maximum number of orders in one [`Command::FinishDeletion`].
-pub const ORDERS_MAX: usize = 200;
+pub const DELETION_BATCH_MAX: usize = 200;
 /// How long a used refresh token may be presented again, in milliseconds. The response may have been lost, or
 /// several browser tabs may refresh at once.
 pub const REFRESH_GRACE_MS: u64 = 30_000;
@@ -31,10 +33,10 @@ pub const REFRESH_GRACE_MS: u64 = 30_000;
 pub enum Command {
     /// Creates an account.
     #[stored(since = 0)]
-    Create(Create),
+    Create(CreateAccount),
     /// Updates the given fields atomically.
     #[stored(since = 0)]
-    Update(Update),
+    Update(UpdateAccount),
     /// Deletes an account with all its personal data, and ends its sessions. The deletion is listed as
     /// unfinished until the account's orders are anonymized too.
     #[stored(since = 0, fields = 3)]
@@ -94,9 +96,9 @@ pub enum Command {
     FinishDeletion {
         /// The deleted account.
         account: AccountId,
-        /// The anonymized orders, at most [`ORDERS_MAX`].
+        /// The anonymized orders, at most [`DELETION_BATCH_MAX`].
         orders: Vec<OrderId>,
-        /// The events whose reviews were removed, at most [`ORDERS_MAX`].
+        /// The events whose reviews were removed, at most [`DELETION_BATCH_MAX`].
         #[serde(default)]
         reviews: Vec<EventId>,
     },
@@ -115,7 +117,7 @@ pub enum Command {
         /// The follower's account.
         account: AccountId,
         /// The event, venue or performer to follow.
-        what: Followed,
+        what: FollowTarget,
         /// The notification language as a BCP 47 tag; empty for no notifications. Requires feature level 5.
         #[stored(since = 5)]
         #[serde(default)]
@@ -127,7 +129,7 @@ pub enum Command {
         /// The follower's account.
         account: AccountId,
         /// The event, venue or performer to unfollow.
-        what: Followed,
+        what: FollowTarget,
     },
     /// Marks the current or pending e-mail address as verified. A pending address then replaces the current
     /// one. Idempotent. Requires feature level 6.
@@ -190,7 +192,7 @@ impl Command {
 /// The arguments of [`Command::Create`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
-pub struct Create {
+pub struct CreateAccount {
     /// The shard of the e-mail address. It becomes part of the account id.
     pub shard: u32,
     /// The e-mail address, which must be unique ignoring case.
@@ -208,7 +210,7 @@ pub struct Create {
 /// The arguments of [`Command::Update`]. Fields that are `None` stay unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 8)]
-pub struct Update {
+pub struct UpdateAccount {
     /// The account to change.
     pub account: AccountId,
     /// The expected account version.
@@ -257,7 +259,7 @@ pub struct OpenSession {
     /// The hash of the session's first refresh token.
     pub refresh: RefreshHash,
     /// The lifetimes of the session's tokens.
-    pub lifetimes: Lifetimes,
+    pub lifetimes: TokenLifetimes,
     /// A replacement hash of the same password, made with the current cost parameters.
     pub rehash: Option<PasswordHash>,
     /// The client's user agent.
@@ -278,14 +280,14 @@ pub struct RefreshSession {
     /// The hash of the new refresh token.
     pub next: RefreshHash,
     /// The lifetimes of the new tokens.
-    pub lifetimes: Lifetimes,
+    pub lifetimes: TokenLifetimes,
 }
 
 /// Token lifetimes in milliseconds. They come from the settings, but are part of the command so that all
 /// replicas agree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub struct Lifetimes {
+pub struct TokenLifetimes {
     /// The lifetime of an access token.
     pub access_ms: u64,
     /// The lifetime of a refresh token, and therefore of the session.
@@ -310,7 +312,7 @@ pub enum Outcome {
     Deleted,
     /// The session was started or refreshed. Carries the claims for its access token.
     #[stored(since = 0)]
-    Session(Continued),
+    Session(SessionGrant),
     /// A refresh token was reused, so the session was ended.
     #[stored(since = 0)]
     Reused,
@@ -328,7 +330,7 @@ pub enum Outcome {
 /// A session that was started or refreshed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
-pub struct Continued {
+pub struct SessionGrant {
     /// The account that owns the session.
     pub account: AccountId,
     /// The session's id.
@@ -368,7 +370,7 @@ pub enum Refusal {
     #[stored(since = 0)]
     CredentialChanged,
     /// The command lists too many orders or reviews.
-    #[error("at most {ORDERS_MAX} orders at once")]
+    #[error("at most {DELETION_BATCH_MAX} orders at once")]
     #[stored(since = 0)]
     TooManyOrders,
     /// The account has reached its limit of follows.
@@ -382,7 +384,7 @@ pub enum Refusal {
     OtherAddress,
     /// The account has too many lists, or this list is full. Remove a list or an event before retrying. Added
     /// in feature level 8.
-    #[error("an account has at most {LISTS_MAX} lists of at most {LISTED_MAX} events")]
+    #[error("an account has at most {LISTS_MAX} lists of at most {LIST_EVENTS_MAX} events")]
     #[stored(since = 8)]
     ListsFull,
 }

@@ -11,16 +11,16 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 use unicode_normalization::UnicodeNormalization;
 
-use crate::directory::SHARDS;
-use crate::visible::{plain, visible};
+use crate::directory::SHARD_COUNT;
+use crate::sanitize::{normalize_to_ascii, strip_invisible};
 
 /// The maximum length of an e-mail address. RFC 5321, 4.5.3.1.3 limits a path to 256 octets, including its
 /// two angle brackets.
 pub const BYTES_MAX: usize = 254;
 /// The maximum length of the part before the `@` (RFC 5321, 4.5.3.1.1).
-const LOCAL_BYTES_MAX: usize = 64;
+const LOCAL_PART_BYTES_MAX: usize = 64;
 /// The maximum length of one dot-separated label of the domain (RFC 1035, 2.3.4).
-const LABEL_BYTES_MAX: usize = 63;
+const DOMAIN_LABEL_BYTES_MAX: usize = 63;
 
 /// A syntactically valid e-mail address, such as `somebody@some.domain`. It may still be undeliverable.
 #[derive(Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -52,10 +52,10 @@ impl EmailAddress {
     ///
     /// # Errors
     /// Fails if the text is not an e-mail address.
-    pub fn known_as(text: &str) -> Result<Vec<Self>, NotAnEmailAddress> {
+    pub fn lookup_forms(text: &str) -> Result<Vec<Self>, NotAnEmailAddress> {
         let address: Self = text.parse()?;
-        let readable = address.readable();
-        let mut forms: Vec<Self> = Self::as_written(text).into_iter().collect();
+        let readable = address.with_unicode_domain();
+        let mut forms: Vec<Self> = Self::parse_verbatim(text).into_iter().collect();
         for form in [Some(address), readable].into_iter().flatten() {
             if forms.iter().all(|known| known.folded() != form.folded()) {
                 forms.push(form);
@@ -66,36 +66,37 @@ impl EmailAddress {
 
     /// Returns the address with its domain in Unicode, or `None` if the domain has no non-ASCII form.
     #[must_use]
-    pub fn readable(&self) -> Option<Self> {
+    pub fn with_unicode_domain(&self) -> Option<Self> {
         let (local, domain) = self.0.rsplit_once('@')?;
         let (read, Ok(())) = idna::domain_to_unicode(domain) else { return None };
         (!read.is_ascii()).then(|| Self(format!("{local}@{read}")))
     }
 
     /// Converts the domain to its ASCII form. Leaves it unchanged if the result would be invalid.
-    fn plain(self) -> Self {
+    fn with_ascii_domain(self) -> Self {
         let Some((local, domain)) = self.0.rsplit_once('@').filter(|(_local, domain)| !domain.is_ascii())
         else {
             return self;
         };
         match idna::domain_to_ascii(domain) {
-            Ok(plain) if is_domain(&plain) && local.len() + 1 + plain.len() <= BYTES_MAX => {
+            Ok(plain) if is_valid_domain(&plain) && local.len() + 1 + plain.len() <= BYTES_MAX => {
                 Self(format!("{local}@{plain}"))
             }
             Ok(_) | Err(_) => self,
         }
     }
 
-    fn as_written(text: &str) -> Result<Self, NotAnEmailAddress> {
+    fn parse_verbatim(text: &str) -> Result<Self, NotAnEmailAddress> {
         let text = text.trim();
         let (local, domain) = text.rsplit_once('@').ok_or(NotAnEmailAddress)?;
-        let fit = text.len() <= BYTES_MAX && is_local(local) && is_domain(domain);
+        let fit = text.len() <= BYTES_MAX && is_valid_local_part(local) && is_valid_domain(domain);
         // Validate the folded form too: Unicode normalization can turn other characters into an `@` or a
         // space.
         let address = Self(text.nfc().collect());
         let folded = address.folded();
-        let stays =
-            folded.rsplit_once('@').is_some_and(|(local, domain)| is_local(local) && is_domain(domain));
+        let stays = folded
+            .rsplit_once('@')
+            .is_some_and(|(local, domain)| is_valid_local_part(local) && is_valid_domain(domain));
         if fit && stays { Ok(address) } else { Err(NotAnEmailAddress) }
     }
 }
@@ -105,14 +106,14 @@ impl FromStr for EmailAddress {
 
     fn from_str(text: &str) -> Result<Self, NotAnEmailAddress> {
         // Full-width input has no ASCII `@`, so convert it first.
-        let text = if text.contains('@') { visible(text) } else { plain(text) };
-        Self::as_written(&text).map(Self::plain)
+        let text = if text.contains('@') { strip_invisible(text) } else { normalize_to_ascii(text) };
+        Self::parse_verbatim(&text).map(Self::with_ascii_domain)
     }
 }
 
 /// Validates the local part. Quoted local parts are rejected, since they are practically unused.
-fn is_local(local: &str) -> bool {
-    (1..=LOCAL_BYTES_MAX).contains(&local.len())
+fn is_valid_local_part(local: &str) -> bool {
+    (1..=LOCAL_PART_BYTES_MAX).contains(&local.len())
         && local.split('.').all(|atom| !atom.is_empty())
         && local.chars().all(|letter| match letter {
             '(' | ')' | '<' | '>' | '[' | ']' | ':' | ';' | '@' | '\\' | ',' | '"' => false,
@@ -120,9 +121,9 @@ fn is_local(local: &str) -> bool {
         })
 }
 
-fn is_domain(domain: &str) -> bool {
+fn is_valid_domain(domain: &str) -> bool {
     let is_label = |label: &str| {
-        (1..=LABEL_BYTES_MAX).contains(&label.len())
+        (1..=DOMAIN_LABEL_BYTES_MAX).contains(&label.len())
             && !label.starts_with('-')
             && !label.ends_with('-')
             && label.chars().all(|letter| letter.is_alphanumeric() || letter == '-' || !letter.is_ascii())
@@ -149,7 +150,7 @@ impl fmt::Debug for EmailAddress {
 pub fn shard_of(email: &EmailAddress) -> u32 {
     let hash = blake3::hash(email.folded().as_bytes());
     let [first, second, ..] = *hash.as_bytes();
-    u32::from(u16::from_be_bytes([first, second])) % SHARDS
+    u32::from(u16::from_be_bytes([first, second])) % SHARD_COUNT
 }
 
 #[cfg(test)]
@@ -217,7 +218,7 @@ mod tests {
     fn international_domain_is_stored_as_ascii_and_found_in_every_form() {
         let (read, plain) = ("Jan@bücher.example", "Jan@xn--bcher-kva.example");
         let forms = |text: &str| {
-            let forms = EmailAddress::known_as(text).unwrap();
+            let forms = EmailAddress::lookup_forms(text).unwrap();
             forms.iter().map(|form| form.as_str().to_owned()).collect::<Vec<_>>()
         };
         for text in [read, plain, "Jan@BÜCHER.example", "Jan@bu\u{308}cher.example"] {

@@ -4,14 +4,14 @@ use marquee_ledger::AccountId;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::address::AddressState;
-use super::agent::UserAgent;
 use super::email::EmailAddress;
+use super::email_state::EmailState;
 use super::passwords::PasswordHash;
-use super::person::{PersonName, ZipCode};
-use super::refresh::RefreshHash;
+use super::personal_data::{PersonName, ZipCode};
+use super::refresh_token::RefreshHash;
 use super::roles::Roles;
 use super::tokens::SessionId;
+use super::user_agent::UserAgent;
 
 /// A person's account.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -36,7 +36,7 @@ pub struct Account {
     /// The verification state of the e-mail address. Added in feature level 6.
     #[stored(since = 6)]
     #[serde(default)]
-    pub address: AddressState,
+    pub address: EmailState,
 }
 
 /// An account's password. Stored separately, so that code that displays accounts never loads a hash.

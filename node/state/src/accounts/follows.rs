@@ -2,7 +2,7 @@
 //!
 //! | table | key | value |
 //! |---|---|---|
-//! | `accounts_follows` | account id, [`Followed`] as bytes | the follow, with its start time |
+//! | `accounts_follows` | account id, [`FollowTarget`] as bytes | the follow, with its start time |
 //! | `accounts_reviews` | account id, event id | none; the account has or had a review of the event |
 //!
 //! These tables are opened only on demand, because most commands concern sessions and orders.
@@ -10,13 +10,15 @@
 use std::fmt;
 use std::str::FromStr;
 
-use marquee_ledger::{AccountId, Broken, EventId, TableVisitor, VenueId};
+use marquee_ledger::{AccountId, EventId, FatalError, TableVisitor, VenueId};
 use marquee_schema::Stored;
 use marquee_search::fold::fold;
 use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::Deserialize;
 
-use super::lists::ListKey;
+use super::event_lists::ListKey;
+#[doc(hidden)]
+pub use crate::compat::accounts::follows::*;
 
 /// The maximum number of follows per account.
 pub const FOLLOWS_MAX: usize = 500;
@@ -25,7 +27,7 @@ pub const PERFORMER_CHARS_MAX: usize = 200;
 
 /// The target of a follow.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-pub enum Followed {
+pub enum FollowTarget {
     /// An event.
     #[stored(since = 0)]
     Event(EventId),
@@ -46,7 +48,7 @@ pub struct Performer(String);
 /// The error for an invalid performer name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("must be one line of 1 to 200 characters")]
-pub struct NoPerformer;
+pub struct InvalidPerformerName;
 
 impl Performer {
     /// Returns the name as it was entered.
@@ -63,13 +65,13 @@ impl Performer {
 }
 
 impl FromStr for Performer {
-    type Err = NoPerformer;
+    type Err = InvalidPerformerName;
 
-    fn from_str(text: &str) -> Result<Self, NoPerformer> {
+    fn from_str(text: &str) -> Result<Self, InvalidPerformerName> {
         let text = text.trim();
         let fits =
             (1..=PERFORMER_CHARS_MAX).contains(&text.chars().count()) && !text.chars().any(char::is_control);
-        if fits && !fold(text).is_empty() { Ok(Self(text.to_owned())) } else { Err(NoPerformer) }
+        if fits && !fold(text).is_empty() { Ok(Self(text.to_owned())) } else { Err(InvalidPerformerName) }
     }
 }
 
@@ -99,7 +101,7 @@ impl fmt::Display for Performer {
     }
 }
 
-impl Followed {
+impl FollowTarget {
     /// Returns the table key: a type byte followed by the id or the folded name.
     fn key(&self) -> Vec<u8> {
         match self {
@@ -115,7 +117,7 @@ impl Followed {
 #[stored(since = 0, fields = 2)]
 pub struct Follow {
     /// The followed event, venue or performer.
-    pub what: Followed,
+    pub what: FollowTarget,
     /// When the account started following, in Unix milliseconds.
     pub since_ms: u64,
     /// The language for notifications as a BCP 47 tag; empty for no notifications. Added in feature level 5.
@@ -128,13 +130,13 @@ type FollowKey = (u128, &'static [u8]);
 
 /// The table names for one group.
 #[derive(Debug, Clone)]
-pub(super) struct Names {
+pub(super) struct FollowTableNames {
     pub(super) follows: String,
     pub(super) reviews: String,
     pub(super) lists: String,
 }
 
-impl Names {
+impl FollowTableNames {
     pub(super) fn new(namespace: &str) -> Self {
         let name = |table: &str| format!("{namespace}/accounts_{table}");
         Self { follows: name("follows"), reviews: name("reviews"), lists: name("lists") }
@@ -152,7 +154,7 @@ impl Names {
         TableDefinition::new(&self.lists)
     }
 
-    pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
         visitor.table(self.follows())?;
         visitor.table(self.reviews())?;
         visitor.table(self.lists())
@@ -160,27 +162,27 @@ impl Names {
 }
 
 /// The follow and review tables, open for writing.
-pub(super) struct Likes<'t> {
+pub(super) struct FollowTables<'t> {
     follows: Table<'t, FollowKey, &'static [u8]>,
     reviews: Table<'t, (u128, u128), ()>,
 }
 
-impl<'t> Likes<'t> {
+impl<'t> FollowTables<'t> {
     /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
+    pub(super) fn open(state: &'t WriteTransaction, names: &FollowTableNames) -> Result<Self, FatalError> {
         Ok(Self { follows: state.open_table(names.follows())?, reviews: state.open_table(names.reviews())? })
     }
 
     /// Returns whether the account may follow `what`: it already does, or it has fewer than [`FOLLOWS_MAX`]
     /// follows.
-    pub(super) fn has_room(&self, account: AccountId, what: &Followed) -> Result<bool, Broken> {
+    pub(super) fn can_follow(&self, account: AccountId, what: &FollowTarget) -> Result<bool, FatalError> {
         if self.follows.get((account.0, what.key().as_slice()))?.is_some() {
             return Ok(true);
         }
-        Ok(follows_of(&self.follows, account)?.len() < FOLLOWS_MAX)
+        Ok(read_follows(&self.follows, account)?.len() < FOLLOWS_MAX)
     }
 
-    pub(super) fn put(&mut self, account: AccountId, follow: &Follow) -> Result<(), Broken> {
+    pub(super) fn put_follow(&mut self, account: AccountId, follow: &Follow) -> Result<(), FatalError> {
         let key = follow.what.key();
         let known = self.follows.get((account.0, key.as_slice()))?;
         let known: Option<Follow> =
@@ -196,37 +198,41 @@ impl<'t> Likes<'t> {
         Ok(())
     }
 
-    pub(super) fn remove(&mut self, account: AccountId, what: &Followed) -> Result<(), Broken> {
+    pub(super) fn remove_follow(
+        &mut self,
+        account: AccountId,
+        what: &FollowTarget,
+    ) -> Result<(), FatalError> {
         self.follows.remove((account.0, what.key().as_slice()))?;
         Ok(())
     }
 
-    pub(super) fn remove_all(&mut self, account: AccountId) -> Result<(), Broken> {
-        for follow in follows_of(&self.follows, account)? {
-            self.remove(account, &follow.what)?;
+    pub(super) fn remove_all_follows(&mut self, account: AccountId) -> Result<(), FatalError> {
+        for follow in read_follows(&self.follows, account)? {
+            self.remove_follow(account, &follow.what)?;
         }
         Ok(())
     }
 
-    pub(super) fn note_review(&mut self, account: AccountId, event: EventId) -> Result<(), Broken> {
+    pub(super) fn record_review(&mut self, account: AccountId, event: EventId) -> Result<(), FatalError> {
         self.reviews.insert((account.0, event.0), ())?;
         Ok(())
     }
 
-    pub(super) fn strike_review(&mut self, account: AccountId, event: EventId) -> Result<(), Broken> {
+    pub(super) fn remove_review(&mut self, account: AccountId, event: EventId) -> Result<(), FatalError> {
         self.reviews.remove((account.0, event.0))?;
         Ok(())
     }
 
-    pub(super) fn has_reviews(&self, account: AccountId) -> Result<bool, Broken> {
-        Ok(!reviewed(&self.reviews, account, 1)?.is_empty())
+    pub(super) fn has_reviews(&self, account: AccountId) -> Result<bool, FatalError> {
+        Ok(!read_reviewed_events(&self.reviews, account, 1)?.is_empty())
     }
 }
 
-pub(super) fn follows_of(
+pub(super) fn read_follows(
     table: &impl ReadableTable<FollowKey, &'static [u8]>,
     account: AccountId,
-) -> Result<Vec<Follow>, Broken> {
+) -> Result<Vec<Follow>, FatalError> {
     let mut follows = Vec::new();
     for row in table.range((account.0, [0].as_slice())..(account.0, [255].as_slice()))? {
         follows.push(marquee_ledger::record::decode(row?.1.value())?);
@@ -235,11 +241,11 @@ pub(super) fn follows_of(
 }
 
 /// Returns the follows with notifications enabled, for up to `limit` accounts after `after`.
-pub(super) fn followers(
+pub(super) fn read_followers(
     table: &impl ReadableTable<FollowKey, &'static [u8]>,
     after: Option<AccountId>,
     limit: usize,
-) -> Result<Vec<(AccountId, Vec<Follow>)>, Broken> {
+) -> Result<Vec<(AccountId, Vec<Follow>)>, FatalError> {
     let mut followers: Vec<(AccountId, Vec<Follow>)> = Vec::new();
     let first = after.map_or(0, |account| account.0.saturating_add(1));
     for row in table.range((first, [0].as_slice())..)? {
@@ -259,11 +265,11 @@ pub(super) fn followers(
     Ok(followers)
 }
 
-pub(super) fn reviewed(
+pub(super) fn read_reviewed_events(
     table: &impl ReadableTable<(u128, u128), ()>,
     account: AccountId,
     limit: usize,
-) -> Result<Vec<EventId>, Broken> {
+) -> Result<Vec<EventId>, FatalError> {
     let rows = table.range((account.0, 0)..=(account.0, u128::MAX))?.take(limit);
     rows.map(|row| Ok(EventId(row?.0.value().1))).collect()
 }
@@ -278,7 +284,7 @@ mod tests {
         assert_eq!(name("Beyoncé"), name("BEYONCE"));
         assert_ne!(name("Beyoncé"), name("Beyond"));
         for text in ["", "  ", "two\nlines", &"x".repeat(201)] {
-            assert_eq!(name(text), Err(NoPerformer), "{text:?}");
+            assert_eq!(name(text), Err(InvalidPerformerName), "{text:?}");
         }
     }
 }

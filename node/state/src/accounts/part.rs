@@ -3,34 +3,34 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_ledger::{AccountId, Broken, EventId, OrderId, TableVisitor};
+use marquee_ledger::{AccountId, EventId, FatalError, OrderId, TableVisitor};
 use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
-use super::address::AddressState;
 use super::command::{
-    Change, Command, Continued, Create, ORDERS_MAX, OpenSession, Outcome, REFRESH_GRACE_MS, RefreshSession,
-    Refusal, SESSIONS_MAX, Update, ZipChange,
+    Change, Command, CreateAccount, DELETION_BATCH_MAX, OpenSession, Outcome, REFRESH_GRACE_MS,
+    RefreshSession, Refusal, SESSIONS_MAX, SessionGrant, UpdateAccount, ZipChange,
 };
 use super::email::EmailAddress;
+use super::email_state::EmailState;
 use super::entity::{Account, Credential, Session};
-use super::follows::{Follow, Followed};
+use super::follows::{Follow, FollowTarget};
 use super::passwords::PasswordHash;
 use super::revocations::Revocations;
 use super::roles::Roles;
-use super::tables::{Names, Tables};
+use super::tables::{TableNames, Tables};
 use super::tokens::SessionId;
-use crate::machine::Public;
-use crate::part::{Entry, Part};
+use crate::machine::PublicChange;
+use crate::part::{EntryContext, Part};
 use crate::partition::Partition;
 
 /// The maximum number of expired sessions that one command cleans up. A command creates at most one session,
 /// so expired sessions cannot accumulate.
-const SWEPT_MAX: usize = 8;
+const SWEEP_BATCH_MAX: usize = 8;
 
 /// The accounts of one group.
 pub struct Accounts {
-    names: Names,
+    names: TableNames,
     revocations: Arc<Revocations>,
 }
 
@@ -38,14 +38,14 @@ impl Accounts {
     /// Creates the part with its tables under `namespace`. Opening it populates `revocations`.
     #[must_use]
     pub fn new(namespace: &str, revocations: Arc<Revocations>) -> Self {
-        Self { names: Names::new(namespace), revocations }
+        Self { names: TableNames::new(namespace), revocations }
     }
 
     /// Returns the shards that contain at least one account. Scans all accounts.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, Broken> {
+    pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, FatalError> {
         Tables::open(state, &self.names)?.shards()
     }
 }
@@ -57,30 +57,30 @@ impl Part for Accounts {
     type Change = Change;
 
     /// Loads the revocations. Reports no changes.
-    fn open(&mut self, state: &WriteTransaction, _all: &mut Vec<Change>) -> Result<(), Broken> {
-        for (session, until_ms) in Tables::open(state, &self.names)?.ended()? {
+    fn open(&mut self, state: &WriteTransaction, _all: &mut Vec<Change>) -> Result<(), FatalError> {
+        for (session, until_ms) in Tables::open(state, &self.names)?.revocations()? {
             self.revocations.add(session, until_ms, 0);
         }
         Ok(())
     }
 
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        self.names.visit(visitor)
+        self.names.visit_tables(visitor)
     }
 
     fn apply(
         &mut self,
-        entry: &mut Entry<'_>,
+        entry: &mut EntryContext<'_>,
         command: &Command,
         changes: &mut Vec<Change>,
-    ) -> Result<Result<Outcome, Refusal>, Broken> {
+    ) -> Result<Result<Outcome, Refusal>, FatalError> {
         let tables = Tables::open(entry.state, &self.names)?;
-        let mut step = Step { tables, now_ms: entry.at.now_ms, changes };
-        step.sweep()?;
+        let mut step = ApplyContext { tables, now_ms: entry.at.now_ms, changes };
+        step.sweep_expired_sessions()?;
         match step.apply(command) {
             Ok(outcome) => Ok(Ok(outcome)),
-            Err(Stop::Refused(refusal)) => Ok(Err(refusal)),
-            Err(Stop::Broken(broken)) => Err(broken),
+            Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
+            Err(ApplyError::Broken(broken)) => Err(broken),
         }
     }
 
@@ -93,80 +93,86 @@ impl Part for Accounts {
     }
 
     /// Revokes ended sessions on this node immediately. Other nodes learn of them through the feed.
-    fn tell(&mut self, change: Change, now_ms: u64) -> Option<Public> {
-        self.revocations.follow([&change], now_ms);
+    fn tell(&mut self, change: Change, now_ms: u64) -> Option<PublicChange> {
+        self.revocations.apply_changes([&change], now_ms);
         match change {
-            Change::SessionEnded { session, until_ms } => Some(Public::SessionEnded { session, until_ms }),
+            Change::SessionEnded { session, until_ms } => {
+                Some(PublicChange::SessionEnded { session, until_ms })
+            }
             Change::Account(_) | Change::DeletionUnfinished(_) => None,
         }
     }
 }
 
 /// The reason why a command was aborted.
-enum Stop {
+enum ApplyError {
     Refused(Refusal),
-    Broken(Broken),
+    Broken(FatalError),
 }
 
-impl From<Refusal> for Stop {
+impl From<Refusal> for ApplyError {
     fn from(refusal: Refusal) -> Self {
         Self::Refused(refusal)
     }
 }
 
-impl From<Broken> for Stop {
-    fn from(broken: Broken) -> Self {
+impl From<FatalError> for ApplyError {
+    fn from(broken: FatalError) -> Self {
         Self::Broken(broken)
     }
 }
 
 /// The context for applying one command. Every method validates before it writes, and never refuses after its
 /// first write.
-struct Step<'t, 's> {
+struct ApplyContext<'t, 's> {
     tables: Tables<'t>,
     now_ms: u64,
     changes: &'s mut Vec<Change>,
 }
 
-impl Step<'_, '_> {
-    fn apply(&mut self, command: &Command) -> Result<Outcome, Stop> {
+impl ApplyContext<'_, '_> {
+    fn apply(&mut self, command: &Command) -> Result<Outcome, ApplyError> {
         match command {
-            Command::Create(create) => self.create(create),
-            Command::Update(update) => self.update(update),
-            Command::Delete { account, version, credential } => self.delete(*account, *version, *credential),
+            Command::Create(create) => self.create_account(create),
+            Command::Update(update) => self.update_account(update),
+            Command::Delete { account, version, credential } => {
+                self.delete_account(*account, *version, *credential)
+            }
             Command::SetRoles { account, version, roles } => self.set_roles(*account, *version, *roles),
             Command::OpenSession(open) => self.open_session(open),
             Command::RefreshSession(refresh) => self.refresh_session(refresh),
             Command::EndSession { account, session } => self.end_session(*account, *session),
             Command::EndSessions { account, except } => {
                 self.account(*account)?;
-                Ok(Outcome::Ended { count: self.end_all(*account, *except)? })
+                Ok(Outcome::Ended { count: self.end_all_sessions(*account, *except)? })
             }
             Command::IndexOrder { account, order } => self.index_order(*account, *order),
             Command::FinishDeletion { account, orders, reviews } => {
                 self.finish_deletion(*account, orders, reviews)
             }
-            Command::NoteReview { account, event } => self.note_review(*account, *event),
-            Command::Follow { account, what, language } => self.follow(*account, what, language),
+            Command::NoteReview { account, event } => self.record_review(*account, *event),
+            Command::Follow { account, what, language } => self.add_follow(*account, what, language),
             Command::Unfollow { account, what } => {
                 self.account(*account)?;
-                self.tables.likes()?.remove(*account, what)?;
+                self.tables.open_follows()?.remove_follow(*account, what)?;
                 Ok(Outcome::Noted)
             }
             Command::EditList { account, name, edit } => {
                 self.account(*account)?;
-                self.tables.lists()?.edit(*account, name, *edit)??;
+                self.tables.open_lists()?.edit(*account, name, *edit)??;
                 Ok(Outcome::Noted)
             }
-            Command::ProveAddress { account, email } => self.prove_address(*account, email),
-            Command::KeepAddress { account, email, password } => self.keep_address(*account, email, password),
+            Command::ProveAddress { account, email } => self.verify_email(*account, email),
+            Command::KeepAddress { account, email, password } => {
+                self.revert_email_change(*account, email, password)
+            }
         }
     }
 
     // Accounts.
 
-    fn create(&mut self, create: &Create) -> Result<Outcome, Stop> {
-        let folded = self.free_email(&create.email, None)?;
+    fn create_account(&mut self, create: &CreateAccount) -> Result<Outcome, ApplyError> {
+        let folded = self.check_email_available(&create.email, None)?;
         let id = AccountId::from_parts(self.now_ms, create.shard, self.tables.next_counter()?);
         let account = Account {
             id,
@@ -177,7 +183,7 @@ impl Step<'_, '_> {
             name: create.name.clone(),
             zip: create.zip.clone(),
             roles: create.roles,
-            address: AddressState::default(),
+            address: EmailState::default(),
         };
         let credential = Credential { number: 1, password: create.password.clone() };
         self.tables.put_email(&folded, id)?;
@@ -187,21 +193,21 @@ impl Step<'_, '_> {
         Ok(Outcome::Created(id))
     }
 
-    fn update(&mut self, update: &Update) -> Result<Outcome, Stop> {
-        let mut account = self.account_of_version(update.account, update.version)?;
+    fn update_account(&mut self, update: &UpdateAccount) -> Result<Outcome, ApplyError> {
+        let mut account = self.account_at_version(update.account, update.version)?;
         let credential = self.checked_credential(update.account, update.credential)?;
         for email in [&update.email, &update.next_email].into_iter().flatten() {
-            self.free_email(email, Some(account.id))?;
+            self.check_email_available(email, Some(account.id))?;
         }
         // No refusals past this point.
         if let Some(email) = &update.email {
             let before = account.clone();
             account.address = match email.folded() == account.email.folded() {
-                true => AddressState { next: None, ..account.address },
-                false => AddressState::default(),
+                true => EmailState { next: None, ..account.address },
+                false => EmailState::default(),
             };
             account.email = email.clone();
-            self.tables.move_emails(&before, &account)?;
+            self.tables.reindex_emails(&before, &account)?;
         }
         if let Some(next) = &update.next_email {
             account.address.next = Some(next.clone());
@@ -218,7 +224,7 @@ impl Step<'_, '_> {
         if let Some(password) = &update.password {
             self.change_password(&credential, account.id, password, update.keep)?;
         }
-        self.save(account)
+        self.save_account(account)
     }
 
     fn change_password(
@@ -227,64 +233,64 @@ impl Step<'_, '_> {
         id: AccountId,
         password: &PasswordHash,
         keep: Option<SessionId>,
-    ) -> Result<(), Broken> {
+    ) -> Result<(), FatalError> {
         let credential = Credential { number: before.number + 1, password: password.clone() };
         self.tables.put_credential(id, &credential)?;
-        self.end_all(id, keep)?;
+        self.end_all_sessions(id, keep)?;
         Ok(())
     }
 
-    fn prove_address(&mut self, id: AccountId, email: &EmailAddress) -> Result<Outcome, Stop> {
+    fn verify_email(&mut self, id: AccountId, email: &EmailAddress) -> Result<Outcome, ApplyError> {
         let before = self.account(id)?;
         let is_it = |known: &EmailAddress| known.folded() == email.folded();
         if is_it(&before.email) {
             if before.address.is_proved {
                 return Ok(Outcome::Updated { version: before.version });
             }
-            let address = AddressState { is_proved: true, ..before.address.clone() };
-            return self.save(Account { address, ..before });
+            let address = EmailState { is_proved: true, ..before.address.clone() };
+            return self.save_account(Account { address, ..before });
         }
         let next = before.address.next.clone().filter(is_it).ok_or(Refusal::OtherAddress)?;
-        self.free_email(&next, Some(id))?;
+        self.check_email_available(&next, Some(id))?;
         // No refusals past this point.
-        let account = before.moved_on(next, self.now_ms);
-        self.tables.move_emails(&before, &account)?;
-        self.save(account)
+        let account = before.with_new_email(next, self.now_ms);
+        self.tables.reindex_emails(&before, &account)?;
+        self.save_account(account)
     }
 
-    fn keep_address(
+    fn revert_email_change(
         &mut self,
         id: AccountId,
         email: &EmailAddress,
         password: &PasswordHash,
-    ) -> Result<Outcome, Stop> {
+    ) -> Result<Outcome, ApplyError> {
         let before = self.account(id)?;
         let credential = self.checked_credential(id, None)?;
         let present = Some(&before.email).filter(|_present| before.address.next.is_some());
-        let known = [present, before.address.returns_to(self.now_ms)].into_iter().flatten();
+        let known = [present, before.address.revertible_email(self.now_ms)].into_iter().flatten();
         let kept = known.into_iter().find(|known| known.folded() == email.folded()).cloned();
         let kept = kept.ok_or(Refusal::OtherAddress)?;
         // No refusals past this point. The address was reserved, so no other account can have it.
-        let address = AddressState { is_proved: true, ..AddressState::default() };
+        let address = EmailState { is_proved: true, ..EmailState::default() };
         let account = Account { email: kept, address, ..before.clone() };
-        self.tables.move_emails(&before, &account)?;
+        self.tables.reindex_emails(&before, &account)?;
         self.change_password(&credential, id, password, None)?;
-        self.save(account)
+        self.save_account(account)
     }
 
-    fn delete(
+    fn delete_account(
         &mut self,
         id: AccountId,
         version: Option<u64>,
         credential: Option<u64>,
-    ) -> Result<Outcome, Stop> {
-        let account = self.account_of_version(id, version)?;
+    ) -> Result<Outcome, ApplyError> {
+        let account = self.account_at_version(id, version)?;
         self.checked_credential(id, credential)?;
-        self.end_all(id, None)?;
+        self.end_all_sessions(id, None)?;
         self.tables.remove_account(&account)?;
-        self.tables.likes()?.remove_all(id)?;
-        self.tables.lists()?.remove_all(id)?;
-        if self.tables.has_traces(id)? {
+        self.tables.open_follows()?.remove_all_follows(id)?;
+        self.tables.open_lists()?.remove_all(id)?;
+        if self.tables.has_orders_or_reviews(id)? {
             self.tables.put_deletion(id, self.now_ms)?;
             self.changes.push(Change::DeletionUnfinished(id));
         }
@@ -292,17 +298,22 @@ impl Step<'_, '_> {
         Ok(Outcome::Deleted)
     }
 
-    fn set_roles(&mut self, id: AccountId, version: Option<u64>, roles: Roles) -> Result<Outcome, Stop> {
-        let mut account = self.account_of_version(id, version)?;
+    fn set_roles(
+        &mut self,
+        id: AccountId,
+        version: Option<u64>,
+        roles: Roles,
+    ) -> Result<Outcome, ApplyError> {
+        let mut account = self.account_at_version(id, version)?;
         // Access tokens carry roles, so revoke those that include a removed role.
         if account.roles.iter().any(|role| !roles.contains(role)) {
-            self.end_all(id, None)?;
+            self.end_all_sessions(id, None)?;
         }
         account.roles = roles;
-        self.save(account)
+        self.save_account(account)
     }
 
-    fn save(&mut self, mut account: Account) -> Result<Outcome, Stop> {
+    fn save_account(&mut self, mut account: Account) -> Result<Outcome, ApplyError> {
         account.version += 1;
         account.updated_ms = self.now_ms;
         self.tables.put_account(&account)?;
@@ -312,17 +323,17 @@ impl Step<'_, '_> {
 
     // Sessions.
 
-    fn open_session(&mut self, open: &OpenSession) -> Result<Outcome, Stop> {
+    fn open_session(&mut self, open: &OpenSession) -> Result<Outcome, ApplyError> {
         let account = self.account(open.account)?;
         let credential = self.checked_credential(account.id, Some(open.credential))?;
         if let Some(rehash) = &open.rehash {
-            self.rehash(account.id, credential.number, rehash)?;
+            self.store_rehashed_password(account.id, credential.number, rehash)?;
         }
         let mut others = self.tables.sessions(account.id)?;
         others.sort_by_key(|session| (session.refreshed_ms, session.id));
         let too_many = (others.len() + 1).saturating_sub(SESSIONS_MAX);
         for session in &others[..too_many] {
-            self.end(session)?;
+            self.revoke_session(session)?;
         }
         let session = Session {
             id: open.session,
@@ -338,14 +349,19 @@ impl Step<'_, '_> {
         // The id is random, so it already exists only if the command was retried without an idempotency key.
         let before = others.into_iter().find(|session| session.id == open.session);
         self.tables.put_session(&session, before.as_ref())?;
-        Ok(continued(&session, account.roles))
+        Ok(session_outcome(&session, account.roles))
     }
 
-    fn rehash(&mut self, id: AccountId, number: u64, password: &PasswordHash) -> Result<(), Broken> {
+    fn store_rehashed_password(
+        &mut self,
+        id: AccountId,
+        number: u64,
+        password: &PasswordHash,
+    ) -> Result<(), FatalError> {
         self.tables.put_credential(id, &Credential { number, password: password.clone() })
     }
 
-    fn refresh_session(&mut self, refresh: &RefreshSession) -> Result<Outcome, Stop> {
+    fn refresh_session(&mut self, refresh: &RefreshSession) -> Result<Outcome, ApplyError> {
         let before = self.tables.session(refresh.account, refresh.session)?;
         let before = before.filter(|session| session.expires_ms > self.now_ms);
         let before = before.ok_or(Refusal::UnknownSession)?;
@@ -358,7 +374,7 @@ impl Step<'_, '_> {
         } else {
             let again = session.exchanged == Some(refresh.presented);
             if !again || self.now_ms > session.refreshed_ms.saturating_add(REFRESH_GRACE_MS) {
-                self.end(&session)?;
+                self.revoke_session(&session)?;
                 return Ok(Outcome::Reused);
             }
         }
@@ -368,31 +384,31 @@ impl Step<'_, '_> {
         session.access_until_ms =
             session.access_until_ms.max(self.now_ms.saturating_add(refresh.lifetimes.access_ms));
         self.tables.put_session(&session, Some(&before))?;
-        Ok(continued(&session, account.roles))
+        Ok(session_outcome(&session, account.roles))
     }
 
-    fn end_session(&mut self, account: AccountId, id: SessionId) -> Result<Outcome, Stop> {
+    fn end_session(&mut self, account: AccountId, id: SessionId) -> Result<Outcome, ApplyError> {
         let Some(session) = self.tables.session(account, id)? else { return Ok(Outcome::Ended { count: 0 }) };
-        self.end(&session)?;
+        self.revoke_session(&session)?;
         Ok(Outcome::Ended { count: 1 })
     }
 
-    fn end_all(&mut self, account: AccountId, except: Option<SessionId>) -> Result<u32, Broken> {
+    fn end_all_sessions(&mut self, account: AccountId, except: Option<SessionId>) -> Result<u32, FatalError> {
         let mut count = 0;
         for session in self.tables.sessions(account)? {
             if Some(session.id) != except {
-                self.end(&session)?;
+                self.revoke_session(&session)?;
                 count += 1;
             }
         }
         Ok(count)
     }
 
-    fn end(&mut self, session: &Session) -> Result<(), Broken> {
+    fn revoke_session(&mut self, session: &Session) -> Result<(), FatalError> {
         self.tables.remove_session(session)?;
         let until_ms = session.access_until_ms;
         if until_ms > self.now_ms {
-            self.tables.put_ended(session.id, until_ms)?;
+            self.tables.put_revocation(session.id, until_ms)?;
             self.changes.push(Change::SessionEnded { session: session.id, until_ms });
         }
         Ok(())
@@ -400,18 +416,18 @@ impl Step<'_, '_> {
 
     /// Deletes expired sessions and revocations. This has no visible effect, because expired records are
     /// ignored everywhere.
-    fn sweep(&mut self) -> Result<(), Broken> {
-        for session in self.tables.expired(self.now_ms, SWEPT_MAX)? {
+    fn sweep_expired_sessions(&mut self) -> Result<(), FatalError> {
+        for session in self.tables.expired_sessions(self.now_ms, SWEEP_BATCH_MAX)? {
             // With valid settings, an access token expires before its session. `end` revokes any token that
             // is still valid.
-            self.end(&session)?;
+            self.revoke_session(&session)?;
         }
-        self.tables.sweep_ended(self.now_ms, SWEPT_MAX + SESSIONS_MAX)
+        self.tables.sweep_revocations(self.now_ms, SWEEP_BATCH_MAX + SESSIONS_MAX)
     }
 
     // Orders.
 
-    fn index_order(&mut self, account: AccountId, order: OrderId) -> Result<Outcome, Stop> {
+    fn index_order(&mut self, account: AccountId, order: OrderId) -> Result<Outcome, ApplyError> {
         self.tables.put_order(account, order)?;
         if self.tables.account(account)?.is_none() {
             // The account was deleted while the order was in progress.
@@ -426,8 +442,8 @@ impl Step<'_, '_> {
         account: AccountId,
         orders: &[OrderId],
         reviews: &[EventId],
-    ) -> Result<Outcome, Stop> {
-        if orders.len().max(reviews.len()) > ORDERS_MAX {
+    ) -> Result<Outcome, ApplyError> {
+        if orders.len().max(reviews.len()) > DELETION_BATCH_MAX {
             return Err(Refusal::TooManyOrders.into());
         }
         // The account still exists, so nothing was anonymized.
@@ -438,9 +454,9 @@ impl Step<'_, '_> {
             self.tables.remove_order(account, *order)?;
         }
         for event in reviews {
-            self.tables.likes()?.strike_review(account, *event)?;
+            self.tables.open_follows()?.remove_review(account, *event)?;
         }
-        if !self.tables.has_traces(account)? {
+        if !self.tables.has_orders_or_reviews(account)? {
             self.tables.remove_deletion(account)?;
         }
         Ok(Outcome::Noted)
@@ -448,8 +464,8 @@ impl Step<'_, '_> {
 
     // Reviews and follows.
 
-    fn note_review(&mut self, account: AccountId, event: EventId) -> Result<Outcome, Stop> {
-        self.tables.likes()?.note_review(account, event)?;
+    fn record_review(&mut self, account: AccountId, event: EventId) -> Result<Outcome, ApplyError> {
+        self.tables.open_follows()?.record_review(account, event)?;
         if self.tables.account(account)?.is_none() {
             // The account was deleted while the review was being submitted.
             self.tables.put_deletion(account, self.now_ms)?;
@@ -458,24 +474,29 @@ impl Step<'_, '_> {
         Ok(Outcome::Noted)
     }
 
-    fn follow(&mut self, account: AccountId, what: &Followed, language: &str) -> Result<Outcome, Stop> {
+    fn add_follow(
+        &mut self,
+        account: AccountId,
+        what: &FollowTarget,
+        language: &str,
+    ) -> Result<Outcome, ApplyError> {
         self.account(account)?;
-        let mut likes = self.tables.likes()?;
-        if !likes.has_room(account, what)? {
+        let mut likes = self.tables.open_follows()?;
+        if !likes.can_follow(account, what)? {
             return Err(Refusal::TooManyFollows.into());
         }
         let follow = Follow { what: what.clone(), since_ms: self.now_ms, language: language.to_owned() };
-        likes.put(account, &follow)?;
+        likes.put_follow(account, &follow)?;
         Ok(Outcome::Noted)
     }
 
     // Shared helpers.
 
-    fn account(&self, id: AccountId) -> Result<Account, Stop> {
+    fn account(&self, id: AccountId) -> Result<Account, ApplyError> {
         self.tables.account(id)?.ok_or_else(|| Refusal::UnknownAccount.into())
     }
 
-    fn account_of_version(&self, id: AccountId, version: Option<u64>) -> Result<Account, Stop> {
+    fn account_at_version(&self, id: AccountId, version: Option<u64>) -> Result<Account, ApplyError> {
         let account = self.account(id)?;
         match version {
             Some(version) if version != account.version => {
@@ -485,11 +506,11 @@ impl Step<'_, '_> {
         }
     }
 
-    fn checked_credential(&self, id: AccountId, number: Option<u64>) -> Result<Credential, Stop> {
+    fn checked_credential(&self, id: AccountId, number: Option<u64>) -> Result<Credential, ApplyError> {
         let credential = self
             .tables
             .credential(id)?
-            .ok_or_else(|| Broken::Contradiction { what: "an account without a password".to_owned() })?;
+            .ok_or_else(|| FatalError::Contradiction { what: "an account without a password".to_owned() })?;
         match number {
             Some(number) if number != credential.number => Err(Refusal::CredentialChanged.into()),
             Some(_) | None => Ok(credential),
@@ -497,20 +518,28 @@ impl Step<'_, '_> {
     }
 
     /// Returns the case-folded e-mail address, or refuses if another account holds it.
-    fn free_email(&self, email: &EmailAddress, of: Option<AccountId>) -> Result<String, Stop> {
+    fn check_email_available(
+        &self,
+        email: &EmailAddress,
+        of: Option<AccountId>,
+    ) -> Result<String, ApplyError> {
         let folded = email.folded();
-        let Some(holder) = self.tables.holder_of(&folded)?.filter(|holder| Some(*holder) != of) else {
+        let Some(holder) = self.tables.email_owner(&folded)?.filter(|holder| Some(*holder) != of) else {
             return Ok(folded);
         };
-        match self.tables.account(holder)?.is_some_and(|holder| holder.has_left(&folded, self.now_ms)) {
+        match self
+            .tables
+            .account(holder)?
+            .is_some_and(|holder| holder.has_released_email(&folded, self.now_ms))
+        {
             true => Ok(folded),
             false => Err(Refusal::EmailTaken.into()),
         }
     }
 }
 
-fn continued(session: &Session, roles: Roles) -> Outcome {
-    Outcome::Session(Continued {
+fn session_outcome(session: &Session, roles: Roles) -> Outcome {
+    Outcome::Session(SessionGrant {
         account: session.account,
         session: session.id,
         roles,

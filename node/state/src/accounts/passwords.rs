@@ -21,13 +21,15 @@ use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
 use super::email::EmailAddress;
+#[doc(hidden)]
+pub use crate::compat::accounts::passwords::*;
 
 /// The minimum password length, in characters.
 pub const CHARS_MIN: usize = 8;
 /// The maximum password length, in characters.
 pub const CHARS_MAX: usize = 256;
 /// The most commonly guessed passwords, in lowercase.
-const COMMON: &[&str] = &[
+const COMMON_PASSWORDS: &[&str] = &[
     "00000000",
     "11111111",
     "1111111111",
@@ -91,7 +93,7 @@ pub struct Password(Zeroizing<String>);
 /// The error for a password that does not meet the requirements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a password has 8 to 256 characters, is not the e-mail address and none that is guessed first")]
-pub struct UnfitPassword;
+pub struct InvalidPassword;
 
 impl Password {
     /// Creates a password from user input.
@@ -106,23 +108,23 @@ impl Password {
     /// Generates a password with 120 random bits, as 24 letters and digits.
     #[must_use]
     pub fn random() -> Self {
-        Self(Zeroizing::new(data_encoding::BASE32_DNSCURVE.encode(&crate::keys::random::<15>())))
+        Self(Zeroizing::new(data_encoding::BASE32_DNSCURVE.encode(&crate::keys::random_bytes::<15>())))
     }
 
     /// Checks that the password is acceptable for an account with this e-mail address.
     ///
     /// # Errors
     /// Fails if it is too short, too long, equal to the address, or a common password.
-    pub fn fits(&self, email: &EmailAddress) -> Result<(), UnfitPassword> {
-        self.fits_name(&email.folded())
+    pub fn validate_for_email(&self, email: &EmailAddress) -> Result<(), InvalidPassword> {
+        self.validate_for_username(&email.folded())
     }
 
     /// Checks that the password is acceptable for a user with this lowercase sign-in name.
-    pub fn fits_name(&self, name: &str) -> Result<(), UnfitPassword> {
+    pub fn validate_for_username(&self, name: &str) -> Result<(), InvalidPassword> {
         let small = Zeroizing::new(self.0.to_lowercase());
-        let is_guessed = *small == name || COMMON.contains(&small.as_str());
+        let is_guessed = *small == name || COMMON_PASSWORDS.contains(&small.as_str());
         let is_fit = (CHARS_MIN..=CHARS_MAX).contains(&self.0.chars().count()) && !is_guessed;
-        if is_fit { Ok(()) } else { Err(UnfitPassword) }
+        if is_fit { Ok(()) } else { Err(InvalidPassword) }
     }
 
     /// Returns the plaintext, so that it can be shown once to its owner.
@@ -156,17 +158,17 @@ impl fmt::Debug for PasswordHash {
 }
 
 impl PasswordHash {
-    pub(super) fn make(password: &Password, cost: &PasswordCost) -> Result<Self, HashingFailed> {
+    pub(super) fn from_password(password: &Password, cost: &PasswordCost) -> Result<Self, HashingFailed> {
         // The settings limit the memory cost to 1 GiB, so the conversion cannot overflow.
         let memory_kib = u32::try_from(cost.memory.as_u64() / 1_024).unwrap_or(u32::MAX);
-        let salt = crate::keys::random();
+        let salt = crate::keys::random_bytes();
         let (iterations, parallelism) = (cost.iterations, cost.parallelism);
         let mut made = Self { memory_kib, iterations, parallelism, salt, hash: [0; HASH_BYTES] };
-        made.hash = made.hash_of(password)?;
+        made.hash = made.compute_hash(password)?;
         Ok(made)
     }
 
-    fn hash_of(&self, password: &Password) -> Result<[u8; HASH_BYTES], HashingFailed> {
+    fn compute_hash(&self, password: &Password) -> Result<[u8; HASH_BYTES], HashingFailed> {
         let params = Params::new(self.memory_kib, self.iterations, self.parallelism, Some(HASH_BYTES));
         let argon = Argon2::new(Algorithm::Argon2id, Version::V0x13, params.map_err(HashingFailed)?);
         let mut hash = [0; HASH_BYTES];
@@ -174,8 +176,8 @@ impl PasswordHash {
         Ok(hash)
     }
 
-    fn is_of(&self, password: &Password) -> Result<bool, HashingFailed> {
-        Ok(self.hash_of(password)?.ct_eq(&self.hash).into())
+    fn matches_password(&self, password: &Password) -> Result<bool, HashingFailed> {
+        Ok(self.compute_hash(password)?.ct_eq(&self.hash).into())
     }
 
     fn cost(&self) -> (u32, u32, u32) {
@@ -204,7 +206,7 @@ pub enum PasswordError {
 
 /// The result of checking a password.
 #[derive(Debug)]
-pub enum Checked {
+pub enum PasswordCheck {
     /// The password does not match.
     Wrong,
     /// The password matches.
@@ -216,9 +218,9 @@ pub enum Checked {
 
 /// Hashes and checks passwords. Cheap to clone.
 #[derive(Clone)]
-pub struct Passwords(Arc<Pool>);
+pub struct PasswordHasher(Arc<HashingPool>);
 
-struct Pool {
+struct HashingPool {
     cost: PasswordCost,
     decoy: PasswordHash,
     /// One permit per running or waiting request.
@@ -227,7 +229,7 @@ struct Pool {
     hashing: Arc<Semaphore>,
 }
 
-impl Passwords {
+impl PasswordHasher {
     /// Creates a pool in which at most `waiting_max` requests can wait. Blocks for the duration of one hash.
     ///
     /// # Errors
@@ -235,9 +237,9 @@ impl Passwords {
     pub fn new(cost: &PasswordCost, waiting_max: u32) -> Result<Self, HashingFailed> {
         let threads = (available_parallelism().map_or(1, usize::from) / 2).max(1);
         let waiting_max = usize::try_from(waiting_max).unwrap_or(usize::MAX);
-        Ok(Self(Arc::new(Pool {
+        Ok(Self(Arc::new(HashingPool {
             cost: cost.clone(),
-            decoy: PasswordHash::make(&Password::random(), cost)?,
+            decoy: PasswordHash::from_password(&Password::random(), cost)?,
             places: Semaphore::new((threads + waiting_max).min(Semaphore::MAX_PERMITS)),
             hashing: Arc::new(Semaphore::new(threads)),
         })))
@@ -249,10 +251,10 @@ impl Passwords {
     /// [`PasswordError::Overloaded`] if the wait queue is full.
     pub async fn hash(&self, password: Password) -> Result<PasswordHash, PasswordError> {
         let cost = self.0.cost.clone();
-        self.work(move || PasswordHash::make(&password, &cost)).await
+        self.run_blocking(move || PasswordHash::from_password(&password, &cost)).await
     }
 
-    /// Checks a password against a hash. Without a hash, does the same work and returns [`Checked::Wrong`].
+    /// Checks a password against a hash. Without a hash, does the same work and returns [`PasswordCheck::Wrong`].
     ///
     /// # Errors
     /// [`PasswordError::Overloaded`] if the wait queue is full.
@@ -260,22 +262,22 @@ impl Passwords {
         &self,
         password: Password,
         hash: Option<PasswordHash>,
-    ) -> Result<Checked, PasswordError> {
+    ) -> Result<PasswordCheck, PasswordError> {
         let cost = self.0.cost.clone();
         let (known, hash) = (hash.is_some(), hash.unwrap_or_else(|| self.0.decoy.clone()));
         let wanted = self.0.decoy.cost();
-        self.work(move || {
-            if !(hash.is_of(&password)? && known) {
-                return Ok(Checked::Wrong);
+        self.run_blocking(move || {
+            if !(hash.matches_password(&password)? && known) {
+                return Ok(PasswordCheck::Wrong);
             }
             let outdated = hash.cost() != wanted;
-            let rehash = outdated.then(|| PasswordHash::make(&password, &cost)).transpose()?;
-            Ok(Checked::Right { rehash })
+            let rehash = outdated.then(|| PasswordHash::from_password(&password, &cost)).transpose()?;
+            Ok(PasswordCheck::Right { rehash })
         })
         .await
     }
 
-    async fn work<T: Send + 'static>(
+    async fn run_blocking<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> Result<T, HashingFailed> + Send + 'static,
     ) -> Result<T, PasswordError> {
@@ -297,7 +299,7 @@ mod tests {
 
     use super::*;
 
-    fn cheap(iterations: u32) -> PasswordCost {
+    fn low_cost(iterations: u32) -> PasswordCost {
         PasswordCost { memory: ByteSize::kib(64), iterations, parallelism: 1 }
     }
 
@@ -307,36 +309,43 @@ mod tests {
 
     #[tokio::test]
     async fn only_the_correct_password_matches() {
-        let passwords = Passwords::new(&cheap(1), 8).unwrap();
+        let passwords = PasswordHasher::new(&low_cost(1), 8).unwrap();
         let hash = passwords.hash(password("correct horse")).await.unwrap();
         let again = passwords.hash(password("correct horse")).await.unwrap();
         assert_ne!(hash, again, "each hash has its own salt");
         let right = passwords.check(password("correct horse"), Some(hash.clone())).await.unwrap();
-        assert!(matches!(right, Checked::Right { rehash: None }));
+        assert!(matches!(right, PasswordCheck::Right { rehash: None }));
         let accents = passwords.hash(password("zoe\u{308}zoe\u{308}")).await.unwrap();
         let typed = passwords.check(password("zo\u{eb}zo\u{eb}"), Some(accents)).await.unwrap();
-        assert!(matches!(typed, Checked::Right { .. }), "a different Unicode form of the password matches");
+        assert!(
+            matches!(typed, PasswordCheck::Right { .. }),
+            "a different Unicode form of the password matches"
+        );
         for other in ["correct horse ", "Correct horse", "", &"x".repeat(1 << 20)] {
             let wrong = passwords.check(password(other), Some(hash.clone())).await.unwrap();
-            assert!(matches!(wrong, Checked::Wrong), "{other:.20}");
+            assert!(matches!(wrong, PasswordCheck::Wrong), "{other:.20}");
         }
-        assert!(matches!(passwords.check(password("correct horse"), None).await.unwrap(), Checked::Wrong));
+        assert!(matches!(
+            passwords.check(password("correct horse"), None).await.unwrap(),
+            PasswordCheck::Wrong
+        ));
     }
 
     #[tokio::test]
     async fn hash_with_outdated_cost_is_rehashed() {
-        let hash = Passwords::new(&cheap(1), 8).unwrap().hash(password("correct horse")).await.unwrap();
-        let dearer = Passwords::new(&cheap(3), 8).unwrap();
+        let hash =
+            PasswordHasher::new(&low_cost(1), 8).unwrap().hash(password("correct horse")).await.unwrap();
+        let dearer = PasswordHasher::new(&low_cost(3), 8).unwrap();
         let checked = dearer.check(password("correct horse"), Some(hash)).await.unwrap();
-        let Checked::Right { rehash: Some(rehash) } = checked else { panic!("{checked:?}") };
+        let PasswordCheck::Right { rehash: Some(rehash) } = checked else { panic!("{checked:?}") };
         assert_eq!(rehash.cost(), (64, 3, 1));
         let checked = dearer.check(password("correct horse"), Some(rehash)).await.unwrap();
-        assert!(matches!(checked, Checked::Right { rehash: None }));
+        assert!(matches!(checked, PasswordCheck::Right { rehash: None }));
     }
 
     #[tokio::test]
     async fn full_queue_rejects_immediately() {
-        let passwords = Passwords::new(&cheap(1), 2).unwrap();
+        let passwords = PasswordHasher::new(&low_cost(1), 2).unwrap();
         let busy = passwords.0.hashing.available_permits();
         let all = u32::try_from(busy).unwrap();
         let hold = Arc::clone(&passwords.0.hashing).acquire_many_owned(all).await.unwrap();
@@ -355,7 +364,7 @@ mod tests {
     #[test]
     fn short_long_and_common_passwords_are_rejected() {
         let email: EmailAddress = "Ann@Example.com".parse().unwrap();
-        let fits = |text: &str| password(text).fits(&email).is_ok();
+        let fits = |text: &str| password(text).validate_for_email(&email).is_ok();
         assert!(
             fits("12345679")
                 && fits("äöüßäöüß")

@@ -10,10 +10,10 @@ use super::tokens::SessionId;
 /// The set of revoked sessions. It is bounded, because an entry is dropped after the session's last access
 /// token expires.
 #[derive(Debug, Default)]
-pub struct Revocations(RwLock<Ended>);
+pub struct Revocations(RwLock<RevokedSessions>);
 
 #[derive(Debug, Default)]
-struct Ended {
+struct RevokedSessions {
     /// The time until which each session must be remembered, in Unix milliseconds.
     sessions: BTreeMap<SessionId, u64>,
     by_end: BTreeSet<(u64, SessionId)>,
@@ -36,7 +36,7 @@ impl Revocations {
     }
 
     /// Revokes the sessions that these changes ended.
-    pub fn follow<'c>(&self, changes: impl IntoIterator<Item = &'c Change>, now_ms: u64) {
+    pub fn apply_changes<'c>(&self, changes: impl IntoIterator<Item = &'c Change>, now_ms: u64) {
         for change in changes {
             match change {
                 Change::SessionEnded { session, until_ms } => self.add(*session, *until_ms, now_ms),
@@ -73,7 +73,7 @@ mod tests {
     fn session_ended_change_revokes_the_session() {
         let revocations = Revocations::default();
         let ended = Change::SessionEnded { session: SessionId(1), until_ms: 10 };
-        revocations.follow(&[Change::Account(marquee_ledger::AccountId(1)), ended], 0);
+        revocations.apply_changes(&[Change::Account(marquee_ledger::AccountId(1)), ended], 0);
         assert!(revocations.contains(SessionId(1)));
     }
 }

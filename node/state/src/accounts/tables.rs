@@ -18,25 +18,25 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, Broken, EventId, OrderId, TableVisitor};
+use marquee_ledger::{AccountId, EventId, FatalError, OrderId, TableVisitor};
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::de::DeserializeOwned;
 
-use super::command::ORDERS_MAX;
+use super::command::DELETION_BATCH_MAX;
 use super::entity::{Account, Credential, Session};
-use super::follows::{self, Follow, Likes};
-use super::lists::{EventList, Lists, lists_of};
+use super::event_lists::{EventList, ListTable, read_lists};
+use super::follows::{self, Follow, FollowTables};
 use super::tokens::SessionId;
 use crate::tables::read_table;
 
-type Records = &'static [u8];
-type Pair = (u128, u128);
+type RecordBytes = &'static [u8];
+type IdPairKey = (u128, u128);
 
-const LAST_COUNTER: &str = "last_counter";
+const LAST_COUNTER_KEY: &str = "last_counter";
 
 /// The table names for one group.
 #[derive(Debug, Clone)]
-pub(super) struct Names {
+pub(super) struct TableNames {
     accounts: String,
     credentials: String,
     emails: String,
@@ -46,10 +46,10 @@ pub(super) struct Names {
     orders: String,
     deletions: String,
     meta: String,
-    likes: follows::Names,
+    likes: follows::FollowTableNames,
 }
 
-impl Names {
+impl TableNames {
     pub(super) fn new(namespace: &str) -> Self {
         let name = |table: &str| format!("{namespace}/accounts_{table}");
         Self {
@@ -62,45 +62,45 @@ impl Names {
             orders: name("orders"),
             deletions: name("deletions"),
             meta: name("meta"),
-            likes: follows::Names::new(namespace),
+            likes: follows::FollowTableNames::new(namespace),
         }
     }
 }
 
-impl Names {
+impl TableNames {
     /// Visits all tables.
-    pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<u128, Records>(TableDefinition::new(&self.accounts))?;
-        visitor.table::<u128, Records>(TableDefinition::new(&self.credentials))?;
+    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.accounts))?;
+        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.credentials))?;
         visitor.table::<&'static str, u128>(TableDefinition::new(&self.emails))?;
-        visitor.table::<Pair, Records>(TableDefinition::new(&self.sessions))?;
+        visitor.table::<IdPairKey, RecordBytes>(TableDefinition::new(&self.sessions))?;
         visitor.table::<(u64, u128, u128), ()>(TableDefinition::new(&self.expiries))?;
         visitor.table::<(u64, u128), ()>(TableDefinition::new(&self.ended))?;
-        visitor.table::<Pair, ()>(TableDefinition::new(&self.orders))?;
+        visitor.table::<IdPairKey, ()>(TableDefinition::new(&self.orders))?;
         visitor.table::<u128, u64>(TableDefinition::new(&self.deletions))?;
         visitor.table::<&'static str, u64>(TableDefinition::new(&self.meta))?;
-        self.likes.visit(visitor)
+        self.likes.visit_tables(visitor)
     }
 }
 
 /// The tables, open for writing.
 pub(super) struct Tables<'t> {
-    accounts: Table<'t, u128, Records>,
-    credentials: Table<'t, u128, Records>,
+    accounts: Table<'t, u128, RecordBytes>,
+    credentials: Table<'t, u128, RecordBytes>,
     emails: Table<'t, &'static str, u128>,
-    sessions: Table<'t, Pair, Records>,
+    sessions: Table<'t, IdPairKey, RecordBytes>,
     expiries: Table<'t, (u64, u128, u128), ()>,
     ended: Table<'t, (u64, u128), ()>,
-    orders: Table<'t, Pair, ()>,
+    orders: Table<'t, IdPairKey, ()>,
     deletions: Table<'t, u128, u64>,
     meta: Table<'t, &'static str, u64>,
     state: &'t WriteTransaction,
-    names: follows::Names,
+    names: follows::FollowTableNames,
 }
 
 impl<'t> Tables<'t> {
     /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
+    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
         Ok(Self {
             accounts: state.open_table(TableDefinition::new(&names.accounts))?,
             credentials: state.open_table(TableDefinition::new(&names.credentials))?,
@@ -117,35 +117,35 @@ impl<'t> Tables<'t> {
     }
 
     /// Opens the follow and review tables. Only one handle can be open at a time.
-    pub(super) fn likes(&self) -> Result<Likes<'t>, Broken> {
-        Likes::open(self.state, &self.names)
+    pub(super) fn open_follows(&self) -> Result<FollowTables<'t>, FatalError> {
+        FollowTables::open(self.state, &self.names)
     }
 
     /// Opens the table of event lists. Only one handle can be open at a time.
-    pub(super) fn lists(&self) -> Result<Lists<'t>, Broken> {
-        Ok(Lists(self.state.open_table(self.names.lists())?))
+    pub(super) fn open_lists(&self) -> Result<ListTable<'t>, FatalError> {
+        Ok(ListTable(self.state.open_table(self.names.lists())?))
     }
 
     /// Allocates the next counter value for an id.
-    pub(super) fn next_counter(&mut self) -> Result<u64, Broken> {
-        let last = self.meta.get(LAST_COUNTER)?.map_or(0, |last| last.value());
-        self.meta.insert(LAST_COUNTER, last + 1)?;
+    pub(super) fn next_counter(&mut self) -> Result<u64, FatalError> {
+        let last = self.meta.get(LAST_COUNTER_KEY)?.map_or(0, |last| last.value());
+        self.meta.insert(LAST_COUNTER_KEY, last + 1)?;
         Ok(last + 1)
     }
 
     // Accounts.
 
-    pub(super) fn account(&self, id: AccountId) -> Result<Option<Account>, Broken> {
+    pub(super) fn account(&self, id: AccountId) -> Result<Option<Account>, FatalError> {
         self.accounts.get(id.0)?.map(|record| decode(record.value())).transpose()
     }
 
-    pub(super) fn put_account(&mut self, account: &Account) -> Result<(), Broken> {
+    pub(super) fn put_account(&mut self, account: &Account) -> Result<(), FatalError> {
         self.accounts.insert(account.id.0, encode(account).as_slice())?;
         Ok(())
     }
 
     /// Returns the shards that contain at least one account.
-    pub(super) fn shards(&self) -> Result<BTreeSet<u32>, Broken> {
+    pub(super) fn shards(&self) -> Result<BTreeSet<u32>, FatalError> {
         let mut shards = BTreeSet::new();
         for row in self.accounts.range::<u128>(..)? {
             shards.insert(AccountId(row?.0.value()).partition());
@@ -153,43 +153,47 @@ impl<'t> Tables<'t> {
         Ok(shards)
     }
 
-    pub(super) fn credential(&self, id: AccountId) -> Result<Option<Credential>, Broken> {
+    pub(super) fn credential(&self, id: AccountId) -> Result<Option<Credential>, FatalError> {
         self.credentials.get(id.0)?.map(|record| decode(record.value())).transpose()
     }
 
-    pub(super) fn put_credential(&mut self, id: AccountId, credential: &Credential) -> Result<(), Broken> {
+    pub(super) fn put_credential(
+        &mut self,
+        id: AccountId,
+        credential: &Credential,
+    ) -> Result<(), FatalError> {
         self.credentials.insert(id.0, encode(credential).as_slice())?;
         Ok(())
     }
 
     /// Returns the account that holds a case-folded e-mail address.
-    pub(super) fn holder_of(&self, folded: &str) -> Result<Option<AccountId>, Broken> {
+    pub(super) fn email_owner(&self, folded: &str) -> Result<Option<AccountId>, FatalError> {
         Ok(self.emails.get(folded)?.map(|id| AccountId(id.value())))
     }
 
-    pub(super) fn put_email(&mut self, folded: &str, id: AccountId) -> Result<(), Broken> {
+    pub(super) fn put_email(&mut self, folded: &str, id: AccountId) -> Result<(), FatalError> {
         self.emails.insert(folded, id.0)?;
         Ok(())
     }
 
     /// Updates the e-mail index from an account's old addresses to its new ones.
-    pub(super) fn move_emails(&mut self, before: &Account, after: &Account) -> Result<(), Broken> {
+    pub(super) fn reindex_emails(&mut self, before: &Account, after: &Account) -> Result<(), FatalError> {
         self.remove_emails(before)?;
-        addresses_of(after).try_for_each(|folded| self.put_email(&folded, after.id))
+        indexed_emails(after).try_for_each(|folded| self.put_email(&folded, after.id))
     }
 
     /// Removes an account's addresses from the index, except a previous address that another account now
     /// holds.
-    fn remove_emails(&mut self, of: &Account) -> Result<(), Broken> {
-        for folded in addresses_of(of) {
-            if self.holder_of(&folded)? == Some(of.id) {
+    fn remove_emails(&mut self, of: &Account) -> Result<(), FatalError> {
+        for folded in indexed_emails(of) {
+            if self.email_owner(&folded)? == Some(of.id) {
                 self.emails.remove(folded.as_str())?;
             }
         }
         Ok(())
     }
 
-    pub(super) fn remove_account(&mut self, account: &Account) -> Result<(), Broken> {
+    pub(super) fn remove_account(&mut self, account: &Account) -> Result<(), FatalError> {
         self.remove_emails(account)?;
         self.credentials.remove(account.id.0)?;
         self.accounts.remove(account.id.0)?;
@@ -198,17 +202,21 @@ impl<'t> Tables<'t> {
 
     // Sessions.
 
-    pub(super) fn session(&self, account: AccountId, id: SessionId) -> Result<Option<Session>, Broken> {
+    pub(super) fn session(&self, account: AccountId, id: SessionId) -> Result<Option<Session>, FatalError> {
         self.sessions.get((account.0, id.0))?.map(|record| decode(record.value())).transpose()
     }
 
-    pub(super) fn sessions(&self, account: AccountId) -> Result<Vec<Session>, Broken> {
+    pub(super) fn sessions(&self, account: AccountId) -> Result<Vec<Session>, FatalError> {
         let rows = self.sessions.range((account.0, 0)..=(account.0, u128::MAX))?;
         rows.map(|row| decode(row?.1.value())).collect()
     }
 
     /// Stores a session. `before` is the currently stored version, if any.
-    pub(super) fn put_session(&mut self, session: &Session, before: Option<&Session>) -> Result<(), Broken> {
+    pub(super) fn put_session(
+        &mut self,
+        session: &Session,
+        before: Option<&Session>,
+    ) -> Result<(), FatalError> {
         if let Some(before) = before {
             self.expiries.remove((before.expires_ms, before.account.0, before.id.0))?;
         }
@@ -217,14 +225,14 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    pub(super) fn remove_session(&mut self, session: &Session) -> Result<(), Broken> {
+    pub(super) fn remove_session(&mut self, session: &Session) -> Result<(), FatalError> {
         self.expiries.remove((session.expires_ms, session.account.0, session.id.0))?;
         self.sessions.remove((session.account.0, session.id.0))?;
         Ok(())
     }
 
     /// Returns up to `max` expired sessions, earliest expiry first.
-    pub(super) fn expired(&self, now_ms: u64, max: usize) -> Result<Vec<Session>, Broken> {
+    pub(super) fn expired_sessions(&self, now_ms: u64, max: usize) -> Result<Vec<Session>, FatalError> {
         let mut expired = Vec::new();
         for row in self.expiries.range(..=(now_ms, u128::MAX, u128::MAX))?.take(max) {
             let (_, account, session) = row?.0.value();
@@ -233,13 +241,13 @@ impl<'t> Tables<'t> {
         Ok(expired)
     }
 
-    pub(super) fn put_ended(&mut self, session: SessionId, until_ms: u64) -> Result<(), Broken> {
+    pub(super) fn put_revocation(&mut self, session: SessionId, until_ms: u64) -> Result<(), FatalError> {
         self.ended.insert((until_ms, session.0), ())?;
         Ok(())
     }
 
     /// Deletes up to `max` revocations of sessions whose access tokens have expired.
-    pub(super) fn sweep_ended(&mut self, now_ms: u64, max: usize) -> Result<(), Broken> {
+    pub(super) fn sweep_revocations(&mut self, now_ms: u64, max: usize) -> Result<(), FatalError> {
         let mut over = Vec::new();
         for row in self.ended.range(..=(now_ms, u128::MAX))?.take(max) {
             over.push(row?.0.value());
@@ -251,7 +259,7 @@ impl<'t> Tables<'t> {
     }
 
     /// Returns all revoked sessions, each with the time until which it must be remembered.
-    pub(super) fn ended(&self) -> Result<Vec<(SessionId, u64)>, Broken> {
+    pub(super) fn revocations(&self) -> Result<Vec<(SessionId, u64)>, FatalError> {
         let mut ended = Vec::new();
         for row in self.ended.range::<(u64, u128)>(..)? {
             let (until_ms, session) = row?.0.value();
@@ -262,73 +270,73 @@ impl<'t> Tables<'t> {
 
     // Orders.
 
-    pub(super) fn put_order(&mut self, account: AccountId, order: OrderId) -> Result<(), Broken> {
+    pub(super) fn put_order(&mut self, account: AccountId, order: OrderId) -> Result<(), FatalError> {
         self.orders.insert((account.0, order.0), ())?;
         Ok(())
     }
 
-    pub(super) fn remove_order(&mut self, account: AccountId, order: OrderId) -> Result<(), Broken> {
+    pub(super) fn remove_order(&mut self, account: AccountId, order: OrderId) -> Result<(), FatalError> {
         self.orders.remove((account.0, order.0))?;
         Ok(())
     }
 
     /// Returns whether any orders or reviews are recorded for the account.
-    pub(super) fn has_traces(&self, account: AccountId) -> Result<bool, Broken> {
+    pub(super) fn has_orders_or_reviews(&self, account: AccountId) -> Result<bool, FatalError> {
         let first = self.orders.range((account.0, 0)..=(account.0, u128::MAX))?.next().transpose()?;
-        Ok(first.is_some() || self.likes()?.has_reviews(account)?)
+        Ok(first.is_some() || self.open_follows()?.has_reviews(account)?)
     }
 
-    pub(super) fn put_deletion(&mut self, account: AccountId, now_ms: u64) -> Result<(), Broken> {
+    pub(super) fn put_deletion(&mut self, account: AccountId, now_ms: u64) -> Result<(), FatalError> {
         if self.deletions.get(account.0)?.is_none() {
             self.deletions.insert(account.0, now_ms)?;
         }
         Ok(())
     }
 
-    pub(super) fn remove_deletion(&mut self, account: AccountId) -> Result<(), Broken> {
+    pub(super) fn remove_deletion(&mut self, account: AccountId) -> Result<(), FatalError> {
         self.deletions.remove(account.0)?;
         Ok(())
     }
 }
 
 /// Returns the case-folded e-mail addresses that an account is indexed by: the current and the previous one.
-fn addresses_of(account: &Account) -> impl Iterator<Item = String> {
+fn indexed_emails(account: &Account) -> impl Iterator<Item = String> {
     let left = account.address.left.as_ref().map(|left| left.email.folded());
     std::iter::once(account.email.folded()).chain(left)
 }
 
 /// A deleted account whose orders or reviews still identify the person.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Deletion {
+pub struct PendingDeletion {
     /// The deleted account.
     pub account: AccountId,
     /// The deletion time, in Unix milliseconds.
     pub deleted_ms: u64,
-    /// The next orders to anonymize, at most [`ORDERS_MAX`].
+    /// The next orders to anonymize, at most [`DELETION_BATCH_MAX`].
     pub orders: Vec<OrderId>,
-    /// The next events whose reviews must be removed, at most [`ORDERS_MAX`].
+    /// The next events whose reviews must be removed, at most [`DELETION_BATCH_MAX`].
     pub reviews: Vec<EventId>,
 }
 
 /// A read-only view of the tables as of one commit.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
-    names: Names,
+    names: TableNames,
 }
 
 impl<'t> Snapshot<'t> {
     /// Creates a view of the accounts in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
-        Self { state, names: Names::new(namespace) }
+        Self { state, names: TableNames::new(namespace) }
     }
 
     /// Looks up an account by id.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn account(&self, id: AccountId) -> Result<Option<Account>, Broken> {
-        self.record(&self.names.accounts, id.0)
+    pub fn account(&self, id: AccountId) -> Result<Option<Account>, FatalError> {
+        self.read_record(&self.names.accounts, id.0)
     }
 
     /// Returns the account that has this e-mail address at `now_ms`, or can still revert to it. The address
@@ -336,26 +344,28 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn account_by_email(&self, folded: &str, now_ms: u64) -> Result<Option<Account>, Broken> {
-        let Some(emails) = self.table::<&'static str, u128>(&self.names.emails)? else { return Ok(None) };
+    pub fn account_by_email(&self, folded: &str, now_ms: u64) -> Result<Option<Account>, FatalError> {
+        let Some(emails) = self.open_table::<&'static str, u128>(&self.names.emails)? else {
+            return Ok(None);
+        };
         let Some(id) = emails.get(folded)?.map(|id| AccountId(id.value())) else { return Ok(None) };
-        Ok(self.account(id)?.filter(|account| !account.has_left(folded, now_ms)))
+        Ok(self.account(id)?.filter(|account| !account.has_released_email(folded, now_ms)))
     }
 
     /// Returns an account's password hash and the password's version number.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn credential(&self, id: AccountId) -> Result<Option<Credential>, Broken> {
-        self.record(&self.names.credentials, id.0)
+    pub fn credential(&self, id: AccountId) -> Result<Option<Credential>, FatalError> {
+        self.read_record(&self.names.credentials, id.0)
     }
 
     /// Returns an account's sessions, oldest first, including expired ones.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn sessions(&self, account: AccountId) -> Result<Vec<Session>, Broken> {
-        let Some(sessions) = self.table::<Pair, Records>(&self.names.sessions)? else {
+    pub fn sessions(&self, account: AccountId) -> Result<Vec<Session>, FatalError> {
+        let Some(sessions) = self.open_table::<IdPairKey, RecordBytes>(&self.names.sessions)? else {
             return Ok(Vec::new());
         };
         let rows = sessions.range((account.0, 0)..=(account.0, u128::MAX))?;
@@ -372,8 +382,10 @@ impl<'t> Snapshot<'t> {
         account: AccountId,
         before: Option<OrderId>,
         limit: usize,
-    ) -> Result<Vec<OrderId>, Broken> {
-        let Some(orders) = self.table::<Pair, ()>(&self.names.orders)? else { return Ok(Vec::new()) };
+    ) -> Result<Vec<OrderId>, FatalError> {
+        let Some(orders) = self.open_table::<IdPairKey, ()>(&self.names.orders)? else {
+            return Ok(Vec::new());
+        };
         let (first, last) = ((account.0, 0), (account.0, u128::MAX));
         let rows = match before {
             Some(before) => orders.range(first..(account.0, before.0))?,
@@ -387,18 +399,22 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn unfinished_deletions(&self, limit: usize) -> Result<Vec<Deletion>, Broken> {
-        let Some(deletions) = self.table::<u128, u64>(&self.names.deletions)? else { return Ok(Vec::new()) };
-        let Some(orders) = self.table::<Pair, ()>(&self.names.orders)? else { return Ok(Vec::new()) };
+    pub fn unfinished_deletions(&self, limit: usize) -> Result<Vec<PendingDeletion>, FatalError> {
+        let Some(deletions) = self.open_table::<u128, u64>(&self.names.deletions)? else {
+            return Ok(Vec::new());
+        };
+        let Some(orders) = self.open_table::<IdPairKey, ()>(&self.names.orders)? else {
+            return Ok(Vec::new());
+        };
         let mut unfinished = Vec::new();
         for row in deletions.range::<u128>(..)?.take(limit) {
             let (account, deleted_ms) = row?;
             let account = account.value();
-            let rows = orders.range((account, 0)..=(account, u128::MAX))?.take(ORDERS_MAX);
-            let orders = rows.map(|row| Ok(OrderId(row?.0.value().1))).collect::<Result<_, Broken>>()?;
+            let rows = orders.range((account, 0)..=(account, u128::MAX))?.take(DELETION_BATCH_MAX);
+            let orders = rows.map(|row| Ok(OrderId(row?.0.value().1))).collect::<Result<_, FatalError>>()?;
             let account = AccountId(account);
-            let reviews = self.reviewed(account, ORDERS_MAX)?;
-            unfinished.push(Deletion { account, deleted_ms: deleted_ms.value(), orders, reviews });
+            let reviews = self.reviewed_events(account, DELETION_BATCH_MAX)?;
+            unfinished.push(PendingDeletion { account, deleted_ms: deleted_ms.value(), orders, reviews });
         }
         Ok(unfinished)
     }
@@ -412,47 +428,47 @@ impl<'t> Snapshot<'t> {
         &self,
         after: Option<AccountId>,
         limit: usize,
-    ) -> Result<Vec<(AccountId, Vec<Follow>)>, Broken> {
-        let table = self.table(&self.names.likes.follows)?;
-        table.map_or_else(|| Ok(Vec::new()), |table| follows::followers(&table, after, limit))
+    ) -> Result<Vec<(AccountId, Vec<Follow>)>, FatalError> {
+        let table = self.open_table(&self.names.likes.follows)?;
+        table.map_or_else(|| Ok(Vec::new()), |table| follows::read_followers(&table, after, limit))
     }
 
     /// Returns an account's follows: events, then venues, then performers.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn follows(&self, account: AccountId) -> Result<Vec<Follow>, Broken> {
-        let table = self.table(&self.names.likes.follows)?;
-        table.map_or_else(|| Ok(Vec::new()), |table| follows::follows_of(&table, account))
+    pub fn follows(&self, account: AccountId) -> Result<Vec<Follow>, FatalError> {
+        let table = self.open_table(&self.names.likes.follows)?;
+        table.map_or_else(|| Ok(Vec::new()), |table| follows::read_follows(&table, account))
     }
 
     /// Returns an account's lists: the watchlist first, then the others by name.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn lists(&self, account: AccountId) -> Result<Vec<EventList>, Broken> {
-        let table = self.table(&self.names.likes.lists)?;
-        table.map_or_else(|| Ok(Vec::new()), |table| lists_of(&table, account))
+    pub fn lists(&self, account: AccountId) -> Result<Vec<EventList>, FatalError> {
+        let table = self.open_table(&self.names.likes.lists)?;
+        table.map_or_else(|| Ok(Vec::new()), |table| read_lists(&table, account))
     }
 
     /// Returns up to `limit` events that an account has reviewed, including those whose review was deleted.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn reviewed(&self, account: AccountId, limit: usize) -> Result<Vec<EventId>, Broken> {
-        let table = self.table(&self.names.likes.reviews)?;
-        table.map_or_else(|| Ok(Vec::new()), |table| follows::reviewed(&table, account, limit))
+    pub fn reviewed_events(&self, account: AccountId, limit: usize) -> Result<Vec<EventId>, FatalError> {
+        let table = self.open_table(&self.names.likes.reviews)?;
+        table.map_or_else(|| Ok(Vec::new()), |table| follows::read_reviewed_events(&table, account, limit))
     }
 
-    fn record<T: DeserializeOwned>(&self, table: &str, id: u128) -> Result<Option<T>, Broken> {
-        let Some(table) = self.table::<u128, Records>(table)? else { return Ok(None) };
+    fn read_record<T: DeserializeOwned>(&self, table: &str, id: u128) -> Result<Option<T>, FatalError> {
+        let Some(table) = self.open_table::<u128, RecordBytes>(table)? else { return Ok(None) };
         table.get(id)?.map(|record| decode(record.value())).transpose()
     }
 
-    fn table<K: redb::Key + 'static, V: redb::Value + 'static>(
+    fn open_table<K: redb::Key + 'static, V: redb::Value + 'static>(
         &self,
         name: &str,
-    ) -> Result<Option<ReadOnlyTable<K, V>>, Broken> {
+    ) -> Result<Option<ReadOnlyTable<K, V>>, FatalError> {
         read_table(self.state, name)
     }
 }

@@ -18,15 +18,17 @@ use serde::Deserialize;
 
 use super::revocations::Revocations;
 use super::roles::Roles;
-use crate::keys::{KeyError, KeyFolder, PublicKeys, verifying};
+#[doc(hidden)]
+pub use crate::compat::accounts::tokens::*;
+use crate::keys::{KeyError, KeyFolder, PublicKeys, to_verifying_keys};
 
 /// The domain separation prefix, which keeps other signatures from being accepted as tokens.
-const DOMAIN: &[u8] = b"marquee access token v1\0";
-const VERSION: &str = "v1.";
+const SIGNATURE_DOMAIN: &[u8] = b"marquee access token v1\0";
+const VERSION_PREFIX: &str = "v1.";
 const CLAIMS_BYTES: usize = 4 + 16 + 16 + 8 + 1;
 const SIGNATURE_BYTES: usize = 64;
 /// The capacity of the cache of verified tokens; each takes about 100 bytes.
-const VERIFIED_MAX: u64 = 200_000;
+const VERIFIED_CACHE_CAPACITY: u64 = 200_000;
 
 /// An unguessable session id: a 48-bit timestamp in milliseconds and 80 random bits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
@@ -37,7 +39,7 @@ impl SessionId {
     /// Generates an id for a session that starts at `now_ms`.
     #[must_use]
     pub fn random(now_ms: u64) -> Self {
-        let random = u128::from_be_bytes(crate::keys::random()) >> 48;
+        let random = u128::from_be_bytes(crate::keys::random_bytes()) >> 48;
         Self((u128::from(now_ms & 0xffff_ffff_ffff) << 80) | random)
     }
 
@@ -57,17 +59,17 @@ impl std::fmt::Display for SessionId {
 /// The error for an invalid session id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not the id of a session: `ses_` and 32 hexadecimal digits")]
-pub struct NotASession;
+pub struct InvalidSessionId;
 
 impl std::str::FromStr for SessionId {
-    type Err = NotASession;
+    type Err = InvalidSessionId;
 
-    fn from_str(text: &str) -> Result<Self, NotASession> {
-        let digits = text.strip_prefix("ses_").filter(|digits| digits.len() == 32).ok_or(NotASession)?;
+    fn from_str(text: &str) -> Result<Self, InvalidSessionId> {
+        let digits = text.strip_prefix("ses_").filter(|digits| digits.len() == 32).ok_or(InvalidSessionId)?;
         if digits.starts_with('+') {
-            return Err(NotASession);
+            return Err(InvalidSessionId);
         }
-        u128::from_str_radix(digits, 16).map(Self).map_err(|_error| NotASession)
+        u128::from_str_radix(digits, 16).map(Self).map_err(|_error| InvalidSessionId)
     }
 }
 
@@ -106,7 +108,7 @@ pub enum TokenError {
 }
 
 /// Issues and checks access tokens.
-pub struct Tokens {
+pub struct AccessTokens {
     keys: BTreeMap<u32, VerifyingKey>,
     signer: SigningKey,
     signer_number: u32,
@@ -115,7 +117,7 @@ pub struct Tokens {
     revocations: Arc<Revocations>,
 }
 
-impl Tokens {
+impl AccessTokens {
     /// Loads the signing keys from the key directory, generating the first one if needed.
     ///
     /// # Errors
@@ -125,21 +127,36 @@ impl Tokens {
         lifetime: Duration,
         revocations: Arc<Revocations>,
     ) -> Result<Self, KeyError> {
-        let secrets = folder.numbered("access")?;
+        let secrets = folder.numbered_secrets("access")?;
         let signers: Vec<_> =
             secrets.iter().map(|(number, secret)| (*number, SigningKey::from_bytes(secret))).collect();
         let keys = signers.iter().map(|(number, signer)| (*number, signer.verifying_key())).collect();
         // `numbered` always returns at least one key.
         let (signer_number, signer) = signers.into_iter().next_back().expect("a key folder has a key");
-        Ok(Self { keys, signer, signer_number, lifetime, verified: Cache::new(VERIFIED_MAX), revocations })
+        Ok(Self {
+            keys,
+            signer,
+            signer_number,
+            lifetime,
+            verified: Cache::new(VERIFIED_CACHE_CAPACITY),
+            revocations,
+        })
     }
 
     /// Creates a verifier for a node that has only the cluster's public keys. It signs with a random
     /// throwaway key, so no node accepts the tokens that it issues.
     #[must_use]
-    pub fn checking(keys: &PublicKeys, lifetime: Duration, revocations: Arc<Revocations>) -> Self {
-        let (keys, signer) = (verifying(keys).collect(), SigningKey::from_bytes(&crate::keys::random()));
-        Self { keys, signer, signer_number: 0, lifetime, verified: Cache::new(VERIFIED_MAX), revocations }
+    pub fn verify_only(keys: &PublicKeys, lifetime: Duration, revocations: Arc<Revocations>) -> Self {
+        let (keys, signer) =
+            (to_verifying_keys(keys).collect(), SigningKey::from_bytes(&crate::keys::random_bytes()));
+        Self {
+            keys,
+            signer,
+            signer_number: 0,
+            lifetime,
+            verified: Cache::new(VERIFIED_CACHE_CAPACITY),
+            revocations,
+        }
     }
 
     /// Returns the lifetime of an access token.
@@ -165,10 +182,10 @@ impl Tokens {
     /// Returns a signed token with these claims.
     #[must_use]
     pub fn sign(&self, claims: &Claims) -> String {
-        let mut bytes = encode(self.signer_number, claims).to_vec();
-        let signature = self.signer.sign(&signed(&bytes));
+        let mut bytes = encode_claims(self.signer_number, claims).to_vec();
+        let signature = self.signer.sign(&signing_input(&bytes));
         bytes.extend_from_slice(&signature.to_bytes());
-        format!("{VERSION}{}", BASE64URL_NOPAD.encode(&bytes))
+        format!("{VERSION_PREFIX}{}", BASE64URL_NOPAD.encode(&bytes))
     }
 
     /// Verifies a token and returns its claims.
@@ -180,7 +197,7 @@ impl Tokens {
         let claims = match self.verified.get(&hash) {
             Some(claims) => claims,
             None => {
-                let claims = self.verify(token).ok_or(TokenError::Invalid)?;
+                let claims = self.verify_signature(token).ok_or(TokenError::Invalid)?;
                 self.verified.insert(hash, claims);
                 claims
             }
@@ -196,24 +213,24 @@ impl Tokens {
 
     /// Returns the account in a token without verifying it. Only for routing the request.
     #[must_use]
-    pub fn account_in(&self, token: &str) -> Option<AccountId> {
-        let bytes = BASE64URL_NOPAD.decode(token.strip_prefix(VERSION)?.as_bytes()).ok()?;
-        let (_key, claims) = decode(bytes.get(..CLAIMS_BYTES)?.try_into().ok()?);
+    pub fn unverified_account(&self, token: &str) -> Option<AccountId> {
+        let bytes = BASE64URL_NOPAD.decode(token.strip_prefix(VERSION_PREFIX)?.as_bytes()).ok()?;
+        let (_key, claims) = decode_claims(bytes.get(..CLAIMS_BYTES)?.try_into().ok()?);
         Some(claims.account)
     }
 
-    fn verify(&self, token: &str) -> Option<Claims> {
-        let bytes = BASE64URL_NOPAD.decode(token.strip_prefix(VERSION)?.as_bytes()).ok()?;
+    fn verify_signature(&self, token: &str) -> Option<Claims> {
+        let bytes = BASE64URL_NOPAD.decode(token.strip_prefix(VERSION_PREFIX)?.as_bytes()).ok()?;
         let (said, signature) = bytes.split_at_checked(CLAIMS_BYTES)?;
         let signature: [u8; SIGNATURE_BYTES] = signature.try_into().ok()?;
-        let (key, claims) = decode(said.try_into().ok()?);
-        self.keys.get(&key)?.verify_strict(&signed(said), &Signature::from_bytes(&signature)).ok()?;
+        let (key, claims) = decode_claims(said.try_into().ok()?);
+        self.keys.get(&key)?.verify_strict(&signing_input(said), &Signature::from_bytes(&signature)).ok()?;
         Some(claims)
     }
 }
 
-fn signed(said: &[u8]) -> Vec<u8> {
-    [DOMAIN, said].concat()
+fn signing_input(said: &[u8]) -> Vec<u8> {
+    [SIGNATURE_DOMAIN, said].concat()
 }
 
 fn short_hash(token: &str) -> [u8; 16] {
@@ -222,7 +239,7 @@ fn short_hash(token: &str) -> [u8; 16] {
     short
 }
 
-fn encode(key: u32, claims: &Claims) -> [u8; CLAIMS_BYTES] {
+fn encode_claims(key: u32, claims: &Claims) -> [u8; CLAIMS_BYTES] {
     let mut bytes = [0; CLAIMS_BYTES];
     bytes[..4].copy_from_slice(&key.to_be_bytes());
     bytes[4..20].copy_from_slice(&claims.account.0.to_be_bytes());
@@ -232,7 +249,7 @@ fn encode(key: u32, claims: &Claims) -> [u8; CLAIMS_BYTES] {
     bytes
 }
 
-fn decode(bytes: &[u8; CLAIMS_BYTES]) -> (u32, Claims) {
+fn decode_claims(bytes: &[u8; CLAIMS_BYTES]) -> (u32, Claims) {
     fn take<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
         let mut part = [0; N];
         part.copy_from_slice(&bytes[at..at + N]);
@@ -255,15 +272,15 @@ mod tests {
     const ACCOUNT: AccountId = AccountId(42);
     const NOW_MS: u64 = 1_764_000_000_000;
 
-    fn tokens(dir: &std::path::Path) -> Tokens {
+    fn open_tokens(dir: &std::path::Path) -> AccessTokens {
         let folder = KeyFolder::open(dir).unwrap();
-        Tokens::open(&folder, Duration::from_secs(900), Arc::default()).unwrap()
+        AccessTokens::open(&folder, Duration::from_secs(900), Arc::default()).unwrap()
     }
 
     #[test]
     fn token_yields_its_claims_until_it_expires() {
         let dir = tempfile::tempdir().unwrap();
-        let tokens = tokens(dir.path());
+        let tokens = open_tokens(dir.path());
         let roles = Roles::default().with(Role::Support);
         let (token, claims) = tokens.issue(ACCOUNT, SessionId(7), roles, NOW_MS);
         assert_eq!(
@@ -279,7 +296,7 @@ mod tests {
     #[test]
     fn any_flipped_bit_invalidates_the_token() {
         let dir = tempfile::tempdir().unwrap();
-        let tokens = tokens(dir.path());
+        let tokens = open_tokens(dir.path());
         let (token, _claims) = tokens.issue(ACCOUNT, SessionId(7), Roles::default(), NOW_MS);
         let bytes = BASE64URL_NOPAD.decode(&token.as_bytes()[3..]).unwrap();
         for bit in 0..bytes.len() * 8 {
@@ -296,12 +313,13 @@ mod tests {
     #[test]
     fn foreign_key_is_rejected_and_rotated_key_is_accepted() {
         let (dir, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let (stranger, _claims) = tokens(other.path()).issue(ACCOUNT, SessionId(1), Roles::default(), NOW_MS);
-        assert_eq!(tokens(dir.path()).check(&stranger, NOW_MS), Err(TokenError::Invalid));
+        let (stranger, _claims) =
+            open_tokens(other.path()).issue(ACCOUNT, SessionId(1), Roles::default(), NOW_MS);
+        assert_eq!(open_tokens(dir.path()).check(&stranger, NOW_MS), Err(TokenError::Invalid));
 
-        let (old, _claims) = tokens(dir.path()).issue(ACCOUNT, SessionId(1), Roles::default(), NOW_MS);
+        let (old, _claims) = open_tokens(dir.path()).issue(ACCOUNT, SessionId(1), Roles::default(), NOW_MS);
         std::fs::write(dir.path().join("keys/access-2.key"), "07".repeat(32)).unwrap();
-        let renewed = tokens(dir.path());
+        let renewed = open_tokens(dir.path());
         assert!(renewed.check(&old, NOW_MS).is_ok());
         let (fresh, _claims) = renewed.issue(ACCOUNT, SessionId(1), Roles::default(), NOW_MS);
         assert_ne!(fresh, old);
@@ -311,7 +329,7 @@ mod tests {
     #[test]
     fn a_token_of_an_ended_session_is_refused() {
         let dir = tempfile::tempdir().unwrap();
-        let tokens = tokens(dir.path());
+        let tokens = open_tokens(dir.path());
         let (token, claims) = tokens.issue(ACCOUNT, SessionId(7), Roles::default(), NOW_MS);
         assert!(tokens.check(&token, NOW_MS).is_ok());
         tokens.revocations.add(claims.session, claims.expires_ms, NOW_MS);

@@ -9,20 +9,24 @@ use marquee_replication::Level;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::entity::{Aid, Event, EventFacts, Format, Hall, Pace, Performance, Schedule, Venue, VenueFacts};
-use super::migration::Step;
-use super::pictures::{PICTURES_MAX, PictureEdit, Pictured};
-use super::programme::{Act, PROMOTED_MAX};
+use super::entity::{
+    Aid, Event, EventDetails, Format, Hall, HoldTimeouts, Performance, Schedule, Venue, VenueDetails,
+};
+use super::images::{IMAGES_MAX, ImageEdit, ImageOwner};
+use super::migration::CatalogMigrationStep;
+use super::publication::{PROMOTED_EVENTS_MAX, PublicationAction};
 use super::seat_map::SeatMap;
-use crate::quoted::Quoted;
-use crate::reviews::Summary;
+#[doc(hidden)]
+pub use crate::compat::catalog::command::*;
+use crate::quoted::QuotedText;
+use crate::reviews::RatingSummary;
 
 /// A catalog action and its caller.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Command {
     /// The caller.
-    pub by: By,
+    pub by: Actor,
     /// The requested action.
     pub action: Action,
 }
@@ -30,7 +34,7 @@ pub struct Command {
 /// The caller of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub struct By {
+pub struct Actor {
     /// The caller's account, which owns any entities it creates.
     pub account: AccountId,
     /// Whether the caller is an operator, who may modify other accounts' entities.
@@ -50,7 +54,7 @@ pub enum Action {
         /// The owner's own identifier for the entity, used by imports.
         key: Option<String>,
         /// The descriptive fields.
-        facts: VenueFacts,
+        facts: VenueDetails,
     },
     /// Replaces a venue's descriptive fields.
     #[stored(since = 0, fields = 3)]
@@ -60,7 +64,7 @@ pub enum Action {
         /// The expected version.
         version: Option<u64>,
         /// The new descriptive fields.
-        facts: VenueFacts,
+        facts: VenueDetails,
     },
     /// Deletes a venue and its halls. Refused if it has performances.
     #[stored(since = 0, fields = 2)]
@@ -113,12 +117,12 @@ pub enum Action {
     /// Creates several events atomically.
     #[stored(since = 0, fields = 1)]
     CreateEvents {
-        /// At most [`EVENTS_MAX`] events, each with an optional external key.
-        events: Vec<(Option<String>, EventFacts)>,
+        /// At most [`EVENT_BATCH_MAX`] events, each with an optional external key.
+        events: Vec<(Option<String>, EventDetails)>,
     },
     /// Creates or publishes drafts, or promotes an event.
     #[stored(since = 8)]
-    Programme(Act),
+    Programme(PublicationAction),
     /// Replaces an event's descriptive fields.
     #[stored(since = 0, fields = 3)]
     UpdateEvent {
@@ -127,7 +131,7 @@ pub enum Action {
         /// The expected version.
         version: Option<u64>,
         /// The new descriptive fields.
-        facts: EventFacts,
+        facts: EventDetails,
     },
     /// Deletes an event. Refused if it has performances.
     #[stored(since = 0, fields = 2)]
@@ -149,7 +153,7 @@ pub enum Action {
         /// The hall where it takes place.
         hall: HallId,
         /// The schedule and terms of sale.
-        offer: Offer,
+        offer: PerformanceOffer,
     },
     /// Replaces a performance's schedule and terms of sale.
     #[stored(since = 0, fields = 3)]
@@ -159,7 +163,7 @@ pub enum Action {
         /// The expected version.
         version: Option<u64>,
         /// The new schedule and terms of sale.
-        offer: Offer,
+        offer: PerformanceOffer,
     },
     /// Changes a performance's schedule without changing its terms.
     #[stored(since = 0, fields = 3)]
@@ -191,24 +195,24 @@ pub enum Action {
     },
     /// Applies one step of a venue migration to both the ledger and the catalog.
     #[stored(since = 0)]
-    Transfer(Box<Step>),
+    Transfer(Box<CatalogMigrationStep>),
     /// Edits the images of an event or venue.
     #[stored(since = 8, fields = 2)]
     EditPictures {
         /// The event or venue.
-        of: Pictured,
+        of: ImageOwner,
         /// The edit to apply.
-        edit: PictureEdit,
+        edit: ImageEdit,
     },
 }
 
 /// The maximum number of events in one command.
-pub const EVENTS_MAX: usize = 500;
+pub const EVENT_BATCH_MAX: usize = 500;
 
 /// A performance's schedule and terms of sale, referring to categories and concessions by key.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 9)]
-pub struct Offer {
+pub struct PerformanceOffer {
     /// The seat map version. Defaults to the latest for a new performance, and to the current one in an
     /// update.
     pub seat_map_version: Option<u32>,
@@ -225,7 +229,7 @@ pub struct Offer {
     /// The maximum number of valid tickets per customer; 0 for no limit.
     pub ticket_limit: u16,
     /// The hold and payment timeouts.
-    pub pace: Pace,
+    pub pace: HoldTimeouts,
     /// The accessibility services offered.
     #[serde(default)]
     pub accessibility: BTreeSet<Aid>,
@@ -252,7 +256,7 @@ pub struct OfferedPrice {
 pub enum Outcome {
     /// The created entities, in request order.
     #[stored(since = 0)]
-    Created(Vec<Created>),
+    Created(Vec<CreatedEntity>),
     /// The entity was updated.
     #[stored(since = 0, fields = 1)]
     Updated {
@@ -269,7 +273,7 @@ pub enum Outcome {
 
 /// The id of a newly created entity. Every entity starts at version 1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-pub enum Created {
+pub enum CreatedEntity {
     /// A venue.
     #[stored(since = 0)]
     Venue(VenueId),
@@ -326,20 +330,20 @@ pub enum Refusal {
     #[stored(since = 0)]
     HasPerformances,
     /// The caller already has an entity of this kind with the same external key.
-    #[error("the key {} is taken", Quoted(.key))]
+    #[error("the key {} is taken", QuotedText(.key))]
     #[stored(since = 0, fields = 2)]
     KeyTaken {
         /// The duplicate key.
         key: String,
         /// The entity that has the key.
-        by: Created,
+        by: CreatedEntity,
     },
     /// The owner has reached the limit of promoted events. End a promotion and retry.
-    #[error("an organizer promotes at most {} events at a time", PROMOTED_MAX)]
+    #[error("an organizer promotes at most {} events at a time", PROMOTED_EVENTS_MAX)]
     #[stored(since = 8)]
     TooManyPromoted,
     /// A price for a category that the seat map does not have.
-    #[error("the seat map has no price category {}", Quoted(.category))]
+    #[error("the seat map has no price category {}", QuotedText(.category))]
     #[stored(since = 0, fields = 2)]
     UnknownCategory {
         /// The category's key.
@@ -348,7 +352,7 @@ pub enum Refusal {
         price: u32,
     },
     /// A price for a concession that the offer does not list.
-    #[error("the offer has no concession {}", Quoted(.concession))]
+    #[error("the offer has no concession {}", QuotedText(.concession))]
     #[stored(since = 0, fields = 2)]
     UnknownConcession {
         /// The concession's key.
@@ -370,7 +374,7 @@ pub enum Refusal {
     #[stored(since = 8)]
     UnknownPicture,
     /// The event or venue has reached its limit of images. Remove one and retry.
-    #[error("an event or a venue can have at most {PICTURES_MAX} images")]
+    #[error("an event or a venue can have at most {IMAGES_MAX} images")]
     #[stored(since = 8)]
     TooManyPictures,
 }
@@ -469,10 +473,10 @@ pub enum Change {
     /// A performance was deleted.
     PerformanceGone(PerformanceId),
     /// An event's review summary changed.
-    Rating(EventId, Summary),
+    Rating(EventId, RatingSummary),
 }
 
-impl Created {
+impl CreatedEntity {
     /// Returns the id if this is a venue.
     #[must_use]
     pub const fn venue(self) -> Option<VenueId> {

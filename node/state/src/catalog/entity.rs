@@ -9,19 +9,23 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use marquee_ledger::terms::{LENGTH_USUAL_MS, Occupancy, PerformanceStatus, Price, RefundPolicy, Terms};
+use marquee_ledger::terms::{
+    DEFAULT_DURATION_MS, HallOccupancy, PerformanceStatus, Price, RefundPolicy, Terms,
+};
 use marquee_ledger::{AccountId, Currency, EventId, HallId, PerformanceId, VenueId};
 use marquee_replication::Level;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::showcase::{Picture, Showcase};
+use super::presentation::{CatalogImage, EventPresentation};
+#[doc(hidden)]
+pub use crate::compat::catalog::entity::*;
 use crate::levels;
 
 /// The metadata common to all entities.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
-pub struct Stamp {
+pub struct EntityMetadata {
     /// Starts at 1 and is incremented on every write. Updates specify the version they expect.
     pub version: u64,
     /// The creation time.
@@ -42,19 +46,19 @@ pub struct Venue {
     /// The venue's id. It contains the venue number, by which requests are routed.
     pub id: VenueId,
     /// Version and owner.
-    pub stamp: Stamp,
+    pub stamp: EntityMetadata,
     /// The descriptive fields.
-    pub facts: VenueFacts,
+    pub facts: VenueDetails,
     /// The venue's images, in gallery order. Added in feature level 8.
     #[stored(since = 8)]
     #[serde(default)]
-    pub pictures: Vec<Picture>,
+    pub pictures: Vec<CatalogImage>,
 }
 
 /// The descriptive fields of a venue.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 9)]
-pub struct VenueFacts {
+pub struct VenueDetails {
     /// The display name.
     pub name: String,
     /// The type of venue.
@@ -92,21 +96,21 @@ pub struct Hall {
     /// The unique id of the hall.
     pub id: HallId,
     /// Version and owner.
-    pub stamp: Stamp,
+    pub stamp: EntityMetadata,
     /// The venue that contains the hall.
     pub venue: VenueId,
     /// The display name.
     pub name: String,
     /// A summary of each seat map version; version `n` is at index `n - 1`. Never empty.
-    pub maps: Vec<MapSummary>,
+    pub maps: Vec<SeatMapSummary>,
 }
 
 /// A summary of a seat map, available without loading the map.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
-pub struct MapSummary {
+pub struct SeatMapSummary {
     /// The price categories; prices refer to them by index.
-    pub categories: Vec<Category>,
+    pub categories: Vec<PriceCategory>,
     /// The number of numbered seats.
     pub seats: u32,
     /// The total capacity of the general-admission areas.
@@ -119,7 +123,7 @@ pub struct MapSummary {
 /// A price category of a seat map.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub struct Category {
+pub struct PriceCategory {
     /// The key that prices refer to.
     pub key: String,
     /// The display name.
@@ -135,20 +139,20 @@ pub struct Event {
     /// The unique id of the event.
     pub id: EventId,
     /// Version and owner. The owner is the organizer.
-    pub stamp: Stamp,
+    pub stamp: EntityMetadata,
     /// The descriptive fields.
-    pub facts: EventFacts,
+    pub facts: EventDetails,
     /// Images, promotion and draft status. Added in feature level 8.
     #[stored(since = 8)]
     #[serde(default)]
-    pub showcase: Showcase,
+    pub showcase: EventPresentation,
 }
 
 /// The descriptive fields of an event. Serialized by position, omitting trailing optional fields that have
 /// their defaults.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 9)]
-pub struct EventFacts {
+pub struct EventDetails {
     /// The type of event.
     pub kind: EventKind,
     /// The display title.
@@ -182,11 +186,11 @@ pub struct EventFacts {
     pub trailer: String,
 }
 
-impl EventFacts {
+impl EventDetails {
     /// Returns how long a performance occupies its hall: the duration, or a default if none is set.
     #[must_use]
     pub fn length_ms(&self) -> u64 {
-        self.duration_min.map_or(LENGTH_USUAL_MS, |minutes| u64::from(minutes) * 60_000)
+        self.duration_min.map_or(DEFAULT_DURATION_MS, |minutes| u64::from(minutes) * 60_000)
     }
 
     /// The required feature level, considering only fields up to level 8. Use [`Stored::required_level`].
@@ -194,8 +198,8 @@ impl EventFacts {
     #[must_use]
     pub const fn level(&self) -> Level {
         match (self.reminder_hours, self.subtitle_languages.is_empty()) {
-            _ if !self.trailer.is_empty() => levels::SHOWCASE,
-            (Some(_hours), _) => levels::TIMED,
+            _ if !self.trailer.is_empty() => levels::IMAGES_AND_DRAFTS,
+            (Some(_hours), _) => levels::SCHEDULED_MESSAGES,
             (None, false) => levels::SUBTITLES,
             (None, true) => Level::FIRST,
         }
@@ -209,7 +213,7 @@ pub struct Performance {
     /// The unique id of the performance.
     pub id: PerformanceId,
     /// Version and owner.
-    pub stamp: Stamp,
+    pub stamp: EntityMetadata,
     /// The event being performed.
     pub event: EventId,
     /// The hall's venue.
@@ -221,7 +225,7 @@ pub struct Performance {
     /// The start and sale times.
     pub schedule: Schedule,
     /// The terms of sale, usually shared among an event's performances.
-    pub sale: Arc<Sale>,
+    pub sale: Arc<TermsOfSale>,
     /// Whether the performance is scheduled or canceled.
     pub status: PerformanceStatus,
     /// The cancellation reason given to buyers. Empty unless the performance is canceled.
@@ -253,19 +257,19 @@ pub struct Schedule {
     /// How long the performance occupies its hall. Set by the group's leader.
     #[stored(since = 2)]
     #[serde(default)]
-    pub occupancy: Option<Occupancy>,
+    pub occupancy: Option<HallOccupancy>,
 }
 
 impl Schedule {
     /// A placeholder schedule, for validating terms before the times are known.
-    pub const NOMINAL: Self =
+    pub const PLACEHOLDER: Self =
         Self { starts_at_ms: 1, doors_at_ms: None, on_sale_from_ms: 0, on_sale_until_ms: 1, occupancy: None };
 
     /// The required feature level, considering only fields up to level 8. Use [`Stored::required_level`].
     #[doc(hidden)]
     #[must_use]
     pub const fn level(&self) -> Level {
-        if self.occupancy.is_none() { Level::FIRST } else { levels::HALLS }
+        if self.occupancy.is_none() { Level::FIRST } else { levels::HALL_OCCUPANCY }
     }
 
     /// Returns whether other performances may use the hall at the same time.
@@ -277,13 +281,13 @@ impl Schedule {
     /// Returns when buying stops: at the end of the sale or of the performance, whichever comes first.
     #[must_use]
     pub fn sold_until_ms(&self) -> u64 {
-        self.occupancy.map_or(u64::MAX, |occupancy| occupancy.sold_until_ms()).min(self.on_sale_until_ms)
+        self.occupancy.map_or(u64::MAX, |occupancy| occupancy.sales_end_ms()).min(self.on_sale_until_ms)
     }
 
     /// Returns the time until which the hall is occupied.
     #[must_use]
-    pub fn hall_until_ms(&self) -> u64 {
-        let usual_ms = self.starts_at_ms.saturating_add(LENGTH_USUAL_MS);
+    pub fn occupied_until_ms(&self) -> u64 {
+        let usual_ms = self.starts_at_ms.saturating_add(DEFAULT_DURATION_MS);
         self.occupancy.map_or(usual_ms, |occupancy| occupancy.until_ms)
     }
 }
@@ -291,7 +295,7 @@ impl Schedule {
 /// The terms on which a performance is sold.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
-pub struct Sale {
+pub struct TermsOfSale {
     /// The currency of all prices.
     pub currency: Currency,
     /// Keys of the concessions; the first is the default.
@@ -303,13 +307,13 @@ pub struct Sale {
     /// The maximum number of valid tickets per customer; 0 for no limit.
     pub ticket_limit: u16,
     /// The hold and payment timeouts.
-    pub pace: Pace,
+    pub pace: HoldTimeouts,
 }
 
 /// The timeouts for holding seats while a customer decides and pays.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub struct Pace {
+pub struct HoldTimeouts {
     /// How long a hold lasts.
     pub hold_ms: u64,
     /// The length of a hold's one allowed extension.
@@ -344,19 +348,19 @@ impl Point {
 impl Hall {
     /// Returns the latest seat map version, which is the default for new performances.
     #[must_use]
-    pub fn latest_map(&self) -> u32 {
+    pub fn latest_map_version(&self) -> u32 {
         // A hall has at most `MAPS_MAX` versions, so the cast is safe.
         self.maps.len() as u32
     }
 
     /// Returns the summary of a seat map version.
     #[must_use]
-    pub fn map(&self, version: u32) -> Option<&MapSummary> {
+    pub fn map_summary(&self, version: u32) -> Option<&SeatMapSummary> {
         self.maps.get((version as usize).checked_sub(1)?)
     }
 }
 
-impl MapSummary {
+impl SeatMapSummary {
     /// Returns the total capacity, seated and standing.
     #[must_use]
     pub const fn capacity(&self) -> u64 {
@@ -416,13 +420,13 @@ macro_rules! words {
         }
 
         impl FromStr for $name {
-            type Err = UnknownWord;
+            type Err = UnknownVariant;
 
-            fn from_str(text: &str) -> Result<Self, UnknownWord> {
+            fn from_str(text: &str) -> Result<Self, UnknownVariant> {
                 // Ignore case, and accept spaces in place of underscores.
-                let text = crate::visible::plain(text).replace(' ', "_");
+                let text = crate::sanitize::normalize_to_ascii(text).replace(' ', "_");
                 let found = Self::ALL.iter().find(|known| known.word().eq_ignore_ascii_case(&text));
-                found.copied().ok_or(UnknownWord { allowed: concat!($($word, " "),+).trim_ascii_end() })
+                found.copied().ok_or(UnknownVariant { allowed: concat!($($word, " "),+).trim_ascii_end() })
             }
         }
     };
@@ -431,7 +435,7 @@ macro_rules! words {
 /// The error for a value that is not one of the allowed names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("write one of: {allowed}")]
-pub struct UnknownWord {
+pub struct UnknownVariant {
     /// The allowed names, separated by spaces.
     pub allowed: &'static str,
 }
@@ -570,15 +574,15 @@ mod tests {
         for (subtitle_languages, reminder_hours, fields, level) in [
             (Vec::new(), None, 9, Level::FIRST),
             (subtitles(), None, 10, levels::SUBTITLES),
-            (Vec::new(), Some(48), 11, levels::TIMED),
-            (subtitles(), Some(0), 11, levels::TIMED),
+            (Vec::new(), Some(48), 11, levels::SCHEDULED_MESSAGES),
+            (subtitles(), Some(0), 11, levels::SCHEDULED_MESSAGES),
         ] {
             let title = "Hamlet".to_owned();
-            let facts = EventFacts { title, subtitle_languages, reminder_hours, ..EventFacts::default() };
+            let facts = EventDetails { title, subtitle_languages, reminder_hours, ..EventDetails::default() };
             let bytes = rmp_serde::to_vec(&facts).unwrap();
             // The first byte is a MessagePack array header with the field count.
             assert_eq!((bytes[0], facts.required_level()), (0x90 + fields, level));
-            assert_eq!(rmp_serde::from_slice::<EventFacts>(&bytes).unwrap(), facts);
+            assert_eq!(rmp_serde::from_slice::<EventDetails>(&bytes).unwrap(), facts);
         }
     }
 

@@ -2,13 +2,13 @@
 
 use marquee_ledger::layout::SeatKind;
 
-use super::entity::Category;
-use super::seat_map::{MapArea, MapRow, SeatColumns, SeatFlags, SeatMap, Section, Stage};
+use super::entity::PriceCategory;
+use super::seat_map::{MapRow, SeatColumns, SeatFlags, SeatMap, Section, Stage, StandingArea};
 
 /// Returns a map with a row of three seats split by an aisle, a row of two, and a standing area for 100.
 #[must_use]
 pub fn small_map() -> SeatMap {
-    let category = |key: &str, name: &str| Category {
+    let category = |key: &str, name: &str| PriceCategory {
         key: key.to_owned(),
         name: name.to_owned(),
         color: "#336699".to_owned(),
@@ -38,7 +38,7 @@ pub fn small_map() -> SeatMap {
                 SeatFlags::default(),
             ],
         },
-        areas: vec![MapArea {
+        areas: vec![StandingArea {
             key: "floor".to_owned(),
             name: "Floor".to_owned(),
             section: 0,

@@ -9,30 +9,32 @@
 //! current view. After settling, the new group publishes all of the venue's entities again, with higher
 //! sequence numbers (*stamps*) than the previous group used, so that its versions win.
 
-use marquee_ledger::migration::{Blob, KeptAnswer};
+#[doc(hidden)]
+pub use crate::compat::catalog::migration::*;
+use marquee_ledger::migration::{Blob, StoredAnswer};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 /// One step of a venue migration.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
-pub struct Step {
+pub struct CatalogMigrationStep {
     /// The ledger's part of the step.
-    pub ledger: marquee_ledger::migration::Step,
+    pub ledger: marquee_ledger::migration::MigrationStep,
     /// The entities that accompany an arriving chunk of ledger data.
-    pub items: Vec<Item>,
+    pub items: Vec<CatalogRecord>,
     /// The complete list of entities, sent with the step in which the destination takes ownership.
     pub manifest: Option<Manifest>,
     /// The idempotency records of the venue's catalog commands.
-    pub answers: Vec<KeptAnswer>,
+    pub answers: Vec<StoredAnswer>,
 }
 
 /// A catalog record in transit.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub struct Item {
+pub struct CatalogRecord {
     /// The record's identifier.
-    pub name: ItemName,
+    pub name: RecordId,
     /// The encoded record, as stored in its table.
     pub record: Blob,
 }
@@ -40,9 +42,9 @@ pub struct Item {
 /// The identifier of a catalog record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub struct ItemName {
+pub struct RecordId {
     /// The record's type.
-    pub kind: ItemKind,
+    pub kind: RecordKind,
     /// The entity's id, or the hall's id for a seat map.
     pub id: u128,
     /// A seat map's version; 0 for the others.
@@ -52,9 +54,9 @@ pub struct ItemName {
 /// A record that was modified after a given time.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
-pub struct ChangedItem {
+pub struct ChangedRecord {
     /// The record's identifier.
-    pub name: ItemName,
+    pub name: RecordId,
     /// The hash of its record.
     pub hash: u128,
     /// The display name. For a performance, an optional description of the change.
@@ -65,7 +67,7 @@ pub struct ChangedItem {
 
 /// The type of a catalog record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-pub enum ItemKind {
+pub enum RecordKind {
     /// A venue.
     #[stored(since = 0)]
     Venue,
@@ -85,7 +87,7 @@ pub enum ItemKind {
 #[stored(since = 0, fields = 3)]
 pub struct Manifest {
     /// Each record with its hash. Seat maps are immutable, so their hash is 0.
-    pub items: Vec<(ItemName, u128)>,
+    pub items: Vec<(RecordId, u128)>,
     /// The source group's id counter, from which the destination continues.
     pub counter: u64,
     /// An upper bound on the sequence numbers of all change events that the source has published or will
@@ -96,7 +98,7 @@ pub struct Manifest {
 /// A venue's migration status in this group's catalog.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub(super) struct Migration {
+pub(super) struct MigrationStatus {
     /// The epoch of the venue's placement in this group.
     pub(super) epoch: u64,
     /// The current stage.
@@ -124,7 +126,7 @@ impl MigrationStage {
     /// Returns whether this group publishes change events for the venue. A frozen venue is not published:
     /// another group may already own it, and this group's outdated events could have higher sequence numbers
     /// and override the new owner's. All nodes keep the data that was published earlier.
-    pub(super) const fn is_told(self) -> bool {
+    pub(super) const fn publishes_changes(self) -> bool {
         match self {
             Self::Owned => true,
             Self::Frozen | Self::Arriving | Self::Gone => false,
@@ -134,13 +136,13 @@ impl MigrationStage {
 
 /// Returns a record's hash for the manifest.
 #[must_use]
-pub fn hash_of(record: &[u8]) -> u128 {
+pub fn hash_record(record: &[u8]) -> u128 {
     let mut hash = [0; 16];
     blake3::Hasher::new().update(record).finalize_xof().fill(&mut hash);
     u128::from_le_bytes(hash)
 }
 
 /// Extracts the venue number from an id.
-pub(super) const fn owner_in(id: u128) -> u32 {
+pub(super) const fn venue_number_of(id: u128) -> u32 {
     (id >> 48) as u32
 }

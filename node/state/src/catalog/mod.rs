@@ -8,38 +8,40 @@
 //! of them.
 //!
 //! Only an entity's owner or an operator can modify it. Updates specify the version they expect, and fail if
-//! there is a newer one. Lists and details are served from the [copy](CatalogCopy), an in-memory index of all
+//! there is a newer one. Lists and details are served from the [copy](CatalogCache), an in-memory index of all
 //! entities except seat maps. Seat maps are large, so they are read from the tables on demand and cached in
 //! encoded form.
 //!
 //! When a venue moves to another group, its entities move with it; see [`migration`].
 //!
-//! Reading order: [`entity`], [`seat_map`], [`command`], [`checks`], `part` with its `tables`, [`copy`] with
+//! Reading order: [`entity`], [`seat_map`], [`command`], [`validation`], `part` with its `tables`, [`cache`] with
 //! [`query`].
 //!
 //! **Architecture invariant**: this module does not deal with JSON, status codes or seat availability.
 
 pub mod best_seats;
-pub mod checks;
+pub mod cache;
 pub mod command;
-pub mod copy;
 pub mod entity;
 pub mod example;
+pub mod images;
+mod locations;
 pub mod migration;
 mod part;
-pub mod pictures;
-mod places;
-pub mod programme;
+pub mod presentation;
+pub mod publication;
 pub mod query;
 pub mod seat_map;
-pub mod showcase;
 mod tables;
 #[cfg(test)]
 mod tests;
+pub mod validation;
 
-pub use command::{Action, By, Change, Command, Created, Outcome, Refusal};
-pub use copy::CatalogCopy;
+#[doc(hidden)]
+pub use crate::compat::catalog::*;
+pub use cache::CatalogCache;
+pub use command::{Action, Actor, Change, Command, CreatedEntity, Outcome, Refusal};
 pub use entity::{Event, EventKind, Hall, Performance, Venue, VenueKind};
-pub use part::{Catalog, Sales};
+pub use part::{Catalog, LedgerAccess};
 pub use seat_map::SeatMap;
 pub use tables::{EntityKind, Snapshot};

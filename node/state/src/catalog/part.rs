@@ -3,35 +3,38 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use marquee_ledger::migration::KeptAnswer;
+use marquee_ledger::migration::StoredAnswer;
 use marquee_ledger::terms::{PerformanceStatus, Price};
-use marquee_ledger::{AccountId, Broken, EventId, HallId, PerformanceId, TableVisitor, VenueId};
+use marquee_ledger::{AccountId, EventId, FatalError, HallId, PerformanceId, TableVisitor, VenueId};
 use marquee_schema::{Level, Stored as _};
 use redb::{ReadTransaction, WriteTransaction};
 
+mod images;
 mod migration;
-mod pictures;
-mod programme;
+mod publication;
 
-use super::command::{Action, By, Change, Command, Created, EVENTS_MAX, Offer, Outcome, Refusal};
-use super::entity::{
-    Event, EventFacts, Hall, MapSummary, Performance, Sale, Schedule, Stamp, Venue, VenueFacts,
+use super::command::{
+    Action, Actor, Change, Command, CreatedEntity, EVENT_BATCH_MAX, Outcome, PerformanceOffer, Refusal,
 };
-use super::migration::{Migration, MigrationStage};
-use super::programme::{Draft, PreviewKey};
-use super::seat_map::{SeatMap, layout_of};
-use super::showcase::Showcase;
-use super::tables::{EntityKind, Names, Snapshot, Tables};
+use super::entity::{
+    EntityMetadata, Event, EventDetails, Hall, Performance, Schedule, SeatMapSummary, TermsOfSale, Venue,
+    VenueDetails,
+};
+use super::migration::{MigrationStage, MigrationStatus};
+use super::presentation::EventPresentation;
+use super::publication::{DraftState, PreviewKey};
+use super::seat_map::{SeatMap, to_ledger_layout};
+use super::tables::{EntityKind, Snapshot, TableNames, Tables};
 use crate::levels;
-use crate::machine::Public;
-use crate::part::{Entry, Part};
+use crate::machine::PublicChange;
+use crate::part::{EntryContext, Part};
 use crate::partition::Partition;
 
 /// The maximum number of seat map versions per hall.
-const MAPS_MAX: usize = 500;
+const MAP_VERSIONS_MAX: usize = 500;
 
 /// The catalog's interface to the ledger. Calls take effect within the same log entry.
-pub trait Sales {
+pub trait LedgerAccess {
     /// Applies a ledger command. A refused command changes nothing.
     ///
     /// # Errors
@@ -39,14 +42,14 @@ pub trait Sales {
     fn ask(
         &mut self,
         command: marquee_ledger::Command,
-    ) -> Result<Result<marquee_ledger::Outcome, marquee_ledger::Refusal>, Broken>;
+    ) -> Result<Result<marquee_ledger::Outcome, marquee_ledger::Refusal>, FatalError>;
 }
 
 /// The catalog of one group.
 pub struct Catalog {
-    names: Names,
+    names: TableNames,
     /// The migration status of each venue that is moving or has moved.
-    migrations: BTreeMap<u32, Migration>,
+    migrations: BTreeMap<u32, MigrationStatus>,
     news_lead: u64,
 }
 
@@ -54,7 +57,7 @@ impl Catalog {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: Names::new(namespace), migrations: BTreeMap::new(), news_lead: 0 }
+        Self { names: TableNames::new(namespace), migrations: BTreeMap::new(), news_lead: 0 }
     }
 
     /// Returns the epoch at which this group owns a venue. It is 0 for a venue that never moved, and for
@@ -66,8 +69,8 @@ impl Catalog {
 
     /// Returns the venues that may have records here but belong to another group.
     #[must_use]
-    pub fn away(&self) -> BTreeSet<u32> {
-        let away = self.migrations.iter().filter(|(_venue, migration)| !migration.stage.is_told());
+    pub fn venues_elsewhere(&self) -> BTreeSet<u32> {
+        let away = self.migrations.iter().filter(|(_venue, migration)| !migration.stage.publishes_changes());
         away.map(|(venue, _migration)| *venue).collect()
     }
 
@@ -79,7 +82,7 @@ impl Catalog {
     /// from a group with higher stamps. Stamps therefore follow log order within a group, and keep increasing
     /// for a venue across groups.
     #[must_use]
-    pub const fn news_lead(&self) -> u64 {
+    pub const fn change_stamp_offset(&self) -> u64 {
         self.news_lead
     }
 }
@@ -92,15 +95,16 @@ impl Part for Catalog {
 
     /// Loads the migration state and reports the stored entities in `all`. Omits seat maps, which are large
     /// and are published when created, and venues that are migrating or have left this group.
-    fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Change>) -> Result<(), Broken> {
+    fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Change>) -> Result<(), FatalError> {
         let tables = Tables::open(state, &self.names)?;
         self.migrations = tables.migrations()?;
         tracing::trace!(target: "probe", frozen_venue_reopened = {
             self.migrations.values().any(|migration| migration.stage == MigrationStage::Frozen)
         });
-        self.news_lead = tables.news_lead()?;
-        let is_here =
-            |owner: u32| self.migrations.get(&owner).is_none_or(|migration| migration.stage.is_told());
+        self.news_lead = tables.change_stamp_offset()?;
+        let is_here = |owner: u32| {
+            self.migrations.get(&owner).is_none_or(|migration| migration.stage.publishes_changes())
+        };
         let venues = tables.venues.all::<Venue>()?.into_iter().filter(|venue| is_here(venue.id.partition()));
         all.extend(venues.map(|venue| Change::Venue(Arc::new(venue))));
         let halls = tables.halls.all::<Hall>()?.into_iter().filter(|hall| is_here(hall.id.partition()));
@@ -113,15 +117,15 @@ impl Part for Catalog {
     }
 
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        self.names.visit(visitor)
+        self.names.visit_tables(visitor)
     }
 
     fn apply(
         &mut self,
-        entry: &mut Entry<'_>,
+        entry: &mut EntryContext<'_>,
         command: &Command,
         changes: &mut Vec<Change>,
-    ) -> Result<Result<Outcome, Refusal>, Broken> {
+    ) -> Result<Result<Outcome, Refusal>, FatalError> {
         let migration = command.action.partition().and_then(|owner| self.migrations.get(&owner));
         if migration.is_some_and(|migration| migration.stage != MigrationStage::Owned) {
             return Ok(Err(Refusal::Sale(marquee_ledger::Refusal::Moved)));
@@ -131,10 +135,10 @@ impl Part for Catalog {
         let migrations = &mut self.migrations;
         let news_lead = &mut self.news_lead;
         let (now_ms, by) = (at.now_ms, command.by);
-        let announces = entry.level >= levels::MESSAGES;
-        let keeps_kinds = entry.level >= levels::COUNTS;
+        let announces = entry.level >= levels::EMAIL_MESSAGES;
+        let keeps_kinds = entry.level >= levels::SALES_TOTALS;
         let at_index = at.index;
-        let mut step = Step {
+        let mut step = ApplyContext {
             tables,
             at_index,
             now_ms,
@@ -144,13 +148,13 @@ impl Part for Catalog {
             migrations,
             news_lead,
             announces,
-            has_drafts: entry.level >= levels::SHOWCASE,
+            has_drafts: entry.level >= levels::IMAGES_AND_DRAFTS,
             keeps_kinds,
         };
         match step.apply(&command.action) {
             Ok(outcome) => Ok(Ok(outcome)),
-            Err(Stop::Refused(refusal)) => Ok(Err(refusal)),
-            Err(Stop::Broken(broken)) => Err(broken),
+            Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
+            Err(ApplyError::Broken(broken)) => Err(broken),
         }
     }
 
@@ -162,52 +166,52 @@ impl Part for Catalog {
         command.required_level()
     }
 
-    fn tell(&mut self, change: Change, _now_ms: u64) -> Option<Public> {
-        Some(Public::Catalog(change))
+    fn tell(&mut self, change: Change, _now_ms: u64) -> Option<PublicChange> {
+        Some(PublicChange::Catalog(change))
     }
 
-    fn news(state: &ReadTransaction, namespace: &str) -> Result<Vec<Public>, Broken> {
-        Ok(Snapshot::new(state, namespace).all()?.into_iter().map(Public::Catalog).collect())
+    fn news(state: &ReadTransaction, namespace: &str) -> Result<Vec<PublicChange>, FatalError> {
+        Ok(Snapshot::new(state, namespace).all_as_changes()?.into_iter().map(PublicChange::Catalog).collect())
     }
 
     fn is_transient(refusal: &Refusal) -> bool {
         refusal.is_transient()
     }
 
-    fn brings(command: &Command) -> Option<(u32, &[KeptAnswer])> {
+    fn brings(command: &Command) -> Option<(u32, &[StoredAnswer])> {
         let Action::Transfer(step) = &command.action else { return None };
         Some((step.ledger.venue, &step.answers))
     }
 }
 
 /// The reason why an action was aborted.
-enum Stop {
+enum ApplyError {
     Refused(Refusal),
-    Broken(Broken),
+    Broken(FatalError),
 }
 
-impl From<Refusal> for Stop {
+impl From<Refusal> for ApplyError {
     fn from(refusal: Refusal) -> Self {
         Self::Refused(refusal)
     }
 }
 
-impl From<Broken> for Stop {
-    fn from(broken: Broken) -> Self {
+impl From<FatalError> for ApplyError {
+    fn from(broken: FatalError) -> Self {
         Self::Broken(broken)
     }
 }
 
 /// The context for applying one command. Every method validates first, then calls the ledger, and writes
 /// last. It never refuses after its first write.
-struct Step<'t, 's> {
+struct ApplyContext<'t, 's> {
     tables: Tables<'t>,
     at_index: u64,
     now_ms: u64,
-    by: By,
-    sales: &'s mut dyn Sales,
+    by: Actor,
+    sales: &'s mut dyn LedgerAccess,
     changes: &'s mut Vec<Change>,
-    migrations: &'s mut BTreeMap<u32, Migration>,
+    migrations: &'s mut BTreeMap<u32, MigrationStatus>,
     news_lead: &'s mut u64,
     /// Whether the feature level notifies ticket holders when a performance is rescheduled.
     announces: bool,
@@ -218,13 +222,13 @@ struct Step<'t, 's> {
     keeps_kinds: bool,
 }
 
-impl Step<'_, '_> {
-    fn apply(&mut self, action: &Action) -> Result<Outcome, Stop> {
+impl ApplyContext<'_, '_> {
+    fn apply(&mut self, action: &Action) -> Result<Outcome, ApplyError> {
         match action {
             Action::CreateVenue { number, key, facts } => self.create_venue(*number, key.as_deref(), facts),
             Action::UpdateVenue { venue, version, facts } => self.update_venue(*venue, *version, facts),
             Action::DeleteVenue { venue, version } => self.delete_venue(*venue, *version),
-            Action::EditPictures { of, edit } => self.edit_pictures(*of, edit),
+            Action::EditPictures { of, edit } => self.edit_images(*of, edit),
             Action::CreateHall { venue, key, name, seat_map } => {
                 self.create_hall(*venue, key.as_deref(), name, seat_map)
             }
@@ -232,7 +236,7 @@ impl Step<'_, '_> {
             Action::PutSeatMap { hall, version, seat_map } => self.put_seat_map(*hall, *version, seat_map),
             Action::DeleteHall { hall, version } => self.delete_hall(*hall, *version),
             Action::CreateEvents { events } => self.create_events(events, None),
-            Action::Programme(act) => self.programme(act),
+            Action::Programme(act) => self.apply_publication_action(act),
             Action::UpdateEvent { event, version, facts } => self.update_event(*event, *version, facts),
             Action::DeleteEvent { event, version } => self.delete_event(*event, *version),
             Action::CreatePerformance { key, event, event_owner, hall, offer } => {
@@ -250,7 +254,7 @@ impl Step<'_, '_> {
             Action::DeletePerformance { performance, version } => {
                 self.delete_performance(*performance, *version)
             }
-            Action::Transfer(step) => self.transfer(step),
+            Action::Transfer(step) => self.apply_migration_step(step),
         }
     }
 
@@ -260,39 +264,40 @@ impl Step<'_, '_> {
         &mut self,
         number: Option<u32>,
         key: Option<&str>,
-        facts: &VenueFacts,
-    ) -> Result<Outcome, Stop> {
-        self.key_is_free(EntityKind::Venue, key)?;
+        facts: &VenueDetails,
+    ) -> Result<Outcome, ApplyError> {
+        self.check_key_available(EntityKind::Venue, key)?;
         let number = match number {
             Some(number) => number,
-            None => self.tables.next_venue()?,
+            None => self.tables.next_venue_number()?,
         };
         let id = VenueId::from_parts(self.now_ms, number, self.tables.next_counter()?);
-        let venue = Venue { id, stamp: self.first_stamp(key), facts: facts.clone(), pictures: Vec::new() };
-        self.tables.put_key(self.by.account, EntityKind::Venue, key, id.0)?;
+        let venue =
+            Venue { id, stamp: self.initial_metadata(key), facts: facts.clone(), pictures: Vec::new() };
+        self.tables.put_external_key(self.by.account, EntityKind::Venue, key, id.0)?;
         self.tables.venues.put(id.0, &venue)?;
         self.changes.push(Change::Venue(Arc::new(venue)));
-        Ok(Outcome::Created(vec![Created::Venue(id)]))
+        Ok(Outcome::Created(vec![CreatedEntity::Venue(id)]))
     }
 
     fn update_venue(
         &mut self,
         id: VenueId,
         version: Option<u64>,
-        facts: &VenueFacts,
-    ) -> Result<Outcome, Stop> {
+        facts: &VenueDetails,
+    ) -> Result<Outcome, ApplyError> {
         let mut venue = self.venue(id)?;
-        self.may_write(&venue.stamp, version)?;
+        self.check_owner_and_version(&venue.stamp, version)?;
         venue.facts.clone_from(facts);
-        let outcome = self.touch(&mut venue.stamp);
+        let outcome = self.bump_version(&mut venue.stamp);
         self.tables.venues.put(id.0, &venue)?;
         self.changes.push(Change::Venue(Arc::new(venue)));
         Ok(outcome)
     }
 
-    fn delete_venue(&mut self, id: VenueId, version: Option<u64>) -> Result<Outcome, Stop> {
+    fn delete_venue(&mut self, id: VenueId, version: Option<u64>) -> Result<Outcome, ApplyError> {
         let venue = self.venue(id)?;
-        self.may_write(&venue.stamp, version)?;
+        self.check_owner_and_version(&venue.stamp, version)?;
         let halls: Vec<HallId> = self.tables.children(id.0)?.into_iter().map(HallId).collect();
         for hall in &halls {
             if self.tables.has_children(hall.0)? {
@@ -303,7 +308,7 @@ impl Step<'_, '_> {
             let hall = self.hall(hall)?;
             self.remove_hall(&hall)?;
         }
-        self.forget_key(EntityKind::Venue, &venue.stamp)?;
+        self.remove_external_key(EntityKind::Venue, &venue.stamp)?;
         self.tables.venues.remove(id.0)?;
         self.changes.push(Change::VenueGone(id));
         Ok(Outcome::Deleted)
@@ -318,48 +323,54 @@ impl Step<'_, '_> {
         key: Option<&str>,
         name: &str,
         map: &SeatMap,
-    ) -> Result<Outcome, Stop> {
+    ) -> Result<Outcome, ApplyError> {
         let place = self.venue(venue)?;
-        self.may_write(&place.stamp, None)?;
-        self.key_is_free(EntityKind::Hall, key)?;
+        self.check_owner_and_version(&place.stamp, None)?;
+        self.check_key_available(EntityKind::Hall, key)?;
         // A refusal after this point leaves a gap in the counter. That is harmless, because ids only need to
         // be unique.
         let id = HallId::from_parts(self.now_ms, venue.partition(), self.tables.next_counter()?);
         self.define_layout(id, 1, map)?;
-        let stamp = self.first_stamp(key);
+        let stamp = self.initial_metadata(key);
         let hall = Hall { id, stamp, venue, name: name.to_owned(), maps: vec![map.summary()] };
-        self.put_map(id, 1, map)?;
-        self.tables.put_key(self.by.account, EntityKind::Hall, key, id.0)?;
-        self.tables.link(venue.0, id.0)?;
+        self.store_map_version(id, 1, map)?;
+        self.tables.put_external_key(self.by.account, EntityKind::Hall, key, id.0)?;
+        self.tables.link_child(venue.0, id.0)?;
         self.tables.halls.put(id.0, &hall)?;
         self.changes.push(Change::Hall(Arc::new(hall)));
-        Ok(Outcome::Created(vec![Created::Hall(id)]))
+        Ok(Outcome::Created(vec![CreatedEntity::Hall(id)]))
     }
 
-    fn rename_hall(&mut self, id: HallId, version: Option<u64>, name: &str) -> Result<Outcome, Stop> {
+    fn rename_hall(&mut self, id: HallId, version: Option<u64>, name: &str) -> Result<Outcome, ApplyError> {
         let mut hall = self.hall(id)?;
-        self.may_write(&hall.stamp, version)?;
+        self.check_owner_and_version(&hall.stamp, version)?;
         name.clone_into(&mut hall.name);
         self.put_hall(hall)
     }
 
-    fn put_seat_map(&mut self, id: HallId, version: Option<u64>, map: &SeatMap) -> Result<Outcome, Stop> {
+    fn put_seat_map(
+        &mut self,
+        id: HallId,
+        version: Option<u64>,
+        map: &SeatMap,
+    ) -> Result<Outcome, ApplyError> {
         let mut hall = self.hall(id)?;
-        self.may_write(&hall.stamp, version)?;
-        if hall.maps.len() == MAPS_MAX {
-            let words = format!("a hall can have {MAPS_MAX} versions of its seat map: make another hall");
+        self.check_owner_and_version(&hall.stamp, version)?;
+        if hall.maps.len() == MAP_VERSIONS_MAX {
+            let words =
+                format!("a hall can have {MAP_VERSIONS_MAX} versions of its seat map: make another hall");
             return Err(Refusal::Invalid(words).into());
         }
-        let map_version = hall.latest_map() + 1;
+        let map_version = hall.latest_map_version() + 1;
         self.define_layout(id, map_version, map)?;
-        self.put_map(id, map_version, map)?;
+        self.store_map_version(id, map_version, map)?;
         hall.maps.push(map.summary());
         self.put_hall(hall)
     }
 
-    fn delete_hall(&mut self, id: HallId, version: Option<u64>) -> Result<Outcome, Stop> {
+    fn delete_hall(&mut self, id: HallId, version: Option<u64>) -> Result<Outcome, ApplyError> {
         let hall = self.hall(id)?;
-        self.may_write(&hall.stamp, version)?;
+        self.check_owner_and_version(&hall.stamp, version)?;
         if self.tables.has_children(id.0)? {
             return Err(Refusal::HasPerformances.into());
         }
@@ -367,31 +378,35 @@ impl Step<'_, '_> {
         Ok(Outcome::Deleted)
     }
 
-    fn define_layout(&mut self, hall: HallId, version: u32, map: &SeatMap) -> Result<(), Stop> {
+    fn define_layout(&mut self, hall: HallId, version: u32, map: &SeatMap) -> Result<(), ApplyError> {
         if !map.is_consistent() {
             return Err(Refusal::Invalid("the seat map contradicts itself".to_owned()).into());
         }
-        self.ask(marquee_ledger::Command::DefineLayout { hall, version, layout: layout_of(map) })
+        self.apply_to_ledger(marquee_ledger::Command::DefineLayout {
+            hall,
+            version,
+            layout: to_ledger_layout(map),
+        })
     }
 
-    fn put_map(&mut self, hall: HallId, version: u32, map: &SeatMap) -> Result<(), Broken> {
+    fn store_map_version(&mut self, hall: HallId, version: u32, map: &SeatMap) -> Result<(), FatalError> {
         self.tables.put_map(hall, version, map)?;
         self.changes.push(Change::SeatMap(hall, version, Arc::new(map.clone())));
         Ok(())
     }
 
-    fn put_hall(&mut self, mut hall: Hall) -> Result<Outcome, Stop> {
-        let outcome = self.touch(&mut hall.stamp);
+    fn put_hall(&mut self, mut hall: Hall) -> Result<Outcome, ApplyError> {
+        let outcome = self.bump_version(&mut hall.stamp);
         self.tables.halls.put(hall.id.0, &hall)?;
         self.changes.push(Change::Hall(Arc::new(hall)));
         Ok(outcome)
     }
 
-    fn remove_hall(&mut self, hall: &Hall) -> Result<(), Stop> {
-        self.forget_key(EntityKind::Hall, &hall.stamp)?;
-        self.tables.unlink(hall.venue.0, hall.id.0)?;
+    fn remove_hall(&mut self, hall: &Hall) -> Result<(), ApplyError> {
+        self.remove_external_key(EntityKind::Hall, &hall.stamp)?;
+        self.tables.unlink_child(hall.venue.0, hall.id.0)?;
         self.tables.remove_maps(hall.id)?;
-        for version in 1..=hall.latest_map() {
+        for version in 1..=hall.latest_map_version() {
             self.changes.push(Change::SeatMapGone(hall.id, version));
         }
         self.tables.halls.remove(hall.id.0)?;
@@ -404,14 +419,14 @@ impl Step<'_, '_> {
     /// Creates events. If a seed for preview keys is given, they are created as drafts.
     fn create_events(
         &mut self,
-        events: &[(Option<String>, EventFacts)],
+        events: &[(Option<String>, EventDetails)],
         seed: Option<&[u8; 32]>,
-    ) -> Result<Outcome, Stop> {
-        if events.len() > EVENTS_MAX {
-            return Err(Refusal::Invalid(format!("at most {EVENTS_MAX} events at once")).into());
+    ) -> Result<Outcome, ApplyError> {
+        if events.len() > EVENT_BATCH_MAX {
+            return Err(Refusal::Invalid(format!("at most {EVENT_BATCH_MAX} events at once")).into());
         }
         for (nth, (key, _)) in events.iter().enumerate() {
-            self.key_is_free(EntityKind::Event, key.as_deref())?;
+            self.check_key_available(EntityKind::Event, key.as_deref())?;
             if let Some(key) = key
                 && events[..nth].iter().any(|(other, _)| other.as_ref() == Some(key))
             {
@@ -423,17 +438,17 @@ impl Step<'_, '_> {
             // Events belong to no venue, so their ids use venue number 0.
             let id = EventId::from_parts(self.now_ms, 0, self.tables.next_counter()?);
             let draft =
-                seed.map(|seed| Draft { preview: PreviewKey::derived(seed, id), publish_at_ms: None });
+                seed.map(|seed| DraftState { preview: PreviewKey::from_seed(seed, id), publish_at_ms: None });
             let event = Event {
                 id,
-                stamp: self.first_stamp(key.as_deref()),
+                stamp: self.initial_metadata(key.as_deref()),
                 facts: facts.clone(),
-                showcase: Showcase { draft, ..Showcase::default() },
+                showcase: EventPresentation { draft, ..EventPresentation::default() },
             };
-            self.tables.put_key(self.by.account, EntityKind::Event, key.as_deref(), id.0)?;
+            self.tables.put_external_key(self.by.account, EntityKind::Event, key.as_deref(), id.0)?;
             self.tables.events.put(id.0, &event)?;
             self.changes.push(Change::Event(Arc::new(event)));
-            created.push(Created::Event(id));
+            created.push(CreatedEntity::Event(id));
         }
         Ok(Outcome::Created(created))
     }
@@ -442,24 +457,24 @@ impl Step<'_, '_> {
         &mut self,
         id: EventId,
         version: Option<u64>,
-        facts: &EventFacts,
-    ) -> Result<Outcome, Stop> {
+        facts: &EventDetails,
+    ) -> Result<Outcome, ApplyError> {
         let mut event = self.event(id)?;
-        self.may_write(&event.stamp, version)?;
+        self.check_owner_and_version(&event.stamp, version)?;
         event.facts.clone_from(facts);
-        let outcome = self.touch(&mut event.stamp);
+        let outcome = self.bump_version(&mut event.stamp);
         self.tables.events.put(id.0, &event)?;
         self.changes.push(Change::Event(Arc::new(event)));
         Ok(outcome)
     }
 
-    fn delete_event(&mut self, id: EventId, version: Option<u64>) -> Result<Outcome, Stop> {
+    fn delete_event(&mut self, id: EventId, version: Option<u64>) -> Result<Outcome, ApplyError> {
         let event = self.event(id)?;
-        self.may_write(&event.stamp, version)?;
+        self.check_owner_and_version(&event.stamp, version)?;
         if self.tables.has_children(id.0)? {
             return Err(Refusal::HasPerformances.into());
         }
-        self.forget_key(EntityKind::Event, &event.stamp)?;
+        self.remove_external_key(EntityKind::Event, &event.stamp)?;
         if event.showcase.is_promoted {
             self.tables.put_promoted(event.stamp.owner, id, false)?;
         }
@@ -476,22 +491,22 @@ impl Step<'_, '_> {
         event: EventId,
         event_owner: Option<AccountId>,
         hall: HallId,
-        offer: &Offer,
-    ) -> Result<Outcome, Stop> {
+        offer: &PerformanceOffer,
+    ) -> Result<Outcome, ApplyError> {
         match (self.tables.events.get::<Event>(event.0)?, event_owner) {
-            (Some(shown), _) => self.may_write(&shown.stamp, None)?,
-            (None, Some(owner)) => self.is_own(owner)?,
+            (Some(shown), _) => self.check_owner_and_version(&shown.stamp, None)?,
+            (None, Some(owner)) => self.check_owner(owner)?,
             (None, None) => return Err(Refusal::UnknownEvent.into()),
         }
         let hall = self.hall(hall)?;
-        self.may_write(&hall.stamp, None)?;
-        self.key_is_free(EntityKind::Performance, key)?;
-        let seat_map_version = offer.seat_map_version.unwrap_or_else(|| hall.latest_map());
-        let sale = sale_of(offer, map_of(&hall, seat_map_version)?)?;
+        self.check_owner_and_version(&hall.stamp, None)?;
+        self.check_key_available(EntityKind::Performance, key)?;
+        let seat_map_version = offer.seat_map_version.unwrap_or_else(|| hall.latest_map_version());
+        let sale = resolve_sale_terms(offer, require_map_summary(&hall, seat_map_version)?)?;
         let id = PerformanceId::from_parts(self.now_ms, hall.venue.partition(), self.tables.next_counter()?);
         let performance = Performance {
             id,
-            stamp: self.first_stamp(key),
+            stamp: self.initial_metadata(key),
             event,
             venue: hall.venue,
             hall: hall.id,
@@ -505,32 +520,33 @@ impl Step<'_, '_> {
             formats: offer.formats.clone().unwrap_or_default(),
         };
         let terms = performance.terms();
-        self.ask(marquee_ledger::Command::OpenPerformance { performance: id, terms })?;
-        self.tables.put_key(self.by.account, EntityKind::Performance, key, id.0)?;
-        self.tables.link(event.0, id.0)?;
-        self.tables.link(hall.id.0, id.0)?;
+        self.apply_to_ledger(marquee_ledger::Command::OpenPerformance { performance: id, terms })?;
+        self.tables.put_external_key(self.by.account, EntityKind::Performance, key, id.0)?;
+        self.tables.link_child(event.0, id.0)?;
+        self.tables.link_child(hall.id.0, id.0)?;
         self.tables.performances.put(id.0, &performance)?;
         self.changes.push(Change::Performance(Arc::new(performance)));
-        Ok(Outcome::Created(vec![Created::Performance(id)]))
+        Ok(Outcome::Created(vec![CreatedEntity::Performance(id)]))
     }
 
     fn update_performance(
         &mut self,
         id: PerformanceId,
         version: Option<u64>,
-        offer: &Offer,
-    ) -> Result<Outcome, Stop> {
+        offer: &PerformanceOffer,
+    ) -> Result<Outcome, ApplyError> {
         let mut performance = self.performance(id)?;
-        self.may_write(&performance.stamp, version)?;
+        self.check_owner_and_version(&performance.stamp, version)?;
         let hall = self.hall(performance.hall)?;
         performance.seat_map_version = offer.seat_map_version.unwrap_or(performance.seat_map_version);
-        performance.sale = Arc::new(sale_of(offer, map_of(&hall, performance.seat_map_version)?)?);
+        performance.sale =
+            Arc::new(resolve_sale_terms(offer, require_map_summary(&hall, performance.seat_map_version)?)?);
         performance.accessibility.clone_from(&offer.accessibility);
         if let Some(formats) = &offer.formats {
             performance.formats.clone_from(formats);
         }
-        put_schedule(&mut performance, offer.schedule, self.has_drafts);
-        self.amend(performance)
+        replace_schedule(&mut performance, offer.schedule, self.has_drafts);
+        self.amend_performance(performance)
     }
 
     fn reschedule(
@@ -538,20 +554,24 @@ impl Step<'_, '_> {
         id: PerformanceId,
         version: Option<u64>,
         schedule: Schedule,
-    ) -> Result<Outcome, Stop> {
+    ) -> Result<Outcome, ApplyError> {
         let mut performance = self.performance(id)?;
-        self.may_write(&performance.stamp, version)?;
-        put_schedule(&mut performance, schedule, self.has_drafts);
-        self.amend(performance)
+        self.check_owner_and_version(&performance.stamp, version)?;
+        replace_schedule(&mut performance, schedule, self.has_drafts);
+        self.amend_performance(performance)
     }
 
-    fn amend(&mut self, performance: Performance) -> Result<Outcome, Stop> {
+    fn amend_performance(&mut self, performance: Performance) -> Result<Outcome, ApplyError> {
         let (id, terms) = (performance.id, performance.terms());
         let from_ms = self.performance(id)?.schedule.starts_at_ms;
         let keeps_kinds = self.keeps_kinds;
-        self.ask(marquee_ledger::Command::AmendPerformance { performance: id, terms, keeps_kinds })?;
+        self.apply_to_ledger(marquee_ledger::Command::AmendPerformance {
+            performance: id,
+            terms,
+            keeps_kinds,
+        })?;
         if self.announces && from_ms != performance.schedule.starts_at_ms {
-            self.ask(marquee_ledger::Command::Announce { performance: id, from_ms })?;
+            self.apply_to_ledger(marquee_ledger::Command::Announce { performance: id, from_ms })?;
         }
         self.put_performance(performance)
     }
@@ -561,9 +581,9 @@ impl Step<'_, '_> {
         id: PerformanceId,
         version: Option<u64>,
         reason: &str,
-    ) -> Result<Outcome, Stop> {
+    ) -> Result<Outcome, ApplyError> {
         let mut performance = self.performance(id)?;
-        self.may_write(&performance.stamp, version)?;
+        self.check_owner_and_version(&performance.stamp, version)?;
         // Buyers have already been given a reason, so it must not change.
         match performance.status {
             PerformanceStatus::Cancelled => {
@@ -572,26 +592,29 @@ impl Step<'_, '_> {
             PerformanceStatus::Scheduled => {}
         }
         let reason = reason.to_owned();
-        self.ask(marquee_ledger::Command::CancelPerformance { performance: id, reason: reason.clone() })?;
+        self.apply_to_ledger(marquee_ledger::Command::CancelPerformance {
+            performance: id,
+            reason: reason.clone(),
+        })?;
         performance.status = PerformanceStatus::Cancelled;
         performance.cancelled_because = reason;
         self.put_performance(performance)
     }
 
-    fn delete_performance(&mut self, id: PerformanceId, version: Option<u64>) -> Result<Outcome, Stop> {
+    fn delete_performance(&mut self, id: PerformanceId, version: Option<u64>) -> Result<Outcome, ApplyError> {
         let performance = self.performance(id)?;
-        self.may_write(&performance.stamp, version)?;
-        self.ask(marquee_ledger::Command::WithdrawPerformance { performance: id })?;
-        self.forget_key(EntityKind::Performance, &performance.stamp)?;
-        self.tables.unlink(performance.event.0, id.0)?;
-        self.tables.unlink(performance.hall.0, id.0)?;
+        self.check_owner_and_version(&performance.stamp, version)?;
+        self.apply_to_ledger(marquee_ledger::Command::WithdrawPerformance { performance: id })?;
+        self.remove_external_key(EntityKind::Performance, &performance.stamp)?;
+        self.tables.unlink_child(performance.event.0, id.0)?;
+        self.tables.unlink_child(performance.hall.0, id.0)?;
         self.tables.performances.remove(id.0)?;
         self.changes.push(Change::PerformanceGone(id));
         Ok(Outcome::Deleted)
     }
 
-    fn put_performance(&mut self, mut performance: Performance) -> Result<Outcome, Stop> {
-        let outcome = self.touch(&mut performance.stamp);
+    fn put_performance(&mut self, mut performance: Performance) -> Result<Outcome, ApplyError> {
+        let outcome = self.bump_version(&mut performance.stamp);
         self.tables.performances.put(performance.id.0, &performance)?;
         self.changes.push(Change::Performance(Arc::new(performance)));
         Ok(outcome)
@@ -599,40 +622,40 @@ impl Step<'_, '_> {
 
     // Shared helpers.
 
-    fn ask(&mut self, command: marquee_ledger::Command) -> Result<(), Stop> {
+    fn apply_to_ledger(&mut self, command: marquee_ledger::Command) -> Result<(), ApplyError> {
         self.sales.ask(command)?.map(drop).map_err(|refusal| Refusal::Sale(refusal).into())
     }
 
-    fn is_own(&self, owner: AccountId) -> Result<(), Refusal> {
+    fn check_owner(&self, owner: AccountId) -> Result<(), Refusal> {
         if owner == self.by.account || self.by.operator { Ok(()) } else { Err(Refusal::NotYours) }
     }
 
-    fn may_write(&self, stamp: &Stamp, version: Option<u64>) -> Result<(), Refusal> {
-        self.is_own(stamp.owner)?;
+    fn check_owner_and_version(&self, stamp: &EntityMetadata, version: Option<u64>) -> Result<(), Refusal> {
+        self.check_owner(stamp.owner)?;
         match version {
             Some(version) if version != stamp.version => Err(Refusal::Stale { version: stamp.version }),
             Some(_) | None => Ok(()),
         }
     }
 
-    fn key_is_free(&self, kind: EntityKind, key: Option<&str>) -> Result<(), Stop> {
+    fn check_key_available(&self, kind: EntityKind, key: Option<&str>) -> Result<(), ApplyError> {
         let Some(key) = key else { return Ok(()) };
-        let Some(id) = self.tables.keyed(self.by.account, kind, key)? else { return Ok(()) };
+        let Some(id) = self.tables.id_by_external_key(self.by.account, kind, key)? else { return Ok(()) };
         let by = match kind {
-            EntityKind::Venue => Created::Venue(VenueId(id)),
-            EntityKind::Hall => Created::Hall(HallId(id)),
-            EntityKind::Event => Created::Event(EventId(id)),
-            EntityKind::Performance => Created::Performance(PerformanceId(id)),
+            EntityKind::Venue => CreatedEntity::Venue(VenueId(id)),
+            EntityKind::Hall => CreatedEntity::Hall(HallId(id)),
+            EntityKind::Event => CreatedEntity::Event(EventId(id)),
+            EntityKind::Performance => CreatedEntity::Performance(PerformanceId(id)),
         };
         Err(Refusal::KeyTaken { key: key.to_owned(), by }.into())
     }
 
-    fn forget_key(&mut self, kind: EntityKind, stamp: &Stamp) -> Result<(), Broken> {
-        self.tables.remove_key(stamp.owner, kind, stamp.key.as_deref())
+    fn remove_external_key(&mut self, kind: EntityKind, stamp: &EntityMetadata) -> Result<(), FatalError> {
+        self.tables.remove_external_key(stamp.owner, kind, stamp.key.as_deref())
     }
 
-    fn first_stamp(&self, key: Option<&str>) -> Stamp {
-        Stamp {
+    fn initial_metadata(&self, key: Option<&str>) -> EntityMetadata {
+        EntityMetadata {
             version: 1,
             created_ms: self.now_ms,
             updated_ms: self.now_ms,
@@ -641,35 +664,35 @@ impl Step<'_, '_> {
         }
     }
 
-    fn touch(&self, stamp: &mut Stamp) -> Outcome {
+    fn bump_version(&self, stamp: &mut EntityMetadata) -> Outcome {
         stamp.version += 1;
         stamp.updated_ms = self.now_ms;
         Outcome::Updated { version: stamp.version }
     }
 
-    fn venue(&self, id: VenueId) -> Result<Venue, Stop> {
+    fn venue(&self, id: VenueId) -> Result<Venue, ApplyError> {
         self.tables.venues.get(id.0)?.ok_or_else(|| Refusal::UnknownVenue.into())
     }
 
-    fn hall(&self, id: HallId) -> Result<Hall, Stop> {
+    fn hall(&self, id: HallId) -> Result<Hall, ApplyError> {
         self.tables.halls.get(id.0)?.ok_or_else(|| Refusal::UnknownHall.into())
     }
 
-    fn event(&self, id: EventId) -> Result<Event, Stop> {
+    fn event(&self, id: EventId) -> Result<Event, ApplyError> {
         self.tables.events.get(id.0)?.ok_or_else(|| Refusal::UnknownEvent.into())
     }
 
-    fn performance(&self, id: PerformanceId) -> Result<Performance, Stop> {
+    fn performance(&self, id: PerformanceId) -> Result<Performance, ApplyError> {
         self.tables.performances.get(id.0)?.ok_or_else(|| Refusal::UnknownPerformance.into())
     }
 }
 
-fn map_of(hall: &Hall, version: u32) -> Result<&MapSummary, Refusal> {
-    hall.map(version).ok_or(Refusal::UnknownSeatMap { version })
+fn require_map_summary(hall: &Hall, version: u32) -> Result<&SeatMapSummary, Refusal> {
+    hall.map_summary(version).ok_or(Refusal::UnknownSeatMap { version })
 }
 
 /// Replaces a performance's schedule, and records the previous start time if it changed.
-fn put_schedule(performance: &mut Performance, schedule: Schedule, has_drafts: bool) {
+fn replace_schedule(performance: &mut Performance, schedule: Schedule, has_drafts: bool) {
     let starts_at_ms = performance.schedule.starts_at_ms;
     // For a draft, the command leaves `occupancy.moved` unset, because the previous start time was never
     // public.
@@ -681,7 +704,7 @@ fn put_schedule(performance: &mut Performance, schedule: Schedule, has_drafts: b
 }
 
 /// Converts an offer to terms of sale, resolving category and concession keys to indices.
-fn sale_of(offer: &Offer, map: &MapSummary) -> Result<Sale, Refusal> {
+fn resolve_sale_terms(offer: &PerformanceOffer, map: &SeatMapSummary) -> Result<TermsOfSale, Refusal> {
     let mut prices = Vec::with_capacity(offer.prices.len());
     for (nth, price) in offer.prices.iter().enumerate() {
         // Input validation limits an offer to a few hundred prices, so the cast is safe.
@@ -696,7 +719,7 @@ fn sale_of(offer: &Offer, map: &MapSummary) -> Result<Sale, Refusal> {
             .ok_or_else(|| Refusal::UnknownConcession { concession: price.concession.clone(), price: nth })?;
         prices.push(Price { category, concession, amount: price.amount });
     }
-    Ok(Sale {
+    Ok(TermsOfSale {
         currency: offer.currency,
         concessions: offer.concessions.clone(),
         prices,

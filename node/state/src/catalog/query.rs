@@ -17,8 +17,10 @@ use marquee_search::matching::{Document, Query};
 pub use marquee_search::places::CityName;
 use marquee_search::places::Point;
 
-use super::copy::{CatalogIndex, KnownVenue};
+use super::cache::{CatalogIndex, IndexedVenue};
 use super::entity::{Event, EventKind, Performance, Venue};
+#[doc(hidden)]
+pub use crate::compat::catalog::query::*;
 
 /// An upper bound on any time zone's offset from UTC.
 const ZONE_OFFSET_MAX_MS: u64 = 26 * 60 * 60 * 1_000;
@@ -32,27 +34,27 @@ pub struct EventFilter {
     /// Only events where each query word is a prefix of a word in the event or its venue.
     pub query: Query,
     /// Only events with a performance in this area.
-    pub place: PlaceFilter,
+    pub place: LocationFilter,
     /// Only events with a performance at this venue.
     pub venue: Option<VenueId>,
     /// Only events with a performance from this time on.
-    pub from: Option<Moment>,
+    pub from: Option<TimeBound>,
     /// Only events with a performance up to this time.
-    pub to: Option<Moment>,
+    pub to: Option<TimeBound>,
 }
 
 /// A location filter.
 #[derive(Debug, Clone, Default)]
-pub struct PlaceFilter {
+pub struct LocationFilter {
     /// In this city.
     pub city: Option<CityName>,
     /// At or near this postal code.
-    pub zip: Option<NearZip>,
+    pub zip: Option<PostalCodeArea>,
 }
 
 /// The area at and around a postal code.
 #[derive(Debug, Clone)]
-pub struct NearZip {
+pub struct PostalCodeArea {
     /// The postal code; venues that have it always match. Empty for the area around a city.
     pub zip: String,
     /// The center of the area, if known.
@@ -63,7 +65,7 @@ pub struct NearZip {
 
 /// One end of a time range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Moment {
+pub enum TimeBound {
     /// A time in Unix milliseconds. Exclusive as an upper bound.
     Instant(u64),
     /// A day in each venue's time zone. Inclusive.
@@ -77,12 +79,12 @@ pub struct EventCursor {
     /// each event's next performance.
     pub from_ms: u64,
     /// The last item of the previous page.
-    pub after: After,
+    pub after: CursorPosition,
 }
 
 /// The last entry of a page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum After {
+pub enum CursorPosition {
     /// An event, identified by the start time and id of its next performance.
     Performance(u64, PerformanceId),
     /// An event with no upcoming performance.
@@ -128,42 +130,42 @@ impl CatalogIndex {
         limit: usize,
     ) -> Page<ListedEvent, EventCursor> {
         let from_ms = cursor.map_or(now_ms, |cursor| cursor.from_ms);
-        let mut search = Search::new(self, filter, from_ms);
+        let mut search = EventSearch::new(self, filter, from_ms);
         let mut items = Vec::with_capacity(limit);
         let mut last = None;
         let after = cursor.map(|cursor| cursor.after);
-        if !matches!(after, Some(After::Event(_))) {
-            for (start, id) in search.performances(after) {
+        if !matches!(after, Some(CursorPosition::Event(_))) {
+            for (start, id) in search.candidate_performances(after) {
                 let Some(performance) = self.performances.get(&id) else { continue };
-                if !search.fits(performance) || search.has_earlier(performance) {
+                if !search.matches_performance(performance) || search.has_earlier_match(performance) {
                     continue;
                 }
                 let Some(known) = self.events.get(&performance.event) else { continue };
                 if items.len() == limit {
                     return Page { items, next: last.map(|after| EventCursor { from_ms, after }) };
                 }
-                last = Some(After::Performance(start, id));
+                last = Some(CursorPosition::Performance(start, id));
                 items.push(ListedEvent {
                     event: Arc::clone(&known.event),
                     next: Some(Arc::clone(performance)),
                 });
             }
         }
-        if filter.asks_for_performances() {
+        if filter.requires_performance() {
             return Page { items, next: None };
         }
         let older = match after {
-            Some(After::Event(id)) => Bound::Excluded(id),
-            Some(After::Performance(..)) | None => Bound::Unbounded,
+            Some(CursorPosition::Event(id)) => Bound::Excluded(id),
+            Some(CursorPosition::Performance(..)) | None => Bound::Unbounded,
         };
         for (id, known) in self.events.range((Bound::Unbounded, older)).rev() {
-            if !search.fits_alone(&known.event, &known.words) || search.first(*id).is_some() {
+            if !search.matches_event(&known.event, &known.words) || search.first_match(*id).is_some() {
                 continue;
             }
             if items.len() == limit {
                 return Page { items, next: last.map(|after| EventCursor { from_ms, after }) };
             }
-            last = Some(After::Event(*id));
+            last = Some(CursorPosition::Event(*id));
             items.push(ListedEvent { event: Arc::clone(&known.event), next: None });
         }
         Page { items, next: None }
@@ -174,8 +176,8 @@ impl CatalogIndex {
     pub fn performances(
         &self,
         event: EventId,
-        from: Option<Moment>,
-        to: Option<Moment>,
+        from: Option<TimeBound>,
+        to: Option<TimeBound>,
         after: Option<(u64, PerformanceId)>,
         limit: usize,
     ) -> Page<Arc<Performance>, (u64, PerformanceId)> {
@@ -187,7 +189,7 @@ impl CatalogIndex {
         let mut items: Vec<Arc<Performance>> = Vec::new();
         for (_, _, id) in self.by_event.range((begin, end)) {
             let Some(performance) = self.performances.get(id) else { continue };
-            if !self.is_between(performance, from, to) {
+            if !self.starts_between(performance, from, to) {
                 continue;
             }
             if items.len() == limit {
@@ -205,7 +207,7 @@ impl CatalogIndex {
     #[must_use]
     pub fn venues(
         &self,
-        place: &PlaceFilter,
+        place: &LocationFilter,
         query: &Query,
         skip: usize,
         limit: usize,
@@ -214,7 +216,7 @@ impl CatalogIndex {
             .venues
             .values()
             .filter(|known| query.matches(&known.words))
-            .filter_map(|known| place.listed(known))
+            .filter_map(|known| place.match_venue(known))
             .collect();
         fitting.sort_by(|a, b| {
             let distance = |listed: &ListedVenue| listed.distance_km.unwrap_or(0.0);
@@ -227,12 +229,23 @@ impl CatalogIndex {
 
     /// Returns up to `limit` upcoming events of one kind at a venue, ordered by their next performance.
     #[must_use]
-    pub fn shown_in(&self, venue: VenueId, kind: EventKind, now_ms: u64, limit: usize) -> Vec<ListedEvent> {
+    pub fn upcoming_events_at(
+        &self,
+        venue: VenueId,
+        kind: EventKind,
+        now_ms: u64,
+        limit: usize,
+    ) -> Vec<ListedEvent> {
         let filter = EventFilter { kind: Some(kind), venue: Some(venue), ..EventFilter::default() };
         self.events(&filter, None, now_ms, limit).items
     }
 
-    fn is_between(&self, performance: &Performance, from: Option<Moment>, to: Option<Moment>) -> bool {
+    fn starts_between(
+        &self,
+        performance: &Performance,
+        from: Option<TimeBound>,
+        to: Option<TimeBound>,
+    ) -> bool {
         let start = performance.schedule.starts_at_ms;
         let day = || {
             let zone = self.venues.get(&performance.venue).map(|known| known.zone.clone());
@@ -241,21 +254,21 @@ impl CatalogIndex {
         };
         let late_enough = match from {
             None => true,
-            Some(Moment::Instant(from)) => start >= from,
-            Some(Moment::Day(from)) => day().is_some_and(|day| day >= from),
+            Some(TimeBound::Instant(from)) => start >= from,
+            Some(TimeBound::Day(from)) => day().is_some_and(|day| day >= from),
         };
         late_enough
             && match to {
                 None => true,
-                Some(Moment::Instant(to)) => start < to,
-                Some(Moment::Day(to)) => day().is_some_and(|day| day <= to),
+                Some(TimeBound::Instant(to)) => start < to,
+                Some(TimeBound::Day(to)) => day().is_some_and(|day| day <= to),
             }
     }
 }
 
 impl EventFilter {
     // Whether only events with a matching performance can pass the filter.
-    fn asks_for_performances(&self) -> bool {
+    fn requires_performance(&self) -> bool {
         self.from.is_some()
             || self.to.is_some()
             || self.venue.is_some()
@@ -264,14 +277,14 @@ impl EventFilter {
     }
 }
 
-impl PlaceFilter {
-    fn is_any(&self) -> bool {
+impl LocationFilter {
+    fn is_unrestricted(&self) -> bool {
         self.city.is_none() && self.zip.is_none()
     }
 
-    fn listed(&self, known: &KnownVenue) -> Option<ListedVenue> {
+    fn match_venue(&self, known: &IndexedVenue) -> Option<ListedVenue> {
         let facts = &known.venue.facts;
-        if self.city.as_ref().is_some_and(|city| !known.is_in(city)) {
+        if self.city.as_ref().is_some_and(|city| !known.is_in_city(city)) {
             return None;
         }
         let Some(near) = &self.zip else {
@@ -286,12 +299,12 @@ impl PlaceFilter {
     }
 }
 
-impl Moment {
+impl TimeBound {
     // A lower bound on this moment across all time zones.
     fn earliest_ms(self) -> u64 {
         match self {
             Self::Instant(ms) => ms,
-            Self::Day(day) => day_ms(day).saturating_sub(ZONE_OFFSET_MAX_MS),
+            Self::Day(day) => utc_midnight_ms(day).saturating_sub(ZONE_OFFSET_MAX_MS),
         }
     }
 
@@ -299,18 +312,18 @@ impl Moment {
     fn latest_ms(self) -> u64 {
         match self {
             Self::Instant(ms) => ms,
-            Self::Day(day) => day_ms(day).saturating_add(DAY_MS + ZONE_OFFSET_MAX_MS),
+            Self::Day(day) => utc_midnight_ms(day).saturating_add(DAY_MS + ZONE_OFFSET_MAX_MS),
         }
     }
 }
 
-fn day_ms(day: Date) -> u64 {
+fn utc_midnight_ms(day: Date) -> u64 {
     let midnight = jiff::tz::TimeZone::UTC.to_timestamp(day.at(0, 0, 0, 0));
     midnight.ok().and_then(|at| u64::try_from(at.as_millisecond()).ok()).unwrap_or(0)
 }
 
 /// The state of one event list query.
-struct Search<'a> {
+struct EventSearch<'a> {
     index: &'a CatalogIndex,
     filter: &'a EventFilter,
     // A time window that contains every matching start time.
@@ -323,22 +336,22 @@ struct Search<'a> {
     event_words: HashMap<EventId, u32>,
 }
 
-impl<'a> Search<'a> {
+impl<'a> EventSearch<'a> {
     fn new(index: &'a CatalogIndex, filter: &'a EventFilter, now_ms: u64) -> Self {
         let by_place = || {
             let near = index.venues(&filter.place, &Query::default(), 0, usize::MAX).items;
             near.into_iter().map(|listed| listed.venue.id).collect::<BTreeSet<_>>()
         };
         let venues = match filter.venue {
-            Some(venue) if filter.place.is_any() => Some(BTreeSet::from([venue])),
+            Some(venue) if filter.place.is_unrestricted() => Some(BTreeSet::from([venue])),
             Some(venue) => Some(by_place().into_iter().filter(|near| *near == venue).collect()),
-            None => (!filter.place.is_any()).then(by_place),
+            None => (!filter.place.is_unrestricted()).then(by_place),
         };
         Self {
             index,
             filter,
-            from_ms: filter.from.map_or(now_ms, Moment::earliest_ms),
-            to_ms: filter.to.map_or(u64::MAX, Moment::latest_ms),
+            from_ms: filter.from.map_or(now_ms, TimeBound::earliest_ms),
+            to_ms: filter.to.map_or(u64::MAX, TimeBound::latest_ms),
             venues,
             venue_words: HashMap::new(),
             event_words: HashMap::new(),
@@ -346,10 +359,13 @@ impl<'a> Search<'a> {
     }
 
     /// Iterates over the candidate performances by start time.
-    fn performances(&self, after: Option<After>) -> Box<dyn Iterator<Item = (u64, PerformanceId)> + 'a> {
+    fn candidate_performances(
+        &self,
+        after: Option<CursorPosition>,
+    ) -> Box<dyn Iterator<Item = (u64, PerformanceId)> + 'a> {
         let begin = match after {
-            Some(After::Performance(start, id)) => (start, PerformanceId(id.0.saturating_add(1))),
-            Some(After::Event(_)) | None => (self.from_ms, PerformanceId(0)),
+            Some(CursorPosition::Performance(start, id)) => (start, PerformanceId(id.0.saturating_add(1))),
+            Some(CursorPosition::Event(_)) | None => (self.from_ms, PerformanceId(0)),
         };
         let end = (self.to_ms, PerformanceId(u128::MAX));
         if begin > end {
@@ -368,53 +384,53 @@ impl<'a> Search<'a> {
     }
 
     /// Returns an event's first matching performance.
-    fn first(&mut self, event: EventId) -> Option<PerformanceId> {
+    fn first_match(&mut self, event: EventId) -> Option<PerformanceId> {
         let index = self.index;
         if self.from_ms > self.to_ms {
             return None;
         }
         let shown = (event, self.from_ms, PerformanceId(0))..=(event, self.to_ms, PerformanceId(u128::MAX));
         let mut shown = index.by_event.range(shown).filter_map(|(_, _, id)| index.performances.get(id));
-        shown.find(|performance| self.fits(performance)).map(|performance| performance.id)
+        shown.find(|performance| self.matches_performance(performance)).map(|performance| performance.id)
     }
 
-    fn has_earlier(&mut self, performance: &Performance) -> bool {
-        self.first(performance.event) != Some(performance.id)
+    fn has_earlier_match(&mut self, performance: &Performance) -> bool {
+        self.first_match(performance.event) != Some(performance.id)
     }
 
-    fn fits(&mut self, performance: &Performance) -> bool {
+    fn matches_performance(&mut self, performance: &Performance) -> bool {
         performance.status == PerformanceStatus::Scheduled
             && self.venues.as_ref().is_none_or(|venues| venues.contains(&performance.venue))
-            && self.has_kind(performance.event)
-            && self.index.is_between(performance, self.filter.from, self.filter.to)
-            && self.has_words(performance)
+            && self.matches_kind(performance.event)
+            && self.index.starts_between(performance, self.filter.from, self.filter.to)
+            && self.matches_words(performance)
     }
 
     // Whether an event matches on its own, without a performance.
-    fn fits_alone(&self, event: &Event, words: &Document) -> bool {
+    fn matches_event(&self, event: &Event, words: &Document) -> bool {
         self.filter.kind.is_none_or(|kind| event.facts.kind == kind) && self.filter.query.matches(words)
     }
 
-    fn has_kind(&self, event: EventId) -> bool {
+    fn matches_kind(&self, event: EventId) -> bool {
         let Some(kind) = self.filter.kind else { return true };
         self.index.event(event).is_some_and(|event| event.facts.kind == kind)
     }
 
-    fn has_words(&mut self, performance: &Performance) -> bool {
+    fn matches_words(&mut self, performance: &Performance) -> bool {
         let query = &self.filter.query;
         if query.is_empty() {
             return true;
         }
         let index = self.index;
         let in_event = self.event_words.entry(performance.event).or_insert_with_key(|event| {
-            index.events.get(event).map_or(0, |known| query.bits_in(&known.words))
+            index.events.get(event).map_or(0, |known| query.matched_word_mask(&known.words))
         });
-        if *in_event == query.all_bits() {
+        if *in_event == query.full_word_mask() {
             return true;
         }
         let in_venue = self.venue_words.entry(performance.venue).or_insert_with_key(|venue| {
-            index.venues.get(venue).map_or(0, |known| query.bits_in(&known.words))
+            index.venues.get(venue).map_or(0, |known| query.matched_word_mask(&known.words))
         });
-        *in_event | *in_venue == query.all_bits()
+        *in_event | *in_venue == query.full_word_mask()
     }
 }

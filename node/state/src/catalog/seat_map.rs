@@ -1,15 +1,17 @@
 //! Seat maps: the geometry of a hall, seat by seat.
 //!
 //! Seats are stored in columns, because a stadium can have fifty thousand of them. A record takes about 11
-//! bytes per seat. Index `i` in the columns is seat `i` of the [layout](layout_of) that the ledger sells
+//! bytes per seat. Index `i` in the columns is seat `i` of the [layout](to_ledger_layout) that the ledger sells
 //! from.
 
 use marquee_ledger::layout::{Area, Layout, Row, SEATS_MAX, Seat, SeatKind};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::best_seats::{BestSeats, sight_of};
-use super::entity::{Category, MapSummary};
+use super::best_seats::{BestSeatsRule, sight_from_map};
+use super::entity::{PriceCategory, SeatMapSummary};
+#[doc(hidden)]
+pub use crate::compat::catalog::seat_map::*;
 
 /// One version of a hall's seat map. Lengths are hundredths of the distance between two seats.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -22,7 +24,7 @@ pub struct SeatMap {
     /// The stage, screen or playing field.
     pub stage: Option<Stage>,
     /// The price categories.
-    pub categories: Vec<Category>,
+    pub categories: Vec<PriceCategory>,
     /// The sections.
     pub sections: Vec<Section>,
     /// The rows, which divide the seats into consecutive ranges.
@@ -30,7 +32,7 @@ pub struct SeatMap {
     /// The seats.
     pub seats: SeatColumns,
     /// The general-admission areas.
-    pub areas: Vec<MapArea>,
+    pub areas: Vec<StandingArea>,
     /// The drawing from which the seat map editor generated this map, as JSON. Omitted if it is too large. It
     /// describes blocks and tables rather than single seats.
     #[stored(since = 0)]
@@ -40,7 +42,7 @@ pub struct SeatMap {
     /// restricted view.
     #[stored(since = 8)]
     #[serde(default)]
-    pub best: Option<BestSeats>,
+    pub best: Option<BestSeatsRule>,
 }
 
 /// The stage, screen or playing field that the audience faces.
@@ -110,7 +112,7 @@ pub struct SeatFlags(pub u8);
 /// A general-admission area.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
-pub struct MapArea {
+pub struct StandingArea {
     /// The key that seat map documents refer to.
     pub key: String,
     /// The display name.
@@ -131,9 +133,9 @@ impl SeatFlags {
     /// Reserved for the companion of the person in the adjacent wheelchair space.
     pub const COMPANION: u8 = 2;
     /// An aisle or gap separates the seat from the previous one.
-    pub const APART: u8 = 4;
+    pub const GAP_BEFORE: u8 = 4;
     /// The view is restricted, for example by a pillar, railing or balcony edge.
-    pub const RESTRICTED: u8 = 8;
+    pub const RESTRICTED_VIEW: u8 = 8;
 
     /// Creates flags from the ledger's seat attributes.
     #[must_use]
@@ -143,13 +145,13 @@ impl SeatFlags {
             SeatKind::Accessible => Self::ACCESSIBLE,
             SeatKind::Companion => Self::COMPANION,
         };
-        Self(kind | if apart { Self::APART } else { 0 })
+        Self(kind | if apart { Self::GAP_BEFORE } else { 0 })
     }
 
     /// Adds the restricted view flag if `is_restricted` is true.
     #[must_use]
-    pub const fn with_view(self, is_restricted: bool) -> Self {
-        Self(if is_restricted { self.0 | Self::RESTRICTED } else { self.0 })
+    pub const fn with_restricted_view(self, is_restricted: bool) -> Self {
+        Self(if is_restricted { self.0 | Self::RESTRICTED_VIEW } else { self.0 })
     }
 
     /// Returns the ledger's seat kind.
@@ -166,14 +168,14 @@ impl SeatFlags {
 
     /// Returns whether an aisle or gap separates the seat from the previous one.
     #[must_use]
-    pub const fn apart(self) -> bool {
-        self.0 & Self::APART != 0
+    pub const fn has_gap_before(self) -> bool {
+        self.0 & Self::GAP_BEFORE != 0
     }
 
     /// Returns whether the seat has a restricted view.
     #[must_use]
     pub const fn is_restricted(self) -> bool {
-        self.0 & Self::RESTRICTED != 0
+        self.0 & Self::RESTRICTED_VIEW != 0
     }
 }
 
@@ -216,8 +218,8 @@ impl SeatMap {
 
     /// Returns the summary that is kept in memory.
     #[must_use]
-    pub fn summary(&self) -> MapSummary {
-        MapSummary {
+    pub fn summary(&self) -> SeatMapSummary {
+        SeatMapSummary {
             categories: self.categories.clone(),
             // A consistent map has at most `SEATS_MAX` seats.
             seats: self.seats.len() as u32,
@@ -230,7 +232,7 @@ impl SeatMap {
 
 /// Converts a seat map to the ledger's layout: the same seats in the same order, without coordinates.
 #[must_use]
-pub fn layout_of(map: &SeatMap) -> Layout {
+pub fn to_ledger_layout(map: &SeatMap) -> Layout {
     let mut next = 0;
     let rows = map.rows.iter().map(|row| {
         let first = next;
@@ -239,13 +241,13 @@ pub fn layout_of(map: &SeatMap) -> Layout {
             label: map.seats.labels[seat].clone(),
             category: map.seats.categories[seat],
             kind: map.seats.flags[seat].kind(),
-            apart: map.seats.flags[seat].apart(),
+            apart: map.seats.flags[seat].has_gap_before(),
         });
         Row { section: row.section, label: row.label.clone(), rank: row.rank, seats: seats.collect() }
     });
     Layout {
         rows: rows.collect(),
-        sight: sight_of(map),
+        sight: sight_from_map(map),
         sections: map.sections.iter().map(|section| section.name.clone()).collect(),
         categories: map.categories.iter().map(|category| category.key.clone()).collect(),
         areas: map
@@ -270,7 +272,7 @@ mod tests {
     fn layout_has_the_same_seats_in_the_same_order() {
         let map = small_map();
         assert!(map.is_consistent());
-        let layout = layout_of(&map);
+        let layout = to_ledger_layout(&map);
         let seats: Vec<_> =
             layout.rows.iter().flat_map(|row| row.seats.iter().map(move |s| (row, s))).collect();
         assert_eq!(layout.seat_count(), map.seats.len());
@@ -284,7 +286,7 @@ mod tests {
 
     #[test]
     fn optional_fields_round_trip_in_every_combination() {
-        let (drawing, best) = (Some("{}"), Some(BestSeats::Around(100, 300)));
+        let (drawing, best) = (Some("{}"), Some(BestSeatsRule::Around(100, 300)));
         for (drawing, best, fields) in
             [(None, None, 8), (drawing, None, 9), (None, best, 10), (drawing, best, 10)]
         {

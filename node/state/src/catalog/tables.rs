@@ -12,7 +12,7 @@
 //! | | owner's account id, 100, event id as text | id of a promoted event |
 //! | `catalog_meta` | `last_counter`, `last_venue` | the last number issued |
 //! | | `news_lead` | the offset between the log index and change event stamps |
-//! | `catalog_passages` | venue number | [`Migration`]: the status of a venue that is moving or has moved |
+//! | `catalog_passages` | venue number | [`MigrationStatus`]: the status of a venue that is moving or has moved |
 //!
 //! All table names are prefixed with the group's namespace. Values are checksummed records. Ids of all kinds
 //! come from one counter and never collide, so one table of children serves every kind.
@@ -21,26 +21,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, Broken, EventId, HallId, TableVisitor};
+use marquee_ledger::{AccountId, EventId, FatalError, HallId, TableVisitor};
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::command::Change;
 use super::entity::{Hall, Performance, Venue};
-use super::migration::{ChangedItem, ItemKind, ItemName, Migration, hash_of, owner_in};
+use super::migration::{ChangedRecord, MigrationStatus, RecordId, RecordKind, hash_record, venue_number_of};
 use super::seat_map::SeatMap;
 use crate::tables::read_table;
 
-type Records = &'static [u8];
-type Keys = (u128, u8, &'static str);
+type RecordBytes = &'static [u8];
+type ExternalKeyIndexKey = (u128, u8, &'static str);
 
-const LAST_COUNTER: &str = "last_counter";
-const LAST_VENUE: &str = "last_venue";
-const NEWS_LEAD: &str = "news_lead";
+const LAST_COUNTER_KEY: &str = "last_counter";
+const LAST_VENUE_KEY: &str = "last_venue";
+const STAMP_OFFSET_KEY: &str = "news_lead";
 /// Marks the rows of the `catalog_keys` table that list promoted events. It is stored in place of the
 /// [`EntityKind`] byte.
-const PROMOTED: u8 = 100;
+const PROMOTED_KEY_TAG: u8 = 100;
 
 /// A kind of entity that can have an external key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -58,7 +58,7 @@ pub enum EntityKind {
 
 /// The table names for one group.
 #[derive(Debug, Clone)]
-pub(super) struct Names {
+pub(super) struct TableNames {
     venues: String,
     halls: String,
     maps: String,
@@ -70,7 +70,7 @@ pub(super) struct Names {
     migrations: String,
 }
 
-impl Names {
+impl TableNames {
     pub(super) fn new(namespace: &str) -> Self {
         let name = |table: &str| format!("{namespace}/catalog_{table}");
         Self {
@@ -87,42 +87,42 @@ impl Names {
     }
 }
 
-impl Names {
+impl TableNames {
     /// Visits all tables.
-    pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<u128, Records>(TableDefinition::new(&self.venues))?;
-        visitor.table::<u128, Records>(TableDefinition::new(&self.halls))?;
-        visitor.table::<u128, Records>(TableDefinition::new(&self.events))?;
-        visitor.table::<u128, Records>(TableDefinition::new(&self.performances))?;
-        visitor.table::<(u128, u32), Records>(TableDefinition::new(&self.maps))?;
+    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.venues))?;
+        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.halls))?;
+        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.events))?;
+        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.performances))?;
+        visitor.table::<(u128, u32), RecordBytes>(TableDefinition::new(&self.maps))?;
         visitor.table::<(u128, u128), ()>(TableDefinition::new(&self.children))?;
-        visitor.table::<Keys, u128>(TableDefinition::new(&self.keys))?;
+        visitor.table::<ExternalKeyIndexKey, u128>(TableDefinition::new(&self.keys))?;
         visitor.table::<&'static str, u64>(TableDefinition::new(&self.meta))?;
-        visitor.table::<u32, Records>(TableDefinition::new(&self.migrations))
+        visitor.table::<u32, RecordBytes>(TableDefinition::new(&self.migrations))
     }
 }
 
 /// The tables, open for writing.
 pub(super) struct Tables<'t> {
-    pub(super) venues: Entities<'t>,
-    pub(super) halls: Entities<'t>,
-    pub(super) events: Entities<'t>,
-    pub(super) performances: Entities<'t>,
-    maps: Table<'t, (u128, u32), Records>,
+    pub(super) venues: EntityTable<'t>,
+    pub(super) halls: EntityTable<'t>,
+    pub(super) events: EntityTable<'t>,
+    pub(super) performances: EntityTable<'t>,
+    maps: Table<'t, (u128, u32), RecordBytes>,
     children: Table<'t, (u128, u128), ()>,
-    keys: Table<'t, Keys, u128>,
+    keys: Table<'t, ExternalKeyIndexKey, u128>,
     meta: Table<'t, &'static str, u64>,
-    migrations: Table<'t, u32, Records>,
+    migrations: Table<'t, u32, RecordBytes>,
 }
 
 impl<'t> Tables<'t> {
     /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
+    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
         Ok(Self {
-            venues: Entities(state.open_table(TableDefinition::new(&names.venues))?),
-            halls: Entities(state.open_table(TableDefinition::new(&names.halls))?),
-            events: Entities(state.open_table(TableDefinition::new(&names.events))?),
-            performances: Entities(state.open_table(TableDefinition::new(&names.performances))?),
+            venues: EntityTable(state.open_table(TableDefinition::new(&names.venues))?),
+            halls: EntityTable(state.open_table(TableDefinition::new(&names.halls))?),
+            events: EntityTable(state.open_table(TableDefinition::new(&names.events))?),
+            performances: EntityTable(state.open_table(TableDefinition::new(&names.performances))?),
             maps: state.open_table(TableDefinition::new(&names.maps))?,
             children: state.open_table(TableDefinition::new(&names.children))?,
             keys: state.open_table(TableDefinition::new(&names.keys))?,
@@ -132,31 +132,32 @@ impl<'t> Tables<'t> {
     }
 
     /// Allocates the next counter value for an id.
-    pub(super) fn next_counter(&mut self) -> Result<u64, Broken> {
-        self.next(LAST_COUNTER)
+    pub(super) fn next_counter(&mut self) -> Result<u64, FatalError> {
+        self.increment_counter(LAST_COUNTER_KEY)
     }
 
     /// Allocates the next venue number.
-    pub(super) fn next_venue(&mut self) -> Result<u32, Broken> {
+    pub(super) fn next_venue_number(&mut self) -> Result<u32, FatalError> {
         // The number of venues will never exceed 32 bits.
-        Ok(self.next(LAST_VENUE)? as u32)
+        Ok(self.increment_counter(LAST_VENUE_KEY)? as u32)
     }
 
-    fn next(&mut self, name: &'static str) -> Result<u64, Broken> {
+    fn increment_counter(&mut self, name: &'static str) -> Result<u64, FatalError> {
         let last = self.meta.get(name)?.map_or(0, |last| last.value());
         self.meta.insert(name, last + 1)?;
         Ok(last + 1)
     }
 
     /// Raises the id counter to at least the value that another group has reached.
-    pub(super) fn raise_counter(&mut self, reached: u64) -> Result<(), Broken> {
-        let last = self.meta.get(LAST_COUNTER)?.map_or(0, |last| last.value());
-        self.meta.insert(LAST_COUNTER, last.max(reached))?;
+    pub(super) fn raise_counter(&mut self, reached: u64) -> Result<(), FatalError> {
+        let last = self.meta.get(LAST_COUNTER_KEY)?.map_or(0, |last| last.value());
+        self.meta.insert(LAST_COUNTER_KEY, last.max(reached))?;
         Ok(())
     }
 
-    pub(super) fn promoted_count(&self, owner: AccountId) -> Result<usize, Broken> {
-        let mut rows = self.keys.range((owner.0, PROMOTED, "")..(owner.0, PROMOTED + 1, ""))?;
+    pub(super) fn promoted_count(&self, owner: AccountId) -> Result<usize, FatalError> {
+        let mut rows =
+            self.keys.range((owner.0, PROMOTED_KEY_TAG, "")..(owner.0, PROMOTED_KEY_TAG + 1, ""))?;
         Ok(rows.try_fold(0, |count, row| row.map(|_row| count + 1))?)
     }
 
@@ -165,9 +166,9 @@ impl<'t> Tables<'t> {
         owner: AccountId,
         event: EventId,
         is_promoted: bool,
-    ) -> Result<(), Broken> {
+    ) -> Result<(), FatalError> {
         let name = event.to_string();
-        let key = (owner.0, PROMOTED, name.as_str());
+        let key = (owner.0, PROMOTED_KEY_TAG, name.as_str());
         if is_promoted {
             self.keys.insert(key, event.0)?;
         } else {
@@ -176,44 +177,44 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    pub(super) fn news_lead(&self) -> Result<u64, Broken> {
-        Ok(self.meta.get(NEWS_LEAD)?.map_or(0, |lead| lead.value()))
+    pub(super) fn change_stamp_offset(&self) -> Result<u64, FatalError> {
+        Ok(self.meta.get(STAMP_OFFSET_KEY)?.map_or(0, |lead| lead.value()))
     }
 
-    pub(super) fn put_news_lead(&mut self, lead: u64) -> Result<(), Broken> {
-        self.meta.insert(NEWS_LEAD, lead)?;
+    pub(super) fn put_change_stamp_offset(&mut self, lead: u64) -> Result<(), FatalError> {
+        self.meta.insert(STAMP_OFFSET_KEY, lead)?;
         Ok(())
     }
 
     /// Returns the migration status of each venue that is moving or has moved.
-    pub(super) fn migrations(&self) -> Result<BTreeMap<u32, Migration>, Broken> {
-        migrations_in(&self.migrations)
+    pub(super) fn migrations(&self) -> Result<BTreeMap<u32, MigrationStatus>, FatalError> {
+        read_migrations(&self.migrations)
     }
 
-    pub(super) fn put_migration(&mut self, venue: u32, migration: Migration) -> Result<(), Broken> {
+    pub(super) fn put_migration(&mut self, venue: u32, migration: MigrationStatus) -> Result<(), FatalError> {
         self.migrations.insert(venue, encode(&migration).as_slice())?;
         Ok(())
     }
 
     /// Returns an item's encoded record.
-    pub(super) fn item(&self, name: ItemName) -> Result<Option<Vec<u8>>, Broken> {
+    pub(super) fn raw_record(&self, name: RecordId) -> Result<Option<Vec<u8>>, FatalError> {
         match name.kind {
-            ItemKind::Venue => self.venues.record(name.id),
-            ItemKind::Hall => self.halls.record(name.id),
-            ItemKind::Performance => self.performances.record(name.id),
-            ItemKind::Map => {
+            RecordKind::Venue => self.venues.get_raw(name.id),
+            RecordKind::Hall => self.halls.get_raw(name.id),
+            RecordKind::Performance => self.performances.get_raw(name.id),
+            RecordKind::Map => {
                 Ok(self.maps.get((name.id, name.version))?.map(|record| record.value().to_vec()))
             }
         }
     }
 
     /// Stores an item's record, or deletes it if `record` is `None`.
-    pub(super) fn put_item(&mut self, name: ItemName, record: Option<&[u8]>) -> Result<(), Broken> {
+    pub(super) fn put_raw_record(&mut self, name: RecordId, record: Option<&[u8]>) -> Result<(), FatalError> {
         match name.kind {
-            ItemKind::Venue => self.venues.put_record(name.id, record),
-            ItemKind::Hall => self.halls.put_record(name.id, record),
-            ItemKind::Performance => self.performances.put_record(name.id, record),
-            ItemKind::Map => {
+            RecordKind::Venue => self.venues.put_raw(name.id, record),
+            RecordKind::Hall => self.halls.put_raw(name.id, record),
+            RecordKind::Performance => self.performances.put_raw(name.id, record),
+            RecordKind::Map => {
                 let key = (name.id, name.version);
                 match record {
                     Some(record) => drop(self.maps.insert(key, record)?),
@@ -225,35 +226,35 @@ impl<'t> Tables<'t> {
     }
 
     /// Lists all records of a venue.
-    pub(super) fn items(&self, venue: u32) -> Result<Vec<ItemName>, Broken> {
-        items_of(&self.venues.0, &self.halls.0, &self.performances.0, &self.maps, venue)
+    pub(super) fn venue_record_ids(&self, venue: u32) -> Result<Vec<RecordId>, FatalError> {
+        list_venue_records(&self.venues.0, &self.halls.0, &self.performances.0, &self.maps, venue)
     }
 
-    pub(super) fn put_map(&mut self, hall: HallId, version: u32, map: &SeatMap) -> Result<(), Broken> {
+    pub(super) fn put_map(&mut self, hall: HallId, version: u32, map: &SeatMap) -> Result<(), FatalError> {
         self.maps.insert((hall.0, version), encode(map).as_slice())?;
         Ok(())
     }
 
-    pub(super) fn remove_maps(&mut self, hall: HallId) -> Result<(), Broken> {
+    pub(super) fn remove_maps(&mut self, hall: HallId) -> Result<(), FatalError> {
         self.maps.retain_in((hall.0, 0)..=(hall.0, u32::MAX), |_version, _map| false)?;
         Ok(())
     }
 
-    pub(super) fn link(&mut self, parent: u128, child: u128) -> Result<(), Broken> {
+    pub(super) fn link_child(&mut self, parent: u128, child: u128) -> Result<(), FatalError> {
         self.children.insert((parent, child), ())?;
         Ok(())
     }
 
-    pub(super) fn unlink(&mut self, parent: u128, child: u128) -> Result<(), Broken> {
+    pub(super) fn unlink_child(&mut self, parent: u128, child: u128) -> Result<(), FatalError> {
         self.children.remove((parent, child))?;
         Ok(())
     }
 
-    pub(super) fn has_children(&self, parent: u128) -> Result<bool, Broken> {
+    pub(super) fn has_children(&self, parent: u128) -> Result<bool, FatalError> {
         Ok(self.children.range((parent, 0)..=(parent, u128::MAX))?.next().transpose()?.is_some())
     }
 
-    pub(super) fn children(&self, parent: u128) -> Result<Vec<u128>, Broken> {
+    pub(super) fn children(&self, parent: u128) -> Result<Vec<u128>, FatalError> {
         let mut children = Vec::new();
         for row in self.children.range((parent, 0)..=(parent, u128::MAX))? {
             children.push(row?.0.value().1);
@@ -261,34 +262,34 @@ impl<'t> Tables<'t> {
         Ok(children)
     }
 
-    pub(super) fn keyed(
+    pub(super) fn id_by_external_key(
         &self,
         owner: AccountId,
         kind: EntityKind,
         key: &str,
-    ) -> Result<Option<u128>, Broken> {
+    ) -> Result<Option<u128>, FatalError> {
         Ok(self.keys.get((owner.0, kind as u8, key))?.map(|id| id.value()))
     }
 
-    pub(super) fn put_key(
+    pub(super) fn put_external_key(
         &mut self,
         owner: AccountId,
         kind: EntityKind,
         key: Option<&str>,
         id: u128,
-    ) -> Result<(), Broken> {
+    ) -> Result<(), FatalError> {
         if let Some(key) = key {
             self.keys.insert((owner.0, kind as u8, key), id)?;
         }
         Ok(())
     }
 
-    pub(super) fn remove_key(
+    pub(super) fn remove_external_key(
         &mut self,
         owner: AccountId,
         kind: EntityKind,
         key: Option<&str>,
-    ) -> Result<(), Broken> {
+    ) -> Result<(), FatalError> {
         if let Some(key) = key {
             self.keys.remove((owner.0, kind as u8, key))?;
         }
@@ -297,28 +298,28 @@ impl<'t> Tables<'t> {
 }
 
 /// A table of entities by id.
-pub(super) struct Entities<'t>(Table<'t, u128, Records>);
+pub(super) struct EntityTable<'t>(Table<'t, u128, RecordBytes>);
 
-impl Entities<'_> {
-    pub(super) fn get<T: DeserializeOwned>(&self, id: u128) -> Result<Option<T>, Broken> {
+impl EntityTable<'_> {
+    pub(super) fn get<T: DeserializeOwned>(&self, id: u128) -> Result<Option<T>, FatalError> {
         self.0.get(id)?.map(|record| decode(record.value())).transpose()
     }
 
-    pub(super) fn put<T: Serialize>(&mut self, id: u128, entity: &T) -> Result<(), Broken> {
+    pub(super) fn put<T: Serialize>(&mut self, id: u128, entity: &T) -> Result<(), FatalError> {
         self.0.insert(id, encode(entity).as_slice())?;
         Ok(())
     }
 
-    pub(super) fn remove(&mut self, id: u128) -> Result<(), Broken> {
+    pub(super) fn remove(&mut self, id: u128) -> Result<(), FatalError> {
         self.0.remove(id)?;
         Ok(())
     }
 
-    fn record(&self, id: u128) -> Result<Option<Vec<u8>>, Broken> {
+    fn get_raw(&self, id: u128) -> Result<Option<Vec<u8>>, FatalError> {
         Ok(self.0.get(id)?.map(|record| record.value().to_vec()))
     }
 
-    fn put_record(&mut self, id: u128, record: Option<&[u8]>) -> Result<(), Broken> {
+    fn put_raw(&mut self, id: u128, record: Option<&[u8]>) -> Result<(), FatalError> {
         match record {
             Some(record) => drop(self.0.insert(id, record)?),
             None => drop(self.0.remove(id)?),
@@ -326,12 +327,14 @@ impl Entities<'_> {
         Ok(())
     }
 
-    pub(super) fn all<T: DeserializeOwned>(&self) -> Result<Vec<T>, Broken> {
-        entities(&self.0)
+    pub(super) fn all<T: DeserializeOwned>(&self) -> Result<Vec<T>, FatalError> {
+        read_entities(&self.0)
     }
 }
 
-fn migrations_in(table: &impl ReadableTable<u32, Records>) -> Result<BTreeMap<u32, Migration>, Broken> {
+fn read_migrations(
+    table: &impl ReadableTable<u32, RecordBytes>,
+) -> Result<BTreeMap<u32, MigrationStatus>, FatalError> {
     let rows = table.range::<u32>(..)?.map(|row| {
         let (venue, record) = row?;
         Ok((venue.value(), decode(record.value())?))
@@ -339,7 +342,9 @@ fn migrations_in(table: &impl ReadableTable<u32, Records>) -> Result<BTreeMap<u3
     rows.collect()
 }
 
-fn entities<T: DeserializeOwned>(table: &impl ReadableTable<u128, Records>) -> Result<Vec<T>, Broken> {
+fn read_entities<T: DeserializeOwned>(
+    table: &impl ReadableTable<u128, RecordBytes>,
+) -> Result<Vec<T>, FatalError> {
     let mut entities = Vec::new();
     for row in table.range::<u128>(..)? {
         entities.push(decode(row?.1.value())?);
@@ -350,22 +355,24 @@ fn entities<T: DeserializeOwned>(table: &impl ReadableTable<u128, Records>) -> R
 /// A read-only view of the tables as of one commit, for data that the in-memory copy lacks.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
-    names: Names,
+    names: TableNames,
 }
 
 impl<'t> Snapshot<'t> {
     /// Creates a view of the catalog in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
-        Self { state, names: Names::new(namespace) }
+        Self { state, names: TableNames::new(namespace) }
     }
 
     /// Loads one version of a hall's seat map.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn seat_map(&self, hall: HallId, version: u32) -> Result<Option<SeatMap>, Broken> {
-        let Some(maps) = self.table::<(u128, u32), Records>(&self.names.maps)? else { return Ok(None) };
+    pub fn seat_map(&self, hall: HallId, version: u32) -> Result<Option<SeatMap>, FatalError> {
+        let Some(maps) = self.open_table::<(u128, u32), RecordBytes>(&self.names.maps)? else {
+            return Ok(None);
+        };
         maps.get((hall.0, version))?.map(|record| decode(record.value())).transpose()
     }
 
@@ -373,29 +380,29 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn manifest(&self, venue: u32) -> Result<Vec<(ItemName, u128)>, Broken> {
+    pub fn manifest(&self, venue: u32) -> Result<Vec<(RecordId, u128)>, FatalError> {
         let tables = (
-            self.table::<u128, Records>(&self.names.venues)?,
-            self.table::<u128, Records>(&self.names.halls)?,
-            self.table::<u128, Records>(&self.names.performances)?,
-            self.table::<(u128, u32), Records>(&self.names.maps)?,
+            self.open_table::<u128, RecordBytes>(&self.names.venues)?,
+            self.open_table::<u128, RecordBytes>(&self.names.halls)?,
+            self.open_table::<u128, RecordBytes>(&self.names.performances)?,
+            self.open_table::<(u128, u32), RecordBytes>(&self.names.maps)?,
         );
         let (Some(venues), Some(halls), Some(performances), Some(maps)) = tables else {
             return Ok(Vec::new());
         };
         let mut manifest = Vec::new();
-        for name in items_of(&venues, &halls, &performances, &maps, venue)? {
+        for name in list_venue_records(&venues, &halls, &performances, &maps, venue)? {
             let table = match name.kind {
-                ItemKind::Venue => &venues,
-                ItemKind::Hall => &halls,
-                ItemKind::Performance => &performances,
-                ItemKind::Map => {
+                RecordKind::Venue => &venues,
+                RecordKind::Hall => &halls,
+                RecordKind::Performance => &performances,
+                RecordKind::Map => {
                     manifest.push((name, 0));
                     continue;
                 }
             };
             if let Some(record) = table.get(name.id)? {
-                manifest.push((name, hash_of(record.value())));
+                manifest.push((name, hash_record(record.value())));
             }
         }
         Ok(manifest)
@@ -406,27 +413,27 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn changed_since(&self, venue: u32, after_ms: u64) -> Result<Vec<ChangedItem>, Broken> {
+    pub fn changed_since(&self, venue: u32, after_ms: u64) -> Result<Vec<ChangedRecord>, FatalError> {
         let mut changed = Vec::new();
         for (name, hash) in self.manifest(venue)? {
-            let Some(record) = self.item(name)? else { continue };
+            let Some(record) = self.raw_record(name)? else { continue };
             let (label, updated_ms) = match name.kind {
-                ItemKind::Map => continue,
-                ItemKind::Venue => {
+                RecordKind::Map => continue,
+                RecordKind::Venue => {
                     let venue: Venue = decode(&record)?;
                     (venue.facts.name, venue.stamp.updated_ms)
                 }
-                ItemKind::Hall => {
+                RecordKind::Hall => {
                     let hall: Hall = decode(&record)?;
                     (hall.name, hall.stamp.updated_ms)
                 }
-                ItemKind::Performance => {
+                RecordKind::Performance => {
                     let shown: Performance = decode(&record)?;
                     (String::new(), shown.stamp.updated_ms)
                 }
             };
             if updated_ms > after_ms {
-                changed.push(ChangedItem { name, hash, label, updated_ms });
+                changed.push(ChangedRecord { name, hash, label, updated_ms });
             }
         }
         Ok(changed)
@@ -436,19 +443,19 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn item(&self, name: ItemName) -> Result<Option<Vec<u8>>, Broken> {
+    pub fn raw_record(&self, name: RecordId) -> Result<Option<Vec<u8>>, FatalError> {
         let table = match name.kind {
-            ItemKind::Venue => &self.names.venues,
-            ItemKind::Hall => &self.names.halls,
-            ItemKind::Performance => &self.names.performances,
-            ItemKind::Map => {
-                let Some(maps) = self.table::<(u128, u32), Records>(&self.names.maps)? else {
+            RecordKind::Venue => &self.names.venues,
+            RecordKind::Hall => &self.names.halls,
+            RecordKind::Performance => &self.names.performances,
+            RecordKind::Map => {
+                let Some(maps) = self.open_table::<(u128, u32), RecordBytes>(&self.names.maps)? else {
                     return Ok(None);
                 };
                 return Ok(maps.get((name.id, name.version))?.map(|record| record.value().to_vec()));
             }
         };
-        let Some(table) = self.table::<u128, Records>(table)? else { return Ok(None) };
+        let Some(table) = self.open_table::<u128, RecordBytes>(table)? else { return Ok(None) };
         Ok(table.get(name.id)?.map(|record| record.value().to_vec()))
     }
 
@@ -456,18 +463,18 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn news_lead(&self) -> Result<u64, Broken> {
-        let Some(meta) = self.table::<&'static str, u64>(&self.names.meta)? else { return Ok(0) };
-        Ok(meta.get(NEWS_LEAD)?.map_or(0, |lead| lead.value()))
+    pub fn change_stamp_offset(&self) -> Result<u64, FatalError> {
+        let Some(meta) = self.open_table::<&'static str, u64>(&self.names.meta)? else { return Ok(0) };
+        Ok(meta.get(STAMP_OFFSET_KEY)?.map_or(0, |lead| lead.value()))
     }
 
     /// Returns the last id counter value that this group issued.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn counter(&self) -> Result<u64, Broken> {
-        let Some(meta) = self.table::<&'static str, u64>(&self.names.meta)? else { return Ok(0) };
-        Ok(meta.get(LAST_COUNTER)?.map_or(0, |last| last.value()))
+    pub fn last_id_counter(&self) -> Result<u64, FatalError> {
+        let Some(meta) = self.open_table::<&'static str, u64>(&self.names.meta)? else { return Ok(0) };
+        Ok(meta.get(LAST_COUNTER_KEY)?.map_or(0, |last| last.value()))
     }
 
     /// Returns all entities as change events, except seat maps and venues that are migrating or have left
@@ -475,22 +482,22 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn all(&self) -> Result<Vec<Change>, Broken> {
-        let away = self.away()?;
+    pub fn all_as_changes(&self) -> Result<Vec<Change>, FatalError> {
+        let away = self.venues_elsewhere()?;
         let is_here = |owner: u32| !away.contains(&owner);
         let mut all = Vec::new();
-        self.each(&self.names.venues, |venue: Venue| {
+        self.for_each_entity(&self.names.venues, |venue: Venue| {
             if is_here(venue.id.partition()) {
                 all.push(Change::Venue(Arc::new(venue)));
             }
         })?;
-        self.each(&self.names.halls, |hall: Hall| {
+        self.for_each_entity(&self.names.halls, |hall: Hall| {
             if is_here(hall.id.partition()) {
                 all.push(Change::Hall(Arc::new(hall)));
             }
         })?;
-        self.each(&self.names.events, |event| all.push(Change::Event(Arc::new(event))))?;
-        self.each(&self.names.performances, |shown: Performance| {
+        self.for_each_entity(&self.names.events, |event| all.push(Change::Event(Arc::new(event))))?;
+        self.for_each_entity(&self.names.performances, |shown: Performance| {
             if is_here(shown.id.partition()) {
                 all.push(Change::Performance(Arc::new(shown)));
             }
@@ -503,13 +510,13 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn away(&self) -> Result<BTreeSet<u32>, Broken> {
-        let Some(table) = self.table::<u32, Records>(&self.names.migrations)? else {
+    pub fn venues_elsewhere(&self) -> Result<BTreeSet<u32>, FatalError> {
+        let Some(table) = self.open_table::<u32, RecordBytes>(&self.names.migrations)? else {
             return Ok(BTreeSet::new());
         };
-        let migrations = migrations_in(&table)?.into_iter();
+        let migrations = read_migrations(&table)?.into_iter();
         Ok(migrations
-            .filter(|(_venue, migration)| !migration.stage.is_told())
+            .filter(|(_venue, migration)| !migration.stage.publishes_changes())
             .map(|(venue, _)| venue)
             .collect())
     }
@@ -518,64 +525,70 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn seat_maps(&self) -> Result<Vec<(HallId, u32)>, Broken> {
-        let Some(maps) = self.table::<(u128, u32), Records>(&self.names.maps)? else { return Ok(Vec::new()) };
-        let (away, mut all) = (self.away()?, Vec::new());
+    pub fn seat_maps(&self) -> Result<Vec<(HallId, u32)>, FatalError> {
+        let Some(maps) = self.open_table::<(u128, u32), RecordBytes>(&self.names.maps)? else {
+            return Ok(Vec::new());
+        };
+        let (away, mut all) = (self.venues_elsewhere()?, Vec::new());
         for row in maps.range::<(u128, u32)>(..)? {
             let (hall, version) = row?.0.value();
-            if !away.contains(&owner_in(hall)) {
+            if !away.contains(&venue_number_of(hall)) {
                 all.push((HallId(hall), version));
             }
         }
         Ok(all)
     }
 
-    fn each<T: DeserializeOwned>(&self, name: &str, take: impl FnMut(T)) -> Result<(), Broken> {
-        let Some(table) = self.table::<u128, Records>(name)? else { return Ok(()) };
-        entities(&table)?.into_iter().for_each(take);
+    fn for_each_entity<T: DeserializeOwned>(
+        &self,
+        name: &str,
+        take: impl FnMut(T),
+    ) -> Result<(), FatalError> {
+        let Some(table) = self.open_table::<u128, RecordBytes>(name)? else { return Ok(()) };
+        read_entities(&table)?.into_iter().for_each(take);
         Ok(())
     }
 
-    fn table<K: redb::Key + 'static, V: redb::Value + 'static>(
+    fn open_table<K: redb::Key + 'static, V: redb::Value + 'static>(
         &self,
         name: &str,
-    ) -> Result<Option<ReadOnlyTable<K, V>>, Broken> {
+    ) -> Result<Option<ReadOnlyTable<K, V>>, FatalError> {
         read_table(self.state, name)
     }
 }
 
 /// Lists all records of a venue. Scans every entity key, because ids contain the venue number but are not
 /// sorted by it.
-fn items_of(
-    venues: &impl ReadableTable<u128, Records>,
-    halls: &impl ReadableTable<u128, Records>,
-    performances: &impl ReadableTable<u128, Records>,
-    maps: &impl ReadableTable<(u128, u32), Records>,
+fn list_venue_records(
+    venues: &impl ReadableTable<u128, RecordBytes>,
+    halls: &impl ReadableTable<u128, RecordBytes>,
+    performances: &impl ReadableTable<u128, RecordBytes>,
+    maps: &impl ReadableTable<(u128, u32), RecordBytes>,
     venue: u32,
-) -> Result<Vec<ItemName>, Broken> {
+) -> Result<Vec<RecordId>, FatalError> {
     let mut names = Vec::new();
-    of_venue(venues, ItemKind::Venue, venue, &mut names)?;
-    of_venue(halls, ItemKind::Hall, venue, &mut names)?;
-    for hall in names.clone().iter().filter(|name| name.kind == ItemKind::Hall) {
+    collect_record_ids(venues, RecordKind::Venue, venue, &mut names)?;
+    collect_record_ids(halls, RecordKind::Hall, venue, &mut names)?;
+    for hall in names.clone().iter().filter(|name| name.kind == RecordKind::Hall) {
         for row in maps.range((hall.id, 0)..=(hall.id, u32::MAX))? {
             let (id, version) = row?.0.value();
-            names.push(ItemName { kind: ItemKind::Map, id, version });
+            names.push(RecordId { kind: RecordKind::Map, id, version });
         }
     }
-    of_venue(performances, ItemKind::Performance, venue, &mut names)?;
+    collect_record_ids(performances, RecordKind::Performance, venue, &mut names)?;
     Ok(names)
 }
 
-fn of_venue(
-    table: &impl ReadableTable<u128, Records>,
-    kind: ItemKind,
+fn collect_record_ids(
+    table: &impl ReadableTable<u128, RecordBytes>,
+    kind: RecordKind,
     venue: u32,
-    names: &mut Vec<ItemName>,
-) -> Result<(), Broken> {
+    names: &mut Vec<RecordId>,
+) -> Result<(), FatalError> {
     for row in table.range::<u128>(..)? {
         let id = row?.0.value();
-        if owner_in(id) == venue {
-            names.push(ItemName { kind, id, version: 0 });
+        if venue_number_of(id) == venue {
+            names.push(RecordId { kind, id, version: 0 });
         }
     }
     Ok(())

@@ -4,70 +4,77 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use marquee_ledger::terms::{PerformanceStatus, RefundPolicy};
-use marquee_ledger::{AccountId, Broken, EventId, HallId, PerformanceId, Position, VenueId};
+use marquee_ledger::{AccountId, EventId, FatalError, HallId, LogPosition, PerformanceId, VenueId};
 use marquee_replication::Level;
 use marquee_search::matching::Query;
 use redb::ReadableDatabase as _;
 
-use super::command::{Action, By, Change, Command, Created, Offer, OfferedPrice, Outcome, Refusal};
-use super::copy::{CatalogCopy, Dirty};
-use super::entity::{Aid, EventFacts, EventKind, Pace, Point, Schedule, VenueFacts, VenueKind};
+use super::cache::{CatalogCache, DirtyEntities};
+use super::command::{
+    Action, Actor, Change, Command, CreatedEntity, OfferedPrice, Outcome, PerformanceOffer, Refusal,
+};
+use super::entity::{Aid, EventDetails, EventKind, HoldTimeouts, Point, Schedule, VenueDetails, VenueKind};
 use super::example::small_map;
-use super::part::{Catalog, Sales};
-use super::query::{CityName, EventFilter, Moment, NearZip, PlaceFilter};
+use super::part::{Catalog, LedgerAccess};
+use super::query::{CityName, EventFilter, LocationFilter, PostalCodeArea, TimeBound};
 use super::tables::{EntityKind, Snapshot};
-use crate::part::{Entry, Nobody, Part};
+use crate::part::{EntryContext, NoDependencies, Part};
 
-const OWNER: By = By { account: AccountId(1), operator: false };
-const STRANGER: By = By { account: AccountId(2), operator: false };
-const OPERATOR: By = By { account: AccountId(3), operator: true };
+const OWNER: Actor = Actor { account: AccountId(1), operator: false };
+const STRANGER: Actor = Actor { account: AccountId(2), operator: false };
+const OPERATOR: Actor = Actor { account: AccountId(3), operator: true };
 /// 2026-12-01T00:00:00Z.
 const NOW_MS: u64 = 1_796_083_200_000;
 const HOUR_MS: u64 = 3_600_000;
 
 /// A mock ledger that records commands, and can be set to refuse the next one.
 #[derive(Default)]
-struct Asked {
+struct MockLedger {
     commands: Vec<marquee_ledger::Command>,
     refusal: Option<marquee_ledger::Refusal>,
 }
 
-impl Sales for Asked {
+impl LedgerAccess for MockLedger {
     fn ask(
         &mut self,
         command: marquee_ledger::Command,
-    ) -> Result<Result<marquee_ledger::Outcome, marquee_ledger::Refusal>, Broken> {
+    ) -> Result<Result<marquee_ledger::Outcome, marquee_ledger::Refusal>, FatalError> {
         self.commands.push(command);
         Ok(self.refusal.take().map_or(Ok(marquee_ledger::Outcome::Done), Err))
     }
 }
 
-struct Bench {
+struct Fixture {
     state: redb::Database,
     part: Catalog,
-    copy: Arc<CatalogCopy>,
-    ledger: Asked,
+    copy: Arc<CatalogCache>,
+    ledger: MockLedger,
 }
 
-impl Bench {
+impl Fixture {
     fn new() -> Self {
         let state =
             redb::Database::builder().create_with_backend(redb::backends::InMemoryBackend::new()).unwrap();
-        let copy = Arc::new(CatalogCopy::default());
+        let copy = Arc::new(CatalogCache::default());
         let mut part = Catalog::new("g1");
         let write = state.begin_write().unwrap();
         part.open(&write, &mut Vec::new()).unwrap();
         write.commit().unwrap();
-        Self { state, part, copy, ledger: Asked::default() }
+        Self { state, part, copy, ledger: MockLedger::default() }
     }
 
-    fn ask(&mut self, by: By, action: Action) -> Result<Outcome, Refusal> {
+    fn apply_command(&mut self, by: Actor, action: Action) -> Result<Outcome, Refusal> {
         let write = self.state.begin_write().unwrap();
-        let at = Position { index: 1, now_ms: NOW_MS };
+        let at = LogPosition { index: 1, now_ms: NOW_MS };
         let mut changes: Vec<Change> = Vec::new();
         let command = Command { by, action };
-        let mut entry =
-            Entry { state: &write, at, level: Level::FIRST, sales: &mut self.ledger, residents: &Nobody };
+        let mut entry = EntryContext {
+            state: &write,
+            at,
+            level: Level::FIRST,
+            sales: &mut self.ledger,
+            residents: &NoDependencies,
+        };
         let answer = self.part.apply(&mut entry, &command, &mut changes).unwrap();
         write.commit().unwrap();
         assert!(answer.is_ok() || changes.is_empty(), "a refusal changes nothing");
@@ -75,15 +82,15 @@ impl Bench {
         answer
     }
 
-    fn create(&mut self, action: Action) -> Created {
-        match self.ask(OWNER, action) {
+    fn create(&mut self, action: Action) -> CreatedEntity {
+        match self.apply_command(OWNER, action) {
             Ok(Outcome::Created(created)) => created[0],
             other => panic!("not created: {other:?}"),
         }
     }
 
-    fn venue(&mut self, name: &str, city: &str, zip: &str, at: (f64, f64), zone: &str) -> VenueId {
-        let facts = VenueFacts {
+    fn create_venue(&mut self, name: &str, city: &str, zip: &str, at: (f64, f64), zone: &str) -> VenueId {
+        let facts = VenueDetails {
             name: name.to_owned(),
             kind: VenueKind::Theater,
             address: "1 Main Street".to_owned(),
@@ -94,51 +101,57 @@ impl Bench {
             point: Point::from_degrees(at.0, at.1),
             time_zone: zone.to_owned(),
         };
-        let Created::Venue(id) = self.create(Action::CreateVenue { number: None, key: None, facts }) else {
+        let CreatedEntity::Venue(id) = self.create(Action::CreateVenue { number: None, key: None, facts })
+        else {
             panic!()
         };
         id
     }
 
-    fn hall(&mut self, venue: VenueId) -> HallId {
+    fn create_hall(&mut self, venue: VenueId) -> HallId {
         let seat_map = Box::new(small_map());
         let create = Action::CreateHall { venue, key: None, name: "Main".to_owned(), seat_map };
-        let Created::Hall(id) = self.create(create) else { panic!() };
+        let CreatedEntity::Hall(id) = self.create(create) else { panic!() };
         id
     }
 
-    fn event(&mut self, kind: EventKind, title: &str) -> EventId {
-        let events = vec![(None, event(kind, title))];
-        let Created::Event(id) = self.create(Action::CreateEvents { events }) else { panic!() };
+    fn create_event(&mut self, kind: EventKind, title: &str) -> EventId {
+        let events = vec![(None, event_details(kind, title))];
+        let CreatedEntity::Event(id) = self.create(Action::CreateEvents { events }) else { panic!() };
         id
     }
 
-    fn performance(&mut self, event: EventId, hall: HallId, in_hours: u64) -> PerformanceId {
-        let create =
-            Action::CreatePerformance { key: None, event, event_owner: None, hall, offer: offer(in_hours) };
-        let Created::Performance(id) = self.create(create) else { panic!() };
+    fn create_performance(&mut self, event: EventId, hall: HallId, in_hours: u64) -> PerformanceId {
+        let create = Action::CreatePerformance {
+            key: None,
+            event,
+            event_owner: None,
+            hall,
+            offer: offer_in_hours(in_hours),
+        };
+        let CreatedEntity::Performance(id) = self.create(create) else { panic!() };
         id
     }
 
-    fn titles(&self, filter: &EventFilter) -> Vec<String> {
+    fn matching_titles(&self, filter: &EventFilter) -> Vec<String> {
         let page = self.copy.read().events(filter, None, NOW_MS, 200);
         assert_eq!(page.next, None);
         page.items.into_iter().map(|listed| listed.event.facts.title.clone()).collect()
     }
 }
 
-fn event(kind: EventKind, title: &str) -> EventFacts {
-    EventFacts {
+fn event_details(kind: EventKind, title: &str) -> EventDetails {
+    EventDetails {
         kind,
         title: title.to_owned(),
         performers: vec!["Zoë Ångström".to_owned()],
         language: "en".to_owned(),
         duration_min: Some(90),
-        ..EventFacts::default()
+        ..EventDetails::default()
     }
 }
 
-fn schedule(in_hours: u64) -> Schedule {
+fn schedule_in_hours(in_hours: u64) -> Schedule {
     let starts_at_ms = NOW_MS + in_hours * HOUR_MS;
     Schedule {
         starts_at_ms,
@@ -149,10 +162,10 @@ fn schedule(in_hours: u64) -> Schedule {
     }
 }
 
-fn offer(in_hours: u64) -> Offer {
-    Offer {
+fn offer_in_hours(in_hours: u64) -> PerformanceOffer {
+    PerformanceOffer {
         seat_map_version: None,
-        schedule: schedule(in_hours),
+        schedule: schedule_in_hours(in_hours),
         currency: "USD".parse().unwrap(),
         concessions: vec!["adult".to_owned(), "child".to_owned()],
         prices: vec![
@@ -161,30 +174,31 @@ fn offer(in_hours: u64) -> Offer {
         ],
         refund: RefundPolicy { until_ms_before: 0, share_basis_points: 10_000, halves_up: false },
         ticket_limit: 8,
-        pace: Pace { hold_ms: 600_000, extension_ms: 300_000, payment_ms: 600_000 },
+        pace: HoldTimeouts { hold_ms: 600_000, extension_ms: 300_000, payment_ms: 600_000 },
         accessibility: BTreeSet::from([Aid::Captions]),
         formats: None,
     }
 }
 
 /// Sets up a venue in Oakland with one hall, and one event with a performance there in 20 hours.
-fn oakland() -> (Bench, VenueId, HallId, EventId, PerformanceId) {
-    let mut bench = Bench::new();
-    let venue = bench.venue("Fox Theater", "Oakland", "94612", (37.808, -122.270), "America/Los_Angeles");
-    let hall = bench.hall(venue);
-    let event = bench.event(EventKind::Concert, "Harbour Lights");
-    let performance = bench.performance(event, hall, 20);
+fn oakland_fixture() -> (Fixture, VenueId, HallId, EventId, PerformanceId) {
+    let mut bench = Fixture::new();
+    let venue =
+        bench.create_venue("Fox Theater", "Oakland", "94612", (37.808, -122.270), "America/Los_Angeles");
+    let hall = bench.create_hall(venue);
+    let event = bench.create_event(EventKind::Concert, "Harbour Lights");
+    let performance = bench.create_performance(event, hall, 20);
     (bench, venue, hall, event, performance)
 }
 
 #[test]
 fn ids_contain_the_venue_and_creation_also_updates_the_ledger() {
-    let (mut bench, venue, hall, event, performance) = oakland();
+    let (mut bench, venue, hall, event, performance) = oakland_fixture();
     assert_eq!(
         (hall.partition(), performance.partition(), event.partition()),
         (venue.partition(), venue.partition(), 0)
     );
-    let second = bench.venue("Club", "Oakland", "94607", (37.8, -122.3), "America/Los_Angeles");
+    let second = bench.create_venue("Club", "Oakland", "94607", (37.8, -122.3), "America/Los_Angeles");
     assert_ne!(second.partition(), venue.partition());
     let asked = std::mem::take(&mut bench.ledger.commands);
     let [marquee_ledger::Command::DefineLayout { hall: defined, version: 1, layout }, open] =
@@ -203,12 +217,12 @@ fn ids_contain_the_venue_and_creation_also_updates_the_ledger() {
 
 #[test]
 fn ledger_refusal_leaves_the_catalog_unchanged() {
-    let (mut bench, _, hall, event, performance) = oakland();
+    let (mut bench, _, hall, event, performance) = oakland_fixture();
     let before = bench.copy.read().performance(performance).cloned().unwrap();
     let in_use = marquee_ledger::Refusal::SeatsInUse { first: 3, count: 1 };
     let actions = [
-        Action::UpdatePerformance { performance, version: Some(1), offer: offer(30) },
-        Action::Reschedule { performance, version: Some(1), schedule: schedule(30) },
+        Action::UpdatePerformance { performance, version: Some(1), offer: offer_in_hours(30) },
+        Action::Reschedule { performance, version: Some(1), schedule: schedule_in_hours(30) },
         Action::CancelPerformance { performance, version: Some(1), reason: "Fire".to_owned() },
         Action::DeletePerformance { performance, version: Some(1) },
         Action::CreatePerformance {
@@ -216,68 +230,75 @@ fn ledger_refusal_leaves_the_catalog_unchanged() {
             event,
             event_owner: None,
             hall,
-            offer: offer(9),
+            offer: offer_in_hours(9),
         },
         Action::PutSeatMap { hall, version: Some(1), seat_map: Box::new(small_map()) },
     ];
     for action in actions {
         bench.ledger.refusal = Some(in_use.clone());
-        assert_eq!(bench.ask(OWNER, action), Err(Refusal::Sale(in_use.clone())));
+        assert_eq!(bench.apply_command(OWNER, action), Err(Refusal::Sale(in_use.clone())));
     }
     let index = bench.copy.read();
     assert_eq!(index.performance(performance), Some(&before));
     assert_eq!(index.performances_of(event).count(), 1);
     assert_eq!(index.hall(hall).unwrap().maps.len(), 1);
-    assert_eq!(index.keyed(OWNER.account, EntityKind::Performance, "k"), None);
+    assert_eq!(index.id_by_external_key(OWNER.account, EntityKind::Performance, "k"), None);
 }
 
 #[test]
 fn update_with_stale_version_is_refused() {
-    let (mut bench, _, _, id, _) = oakland();
-    let write = |version| Action::UpdateEvent { event: id, version, facts: event(EventKind::Talk, "Second") };
-    assert_eq!(bench.ask(OWNER, write(Some(1))), Ok(Outcome::Updated { version: 2 }));
-    assert_eq!(bench.ask(OWNER, write(Some(1))), Err(Refusal::Stale { version: 2 }));
-    assert_eq!(bench.ask(OWNER, write(None)), Ok(Outcome::Updated { version: 3 }));
+    let (mut bench, _, _, id, _) = oakland_fixture();
+    let write =
+        |version| Action::UpdateEvent { event: id, version, facts: event_details(EventKind::Talk, "Second") };
+    assert_eq!(bench.apply_command(OWNER, write(Some(1))), Ok(Outcome::Updated { version: 2 }));
+    assert_eq!(bench.apply_command(OWNER, write(Some(1))), Err(Refusal::Stale { version: 2 }));
+    assert_eq!(bench.apply_command(OWNER, write(None)), Ok(Outcome::Updated { version: 3 }));
     assert_eq!(bench.copy.read().event(id).unwrap().stamp.version, 3);
 }
 
 #[test]
 fn only_the_owner_or_an_operator_can_modify() {
-    let (mut bench, venue, hall, id, performance) = oakland();
+    let (mut bench, venue, hall, id, performance) = oakland_fixture();
     let actions = || {
         [
-            Action::UpdateEvent { event: id, version: None, facts: event(EventKind::Talk, "Mine") },
+            Action::UpdateEvent { event: id, version: None, facts: event_details(EventKind::Talk, "Mine") },
             Action::RenameHall { hall, version: None, name: "Mine".to_owned() },
-            Action::CreatePerformance { key: None, event: id, event_owner: None, hall, offer: offer(9) },
-            Action::Reschedule { performance, version: None, schedule: schedule(30) },
+            Action::CreatePerformance {
+                key: None,
+                event: id,
+                event_owner: None,
+                hall,
+                offer: offer_in_hours(9),
+            },
+            Action::Reschedule { performance, version: None, schedule: schedule_in_hours(30) },
             Action::DeletePerformance { performance, version: None },
             Action::DeleteVenue { venue, version: None },
         ]
     };
     for action in actions() {
-        assert_eq!(bench.ask(STRANGER, action), Err(Refusal::NotYours));
+        assert_eq!(bench.apply_command(STRANGER, action), Err(Refusal::NotYours));
     }
     let renamed = Action::RenameHall { hall, version: None, name: "Great Hall".to_owned() };
-    assert!(bench.ask(OPERATOR, renamed).is_ok());
+    assert!(bench.apply_command(OPERATOR, renamed).is_ok());
     let index = bench.copy.read();
     assert_eq!(index.hall(hall).unwrap().stamp.owner, OWNER.account, "the hall keeps its owner");
 }
 
 #[test]
 fn entities_with_performances_cannot_be_deleted() {
-    let (mut bench, venue, hall, event, performance) = oakland();
+    let (mut bench, venue, hall, event, performance) = oakland_fixture();
     let remove_venue = || Action::DeleteVenue { venue, version: None };
     for action in [
         remove_venue(),
         Action::DeleteHall { hall, version: None },
         Action::DeleteEvent { event, version: None },
     ] {
-        assert_eq!(bench.ask(OWNER, action), Err(Refusal::HasPerformances));
+        assert_eq!(bench.apply_command(OWNER, action), Err(Refusal::HasPerformances));
     }
     let withdraw = Action::DeletePerformance { performance, version: None };
-    assert_eq!(bench.ask(OWNER, withdraw), Ok(Outcome::Deleted));
-    assert_eq!(bench.ask(OWNER, remove_venue()), Ok(Outcome::Deleted));
-    assert_eq!(bench.ask(OWNER, remove_venue()), Err(Refusal::UnknownVenue));
+    assert_eq!(bench.apply_command(OWNER, withdraw), Ok(Outcome::Deleted));
+    assert_eq!(bench.apply_command(OWNER, remove_venue()), Ok(Outcome::Deleted));
+    assert_eq!(bench.apply_command(OWNER, remove_venue()), Err(Refusal::UnknownVenue));
     let read = bench.state.begin_read().unwrap();
     assert_eq!(Snapshot::new(&read, "g1").seat_map(hall, 1).unwrap(), None, "its halls were deleted with it");
     let index = bench.copy.read();
@@ -286,56 +307,62 @@ fn entities_with_performances_cannot_be_deleted() {
 
 #[test]
 fn external_key_is_unique_per_owner_and_freed_on_delete() {
-    let mut bench = Bench::new();
-    let keyed = |key: &str| (Some(key.to_owned()), event(EventKind::Movie, key));
+    let mut bench = Fixture::new();
+    let keyed = |key: &str| (Some(key.to_owned()), event_details(EventKind::Movie, key));
     let create = |keys: &[&str]| Action::CreateEvents { events: keys.iter().map(|key| keyed(key)).collect() };
-    let Created::Event(first) = bench.create(create(&["a"])) else { panic!() };
-    let taken = Refusal::KeyTaken { key: "a".to_owned(), by: Created::Event(first) };
-    assert_eq!(bench.ask(OWNER, create(&["b", "a"])), Err(taken));
-    assert!(matches!(bench.ask(OWNER, create(&["b", "b"])), Err(Refusal::Invalid(_))));
+    let CreatedEntity::Event(first) = bench.create(create(&["a"])) else { panic!() };
+    let taken = Refusal::KeyTaken { key: "a".to_owned(), by: CreatedEntity::Event(first) };
+    assert_eq!(bench.apply_command(OWNER, create(&["b", "a"])), Err(taken));
+    assert!(matches!(bench.apply_command(OWNER, create(&["b", "b"])), Err(Refusal::Invalid(_))));
     assert_eq!(bench.copy.read().events.len(), 1, "a rejected batch creates nothing");
-    assert!(bench.ask(STRANGER, create(&["a"])).is_ok(), "keys are scoped to their owner");
-    assert_eq!(bench.ask(OWNER, Action::DeleteEvent { event: first, version: None }), Ok(Outcome::Deleted));
-    assert!(bench.ask(OWNER, create(&["a"])).is_ok());
+    assert!(bench.apply_command(STRANGER, create(&["a"])).is_ok(), "keys are scoped to their owner");
+    assert_eq!(
+        bench.apply_command(OWNER, Action::DeleteEvent { event: first, version: None }),
+        Ok(Outcome::Deleted)
+    );
+    assert!(bench.apply_command(OWNER, create(&["a"])).is_ok());
 }
 
 #[test]
 fn seat_map_versions_are_immutable() {
-    let (mut bench, _, hall, _, performance) = oakland();
+    let (mut bench, _, hall, _, performance) = oakland_fixture();
     let mut wider = small_map();
     wider.width += 500;
     let put =
         |map: &super::SeatMap| Action::PutSeatMap { hall, version: None, seat_map: Box::new(map.clone()) };
-    assert!(bench.ask(OWNER, put(&wider)).is_ok());
+    assert!(bench.apply_command(OWNER, put(&wider)).is_ok());
     let read = bench.state.begin_read().unwrap();
     let maps = Snapshot::new(&read, "g1");
     assert_eq!(maps.seat_map(hall, 1).unwrap(), Some(small_map()));
     assert_eq!(maps.seat_map(hall, 2).unwrap().as_ref(), Some(&wider));
     assert_eq!(bench.copy.read().performance(performance).unwrap().seat_map_version, 1);
-    let moved = Offer { seat_map_version: Some(2), ..offer(20) };
+    let moved = PerformanceOffer { seat_map_version: Some(2), ..offer_in_hours(20) };
     let update = |offer| Action::UpdatePerformance { performance, version: None, offer };
-    assert!(bench.ask(OWNER, update(moved)).is_ok());
-    assert!(bench.ask(OWNER, update(offer(21))).is_ok());
+    assert!(bench.apply_command(OWNER, update(moved)).is_ok());
+    assert!(bench.apply_command(OWNER, update(offer_in_hours(21))).is_ok());
     assert_eq!(
         bench.copy.read().performance(performance).unwrap().seat_map_version,
         2,
         "an omitted seat map version stays unchanged"
     );
-    let ahead = Offer { seat_map_version: Some(3), ..offer(20) };
-    assert_eq!(bench.ask(OWNER, update(ahead)), Err(Refusal::UnknownSeatMap { version: 3 }));
+    let ahead = PerformanceOffer { seat_map_version: Some(3), ..offer_in_hours(20) };
+    assert_eq!(bench.apply_command(OWNER, update(ahead)), Err(Refusal::UnknownSeatMap { version: 3 }));
     wider.seats.y.pop();
-    assert!(matches!(bench.ask(OWNER, put(&wider)), Err(Refusal::Invalid(_))));
+    assert!(matches!(bench.apply_command(OWNER, put(&wider)), Err(Refusal::Invalid(_))));
 }
 
 #[test]
 fn price_must_refer_to_a_known_category_and_concession() {
-    let (mut bench, _, hall, event, _) = oakland();
+    let (mut bench, _, hall, event, _) = oakland_fixture();
     let mut priced = |category: &str, concession: &str| {
-        let mut offer = offer(20);
+        let mut offer = offer_in_hours(20);
         offer.prices[1].category = category.to_owned();
         offer.prices[1].concession = concession.to_owned();
         bench
-            .ask(OWNER, Action::CreatePerformance { key: None, event, event_owner: None, hall, offer })
+            .apply_command(
+                OWNER,
+                Action::CreatePerformance { key: None, event, event_owner: None, hall, offer },
+            )
             .map(|_| ())
     };
     let category = Refusal::UnknownCategory { category: "box".to_owned(), price: 1 };
@@ -347,12 +374,12 @@ fn price_must_refer_to_a_known_category_and_concession() {
 
 #[test]
 fn a_cancelled_performance_is_shown_as_such_and_not_offered() {
-    let (mut bench, _, _, event, performance) = oakland();
+    let (mut bench, _, _, event, performance) = oakland_fixture();
     let cancel = Action::CancelPerformance { performance, version: Some(1), reason: "Storm".to_owned() };
-    assert_eq!(bench.ask(OWNER, cancel), Ok(Outcome::Updated { version: 2 }));
+    assert_eq!(bench.apply_command(OWNER, cancel), Ok(Outcome::Updated { version: 2 }));
     let again = Action::CancelPerformance { performance, version: None, reason: "Flood".to_owned() };
     let cancelled = Refusal::Sale(marquee_ledger::Refusal::PerformanceCancelled);
-    assert_eq!(bench.ask(OWNER, again), Err(cancelled));
+    assert_eq!(bench.apply_command(OWNER, again), Err(cancelled));
     let index = bench.copy.read();
     let known = index.performance(performance).unwrap();
     assert_eq!((known.status, known.cancelled_because.as_str()), (PerformanceStatus::Cancelled, "Storm"));
@@ -362,9 +389,13 @@ fn a_cancelled_performance_is_shown_as_such_and_not_offered() {
 
 #[test]
 fn in_memory_copy_is_identical_after_reopening() {
-    let (mut bench, venue, hall, event, performance) = oakland();
-    assert!(bench.ask(OWNER, Action::RenameHall { hall, version: None, name: "Big".to_owned() }).is_ok());
-    let copy = Arc::new(CatalogCopy::default());
+    let (mut bench, venue, hall, event, performance) = oakland_fixture();
+    assert!(
+        bench
+            .apply_command(OWNER, Action::RenameHall { hall, version: None, name: "Big".to_owned() })
+            .is_ok()
+    );
+    let copy = Arc::new(CatalogCache::default());
     let write = bench.state.begin_write().unwrap();
     let mut all = Vec::new();
     Catalog::new("g1").open(&write, &mut all).unwrap();
@@ -382,64 +413,73 @@ fn in_memory_copy_is_identical_after_reopening() {
 
 #[test]
 fn events_are_filtered_by_kind_words_location_and_time() {
-    let (mut bench, _, hall, concert, _) = oakland();
-    bench.performance(concert, hall, 80);
-    let york = bench.venue("Radio Hall", "New York", "10020", (40.76, -73.98), "America/New_York");
-    let york_hall = bench.hall(york);
-    let movie = bench.event(EventKind::Movie, "Café Noir");
+    let (mut bench, _, hall, concert, _) = oakland_fixture();
+    bench.create_performance(concert, hall, 80);
+    let york = bench.create_venue("Radio Hall", "New York", "10020", (40.76, -73.98), "America/New_York");
+    let york_hall = bench.create_hall(york);
+    let movie = bench.create_event(EventKind::Movie, "Café Noir");
     // 22:00 on December 1 in New York, 03:00 on December 2 in UTC.
-    bench.performance(movie, york_hall, 27);
-    bench.performance(movie, hall, 60);
-    bench.event(EventKind::Talk, "Unscheduled");
-    bench.performance(movie, york_hall, 10);
+    bench.create_performance(movie, york_hall, 27);
+    bench.create_performance(movie, hall, 60);
+    bench.create_event(EventKind::Talk, "Unscheduled");
+    bench.create_performance(movie, york_hall, 10);
 
     let all = EventFilter::default;
-    assert_eq!(bench.titles(&all()), ["Café Noir", "Harbour Lights", "Unscheduled"]);
+    assert_eq!(bench.matching_titles(&all()), ["Café Noir", "Harbour Lights", "Unscheduled"]);
     let kind = EventFilter { kind: Some(EventKind::Movie), ..all() };
-    assert_eq!(bench.titles(&kind), ["Café Noir"]);
+    assert_eq!(bench.matching_titles(&kind), ["Café Noir"]);
     let words = |text: &str| EventFilter { query: Query::new(text), ..all() };
-    assert_eq!(bench.titles(&words("cafe")), ["Café Noir"]);
-    assert_eq!(bench.titles(&words("oakland")), ["Harbour Lights", "Café Noir"], "by the venue's city");
+    assert_eq!(bench.matching_titles(&words("cafe")), ["Café Noir"]);
     assert_eq!(
-        bench.titles(&words("radio noir")),
+        bench.matching_titles(&words("oakland")),
+        ["Harbour Lights", "Café Noir"],
+        "by the venue's city"
+    );
+    assert_eq!(
+        bench.matching_titles(&words("radio noir")),
         ["Café Noir"],
         "words match across the event and its venue"
     );
-    assert_eq!(bench.titles(&words("radio harbour")), [""; 0]);
-    assert_eq!(bench.titles(&words("unsched")), ["Unscheduled"]);
+    assert_eq!(bench.matching_titles(&words("radio harbour")), [""; 0]);
+    assert_eq!(bench.matching_titles(&words("unsched")), ["Unscheduled"]);
     let city = |city: &str| EventFilter {
-        place: PlaceFilter { city: Some(CityName::new(city)), zip: None },
+        place: LocationFilter { city: Some(CityName::new(city)), zip: None },
         ..all()
     };
-    assert_eq!(bench.titles(&city("new york")), ["Café Noir"]);
-    assert_eq!(bench.titles(&city("New York, CA")), [""; 0], "the state must match too");
-    assert_eq!(bench.titles(&city("york")), [""; 0], "a city matches only by its full name");
+    assert_eq!(bench.matching_titles(&city("new york")), ["Café Noir"]);
+    assert_eq!(bench.matching_titles(&city("New York, CA")), [""; 0], "the state must match too");
+    assert_eq!(bench.matching_titles(&city("york")), [""; 0], "a city matches only by its full name");
     let day = |from: &str, to: &str| EventFilter {
-        from: Some(Moment::Day(from.parse().unwrap())),
-        to: Some(Moment::Day(to.parse().unwrap())),
+        from: Some(TimeBound::Day(from.parse().unwrap())),
+        to: Some(TimeBound::Day(to.parse().unwrap())),
         ..all()
     };
-    assert_eq!(bench.titles(&day("2026-12-01", "2026-12-01")), ["Café Noir", "Harbour Lights"]);
-    assert_eq!(bench.titles(&day("2026-12-02", "2026-12-02")), [""; 0], "days are in the venue's time zone");
-    assert_eq!(bench.titles(&day("2026-12-03", "2026-12-03")), ["Café Noir"]);
-    let until = EventFilter { to: Some(Moment::Instant(NOW_MS + 10 * HOUR_MS)), ..all() };
-    assert_eq!(bench.titles(&until), [""; 0], "the end of the range is exclusive");
+    assert_eq!(bench.matching_titles(&day("2026-12-01", "2026-12-01")), ["Café Noir", "Harbour Lights"]);
+    assert_eq!(
+        bench.matching_titles(&day("2026-12-02", "2026-12-02")),
+        [""; 0],
+        "days are in the venue's time zone"
+    );
+    assert_eq!(bench.matching_titles(&day("2026-12-03", "2026-12-03")), ["Café Noir"]);
+    let until = EventFilter { to: Some(TimeBound::Instant(NOW_MS + 10 * HOUR_MS)), ..all() };
+    assert_eq!(bench.matching_titles(&until), [""; 0], "the end of the range is exclusive");
     let there = EventFilter { venue: Some(york), ..all() };
-    assert_eq!(bench.titles(&there), ["Café Noir"]);
+    assert_eq!(bench.matching_titles(&there), ["Café Noir"]);
 }
 
 #[test]
 fn venues_near_a_postal_code_come_nearest_first() {
-    let (mut bench, oakland, ..) = oakland();
-    let city = bench.venue("Opera", "San Francisco", "94102", (37.778, -122.421), "America/Los_Angeles");
-    let unknown = bench.venue("Barn", "Elsewhere", "94612", (0.0, 0.0), "America/Los_Angeles");
+    let (mut bench, oakland, ..) = oakland_fixture();
+    let city =
+        bench.create_venue("Opera", "San Francisco", "94102", (37.778, -122.421), "America/Los_Angeles");
+    let unknown = bench.create_venue("Barn", "Elsewhere", "94612", (0.0, 0.0), "America/Los_Angeles");
     let list = |radius_km| {
-        let zip = NearZip {
+        let zip = PostalCodeArea {
             zip: "94612".to_owned(),
             centre: marquee_search::places::Point::new(37.81, -122.27),
             radius_km,
         };
-        let place = PlaceFilter { city: None, zip: Some(zip) };
+        let place = LocationFilter { city: None, zip: Some(zip) };
         let found = bench.copy.read().venues(&place, &Query::default(), 0, 10).items;
         found.into_iter().map(|listed| listed.venue.id).collect::<Vec<_>>()
     };
@@ -453,14 +493,14 @@ fn venues_near_a_postal_code_come_nearest_first() {
 
 #[test]
 fn pagination_returns_each_event_once_for_any_page_size() {
-    let (mut bench, _, hall, ..) = oakland();
+    let (mut bench, _, hall, ..) = oakland_fixture();
     for nth in 0..7 {
-        let event = bench.event(EventKind::Talk, &format!("Talk {nth}"));
+        let event = bench.create_event(EventKind::Talk, &format!("Talk {nth}"));
         for repeat in 0..nth % 3 {
-            bench.performance(event, hall, 5 + nth % 2 + repeat);
+            bench.create_performance(event, hall, 5 + nth % 2 + repeat);
         }
     }
-    let whole = bench.titles(&EventFilter::default());
+    let whole = bench.matching_titles(&EventFilter::default());
     assert_eq!(whole.len(), 8);
     for limit in 1..9 {
         let (mut seen, mut cursor) = (Vec::new(), None);
@@ -481,9 +521,9 @@ fn pagination_returns_each_event_once_for_any_page_size() {
 
 #[test]
 fn performances_are_paginated_by_start_time() {
-    let (mut bench, _, hall, event, first) = oakland();
-    let third = bench.performance(event, hall, 40);
-    let second = bench.performance(event, hall, 30);
+    let (mut bench, _, hall, event, first) = oakland_fixture();
+    let third = bench.create_performance(event, hall, 40);
+    let second = bench.create_performance(event, hall, 30);
     let index = bench.copy.read();
     let one = index.performances(event, None, None, None, 2);
     let ids: Vec<_> = one.items.iter().map(|shown| shown.id).collect();
@@ -497,31 +537,31 @@ fn performances_are_paginated_by_start_time() {
 
 #[test]
 fn unknown_ids_are_filtered_and_changes_are_drained_once() {
-    let mut bench = Bench::new();
-    let venue = bench.venue("Fox", "Oakland", "94612", (37.8, -122.3), "America/Los_Angeles");
-    let hall = bench.hall(venue);
-    let shown = bench.event(EventKind::Concert, "Harbour Lights");
-    let other = bench.event(EventKind::Concert, "Nowhere");
-    let performance = bench.performance(shown, hall, 24);
+    let mut bench = Fixture::new();
+    let venue = bench.create_venue("Fox", "Oakland", "94612", (37.8, -122.3), "America/Los_Angeles");
+    let hall = bench.create_hall(venue);
+    let shown = bench.create_event(EventKind::Concert, "Harbour Lights");
+    let other = bench.create_event(EventKind::Concert, "Nowhere");
+    let performance = bench.create_performance(shown, hall, 24);
     for id in [venue.0, hall.0, shown.0, other.0, performance.0] {
-        assert!(bench.copy.may_have(id));
+        assert!(bench.copy.may_contain(id));
     }
-    let strangers = (0..1_000).filter(|id| bench.copy.may_have(1 << 100 | *id)).count();
+    let strangers = (0..1_000).filter(|id| bench.copy.may_contain(1 << 100 | *id)).count();
     assert!(strangers < 30, "{strangers} false positives among 1,000 unknown ids");
 
-    let dirty = bench.copy.drain();
+    let dirty = bench.copy.drain_dirty();
     assert_eq!((dirty.events, dirty.venues), (BTreeSet::from([shown, other]), BTreeSet::from([venue])));
-    assert_eq!(bench.copy.drain(), Dirty::default());
+    assert_eq!(bench.copy.drain_dirty(), DirtyEntities::default());
     // Renaming a venue marks all its events as changed.
-    let facts = VenueFacts {
+    let facts = VenueDetails {
         name: "Fox Theater".to_owned(),
         ..bench.copy.read().venue(venue).unwrap().facts.clone()
     };
-    bench.ask(OWNER, Action::UpdateVenue { venue, version: None, facts }).unwrap();
-    let dirty = bench.copy.drain();
+    bench.apply_command(OWNER, Action::UpdateVenue { venue, version: None, facts }).unwrap();
+    let dirty = bench.copy.drain_dirty();
     assert_eq!((dirty.events, dirty.venues), (BTreeSet::from([shown]), BTreeSet::from([venue])));
-    bench.ask(OWNER, Action::DeletePerformance { performance, version: None }).unwrap();
-    assert_eq!(bench.copy.drain().events, BTreeSet::from([shown]));
-    let before = bench.copy.read().ahead_of(shown, 0).count();
+    bench.apply_command(OWNER, Action::DeletePerformance { performance, version: None }).unwrap();
+    assert_eq!(bench.copy.drain_dirty().events, BTreeSet::from([shown]));
+    let before = bench.copy.read().upcoming_for_event(shown, 0).count();
     assert_eq!(before, 0);
 }

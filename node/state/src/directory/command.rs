@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::migration::Departure;
+use marquee_ledger::migration::HandoverPoint;
 use marquee_replication::{GroupId, NodeId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::entity::{
-    GroupKind, GroupRecord, NewcomerKey, NodeFacts, NodeRecord, NodeStatus, Office, OfficeKeys, Placement,
-    ShardMap, TokenHash,
+    ConfinedOffice, GroupKind, GroupRecord, JoiningNodeKey, NodeDescription, NodeRecord, NodeStatus,
+    OfficeKeys, Placement, ShardMap, TokenHash,
 };
 
 /// A directory command. All are idempotent, except `PlaceVenue`, which needs an idempotency key.
@@ -17,7 +17,7 @@ use super::entity::{
 pub enum Command {
     /// Initializes a cluster's directory with its first node.
     #[stored(since = 0)]
-    Found(NodeFacts),
+    Found(NodeDescription),
     /// Registers a single-use join token.
     #[stored(since = 0, fields = 2)]
     IssueToken {
@@ -34,7 +34,7 @@ pub enum Command {
         /// The hash of the join token's secret.
         token: TokenHash,
         /// The node's self-description.
-        facts: NodeFacts,
+        facts: NodeDescription,
         /// The kind of group that the node founds.
         #[stored(since = 0)]
         #[serde(default)]
@@ -46,7 +46,7 @@ pub enum Command {
         /// The node to update.
         node: NodeId,
         /// The new self-description.
-        facts: NodeFacts,
+        facts: NodeDescription,
     },
     /// Sets a node's status. Removal is permanent.
     #[stored(since = 0, fields = 2)]
@@ -117,7 +117,7 @@ pub enum Command {
         /// The epoch that the takeover leads to.
         epoch: u64,
         /// The log position of the replica that supplies the venue's data.
-        base: Departure,
+        base: HandoverPoint,
     },
     /// Restarts a takeover with the next epoch, because no group can take ownership of the venue at the given
     /// epoch.
@@ -143,11 +143,11 @@ pub enum Command {
         /// The hash of the join token's secret.
         token: TokenHash,
         /// The node's self-description.
-        facts: NodeFacts,
+        facts: NodeDescription,
         /// The kind of group that the node founds.
         group: GroupKind,
         /// The node's public key. The proposer has verified that the node holds the private key.
-        key: NewcomerKey,
+        key: JoiningNodeKey,
     },
     /// Like [`IssueToken`](Self::IssueToken), but the token is valid only for
     /// [`JoinOffice`](Self::JoinOffice).
@@ -164,7 +164,7 @@ pub enum Command {
         /// The hash of the join token's secret.
         token: TokenHash,
         /// The node's self-description.
-        facts: NodeFacts,
+        facts: NodeDescription,
         /// The public keys that identify the box office.
         keys: OfficeKeys,
     },
@@ -346,5 +346,5 @@ pub enum Change {
     Shards(Arc<ShardMap>),
     /// A confined box office.
     #[stored(since = 7)]
-    Office(Arc<Office>),
+    Office(Arc<ConfinedOffice>),
 }

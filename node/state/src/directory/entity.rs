@@ -3,13 +3,15 @@
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
-use marquee_ledger::migration::Departure;
+#[doc(hidden)]
+pub use crate::compat::directory::entity::*;
+use marquee_ledger::migration::HandoverPoint;
 use marquee_replication::{GroupId, NodeId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 /// The number of account shards. It can never change, because account ids contain their shard.
-pub const SHARDS: u32 = 64;
+pub const SHARD_COUNT: u32 = 64;
 
 /// Geographic coordinates, in degrees.
 #[derive(Debug, Clone, Copy, PartialEq, Stored, Deserialize)]
@@ -24,7 +26,7 @@ pub struct Point {
 /// A node's self-description.
 #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
-pub struct NodeFacts {
+pub struct NodeDescription {
     /// The node's name, unique in the cluster.
     pub name: String,
     /// The region that the node serves.
@@ -46,7 +48,7 @@ pub struct NodeRecord {
     /// The node's id, which is never reused.
     pub id: NodeId,
     /// The node's self-description.
-    pub facts: NodeFacts,
+    pub facts: NodeDescription,
     /// Whether the node is active, draining or removed.
     pub status: NodeStatus,
     /// The time the node joined, in Unix milliseconds.
@@ -86,7 +88,7 @@ impl NodeStatus {
 /// A box office node that is confined to its venues and holds none of the cluster's secrets.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
-pub struct Office {
+pub struct ConfinedOffice {
     /// The node; its solo group has the same number.
     pub node: NodeId,
     /// The box office's public keys.
@@ -103,7 +105,7 @@ pub struct Office {
 #[stored(since = 7, fields = 3)]
 pub struct OfficeKeys {
     /// The key with which the box office joined the cluster. Its certificates are issued for this key.
-    pub identity: NewcomerKey,
+    pub identity: JoiningNodeKey,
     /// The key that verifies tickets signed by the box office.
     pub ticket: [u8; 32],
     /// The salt with which the box office's private ticket key is derived from a cluster ticket key; see
@@ -111,15 +113,15 @@ pub struct OfficeKeys {
     pub salt: [u8; 32],
 }
 
-impl Office {
+impl ConfinedOffice {
     /// The bit that is combined with a box office's node id to form its ticket key number and its own
     /// partition number. It distinguishes them from ordinary key and venue numbers.
-    pub const MARK: u32 = marquee_ledger::ids::GROUP_PARTITIONS;
+    pub const PARTITION_FLAG: u32 = marquee_ledger::ids::GROUP_PARTITION_FLAG;
 
     /// Returns a box office's own partition number, which is also the number of its ticket key.
     #[must_use]
-    pub const fn number_of(node: NodeId) -> u32 {
-        Self::MARK | node.0 as u32
+    pub const fn partition_for_node(node: NodeId) -> u32 {
+        Self::PARTITION_FLAG | node.0 as u32
     }
 
     /// Returns the box office's solo group.
@@ -131,8 +133,8 @@ impl Office {
     /// Returns whether a partition number is that of one of the box office's venues, or of the box office
     /// itself.
     #[must_use]
-    pub fn has(&self, partition: u32) -> bool {
-        self.venues.contains(&partition) || partition == Self::number_of(self.node)
+    pub fn covers_partition(&self, partition: u32) -> bool {
+        self.venues.contains(&partition) || partition == Self::partition_for_node(self.node)
     }
 }
 
@@ -175,7 +177,7 @@ impl GroupKind {
     /// Returns whether this is the default kind. The default is omitted when serializing, so that earlier
     /// versions can read the record.
     #[must_use]
-    pub const fn is_usual(&self) -> bool {
+    pub const fn is_default(&self) -> bool {
         matches!(self, Self::Shared)
     }
 }
@@ -195,13 +197,13 @@ pub struct Placement {
     /// A current or past forced takeover. Kept until all conflicting sales are reconciled.
     #[stored(since = 0)]
     #[serde(default)]
-    pub seizure: Option<Seizure>,
+    pub seizure: Option<ForcedTakeover>,
 }
 
 /// A forced takeover of a venue from a solo group that is lost or unreachable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
-pub struct Seizure {
+pub struct ForcedTakeover {
     /// The group that loses the venue.
     pub from: GroupId,
     /// The node whose replica of that group supplies the venue's data.
@@ -209,7 +211,7 @@ pub struct Seizure {
     /// The epoch at which the new group owns the venue.
     pub epoch: u64,
     /// The log position of the replica that supplies the data; `None` until that replica has been read.
-    pub base: Option<Departure>,
+    pub base: Option<HandoverPoint>,
     /// Whether an earlier move or takeover to the same group was in progress, and may have left data there.
     pub is_overtaking: bool,
 }
@@ -217,19 +219,19 @@ pub struct Seizure {
 impl Placement {
     /// Returns the initial placement of a new venue.
     #[must_use]
-    pub const fn first(venue: u32, group: GroupId) -> Self {
+    pub const fn initial(venue: u32, group: GroupId) -> Self {
         Self { venue, group, epoch: 0, moving_to: None, seizure: None }
     }
 
     /// Returns the takeover, if one is in progress.
     #[must_use]
-    pub fn under_seizure(&self) -> Option<Seizure> {
+    pub fn takeover_in_progress(&self) -> Option<ForcedTakeover> {
         self.seizure.filter(|seizure| seizure.epoch > self.epoch)
     }
 
     /// Returns the takeover, if it is complete but the previous group's later sales are not yet reconciled.
     #[must_use]
-    pub fn seized(&self) -> Option<Seizure> {
+    pub fn unreconciled_takeover(&self) -> Option<ForcedTakeover> {
         self.seizure.filter(|seizure| seizure.epoch <= self.epoch)
     }
 }
@@ -238,13 +240,13 @@ impl Placement {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 1)]
 pub struct ShardMap {
-    /// The owning group, indexed by shard; [`SHARDS`] entries.
+    /// The owning group, indexed by shard; [`SHARD_COUNT`] entries.
     pub groups: Vec<GroupId>,
 }
 
 impl Default for ShardMap {
     fn default() -> Self {
-        Self { groups: vec![super::DIRECTORY; SHARDS as usize] }
+        Self { groups: vec![super::DIRECTORY_GROUP; SHARD_COUNT as usize] }
     }
 }
 
@@ -253,7 +255,7 @@ impl ShardMap {
     /// refuses it.
     #[must_use]
     pub fn group(&self, shard: u32) -> GroupId {
-        self.groups.get(shard as usize).copied().unwrap_or(super::DIRECTORY)
+        self.groups.get(shard as usize).copied().unwrap_or(super::DIRECTORY_GROUP)
     }
 }
 
@@ -261,12 +263,12 @@ impl ShardMap {
 pub type TokenHash = [u8; 32];
 
 /// The Ed25519 public key that a node generates before it requests to join.
-pub type NewcomerKey = [u8; 32];
+pub type JoiningNodeKey = [u8; 32];
 
 /// A token that lets one node join.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub(super) struct Token {
+pub(super) struct JoinTokenRecord {
     /// The expiry time, in Unix milliseconds.
     pub(super) expires_ms: u64,
     /// The node that used the token.
@@ -274,15 +276,15 @@ pub(super) struct Token {
     /// Authenticates the joining node if it retries after a lost response. Cleared when the node starts.
     #[stored(since = 1)]
     #[serde(default)]
-    pub(super) newcomer: Option<Newcomer>,
+    pub(super) newcomer: Option<AdmittedNode>,
 }
 
 /// A node that has been admitted but has not started yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 1, fields = 2)]
-pub(super) struct Newcomer {
+pub(super) struct AdmittedNode {
     /// The node's public key.
-    pub(super) key: NewcomerKey,
+    pub(super) key: JoiningNodeKey,
     /// The admission time, in Unix milliseconds.
     pub(super) joined_ms: u64,
 }

@@ -1,14 +1,14 @@
 //! The cluster directory: the nodes and groups, and which group owns each venue and account shard.
 //!
 //! Every group's state machine includes this part, but only group 1 populates it. The feed distributes its
-//! records to all nodes, where an in-memory [`View`] resolves ownership locally. An empty directory means a
+//! records to all nodes, where an in-memory [`DirectoryView`] resolves ownership locally. An empty directory means a
 //! single node, on which everything belongs to group 1.
 //!
 //! A *solo* group is always led by the node that founded it, with no automatic failover. An operator can
 //! force a takeover of its venues ([`Command::Seize`]). The placement then records the replica from which the
-//! venue is copied. It keeps this [`Seizure`] until any sales missing from the copy are reconciled.
+//! venue is copied. It keeps this [`ForcedTakeover`] until any sales missing from the copy are reconciled.
 //!
-//! A node that joined with a box office token is confined to the venues listed in its [`Office`].
+//! A node that joined with a box office token is confined to the venues listed in its [`ConfinedOffice`].
 //!
 //! Placements carry an epoch. The previous owner refuses requests based on an outdated placement, and the
 //! caller then looks it up again.
@@ -23,15 +23,17 @@ mod tables;
 mod tests;
 mod view;
 
+#[doc(hidden)]
+pub use crate::compat::directory::*;
 pub use command::{Change, Command, Outcome, Refusal};
 pub use entity::{
-    GroupKind, GroupRecord, NewcomerKey, NodeFacts, NodeRecord, NodeStatus, Office, OfficeKeys, Placement,
-    Point, SHARDS, Seizure, ShardMap, TokenHash,
+    ConfinedOffice, ForcedTakeover, GroupKind, GroupRecord, JoiningNodeKey, NodeDescription, NodeRecord,
+    NodeStatus, OfficeKeys, Placement, Point, SHARD_COUNT, ShardMap, TokenHash,
 };
 use marquee_replication::GroupId;
-pub use part::{Directory, Residents};
+pub use part::{Directory, ShardOccupancy};
 pub use tables::Snapshot;
-pub use view::{View, Views};
+pub use view::{DirectoryView, SharedDirectoryView};
 
 /// The group that holds the directory. It is also the first node's own group.
-pub const DIRECTORY: GroupId = GroupId(1);
+pub const DIRECTORY_GROUP: GroupId = GroupId(1);

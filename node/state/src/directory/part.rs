@@ -5,50 +5,50 @@ mod offices;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_ledger::migration::Departure;
-use marquee_ledger::{Broken, TableVisitor};
+use marquee_ledger::migration::HandoverPoint;
+use marquee_ledger::{FatalError, TableVisitor};
 use marquee_replication::{GroupId, Level, NodeId};
 use marquee_schema::Stored as _;
 use redb::{ReadTransaction, WriteTransaction};
 
 use super::command::{Change, Command, Outcome, Refusal};
 use super::entity::{
-    GroupKind, GroupRecord, Newcomer, NewcomerKey, NodeFacts, NodeRecord, NodeStatus, Office, Placement,
-    Seizure, ShardMap, Token, TokenHash,
+    AdmittedNode, ConfinedOffice, ForcedTakeover, GroupKind, GroupRecord, JoinTokenRecord, JoiningNodeKey,
+    NodeDescription, NodeRecord, NodeStatus, Placement, ShardMap, TokenHash,
 };
-use super::tables::{Names, Snapshot, Tables};
+use super::tables::{Snapshot, TableNames, Tables};
 use crate::levels;
-use crate::machine::Public;
-use crate::part::{Entry, Part};
+use crate::machine::PublicChange;
+use crate::part::{EntryContext, Part};
 use crate::partition::Partition;
 
 /// The maximum number of replicas per group.
 const REPLICAS_MAX: usize = 7;
 /// How long an expired token is kept, so that a late join fails as expired rather than unknown.
-const TOKENS_KEPT_MS: u64 = 30 * 24 * 3_600_000;
+const TOKEN_RETENTION_MS: u64 = 30 * 24 * 3_600_000;
 
 /// How long a joining node can retry after a lost response.
-const NEWCOMER_MS: u64 = 60_000;
+const JOIN_RETRY_WINDOW_MS: u64 = 60_000;
 
 /// Reports which account shards are in use. The directory reassigns only empty shards.
-pub trait Residents {
+pub trait ShardOccupancy {
     /// Returns the shards that contain data.
     ///
     /// # Errors
     /// Fails on a storage error.
-    fn occupied(&self) -> Result<BTreeSet<u32>, Broken>;
+    fn occupied(&self) -> Result<BTreeSet<u32>, FatalError>;
 }
 
 /// The directory of one group.
 pub struct Directory {
-    names: Names,
+    names: TableNames,
 }
 
 impl Directory {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: Names::new(namespace) }
+        Self { names: TableNames::new(namespace) }
     }
 }
 
@@ -58,7 +58,7 @@ impl Part for Directory {
     type Refusal = Refusal;
     type Change = Change;
 
-    fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Change>) -> Result<(), Broken> {
+    fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Change>) -> Result<(), FatalError> {
         let tables = Tables::open(state, &self.names)?;
         all.extend(tables.offices.all()?.into_iter().map(|office| Change::Office(Arc::new(office))));
         all.extend(tables.nodes.all()?.into_iter().map(|node| Change::Node(Arc::new(node))));
@@ -81,17 +81,17 @@ impl Part for Directory {
 
     fn apply(
         &mut self,
-        entry: &mut Entry<'_>,
+        entry: &mut EntryContext<'_>,
         command: &Command,
         changes: &mut Vec<Change>,
-    ) -> Result<Result<Outcome, Refusal>, Broken> {
-        let Entry { state, at, level, residents, .. } = *entry;
+    ) -> Result<Result<Outcome, Refusal>, FatalError> {
+        let EntryContext { state, at, level, residents, .. } = *entry;
         let tables = Tables::open(state, &self.names)?;
-        let mut step = Step { tables, now_ms: at.now_ms, level, residents, changes };
+        let mut step = ApplyContext { tables, now_ms: at.now_ms, level, residents, changes };
         match step.apply(command) {
             Ok(outcome) => Ok(Ok(outcome)),
-            Err(Stop::Refused(refusal)) => Ok(Err(refusal)),
-            Err(Stop::Broken(broken)) => Err(broken),
+            Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
+            Err(ApplyError::Broken(broken)) => Err(broken),
         }
     }
 
@@ -103,12 +103,16 @@ impl Part for Directory {
         command.required_level()
     }
 
-    fn tell(&mut self, change: Change, _now_ms: u64) -> Option<Public> {
-        Some(Public::Directory(change))
+    fn tell(&mut self, change: Change, _now_ms: u64) -> Option<PublicChange> {
+        Some(PublicChange::Directory(change))
     }
 
-    fn news(state: &ReadTransaction, namespace: &str) -> Result<Vec<Public>, Broken> {
-        Ok(Snapshot::new(state, namespace).all()?.into_iter().map(Public::Directory).collect())
+    fn news(state: &ReadTransaction, namespace: &str) -> Result<Vec<PublicChange>, FatalError> {
+        Ok(Snapshot::new(state, namespace)
+            .all_as_changes()?
+            .into_iter()
+            .map(PublicChange::Directory)
+            .collect())
     }
 
     fn may_repeat(command: &Command) -> bool {
@@ -117,164 +121,171 @@ impl Part for Directory {
 }
 
 /// The reason why a command was aborted.
-enum Stop {
+enum ApplyError {
     Refused(Refusal),
-    Broken(Broken),
+    Broken(FatalError),
 }
 
-impl From<Refusal> for Stop {
+impl From<Refusal> for ApplyError {
     fn from(refusal: Refusal) -> Self {
         Self::Refused(refusal)
     }
 }
 
-impl From<Broken> for Stop {
-    fn from(broken: Broken) -> Self {
+impl From<FatalError> for ApplyError {
+    fn from(broken: FatalError) -> Self {
         Self::Broken(broken)
     }
 }
 
 /// The context for applying one command. Every method validates before it writes, and never refuses after its
 /// first write.
-struct Step<'t, 's> {
+struct ApplyContext<'t, 's> {
     tables: Tables<'t>,
     now_ms: u64,
     level: Level,
-    residents: &'s dyn Residents,
+    residents: &'s dyn ShardOccupancy,
     changes: &'s mut Vec<Change>,
 }
 
-impl Step<'_, '_> {
-    fn apply(&mut self, command: &Command) -> Result<Outcome, Stop> {
+impl ApplyContext<'_, '_> {
+    fn apply(&mut self, command: &Command) -> Result<Outcome, ApplyError> {
         match command {
-            Command::Found(facts) => self.found(facts),
+            Command::Found(facts) => self.bootstrap_cluster(facts),
             Command::IssueToken { hash, expires_ms } => self.issue_token(hash, *expires_ms),
-            Command::Join { token, facts, group } => self.join(token, facts, *group, None),
-            Command::JoinWithKey { token, facts, group, key } => self.join(token, facts, *group, Some(*key)),
-            Command::Describe { node, facts } => self.describe(*node, facts),
+            Command::Join { token, facts, group } => self.join_node(token, facts, *group, None),
+            Command::JoinWithKey { token, facts, group, key } => {
+                self.join_node(token, facts, *group, Some(*key))
+            }
+            Command::Describe { node, facts } => self.update_node_description(*node, facts),
             Command::SetStatus { node, status } => self.set_status(*node, *status),
             Command::SetReplicas { group, replicas } => self.set_replicas(*group, replicas),
             Command::PlaceVenue { group } => self.place_venue(*group),
             Command::BeginMove { venue, to } => self.begin_move(*venue, *to),
             Command::FinishMove { venue, epoch, to } => self.finish_move(*venue, *epoch, *to),
             Command::AbortMove { venue, epoch } => self.abort_move(*venue, *epoch),
-            Command::Seize { venue, to, by } => self.seize(*venue, *to, *by),
-            Command::SetBase { venue, epoch, base } => self.set_base(*venue, *epoch, *base),
-            Command::SeizeAgain { venue, epoch } => self.seize_again(*venue, *epoch),
-            Command::Reconcile { venue, epoch } => self.reconcile(*venue, *epoch),
+            Command::Seize { venue, to, by } => self.begin_takeover(*venue, *to, *by),
+            Command::SetBase { venue, epoch, base } => self.set_takeover_base(*venue, *epoch, *base),
+            Command::SeizeAgain { venue, epoch } => self.restart_takeover(*venue, *epoch),
+            Command::Reconcile { venue, epoch } => self.mark_takeover_reconciled(*venue, *epoch),
             Command::IssueOfficeToken { hash, expires_ms } => self.issue_office_token(hash, *expires_ms),
             Command::JoinOffice { token, facts, keys } => self.join_office(token, facts, *keys),
-            Command::Entrust { venue, to } => self.entrust(*venue, *to),
-            Command::ShutOut { node } => self.shut_out(*node),
+            Command::Entrust { venue, to } => self.authorize_office_venue(*venue, *to),
+            Command::ShutOut { node } => self.revoke_office(*node),
         }
     }
 
     // Nodes.
 
-    fn found(&mut self, facts: &NodeFacts) -> Result<Outcome, Stop> {
+    fn bootstrap_cluster(&mut self, facts: &NodeDescription) -> Result<Outcome, ApplyError> {
         let nodes: Vec<NodeRecord> = self.tables.nodes.all()?;
         match nodes.as_slice() {
             [] => {}
             [first, ..] if first.facts.name == facts.name => return Ok(Outcome::Joined(first.id)),
             [..] => return Err(Refusal::AlreadyFounded.into()),
         }
-        let id = self.tables.next_node()?;
-        self.admit(id, facts, None)?;
-        self.begin_group(id, GroupKind::Shared)?;
+        let id = self.tables.next_node_id()?;
+        self.admit_node(id, facts, None)?;
+        self.create_group(id, GroupKind::Shared)?;
         Ok(Outcome::Joined(id))
     }
 
-    fn issue_token(&mut self, hash: &TokenHash, expires_ms: u64) -> Result<Outcome, Stop> {
-        self.tables.forget_tokens(self.now_ms.saturating_sub(TOKENS_KEPT_MS))?;
+    fn issue_token(&mut self, hash: &TokenHash, expires_ms: u64) -> Result<Outcome, ApplyError> {
+        self.tables.remove_expired_tokens(self.now_ms.saturating_sub(TOKEN_RETENTION_MS))?;
         if self.tables.token(hash)?.is_none() {
-            self.tables.put_token(hash, &Token { expires_ms, used_by: None, newcomer: None })?;
+            self.tables.put_token(hash, &JoinTokenRecord { expires_ms, used_by: None, newcomer: None })?;
         }
         Ok(Outcome::Done)
     }
 
-    fn join(
+    fn join_node(
         &mut self,
         hash: &TokenHash,
-        facts: &NodeFacts,
+        facts: &NodeDescription,
         kind: GroupKind,
-        key: Option<NewcomerKey>,
-    ) -> Result<Outcome, Stop> {
+        key: Option<JoiningNodeKey>,
+    ) -> Result<Outcome, ApplyError> {
         let mut token = self.tables.token(hash)?.ok_or(Refusal::UnknownToken)?;
         if let Some(id) = token.used_by {
-            return self.join_again(&token, &self.node(id)?, &facts.name, key);
+            return self.retry_join(&token, &self.node(id)?, &facts.name, key);
         }
         if token.expires_ms < self.now_ms {
             return Err(Refusal::TokenExpired.into());
         }
-        self.name_is_free(&facts.name, None)?;
+        self.check_name_available(&facts.name, None)?;
 
         // No refusals past this point.
-        let id = self.tables.next_node()?;
+        let id = self.tables.next_node_id()?;
         token.used_by = Some(id);
-        token.newcomer = key.map(|key| Newcomer { key, joined_ms: self.now_ms });
+        token.newcomer = key.map(|key| AdmittedNode { key, joined_ms: self.now_ms });
         self.tables.put_token(hash, &token)?;
         // Defer creating the group: the node may never start, and no other node can found it.
-        let founds = (self.level >= levels::FOUNDING).then_some(kind);
-        self.admit(id, facts, founds)?;
+        let founds = (self.level >= levels::DEFERRED_GROUP_CREATION).then_some(kind);
+        self.admit_node(id, facts, founds)?;
         if founds.is_none() {
-            self.begin_group(id, kind)?;
+            self.create_group(id, kind)?;
         }
         Ok(Outcome::Joined(id))
     }
 
     /// Handles a join with an already used token. The response contains all the cluster's keys, so only the
     /// node that originally joined may get it again.
-    fn join_again(
+    fn retry_join(
         &self,
-        token: &Token,
+        token: &JoinTokenRecord,
         node: &NodeRecord,
         name: &str,
-        key: Option<NewcomerKey>,
-    ) -> Result<Outcome, Stop> {
-        if self.level < levels::NEWCOMER_KEYS {
+        key: Option<JoiningNodeKey>,
+    ) -> Result<Outcome, ApplyError> {
+        if self.level < levels::JOIN_KEYS {
             // At this feature level, the name alone identifies the node. The node that forwards a join adds
             // an idempotency key, so a second request with the same token and name is rejected earlier.
             let is_same = node.facts.name == name;
             return if is_same { Ok(Outcome::Joined(node.id)) } else { Err(Refusal::TokenUsed.into()) };
         }
         let is_same = token.newcomer.is_some_and(|newcomer| {
-            let until_ms = token.expires_ms.min(newcomer.joined_ms + NEWCOMER_MS);
+            let until_ms = token.expires_ms.min(newcomer.joined_ms + JOIN_RETRY_WINDOW_MS);
             key == Some(newcomer.key) && self.now_ms <= until_ms && node.status != NodeStatus::Removed
         });
         if is_same { Ok(Outcome::JoinedBefore(node.id)) } else { Err(Refusal::TokenUsed.into()) }
     }
 
     /// Stores a new node.
-    fn admit(&mut self, id: NodeId, facts: &NodeFacts, founds: Option<GroupKind>) -> Result<(), Broken> {
+    fn admit_node(
+        &mut self,
+        id: NodeId,
+        facts: &NodeDescription,
+        founds: Option<GroupKind>,
+    ) -> Result<(), FatalError> {
         let (facts, joined_ms) = (facts.clone(), self.now_ms);
         self.put_node(NodeRecord { id, facts, status: NodeStatus::Active, joined_ms, founds })
     }
 
     /// Creates a node's group, and assigns unused account shards to it.
-    fn begin_group(&mut self, id: NodeId, kind: GroupKind) -> Result<(), Broken> {
+    fn create_group(&mut self, id: NodeId, kind: GroupKind) -> Result<(), FatalError> {
         let shards = match kind {
             // The directory's own group starts with all shards.
-            GroupKind::Shared if GroupId(id.0) != super::DIRECTORY => self.spare_shards()?,
+            GroupKind::Shared if GroupId(id.0) != super::DIRECTORY_GROUP => self.spare_shards()?,
             // A solo group gets no shards: its accounts could not sign in while it is offline.
             GroupKind::Shared | GroupKind::Solo => Vec::new(),
         };
         self.put_group(GroupRecord { id: GroupId(id.0), kind, preferred: id, replicas: vec![id] })?;
-        self.give_shards(shards, GroupId(id.0))
+        self.assign_shards(shards, GroupId(id.0))
     }
 
     /// Returns the empty shards that the directory's group can give to a new group, up to that group's fair
     /// share.
-    fn spare_shards(&self) -> Result<Vec<u32>, Broken> {
+    fn spare_shards(&self) -> Result<Vec<u32>, FatalError> {
         let shards = self.tables.shards()?;
         let occupied = self.residents.occupied()?;
         let all: Vec<GroupRecord> = self.tables.groups.all()?;
         let groups = all.iter().filter(|group| group.kind == GroupKind::Shared).count() + 1;
-        let ours = (0u32..).zip(&shards.groups).filter(|(_, group)| **group == super::DIRECTORY);
+        let ours = (0u32..).zip(&shards.groups).filter(|(_, group)| **group == super::DIRECTORY_GROUP);
         let empty = ours.map(|(shard, _)| shard).filter(|shard| !occupied.contains(shard));
         Ok(empty.take(shards.groups.len() / groups).collect())
     }
 
-    fn give_shards(&mut self, given: Vec<u32>, to: GroupId) -> Result<(), Broken> {
+    fn assign_shards(&mut self, given: Vec<u32>, to: GroupId) -> Result<(), FatalError> {
         if given.is_empty() {
             return Ok(());
         }
@@ -289,23 +300,27 @@ impl Step<'_, '_> {
         Ok(())
     }
 
-    fn describe(&mut self, id: NodeId, facts: &NodeFacts) -> Result<Outcome, Stop> {
+    fn update_node_description(
+        &mut self,
+        id: NodeId,
+        facts: &NodeDescription,
+    ) -> Result<Outcome, ApplyError> {
         let mut node = self.node(id)?;
-        self.name_is_free(&facts.name, Some(id))?;
+        self.check_name_available(&facts.name, Some(id))?;
         // Only a running node sends this command, so it has received its keys.
-        self.tables.forget_newcomer(id)?;
+        self.tables.clear_join_retry_key(id)?;
         let founds = node.founds.take();
         if node.facts != *facts || founds.is_some() {
             node.facts = facts.clone();
             self.put_node(node)?;
         }
         if let Some(kind) = founds {
-            self.begin_group(id, kind)?;
+            self.create_group(id, kind)?;
         }
         Ok(Outcome::Done)
     }
 
-    fn set_status(&mut self, id: NodeId, status: NodeStatus) -> Result<Outcome, Stop> {
+    fn set_status(&mut self, id: NodeId, status: NodeStatus) -> Result<Outcome, ApplyError> {
         let mut node = self.node(id)?;
         if node.status == status {
             return Ok(Outcome::Done);
@@ -318,11 +333,11 @@ impl Step<'_, '_> {
         Ok(Outcome::Done)
     }
 
-    fn node(&self, id: NodeId) -> Result<NodeRecord, Stop> {
+    fn node(&self, id: NodeId) -> Result<NodeRecord, ApplyError> {
         self.tables.nodes.get(id.0)?.ok_or_else(|| Refusal::UnknownNode.into())
     }
 
-    fn name_is_free(&self, name: &str, except: Option<NodeId>) -> Result<(), Stop> {
+    fn check_name_available(&self, name: &str, except: Option<NodeId>) -> Result<(), ApplyError> {
         let nodes: Vec<NodeRecord> = self.tables.nodes.all()?;
         let other = nodes.into_iter().find(|node| {
             node.facts.name == name && Some(node.id) != except && node.status != NodeStatus::Removed
@@ -333,7 +348,7 @@ impl Step<'_, '_> {
         }
     }
 
-    fn put_node(&mut self, node: NodeRecord) -> Result<(), Broken> {
+    fn put_node(&mut self, node: NodeRecord) -> Result<(), FatalError> {
         self.tables.nodes.put(node.id.0, &node)?;
         self.changes.push(Change::Node(Arc::new(node)));
         Ok(())
@@ -341,7 +356,7 @@ impl Step<'_, '_> {
 
     // Groups.
 
-    fn set_replicas(&mut self, id: GroupId, replicas: &[NodeId]) -> Result<Outcome, Stop> {
+    fn set_replicas(&mut self, id: GroupId, replicas: &[NodeId]) -> Result<Outcome, ApplyError> {
         let mut group: GroupRecord = self.tables.groups.get(id.0)?.ok_or(Refusal::UnknownGroup)?;
         let different: BTreeSet<_> = replicas.iter().collect();
         if replicas.is_empty() || replicas.len() > REPLICAS_MAX || different.len() != replicas.len() {
@@ -352,7 +367,8 @@ impl Step<'_, '_> {
         }
         for replica in replicas {
             let is_lost_home = group.kind == GroupKind::Solo && *replica == group.preferred;
-            let is_confined = replica.0 != id.0 && self.tables.offices.get::<Office>(replica.0)?.is_some();
+            let is_confined =
+                replica.0 != id.0 && self.tables.offices.get::<ConfinedOffice>(replica.0)?.is_some();
             if is_confined || (self.node(*replica)?.status == NodeStatus::Removed && !is_lost_home) {
                 return Err(Refusal::UnfitReplicas.into());
             }
@@ -365,7 +381,7 @@ impl Step<'_, '_> {
         Ok(Outcome::Done)
     }
 
-    fn put_group(&mut self, group: GroupRecord) -> Result<(), Broken> {
+    fn put_group(&mut self, group: GroupRecord) -> Result<(), FatalError> {
         self.tables.groups.put(group.id.0, &group)?;
         self.changes.push(Change::Group(Arc::new(group)));
         Ok(())
@@ -373,18 +389,19 @@ impl Step<'_, '_> {
 
     // Venues.
 
-    fn place_venue(&mut self, group: GroupId) -> Result<Outcome, Stop> {
-        let is_known = group == super::DIRECTORY || self.tables.groups.get::<GroupRecord>(group.0)?.is_some();
+    fn place_venue(&mut self, group: GroupId) -> Result<Outcome, ApplyError> {
+        let is_known =
+            group == super::DIRECTORY_GROUP || self.tables.groups.get::<GroupRecord>(group.0)?.is_some();
         if !is_known {
             return Err(Refusal::UnknownGroup.into());
         }
-        let venue = self.tables.next_venue()?;
-        self.add_venue(group, venue)?;
-        self.put_placement(Placement::first(venue, group))?;
+        let venue = self.tables.next_venue_number()?;
+        self.add_office_venue(group, venue)?;
+        self.put_placement(Placement::initial(venue, group))?;
         Ok(Outcome::Placed(venue))
     }
 
-    fn begin_move(&mut self, venue: u32, to: GroupId) -> Result<Outcome, Stop> {
+    fn begin_move(&mut self, venue: u32, to: GroupId) -> Result<Outcome, ApplyError> {
         let mut placement = self.placement(venue)?;
         if self.tables.groups.get::<GroupRecord>(to.0)?.is_none() {
             return Err(Refusal::UnknownGroup.into());
@@ -395,13 +412,13 @@ impl Step<'_, '_> {
             None if placement.group == to => return Err(Refusal::AlreadyThere.into()),
             None => {}
         }
-        self.add_venue(to, venue)?;
+        self.add_office_venue(to, venue)?;
         placement.moving_to = Some(to);
         self.put_placement(placement)?;
         Ok(Outcome::Moving(placement))
     }
 
-    fn finish_move(&mut self, venue: u32, epoch: u64, to: GroupId) -> Result<Outcome, Stop> {
+    fn finish_move(&mut self, venue: u32, epoch: u64, to: GroupId) -> Result<Outcome, ApplyError> {
         let placement = self.placement(venue)?;
         if placement.epoch == epoch && placement.group == to {
             return Ok(Outcome::Done);
@@ -415,10 +432,10 @@ impl Step<'_, '_> {
         Ok(Outcome::Done)
     }
 
-    fn abort_move(&mut self, venue: u32, epoch: u64) -> Result<Outcome, Stop> {
+    fn abort_move(&mut self, venue: u32, epoch: u64) -> Result<Outcome, ApplyError> {
         let placement = self.placement(venue)?;
         // A takeover cannot be aborted, not even by the previous leader if it comes back.
-        let is_seized = placement.under_seizure().is_some();
+        let is_seized = placement.takeover_in_progress().is_some();
         if placement.moving_to.is_none() || placement.epoch + 1 != epoch || is_seized {
             return Err(Refusal::NotMoving { epoch }.into());
         }
@@ -427,7 +444,7 @@ impl Step<'_, '_> {
         Ok(Outcome::Done)
     }
 
-    fn seize(&mut self, venue: u32, to: GroupId, by: NodeId) -> Result<Outcome, Stop> {
+    fn begin_takeover(&mut self, venue: u32, to: GroupId, by: NodeId) -> Result<Outcome, ApplyError> {
         let mut placement = self.placement(venue)?;
         let group = self.tables.groups.get::<GroupRecord>(placement.group.0)?.ok_or(Refusal::UnknownGroup)?;
         let heir = self.tables.groups.get::<GroupRecord>(to.0)?.ok_or(Refusal::UnknownGroup)?;
@@ -441,12 +458,12 @@ impl Step<'_, '_> {
         if !is_heir || !has_copy || self.node(by)?.status == NodeStatus::Removed {
             return Err(Refusal::UnfitSuccessor.into());
         }
-        if placement.seized().is_some() {
+        if placement.unreconciled_takeover().is_some() {
             return Err(Refusal::InConflict.into());
         }
         match placement.moving_to {
             Some(moving_to) if moving_to != to => return Err(Refusal::AlreadyMoving { to: moving_to }.into()),
-            Some(_) if placement.under_seizure().is_some_and(|seizure| seizure.by == by) => {
+            Some(_) if placement.takeover_in_progress().is_some_and(|seizure| seizure.by == by) => {
                 return Ok(Outcome::Moving(placement));
             }
             Some(_) | None => {}
@@ -457,38 +474,44 @@ impl Step<'_, '_> {
         let epoch = placement.epoch + 1;
         // Keep the replica position of an earlier takeover. It stays valid if that takeover has already
         // completed in the destination group.
-        let base = placement.under_seizure().and_then(|earlier| earlier.base);
-        placement.seizure = Some(Seizure { from: placement.group, by, epoch, base, is_overtaking });
+        let base = placement.takeover_in_progress().and_then(|earlier| earlier.base);
+        placement.seizure = Some(ForcedTakeover { from: placement.group, by, epoch, base, is_overtaking });
         placement.moving_to = Some(to);
         self.put_placement(placement)?;
         Ok(Outcome::Moving(placement))
     }
 
-    fn set_base(&mut self, venue: u32, epoch: u64, base: Departure) -> Result<Outcome, Stop> {
+    fn set_takeover_base(
+        &mut self,
+        venue: u32,
+        epoch: u64,
+        base: HandoverPoint,
+    ) -> Result<Outcome, ApplyError> {
         let mut placement = self.placement(venue)?;
-        let seizure = placement.under_seizure().filter(|seizure| seizure.epoch == epoch);
+        let seizure = placement.takeover_in_progress().filter(|seizure| seizure.epoch == epoch);
         let seizure = seizure.ok_or(Refusal::NotMoving { epoch })?;
         if seizure.is_overtaking || seizure.base.is_some_and(|known| known != base) {
             return Err(Refusal::OtherBase { epoch }.into());
         }
-        placement.seizure = Some(Seizure { base: Some(base), ..seizure });
+        placement.seizure = Some(ForcedTakeover { base: Some(base), ..seizure });
         self.put_placement(placement)?;
         Ok(Outcome::Moving(placement))
     }
 
-    fn seize_again(&mut self, venue: u32, epoch: u64) -> Result<Outcome, Stop> {
+    fn restart_takeover(&mut self, venue: u32, epoch: u64) -> Result<Outcome, ApplyError> {
         let mut placement = self.placement(venue)?;
-        let seizure = placement.under_seizure().filter(|seizure| seizure.epoch == epoch);
+        let seizure = placement.takeover_in_progress().filter(|seizure| seizure.epoch == epoch);
         let seizure = seizure.ok_or(Refusal::NotMoving { epoch })?;
         placement.epoch = epoch;
-        placement.seizure = Some(Seizure { epoch: epoch + 1, base: None, is_overtaking: false, ..seizure });
+        placement.seizure =
+            Some(ForcedTakeover { epoch: epoch + 1, base: None, is_overtaking: false, ..seizure });
         self.put_placement(placement)?;
         Ok(Outcome::Moving(placement))
     }
 
-    fn reconcile(&mut self, venue: u32, epoch: u64) -> Result<Outcome, Stop> {
+    fn mark_takeover_reconciled(&mut self, venue: u32, epoch: u64) -> Result<Outcome, ApplyError> {
         let mut placement = self.placement(venue)?;
-        match placement.seized() {
+        match placement.unreconciled_takeover() {
             Some(seizure) if seizure.epoch == epoch => {}
             Some(_) => return Err(Refusal::NotMoving { epoch }.into()),
             None => return Ok(Outcome::Done),
@@ -498,11 +521,11 @@ impl Step<'_, '_> {
         Ok(Outcome::Done)
     }
 
-    fn placement(&self, venue: u32) -> Result<Placement, Stop> {
+    fn placement(&self, venue: u32) -> Result<Placement, ApplyError> {
         self.tables.placements.get(u64::from(venue))?.ok_or_else(|| Refusal::UnknownVenue.into())
     }
 
-    fn put_placement(&mut self, placement: Placement) -> Result<(), Broken> {
+    fn put_placement(&mut self, placement: Placement) -> Result<(), FatalError> {
         self.tables.placements.put(u64::from(placement.venue), &placement)?;
         self.changes.push(Change::Placement(placement));
         Ok(())

@@ -5,8 +5,8 @@
 //! | `directory_nodes` | node id | [`NodeRecord`] |
 //! | `directory_groups` | group id | [`GroupRecord`] |
 //! | `directory_placements` | venue number | [`Placement`] |
-//! | `directory_offices` | node id | [`Office`](super::Office) |
-//! | `directory_tokens` | hash of the secret | [`Token`] |
+//! | `directory_offices` | node id | [`ConfinedOffice`](super::ConfinedOffice) |
+//! | `directory_tokens` | hash of the secret | [`JoinTokenRecord`] |
 //! | `directory_meta` | `last_node`, `last_venue` | the last number issued |
 //! | `directory_shards` | 0 | [`ShardMap`] |
 //!
@@ -14,7 +14,7 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::Broken;
+use marquee_ledger::FatalError;
 use marquee_ledger::record::{decode, encode};
 use marquee_replication::{GroupId, NodeId};
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableError, WriteTransaction};
@@ -22,16 +22,16 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::command::Change;
-use super::entity::{GroupRecord, NodeRecord, Placement, ShardMap, Token, TokenHash};
+use super::entity::{GroupRecord, JoinTokenRecord, NodeRecord, Placement, ShardMap, TokenHash};
 
-type Records = &'static [u8];
+type RecordBytes = &'static [u8];
 
-const LAST_NODE: &str = "last_node";
-const LAST_VENUE: &str = "last_venue";
+const LAST_NODE_KEY: &str = "last_node";
+const LAST_VENUE_KEY: &str = "last_venue";
 
 /// The table names for one group.
 #[derive(Debug, Clone)]
-pub(super) struct Names {
+pub(super) struct TableNames {
     nodes: String,
     groups: String,
     placements: String,
@@ -41,7 +41,7 @@ pub(super) struct Names {
     offices: String,
 }
 
-impl Names {
+impl TableNames {
     pub(super) fn new(namespace: &str) -> Self {
         let name = |table: &str| format!("{namespace}/directory_{table}");
         Self {
@@ -55,17 +55,17 @@ impl Names {
         }
     }
 
-    fn numbered(name: &str) -> TableDefinition<'_, u64, Records> {
+    fn numbered_table(name: &str) -> TableDefinition<'_, u64, RecordBytes> {
         TableDefinition::new(name)
     }
 
     /// Returns all tables that are keyed by number.
-    pub(super) fn numbered_tables(&self) -> [TableDefinition<'_, u64, Records>; 5] {
+    pub(super) fn numbered_tables(&self) -> [TableDefinition<'_, u64, RecordBytes>; 5] {
         [&self.nodes, &self.groups, &self.placements, &self.shards, &self.offices]
-            .map(|name| Self::numbered(name))
+            .map(|name| Self::numbered_table(name))
     }
 
-    pub(super) fn tokens(&self) -> TableDefinition<'_, &'static [u8; 32], Records> {
+    pub(super) fn tokens(&self) -> TableDefinition<'_, &'static [u8; 32], RecordBytes> {
         TableDefinition::new(&self.tokens)
     }
 
@@ -76,19 +76,20 @@ impl Names {
 
 /// The tables, open for writing.
 pub(super) struct Tables<'t> {
-    pub(super) nodes: Numbered<'t>,
-    pub(super) groups: Numbered<'t>,
-    pub(super) placements: Numbered<'t>,
-    pub(super) offices: Numbered<'t>,
-    shards: Numbered<'t>,
-    tokens: Table<'t, &'static [u8; 32], Records>,
+    pub(super) nodes: RecordTable<'t>,
+    pub(super) groups: RecordTable<'t>,
+    pub(super) placements: RecordTable<'t>,
+    pub(super) offices: RecordTable<'t>,
+    shards: RecordTable<'t>,
+    tokens: Table<'t, &'static [u8; 32], RecordBytes>,
     meta: Table<'t, &'static str, u64>,
 }
 
 impl<'t> Tables<'t> {
     /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
-        let numbered = |name| Ok::<_, Broken>(Numbered(state.open_table(Names::numbered(name))?));
+    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
+        let numbered =
+            |name| Ok::<_, FatalError>(RecordTable(state.open_table(TableNames::numbered_table(name))?));
         Ok(Self {
             nodes: numbered(&names.nodes)?,
             groups: numbered(&names.groups)?,
@@ -100,34 +101,34 @@ impl<'t> Tables<'t> {
         })
     }
 
-    pub(super) fn next_node(&mut self) -> Result<NodeId, Broken> {
-        Ok(NodeId(self.next(LAST_NODE)?))
+    pub(super) fn next_node_id(&mut self) -> Result<NodeId, FatalError> {
+        Ok(NodeId(self.increment_counter(LAST_NODE_KEY)?))
     }
 
-    pub(super) fn next_venue(&mut self) -> Result<u32, Broken> {
+    pub(super) fn next_venue_number(&mut self) -> Result<u32, FatalError> {
         // The number of venues will never exceed 32 bits.
-        Ok(self.next(LAST_VENUE)? as u32)
+        Ok(self.increment_counter(LAST_VENUE_KEY)? as u32)
     }
 
-    fn next(&mut self, name: &'static str) -> Result<u64, Broken> {
+    fn increment_counter(&mut self, name: &'static str) -> Result<u64, FatalError> {
         let last = self.meta.get(name)?.map_or(0, |last| last.value());
         self.meta.insert(name, last + 1)?;
         Ok(last + 1)
     }
 
-    pub(super) fn token(&self, hash: &TokenHash) -> Result<Option<Token>, Broken> {
+    pub(super) fn token(&self, hash: &TokenHash) -> Result<Option<JoinTokenRecord>, FatalError> {
         self.tokens.get(hash)?.map(|record| decode(record.value())).transpose()
     }
 
-    pub(super) fn put_token(&mut self, hash: &TokenHash, token: &Token) -> Result<(), Broken> {
+    pub(super) fn put_token(&mut self, hash: &TokenHash, token: &JoinTokenRecord) -> Result<(), FatalError> {
         self.tokens.insert(hash, encode(token).as_slice())?;
         Ok(())
     }
 
     /// Deletes tokens that expired before `before_ms`.
-    pub(super) fn forget_tokens(&mut self, before_ms: u64) -> Result<(), Broken> {
+    pub(super) fn remove_expired_tokens(&mut self, before_ms: u64) -> Result<(), FatalError> {
         let mut broken = None;
-        self.tokens.retain(|_hash, record| match decode::<Token>(record) {
+        self.tokens.retain(|_hash, record| match decode::<JoinTokenRecord>(record) {
             Ok(token) => token.expires_ms >= before_ms,
             Err(error) => {
                 broken = Some(error);
@@ -138,47 +139,49 @@ impl<'t> Tables<'t> {
     }
 
     /// Clears the key that lets a node retry its join.
-    pub(super) fn forget_newcomer(&mut self, node: NodeId) -> Result<(), Broken> {
+    pub(super) fn clear_join_retry_key(&mut self, node: NodeId) -> Result<(), FatalError> {
         let mut joined = None;
         for row in self.tokens.range::<&TokenHash>(..)? {
             let (hash, record) = row?;
-            let token: Token = decode(record.value())?;
+            let token: JoinTokenRecord = decode(record.value())?;
             if token.used_by == Some(node) && token.newcomer.is_some() {
                 joined = Some((*hash.value(), token));
             }
         }
         let Some((hash, token)) = joined else { return Ok(()) };
-        self.put_token(&hash, &Token { newcomer: None, ..token })
+        self.put_token(&hash, &JoinTokenRecord { newcomer: None, ..token })
     }
 
-    pub(super) fn shards(&self) -> Result<ShardMap, Broken> {
+    pub(super) fn shards(&self) -> Result<ShardMap, FatalError> {
         Ok(self.shards.get(0)?.unwrap_or_default())
     }
 
-    pub(super) fn put_shards(&mut self, shards: &ShardMap) -> Result<(), Broken> {
+    pub(super) fn put_shards(&mut self, shards: &ShardMap) -> Result<(), FatalError> {
         self.shards.put(0, shards)
     }
 }
 
 /// A table of records by number.
-pub(super) struct Numbered<'t>(Table<'t, u64, Records>);
+pub(super) struct RecordTable<'t>(Table<'t, u64, RecordBytes>);
 
-impl Numbered<'_> {
-    pub(super) fn get<T: DeserializeOwned>(&self, id: u64) -> Result<Option<T>, Broken> {
+impl RecordTable<'_> {
+    pub(super) fn get<T: DeserializeOwned>(&self, id: u64) -> Result<Option<T>, FatalError> {
         self.0.get(id)?.map(|record| decode(record.value())).transpose()
     }
 
-    pub(super) fn put<T: Serialize>(&mut self, id: u64, record: &T) -> Result<(), Broken> {
+    pub(super) fn put<T: Serialize>(&mut self, id: u64, record: &T) -> Result<(), FatalError> {
         self.0.insert(id, encode(record).as_slice())?;
         Ok(())
     }
 
-    pub(super) fn all<T: DeserializeOwned>(&self) -> Result<Vec<T>, Broken> {
-        records(&self.0)
+    pub(super) fn all<T: DeserializeOwned>(&self) -> Result<Vec<T>, FatalError> {
+        read_records(&self.0)
     }
 }
 
-fn records<T: DeserializeOwned>(table: &impl ReadableTable<u64, Records>) -> Result<Vec<T>, Broken> {
+fn read_records<T: DeserializeOwned>(
+    table: &impl ReadableTable<u64, RecordBytes>,
+) -> Result<Vec<T>, FatalError> {
     let mut records = Vec::new();
     for row in table.range::<u64>(..)? {
         records.push(decode(row?.1.value())?);
@@ -189,49 +192,53 @@ fn records<T: DeserializeOwned>(table: &impl ReadableTable<u64, Records>) -> Res
 /// A read-only view of the directory as of one commit.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
-    names: Names,
+    names: TableNames,
 }
 
 impl<'t> Snapshot<'t> {
     /// Creates a view of the directory in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
-        Self { state, names: Names::new(namespace) }
+        Self { state, names: TableNames::new(namespace) }
     }
 
     /// Looks up a node by id.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn node(&self, id: NodeId) -> Result<Option<NodeRecord>, Broken> {
-        self.get(&self.names.nodes, id.0)
+    pub fn node(&self, id: NodeId) -> Result<Option<NodeRecord>, FatalError> {
+        self.read_record(&self.names.nodes, id.0)
     }
 
     /// Looks up a group by id.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn group(&self, id: GroupId) -> Result<Option<GroupRecord>, Broken> {
-        self.get(&self.names.groups, id.0)
+    pub fn group(&self, id: GroupId) -> Result<Option<GroupRecord>, FatalError> {
+        self.read_record(&self.names.groups, id.0)
     }
 
     /// Returns all records as change events.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn all(&self) -> Result<Vec<Change>, Broken> {
+    pub fn all_as_changes(&self) -> Result<Vec<Change>, FatalError> {
         let mut all = Vec::new();
-        self.each(&self.names.offices, |office| all.push(Change::Office(Arc::new(office))))?;
-        self.each(&self.names.nodes, |node| all.push(Change::Node(Arc::new(node))))?;
-        self.each(&self.names.groups, |group| all.push(Change::Group(Arc::new(group))))?;
-        self.each(&self.names.placements, |placement| all.push(Change::Placement(placement)))?;
-        self.each(&self.names.shards, |shards| all.push(Change::Shards(Arc::new(shards))))?;
+        self.for_each_record(&self.names.offices, |office| all.push(Change::Office(Arc::new(office))))?;
+        self.for_each_record(&self.names.nodes, |node| all.push(Change::Node(Arc::new(node))))?;
+        self.for_each_record(&self.names.groups, |group| all.push(Change::Group(Arc::new(group))))?;
+        self.for_each_record(&self.names.placements, |placement| all.push(Change::Placement(placement)))?;
+        self.for_each_record(&self.names.shards, |shards| all.push(Change::Shards(Arc::new(shards))))?;
         Ok(all)
     }
 
-    fn each<T: DeserializeOwned>(&self, table: &str, take: impl FnMut(T)) -> Result<(), Broken> {
-        match self.state.open_table(Names::numbered(table)) {
-            Ok(table) => records(&table)?.into_iter().for_each(take),
+    fn for_each_record<T: DeserializeOwned>(
+        &self,
+        table: &str,
+        take: impl FnMut(T),
+    ) -> Result<(), FatalError> {
+        match self.state.open_table(TableNames::numbered_table(table)) {
+            Ok(table) => read_records(&table)?.into_iter().for_each(take),
             Err(TableError::TableDoesNotExist(_)) => {}
             Err(error) => return Err(error.into()),
         }
@@ -242,13 +249,13 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn placement(&self, venue: u32) -> Result<Option<Placement>, Broken> {
-        self.get(&self.names.placements, u64::from(venue))
+    pub fn placement(&self, venue: u32) -> Result<Option<Placement>, FatalError> {
+        self.read_record(&self.names.placements, u64::from(venue))
     }
 
     // Treat a missing table as empty: the group has never been opened.
-    fn get<T: DeserializeOwned>(&self, table: &str, id: u64) -> Result<Option<T>, Broken> {
-        match self.state.open_table(Names::numbered(table)) {
+    fn read_record<T: DeserializeOwned>(&self, table: &str, id: u64) -> Result<Option<T>, FatalError> {
+        match self.state.open_table(TableNames::numbered_table(table)) {
             Ok(table) => table.get(id)?.map(|record| decode(record.value())).transpose(),
             Err(TableError::TableDoesNotExist(_)) => Ok(None),
             Err(error) => Err(error.into()),

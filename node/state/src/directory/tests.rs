@@ -4,102 +4,110 @@ use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
 use marquee_ledger::journal::ChainLink;
-use marquee_ledger::migration::Departure;
-use marquee_ledger::{Broken, Position};
+use marquee_ledger::migration::HandoverPoint;
+use marquee_ledger::{FatalError, LogPosition};
 use marquee_replication::{GroupId, Level, NodeId};
 use redb::Database;
 use redb::backends::InMemoryBackend;
 
 use super::*;
 use crate::levels;
-use crate::part::{Entry, Nobody, Part};
+use crate::part::{EntryContext, NoDependencies, Part};
 
 /// A fixed set of occupied shards.
-struct Town(BTreeSet<u32>);
+struct FixedOccupancy(BTreeSet<u32>);
 
-impl Residents for Town {
-    fn occupied(&self) -> Result<BTreeSet<u32>, Broken> {
+impl ShardOccupancy for FixedOccupancy {
+    fn occupied(&self) -> Result<BTreeSet<u32>, FatalError> {
         Ok(self.0.clone())
     }
 }
 
 /// The test fixture: a directory and its in-memory view.
-struct Office {
+struct Fixture {
     database: Database,
     directory: Directory,
-    town: Town,
-    views: Views,
+    town: FixedOccupancy,
+    views: SharedDirectoryView,
     index: u64,
     now_ms: u64,
     level: Level,
 }
 
-impl Office {
+impl Fixture {
     fn new() -> Self {
         let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
-        let town = Town(BTreeSet::new());
+        let town = FixedOccupancy(BTreeSet::new());
         let directory = Directory::new("g1");
         Self {
             database,
             directory,
             town,
-            views: Views::default(),
+            views: SharedDirectoryView::default(),
             index: 0,
             now_ms: 1_000,
             level: levels::LATEST,
         }
     }
 
-    fn ask(&mut self, command: impl Borrow<Command>) -> Result<Outcome, Refusal> {
+    fn apply_command(&mut self, command: impl Borrow<Command>) -> Result<Outcome, Refusal> {
         self.index += 1;
         let state = self.database.begin_write().unwrap();
-        let at = Position { index: self.index, now_ms: self.now_ms };
+        let at = LogPosition { index: self.index, now_ms: self.now_ms };
         let mut changes = Vec::new();
         let directory = &mut self.directory;
-        let mut entry =
-            Entry { state: &state, at, level: self.level, sales: &mut Nobody, residents: &self.town };
+        let mut entry = EntryContext {
+            state: &state,
+            at,
+            level: self.level,
+            sales: &mut NoDependencies,
+            residents: &self.town,
+        };
         let outcome = directory.apply(&mut entry, command.borrow(), &mut changes);
         let outcome = outcome.unwrap();
         assert!(outcome.is_ok() || changes.is_empty(), "a refusal changes nothing");
         state.commit().unwrap();
-        self.views.take(&changes);
+        self.views.apply_changes(&changes);
         outcome
     }
 
     /// Creates a cluster with only its first node.
-    fn founded() -> Self {
+    fn with_first_node() -> Self {
         let mut office = Self::new();
-        assert_eq!(office.ask(Command::Found(facts("east"))), Ok(Outcome::Joined(NodeId(1))));
+        assert_eq!(
+            office.apply_command(Command::Found(node_description("east"))),
+            Ok(Outcome::Joined(NodeId(1)))
+        );
         office
     }
 
     fn join(&mut self, name: &str) -> Result<Outcome, Refusal> {
-        self.join_with(name, GroupKind::Shared)
+        self.join_with_group_kind(name, GroupKind::Shared)
     }
 
     /// Joins a node and starts it.
-    fn join_with(&mut self, name: &str, group: GroupKind) -> Result<Outcome, Refusal> {
-        let joined = self.let_in(name, group)?;
+    fn join_with_group_kind(&mut self, name: &str, group: GroupKind) -> Result<Outcome, Refusal> {
+        let joined = self.join_without_starting(name, group)?;
         if let Outcome::Joined(node) = joined {
-            self.ask(Command::Describe { node, facts: facts(name) })?;
+            self.apply_command(Command::Describe { node, facts: node_description(name) })?;
         }
         Ok(joined)
     }
 
-    fn let_in(&mut self, name: &str, group: GroupKind) -> Result<Outcome, Refusal> {
+    fn join_without_starting(&mut self, name: &str, group: GroupKind) -> Result<Outcome, Refusal> {
         let token = [self.index as u8; 32];
         let expires_ms = self.now_ms + 100;
-        self.ask(Command::IssueToken { hash: token, expires_ms }).unwrap();
-        self.ask(Command::Join { token, facts: facts(name), group })
+        self.apply_command(Command::IssueToken { hash: token, expires_ms }).unwrap();
+        self.apply_command(Command::Join { token, facts: node_description(name), group })
     }
 }
 
-fn join(token: TokenHash, name: &str) -> Command {
-    Command::Join { token, facts: facts(name), group: GroupKind::Shared }
+fn join_command(token: TokenHash, name: &str) -> Command {
+    Command::Join { token, facts: node_description(name), group: GroupKind::Shared }
 }
 
-fn facts(name: &str) -> NodeFacts {
-    NodeFacts {
+fn node_description(name: &str) -> NodeDescription {
+    NodeDescription {
         name: name.to_owned(),
         region: name.to_owned(),
         zone: "a".to_owned(),
@@ -111,78 +119,78 @@ fn facts(name: &str) -> NodeFacts {
 
 #[test]
 fn empty_directory_maps_everything_to_the_first_group() {
-    let view = View::default();
+    let view = DirectoryView::default();
     assert_eq!(
         (view.group_of_venue(0), view.group_of_venue(9), view.group_of_shard(63)),
-        (DIRECTORY, DIRECTORY, DIRECTORY)
+        (DIRECTORY_GROUP, DIRECTORY_GROUP, DIRECTORY_GROUP)
     );
 }
 
 #[test]
 fn a_cluster_is_founded_once() {
-    let mut office = Office::founded();
+    let mut office = Fixture::with_first_node();
     assert_eq!(
-        office.ask(Command::Found(facts("east"))),
+        office.apply_command(Command::Found(node_description("east"))),
         Ok(Outcome::Joined(NodeId(1))),
         "a retry is idempotent"
     );
-    assert_eq!(office.ask(Command::Found(facts("west"))), Err(Refusal::AlreadyFounded));
-    let view = office.views.now();
-    assert_eq!((view.nodes().len(), view.replicas(DIRECTORY)), (1, &[NodeId(1)][..]));
+    assert_eq!(office.apply_command(Command::Found(node_description("west"))), Err(Refusal::AlreadyFounded));
+    let view = office.views.current();
+    assert_eq!((view.nodes().len(), view.replicas(DIRECTORY_GROUP)), (1, &[NodeId(1)][..]));
 }
 
 #[test]
 fn node_gets_its_group_and_shards_on_first_start() {
-    let mut office = Office::founded();
-    assert_eq!(office.let_in("west", GroupKind::Shared), Ok(Outcome::Joined(NodeId(2))));
-    let view = office.views.now();
+    let mut office = Fixture::with_first_node();
+    assert_eq!(office.join_without_starting("west", GroupKind::Shared), Ok(Outcome::Joined(NodeId(2))));
+    let view = office.views.current();
     assert!(view.members().any(|node| node.id == NodeId(2)), "the node is a member");
     assert!(!view.groups().contains_key(&GroupId(2)), "the group does not exist until the node starts");
     assert!(
-        (0..64).all(|shard| view.group_of_shard(shard) == DIRECTORY),
+        (0..64).all(|shard| view.group_of_shard(shard) == DIRECTORY_GROUP),
         "all account shards stay in a group that exists"
     );
     for _start in 0..2 {
-        office.ask(Command::Describe { node: NodeId(2), facts: facts("west") }).unwrap();
-        let view = office.views.now();
+        office.apply_command(Command::Describe { node: NodeId(2), facts: node_description("west") }).unwrap();
+        let view = office.views.current();
         let given = (0..64).filter(|shard| view.group_of_shard(*shard) == GroupId(2)).count();
         assert_eq!((view.replicas(GroupId(2)), given), (&[NodeId(2)][..], 32));
     }
 
-    let mut earlier = Office { level: Level::FIRST, ..Office::founded() };
-    earlier.let_in("west", GroupKind::Shared).unwrap();
+    let mut earlier = Fixture { level: Level::FIRST, ..Fixture::with_first_node() };
+    earlier.join_without_starting("west", GroupKind::Shared).unwrap();
     assert!(
-        earlier.views.now().groups().contains_key(&GroupId(2)),
+        earlier.views.current().groups().contains_key(&GroupId(2)),
         "the first feature level creates the group on joining"
     );
 }
 
 #[test]
 fn join_token_is_single_use_and_expires() {
-    let mut office = Office::founded();
+    let mut office = Fixture::with_first_node();
     let token = [7; 32];
-    assert_eq!(office.ask(join(token, "west")), Err(Refusal::UnknownToken));
-    office.ask(Command::IssueToken { hash: token, expires_ms: 1_100 }).unwrap();
+    assert_eq!(office.apply_command(join_command(token, "west")), Err(Refusal::UnknownToken));
+    office.apply_command(Command::IssueToken { hash: token, expires_ms: 1_100 }).unwrap();
     let taken = Refusal::NameTaken { node: NodeId(1), name: "east".to_owned() };
-    assert_eq!(office.ask(join(token, "east")), Err(taken));
-    let west = join(token, "west");
-    assert_eq!(office.ask(&west), Ok(Outcome::Joined(NodeId(2))));
+    assert_eq!(office.apply_command(join_command(token, "east")), Err(taken));
+    let west = join_command(token, "west");
+    assert_eq!(office.apply_command(&west), Ok(Outcome::Joined(NodeId(2))));
     assert_eq!(
-        office.ask(&west),
+        office.apply_command(&west),
         Err(Refusal::TokenUsed),
         "a retry without a key cannot be distinguished from another node"
     );
-    assert_eq!(office.ask(join(token, "south")), Err(Refusal::TokenUsed));
+    assert_eq!(office.apply_command(join_command(token, "south")), Err(Refusal::TokenUsed));
     office.level = Level::FIRST;
     assert_eq!(
-        office.ask(west),
+        office.apply_command(west),
         Ok(Outcome::Joined(NodeId(2))),
         "at the first feature level, the name identifies a retry"
     );
     let late = [8; 32];
-    office.ask(Command::IssueToken { hash: late, expires_ms: 1_100 }).unwrap();
+    office.apply_command(Command::IssueToken { hash: late, expires_ms: 1_100 }).unwrap();
     office.now_ms = 1_101;
-    assert_eq!(office.ask(join(late, "south")), Err(Refusal::TokenExpired));
+    assert_eq!(office.apply_command(join_command(late, "south")), Err(Refusal::TokenExpired));
 }
 
 #[test]
@@ -190,7 +198,7 @@ fn join_can_be_retried_with_the_same_key_for_a_minute_until_the_node_starts() {
     const LATER_MS: u64 = 1_000 + 60_000;
     let (token, own, strange) = ([7; 32], [1; 32], [2; 32]);
     let removed = Command::SetStatus { node: NodeId(2), status: NodeStatus::Removed };
-    let started = Command::Describe { node: NodeId(2), facts: facts("west") };
+    let started = Command::Describe { node: NodeId(2), facts: node_description("west") };
     for (what, meanwhile, expires_ms, now_ms, key, is_answered) in [
         ("the answer was lost", None, 99_000, 1_001, own, true),
         ("at the last moment", None, 99_000, LATER_MS, own, true),
@@ -200,155 +208,165 @@ fn join_can_be_retried_with_the_same_key_for_a_minute_until_the_node_starts() {
         ("the node was removed", Some(removed), 99_000, 1_001, own, false),
         ("the node has started", Some(started), 99_000, 1_001, own, false),
     ] {
-        let mut office = Office::founded();
-        let join = |key| Command::JoinWithKey { token, facts: facts("west"), group: GroupKind::Shared, key };
-        office.ask(Command::IssueToken { hash: token, expires_ms }).unwrap();
-        assert_eq!(office.ask(join(own)), Ok(Outcome::Joined(NodeId(2))), "{what}");
+        let mut office = Fixture::with_first_node();
+        let join = |key| Command::JoinWithKey {
+            token,
+            facts: node_description("west"),
+            group: GroupKind::Shared,
+            key,
+        };
+        office.apply_command(Command::IssueToken { hash: token, expires_ms }).unwrap();
+        assert_eq!(office.apply_command(join(own)), Ok(Outcome::Joined(NodeId(2))), "{what}");
         if let Some(command) = meanwhile {
-            office.ask(command).unwrap();
+            office.apply_command(command).unwrap();
         }
         office.now_ms = now_ms;
         let expected =
             if is_answered { Ok(Outcome::JoinedBefore(NodeId(2))) } else { Err(Refusal::TokenUsed) };
-        assert_eq!(office.ask(join(key)), expected, "{what}");
+        assert_eq!(office.apply_command(join(key)), expected, "{what}");
     }
 }
 
 #[test]
 fn new_nodes_get_only_empty_shards() {
-    let mut office = Office::founded();
+    let mut office = Fixture::with_first_node();
     office.town.0 = BTreeSet::from([0, 2]);
     office.join("west").unwrap();
     office.join("south").unwrap();
-    let view = office.views.now();
+    let view = office.views.current();
     let mut owned = [0usize; 4];
-    for shard in 0..SHARDS {
+    for shard in 0..SHARD_COUNT {
         owned[view.group_of_shard(shard).0 as usize] += 1;
     }
-    assert_eq!((view.group_of_shard(0), view.group_of_shard(2)), (DIRECTORY, DIRECTORY));
+    assert_eq!((view.group_of_shard(0), view.group_of_shard(2)), (DIRECTORY_GROUP, DIRECTORY_GROUP));
     assert_eq!(owned, [0, 11, 32, 21]);
 }
 
 #[test]
 fn node_ids_are_never_reused() {
-    let mut office = Office::founded();
+    let mut office = Fixture::with_first_node();
     office.join("west").unwrap();
     let removed = Command::SetStatus { node: NodeId(2), status: NodeStatus::Removed };
-    assert_eq!(office.ask(removed), Ok(Outcome::Done));
+    assert_eq!(office.apply_command(removed), Ok(Outcome::Done));
     let back = Command::SetStatus { node: NodeId(2), status: NodeStatus::Active };
-    assert_eq!(office.ask(back), Err(Refusal::NodeRemoved));
+    assert_eq!(office.apply_command(back), Err(Refusal::NodeRemoved));
     assert_eq!(office.join("west"), Ok(Outcome::Joined(NodeId(3))), "its name can be reused, but not its id");
 }
 
 #[test]
 fn replicas_must_be_distinct_existing_nodes() {
-    let mut office = Office::founded();
+    let mut office = Fixture::with_first_node();
     office.join("west").unwrap();
     let set = |replicas: &[u64]| Command::SetReplicas {
-        group: DIRECTORY,
+        group: DIRECTORY_GROUP,
         replicas: replicas.iter().copied().map(NodeId).collect(),
     };
     for unfit in [&[][..], &[1, 1], &[1, 2, 1]] {
-        assert_eq!(office.ask(set(unfit)), Err(Refusal::UnfitReplicas), "{unfit:?}");
+        assert_eq!(office.apply_command(set(unfit)), Err(Refusal::UnfitReplicas), "{unfit:?}");
     }
-    assert_eq!(office.ask(set(&[1, 9])), Err(Refusal::UnknownNode));
-    assert_eq!(office.ask(set(&[2, 1])), Ok(Outcome::Done));
-    assert_eq!(office.views.now().groups()[&DIRECTORY].preferred, NodeId(2));
+    assert_eq!(office.apply_command(set(&[1, 9])), Err(Refusal::UnknownNode));
+    assert_eq!(office.apply_command(set(&[2, 1])), Ok(Outcome::Done));
+    assert_eq!(office.views.current().groups()[&DIRECTORY_GROUP].preferred, NodeId(2));
 }
 
 #[test]
 fn venue_has_one_move_at_a_time_and_its_epoch_increases() {
-    let mut office = Office::founded();
+    let mut office = Fixture::with_first_node();
     office.join("west").unwrap();
     let west = GroupId(2);
-    assert_eq!(office.ask(Command::PlaceVenue { group: DIRECTORY }), Ok(Outcome::Placed(1)));
+    assert_eq!(office.apply_command(Command::PlaceVenue { group: DIRECTORY_GROUP }), Ok(Outcome::Placed(1)));
     let begin = |to| Command::BeginMove { venue: 1, to };
-    assert_eq!(office.ask(begin(DIRECTORY)), Err(Refusal::AlreadyThere));
-    assert_eq!(office.ask(begin(GroupId(9))), Err(Refusal::UnknownGroup));
-    let moving = Placement { moving_to: Some(west), ..Placement::first(1, DIRECTORY) };
-    assert_eq!(office.ask(begin(west)), Ok(Outcome::Moving(moving)));
-    assert_eq!(office.ask(begin(west)), Ok(Outcome::Moving(moving)), "a retry is idempotent");
+    assert_eq!(office.apply_command(begin(DIRECTORY_GROUP)), Err(Refusal::AlreadyThere));
+    assert_eq!(office.apply_command(begin(GroupId(9))), Err(Refusal::UnknownGroup));
+    let moving = Placement { moving_to: Some(west), ..Placement::initial(1, DIRECTORY_GROUP) };
+    assert_eq!(office.apply_command(begin(west)), Ok(Outcome::Moving(moving)));
+    assert_eq!(office.apply_command(begin(west)), Ok(Outcome::Moving(moving)), "a retry is idempotent");
     assert_eq!(
-        office.views.now().group_of_venue(1),
-        DIRECTORY,
+        office.views.current().group_of_venue(1),
+        DIRECTORY_GROUP,
         "the placement is unchanged until the move finishes"
     );
     let finish = |epoch| Command::FinishMove { venue: 1, epoch, to: west };
-    assert_eq!(office.ask(finish(2)), Err(Refusal::NotMoving { epoch: 2 }));
-    assert_eq!(office.ask(finish(1)), Ok(Outcome::Done));
-    assert_eq!(office.ask(finish(1)), Ok(Outcome::Done), "a retry is idempotent");
-    let view = office.views.now();
+    assert_eq!(office.apply_command(finish(2)), Err(Refusal::NotMoving { epoch: 2 }));
+    assert_eq!(office.apply_command(finish(1)), Ok(Outcome::Done));
+    assert_eq!(office.apply_command(finish(1)), Ok(Outcome::Done), "a retry is idempotent");
+    let view = office.views.current();
     assert_eq!((view.group_of_venue(1), view.epoch_of_venue(1)), (west, 1));
-    assert_eq!(office.ask(Command::AbortMove { venue: 1, epoch: 2 }), Err(Refusal::NotMoving { epoch: 2 }));
+    assert_eq!(
+        office.apply_command(Command::AbortMove { venue: 1, epoch: 2 }),
+        Err(Refusal::NotMoving { epoch: 2 })
+    );
 }
 
 #[test]
 fn epoch_of_an_aborted_move_is_not_reused() {
-    let mut office = Office::founded();
+    let mut office = Fixture::with_first_node();
     office.join("west").unwrap();
     let (venue, west) = (1, GroupId(2));
-    office.ask(Command::PlaceVenue { group: DIRECTORY }).unwrap();
-    office.ask(Command::BeginMove { venue, to: west }).unwrap();
-    assert_eq!(office.ask(Command::AbortMove { venue, epoch: 1 }), Ok(Outcome::Done));
-    let stays = Placement { epoch: 1, ..Placement::first(venue, DIRECTORY) };
-    assert_eq!(office.views.now().placements()[&venue], stays);
+    office.apply_command(Command::PlaceVenue { group: DIRECTORY_GROUP }).unwrap();
+    office.apply_command(Command::BeginMove { venue, to: west }).unwrap();
+    assert_eq!(office.apply_command(Command::AbortMove { venue, epoch: 1 }), Ok(Outcome::Done));
+    let stays = Placement { epoch: 1, ..Placement::initial(venue, DIRECTORY_GROUP) };
+    assert_eq!(office.views.current().placements()[&venue], stays);
     // A late attempt to finish the aborted move is refused.
     let finish = |epoch| Command::FinishMove { venue, epoch, to: west };
-    assert_eq!(office.ask(finish(1)), Err(Refusal::NotMoving { epoch: 1 }));
-    office.ask(Command::BeginMove { venue, to: west }).unwrap();
-    assert_eq!(office.ask(finish(1)), Err(Refusal::NotMoving { epoch: 1 }));
-    assert_eq!(office.ask(finish(2)), Ok(Outcome::Done));
+    assert_eq!(office.apply_command(finish(1)), Err(Refusal::NotMoving { epoch: 1 }));
+    office.apply_command(Command::BeginMove { venue, to: west }).unwrap();
+    assert_eq!(office.apply_command(finish(1)), Err(Refusal::NotMoving { epoch: 1 }));
+    assert_eq!(office.apply_command(finish(2)), Ok(Outcome::Done));
 }
 
 /// Sets up node 3 as a box office. Its group owns the venue and has replicas on nodes 1 and 2.
-fn box_office() -> Office {
-    let mut office = Office::founded();
+fn box_office_fixture() -> Fixture {
+    let mut office = Fixture::with_first_node();
     office.join("west").unwrap();
-    assert_eq!(office.join_with("counter", GroupKind::Solo), Ok(Outcome::Joined(NodeId(3))));
+    assert_eq!(office.join_with_group_kind("counter", GroupKind::Solo), Ok(Outcome::Joined(NodeId(3))));
     let replicas = [3, 1, 2].map(NodeId).to_vec();
-    office.ask(Command::SetReplicas { group: COUNTER, replicas }).unwrap();
-    assert_eq!(office.ask(Command::PlaceVenue { group: COUNTER }), Ok(Outcome::Placed(1)));
+    office.apply_command(Command::SetReplicas { group: BOX_OFFICE_GROUP, replicas }).unwrap();
+    assert_eq!(office.apply_command(Command::PlaceVenue { group: BOX_OFFICE_GROUP }), Ok(Outcome::Placed(1)));
     office
 }
 
-const COUNTER: GroupId = GroupId(3);
-const WEST: GroupId = GroupId(2);
+const BOX_OFFICE_GROUP: GroupId = GroupId(3);
+const WEST_GROUP: GroupId = GroupId(2);
 
-fn copy(index: u64) -> Departure {
-    Departure { counter: index, link: ChainLink { index, now_ms: index, hash: [index as u8; 32] } }
+fn replica_position(index: u64) -> HandoverPoint {
+    HandoverPoint { counter: index, link: ChainLink { index, now_ms: index, hash: [index as u8; 32] } }
 }
 
-fn seize(by: u64) -> Command {
-    Command::Seize { venue: 1, to: WEST, by: NodeId(by) }
+fn takeover_command(by: u64) -> Command {
+    Command::Seize { venue: 1, to: WEST_GROUP, by: NodeId(by) }
 }
 
-fn placement(office: &Office) -> Placement {
-    office.views.now().placements()[&1]
+fn venue_placement(office: &Fixture) -> Placement {
+    office.views.current().placements()[&1]
 }
 
 #[test]
 fn box_office_has_a_fixed_leader_and_no_account_shards() {
-    let mut office = box_office();
-    let view = office.views.now();
-    assert_eq!(view.groups()[&COUNTER].kind, GroupKind::Solo);
-    assert!((0..SHARDS).all(|shard| view.group_of_shard(shard) != COUNTER));
-    let set =
-        |replicas: [u64; 2]| Command::SetReplicas { group: COUNTER, replicas: replicas.map(NodeId).to_vec() };
-    assert_eq!(office.ask(set([1, 3])), Err(Refusal::HomeStays));
-    assert_eq!(office.ask(set([3, 2])), Ok(Outcome::Done));
+    let mut office = box_office_fixture();
+    let view = office.views.current();
+    assert_eq!(view.groups()[&BOX_OFFICE_GROUP].kind, GroupKind::Solo);
+    assert!((0..SHARD_COUNT).all(|shard| view.group_of_shard(shard) != BOX_OFFICE_GROUP));
+    let set = |replicas: [u64; 2]| Command::SetReplicas {
+        group: BOX_OFFICE_GROUP,
+        replicas: replicas.map(NodeId).to_vec(),
+    };
+    assert_eq!(office.apply_command(set([1, 3])), Err(Refusal::HomeStays));
+    assert_eq!(office.apply_command(set([3, 2])), Ok(Outcome::Done));
     // A removed box office stays the group's preferred leader, while the other replicas can still be changed.
-    office.ask(Command::SetStatus { node: NodeId(3), status: NodeStatus::Removed }).unwrap();
-    assert_eq!(office.ask(set([3, 1])), Ok(Outcome::Done));
-    assert_eq!(office.ask(set([1, 2])), Err(Refusal::HomeStays));
+    office.apply_command(Command::SetStatus { node: NodeId(3), status: NodeStatus::Removed }).unwrap();
+    assert_eq!(office.apply_command(set([3, 1])), Ok(Outcome::Done));
+    assert_eq!(office.apply_command(set([1, 2])), Err(Refusal::HomeStays));
     office.join("south").unwrap();
-    let shards = (0..SHARDS).filter(|shard| office.views.now().group_of_shard(*shard) == GroupId(4));
+    let shards = (0..SHARD_COUNT).filter(|shard| office.views.current().group_of_shard(*shard) == GroupId(4));
     assert_eq!(shards.count(), 64 / 3, "a box office gets no share of the account shards");
 }
 
 #[test]
 fn takeover_needs_a_solo_group_and_one_of_its_replicas() {
-    let mut office = box_office();
-    office.ask(Command::PlaceVenue { group: WEST }).unwrap();
+    let mut office = box_office_fixture();
+    office.apply_command(Command::PlaceVenue { group: WEST_GROUP }).unwrap();
     let seize = |venue, to, by| Command::Seize { venue, to: GroupId(to), by: NodeId(by) };
     for (command, refusal) in [
         (seize(9, 2, 1), Refusal::UnknownVenue),
@@ -358,86 +376,100 @@ fn takeover_needs_a_solo_group_and_one_of_its_replicas() {
         (seize(1, 2, 3), Refusal::UnfitSuccessor),
         (seize(1, 2, 4), Refusal::UnfitSuccessor),
     ] {
-        assert_eq!(office.ask(&command), Err(refusal), "{command:?}");
+        assert_eq!(office.apply_command(&command), Err(refusal), "{command:?}");
     }
 }
 
 #[test]
 fn takeover_has_one_base_state_and_stays_in_conflict_until_reconciled() {
-    let mut office = box_office();
-    assert!(matches!(office.ask(seize(2)), Ok(Outcome::Moving(_))));
-    assert!(matches!(office.ask(seize(2)), Ok(Outcome::Moving(_))), "a retry is idempotent");
-    let base = |epoch, index| Command::SetBase { venue: 1, epoch, base: copy(index) };
-    assert_eq!(office.ask(base(2, 7)), Err(Refusal::NotMoving { epoch: 2 }));
-    assert!(office.ask(base(1, 7)).is_ok() && office.ask(base(1, 7)).is_ok());
-    assert_eq!(office.ask(base(1, 8)), Err(Refusal::OtherBase { epoch: 1 }));
+    let mut office = box_office_fixture();
+    assert!(matches!(office.apply_command(takeover_command(2)), Ok(Outcome::Moving(_))));
+    assert!(
+        matches!(office.apply_command(takeover_command(2)), Ok(Outcome::Moving(_))),
+        "a retry is idempotent"
+    );
+    let base = |epoch, index| Command::SetBase { venue: 1, epoch, base: replica_position(index) };
+    assert_eq!(office.apply_command(base(2, 7)), Err(Refusal::NotMoving { epoch: 2 }));
+    assert!(office.apply_command(base(1, 7)).is_ok() && office.apply_command(base(1, 7)).is_ok());
+    assert_eq!(office.apply_command(base(1, 8)), Err(Refusal::OtherBase { epoch: 1 }));
     // The old leader cannot abort the takeover if it comes back midway.
-    assert_eq!(office.ask(Command::AbortMove { venue: 1, epoch: 1 }), Err(Refusal::NotMoving { epoch: 1 }));
+    assert_eq!(
+        office.apply_command(Command::AbortMove { venue: 1, epoch: 1 }),
+        Err(Refusal::NotMoving { epoch: 1 })
+    );
     let again = Command::SeizeAgain { venue: 1, epoch: 1 };
-    assert!(office.ask(&again).is_ok());
-    assert_eq!(office.ask(again), Err(Refusal::NotMoving { epoch: 1 }), "a retry is idempotent");
-    let finish = |epoch| Command::FinishMove { venue: 1, epoch, to: WEST };
-    assert_eq!(office.ask(finish(1)), Err(Refusal::NotMoving { epoch: 1 }));
-    office.ask(base(2, 8)).unwrap();
-    assert_eq!(office.ask(finish(2)), Ok(Outcome::Done));
-    let seized = placement(&office);
-    let seizure =
-        Seizure { from: COUNTER, by: NodeId(2), epoch: 2, base: Some(copy(8)), is_overtaking: false };
-    assert_eq!((seized.group, seized.epoch, seized.seized()), (WEST, 2, Some(seizure)));
+    assert!(office.apply_command(&again).is_ok());
+    assert_eq!(office.apply_command(again), Err(Refusal::NotMoving { epoch: 1 }), "a retry is idempotent");
+    let finish = |epoch| Command::FinishMove { venue: 1, epoch, to: WEST_GROUP };
+    assert_eq!(office.apply_command(finish(1)), Err(Refusal::NotMoving { epoch: 1 }));
+    office.apply_command(base(2, 8)).unwrap();
+    assert_eq!(office.apply_command(finish(2)), Ok(Outcome::Done));
+    let seized = venue_placement(&office);
+    let seizure = ForcedTakeover {
+        from: BOX_OFFICE_GROUP,
+        by: NodeId(2),
+        epoch: 2,
+        base: Some(replica_position(8)),
+        is_overtaking: false,
+    };
+    assert_eq!((seized.group, seized.epoch, seized.unreconciled_takeover()), (WEST_GROUP, 2, Some(seizure)));
     // The venue can still move, and keeps its unresolved takeover.
-    office.ask(Command::BeginMove { venue: 1, to: COUNTER }).unwrap();
-    office.ask(Command::FinishMove { venue: 1, epoch: 3, to: COUNTER }).unwrap();
-    assert_eq!(office.ask(seize(2)), Err(Refusal::InConflict));
+    office.apply_command(Command::BeginMove { venue: 1, to: BOX_OFFICE_GROUP }).unwrap();
+    office.apply_command(Command::FinishMove { venue: 1, epoch: 3, to: BOX_OFFICE_GROUP }).unwrap();
+    assert_eq!(office.apply_command(takeover_command(2)), Err(Refusal::InConflict));
     let reconcile = |epoch| Command::Reconcile { venue: 1, epoch };
-    assert_eq!(office.ask(reconcile(1)), Err(Refusal::NotMoving { epoch: 1 }));
-    assert_eq!(office.ask(reconcile(2)), Ok(Outcome::Done));
-    assert_eq!(office.ask(reconcile(2)), Ok(Outcome::Done), "a retry is idempotent");
-    assert_eq!(placement(&office), Placement { epoch: 3, ..Placement::first(1, COUNTER) });
+    assert_eq!(office.apply_command(reconcile(1)), Err(Refusal::NotMoving { epoch: 1 }));
+    assert_eq!(office.apply_command(reconcile(2)), Ok(Outcome::Done));
+    assert_eq!(office.apply_command(reconcile(2)), Ok(Outcome::Done), "a retry is idempotent");
+    assert_eq!(venue_placement(&office), Placement { epoch: 3, ..Placement::initial(1, BOX_OFFICE_GROUP) });
 }
 
 #[test]
 fn takeover_respects_an_earlier_move_or_takeover() {
     // A regular move to the same group is in progress, and may already have completed.
-    let mut office = box_office();
-    office.ask(Command::BeginMove { venue: 1, to: WEST }).unwrap();
-    let elsewhere = Command::Seize { venue: 1, to: DIRECTORY, by: NodeId(2) };
-    assert_eq!(office.ask(elsewhere), Err(Refusal::AlreadyMoving { to: WEST }));
-    office.ask(seize(2)).unwrap();
-    let base = Command::SetBase { venue: 1, epoch: 1, base: copy(7) };
-    assert_eq!(office.ask(base), Err(Refusal::OtherBase { epoch: 1 }), "the base is not known yet");
-    office.ask(Command::FinishMove { venue: 1, epoch: 1, to: WEST }).unwrap();
+    let mut office = box_office_fixture();
+    office.apply_command(Command::BeginMove { venue: 1, to: WEST_GROUP }).unwrap();
+    let elsewhere = Command::Seize { venue: 1, to: DIRECTORY_GROUP, by: NodeId(2) };
+    assert_eq!(office.apply_command(elsewhere), Err(Refusal::AlreadyMoving { to: WEST_GROUP }));
+    office.apply_command(takeover_command(2)).unwrap();
+    let base = Command::SetBase { venue: 1, epoch: 1, base: replica_position(7) };
+    assert_eq!(office.apply_command(base), Err(Refusal::OtherBase { epoch: 1 }), "the base is not known yet");
+    office.apply_command(Command::FinishMove { venue: 1, epoch: 1, to: WEST_GROUP }).unwrap();
     assert_eq!(
-        placement(&office),
-        Placement { epoch: 1, ..Placement::first(1, WEST) },
+        venue_placement(&office),
+        Placement { epoch: 1, ..Placement::initial(1, WEST_GROUP) },
         "the placement records no takeover"
     );
 
     // During a move to another box office, a takeover may target the destination, which may already own the
     // venue.
-    let mut office = box_office();
-    office.join_with("kiosk", GroupKind::Solo).unwrap();
+    let mut office = box_office_fixture();
+    office.join_with_group_kind("kiosk", GroupKind::Solo).unwrap();
     let to_kiosk = Command::Seize { venue: 1, to: GroupId(4), by: NodeId(2) };
-    assert_eq!(office.ask(&to_kiosk), Err(Refusal::UnfitSuccessor));
-    office.ask(Command::BeginMove { venue: 1, to: GroupId(4) }).unwrap();
-    assert!(office.ask(&to_kiosk).is_ok());
+    assert_eq!(office.apply_command(&to_kiosk), Err(Refusal::UnfitSuccessor));
+    office.apply_command(Command::BeginMove { venue: 1, to: GroupId(4) }).unwrap();
+    assert!(office.apply_command(&to_kiosk).is_ok());
 
     // Another node started a takeover first. If it completes, its replica position is kept.
-    let mut office = box_office();
-    office.ask(seize(2)).unwrap();
-    office.ask(Command::SetBase { venue: 1, epoch: 1, base: copy(7) }).unwrap();
-    office.ask(seize(1)).unwrap();
-    let other = Command::SetBase { venue: 1, epoch: 1, base: copy(7) };
-    assert_eq!(office.ask(other), Err(Refusal::OtherBase { epoch: 1 }));
-    office.ask(Command::FinishMove { venue: 1, epoch: 1, to: WEST }).unwrap();
-    assert_eq!(placement(&office).seized().and_then(|seizure| seizure.base), Some(copy(7)));
+    let mut office = box_office_fixture();
+    office.apply_command(takeover_command(2)).unwrap();
+    office.apply_command(Command::SetBase { venue: 1, epoch: 1, base: replica_position(7) }).unwrap();
+    office.apply_command(takeover_command(1)).unwrap();
+    let other = Command::SetBase { venue: 1, epoch: 1, base: replica_position(7) };
+    assert_eq!(office.apply_command(other), Err(Refusal::OtherBase { epoch: 1 }));
+    office.apply_command(Command::FinishMove { venue: 1, epoch: 1, to: WEST_GROUP }).unwrap();
+    assert_eq!(
+        venue_placement(&office).unreconciled_takeover().and_then(|seizure| seizure.base),
+        Some(replica_position(7))
+    );
 }
 
 #[test]
 fn placement_without_takeover_keeps_the_old_encoding() {
     #[derive(serde::Serialize)]
     struct Earlier(u32, GroupId, u64, Option<GroupId>);
-    let earlier = rmp_serde::to_vec(&Earlier(1, WEST, 4, None)).unwrap();
-    let placed = Placement { epoch: 4, ..Placement::first(1, WEST) };
+    let earlier = rmp_serde::to_vec(&Earlier(1, WEST_GROUP, 4, None)).unwrap();
+    let placed = Placement { epoch: 4, ..Placement::initial(1, WEST_GROUP) };
     assert_eq!(rmp_serde::to_vec(&placed).unwrap(), earlier);
     assert_eq!(rmp_serde::from_slice::<Placement>(&earlier).unwrap(), placed);
 }

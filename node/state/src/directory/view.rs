@@ -9,21 +9,21 @@ use marquee_search::places::Point;
 use tokio::sync::watch;
 
 use super::command::Change;
-use super::entity::{GroupKind, GroupRecord, NodeRecord, NodeStatus, Office, Placement, ShardMap};
+use super::entity::{ConfinedOffice, GroupKind, GroupRecord, NodeRecord, NodeStatus, Placement, ShardMap};
 
 /// This node's view of the directory at one point in time.
 #[derive(Debug, Clone, Default)]
-pub struct View {
+pub struct DirectoryView {
     nodes: BTreeMap<NodeId, Arc<NodeRecord>>,
     groups: BTreeMap<GroupId, Arc<GroupRecord>>,
     placements: BTreeMap<u32, Placement>,
     /// The venues whose placement has a takeover record.
     seized: BTreeSet<u32>,
     shards: Arc<ShardMap>,
-    offices: BTreeMap<NodeId, Arc<Office>>,
+    offices: BTreeMap<NodeId, Arc<ConfinedOffice>>,
 }
 
-impl View {
+impl DirectoryView {
     /// Returns all nodes, including removed ones.
     #[must_use]
     pub const fn nodes(&self) -> &BTreeMap<NodeId, Arc<NodeRecord>> {
@@ -44,7 +44,7 @@ impl View {
 
     /// Iterates over the placements with an ongoing or unreconciled takeover. There are rarely more than a
     /// few.
-    pub fn seizures(&self) -> impl Iterator<Item = &Placement> {
+    pub fn takeovers(&self) -> impl Iterator<Item = &Placement> {
         self.seized.iter().filter_map(|venue| self.placements.get(venue))
     }
 
@@ -53,12 +53,12 @@ impl View {
     #[must_use]
     pub fn group_of_venue(&self, owner: u32) -> GroupId {
         if let Some(group) =
-            owner.checked_sub(marquee_ledger::ids::GROUP_PARTITIONS).map(|group| GroupId(group.into()))
+            owner.checked_sub(marquee_ledger::ids::GROUP_PARTITION_FLAG).map(|group| GroupId(group.into()))
             && self.groups().contains_key(&group)
         {
             return group;
         }
-        self.placements.get(&owner).map_or(super::DIRECTORY, |placement| placement.group)
+        self.placements.get(&owner).map_or(super::DIRECTORY_GROUP, |placement| placement.group)
     }
 
     /// Returns the epoch of a venue's placement.
@@ -92,19 +92,19 @@ impl View {
 
     /// Returns the confined box offices, including removed ones.
     #[must_use]
-    pub const fn offices(&self) -> &BTreeMap<NodeId, Arc<Office>> {
+    pub const fn offices(&self) -> &BTreeMap<NodeId, Arc<ConfinedOffice>> {
         &self.offices
     }
 
     /// Returns the confined box office that owns this group, if any.
     #[must_use]
-    pub fn office_of(&self, group: GroupId) -> Option<&Office> {
+    pub fn office_of(&self, group: GroupId) -> Option<&ConfinedOffice> {
         self.offices.get(&NodeId(group.0)).map(Arc::as_ref)
     }
 
     /// Returns whether a node may hold a replica of a group. A confined box office may hold only its own.
     #[must_use]
-    pub fn may_hold(&self, node: NodeId, group: GroupId) -> bool {
+    pub fn may_hold_replica(&self, node: NodeId, group: GroupId) -> bool {
         self.offices.get(&node).is_none_or(|office| office.group() == group)
     }
 
@@ -141,24 +141,24 @@ impl View {
 
     /// Returns a copy of the view with a change applied, to preview its effect.
     #[must_use]
-    pub fn with(&self, change: &Change) -> Self {
+    pub fn with_change(&self, change: &Change) -> Self {
         let mut changed = self.clone();
-        changed.take(change);
+        changed.apply_change(change);
         changed
     }
 
-    fn take(&mut self, change: &Change) {
+    fn apply_change(&mut self, change: &Change) {
         match change {
             Change::Node(node) => _ = self.nodes.insert(node.id, Arc::clone(node)),
             Change::Group(group) => _ = self.groups.insert(group.id, Arc::clone(group)),
-            Change::Placement(placement) => self.take_placement(*placement),
+            Change::Placement(placement) => self.apply_placement(*placement),
             Change::Office(office) => _ = self.offices.insert(office.node, Arc::clone(office)),
             Change::Shards(shards) => self.shards = Arc::clone(shards),
         }
     }
 
     /// Stores a placement unless a newer epoch is already known, since changes can arrive out of order.
-    fn take_placement(&mut self, placement: Placement) {
+    fn apply_placement(&mut self, placement: Placement) {
         let known = self.placements.entry(placement.venue).or_insert(placement);
         if known.epoch <= placement.epoch {
             *known = placement;
@@ -171,39 +171,39 @@ impl View {
 }
 
 /// Holds the current directory view. Reads are lock-free.
-pub struct Views {
-    view: ArcSwap<View>,
+pub struct SharedDirectoryView {
+    view: ArcSwap<DirectoryView>,
     changed: watch::Sender<u64>,
 }
 
-impl Default for Views {
+impl Default for SharedDirectoryView {
     fn default() -> Self {
         Self { view: ArcSwap::default(), changed: watch::Sender::new(0) }
     }
 }
 
-impl Views {
+impl SharedDirectoryView {
     /// Returns the current view.
     #[must_use]
-    pub fn now(&self) -> Arc<View> {
+    pub fn current(&self) -> Arc<DirectoryView> {
         self.view.load_full()
     }
 
     /// Returns a receiver that is notified of every change.
     #[must_use]
-    pub fn changes(&self) -> watch::Receiver<u64> {
+    pub fn subscribe(&self) -> watch::Receiver<u64> {
         self.changed.subscribe()
     }
 
     /// Applies changed records.
-    pub fn take(&self, changes: &[Change]) {
+    pub fn apply_changes(&self, changes: &[Change]) {
         if changes.is_empty() {
             return;
         }
         // Changes are rare and concurrent ones rarer still, so retrying on conflict is cheap.
         self.view.rcu(|view| {
-            let mut next = View::clone(view);
-            changes.iter().for_each(|change| next.take(change));
+            let mut next = DirectoryView::clone(view);
+            changes.iter().for_each(|change| next.apply_change(change));
             next
         });
         self.changed.send_modify(|generation| *generation += 1);

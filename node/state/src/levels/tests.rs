@@ -10,29 +10,29 @@ use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 use marquee_ledger::Order;
-use marquee_ledger::change::Notice;
+use marquee_ledger::change::OrderNotice;
 use marquee_ledger::command::OrderRequest;
-use marquee_ledger::migration::{Act, News, Shelf, Step};
-use marquee_ledger::office::OfficeAct;
-use marquee_ledger::office::allotment::BranchAct;
-use marquee_ledger::office::till::COUNTER;
+use marquee_ledger::migration::{GatewayResult, MigrationAction, MigrationStep, TableKind};
+use marquee_ledger::office::OfficeCommand;
+use marquee_ledger::office::allotment::BranchCommand;
+use marquee_ledger::office::till::COUNTER_GATEWAY;
 use marquee_ledger::order::{Refund, RefundStatus, Ticket};
 use serde::de::DeserializeOwned;
 
 use super::*;
 use crate::catalog::Action;
-use crate::messages::command::Sending;
-use crate::messages::{About, Topic};
+use crate::messages::command::SendResult;
+use crate::messages::{MessageSubject, Topic};
 use crate::{accounts, directory, messages};
 
 /// The highest level that the reference functions know.
-const REFERENCE_MAX: Level = Level(8);
+const REFERENCE_LEVEL_MAX: Level = Level(8);
 
 /// Compares the derived and reference levels of random values of `T`. `reached` lists the levels that the
 /// samples must cover.
 ///
 /// The derived level must be the higher of `reference` and `overlooked`, the level of content that `reference` ignores.
-fn compare<T: Stored + DeserializeOwned + Debug>(
+fn assert_matches_reference<T: Stored + DeserializeOwned + Debug>(
     samples: u64,
     reference: fn(&T) -> Level,
     overlooked: fn(&T) -> Level,
@@ -40,10 +40,10 @@ fn compare<T: Stored + DeserializeOwned + Debug>(
 ) {
     let mut seen = BTreeSet::new();
     for seed in 0..samples {
-        let value: T = marquee_schema_test::random(seed, &["USD", "EUR", COUNTER]);
+        let value: T = marquee_schema_test::random(seed, &["USD", "EUR", COUNTER_GATEWAY]);
         let level = value.required_level();
         assert!(level <= LATEST, "no group can reach the level of {value:?}");
-        if level <= REFERENCE_MAX {
+        if level <= REFERENCE_LEVEL_MAX {
             assert_eq!(level, reference(&value).max(overlooked(&value)), "{value:?}");
             seen.insert(level.0);
         }
@@ -53,30 +53,40 @@ fn compare<T: Stored + DeserializeOwned + Debug>(
 
 #[test]
 fn commands_require_the_same_level_as_in_format_9() {
-    compare(40_000, of_command, overlooked_in_command, &[0, 1, 2, 3, 4, 5, 6, 7, 8]);
+    assert_matches_reference(
+        40_000,
+        reference_command_level,
+        missed_command_level,
+        &[0, 1, 2, 3, 4, 5, 6, 7, 8],
+    );
 }
 
 /// The ledger has most of the variants, and the test above reaches each of them too rarely.
 #[test]
 fn ledger_commands_require_the_same_level_as_in_format_9() {
-    compare(20_000, of_ledger, overlooked_in_ledger, &[0, 1, 2, 3, 4, 5, 6, 7, 8]);
-    compare(5_000, of_order, overlooked_in_order, &[0, 2, 4, 5, 6, 7]);
+    assert_matches_reference(
+        20_000,
+        reference_ledger_level,
+        missed_ledger_level,
+        &[0, 1, 2, 3, 4, 5, 6, 7, 8],
+    );
+    assert_matches_reference(5_000, reference_order_level, missed_order_level, &[0, 2, 4, 5, 6, 7]);
 }
 
 // The reference functions miss some content that older nodes cannot read. The functions below list all of it.
 
-fn overlooked_in_command(command: &Command) -> Level {
+fn missed_command_level(command: &Command) -> Level {
     match command {
-        Command::Ledger(request) => overlooked_in_ledger(&request.command),
+        Command::Ledger(request) => missed_ledger_level(&request.command),
         Command::Catalog { command, .. } => match &command.action {
             // Only the ledger sets `halves_up`, on orders.
             Action::CreatePerformance { offer, .. } | Action::UpdatePerformance { offer, .. } => {
-                when(offer.refund.halves_up, HALLS)
+                level_if(offer.refund.halves_up, HALL_OCCUPANCY)
             }
             // Nodes send adopted orders and late gateway entries to the ledger directly, not through the catalog.
             Action::Transfer(step) => {
                 let command = marquee_ledger::Command::Transfer(Box::new(step.ledger.clone()));
-                of_ledger(&command).max(overlooked_in_step(&step.ledger))
+                reference_ledger_level(&command).max(missed_migration_level(&step.ledger))
             }
             _ => Level::FIRST,
         },
@@ -84,157 +94,161 @@ fn overlooked_in_command(command: &Command) -> Level {
     }
 }
 
-fn overlooked_in_ledger(command: &marquee_ledger::Command) -> Level {
+fn missed_ledger_level(command: &marquee_ledger::Command) -> Level {
     use marquee_ledger::Command as Of;
     match command {
         // Only the ledger sets `halves_up`, on orders.
         Of::OpenPerformance { terms, .. } | Of::AmendPerformance { terms, .. } => {
-            when(terms.refund.halves_up, HALLS)
+            level_if(terms.refund.halves_up, HALL_OCCUPANCY)
         }
-        Of::Transfer(step) => overlooked_in_step(step),
-        Of::Restore(lost) => overlooked_in_order(&lost.order),
+        Of::Transfer(step) => missed_migration_level(step),
+        Of::Restore(lost) => missed_order_level(&lost.order),
         _ => Level::FIRST,
     }
 }
 
-fn overlooked_in_step(step: &Step) -> Level {
+fn missed_migration_level(step: &MigrationStep) -> Level {
     let piece = match &step.act {
         // Nodes set `keeps_day` only when they restore an order.
-        Act::Adopt(adoption) => {
-            return overlooked_in_order(&adoption.order).max(when(adoption.keeps_day, PAID_DAYS));
+        MigrationAction::Adopt(adoption) => {
+            return missed_order_level(&adoption.order)
+                .max(level_if(adoption.keeps_day, RESTORED_PAYMENT_DAY));
         }
-        Act::Arrive(piece) => piece,
-        Act::Settle(settlement) => &settlement.last,
+        MigrationAction::Arrive(piece) => piece,
+        MigrationAction::Settle(settlement) => &settlement.last,
         _ => return Level::FIRST,
     };
     // A venue's rows are only sent to a group whose level is at least that of their source.
-    highest(piece.rows.iter().map(|row| match row.name.shelf {
-        Shelf::Turnover => COUNTS,
-        Shelf::Calls => CALLS,
-        Shelf::Office => OFFICES,
+    max_level(piece.rows.iter().map(|row| match row.name.shelf {
+        TableKind::Turnover => SALES_TOTALS,
+        TableKind::Calls => GATEWAY_CALL_LOG,
+        TableKind::Office => BOX_OFFICES,
         _ => Level::FIRST,
     }))
 }
 
-/// Returns the level of the order fields that `of_order` ignores. Only a group at that level sets them.
-fn overlooked_in_order(order: &Order) -> Level {
+/// Returns the level of the order fields that `reference_order_level` ignores. Only a group at that level sets them.
+fn missed_order_level(order: &Order) -> Level {
     let mut gifts = order.tickets.iter().filter_map(|ticket| ticket.gift.as_ref());
-    highest([
-        when(order.refunds.iter().any(|refund| refund.by.is_some()), ACTORS),
-        when(order.whole_until_ms > 0, HALLS),
-        when(gifts.any(|gift| !gift.from.language.is_empty()), MESSAGES),
+    max_level([
+        level_if(order.refunds.iter().any(|refund| refund.by.is_some()), REFUND_ISSUERS),
+        level_if(order.whole_until_ms > 0, HALL_OCCUPANCY),
+        level_if(gifts.any(|gift| !gift.from.language.is_empty()), EMAIL_MESSAGES),
     ])
 }
 
-fn when(condition: bool, level: Level) -> Level {
+fn level_if(condition: bool, level: Level) -> Level {
     if condition { level } else { Level::FIRST }
 }
 
-fn highest(levels: impl IntoIterator<Item = Level>) -> Level {
+fn max_level(levels: impl IntoIterator<Item = Level>) -> Level {
     levels.into_iter().max().unwrap_or(Level::FIRST)
 }
 
 // The reference functions.
 
-fn of_command(command: &Command) -> Level {
+fn reference_command_level(command: &Command) -> Level {
     match command {
-        Command::Ledger(request) => of_ledger(&request.command),
-        Command::Catalog { command, .. } => of_catalog(&command.action),
-        Command::Accounts { command, .. } => of_accounts(command),
-        Command::Directory { command, .. } => of_directory(command),
-        Command::Messages(command) => of_messages(command),
-        Command::Support { .. } => SUPPORT,
+        Command::Ledger(request) => reference_ledger_level(&request.command),
+        Command::Catalog { command, .. } => reference_catalog_level(&command.action),
+        Command::Accounts { command, .. } => reference_accounts_level(command),
+        Command::Directory { command, .. } => reference_directory_level(command),
+        Command::Messages(command) => reference_messages_level(command),
+        Command::Support { .. } => SUPPORT_CONVERSATIONS,
         Command::Webhooks(_) => WEBHOOKS,
-        Command::Wallets(_) => OFFICES,
+        Command::Wallets(_) => BOX_OFFICES,
         _ => Level::FIRST,
     }
 }
 
-fn of_catalog(action: &Action) -> Level {
+fn reference_catalog_level(action: &Action) -> Level {
     match action {
-        Action::CreateEvents { events } => highest(events.iter().map(|(_key, facts)| facts.level())),
-        Action::Programme(_) | Action::EditPictures { .. } => SHOWCASE,
+        Action::CreateEvents { events } => max_level(events.iter().map(|(_key, facts)| facts.level())),
+        Action::Programme(_) | Action::EditPictures { .. } => IMAGES_AND_DRAFTS,
         Action::UpdateEvent { facts, .. } => facts.level(),
         Action::CreatePerformance { offer, .. } | Action::UpdatePerformance { offer, .. } => {
-            if offer.formats.is_some() { SHOWCASE } else { offer.schedule.level() }
+            if offer.formats.is_some() { IMAGES_AND_DRAFTS } else { offer.schedule.level() }
         }
         Action::Reschedule { schedule, .. } => schedule.level(),
         Action::CreateHall { seat_map, .. } | Action::PutSeatMap { seat_map, .. } => {
-            when(seat_map.best.is_some(), FOCAL_POINTS)
+            level_if(seat_map.best.is_some(), FOCAL_POINTS)
         }
         _ => Level::FIRST,
     }
 }
 
-fn of_accounts(command: &accounts::Command) -> Level {
+fn reference_accounts_level(command: &accounts::Command) -> Level {
     use accounts::Command as Of;
     match command {
-        Of::EditList { .. } => LISTS,
-        Of::ProveAddress { .. } | Of::KeepAddress { .. } => ADDRESSES,
-        Of::Update(update) => when(update.next_email.is_some(), ADDRESSES),
-        Of::Follow { language, .. } => when(!language.is_empty(), REMINDERS),
+        Of::EditList { .. } => EVENT_LISTS,
+        Of::ProveAddress { .. } | Of::KeepAddress { .. } => EMAIL_VERIFICATION,
+        Of::Update(update) => level_if(update.next_email.is_some(), EMAIL_VERIFICATION),
+        Of::Follow { language, .. } => level_if(!language.is_empty(), REMINDERS),
         _ => Level::FIRST,
     }
 }
 
-fn of_directory(command: &directory::Command) -> Level {
+fn reference_directory_level(command: &directory::Command) -> Level {
     use directory::Command as Of;
     match command {
         Of::IssueOfficeToken { .. } | Of::JoinOffice { .. } | Of::Entrust { .. } | Of::ShutOut { .. } => {
-            OFFICES
+            BOX_OFFICES
         }
-        Of::JoinWithKey { .. } => NEWCOMER_KEYS,
+        Of::JoinWithKey { .. } => JOIN_KEYS,
         _ => Level::FIRST,
     }
 }
 
-fn of_messages(command: &messages::Command) -> Level {
+fn reference_messages_level(command: &messages::Command) -> Level {
     use messages::Command as Of;
     let content = match command {
-        Of::Write { messages, .. } => highest(
-            messages
-                .iter()
-                .map(|draft| of_about(&draft.about).max(when(draft.performance.is_some(), REMINDERS))),
-        ),
-        Of::Settle { results, .. } => highest(results.iter().map(|(_id, result)| match result {
-            Sending::Unwanted => REMINDERS,
-            Sending::NoMailbox { .. } => RETURNS,
-            _ => MESSAGES,
+        Of::Write { messages, .. } => max_level(messages.iter().map(|draft| {
+            reference_subject_level(&draft.about).max(level_if(draft.performance.is_some(), REMINDERS))
         })),
-        Of::Forget { .. } => MESSAGES,
+        Of::Settle { results, .. } => max_level(results.iter().map(|(_id, result)| match result {
+            SendResult::Unwanted => REMINDERS,
+            SendResult::NoMailbox { .. } => EMAIL_BOUNCES,
+            _ => EMAIL_MESSAGES,
+        })),
+        Of::Forget { .. } => EMAIL_MESSAGES,
         Of::Tell { notes, .. } => {
-            highest(notes.iter().map(|note| of_about(&note.noted.about))).max(REMINDERS)
+            max_level(notes.iter().map(|note| reference_subject_level(&note.noted.about))).max(REMINDERS)
         }
-        Of::Choose { unwanted, .. } if unwanted.has(Topic::Returns) => TIMED,
-        Of::Refuse { topic: Topic::Returns, .. } => TIMED,
+        Of::Choose { unwanted, .. } if unwanted.has(Topic::Returns) => SCHEDULED_MESSAGES,
+        Of::Refuse { topic: Topic::Returns, .. } => SCHEDULED_MESSAGES,
         Of::Read { .. }
         | Of::Choose { .. }
         | Of::Refuse { .. }
         | Of::ForgetAccount { .. }
         | Of::Announce { .. }
         | Of::FinishAnnouncement { .. } => REMINDERS,
-        Of::Return { .. } => RETURNS,
-        Of::Profile { .. } | Of::SettleShort { .. } => PHONES,
-        _ => TIMED,
+        Of::Return { .. } => EMAIL_BOUNCES,
+        Of::Profile { .. } | Of::SettleShort { .. } => SMS_AND_PUSH,
+        _ => SCHEDULED_MESSAGES,
     };
-    content.max(MESSAGES)
+    content.max(EMAIL_MESSAGES)
 }
 
-fn of_about(about: &About) -> Level {
+fn reference_subject_level(about: &MessageSubject) -> Level {
     match about {
-        About::Returned | About::Announcement { to_buyer: true, .. } => TIMED,
-        About::Dispute { .. } => DISPUTES,
-        About::Question { .. } => QUESTIONS,
-        About::Address { .. } | About::AddressChange { .. } | About::SignIn { .. } => ADDRESSES,
-        About::Conversation { .. } | About::Reminder(_) | About::Announcement { .. } | About::News { .. } => {
-            REMINDERS
+        MessageSubject::Returned | MessageSubject::Announcement { to_buyer: true, .. } => SCHEDULED_MESSAGES,
+        MessageSubject::Dispute { .. } => DISPUTE_NOTIFICATIONS,
+        MessageSubject::Question { .. } => AGENT_NOTIFICATIONS,
+        MessageSubject::Address { .. }
+        | MessageSubject::AddressChange { .. }
+        | MessageSubject::SignIn { .. } => EMAIL_VERIFICATION,
+        MessageSubject::Conversation { .. }
+        | MessageSubject::Reminder(_)
+        | MessageSubject::Announcement { .. }
+        | MessageSubject::News { .. } => REMINDERS,
+        MessageSubject::Order { notice: OrderNotice::Declined | OrderNotice::Ticket { .. }, .. } => {
+            HOLDER_NOTIFICATIONS
         }
-        About::Order { notice: Notice::Declined | Notice::Ticket { .. }, .. } => HOLDERS,
-        _ => MESSAGES,
+        _ => EMAIL_MESSAGES,
     }
 }
 
-fn of_ledger(command: &marquee_ledger::Command) -> Level {
+fn reference_ledger_level(command: &marquee_ledger::Command) -> Level {
     use marquee_ledger::Command as Of;
     if let Of::DefineLayout { layout, .. } = command
         && layout.sight.is_some()
@@ -242,81 +256,81 @@ fn of_ledger(command: &marquee_ledger::Command) -> Level {
         return FOCAL_POINTS;
     }
     if let Of::Office(_office, act) = command {
-        return if matches!(**act, OfficeAct::Branch(BranchAct::GiveBack(_))) {
+        return if matches!(**act, OfficeCommand::Branch(BranchCommand::GiveBack(_))) {
             COUNTER_SALES
         } else {
-            OFFICES
+            BOX_OFFICES
         };
     }
     if let Of::AmendPerformance { keeps_kinds: true, .. } = command {
-        return COUNTS;
+        return SALES_TOTALS;
     }
     if let Of::OpenPerformance { terms, .. } | Of::AmendPerformance { terms, .. } = command
         && terms.occupancy.is_some()
     {
-        return HALLS;
+        return HALL_OCCUPANCY;
     }
     if let Of::PlaceOrder(OrderRequest { payment, .. }) | Of::Buy { payment, .. } = command
         && !payment.seller.is_empty()
     {
-        return SELLERS;
+        return ORDER_SELLERS;
     }
     if let Of::PlaceOrder(OrderRequest { buyer, .. }) | Of::Buy { buyer, .. } = command
         && !buyer.language.is_empty()
     {
-        return MESSAGES;
+        return EMAIL_MESSAGES;
     }
     if let Of::Announce { .. } = command {
-        return MESSAGES;
+        return EMAIL_MESSAGES;
     }
     if let Of::JoinAccount { .. } = command {
-        return ADDRESSES;
+        return EMAIL_VERIFICATION;
     }
     if let Of::Cancel(_) | Of::ChangeBuyer(_) = command {
-        return REMARKS;
+        return ORDER_REMARKS;
     }
     if let Of::NoteAtGateway { .. } = command {
-        return GATEWAY_ENTRIES;
+        return GATEWAY_REFUNDS;
     }
     if let Of::Transfer(step) = command
-        && let Act::Late { news: News::AtGateway { .. }, .. } = &step.act
+        && let MigrationAction::Late { news: GatewayResult::AtGateway { .. }, .. } = &step.act
     {
-        return GATEWAY_ENTRIES;
+        return GATEWAY_REFUNDS;
     }
     if let Of::NoteCall { .. } = command {
-        return CALLS;
+        return GATEWAY_CALL_LOG;
     }
     if let Of::NoteComing { .. } = command {
-        return HOLDERS;
+        return HOLDER_NOTIFICATIONS;
     }
     if let Of::TransferTicket { to: holder, .. } | Of::AcceptTicket { holder, .. } = command
         && !holder.language.is_empty()
     {
-        return MESSAGES;
+        return EMAIL_MESSAGES;
     }
     if let Of::AwaitTurn { .. } = command {
-        return TURNS;
+        return PAYMENT_QUEUE;
     }
     if let Of::CountViews { .. } = command {
-        return VIEWS;
+        return SEAT_MAP_VIEWS;
     }
     if let Of::CountTurnover { .. } = command {
-        return COUNTS;
+        return SALES_TOTALS;
     }
     if let Of::CancelTickets { by: Some(_), .. } | Of::RefundOrder { by: Some(_), .. } = command {
-        return ACTORS;
+        return REFUND_ISSUERS;
     }
     if let Of::Transfer(step) = command
-        && let Act::Adopt(adoption) = &step.act
+        && let MigrationAction::Adopt(adoption) = &step.act
     {
-        return of_order(&adoption.order);
+        return reference_order_level(&adoption.order);
     }
     if let Of::SetLimits(limits) = command {
-        return if limits.ahead_ms > 0 { TIME } else { LIMITS };
+        return if limits.ahead_ms > 0 { CLOCK_CORRECTION } else { REPLICATED_LIMITS };
     }
     let Of::Restore(lost) = command else { return Level::FIRST };
-    let day = if lost.keeps_day { PAID_DAYS } else { RESTORING };
-    of_order(&lost.order).max(day)
+    let day = if lost.keeps_day { RESTORED_PAYMENT_DAY } else { ORDER_RESTORE };
+    reference_order_level(&lost.order).max(day)
 }
 
 fn has_language(ticket: &Ticket) -> bool {
@@ -324,20 +338,20 @@ fn has_language(ticket: &Ticket) -> bool {
     holder.into_iter().chain(&ticket.offered).any(|who| !who.language.is_empty())
 }
 
-fn of_order(order: &Order) -> Level {
+fn reference_order_level(order: &Order) -> Level {
     let is_at_gateway = |refund: &Refund| matches!(refund.status, RefundStatus::AtGateway { .. });
     if order.is_paid_at_counter() {
-        OFFICES
+        BOX_OFFICES
     } else if order.tickets.iter().any(|ticket| ticket.comes_ms > 0) {
-        HOLDERS
+        HOLDER_NOTIFICATIONS
     } else if order.remarks().next().is_some() {
-        REMARKS
+        ORDER_REMARKS
     } else if !order.choice.seller.is_empty() || order.refunds.iter().any(is_at_gateway) {
-        SELLERS.max(GATEWAY_ENTRIES)
+        ORDER_SELLERS.max(GATEWAY_REFUNDS)
     } else if !order.buyer.language.is_empty() || order.tickets.iter().any(has_language) {
-        MESSAGES
+        EMAIL_MESSAGES
     } else if order.refund_policy.halves_up {
-        HALLS
+        HALL_OCCUPANCY
     } else {
         Level::FIRST
     }

@@ -7,48 +7,50 @@
 //! Answers depend only on the log, never on a node's settings, clock, memory or version. The group's [feature
 //! level](levels) selects the rules that differ between versions.
 //!
-//! [`Listener`]s are notified of an entry's changes after it is committed, never before. Changes that are
-//! shared with every node go to the [`Publisher`].
+//! [`CommitListener`]s are notified of an entry's changes after it is committed, never before. Changes that are
+//! shared with every node go to the [`ChangePublisher`].
 //!
 //! **Architecture invariant**: [parts](crate::part) cannot access each other, and the ledger cannot access
 //! them.
 
-mod audience;
 mod command;
 mod parts;
-mod placed;
+mod placements;
+mod subscribers;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-pub use audience::{Audience, Listener, Opened, Public, Publisher};
 use bytes::Bytes;
 pub use command::{decode_command, encode_command};
-use marquee_ledger::{Broken, Journal, Ledger, LedgerEntry, Options, Request, journal};
-use marquee_replication::{Digest, DigestAt, GroupId, Level, MachineError, TableVisitor};
+use marquee_ledger::{FatalError, Journal, Ledger, LedgerEntry, Options, Request, journal};
+use marquee_replication::{Digest, DigestLookup, GroupId, Level, MachineError, TableVisitor};
 use parts::Parts;
-pub use parts::{Answer, Command, Listed, news};
-use placed::Placed;
+pub use parts::{Answer, Command, RegisteredPart, news};
+use placements::PlacementTracker;
 use redb::WriteTransaction;
 use serde::Serialize;
+pub use subscribers::{ChangePublisher, CommitListener, PublicChange, PublicSnapshot, Subscribers};
 
 use crate::accounts::Accounts;
-use crate::catalog::{Catalog, Sales};
-use crate::directory::{Directory, Residents};
+use crate::catalog::{Catalog, LedgerAccess};
+#[doc(hidden)]
+pub use crate::compat::machine::*;
+use crate::directory::{Directory, ShardOccupancy};
 use crate::levels;
 use crate::messages::Messages;
-use crate::part::Entry;
+use crate::part::EntryContext;
 use crate::reviews::Reviews;
 use crate::support::Support;
 use crate::wallets::Wallets;
 use crate::webhooks::Webhooks;
 
 /// The number of idempotency keys remembered for the non-ledger parts.
-const KEYS_MAX: usize = 1 << 17;
+const IDEMPOTENCY_KEYS_MAX: usize = 1 << 17;
 
 /// The state machine of one group.
-pub struct Machine {
+pub struct GroupStateMachine {
     group: GroupId,
     level_max: Level,
     ledger: Ledger,
@@ -61,14 +63,14 @@ pub struct Machine {
     conversations: Support,
     /// A second handle to the webhooks, so that the directory can check which shards are in use.
     endpoints: Webhooks,
-    placed: Placed,
+    placed: PlacementTracker,
     journal: Journal,
-    listeners: Vec<Arc<dyn Listener>>,
-    publisher: Arc<dyn Publisher>,
-    /// See [`ahead_ms`](Self::ahead_ms).
+    listeners: Vec<Arc<dyn CommitListener>>,
+    publisher: Arc<dyn ChangePublisher>,
+    /// See [`clock_offset_ms`](Self::clock_offset_ms).
     ahead_ms: Arc<AtomicU64>,
     ledger_changes: Vec<marquee_ledger::Change>,
-    public: Vec<(u64, Public)>,
+    public: Vec<(u64, PublicChange)>,
     /// Whether messages were queued since the last commit.
     is_written: bool,
     /// Whether support e-mails became due since the last commit.
@@ -77,12 +79,12 @@ pub struct Machine {
     is_reported: bool,
 }
 
-impl Machine {
+impl GroupStateMachine {
     /// Creates the state machine for a group.
     #[must_use]
-    pub fn new(group: GroupId, options: Options, audience: Audience) -> Self {
-        let namespace = group.namespace();
-        let Audience { revocations, listeners, publisher } = audience;
+    pub fn new(group: GroupId, options: Options, audience: Subscribers) -> Self {
+        let namespace = group.table_prefix();
+        let Subscribers { revocations, listeners, publisher } = audience;
         Self {
             group,
             level_max: levels::LATEST,
@@ -101,8 +103,8 @@ impl Machine {
             letters: Messages::new(&namespace),
             conversations: Support::new(&namespace),
             endpoints: Webhooks::new(&namespace),
-            placed: Placed::of(group),
-            journal: Journal::new(&parts_journal(&namespace), KEYS_MAX),
+            placed: PlacementTracker::for_group(group),
+            journal: Journal::new(&parts_journal_name(&namespace), IDEMPOTENCY_KEYS_MAX),
             listeners,
             publisher,
             ahead_ms: Arc::default(),
@@ -117,50 +119,50 @@ impl Machine {
     /// Returns a shared handle to the group's clock correction: how many milliseconds the log's timestamps
     /// are ahead of the real time. Code outside the state machine subtracts it from log timestamps.
     #[must_use]
-    pub fn ahead_ms(&self) -> Arc<AtomicU64> {
+    pub fn clock_offset_ms(&self) -> Arc<AtomicU64> {
         Arc::clone(&self.ahead_ms)
     }
 
     /// Caps the supported feature level, to behave like an earlier version.
     #[must_use]
-    pub fn knowing(self, level_max: Level) -> Self {
+    pub fn with_max_level(self, level_max: Level) -> Self {
         Self { level_max, ..self }
     }
 
-    fn open_parts(&mut self, state: &WriteTransaction) -> Result<(), Broken> {
+    fn open_parts(&mut self, state: &WriteTransaction) -> Result<(), FatalError> {
         self.ledger_changes.clear();
         self.public.clear();
         self.ledger.open(state)?;
-        self.ahead_ms.store(self.ledger.ahead_ms(), Ordering::Release);
+        self.ahead_ms.store(self.ledger.clock_correction_ms(), Ordering::Release);
         self.journal.open(state)?;
         self.parts.open(state)?;
         self.placed.clear();
-        self.placed.follow(&self.parts.directory.changes);
+        self.placed.apply_changes(&self.parts.directory.changes);
         let mut all = Vec::new();
         self.parts.tell(0, |news| all.push(news));
         // The journal has an entry for every change to the parts, so its last index dates the public data.
         let (index, catalog) = (self.journal.head().index, &self.parts.catalog.part);
-        let (stamp, away) = (index + catalog.news_lead(), catalog.away());
-        self.publisher.opened(self.group, Opened { index, stamp, all, away });
+        let (stamp, away) = (index + catalog.change_stamp_offset(), catalog.venues_elsewhere());
+        self.publisher.opened(self.group, PublicSnapshot { index, stamp, all, away });
         Ok(())
     }
 
     fn apply_entry(
         &mut self,
         state: &WriteTransaction,
-        at: marquee_replication::Position,
+        at: marquee_replication::EntryPosition,
         commands: &[Bytes],
         answers: &mut Vec<Answer>,
-    ) -> Result<(), Broken> {
+    ) -> Result<(), FatalError> {
         let level = at.level;
-        let at = marquee_ledger::Position { index: at.index, now_ms: at.now_ms };
-        let ahead_ms = self.ledger.ahead_ms();
+        let at = marquee_ledger::LogPosition { index: at.index, now_ms: at.now_ms };
+        let ahead_ms = self.ledger.clock_correction_ms();
         let mut ledger = self.ledger.begin_at_level(state, at, level)?;
         let parts_at = self.journal.begin(at)?;
         // Apply the same time correction as the ledger.
         let parts_at =
-            marquee_ledger::Position { now_ms: parts_at.now_ms.saturating_sub(ahead_ms), ..parts_at };
-        let residents = Shelter {
+            marquee_ledger::LogPosition { now_ms: parts_at.now_ms.saturating_sub(ahead_ms), ..parts_at };
+        let residents = ShardedParts {
             accounts: &self.residents,
             messages: &self.letters,
             conversations: &self.conversations,
@@ -173,26 +175,28 @@ impl Machine {
                 Some(command) if self.placed.is_venue_elsewhere(command.partition()) => Answer::Elsewhere,
                 Some(Command::Ledger(request)) => Answer::Ledger(ledger.apply(&request)?),
                 Some(command) => {
-                    let mut sales = Shop(&mut ledger);
+                    let mut sales = LedgerAdapter(&mut ledger);
                     let mut entry =
-                        Entry { state, at: parts_at, level, sales: &mut sales, residents: &residents };
+                        EntryContext { state, at: parts_at, level, sales: &mut sales, residents: &residents };
                     self.parts.apply(&mut self.journal, &self.placed, &mut entry, &command)?
                 }
-                None if level >= levels::NOTHING_SKIPPED => return Err(unreadable(at.index)),
+                None if level >= levels::STOP_ON_UNREADABLE => {
+                    return Err(unreadable_command_error(at.index));
+                }
                 None => {
                     tracing::error!(index = at.index, "a command of the log cannot be read");
                     Answer::Unreadable
                 }
             };
             let directory = &self.parts.directory.changes;
-            self.placed.follow(&directory[followed..]);
+            self.placed.apply_changes(&directory[followed..]);
             followed = directory.len();
             answers.push(answer);
         }
         self.journal.finish(state, &[])?;
         ledger.finish(&mut self.ledger_changes)?;
-        self.ahead_ms.store(self.ledger.ahead_ms(), Ordering::Release);
-        let stamp = at.index + self.parts.catalog.part.news_lead();
+        self.ahead_ms.store(self.ledger.clock_correction_ms(), Ordering::Release);
+        let stamp = at.index + self.parts.catalog.part.change_stamp_offset();
         self.is_written |= !self.parts.messages.changes.is_empty();
         self.is_answered |= !self.parts.support.changes.is_empty();
         self.is_reported |= !self.parts.webhooks.changes.is_empty();
@@ -201,7 +205,7 @@ impl Machine {
     }
 }
 
-impl marquee_replication::Machine for Machine {
+impl marquee_replication::Machine for GroupStateMachine {
     type Answer = Answer;
 
     fn level_max(&self) -> Level {
@@ -213,7 +217,7 @@ impl marquee_replication::Machine for Machine {
     }
 
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), MachineError> {
-        let mut shown = Shown(visitor);
+        let mut shown = TableVisitorAdapter(visitor);
         self.ledger.visit_tables(&mut shown)?;
         self.journal.visit_tables(&mut shown)?;
         self.parts.visit_tables(&mut shown)
@@ -222,14 +226,14 @@ impl marquee_replication::Machine for Machine {
     /// Returns a function that computes the state's digest at a log index, from the hash chains of the
     /// ledger's journal and the parts' journal. Each chain has a permanent link for every entry that changed
     /// its state or recorded an answer.
-    fn digests(&self) -> DigestAt {
-        let namespace = self.group.namespace();
+    fn digests(&self) -> DigestLookup {
+        let namespace = self.group.table_prefix();
         Arc::new(move |state, index| {
-            let ledger = marquee_ledger::read::Reader::open(state, &namespace)?.chain_upto(index)?;
-            let parts = journal::link_upto(state, &parts_journal(&namespace), index)?;
+            let ledger = marquee_ledger::read::Reader::open(state, &namespace)?.chain_link_up_to(index)?;
+            let parts = journal::link_upto(state, &parts_journal_name(&namespace), index)?;
             let mut hasher = blake3::Hasher::new();
             for link in [ledger, parts] {
-                let (index, hash) = link.map_or((0, journal::GENESIS), |link| (link.index, link.hash));
+                let (index, hash) = link.map_or((0, journal::GENESIS_HASH), |link| (link.index, link.hash));
                 hasher.update(&index.to_le_bytes()).update(&hash);
             }
             Ok(Digest(*hasher.finalize().as_bytes()))
@@ -239,7 +243,7 @@ impl marquee_replication::Machine for Machine {
     fn apply(
         &mut self,
         state: &WriteTransaction,
-        at: marquee_replication::Position,
+        at: marquee_replication::EntryPosition,
         commands: &[Bytes],
         answers: &mut Vec<Answer>,
     ) -> Result<(), MachineError> {
@@ -270,14 +274,14 @@ impl marquee_replication::Machine for Machine {
 
 /// Returns the name of the journal shared by the non-ledger parts.
 #[must_use]
-pub fn parts_journal(namespace: &str) -> String {
+pub fn parts_journal_name(namespace: &str) -> String {
     format!("{namespace}/parts_journal")
 }
 
 /// Adapts the replication layer's table visitor to the one that the parts use.
-struct Shown<'v, V>(&'v mut V);
+struct TableVisitorAdapter<'v, V>(&'v mut V);
 
-impl<V: TableVisitor> marquee_ledger::TableVisitor for Shown<'_, V> {
+impl<V: TableVisitor> marquee_ledger::TableVisitor for TableVisitorAdapter<'_, V> {
     type Error = MachineError;
 
     fn table<K: redb::Key + 'static, W: redb::Value + 'static>(
@@ -289,7 +293,7 @@ impl<V: TableVisitor> marquee_ledger::TableVisitor for Shown<'_, V> {
 }
 
 /// Lets the directory check which account shards contain data in the other parts.
-struct Shelter<'a> {
+struct ShardedParts<'a> {
     accounts: &'a Accounts,
     messages: &'a Messages,
     conversations: &'a Support,
@@ -297,8 +301,8 @@ struct Shelter<'a> {
     state: &'a WriteTransaction,
 }
 
-impl Residents for Shelter<'_> {
-    fn occupied(&self) -> Result<BTreeSet<u32>, Broken> {
+impl ShardOccupancy for ShardedParts<'_> {
+    fn occupied(&self) -> Result<BTreeSet<u32>, FatalError> {
         let mut shards = self.accounts.shards(self.state)?;
         shards.extend(self.messages.shards(self.state)?);
         shards.extend(self.conversations.shards(self.state)?);
@@ -308,22 +312,22 @@ impl Residents for Shelter<'_> {
 }
 
 /// Lets the catalog apply ledger commands within the current log entry.
-struct Shop<'e, 'l>(&'e mut LedgerEntry<'l>);
+struct LedgerAdapter<'e, 'l>(&'e mut LedgerEntry<'l>);
 
-impl Sales for Shop<'_, '_> {
+impl LedgerAccess for LedgerAdapter<'_, '_> {
     fn ask(
         &mut self,
         command: marquee_ledger::Command,
-    ) -> Result<Result<marquee_ledger::Outcome, marquee_ledger::Refusal>, Broken> {
+    ) -> Result<Result<marquee_ledger::Outcome, marquee_ledger::Refusal>, FatalError> {
         Ok(self.0.apply(&Request { key: None, command })?.result)
     }
 }
 
-fn unreadable(index: u64) -> Broken {
+fn unreadable_command_error(index: u64) -> FatalError {
     let what = format!(
         "entry {index} has a command that this version cannot read; install the version that the other nodes run"
     );
-    Broken::Contradiction { what }
+    FatalError::Contradiction { what }
 }
 
 fn encode<T: Serialize>(value: &T) -> Vec<u8> {
@@ -336,28 +340,34 @@ fn encode<T: Serialize>(value: &T) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::{Key, PerformanceId};
-    use marquee_replication::{Machine as _, Position};
+    use marquee_ledger::{PerformanceId, RequestKey};
+    use marquee_replication::{EntryPosition, Machine as _};
     use redb::Database;
     use redb::backends::InMemoryBackend;
 
     use super::*;
-    use crate::directory::{self, NodeFacts};
+    use crate::directory::{self, NodeDescription};
 
-    fn opened(state: &WriteTransaction) -> Machine {
-        let mut machine = Machine::new(directory::DIRECTORY, Options::default(), Audience::nobody());
+    fn open_machine(state: &WriteTransaction) -> GroupStateMachine {
+        let mut machine =
+            GroupStateMachine::new(directory::DIRECTORY_GROUP, Options::default(), Subscribers::empty());
         machine.open(state).unwrap();
         machine
     }
 
-    fn apply(machine: &mut Machine, state: &WriteTransaction, index: u64, command: &Command) -> Answer {
-        let (at, mut answers) = (Position { index, now_ms: index, level: Level::FIRST }, Vec::new());
+    fn apply(
+        machine: &mut GroupStateMachine,
+        state: &WriteTransaction,
+        index: u64,
+        command: &Command,
+    ) -> Answer {
+        let (at, mut answers) = (EntryPosition { index, now_ms: index, level: Level::FIRST }, Vec::new());
         machine.apply(state, at, &[encode_command(command)], &mut answers).unwrap();
         answers.remove(0)
     }
 
-    fn facts(name: &str) -> NodeFacts {
-        NodeFacts {
+    fn node_description(name: &str) -> NodeDescription {
+        NodeDescription {
             name: name.to_owned(),
             region: "eu".to_owned(),
             zone: "a".to_owned(),
@@ -371,12 +381,16 @@ mod tests {
     fn directory_group_answers_elsewhere_for_venue_in_another_group() {
         let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
         let state = database.begin_write().unwrap();
-        let mut machine = opened(&state);
+        let mut machine = open_machine(&state);
         let token = [7; 32];
         let steps = [
-            directory::Command::Found(facts("one")),
+            directory::Command::Found(node_description("one")),
             directory::Command::IssueToken { hash: token, expires_ms: 1_000 },
-            directory::Command::Join { token, facts: facts("two"), group: directory::GroupKind::Shared },
+            directory::Command::Join {
+                token,
+                facts: node_description("two"),
+                group: directory::GroupKind::Shared,
+            },
             directory::Command::PlaceVenue { group: GroupId(2) },
         ];
         let mut placed = Answer::Unreadable;
@@ -388,7 +402,7 @@ mod tests {
         let of = |owner| {
             let performance = PerformanceId::from_parts(1, owner, 1);
             let command = marquee_ledger::Command::CancelOrders { performance, limit: 1 };
-            Command::Ledger(Request { key: Some(Key { id: u128::from(owner), body: 1 }), command })
+            Command::Ledger(Request { key: Some(RequestKey { id: u128::from(owner), body: 1 }), command })
         };
         assert_eq!(apply(&mut machine, &state, 5, &of(venue)), Answer::Elsewhere);
         let unknown = apply(&mut machine, &state, 6, &of(venue + 1));
@@ -397,7 +411,7 @@ mod tests {
             "no group has this venue"
         );
 
-        let mut again = opened(&state);
+        let mut again = open_machine(&state);
         assert_eq!(
             apply(&mut again, &state, 7, &of(venue)),
             Answer::Elsewhere,
@@ -409,12 +423,12 @@ mod tests {
     fn join_is_idempotent_at_the_first_feature_level() {
         let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
         let state = database.begin_write().unwrap();
-        let mut machine = opened(&state);
+        let mut machine = open_machine(&state);
         let token = [7; 32];
         let join = |body| {
             let group = directory::GroupKind::Shared;
-            let command = directory::Command::Join { token, facts: facts("two"), group };
-            Command::Directory { key: Some(Key { id: 7, body }), command }
+            let command = directory::Command::Join { token, facts: node_description("two"), group };
+            Command::Directory { key: Some(RequestKey { id: 7, body }), command }
         };
         let issue = directory::Command::IssueToken { hash: token, expires_ms: 1_000 };
         apply(&mut machine, &state, 1, &Command::Directory { key: None, command: issue });
@@ -437,14 +451,14 @@ mod tests {
     fn unreadable_command_is_skipped_only_at_the_first_feature_level() {
         let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
         let state = database.begin_write().unwrap();
-        let mut machine = opened(&state);
+        let mut machine = open_machine(&state);
         let mut apply = |index, level| {
-            let (at, mut answers) = (Position { index, now_ms: index, level }, Vec::new());
+            let (at, mut answers) = (EntryPosition { index, now_ms: index, level }, Vec::new());
             let applied = machine.apply(&state, at, &[Bytes::from_static(b"?")], &mut answers);
-            applied.map(|()| answers).map_err(|error| error.chain())
+            applied.map(|()| answers).map_err(|error| error.format_chain())
         };
         assert_eq!(apply(1, Level::FIRST), Ok(vec![Answer::Unreadable]));
-        let stopped = apply(2, levels::NOTHING_SKIPPED).unwrap_err();
+        let stopped = apply(2, levels::STOP_ON_UNREADABLE).unwrap_err();
         assert!(stopped.contains("entry 2") && stopped.contains("install"), "{stopped}");
     }
 }

@@ -3,43 +3,43 @@
 //! Each part has one entry in the list below. The macro generates its command and answer variants, and the
 //! code that visits its tables and applies its commands.
 
-use marquee_ledger::journal::Found;
-use marquee_ledger::{Broken, Journal, Key, Request};
+use marquee_ledger::journal::KeyLookup;
+use marquee_ledger::{FatalError, Journal, Request, RequestKey};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
-use super::placed::Placed;
-use super::{Public, encode};
-use crate::part::{Decision, Entry, Part};
+use super::placements::PlacementTracker;
+use super::{PublicChange, encode};
+use crate::part::{CommandResult, EntryContext, Part};
 use crate::partition::Partition;
 use crate::{accounts, catalog, directory, messages, reviews, support, wallets, webhooks};
 
 /// A part and the changes that the current log entry has made to it.
-pub(super) struct Held<P: Part> {
+pub(super) struct PartWithChanges<P: Part> {
     pub(super) part: P,
     pub(super) changes: Vec<P::Change>,
 }
 
-impl<P: Part> From<P> for Held<P> {
+impl<P: Part> From<P> for PartWithChanges<P> {
     fn from(part: P) -> Self {
         Self { part, changes: Vec::new() }
     }
 }
 
 /// A part of the state machine, with conversions to and from the combined command and answer types.
-pub trait Listed: Part {
+pub trait RegisteredPart: Part {
     /// Wraps one of this part's commands for the log.
-    fn command(key: Option<Key>, command: Self::Command) -> Command;
+    fn command(key: Option<RequestKey>, command: Self::Command) -> Command;
 
     /// Returns the idempotency key and inner command, if the command belongs to this part.
-    fn asked(command: &Command) -> Option<(Option<Key>, &Self::Command)>;
+    fn asked(command: &Command) -> Option<(Option<RequestKey>, &Self::Command)>;
 
     /// Extracts this part's result from an answer.
     ///
     /// # Errors
     /// Returns the answer unchanged if it is not a result of this part.
-    fn decision(answer: Answer) -> Result<Decision<Self>, Box<Answer>>;
+    fn decision(answer: Answer) -> Result<CommandResult<Self>, Box<Answer>>;
 }
 
 /// Unwraps a part's command. Some parts' variants carry an optional idempotency key; the others have none.
@@ -79,7 +79,7 @@ macro_rules! parts {
             /// The ledger's answer.
             #[stored(since = 0)]
             Ledger(marquee_ledger::Answer),
-            $($(#[doc = $doc])* #[stored(since = $since)] $part(Decision<$subject::$part>),)*
+            $($(#[doc = $doc])* #[stored(since = $since)] $part(CommandResult<$subject::$part>),)*
             /// From the directory's group: another group owns the account shard or venue. Nothing was
             /// changed.
             #[stored(since = 0)]
@@ -95,7 +95,7 @@ macro_rules! parts {
         /// The stored form of an answer.
         #[derive(Stored, Deserialize)]
         enum Kept {
-            $(#[stored(since = $since)] $part(Decision<$subject::$part>),)*
+            $(#[stored(since = $since)] $part(CommandResult<$subject::$part>),)*
         }
 
         impl From<Kept> for Answer {
@@ -107,22 +107,22 @@ macro_rules! parts {
         }
 
         $(
-            impl From<Decision<$subject::$part>> for Kept {
-                fn from(decision: Decision<$subject::$part>) -> Self {
+            impl From<CommandResult<$subject::$part>> for Kept {
+                fn from(decision: CommandResult<$subject::$part>) -> Self {
                     Self::$part(decision)
                 }
             }
 
-            impl Listed for $subject::$part {
-                fn command(key: Option<Key>, command: Self::Command) -> Command {
+            impl RegisteredPart for $subject::$part {
+                fn command(key: Option<RequestKey>, command: Self::Command) -> Command {
                     command!($part $command key command)
                 }
 
-                fn asked(command: &Command) -> Option<(Option<Key>, &Self::Command)> {
+                fn asked(command: &Command) -> Option<(Option<RequestKey>, &Self::Command)> {
                     asked!($part $command command)
                 }
 
-                fn decision(answer: Answer) -> Result<Decision<Self>, Box<Answer>> {
+                fn decision(answer: Answer) -> Result<CommandResult<Self>, Box<Answer>> {
                     if let Answer::$part(decision) = answer { Ok(decision) } else { Err(Box::new(answer)) }
                 }
             }
@@ -166,7 +166,7 @@ macro_rules! parts {
         ///
         /// # Errors
         /// Fails on a storage error.
-        pub fn news(state: &ReadTransaction, namespace: &str) -> Result<Vec<Public>, Broken> {
+        pub fn news(state: &ReadTransaction, namespace: &str) -> Result<Vec<PublicChange>, FatalError> {
             let mut news = Vec::new();
             $(news.extend($subject::$part::news(state, namespace)?);)*
             Ok(news)
@@ -174,12 +174,12 @@ macro_rules! parts {
 
         /// All non-ledger parts.
         pub(super) struct Parts {
-            $(pub(super) $subject: Held<$subject::$part>,)*
+            $(pub(super) $subject: PartWithChanges<$subject::$part>,)*
         }
 
         impl Parts {
             /// Opens every part. Each part reports its existing records in its list of changes.
-            pub(super) fn open(&mut self, state: &WriteTransaction) -> Result<(), Broken> {
+            pub(super) fn open(&mut self, state: &WriteTransaction) -> Result<(), FatalError> {
                 $(
                     self.$subject.changes.clear();
                     self.$subject.part.open(state, &mut self.$subject.changes)?;
@@ -193,9 +193,9 @@ macro_rules! parts {
             }
 
             /// Drains all changes and passes the public ones to `news`.
-            pub(super) fn tell(&mut self, now_ms: u64, mut news: impl FnMut(Public)) {
+            pub(super) fn tell(&mut self, now_ms: u64, mut news: impl FnMut(PublicChange)) {
                 $(
-                    let Held { part, changes } = &mut self.$subject;
+                    let PartWithChanges { part, changes } = &mut self.$subject;
                     changes.drain(..).filter_map(|change| part.tell(change, now_ms)).for_each(&mut news);
                 )*
             }
@@ -204,13 +204,13 @@ macro_rules! parts {
             pub(super) fn apply(
                 &mut self,
                 journal: &mut Journal,
-                placed: &Placed,
-                entry: &mut Entry<'_>,
+                placed: &PlacementTracker,
+                entry: &mut EntryContext<'_>,
                 command: &Command,
-            ) -> Result<Answer, Broken> {
+            ) -> Result<Answer, FatalError> {
                 match command {
-                    Command::Ledger(_) => Err(misplaced()),
-                    $(Command::$part { .. } => decide(&mut self.$subject, journal, placed, entry, command),)*
+                    Command::Ledger(_) => Err(wrong_part_error()),
+                    $(Command::$part { .. } => apply_idempotently(&mut self.$subject, journal, placed, entry, command),)*
                 }
             }
         }
@@ -222,7 +222,7 @@ parts! {
     #[stored(since = 0, fields = 2)]
     catalog::Catalog {
         /// The idempotency key, which makes retries safe.
-        key: Option<Key>,
+        key: Option<RequestKey>,
         /// The command to apply.
         command: catalog::Command,
     }
@@ -230,7 +230,7 @@ parts! {
     #[stored(since = 0, fields = 2)]
     accounts::Accounts {
         /// The idempotency key, which makes retries safe.
-        key: Option<Key>,
+        key: Option<RequestKey>,
         /// The command to apply.
         command: accounts::Command,
     }
@@ -238,7 +238,7 @@ parts! {
     #[stored(since = 0, fields = 2)]
     directory::Directory {
         /// The idempotency key, which makes retries safe.
-        key: Option<Key>,
+        key: Option<RequestKey>,
         /// The command to apply.
         command: directory::Command,
     }
@@ -252,7 +252,7 @@ parts! {
     #[stored(since = 5, fields = 2)]
     support::Support {
         /// The idempotency key, which makes retries safe.
-        key: Option<Key>,
+        key: Option<RequestKey>,
         /// The command to apply.
         command: support::Command,
     }
@@ -264,28 +264,28 @@ parts! {
     wallets::Wallets(wallets::Command)
 }
 
-fn misplaced() -> Broken {
-    Broken::Contradiction { what: "a command came to a part that it is not of".to_owned() }
+fn wrong_part_error() -> FatalError {
+    FatalError::Contradiction { what: "a command came to a part that it is not of".to_owned() }
 }
 
 /// Applies a command at most once: a retry with the same idempotency key gets the original answer.
-fn decide<P: Listed>(
-    held: &mut Held<P>,
+fn apply_idempotently<P: RegisteredPart>(
+    held: &mut PartWithChanges<P>,
     journal: &mut Journal,
-    placed: &Placed,
-    entry: &mut Entry<'_>,
+    placed: &PlacementTracker,
+    entry: &mut EntryContext<'_>,
     command: &Command,
-) -> Result<Answer, Broken>
+) -> Result<Answer, FatalError>
 where
     P::Command: Serialize,
-    Kept: From<Decision<P>>,
+    Kept: From<CommandResult<P>>,
 {
-    let Some((key, command)) = P::asked(command) else { return Err(misplaced()) };
-    if let Some(answered) = repeated(journal, entry.state, key)? {
+    let Some((key, command)) = P::asked(command) else { return Err(wrong_part_error()) };
+    if let Some(answered) = find_recorded_answer(journal, entry.state, key)? {
         return Ok(answered);
     }
     let owner = P::partition(command);
-    if placed.is_given_away(owner) {
+    if placed.is_owned_elsewhere(owner) {
         return Ok(Answer::Elsewhere);
     }
     let decision = held.part.apply(entry, command, &mut held.changes)?;
@@ -297,8 +297,8 @@ where
     {
         for kept in answers {
             match journal.find(entry.state, kept.key)? {
-                Found::Nothing => journal.record(kept.key, venue, &kept.answer.0),
-                Found::Answered { .. } | Found::Reused => {}
+                KeyLookup::Nothing => journal.record(kept.key, venue, &kept.answer.0),
+                KeyLookup::Answered { .. } | KeyLookup::Reused => {}
             }
         }
     }
@@ -311,21 +311,25 @@ where
         None => {
             let mut hash = [0; 16];
             blake3::Hasher::new().update(&encode(command)).finalize_xof().fill(&mut hash);
-            journal.note(u128::from_le_bytes(hash), &encode(&kept));
+            journal.record_unkeyed(u128::from_le_bytes(hash), &encode(&kept));
         }
     }
     Ok(kept.into())
 }
 
 /// Returns the answer recorded for an idempotency key, if any.
-fn repeated(journal: &Journal, state: &WriteTransaction, key: Option<Key>) -> Result<Option<Answer>, Broken> {
+fn find_recorded_answer(
+    journal: &Journal,
+    state: &WriteTransaction,
+    key: Option<RequestKey>,
+) -> Result<Option<Answer>, FatalError> {
     let Some(key) = key else { return Ok(None) };
     Ok(match journal.find(state, key)? {
-        Found::Nothing => None,
-        Found::Reused => Some(Answer::KeyReused),
-        Found::Answered { answer, .. } => {
+        KeyLookup::Nothing => None,
+        KeyLookup::Reused => Some(Answer::KeyReused),
+        KeyLookup::Answered { answer, .. } => {
             let kept: Kept = rmp_serde::from_slice(&answer)
-                .map_err(|error| Broken::Damaged { what: error.to_string() })?;
+                .map_err(|error| FatalError::Damaged { what: error.to_string() })?;
             Some(kept.into())
         }
     })

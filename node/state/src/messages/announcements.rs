@@ -7,15 +7,17 @@
 //!
 //! An announcement is stored in its author's shard, and fanned out from there to the shards of all ticket
 //! holders. The fan-out can be restarted at any time, because message ids are derived from the announcement.
-//! Each account's latest [`KEPT_MAX`] announcements are kept.
+//! Each account's latest [`RETAINED_PER_ACCOUNT_MAX`] announcements are kept.
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, Broken, EventId, PerformanceId, TableVisitor};
+use marquee_ledger::{AccountId, EventId, FatalError, PerformanceId, TableVisitor};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::Deserialize;
 
 use crate::accounts::EmailAddress;
+#[doc(hidden)]
+pub use crate::compat::messages::announcements::*;
 use crate::tables::read_table;
 
 /// The maximum length of the text, in characters.
@@ -23,17 +25,17 @@ pub const TEXT_CHARS_MAX: usize = 1_000;
 /// The maximum number of performances per announcement.
 pub const PERFORMANCES_MAX: usize = 500;
 /// The maximum number of announcements per organizer per day.
-pub const PER_DAY_MAX: usize = 20;
+pub const PER_ORGANIZER_DAILY_MAX: usize = 20;
 /// The maximum number of announcements per performance per day.
-pub const PER_PERFORMANCE_MAX: usize = 3;
+pub const PER_PERFORMANCE_DAILY_MAX: usize = 3;
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// The number of announcements kept per account.
-pub const KEPT_MAX: usize = 200;
+pub const RETAINED_PER_ACCOUNT_MAX: usize = 200;
 
 /// The content and audience of an announcement.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 4)]
-pub struct Announced {
+pub struct AnnouncementContent {
     /// The event that the announcement is about.
     pub event: EventId,
     /// The performances whose ticket holders receive it, at most [`PERFORMANCES_MAX`].
@@ -55,50 +57,56 @@ pub struct Announcement {
     /// The creation time, in Unix milliseconds.
     pub at_ms: u64,
     /// The content and audience.
-    pub announced: Announced,
+    pub announced: AnnouncementContent,
     /// The number of recipients; `None` until the fan-out has finished.
     pub recipients: Option<u32>,
 }
 
 /// The table key: account id, creation time, announcement id.
-type Key = (u128, u64, u128);
+type AnnouncementKey = (u128, u64, u128);
 
 /// The table names for one group.
 #[derive(Debug, Clone)]
-pub(super) struct Names {
+pub(super) struct AnnouncementTableNames {
     all: String,
     under_way: String,
 }
 
-impl Names {
+impl AnnouncementTableNames {
     pub(super) fn new(namespace: &str) -> Self {
         let name = |table: &str| format!("{namespace}/messages_{table}");
         Self { all: name("announcements"), under_way: name("announcing") }
     }
 
-    fn all(&self) -> TableDefinition<'_, Key, &'static [u8]> {
+    fn announcements_table(&self) -> TableDefinition<'_, AnnouncementKey, &'static [u8]> {
         TableDefinition::new(&self.all)
     }
 
-    fn under_way(&self) -> TableDefinition<'_, Key, ()> {
+    fn pending_table(&self) -> TableDefinition<'_, AnnouncementKey, ()> {
         TableDefinition::new(&self.under_way)
     }
 
-    pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table(self.all())?;
-        visitor.table(self.under_way())
+    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+        visitor.table(self.announcements_table())?;
+        visitor.table(self.pending_table())
     }
 }
 
 /// The tables, open for writing.
-pub(super) struct Announcements<'t> {
-    all: Table<'t, Key, &'static [u8]>,
-    under_way: Table<'t, Key, ()>,
+pub(super) struct AnnouncementTables<'t> {
+    all: Table<'t, AnnouncementKey, &'static [u8]>,
+    under_way: Table<'t, AnnouncementKey, ()>,
 }
 
-impl<'t> Announcements<'t> {
-    pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
-        Ok(Self { all: state.open_table(names.all())?, under_way: state.open_table(names.under_way())? })
+impl<'t> AnnouncementTables<'t> {
+    pub(super) fn open(
+        state: &'t WriteTransaction,
+        names: &AnnouncementTableNames,
+    ) -> Result<Self, FatalError> {
+        Ok(Self {
+            all: state.open_table(names.announcements_table())?,
+            under_way: state.open_table(names.pending_table())?,
+        })
     }
 
     /// Stores an announcement unless it already exists. Returns `false` if the author has reached a daily
@@ -107,22 +115,22 @@ impl<'t> Announcements<'t> {
         &mut self,
         by: AccountId,
         id: u128,
-        announced: &Announced,
+        announced: &AnnouncementContent,
         at_ms: u64,
-    ) -> Result<bool, Broken> {
-        let known = all_of(&self.all, by)?;
+    ) -> Result<bool, FatalError> {
+        let known = read_by_author(&self.all, by)?;
         if known.iter().any(|announcement| announcement.id == id) {
             return Ok(true);
         }
         let today: Vec<_> = known.iter().filter(|known| known.at_ms.saturating_add(DAY_MS) > at_ms).collect();
         let is_enough = |performance: &PerformanceId| {
             let about_it = today.iter().filter(|known| known.announced.performances.contains(performance));
-            about_it.count() >= PER_PERFORMANCE_MAX
+            about_it.count() >= PER_PERFORMANCE_DAILY_MAX
         };
-        if today.len() >= PER_DAY_MAX || announced.performances.iter().any(is_enough) {
+        if today.len() >= PER_ORGANIZER_DAILY_MAX || announced.performances.iter().any(is_enough) {
             return Ok(false);
         }
-        for old in known.iter().take((known.len() + 1).saturating_sub(KEPT_MAX)) {
+        for old in known.iter().take((known.len() + 1).saturating_sub(RETAINED_PER_ACCOUNT_MAX)) {
             self.remove(old)?;
         }
         let announcement = Announcement { id, by, at_ms, announced: announced.clone(), recipients: None };
@@ -132,8 +140,15 @@ impl<'t> Announcements<'t> {
     }
 
     /// Marks the fan-out as finished, and records the number of recipients.
-    pub(super) fn finish(&mut self, by: AccountId, id: u128, recipients: u32) -> Result<(), Broken> {
-        for announcement in all_of(&self.all, by)?.into_iter().filter(|announcement| announcement.id == id) {
+    pub(super) fn finish_fan_out(
+        &mut self,
+        by: AccountId,
+        id: u128,
+        recipients: u32,
+    ) -> Result<(), FatalError> {
+        for announcement in
+            read_by_author(&self.all, by)?.into_iter().filter(|announcement| announcement.id == id)
+        {
             let key = (by.0, announcement.at_ms, id);
             if self.under_way.remove(key)?.is_some() {
                 let finished = Announcement { recipients: Some(recipients), ..announcement };
@@ -144,11 +159,11 @@ impl<'t> Announcements<'t> {
     }
 
     /// Deletes an account's announcements, which also stops any unfinished fan-out.
-    pub(super) fn forget(&mut self, by: AccountId) -> Result<(), Broken> {
-        all_of(&self.all, by)?.iter().try_for_each(|announcement| self.remove(announcement))
+    pub(super) fn remove_by_author(&mut self, by: AccountId) -> Result<(), FatalError> {
+        read_by_author(&self.all, by)?.iter().try_for_each(|announcement| self.remove(announcement))
     }
 
-    fn remove(&mut self, announcement: &Announcement) -> Result<(), Broken> {
+    fn remove(&mut self, announcement: &Announcement) -> Result<(), FatalError> {
         let key = (announcement.by.0, announcement.at_ms, announcement.id);
         self.all.remove(key)?;
         self.under_way.remove(key)?;
@@ -157,33 +172,39 @@ impl<'t> Announcements<'t> {
 }
 
 /// Returns an account's announcements, oldest first.
-fn all_of(
-    table: &impl ReadableTable<Key, &'static [u8]>,
+fn read_by_author(
+    table: &impl ReadableTable<AnnouncementKey, &'static [u8]>,
     by: AccountId,
-) -> Result<Vec<Announcement>, Broken> {
+) -> Result<Vec<Announcement>, FatalError> {
     table.range((by.0, 0, 0)..=(by.0, u64::MAX, u128::MAX))?.map(|row| decode(row?.1.value())).collect()
 }
 
 /// Returns an account's announcements, newest first.
-pub(super) fn written(
+pub(super) fn list_newest_first(
     state: &ReadTransaction,
-    names: &Names,
+    names: &AnnouncementTableNames,
     by: AccountId,
-) -> Result<Vec<Announcement>, Broken> {
-    let Some(table) = read_table::<Key, &'static [u8]>(state, &names.all)? else { return Ok(Vec::new()) };
-    let mut written = all_of(&table, by)?;
+) -> Result<Vec<Announcement>, FatalError> {
+    let Some(table) = read_table::<AnnouncementKey, &'static [u8]>(state, &names.all)? else {
+        return Ok(Vec::new());
+    };
+    let mut written = read_by_author(&table, by)?;
     written.reverse();
     Ok(written)
 }
 
 /// Returns up to `limit` announcements whose fan-out is unfinished.
-pub(super) fn under_way(
+pub(super) fn list_pending(
     state: &ReadTransaction,
-    names: &Names,
+    names: &AnnouncementTableNames,
     limit: usize,
-) -> Result<Vec<Announcement>, Broken> {
-    let Some(under_way) = read_table::<Key, ()>(state, &names.under_way)? else { return Ok(Vec::new()) };
-    let Some(all) = read_table::<Key, &'static [u8]>(state, &names.all)? else { return Ok(Vec::new()) };
+) -> Result<Vec<Announcement>, FatalError> {
+    let Some(under_way) = read_table::<AnnouncementKey, ()>(state, &names.under_way)? else {
+        return Ok(Vec::new());
+    };
+    let Some(all) = read_table::<AnnouncementKey, &'static [u8]>(state, &names.all)? else {
+        return Ok(Vec::new());
+    };
     let mut found = Vec::new();
     for row in under_way.iter()?.take(limit) {
         if let Some(record) = all.get(row?.0.value())? {

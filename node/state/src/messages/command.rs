@@ -4,26 +4,30 @@ use marquee_ledger::{AccountId, PerformanceId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::announcements::{Announced, PER_DAY_MAX, PER_PERFORMANCE_MAX, PERFORMANCES_MAX, TEXT_CHARS_MAX};
-use super::choices::{Chooser, Mailbox, Topic, Unwanted};
-use super::entity::{Draft, MessageId};
-use super::notifications::Note;
+use super::announcements::{
+    AnnouncementContent, PER_ORGANIZER_DAILY_MAX, PER_PERFORMANCE_DAILY_MAX, PERFORMANCES_MAX, TEXT_CHARS_MAX,
+};
+use super::entity::{MessageDraft, MessageId};
+use super::notifications::NewNotification;
+use super::opt_outs::{MailboxId, OptOutScope, OptOuts, Topic};
 use super::phone::PhoneNumber;
 use super::preferences::Preferences;
-use super::short::CODES_PER_DAY_MAX;
-use super::timed::{self, CATEGORIES_MAX, DAYS, Timed};
-use super::wishes::{Calls, LINE_MAX, Wisher, shard_of_line};
+use super::scheduled::{self, DAY_OFFSET_RANGE, PRICE_CATEGORIES_MAX, ScheduledMessageSpec};
+use super::sms_push::CODES_PER_DAY_MAX;
+use super::waitlist::{WAITLIST_LENGTH_MAX, WaitlistMember, WaitlistProgress, waitlist_shard};
 use crate::accounts::EmailAddress;
+#[doc(hidden)]
+pub use crate::compat::messages::command::*;
 
 /// The maximum number of messages in one command.
-pub const AT_ONCE_MAX: usize = 1_000;
-/// The maximum number of messages per recipient per day in each [rate-limited](super::entity::Counted)
+pub const MESSAGE_BATCH_MAX: usize = 1_000;
+/// The maximum number of messages per recipient per day in each [rate-limited](super::entity::RateLimitCategory)
 /// category.
-pub const ASKED_PER_DAY_MAX: usize = 5;
+pub const PER_RECIPIENT_DAILY_MAX: usize = 5;
 /// The maximum number of new-question notifications per support agent per day.
-pub const QUESTIONS_PER_DAY_MAX: usize = 50;
+pub const AGENT_ALERTS_PER_DAY_MAX: usize = 50;
 /// The maximum stored length of a failure reason, in bytes.
-pub const REASON_BYTES_MAX: usize = 500;
+pub const FAILURE_REASON_BYTES_MAX: usize = 500;
 
 /// A message command. All are idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -33,16 +37,16 @@ pub enum Command {
     Write {
         /// The shard of the recipients' e-mail addresses.
         shard: u32,
-        /// The messages, at most [`AT_ONCE_MAX`].
-        messages: Vec<Draft>,
+        /// The messages, at most [`MESSAGE_BATCH_MAX`].
+        messages: Vec<MessageDraft>,
     },
     /// Records the results of delivery attempts. Ignores messages that are no longer pending.
     #[stored(since = 4, fields = 2)]
     Settle {
         /// The messages' shard.
         shard: u32,
-        /// The results, at most [`AT_ONCE_MAX`].
-        results: Vec<(MessageId, Sending)>,
+        /// The results, at most [`MESSAGE_BATCH_MAX`].
+        results: Vec<(MessageId, SendResult)>,
     },
     /// Deletes an account's messages to an e-mail address. Messages for guests and other accounts at the same
     /// address are kept.
@@ -59,8 +63,8 @@ pub enum Command {
     Tell {
         /// The accounts' shard.
         shard: u32,
-        /// The notifications, at most [`AT_ONCE_MAX`].
-        notes: Vec<Note>,
+        /// The notifications, at most [`MESSAGE_BATCH_MAX`].
+        notes: Vec<NewNotification>,
     },
     /// Marks an account's notifications as read. Requires feature level 5.
     #[stored(since = 5, fields = 2)]
@@ -74,17 +78,17 @@ pub enum Command {
     #[stored(since = 5, fields = 3)]
     Choose {
         /// The recipient's mailbox.
-        at: Mailbox,
+        at: MailboxId,
         /// The scope of the choice.
-        by: Chooser,
+        by: OptOutScope,
         /// The topics to opt out of. All others are enabled.
-        unwanted: Unwanted,
+        unwanted: OptOuts,
     },
     /// Opts all recipients at an e-mail address out of a topic. Requires feature level 5.
     #[stored(since = 5, fields = 2)]
     Refuse {
         /// The recipients' mailbox.
-        at: Mailbox,
+        at: MailboxId,
         /// The topic to opt out of.
         topic: Topic,
     },
@@ -103,7 +107,7 @@ pub enum Command {
         /// The announcement's id, chosen by the submitter.
         id: u128,
         /// The content and audience.
-        announced: Announced,
+        announced: AnnouncementContent,
     },
     /// Records that an announcement was queued for all recipients. Requires feature level 5.
     #[stored(since = 5, fields = 3)]
@@ -123,7 +127,7 @@ pub enum Command {
         /// The message's id.
         id: MessageId,
         /// The feedback.
-        news: Return,
+        news: DeliveryFeedback,
     },
     /// Creates or updates an organizer's scheduled message. Requires feature level 6, as do all variants
     /// below.
@@ -134,7 +138,7 @@ pub enum Command {
         /// The scheduled message's id, chosen by the submitter.
         id: u128,
         /// The content, audience and schedule.
-        timed: Timed,
+        timed: ScheduledMessageSpec,
     },
     /// Deletes a scheduled message.
     #[stored(since = 6, fields = 2)]
@@ -162,7 +166,7 @@ pub enum Command {
         /// The sold-out performance.
         performance: PerformanceId,
         /// The account or guest to add.
-        who: Wisher,
+        who: WaitlistMember,
         /// The language for notifications.
         language: String,
     },
@@ -171,8 +175,8 @@ pub enum Command {
     Unwish {
         /// The waitlist's performance.
         performance: PerformanceId,
-        /// The people to remove, at most [`AT_ONCE_MAX`].
-        who: Vec<Wisher>,
+        /// The people to remove, at most [`MESSAGE_BATCH_MAX`].
+        who: Vec<WaitlistMember>,
     },
     /// Deletes a performance's waitlist.
     #[stored(since = 6, fields = 1)]
@@ -186,7 +190,7 @@ pub enum Command {
         /// The waitlist's performance.
         performance: PerformanceId,
         /// The notification progress.
-        calls: Calls,
+        calls: WaitlistProgress,
     },
     /// Changes an account's SMS and push settings.
     #[stored(since = 6, fields = 2)]
@@ -204,7 +208,7 @@ pub enum Command {
         /// The message's sequence number.
         serial: u64,
         /// The result of the attempt.
-        result: Sending,
+        result: SendResult,
     },
 }
 
@@ -256,14 +260,14 @@ impl Command {
             Self::Wish { performance, .. }
             | Self::Unwish { performance, .. }
             | Self::EndWishes { performance }
-            | Self::NoteCalls { performance, .. } => shard_of_line(*performance),
+            | Self::NoteCalls { performance, .. } => waitlist_shard(*performance),
         }
     }
 }
 
 /// The result of a delivery attempt.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum Sending {
+pub enum SendResult {
     /// The mail server or relay accepted the message.
     #[stored(since = 4)]
     Sent,
@@ -294,7 +298,7 @@ pub enum Sending {
 
 /// Feedback on an e-mail after it was sent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum Return {
+pub enum DeliveryFeedback {
     /// The e-mail bounced.
     #[stored(since = 6, fields = 2)]
     Bounced {
@@ -332,7 +336,7 @@ pub enum Outcome {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// The command has too many items.
-    #[error("at most {AT_ONCE_MAX} messages at once")]
+    #[error("at most {MESSAGE_BATCH_MAX} messages at once")]
     #[stored(since = 4)]
     TooMany,
     /// The announcement is too long, or covers too many performances.
@@ -341,27 +345,27 @@ pub enum Refusal {
     TooLong,
     /// The organizer has reached a daily limit on announcements.
     #[error(
-        "at most {PER_PERFORMANCE_MAX} announcements per day can be sent for a performance, and {PER_DAY_MAX} in total"
+        "at most {PER_PERFORMANCE_DAILY_MAX} announcements per day can be sent for a performance, and {PER_ORGANIZER_DAILY_MAX} in total"
     )]
     #[stored(since = 5)]
     EnoughToday,
     /// The scheduled message is too long, lists too many price categories, or has a send time out of range.
     #[error(
-        "at most {TEXT_CHARS_MAX} characters and {CATEGORIES_MAX} price categories, from {} days before to {} days after a performance",
-        -DAYS.start(), DAYS.end()
+        "at most {TEXT_CHARS_MAX} characters and {PRICE_CATEGORIES_MAX} price categories, from {} days before to {} days after a performance",
+        -DAY_OFFSET_RANGE.start(), DAY_OFFSET_RANGE.end()
     )]
     #[stored(since = 6)]
     BeyondBounds,
     /// The organizer has reached a limit on scheduled messages.
     #[error(
         "at most {} messages can be scheduled for the same day relative to a performance, and an account can have at most {}",
-        timed::PER_DAY_MAX,
-        timed::KEPT_MAX
+        scheduled::SAME_DAY_MAX,
+        scheduled::PER_ACCOUNT_MAX
     )]
     #[stored(since = 6)]
     EnoughTimed,
     /// The performance's waitlist is full.
-    #[error("the waiting list is full: it has {LINE_MAX} entries")]
+    #[error("the waiting list is full: it has {WAITLIST_LENGTH_MAX} entries")]
     #[stored(since = 6)]
     LongLine,
     /// The account has reached its daily limit of verification codes.

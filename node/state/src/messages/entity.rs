@@ -4,14 +4,16 @@ use std::fmt;
 use std::ops::RangeInclusive;
 use std::str::FromStr;
 
-use marquee_ledger::change::{Notice, TicketNotice};
-use marquee_ledger::order::GatewayAct;
+use marquee_ledger::change::{OrderNotice, TicketNotice};
+use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::{AccountId, ConversationId, OrderId, PerformanceId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::choices::Topic;
+use super::opt_outs::Topic;
 use crate::accounts::{EmailAddress, UserAgent};
+#[doc(hidden)]
+pub use crate::compat::messages::entity::*;
 
 /// A message id. The upper half is a hash of the recipient's e-mail address, and the lower half a hash of the
 /// event that triggered the message.
@@ -23,24 +25,24 @@ impl MessageId {
     /// Derives the id from the recipient and from `cause`, which identifies the triggering event. The same
     /// event always yields the same id, so duplicates are detected.
     #[must_use]
-    pub fn of(to: &EmailAddress, cause: &[&[u8]]) -> Self {
+    pub fn from_cause(to: &EmailAddress, cause: &[&[u8]]) -> Self {
         let mut hasher = blake3::Hasher::new();
         for part in cause {
             hasher.update(&(part.len() as u64).to_le_bytes()).update(part);
         }
-        Self(*Self::all_to(to).start() | u128::from(half(&hasher)))
+        Self(*Self::range_for_recipient(to).start() | u128::from(finalize_u64(&hasher)))
     }
 
     /// Returns the id range of all messages to an e-mail address.
-    pub(super) fn all_to(to: &EmailAddress) -> RangeInclusive<u128> {
+    pub(super) fn range_for_recipient(to: &EmailAddress) -> RangeInclusive<u128> {
         let mut hasher = blake3::Hasher::new();
         hasher.update(to.folded().as_bytes());
-        let first = u128::from(half(&hasher)) << 64;
+        let first = u128::from(finalize_u64(&hasher)) << 64;
         first..=first | u128::from(u64::MAX)
     }
 }
 
-fn half(hasher: &blake3::Hasher) -> u64 {
+fn finalize_u64(hasher: &blake3::Hasher) -> u64 {
     let mut half = [0; 8];
     hasher.finalize_xof().fill(&mut half);
     u64::from_be_bytes(half)
@@ -68,14 +70,14 @@ impl FromStr for MessageId {
 
 /// The subject matter of a message.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum About {
+pub enum MessageSubject {
     /// An update on an order.
     #[stored(since = 4, fields = 2)]
     Order {
         /// The affected order.
         order: OrderId,
         /// The kind of update.
-        notice: Notice,
+        notice: OrderNotice,
     },
     /// A password reset link.
     #[stored(since = 4, fields = 2)]
@@ -99,12 +101,12 @@ pub enum About {
     },
     /// A reminder of an upcoming performance. Requires feature level 5.
     #[stored(since = 5)]
-    Reminder(Held),
+    Reminder(HeldTickets),
     /// An organizer's announcement to ticket holders. Requires feature level 5.
     #[stored(since = 5, fields = 3)]
     Announcement {
         /// The tickets that make this person a recipient.
-        held: Held,
+        held: HeldTickets,
         /// The organizer's text.
         text: String,
         /// The e-mail address for replies.
@@ -118,7 +120,7 @@ pub enum About {
     /// New performances of something that the account follows. Requires feature level 5.
     #[stored(since = 5, fields = 1)]
     News {
-        /// The performances by start time, at most [`NEWS_MAX`].
+        /// The performances by start time, at most [`FOLLOWER_PERFORMANCES_MAX`].
         performances: Vec<PerformanceId>,
     },
     /// Notifies the organizer that a buyer has disputed a payment, or that the bank has decided the dispute.
@@ -130,7 +132,7 @@ pub enum About {
         /// The gateway's id for the dispute.
         name: String,
         /// The dispute's status.
-        act: GatewayAct,
+        act: GatewayRefundState,
     },
     /// A link to verify an account's e-mail address. Requires feature level 6, as do all variants below.
     #[stored(since = 6, fields = 1)]
@@ -165,7 +167,7 @@ pub enum About {
 
 /// A category of messages with a daily limit per recipient. Each category is counted separately.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Counted {
+pub enum RateLimitCategory {
     /// Password resets, verification links and booking lookups. Anyone who knows the e-mail address can
     /// trigger them.
     WaysIn,
@@ -184,29 +186,29 @@ pub enum Counted {
 }
 
 /// The maximum number of performances in one follower notification.
-pub const NEWS_MAX: usize = 10;
+pub const FOLLOWER_PERFORMANCES_MAX: usize = 10;
 
 /// A reference to the tickets that a recipient holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 2)]
-pub struct Held {
+pub struct HeldTickets {
     /// The order that contains the tickets.
     pub order: OrderId,
     /// If the recipient got a ticket by transfer, that ticket's index within the order; `None` for the buyer.
     pub given: Option<u8>,
 }
 
-impl About {
+impl MessageSubject {
     /// Returns the message's rate limit category, if it has one.
     #[must_use]
-    pub const fn counted(&self) -> Option<Counted> {
+    pub const fn rate_limit_category(&self) -> Option<RateLimitCategory> {
         match self {
-            Self::Password { .. } | Self::Bookings | Self::Address { .. } => Some(Counted::WaysIn),
-            Self::Conversation { line: 1, .. } => Some(Counted::Questions),
-            Self::AddressChange { .. } => Some(Counted::AddressChanges),
-            Self::SignIn { .. } => Some(Counted::SignIns),
-            Self::Order { notice: Notice::Ticket { what: TicketNotice::Offered, .. }, .. } => {
-                Some(Counted::Offers)
+            Self::Password { .. } | Self::Bookings | Self::Address { .. } => Some(RateLimitCategory::WaysIn),
+            Self::Conversation { line: 1, .. } => Some(RateLimitCategory::Questions),
+            Self::AddressChange { .. } => Some(RateLimitCategory::AddressChanges),
+            Self::SignIn { .. } => Some(RateLimitCategory::SignIns),
+            Self::Order { notice: OrderNotice::Ticket { what: TicketNotice::Offered, .. }, .. } => {
+                Some(RateLimitCategory::Offers)
             }
             Self::Conversation { .. }
             | Self::Order { .. }
@@ -214,22 +216,22 @@ impl About {
             | Self::Announcement { .. }
             | Self::News { .. }
             | Self::Dispute { .. } => None,
-            Self::Returned => Some(Counted::Returns),
-            Self::Question { .. } => Some(Counted::Helping),
+            Self::Returned => Some(RateLimitCategory::Returns),
+            Self::Question { .. } => Some(RateLimitCategory::Helping),
         }
     }
 
     /// Returns whether the recipient is expecting this message. Such messages are sent even to addresses
     /// suppressed after a bounce.
     #[must_use]
-    pub const fn is_awaited(&self) -> bool {
+    pub const fn is_expected_by_recipient(&self) -> bool {
         match self {
             Self::Password { .. }
             | Self::Bookings
             | Self::Conversation { .. }
             | Self::Address { .. }
             | Self::Order {
-                notice: Notice::Booked | Notice::Ticket { what: TicketNotice::Accepted, .. },
+                notice: OrderNotice::Booked | OrderNotice::Ticket { what: TicketNotice::Accepted, .. },
                 ..
             } => true,
             Self::Order { .. }
@@ -286,15 +288,15 @@ impl About {
     /// Returns `false` for the order notices that require feature level 6: declined payments and notices to
     /// the recipients of ticket transfers.
     #[must_use]
-    pub const fn is_for_buyers(&self) -> bool {
-        !matches!(self, Self::Order { notice: Notice::Declined | Notice::Ticket { .. }, .. })
+    pub const fn is_storable_at_level_5(&self) -> bool {
+        !matches!(self, Self::Order { notice: OrderNotice::Declined | OrderNotice::Ticket { .. }, .. })
     }
 }
 
 /// A message to be queued.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 4, fields = 5)]
-pub struct Draft {
+pub struct MessageDraft {
     /// The id, derived from the recipient and the cause.
     pub id: MessageId,
     /// The recipient's e-mail address.
@@ -304,7 +306,7 @@ pub struct Draft {
     /// The language, as a BCP 47 tag.
     pub language: String,
     /// The subject matter.
-    pub about: About,
+    pub about: MessageSubject,
     /// The related performance, for message listings. Added in feature level 5.
     #[stored(since = 5)]
     #[serde(default)]
@@ -313,7 +315,7 @@ pub struct Draft {
 
 /// The delivery status of a message.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum State {
+pub enum MessageStatus {
     /// The message is pending.
     #[stored(since = 4, fields = 2)]
     Waiting {
@@ -359,11 +361,11 @@ pub enum State {
 #[stored(since = 4, fields = 4)]
 pub struct Message {
     /// The recipient and subject matter.
-    pub draft: Draft,
+    pub draft: MessageDraft,
     /// The time it was queued, in Unix milliseconds.
     pub written_ms: u64,
     /// The number of failed delivery attempts.
     pub failures: u16,
     /// The delivery status.
-    pub state: State,
+    pub state: MessageStatus,
 }

@@ -12,43 +12,47 @@
 //! suppressed for a while.
 //!
 //! Accounts also see their messages in the app ([`notifications`]). Recipients can opt out of messages that
-//! are not about their own purchases ([`choices`]). Organizers can write to all ticket holders
-//! ([`announcements`], [`recipients`]), or schedule messages before or after each performance ([`timed`]).
-//! People who want returned tickets join a waitlist ([`wishes`]).
+//! are not about their own purchases ([`opt_outs`]). Organizers can write to all ticket holders
+//! ([`announcements`], [`recipients`]), or schedule messages before or after each performance ([`scheduled`]).
+//! People who want returned tickets join a waitlist ([`waitlist`]).
 //!
-//! Depending on an account's [`preferences`], its notifications also go to its [`phone`] as [`short`]
+//! Depending on an account's [`preferences`], its notifications also go to its [`phone`] as [`sms_push`]
 //! messages (SMS or push).
 //!
-//! Reading order: [`entity`], [`choices`], [`notifications`], [`announcements`], [`timed`], [`wishes`],
+//! Reading order: [`entity`], [`opt_outs`], [`notifications`], [`announcements`], [`scheduled`], [`waitlist`],
 //! [`command`], `part` with its `tables`.
 //!
 //! **Architecture invariant**: this module does not know how messages are delivered, or whether a node can
 //! deliver them at all.
 
 pub mod announcements;
-pub mod choices;
+mod bounces;
 pub mod command;
 pub mod entity;
 pub mod notifications;
+pub mod opt_outs;
 mod part;
 pub mod phone;
 pub mod preferences;
 pub mod recipients;
-mod returned;
-pub mod short;
+pub mod scheduled;
+pub mod sms_push;
 mod tables;
 #[cfg(test)]
 mod tests;
-pub mod timed;
-pub mod wishes;
+pub mod waitlist;
 
-pub use announcements::{Announced, Announcement};
-pub use choices::{Chooser, Mailbox, Topic, Unwanted};
-pub use command::{Change, Command, Outcome, Refusal, Return};
-pub use entity::{About, Draft, Held, Message, MessageId, State};
-pub use notifications::{Note, Noted, Notification};
+#[doc(hidden)]
+pub use crate::compat::messages::*;
+pub use announcements::{Announcement, AnnouncementContent};
+pub use command::{Change, Command, DeliveryFeedback, Outcome, Refusal};
+pub use entity::{HeldTickets, Message, MessageDraft, MessageId, MessageStatus, MessageSubject};
+pub use notifications::{NewNotification, Notification, NotificationContent};
+pub use opt_outs::{MailboxId, OptOutScope, OptOuts, Topic};
 pub use part::Messages;
-pub use recipients::{Recipient, buyer_among, holder_of, is_at, recipients_among, recipients_of};
+pub use recipients::{
+    Recipient, buyer_recipient, has_email, order_recipients, recipients_for_tickets, transfer_recipient,
+};
+pub use scheduled::{MessageAudience, ScheduledMessage, ScheduledMessageSpec};
 pub use tables::Snapshot;
-pub use timed::{Readers, Timed, TimedMessage};
-pub use wishes::{Calls, Wish, Wisher};
+pub use waitlist::{WaitlistEntry, WaitlistMember, WaitlistProgress};

@@ -2,24 +2,26 @@
 //!
 //! | table | key | value |
 //! |---|---|---|
-//! | `messages_notifications` | account id, time, message id | [`Noted`] |
+//! | `messages_notifications` | account id, time, message id | [`NotificationContent`] |
 //! | `messages_read` | account id | the time up to which the account has read them |
 //!
 //! Notifications are stored in the account's shard. That can differ from the shard of the corresponding
 //! e-mail, because people change their e-mail address or book with a different one. Each account's latest
-//! [`KEPT_MAX`] notifications are kept.
+//! [`RETAINED_PER_ACCOUNT_MAX`] notifications are kept.
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, Broken, PerformanceId, TableVisitor};
+use marquee_ledger::{AccountId, FatalError, PerformanceId, TableVisitor};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::Deserialize;
 
-use super::entity::{About, Draft, MessageId};
+use super::entity::{MessageDraft, MessageId, MessageSubject};
+#[doc(hidden)]
+pub use crate::compat::messages::notifications::*;
 use crate::tables::read_table;
 
 /// The number of notifications kept per account.
-pub const KEPT_MAX: usize = 200;
+pub const RETAINED_PER_ACCOUNT_MAX: usize = 200;
 
 /// An in-app notification.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -30,7 +32,7 @@ pub struct Notification {
     /// The creation time, in Unix milliseconds.
     pub at_ms: u64,
     /// The content.
-    pub noted: Noted,
+    pub noted: NotificationContent,
     /// Whether the account has read it.
     pub is_read: bool,
 }
@@ -38,9 +40,9 @@ pub struct Notification {
 /// The content of a notification.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 2)]
-pub struct Noted {
+pub struct NotificationContent {
     /// The subject matter.
-    pub about: About,
+    pub about: MessageSubject,
     /// The related performance, if any.
     pub performance: Option<PerformanceId>,
 }
@@ -48,80 +50,87 @@ pub struct Noted {
 /// A notification to be added to an account.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 3)]
-pub struct Note {
+pub struct NewNotification {
     /// The recipient's account.
     pub account: AccountId,
     /// The id of the corresponding message.
     pub id: MessageId,
     /// The content.
-    pub noted: Noted,
+    pub noted: NotificationContent,
 }
 
-impl Note {
+impl NewNotification {
     /// Returns the notification for a message. Returns `None` for guests, and for verification links, which
     /// are only useful by e-mail.
     #[must_use]
-    pub fn of(draft: &Draft) -> Option<Self> {
-        if matches!(draft.about, About::Address { .. }) {
+    pub fn from_draft(draft: &MessageDraft) -> Option<Self> {
+        if matches!(draft.about, MessageSubject::Address { .. }) {
             return None;
         }
-        let noted = Noted { about: draft.about.clone(), performance: draft.performance };
+        let noted = NotificationContent { about: draft.about.clone(), performance: draft.performance };
         Some(Self { account: draft.account?, id: draft.id, noted })
     }
 }
 
 /// The table key: account id, creation time, message id.
-type Key = (u128, u64, u128);
+type NotificationKey = (u128, u64, u128);
 
 /// The table names for one group.
 #[derive(Debug, Clone)]
-pub(super) struct Names {
+pub(super) struct NotificationTableNames {
     notifications: String,
     read: String,
 }
 
-impl Names {
+impl NotificationTableNames {
     pub(super) fn new(namespace: &str) -> Self {
         let name = |table: &str| format!("{namespace}/messages_{table}");
         Self { notifications: name("notifications"), read: name("read") }
     }
 
-    fn notifications(&self) -> TableDefinition<'_, Key, &'static [u8]> {
+    fn notifications(&self) -> TableDefinition<'_, NotificationKey, &'static [u8]> {
         TableDefinition::new(&self.notifications)
     }
 
-    fn read(&self) -> TableDefinition<'_, u128, u64> {
+    fn read_markers(&self) -> TableDefinition<'_, u128, u64> {
         TableDefinition::new(&self.read)
     }
 
-    pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
         visitor.table(self.notifications())?;
-        visitor.table(self.read())
+        visitor.table(self.read_markers())
     }
 }
 
 /// The tables, open for writing.
-pub(super) struct Notifications<'t> {
-    notifications: Table<'t, Key, &'static [u8]>,
+pub(super) struct NotificationTables<'t> {
+    notifications: Table<'t, NotificationKey, &'static [u8]>,
     read: Table<'t, u128, u64>,
 }
 
-impl<'t> Notifications<'t> {
-    pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
+impl<'t> NotificationTables<'t> {
+    pub(super) fn open(
+        state: &'t WriteTransaction,
+        names: &NotificationTableNames,
+    ) -> Result<Self, FatalError> {
         Ok(Self {
             notifications: state.open_table(names.notifications())?,
-            read: state.open_table(names.read())?,
+            read: state.open_table(names.read_markers())?,
         })
     }
 
     /// Adds a notification, and deletes the oldest ones beyond the limit. Returns `false` if it already
     /// exists.
-    pub(super) fn add(&mut self, Note { account, id, noted }: &Note, at_ms: u64) -> Result<bool, Broken> {
+    pub(super) fn add(
+        &mut self,
+        NewNotification { account, id, noted }: &NewNotification,
+        at_ms: u64,
+    ) -> Result<bool, FatalError> {
         let known = self.keys(*account)?;
         if known.iter().any(|(_account, _at_ms, known)| *known == id.0) {
             return Ok(false);
         }
-        for key in known.iter().take((known.len() + 1).saturating_sub(KEPT_MAX)) {
+        for key in known.iter().take((known.len() + 1).saturating_sub(RETAINED_PER_ACCOUNT_MAX)) {
             self.notifications.remove(key)?;
         }
         self.notifications.insert((account.0, at_ms, id.0), encode(noted).as_slice())?;
@@ -129,7 +138,7 @@ impl<'t> Notifications<'t> {
     }
 
     /// Advances an account's read marker. It never moves backward.
-    pub(super) fn read(&mut self, account: AccountId, until_ms: u64) -> Result<(), Broken> {
+    pub(super) fn mark_read(&mut self, account: AccountId, until_ms: u64) -> Result<(), FatalError> {
         let before_ms = self.read.get(account.0)?.map_or(0, |read| read.value());
         if until_ms > before_ms {
             self.read.insert(account.0, until_ms)?;
@@ -137,7 +146,7 @@ impl<'t> Notifications<'t> {
         Ok(())
     }
 
-    pub(super) fn forget(&mut self, account: AccountId) -> Result<(), Broken> {
+    pub(super) fn remove_account(&mut self, account: AccountId) -> Result<(), FatalError> {
         for key in self.keys(account)? {
             self.notifications.remove(key)?;
         }
@@ -146,24 +155,24 @@ impl<'t> Notifications<'t> {
     }
 
     /// Returns the keys of an account's notifications, oldest first.
-    fn keys(&self, account: AccountId) -> Result<Vec<Key>, Broken> {
+    fn keys(&self, account: AccountId) -> Result<Vec<NotificationKey>, FatalError> {
         let rows = self.notifications.range((account.0, 0, 0)..=(account.0, u64::MAX, u128::MAX))?;
         rows.map(|row| Ok(row?.0.value())).collect()
     }
 }
 
 /// Returns up to `limit` of an account's notifications before the cursor `before`, newest first.
-pub(super) fn told(
+pub(super) fn list_notifications(
     state: &ReadTransaction,
-    names: &Names,
+    names: &NotificationTableNames,
     account: AccountId,
     before: Option<(u64, u128)>,
     limit: usize,
-) -> Result<Vec<Notification>, Broken> {
-    let Some(table) = read_table::<Key, &'static [u8]>(state, &names.notifications)? else {
+) -> Result<Vec<Notification>, FatalError> {
+    let Some(table) = read_table::<NotificationKey, &'static [u8]>(state, &names.notifications)? else {
         return Ok(Vec::new());
     };
-    let read_ms = read_until(state, names, account)?;
+    let read_ms = read_marker_ms(state, names, account)?;
     let (at_ms, id) = before.unwrap_or((u64::MAX, u128::MAX));
     let rows = table.range((account.0, 0, 0)..(account.0, at_ms, id))?.rev().take(limit);
     rows.map(|row| {
@@ -176,14 +185,24 @@ pub(super) fn told(
 }
 
 /// Counts an account's unread notifications.
-pub(super) fn unread(state: &ReadTransaction, names: &Names, account: AccountId) -> Result<usize, Broken> {
-    let Some(table) = read_table::<Key, &'static [u8]>(state, &names.notifications)? else { return Ok(0) };
-    let next_ms = read_until(state, names, account)?.saturating_add(1);
+pub(super) fn count_unread(
+    state: &ReadTransaction,
+    names: &NotificationTableNames,
+    account: AccountId,
+) -> Result<usize, FatalError> {
+    let Some(table) = read_table::<NotificationKey, &'static [u8]>(state, &names.notifications)? else {
+        return Ok(0);
+    };
+    let next_ms = read_marker_ms(state, names, account)?.saturating_add(1);
     let rows = table.range((account.0, next_ms, 0)..=(account.0, u64::MAX, u128::MAX))?;
-    rows.map(|row| row.map(drop)).try_fold(0, |count, row| row.map(|()| count + 1).map_err(Broken::from))
+    rows.map(|row| row.map(drop)).try_fold(0, |count, row| row.map(|()| count + 1).map_err(FatalError::from))
 }
 
-fn read_until(state: &ReadTransaction, names: &Names, account: AccountId) -> Result<u64, Broken> {
+fn read_marker_ms(
+    state: &ReadTransaction,
+    names: &NotificationTableNames,
+    account: AccountId,
+) -> Result<u64, FatalError> {
     let Some(table) = read_table::<u128, u64>(state, &names.read)? else { return Ok(0) };
     Ok(table.get(account.0)?.map_or(0, |read| read.value()))
 }

@@ -2,56 +2,56 @@
 
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 
-use marquee_ledger::{AccountId, Broken, TableVisitor};
+use marquee_ledger::{AccountId, FatalError, TableVisitor};
 use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
-use super::announcements::{Announcements, PERFORMANCES_MAX, TEXT_CHARS_MAX};
-use super::choices::Mailbox;
+use super::announcements::{AnnouncementTables, PERFORMANCES_MAX, TEXT_CHARS_MAX};
+use super::bounces;
 use super::command::{
-    ASKED_PER_DAY_MAX, AT_ONCE_MAX, Change, Command, Outcome, ProfileChange, QUESTIONS_PER_DAY_MAX,
-    REASON_BYTES_MAX, Refusal, Sending,
+    AGENT_ALERTS_PER_DAY_MAX, Change, Command, FAILURE_REASON_BYTES_MAX, MESSAGE_BATCH_MAX, Outcome,
+    PER_RECIPIENT_DAILY_MAX, ProfileChange, Refusal, SendResult,
 };
-use super::entity::{Counted, Draft, Message, MessageId, State};
-use super::notifications::Note;
-use super::phone::Phone;
-use super::returned;
-use super::short::ShortMessages;
-use super::tables::{Names, People, Tables};
-use super::timed::TimedMessages;
-use super::wishes::{Wish, Wishes};
+use super::entity::{Message, MessageDraft, MessageId, MessageStatus, RateLimitCategory};
+use super::notifications::NewNotification;
+use super::opt_outs::MailboxId;
+use super::phone::PhoneState;
+use super::scheduled::ScheduledTables;
+use super::sms_push::PhoneMessageTables;
+use super::tables::{RecipientTables, TableNames, Tables};
+use super::waitlist::{WaitlistEntry, WaitlistTables};
 use crate::levels;
-use crate::machine::Public;
-use crate::part::{Entry, Part};
+use crate::machine::PublicChange;
+use crate::part::{EntryContext, Part};
 use crate::partition::Partition;
 
 /// The retention period of a message, in milliseconds: half a year.
-const KEPT_MS: u64 = 183 * DAY_MS;
+const RETENTION_MS: u64 = 183 * DAY_MS;
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// A write command deletes up to this many expired messages, plus one for each message that it carries, so
 /// expired messages cannot accumulate.
-const SWEPT_MIN: usize = 8;
+const SWEEP_BATCH_MIN: usize = 8;
 
 /// The messages of one group.
 pub struct Messages {
-    names: Names,
+    names: TableNames,
 }
 
 impl Messages {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: Names::new(namespace) }
+        Self { names: TableNames::new(namespace) }
     }
 
     /// Returns the shards that contain messages, opt-outs or waitlists.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, Broken> {
+    pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, FatalError> {
         let mut shards = self.names.choices.shards(state)?;
         shards.extend(self.names.wishes.shards(state)?);
-        if self.names.are_in(state)? {
+        if self.names.tables_exist(state)? {
             shards.extend(Tables::open(state, &self.names)?.shards()?);
         }
         Ok(shards)
@@ -65,36 +65,39 @@ impl Part for Messages {
     type Change = Change;
 
     /// Does nothing, because the tables are created on first use; see `tables`.
-    fn open(&mut self, _state: &WriteTransaction, _all: &mut Vec<Change>) -> Result<(), Broken> {
+    fn open(&mut self, _state: &WriteTransaction, _all: &mut Vec<Change>) -> Result<(), FatalError> {
         Ok(())
     }
 
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        self.names.visit(visitor)
+        self.names.visit_tables(visitor)
     }
 
     fn apply(
         &mut self,
-        entry: &mut Entry<'_>,
+        entry: &mut EntryContext<'_>,
         command: &Command,
         changes: &mut Vec<Change>,
-    ) -> Result<Result<Outcome, Refusal>, Broken> {
+    ) -> Result<Result<Outcome, Refusal>, FatalError> {
         let mut tables = Tables::open(entry.state, &self.names)?;
         let (state, now_ms) = (entry.state, entry.at.now_ms);
-        let people = || People::open(state, &self.names, entry.level);
-        let short = || ShortMessages::open(state, &self.names.short);
-        let announcements = || Announcements::open(state, &self.names.announcements);
-        let timed = || TimedMessages::open(state, &self.names.timed);
-        let wishes = || Wishes::open(state, &self.names.wishes);
+        let people = || RecipientTables::open(state, &self.names, entry.level);
+        let short = || PhoneMessageTables::open(state, &self.names.short);
+        let announcements = || AnnouncementTables::open(state, &self.names.announcements);
+        let timed = || ScheduledTables::open(state, &self.names.timed);
+        let wishes = || WaitlistTables::open(state, &self.names.wishes);
         let has_people = entry.level >= levels::REMINDERS;
         match command {
-            Command::Write { messages, .. } if messages.len() > AT_ONCE_MAX => Ok(Err(Refusal::TooMany)),
-            Command::Settle { results, .. } if results.len() > AT_ONCE_MAX => Ok(Err(Refusal::TooMany)),
-            Command::Tell { notes, .. } if notes.len() > AT_ONCE_MAX => Ok(Err(Refusal::TooMany)),
+            Command::Write { messages, .. } if messages.len() > MESSAGE_BATCH_MAX => {
+                Ok(Err(Refusal::TooMany))
+            }
+            Command::Settle { results, .. } if results.len() > MESSAGE_BATCH_MAX => Ok(Err(Refusal::TooMany)),
+            Command::Tell { notes, .. } if notes.len() > MESSAGE_BATCH_MAX => Ok(Err(Refusal::TooMany)),
             Command::Write { shard, messages } => {
-                tables.sweep(now_ms.saturating_sub(KEPT_MS), messages.len() + SWEPT_MIN)?;
+                tables
+                    .sweep_expired(now_ms.saturating_sub(RETENTION_MS), messages.len() + SWEEP_BATCH_MIN)?;
                 let mut people = has_people.then(people).transpose()?;
-                let count = write(&mut tables, people.as_mut(), *shard, messages, now_ms)?;
+                let count = queue_messages(&mut tables, people.as_mut(), *shard, messages, now_ms)?;
                 if count > 0 {
                     changes.push(Change::Waiting);
                 }
@@ -102,14 +105,14 @@ impl Part for Messages {
             }
             Command::Settle { shard, results } => {
                 for (id, result) in results {
-                    settle(&mut tables, (*shard, *id), result, now_ms)?;
+                    record_send_result(&mut tables, (*shard, *id), result, now_ms)?;
                 }
                 Ok(Ok(Outcome::Noted))
             }
             Command::Forget { to, account } => {
-                tables.forget(to, *account)?;
+                tables.remove_account_messages(to, *account)?;
                 if has_people {
-                    people()?.choices.forget(Mailbox::of(to), *account)?;
+                    people()?.choices.remove_account(MailboxId::from_email(to), *account)?;
                 }
                 Ok(Ok(Outcome::Noted))
             }
@@ -117,31 +120,31 @@ impl Part for Messages {
                 let mut people = people()?;
                 let mut waits = false;
                 for note in notes {
-                    waits |= people.tell(note, now_ms)?;
+                    waits |= people.add_notification(note, now_ms)?;
                 }
                 changes.extend(waits.then_some(Change::Waiting));
                 Ok(Ok(Outcome::Noted))
             }
             Command::Read { account, until_ms } => {
-                people()?.notifications.read(*account, (*until_ms).min(now_ms))?;
+                people()?.notifications.mark_read(*account, (*until_ms).min(now_ms))?;
                 Ok(Ok(Outcome::Noted))
             }
             Command::Choose { at, by, unwanted } => {
-                people()?.choices.choose(*at, *by, *unwanted)?;
+                people()?.choices.set_opt_outs(*at, *by, *unwanted)?;
                 Ok(Ok(Outcome::Noted))
             }
             Command::Refuse { at, topic } => {
-                people()?.choices.refuse(*at, *topic)?;
+                people()?.choices.unsubscribe_mailbox(*at, *topic)?;
                 Ok(Ok(Outcome::Noted))
             }
             Command::ForgetAccount { account } => {
-                people()?.notifications.forget(*account)?;
-                announcements()?.forget(*account)?;
-                if entry.level >= levels::TIMED {
-                    timed()?.forget(*account)?;
+                people()?.notifications.remove_account(*account)?;
+                announcements()?.remove_by_author(*account)?;
+                if entry.level >= levels::SCHEDULED_MESSAGES {
+                    timed()?.remove_by_author(*account)?;
                 }
-                if entry.level >= levels::PHONES {
-                    short()?.forget(*account)?;
+                if entry.level >= levels::SMS_AND_PUSH {
+                    short()?.remove_account(*account)?;
                 }
                 Ok(Ok(Outcome::Noted))
             }
@@ -159,11 +162,11 @@ impl Part for Messages {
                 Ok(Ok(Outcome::Noted))
             }
             Command::FinishAnnouncement { by, id, recipients } => {
-                announcements()?.finish(*by, *id, *recipients)?;
+                announcements()?.finish_fan_out(*by, *id, *recipients)?;
                 Ok(Ok(Outcome::Noted))
             }
             Command::Return { shard, id, news } => {
-                returned::note(&mut tables, &mut people()?.choices, (*shard, *id), news, now_ms)?;
+                bounces::record_feedback(&mut tables, &mut people()?.choices, (*shard, *id), news, now_ms)?;
                 Ok(Ok(Outcome::Noted))
             }
             Command::PutTimed { by, id, timed: said } => {
@@ -174,33 +177,33 @@ impl Part for Messages {
                 Ok(Ok(Outcome::Noted))
             }
             Command::FinishTimed { by, id, performance, recipients } => {
-                timed()?.finish(*by, *id, *performance, *recipients)?;
+                timed()?.mark_sent(*by, *id, *performance, *recipients)?;
                 Ok(Ok(Outcome::Noted))
             }
             Command::Wish { performance, who, language } => {
-                let wish = Wish { who: who.clone(), language: language.clone(), since_ms: now_ms };
+                let wish = WaitlistEntry { who: who.clone(), language: language.clone(), since_ms: now_ms };
                 let is_noted = wishes()?.add(*performance, &wish)?;
                 Ok(if is_noted { Ok(Outcome::Noted) } else { Err(Refusal::LongLine) })
             }
-            Command::Unwish { who, .. } if who.len() > AT_ONCE_MAX => Ok(Err(Refusal::TooMany)),
+            Command::Unwish { who, .. } if who.len() > MESSAGE_BATCH_MAX => Ok(Err(Refusal::TooMany)),
             Command::Unwish { performance, who } => {
                 let mut wishes = wishes()?;
                 who.iter().try_for_each(|who| wishes.remove(*performance, who))?;
                 Ok(Ok(Outcome::Noted))
             }
             Command::EndWishes { performance } => {
-                wishes()?.end(*performance)?;
+                wishes()?.delete_waitlist(*performance)?;
                 Ok(Ok(Outcome::Noted))
             }
             Command::Profile { account, change } => {
                 change_profile(&mut short()?, (*account, change), now_ms, changes)
             }
             Command::SettleShort { account, serial, result } => {
-                short()?.settle(*account, *serial, result, now_ms)?;
+                short()?.record_send_result(*account, *serial, result, now_ms)?;
                 Ok(Ok(Outcome::Noted))
             }
             Command::NoteCalls { performance, calls } => {
-                wishes()?.note(*performance, calls)?;
+                wishes()?.record_progress(*performance, calls)?;
                 Ok(Ok(Outcome::Noted))
             }
         }
@@ -214,7 +217,7 @@ impl Part for Messages {
         command.required_level()
     }
 
-    fn tell(&mut self, _change: Change, _now_ms: u64) -> Option<Public> {
+    fn tell(&mut self, _change: Change, _now_ms: u64) -> Option<PublicChange> {
         None
     }
 
@@ -225,39 +228,41 @@ impl Part for Messages {
 
 /// Stores the messages that are new, and returns their count. Messages that the recipient opted out of are
 /// stored but not sent.
-fn write(
+fn queue_messages(
     tables: &mut Tables<'_>,
-    mut people: Option<&mut People<'_>>,
+    mut people: Option<&mut RecipientTables<'_>>,
     shard: u32,
-    drafts: &[Draft],
+    drafts: &[MessageDraft],
     now_ms: u64,
-) -> Result<u32, Broken> {
+) -> Result<u32, FatalError> {
     let mut count = 0;
     // Cache the bounce check per e-mail address. It reads every message to the address, and a box office can
     // use one address for thousands of orders.
     let mut left_alone = BTreeMap::new();
     for draft in drafts {
-        if tables.message(shard, draft.id)?.is_some() || is_too_much(tables, draft, now_ms)? {
+        if tables.message(shard, draft.id)?.is_some() || is_rate_limited(tables, draft, now_ms)? {
             continue;
         }
-        let mut state = State::Waiting { next_ms: now_ms, because: String::new() };
-        let mut is_left_alone = || match left_alone.entry(Mailbox::of(&draft.to).hash) {
+        let mut state = MessageStatus::Waiting { next_ms: now_ms, because: String::new() };
+        let mut is_left_alone = || match left_alone.entry(MailboxId::from_email(&draft.to).hash) {
             btree_map::Entry::Occupied(known) => Ok(*known.get()),
             btree_map::Entry::Vacant(unknown) => {
-                returned::is_left_alone(tables, &draft.to, now_ms).map(|is| *unknown.insert(is))
+                bounces::is_suppressed(tables, &draft.to, now_ms).map(|is| *unknown.insert(is))
             }
         };
         // No bounces are recorded below feature level 6, so this needs no level check.
-        if !draft.about.is_awaited() && is_left_alone()? {
-            state = State::GivenUp { at_ms: now_ms, because: returned::LEFT_ALONE.to_owned() };
+        if !draft.about.is_expected_by_recipient() && is_left_alone()? {
+            state = MessageStatus::GivenUp { at_ms: now_ms, because: bounces::SUPPRESSION_REASON.to_owned() };
         }
         if let Some(people) = &mut people {
-            let unwanted = people.choices.unwanted(Mailbox::of(&draft.to), draft.account)?;
+            let unwanted = people.choices.opt_outs(MailboxId::from_email(&draft.to), draft.account)?;
             if draft.about.topic().is_some_and(|topic| unwanted.has(topic)) {
-                state = State::Unwanted { at_ms: now_ms };
+                state = MessageStatus::Unwanted { at_ms: now_ms };
             }
-            if let Some(note) = Note::of(draft).filter(|note| note.account.partition() == shard) {
-                people.tell(&note, now_ms)?;
+            if let Some(note) =
+                NewNotification::from_draft(draft).filter(|note| note.account.partition() == shard)
+            {
+                people.add_notification(&note, now_ms)?;
             }
         }
         let message = Message { draft: draft.clone(), written_ms: now_ms, failures: 0, state };
@@ -268,59 +273,68 @@ fn write(
 }
 
 /// Returns whether the recipient has reached the daily limit for this message's category.
-fn is_too_much(tables: &Tables<'_>, draft: &Draft, now_ms: u64) -> Result<bool, Broken> {
-    let counted = draft.about.counted();
+fn is_rate_limited(tables: &Tables<'_>, draft: &MessageDraft, now_ms: u64) -> Result<bool, FatalError> {
+    let counted = draft.about.rate_limit_category();
     if counted.is_none() {
         return Ok(false);
     }
     let is_recent = |message: &&Message| {
-        message.draft.about.counted() == counted && message.written_ms.saturating_add(DAY_MS) > now_ms
+        message.draft.about.rate_limit_category() == counted
+            && message.written_ms.saturating_add(DAY_MS) > now_ms
     };
-    let max = if counted == Some(Counted::Helping) { QUESTIONS_PER_DAY_MAX } else { ASKED_PER_DAY_MAX };
-    Ok(tables.all_to(&draft.to)?.iter().filter(is_recent).count() >= max)
+    let max = if counted == Some(RateLimitCategory::Helping) {
+        AGENT_ALERTS_PER_DAY_MAX
+    } else {
+        PER_RECIPIENT_DAILY_MAX
+    };
+    Ok(tables.messages_to(&draft.to)?.iter().filter(is_recent).count() >= max)
 }
 
-fn settle(
+fn record_send_result(
     tables: &mut Tables<'_>,
     (shard, id): (u32, MessageId),
-    result: &Sending,
+    result: &SendResult,
     now_ms: u64,
-) -> Result<(), Broken> {
+) -> Result<(), FatalError> {
     let Some(before) = tables.message(shard, id)? else { return Ok(()) };
-    if !matches!(before.state, State::Waiting { .. }) {
+    if !matches!(before.state, MessageStatus::Waiting { .. }) {
         return Ok(());
     }
-    let (state, failures) = after(result, before.failures, now_ms);
+    let (state, failures) = status_after_attempt(result, before.failures, now_ms);
     tables.put(&Message { state, failures, ..before.clone() }, Some(&before))
 }
 
 /// Returns a message's status and failure count after a delivery attempt.
-pub(super) fn after(result: &Sending, failures: u16, at_ms: u64) -> (State, u16) {
+pub(super) fn status_after_attempt(result: &SendResult, failures: u16, at_ms: u64) -> (MessageStatus, u16) {
     let failed = |state| (state, failures.saturating_add(1));
     match result {
-        Sending::Sent => (State::Sent { at_ms }, failures),
-        Sending::Unwanted => (State::Unwanted { at_ms }, failures),
-        Sending::Later { next_ms, because } => {
-            failed(State::Waiting { next_ms: *next_ms, because: cut(because) })
+        SendResult::Sent => (MessageStatus::Sent { at_ms }, failures),
+        SendResult::Unwanted => (MessageStatus::Unwanted { at_ms }, failures),
+        SendResult::Later { next_ms, because } => {
+            failed(MessageStatus::Waiting { next_ms: *next_ms, because: truncate_reason(because) })
         }
-        Sending::GivenUp { because } => failed(State::GivenUp { at_ms, because: cut(because) }),
-        Sending::NoMailbox { because } => {
-            failed(State::Bounced { at_ms, because: cut(because), is_lasting: true })
+        SendResult::GivenUp { because } => {
+            failed(MessageStatus::GivenUp { at_ms, because: truncate_reason(because) })
+        }
+        SendResult::NoMailbox { because } => {
+            failed(MessageStatus::Bounced { at_ms, because: truncate_reason(because), is_lasting: true })
         }
     }
 }
 
 fn change_profile(
-    short: &mut ShortMessages<'_>,
+    short: &mut PhoneMessageTables<'_>,
     (account, change): (AccountId, &ProfileChange),
     now_ms: u64,
     changes: &mut Vec<Change>,
-) -> Result<Result<Outcome, Refusal>, Broken> {
+) -> Result<Result<Outcome, Refusal>, FatalError> {
     match change {
         ProfileChange::Prefer(chosen) => {
-            short.change(account, |profile| profile.preferences = chosen.clone())?
+            short.update_profile(account, |profile| profile.preferences = chosen.clone())?
         }
-        ProfileChange::RemovePhone => short.change(account, |profile| profile.phone = Phone::default())?,
+        ProfileChange::RemovePhone => {
+            short.update_profile(account, |profile| profile.phone = PhoneState::default())?
+        }
         ProfileChange::SendCode { number, code, language } => {
             if !short.send_code(account, (number, *code), language, now_ms)? {
                 return Ok(Err(Refusal::EnoughCodes));
@@ -328,7 +342,7 @@ fn change_profile(
             changes.push(Change::Waiting);
         }
         ProfileChange::Prove(code) => {
-            if !short.change(account, |profile| profile.phone.prove(*code, now_ms))? {
+            if !short.update_profile(account, |profile| profile.phone.verify_code(*code, now_ms))? {
                 return Ok(Ok(Outcome::WrongCode));
             }
         }
@@ -336,6 +350,6 @@ fn change_profile(
     Ok(Ok(Outcome::Noted))
 }
 
-pub(super) fn cut(reason: &str) -> String {
-    reason[..reason.floor_char_boundary(REASON_BYTES_MAX)].to_owned()
+pub(super) fn truncate_reason(reason: &str) -> String {
+    reason[..reason.floor_char_boundary(FAILURE_REASON_BYTES_MAX)].to_owned()
 }

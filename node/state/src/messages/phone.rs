@@ -3,15 +3,17 @@
 use std::fmt;
 use std::str::FromStr;
 
+#[doc(hidden)]
+pub use crate::compat::messages::phone::*;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 /// The lifetime of a verification code, in milliseconds.
-pub const CODE_MS: u64 = 10 * 60_000;
+pub const CODE_LIFETIME_MS: u64 = 10 * 60_000;
 /// The exclusive upper bound of verification codes, which have six digits.
-pub const CODES: u32 = 1_000_000;
+pub const CODE_UPPER_BOUND: u32 = 1_000_000;
 /// The number of wrong attempts after which a code is invalid.
-const GUESSES_MAX: u8 = 5;
+const CODE_ATTEMPTS_MAX: u8 = 5;
 
 /// A phone number in E.164 format: `+` and 7 to 15 digits, starting with the country code.
 #[derive(Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -37,7 +39,7 @@ impl FromStr for PhoneNumber {
 
     fn from_str(text: &str) -> Result<Self, NotAPhoneNumber> {
         // A zero in parentheses is a trunk prefix, dialed only within the country.
-        let mut text = crate::visible::plain(text).replace("(0)", "");
+        let mut text = crate::sanitize::normalize_to_ascii(text).replace("(0)", "");
         text.retain(|sign| !sign.is_whitespace() && !"-./()".contains(sign));
         let digits = text.strip_prefix('+').or_else(|| text.strip_prefix("00")).ok_or(NotAPhoneNumber)?;
         let is_number = (7..=15).contains(&digits.len())
@@ -57,54 +59,54 @@ impl fmt::Debug for PhoneNumber {
 /// An account's phone number and its verification state.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 2)]
-pub struct Phone {
+pub struct PhoneState {
     /// The most recently verified number.
     pub number: Option<PhoneNumber>,
     /// The most recently sent code. It is kept after verification, so that a retried request gets the same
     /// answer.
-    challenge: Option<Challenge>,
+    challenge: Option<VerificationCode>,
 }
 
 /// A verification code and the number it was sent to.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 4)]
-pub struct Challenge {
+pub struct VerificationCode {
     /// The number being verified.
     pub number: PhoneNumber,
-    /// The code, less than [`CODES`].
+    /// The code, less than [`CODE_UPPER_BOUND`].
     pub code: u32,
     /// The time it was requested, in Unix milliseconds.
     pub at_ms: u64,
     guesses: u8,
 }
 
-impl Challenge {
-    const fn is_good(&self, now_ms: u64) -> bool {
-        self.guesses < GUESSES_MAX && now_ms < self.at_ms.saturating_add(CODE_MS)
+impl VerificationCode {
+    const fn is_valid(&self, now_ms: u64) -> bool {
+        self.guesses < CODE_ATTEMPTS_MAX && now_ms < self.at_ms.saturating_add(CODE_LIFETIME_MS)
     }
 }
 
-impl Phone {
+impl PhoneState {
     /// Returns the code that is waiting to be entered, if it is still valid.
     #[must_use]
-    pub fn pending(&self, now_ms: u64) -> Option<&Challenge> {
-        self.challenge.as_ref().filter(|sent| sent.is_good(now_ms) && self.unproved().is_some())
+    pub fn pending_code(&self, now_ms: u64) -> Option<&VerificationCode> {
+        self.challenge.as_ref().filter(|sent| sent.is_valid(now_ms) && self.unverified_number().is_some())
     }
 
     /// Returns the most recently entered number if it is unverified, even if its code has expired.
     #[must_use]
-    pub fn unproved(&self) -> Option<&PhoneNumber> {
+    pub fn unverified_number(&self) -> Option<&PhoneNumber> {
         self.challenge.as_ref().map(|sent| &sent.number).filter(|named| Some(*named) != self.number.as_ref())
     }
 
-    pub(super) fn challenge(&mut self, number: PhoneNumber, code: u32, now_ms: u64) {
-        self.challenge = Some(Challenge { number, code, at_ms: now_ms, guesses: 0 });
+    pub(super) fn start_verification(&mut self, number: PhoneNumber, code: u32, now_ms: u64) {
+        self.challenge = Some(VerificationCode { number, code, at_ms: now_ms, guesses: 0 });
     }
 
     /// Checks a code and returns whether it is correct. Marks the number as verified, or counts the wrong
     /// attempt.
-    pub(super) fn prove(&mut self, code: u32, now_ms: u64) -> bool {
-        let Some(sent) = self.challenge.as_mut().filter(|sent| sent.is_good(now_ms)) else { return false };
+    pub(super) fn verify_code(&mut self, code: u32, now_ms: u64) -> bool {
+        let Some(sent) = self.challenge.as_mut().filter(|sent| sent.is_valid(now_ms)) else { return false };
         if sent.code == code {
             self.number = Some(sent.number.clone());
         } else {
@@ -139,13 +141,17 @@ mod tests {
     #[test]
     fn code_is_valid_for_ten_minutes_and_five_attempts() {
         for (wrong, at_ms, is_proved) in
-            [(0, 0, true), (4, CODE_MS - 1, true), (5, 0, false), (0, CODE_MS, false)]
+            [(0, 0, true), (4, CODE_LIFETIME_MS - 1, true), (5, 0, false), (0, CODE_LIFETIME_MS, false)]
         {
-            let mut phone = Phone::default();
-            phone.challenge("+12025550143".parse().unwrap(), 7, 0);
-            assert!((0..wrong).all(|_nth| !phone.prove(8, 0)));
-            assert_eq!([phone.prove(7, at_ms), phone.prove(7, at_ms)], [is_proved; 2], "{wrong} {at_ms}");
-            assert_eq!((phone.number.is_some(), phone.pending(at_ms)), (is_proved, None));
+            let mut phone = PhoneState::default();
+            phone.start_verification("+12025550143".parse().unwrap(), 7, 0);
+            assert!((0..wrong).all(|_nth| !phone.verify_code(8, 0)));
+            assert_eq!(
+                [phone.verify_code(7, at_ms), phone.verify_code(7, at_ms)],
+                [is_proved; 2],
+                "{wrong} {at_ms}"
+            );
+            assert_eq!((phone.number.is_some(), phone.pending_code(at_ms)), (is_proved, None));
         }
     }
 }

@@ -3,20 +3,22 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::change::{Notice, TicketNotice};
+use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::entity::About;
+use super::entity::MessageSubject;
+#[doc(hidden)]
+pub use crate::compat::messages::preferences::*;
 
 /// An account's notification preferences. Everything is opt-in.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 3)]
 pub struct Preferences {
     /// The enabled combinations of channel and notification kind.
-    pub wanted: BTreeSet<(Channel, Kind)>,
+    pub wanted: BTreeSet<(Channel, NotificationKind)>,
     /// Reminders in addition to the one that the organizer configured.
-    pub reminders: BTreeSet<Lead>,
+    pub reminders: BTreeSet<ReminderLeadTime>,
     /// The language of SMS and push messages, as a BCP 47 tag.
     pub language: String,
 }
@@ -48,7 +50,7 @@ impl Channel {
 
 /// A kind of notification that can go to a phone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-pub enum Kind {
+pub enum NotificationKind {
     /// A performance was rescheduled or canceled, tickets were canceled, or a payment arrived too late.
     #[stored(since = 6)]
     Changes,
@@ -72,7 +74,7 @@ pub enum Kind {
     Support,
 }
 
-impl Kind {
+impl NotificationKind {
     /// All kinds, in display order.
     pub const ALL: [Self; 7] = [
         Self::Changes,
@@ -101,40 +103,40 @@ impl Kind {
     /// Returns a message's kind. Returns `None` for messages that never go to a phone: those that anyone can
     /// trigger, that depend on a link in the e-mail, or that are for staff.
     #[must_use]
-    pub const fn of(about: &About) -> Option<Self> {
+    pub const fn from_subject(about: &MessageSubject) -> Option<Self> {
         match about {
-            About::Order { notice, .. } => match notice {
-                Notice::Booked
-                | Notice::Refunded { .. }
-                | Notice::Ticket { what: TicketNotice::Accepted, .. } => Some(Self::Bookings),
-                Notice::Unfulfilled
-                | Notice::Cancelled { .. }
-                | Notice::Moved { .. }
-                | Notice::Ticket { what: TicketNotice::Cancelled | TicketNotice::Moved { .. }, .. } => {
-                    Some(Self::Changes)
-                }
-                Notice::Declined | Notice::Ticket { what: TicketNotice::Offered, .. } => None,
+            MessageSubject::Order { notice, .. } => match notice {
+                OrderNotice::Booked
+                | OrderNotice::Refunded { .. }
+                | OrderNotice::Ticket { what: TicketNotice::Accepted, .. } => Some(Self::Bookings),
+                OrderNotice::Unfulfilled
+                | OrderNotice::Cancelled { .. }
+                | OrderNotice::Moved { .. }
+                | OrderNotice::Ticket {
+                    what: TicketNotice::Cancelled | TicketNotice::Moved { .. }, ..
+                } => Some(Self::Changes),
+                OrderNotice::Declined | OrderNotice::Ticket { what: TicketNotice::Offered, .. } => None,
             },
-            About::Reminder(_) => Some(Self::Reminders),
-            About::Announcement { .. } => Some(Self::Announcements),
-            About::Returned => Some(Self::Returns),
-            About::News { .. } => Some(Self::News),
-            About::Conversation { line: 2.., .. } => Some(Self::Support),
-            About::Conversation { .. }
-            | About::Password { .. }
-            | About::Bookings
-            | About::Dispute { .. }
-            | About::Address { .. }
-            | About::AddressChange { .. }
-            | About::SignIn { .. }
-            | About::Question { .. } => None,
+            MessageSubject::Reminder(_) => Some(Self::Reminders),
+            MessageSubject::Announcement { .. } => Some(Self::Announcements),
+            MessageSubject::Returned => Some(Self::Returns),
+            MessageSubject::News { .. } => Some(Self::News),
+            MessageSubject::Conversation { line: 2.., .. } => Some(Self::Support),
+            MessageSubject::Conversation { .. }
+            | MessageSubject::Password { .. }
+            | MessageSubject::Bookings
+            | MessageSubject::Dispute { .. }
+            | MessageSubject::Address { .. }
+            | MessageSubject::AddressChange { .. }
+            | MessageSubject::SignIn { .. }
+            | MessageSubject::Question { .. } => None,
         }
     }
 }
 
 /// The lead time of an additional reminder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-pub enum Lead {
+pub enum ReminderLeadTime {
     /// Seven days.
     #[stored(since = 6)]
     Week,
@@ -143,7 +145,7 @@ pub enum Lead {
     Hours,
 }
 
-impl Lead {
+impl ReminderLeadTime {
     /// All lead times, longest first.
     pub const ALL: [Self; 2] = [Self::Week, Self::Hours];
 

@@ -3,8 +3,10 @@
 use marquee_ledger::order::{Buyer, Ticket};
 use marquee_ledger::{AccountId, Order};
 
-use super::entity::Held;
+use super::entity::HeldTickets;
 use crate::accounts::EmailAddress;
+#[doc(hidden)]
+pub use crate::compat::messages::recipients::*;
 
 /// A ticket holder who can be e-mailed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -16,39 +18,40 @@ pub struct Recipient {
     /// The language for messages.
     pub language: String,
     /// The tickets that the recipient holds.
-    pub held: Held,
+    pub held: HeldTickets,
 }
 
 /// The fallback language for the holder of a transferred ticket whose buyer has been anonymized.
-const UNSAID: &str = "en";
+const FALLBACK_LANGUAGE: &str = "en";
 
 /// Returns whether a person has this e-mail address, ignoring case and domain form.
 #[must_use]
-pub fn is_at(who: &Buyer, address: &EmailAddress) -> bool {
+pub fn has_email(who: &Buyer, address: &EmailAddress) -> bool {
     who.email.parse::<EmailAddress>().is_ok_and(|email| email.folded() == address.folded())
 }
 
 /// Returns the buyer as a recipient if the predicate `meant` accepts any of the order's valid tickets,
 /// including transferred ones. Returns `None` if the buyer cannot be e-mailed.
-pub fn buyer_among(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Option<Recipient> {
+pub fn buyer_recipient(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Option<Recipient> {
     let Buyer { account, email, language, .. } = &order.buyer;
     let is_written = !language.is_empty() && order.valid_tickets().any(|(_index, ticket)| meant(ticket));
     let to = email.parse::<EmailAddress>().ok().filter(|_to| is_written)?;
-    let held = Held { order: order.id, given: None };
+    let held = HeldTickets { order: order.id, given: None };
     Some(Recipient { to, account: *account, language: language.clone(), held })
 }
 
 /// Returns the person who accepted the transfer of ticket `index` or, if `is_offered`, the person to whom it
 /// is offered. The language is theirs, or else the buyer's. Returns `None` if they cannot be e-mailed.
 #[must_use]
-pub fn holder_of(order: &Order, index: u8, is_offered: bool) -> Option<Recipient> {
+pub fn transfer_recipient(order: &Order, index: u8, is_offered: bool) -> Option<Recipient> {
     let ticket = order.tickets.get(usize::from(index))?;
     let accepted = ticket.gift.as_ref().map(|gift| &gift.holder);
     let who = if is_offered { ticket.offered.as_ref() } else { accepted }?;
     let said = [&who.language, &order.buyer.language].into_iter().find(|said| !said.is_empty());
     let is_buyer_gone = order.buyer.email.is_empty();
-    let language = said.map(String::as_str).or_else(|| is_buyer_gone.then_some(UNSAID))?.to_owned();
-    let held = Held { order: order.id, given: Some(index) };
+    let language =
+        said.map(String::as_str).or_else(|| is_buyer_gone.then_some(FALLBACK_LANGUAGE))?.to_owned();
+    let held = HeldTickets { order: order.id, given: Some(index) };
     Some(Recipient { to: who.email.parse().ok()?, account: who.account, language, held })
 }
 
@@ -56,12 +59,12 @@ pub fn holder_of(order: &Order, index: u8, is_offered: bool) -> Option<Recipient
 /// transfers, and the buyer if they still hold a ticket and can be e-mailed. A holder without a language gets
 /// the buyer's.
 #[must_use]
-pub fn recipients_of(order: &Order) -> Vec<Recipient> {
-    recipients_among(order, |_ticket| true)
+pub fn order_recipients(order: &Order) -> Vec<Recipient> {
+    recipients_for_tickets(order, |_ticket| true)
 }
 
-/// Like `recipients_of`, but only for the tickets that the predicate `meant` accepts.
-pub fn recipients_among(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Vec<Recipient> {
+/// Like `order_recipients`, but only for the tickets that the predicate `meant` accepts.
+pub fn recipients_for_tickets(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Vec<Recipient> {
     let mut recipients: Vec<Recipient> = Vec::new();
     for (index, ticket) in order.valid_tickets().filter(|(_index, ticket)| meant(ticket)) {
         let (holder, given): (&Buyer, _) = match &ticket.gift {
@@ -74,8 +77,8 @@ pub fn recipients_among(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Vec<R
             continue;
         }
         let said = [&holder.language, &order.buyer.language].into_iter().find(|said| !said.is_empty());
-        let language = said.map_or_else(|| UNSAID.to_owned(), String::clone);
-        let held = Held { order: order.id, given };
+        let language = said.map_or_else(|| FALLBACK_LANGUAGE.to_owned(), String::clone);
+        let held = HeldTickets { order: order.id, given };
         recipients.push(Recipient { to, account: holder.account, language, held });
     }
     recipients

@@ -3,12 +3,12 @@
 //! | table | key | value |
 //! |---|---|---|
 //! | `messages_messages` | shard, message id | [`Message`] |
-//! | `messages_waiting` | due time, shard, message id | none; the delivery queue, with bulk e-mail offset by `MANY_MS` |
+//! | `messages_waiting` | due time, shard, message id | none; the delivery queue, with bulk e-mail offset by `BULK_QUEUE_OFFSET_MS` |
 //! | `messages_ages` | creation time, shard, message id | none; indexes messages by age |
 //! | `messages_orders` | shard, first message id of an e-mail address, order id, message id | account id or 0; indexes an address's orders and the messages about them |
 //!
-//! Other tables are in [`notifications`], [`choices`] and [`announcements`], from feature level 5, and in
-//! [`timed`] and [`wishes`], from feature level 6.
+//! Other tables are in [`notifications`], [`opt_outs`] and [`announcements`], from feature level 5, and in
+//! [`scheduled`] and [`waitlist`], from feature level 6.
 //!
 //! All table names are prefixed with the group's namespace. Values are checksummed records. The tables are
 //! created with the first message. A group below feature level 4 therefore has none, so older nodes can still
@@ -16,9 +16,9 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::change::Notice;
+use marquee_ledger::change::OrderNotice;
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, Broken, OrderId, PerformanceId, TableVisitor};
+use marquee_ledger::{AccountId, FatalError, OrderId, PerformanceId, TableVisitor};
 use marquee_replication::Level;
 use redb::{
     ReadTransaction, ReadableTable, ReadableTableMetadata, Table, TableDefinition, TableHandle,
@@ -26,54 +26,54 @@ use redb::{
 };
 
 use super::announcements::{self, Announcement};
-use super::choices::{self, Choices, Mailbox, Unwanted};
-use super::entity::{About, Message, MessageId, State};
-use super::notifications::{self, Note, Notification, Notifications};
-use super::short::{self, ShortMessages};
-use super::timed::{self, TimedMessage};
-use super::wishes::{self, Calls, Wish};
+use super::entity::{Message, MessageId, MessageStatus, MessageSubject};
+use super::notifications::{self, NewNotification, Notification, NotificationTables};
+use super::opt_outs::{self, MailboxId, OptOutTable, OptOuts};
+use super::scheduled::{self, ScheduledMessage};
+use super::sms_push::{self, PhoneMessageTables};
+use super::waitlist::{self, WaitlistEntry, WaitlistProgress};
 use crate::accounts::{EmailAddress, shard_of};
 use crate::levels;
 use crate::tables::read_table;
 
-type Records = &'static [u8];
+type RecordBytes = &'static [u8];
 /// The key of the message table: shard, message id.
-type Name = (u32, u128);
+type MessageKey = (u32, u128);
 /// The key of the delivery queue and of the age index: time, shard, message id.
-type Due = (u64, u32, u128);
+type TimeIndexKey = (u64, u32, u128);
 /// The key of the order index: shard, lowest possible message id for the e-mail address, order id, message
 /// id.
-type Booked = (u32, u128, u128, u128);
+type OrderIndexKey = (u32, u128, u128, u128);
 
 /// Added to the due time of bulk e-mail in the delivery queue, so that it cannot delay urgent messages such
 /// as password reset links. No real timestamp is this large.
-const MANY_MS: u64 = 1 << 62;
+const BULK_QUEUE_OFFSET_MS: u64 = 1 << 62;
 /// The maximum number of messages scanned to find a recipient's language.
-const LANGUAGES_LOOKED: usize = 50;
+const LANGUAGE_SCAN_MAX: usize = 50;
 
 /// Returns a message's sort key in the delivery queue, if it is pending.
-fn queued_ms(message: &Message) -> Option<u64> {
-    let State::Waiting { next_ms, .. } = message.state else { return None };
-    let begins_ms = if message.draft.about.topic().is_some() { MANY_MS } else { 0 };
-    Some(begins_ms + next_ms.min(MANY_MS - 1))
+fn queue_sort_key(message: &Message) -> Option<u64> {
+    let MessageStatus::Waiting { next_ms, .. } = message.state else { return None };
+    let begins_ms = if message.draft.about.topic().is_some() { BULK_QUEUE_OFFSET_MS } else { 0 };
+    Some(begins_ms + next_ms.min(BULK_QUEUE_OFFSET_MS - 1))
 }
 
 /// The table names for one group.
 #[derive(Debug, Clone)]
-pub(super) struct Names {
+pub(super) struct TableNames {
     messages: String,
     waiting: String,
     ages: String,
     orders: String,
-    pub(super) notifications: notifications::Names,
-    pub(super) choices: choices::Names,
-    pub(super) announcements: announcements::Names,
-    pub(super) short: short::Names,
-    pub(super) timed: timed::Names,
-    pub(super) wishes: wishes::Names,
+    pub(super) notifications: notifications::NotificationTableNames,
+    pub(super) choices: opt_outs::OptOutTableName,
+    pub(super) announcements: announcements::AnnouncementTableNames,
+    pub(super) short: sms_push::PhoneTableNames,
+    pub(super) timed: scheduled::ScheduledTableNames,
+    pub(super) wishes: waitlist::WaitlistTableNames,
 }
 
-impl Names {
+impl TableNames {
     pub(super) fn new(namespace: &str) -> Self {
         let name = |table: &str| format!("{namespace}/messages_{table}");
         Self {
@@ -81,45 +81,45 @@ impl Names {
             waiting: name("waiting"),
             ages: name("ages"),
             orders: name("orders"),
-            notifications: notifications::Names::new(namespace),
-            choices: choices::Names::new(namespace),
-            announcements: announcements::Names::new(namespace),
-            short: short::Names::new(namespace),
-            timed: timed::Names::new(namespace),
-            wishes: wishes::Names::new(namespace),
+            notifications: notifications::NotificationTableNames::new(namespace),
+            choices: opt_outs::OptOutTableName::new(namespace),
+            announcements: announcements::AnnouncementTableNames::new(namespace),
+            short: sms_push::PhoneTableNames::new(namespace),
+            timed: scheduled::ScheduledTableNames::new(namespace),
+            wishes: waitlist::WaitlistTableNames::new(namespace),
         }
     }
 
-    pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<Name, Records>(TableDefinition::new(&self.messages))?;
-        visitor.table::<Due, ()>(TableDefinition::new(&self.waiting))?;
-        visitor.table::<Due, ()>(TableDefinition::new(&self.ages))?;
-        visitor.table::<Booked, u128>(TableDefinition::new(&self.orders))?;
-        self.notifications.visit(visitor)?;
-        self.choices.visit(visitor)?;
-        self.announcements.visit(visitor)?;
-        self.timed.visit(visitor)?;
-        self.short.visit(visitor)?;
-        self.wishes.visit(visitor)
+    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+        visitor.table::<MessageKey, RecordBytes>(TableDefinition::new(&self.messages))?;
+        visitor.table::<TimeIndexKey, ()>(TableDefinition::new(&self.waiting))?;
+        visitor.table::<TimeIndexKey, ()>(TableDefinition::new(&self.ages))?;
+        visitor.table::<OrderIndexKey, u128>(TableDefinition::new(&self.orders))?;
+        self.notifications.visit_tables(visitor)?;
+        self.choices.visit_tables(visitor)?;
+        self.announcements.visit_tables(visitor)?;
+        self.timed.visit_tables(visitor)?;
+        self.short.visit_tables(visitor)?;
+        self.wishes.visit_tables(visitor)
     }
 
     /// Returns whether the tables have been created.
-    pub(super) fn are_in(&self, state: &WriteTransaction) -> Result<bool, Broken> {
+    pub(super) fn tables_exist(&self, state: &WriteTransaction) -> Result<bool, FatalError> {
         Ok(state.list_tables()?.any(|table| table.name() == self.messages))
     }
 }
 
 /// The tables, open for writing.
 pub(super) struct Tables<'t> {
-    messages: Table<'t, Name, Records>,
-    waiting: Table<'t, Due, ()>,
-    ages: Table<'t, Due, ()>,
-    orders: Table<'t, Booked, u128>,
+    messages: Table<'t, MessageKey, RecordBytes>,
+    waiting: Table<'t, TimeIndexKey, ()>,
+    ages: Table<'t, TimeIndexKey, ()>,
+    orders: Table<'t, OrderIndexKey, u128>,
 }
 
 impl<'t> Tables<'t> {
     /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
+    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
         Ok(Self {
             messages: state.open_table(TableDefinition::new(&names.messages))?,
             waiting: state.open_table(TableDefinition::new(&names.waiting))?,
@@ -128,17 +128,17 @@ impl<'t> Tables<'t> {
         })
     }
 
-    pub(super) fn message(&self, shard: u32, id: MessageId) -> Result<Option<Message>, Broken> {
+    pub(super) fn message(&self, shard: u32, id: MessageId) -> Result<Option<Message>, FatalError> {
         self.messages.get((shard, id.0))?.map(|record| decode(record.value())).transpose()
     }
 
     /// Stores a message. `before` is the currently stored version, if any.
-    pub(super) fn put(&mut self, message: &Message, before: Option<&Message>) -> Result<(), Broken> {
+    pub(super) fn put(&mut self, message: &Message, before: Option<&Message>) -> Result<(), FatalError> {
         let (shard, id) = (shard_of(&message.draft.to), message.draft.id.0);
-        if let Some(queued_ms) = before.and_then(queued_ms) {
+        if let Some(queued_ms) = before.and_then(queue_sort_key) {
             self.waiting.remove((queued_ms, shard, id))?;
         }
-        if let Some(queued_ms) = queued_ms(message) {
+        if let Some(queued_ms) = queue_sort_key(message) {
             self.waiting.insert((queued_ms, shard, id), ())?;
         }
         if before.is_none() {
@@ -146,15 +146,15 @@ impl<'t> Tables<'t> {
         }
         if let Some(order) = message.draft.about.order() {
             let account = message.draft.account.map_or(0, |account| account.0);
-            self.orders.insert((shard, first_to(&message.draft.to), order.0, id), account)?;
+            self.orders.insert((shard, first_message_id(&message.draft.to), order.0, id), account)?;
         }
         self.messages.insert((shard, id), encode(message).as_slice())?;
         Ok(())
     }
 
-    fn remove(&mut self, shard: u32, message: &Message) -> Result<(), Broken> {
+    fn remove(&mut self, shard: u32, message: &Message) -> Result<(), FatalError> {
         let id = message.draft.id.0;
-        if let Some(queued_ms) = queued_ms(message) {
+        if let Some(queued_ms) = queue_sort_key(message) {
             self.waiting.remove((queued_ms, shard, id))?;
         }
         self.ages.remove((message.written_ms, shard, id))?;
@@ -163,7 +163,7 @@ impl<'t> Tables<'t> {
     }
 
     /// Deletes up to `max` of the oldest messages created before `before_ms`.
-    pub(super) fn sweep(&mut self, before_ms: u64, max: usize) -> Result<(), Broken> {
+    pub(super) fn sweep_expired(&mut self, before_ms: u64, max: usize) -> Result<(), FatalError> {
         let mut old = Vec::new();
         for row in self.ages.range(..(before_ms, 0, 0))?.take(max) {
             let (_written_ms, shard, id) = row?.0.value();
@@ -173,16 +173,20 @@ impl<'t> Tables<'t> {
     }
 
     /// Returns all messages to an e-mail address.
-    pub(super) fn all_to(&self, to: &EmailAddress) -> Result<Vec<Message>, Broken> {
-        let (shard, ids) = (shard_of(to), MessageId::all_to(to));
+    pub(super) fn messages_to(&self, to: &EmailAddress) -> Result<Vec<Message>, FatalError> {
+        let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));
         let rows = self.messages.range((shard, *ids.start())..=(shard, *ids.end()))?;
         rows.map(|row| decode(row?.1.value())).collect()
     }
 
     /// Deletes an account's messages and order index entries for an e-mail address.
-    pub(super) fn forget(&mut self, to: &EmailAddress, account: AccountId) -> Result<(), Broken> {
-        let (shard, first) = (shard_of(to), first_to(to));
-        let mut theirs = self.all_to(to)?;
+    pub(super) fn remove_account_messages(
+        &mut self,
+        to: &EmailAddress,
+        account: AccountId,
+    ) -> Result<(), FatalError> {
+        let (shard, first) = (shard_of(to), first_message_id(to));
+        let mut theirs = self.messages_to(to)?;
         theirs.retain(|message| message.draft.account == Some(account));
         theirs.iter().try_for_each(|message| self.remove(shard, message))?;
         let all = (shard, first, 0, 0)..=(shard, first, u128::MAX, u128::MAX);
@@ -191,7 +195,7 @@ impl<'t> Tables<'t> {
     }
 
     /// Returns the shards that contain a message or an order index entry.
-    pub(super) fn shards(&self) -> Result<BTreeSet<u32>, Broken> {
+    pub(super) fn shards(&self) -> Result<BTreeSet<u32>, FatalError> {
         let mut shards = BTreeSet::new();
         let mut next = Some(0);
         while let Some(from) = next {
@@ -206,45 +210,58 @@ impl<'t> Tables<'t> {
 }
 
 /// The notification, opt-out and short message tables, open for writing.
-pub(super) struct People<'t> {
-    pub(super) notifications: Notifications<'t>,
-    pub(super) choices: Choices<'t>,
+pub(super) struct RecipientTables<'t> {
+    pub(super) notifications: NotificationTables<'t>,
+    pub(super) choices: OptOutTable<'t>,
     /// `None` below feature level 6.
-    short: Option<ShortMessages<'t>>,
+    short: Option<PhoneMessageTables<'t>>,
 }
 
-impl<'t> People<'t> {
+impl<'t> RecipientTables<'t> {
     /// Opens the tables, creating missing ones. Must not be called below feature level 5.
-    pub(super) fn open(state: &'t WriteTransaction, names: &Names, level: Level) -> Result<Self, Broken> {
+    pub(super) fn open(
+        state: &'t WriteTransaction,
+        names: &TableNames,
+        level: Level,
+    ) -> Result<Self, FatalError> {
         Ok(Self {
-            notifications: Notifications::open(state, &names.notifications)?,
-            choices: Choices::open(state, &names.choices)?,
-            short: (level >= levels::PHONES).then(|| ShortMessages::open(state, &names.short)).transpose()?,
+            notifications: NotificationTables::open(state, &names.notifications)?,
+            choices: OptOutTable::open(state, &names.choices)?,
+            short: (level >= levels::SMS_AND_PUSH)
+                .then(|| PhoneMessageTables::open(state, &names.short))
+                .transpose()?,
         })
     }
 
     /// Adds a notification unless it already exists. Returns `true` if this queued a short message.
-    pub(super) fn tell(&mut self, note: &Note, now_ms: u64) -> Result<bool, Broken> {
+    pub(super) fn add_notification(
+        &mut self,
+        note: &NewNotification,
+        now_ms: u64,
+    ) -> Result<bool, FatalError> {
         let is_first = self.notifications.add(note, now_ms)?;
-        self.short.as_mut().filter(|_short| is_first).map_or(Ok(false), |short| short.forward(note, now_ms))
+        self.short
+            .as_mut()
+            .filter(|_short| is_first)
+            .map_or(Ok(false), |short| short.queue_notification(note, now_ms))
     }
 }
 
-fn first_to(to: &EmailAddress) -> u128 {
-    *MessageId::all_to(to).start()
+fn first_message_id(to: &EmailAddress) -> u128 {
+    *MessageId::range_for_recipient(to).start()
 }
 
 /// A read-only view of the tables as of one commit.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
-    names: Names,
+    names: TableNames,
 }
 
 impl<'t> Snapshot<'t> {
     /// Creates a view of the messages in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
-        Self { state, names: Names::new(namespace) }
+        Self { state, names: TableNames::new(namespace) }
     }
 
     /// Returns up to `limit` messages due at `now_ms`, with bulk e-mail last, and the due time of the next
@@ -252,13 +269,13 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn due(&self, now_ms: u64, limit: usize) -> Result<(Vec<Message>, Option<u64>), Broken> {
-        let Some(waiting) = read_table::<Due, ()>(self.state, &self.names.waiting)? else {
+    pub fn due_messages(&self, now_ms: u64, limit: usize) -> Result<(Vec<Message>, Option<u64>), FatalError> {
+        let Some(waiting) = read_table::<TimeIndexKey, ()>(self.state, &self.names.waiting)? else {
             return Ok((Vec::new(), None));
         };
         let (mut due, mut next) = (Vec::new(), None);
-        for begins_ms in [0, MANY_MS] {
-            for row in waiting.range((begins_ms, 0, 0)..(begins_ms + MANY_MS, 0, 0))? {
+        for begins_ms in [0, BULK_QUEUE_OFFSET_MS] {
+            for row in waiting.range((begins_ms, 0, 0)..(begins_ms + BULK_QUEUE_OFFSET_MS, 0, 0))? {
                 let (queued_ms, shard, id) = row?.0.value();
                 let next_ms = queued_ms - begins_ms;
                 if next_ms > now_ms || due.len() == limit {
@@ -273,24 +290,25 @@ impl<'t> Snapshot<'t> {
 
     /// Returns a reader for SMS and push messages.
     #[must_use]
-    pub const fn short(&self) -> short::Reader<'_> {
-        short::Reader { state: self.state, names: &self.names.short }
+    pub const fn phone_messages(&self) -> sms_push::PhoneMessageReader<'_> {
+        sms_push::PhoneMessageReader { state: self.state, names: &self.names.short }
     }
 
     /// Returns the number of pending messages.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn waiting(&self) -> Result<u64, Broken> {
-        Ok(read_table::<Due, ()>(self.state, &self.names.waiting)?.map_or(Ok(0), |waiting| waiting.len())?)
+    pub fn pending_count(&self) -> Result<u64, FatalError> {
+        Ok(read_table::<TimeIndexKey, ()>(self.state, &self.names.waiting)?
+            .map_or(Ok(0), |waiting| waiting.len())?)
     }
 
     /// Looks up a message by id.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn message(&self, shard: u32, id: MessageId) -> Result<Option<Message>, Broken> {
-        let Some(messages) = read_table::<Name, Records>(self.state, &self.names.messages)? else {
+    pub fn message(&self, shard: u32, id: MessageId) -> Result<Option<Message>, FatalError> {
+        let Some(messages) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.messages)? else {
             return Ok(None);
         };
         messages.get((shard, id.0))?.map(|record| decode(record.value())).transpose()
@@ -301,13 +319,13 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn language_of(&self, to: &EmailAddress) -> Result<Option<String>, Broken> {
-        let Some(messages) = read_table::<Name, Records>(self.state, &self.names.messages)? else {
+    pub fn recipient_language(&self, to: &EmailAddress) -> Result<Option<String>, FatalError> {
+        let Some(messages) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.messages)? else {
             return Ok(None);
         };
-        let (shard, ids) = (shard_of(to), MessageId::all_to(to));
+        let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));
         let mut last: Option<Message> = None;
-        for row in messages.range((shard, *ids.start())..=(shard, *ids.end()))?.take(LANGUAGES_LOOKED) {
+        for row in messages.range((shard, *ids.start())..=(shard, *ids.end()))?.take(LANGUAGE_SCAN_MAX) {
             let message: Message = decode(row?.1.value())?;
             if last.as_ref().is_none_or(|last| last.written_ms < message.written_ms) {
                 last = Some(message);
@@ -320,28 +338,28 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn orders(&self, of: &EmailAddress, limit: usize) -> Result<Vec<OrderId>, Broken> {
-        self.orders_that(of, limit, |_whose| true)
+    pub fn orders(&self, of: &EmailAddress, limit: usize) -> Result<Vec<OrderId>, FatalError> {
+        self.filter_orders(of, limit, |_whose| true)
     }
 
     /// Returns up to `limit` guest orders booked with an e-mail address, newest first.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn orders_of_guests(&self, of: &EmailAddress, limit: usize) -> Result<Vec<OrderId>, Broken> {
-        self.orders_that(of, limit, |whose| whose == 0)
+    pub fn orders_of_guests(&self, of: &EmailAddress, limit: usize) -> Result<Vec<OrderId>, FatalError> {
+        self.filter_orders(of, limit, |whose| whose == 0)
     }
 
-    fn orders_that(
+    fn filter_orders(
         &self,
         of: &EmailAddress,
         limit: usize,
         is_meant: impl Fn(u128) -> bool,
-    ) -> Result<Vec<OrderId>, Broken> {
-        let Some(orders) = read_table::<Booked, u128>(self.state, &self.names.orders)? else {
+    ) -> Result<Vec<OrderId>, FatalError> {
+        let Some(orders) = read_table::<OrderIndexKey, u128>(self.state, &self.names.orders)? else {
             return Ok(Vec::new());
         };
-        let (shard, first) = (shard_of(of), first_to(of));
+        let (shard, first) = (shard_of(of), first_message_id(of));
         let mut found: Vec<OrderId> = Vec::new();
         for row in orders.range((shard, first, 0, 0)..=(shard, first, u128::MAX, u128::MAX))?.rev() {
             let (key, whose) = row?;
@@ -360,11 +378,15 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn about(&self, to: &EmailAddress, order: OrderId) -> Result<Vec<Message>, Broken> {
-        let Some(orders) = read_table::<Booked, u128>(self.state, &self.names.orders)? else {
+    pub fn messages_about_order(
+        &self,
+        to: &EmailAddress,
+        order: OrderId,
+    ) -> Result<Vec<Message>, FatalError> {
+        let Some(orders) = read_table::<OrderIndexKey, u128>(self.state, &self.names.orders)? else {
             return Ok(Vec::new());
         };
-        let (shard, first) = (shard_of(to), first_to(to));
+        let (shard, first) = (shard_of(to), first_message_id(to));
         let mut messages = Vec::new();
         for row in orders.range((shard, first, order.0, 0)..=(shard, first, order.0, u128::MAX))? {
             messages.extend(self.message(shard, MessageId(row?.0.value().3))?);
@@ -377,65 +399,65 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn told(
+    pub fn notifications(
         &self,
         account: AccountId,
         before: Option<(u64, u128)>,
         limit: usize,
-    ) -> Result<Vec<Notification>, Broken> {
-        notifications::told(self.state, &self.names.notifications, account, before, limit)
+    ) -> Result<Vec<Notification>, FatalError> {
+        notifications::list_notifications(self.state, &self.names.notifications, account, before, limit)
     }
 
     /// Counts an account's unread notifications.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn unread(&self, account: AccountId) -> Result<usize, Broken> {
-        notifications::unread(self.state, &self.names.notifications, account)
+    pub fn unread_count(&self, account: AccountId) -> Result<usize, FatalError> {
+        notifications::count_unread(self.state, &self.names.notifications, account)
     }
 
     /// Returns the opt-outs that apply to an account or guest at an e-mail address.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn unwanted(&self, at: Mailbox, account: Option<AccountId>) -> Result<Unwanted, Broken> {
-        choices::read(self.state, &self.names.choices, at, account)
+    pub fn opt_outs(&self, at: MailboxId, account: Option<AccountId>) -> Result<OptOuts, FatalError> {
+        opt_outs::read_opt_outs(self.state, &self.names.choices, at, account)
     }
 
     /// Returns an organizer's announcements, newest first.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn announcements(&self, by: AccountId) -> Result<Vec<Announcement>, Broken> {
-        announcements::written(self.state, &self.names.announcements, by)
+    pub fn announcements(&self, by: AccountId) -> Result<Vec<Announcement>, FatalError> {
+        announcements::list_newest_first(self.state, &self.names.announcements, by)
     }
 
     /// Returns up to `limit` announcements whose fan-out is unfinished.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn announcing(&self, limit: usize) -> Result<Vec<Announcement>, Broken> {
-        announcements::under_way(self.state, &self.names.announcements, limit)
+    pub fn pending_announcements(&self, limit: usize) -> Result<Vec<Announcement>, FatalError> {
+        announcements::list_pending(self.state, &self.names.announcements, limit)
     }
 
     /// Returns an organizer's scheduled messages.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn timed(&self, by: AccountId) -> Result<Vec<TimedMessage>, Broken> {
-        timed::written(self.state, &self.names.timed, by)
+    pub fn scheduled_messages(&self, by: AccountId) -> Result<Vec<ScheduledMessage>, FatalError> {
+        scheduled::list_by_author(self.state, &self.names.timed, by)
     }
 
     /// Returns up to `limit` scheduled messages of all organizers, starting after `after`.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn timed_all(
+    pub fn all_scheduled_messages(
         &self,
         after: Option<(AccountId, u128)>,
         limit: usize,
-    ) -> Result<Vec<TimedMessage>, Broken> {
-        timed::some(self.state, &self.names.timed, after, limit)
+    ) -> Result<Vec<ScheduledMessage>, FatalError> {
+        scheduled::list_page(self.state, &self.names.timed, after, limit)
     }
 
     /// Returns the number of recipients of a scheduled message for one performance, or `None` if it has not
@@ -443,20 +465,24 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn timed_sent(
+    pub fn scheduled_recipient_count(
         &self,
-        message: &TimedMessage,
+        message: &ScheduledMessage,
         performance: PerformanceId,
-    ) -> Result<Option<u32>, Broken> {
-        timed::sent(self.state, &self.names.timed, message, performance)
+    ) -> Result<Option<u32>, FatalError> {
+        scheduled::recipient_count(self.state, &self.names.timed, message, performance)
     }
 
     /// Returns up to `limit` performances that have a waitlist, starting after `after`.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn wished(&self, after: Option<PerformanceId>, limit: usize) -> Result<Vec<PerformanceId>, Broken> {
-        wishes::wished(self.state, &self.names.wishes, after, limit)
+    pub fn performances_with_waitlist(
+        &self,
+        after: Option<PerformanceId>,
+        limit: usize,
+    ) -> Result<Vec<PerformanceId>, FatalError> {
+        waitlist::performances_with_waitlist(self.state, &self.names.wishes, after, limit)
     }
 
     /// Returns up to `limit` entries of a performance's waitlist after position `behind`, with their
@@ -464,21 +490,21 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn wishes(
+    pub fn waitlist_entries(
         &self,
         performance: PerformanceId,
         behind: u64,
         limit: usize,
-    ) -> Result<Vec<(u64, Wish)>, Broken> {
-        wishes::behind(self.state, &self.names.wishes, performance, behind, limit)
+    ) -> Result<Vec<(u64, WaitlistEntry)>, FatalError> {
+        waitlist::entries_after(self.state, &self.names.wishes, performance, behind, limit)
     }
 
     /// Returns the position up to which the people on a performance's waitlist have been notified.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn calls(&self, performance: PerformanceId) -> Result<Calls, Broken> {
-        wishes::calls(self.state, &self.names.wishes, performance)
+    pub fn waitlist_progress(&self, performance: PerformanceId) -> Result<WaitlistProgress, FatalError> {
+        waitlist::read_progress(self.state, &self.names.wishes, performance)
     }
 
     /// Returns whether the e-mail address or account has received a booking confirmation for the performance
@@ -491,21 +517,21 @@ impl<'t> Snapshot<'t> {
         (to, account): (&EmailAddress, Option<AccountId>),
         performance: PerformanceId,
         since_ms: u64,
-    ) -> Result<bool, Broken> {
-        let is_booking = |about: &About, of: Option<PerformanceId>, at_ms: u64| {
-            let is_booked = matches!(about, About::Order { notice: Notice::Booked, .. });
+    ) -> Result<bool, FatalError> {
+        let is_booking = |about: &MessageSubject, of: Option<PerformanceId>, at_ms: u64| {
+            let is_booked = matches!(about, MessageSubject::Order { notice: OrderNotice::Booked, .. });
             is_booked && of == Some(performance) && at_ms >= since_ms
         };
         if let Some(account) = account {
-            let told = self.told(account, None, notifications::KEPT_MAX)?;
+            let told = self.notifications(account, None, notifications::RETAINED_PER_ACCOUNT_MAX)?;
             if told.iter().any(|told| is_booking(&told.noted.about, told.noted.performance, told.at_ms)) {
                 return Ok(true);
             }
         }
-        let Some(messages) = read_table::<Name, Records>(self.state, &self.names.messages)? else {
+        let Some(messages) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.messages)? else {
             return Ok(false);
         };
-        let (shard, ids) = (shard_of(to), MessageId::all_to(to));
+        let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));
         for row in messages.range((shard, *ids.start())..=(shard, *ids.end()))? {
             let message: Message = decode(row?.1.value())?;
             if is_booking(&message.draft.about, message.draft.performance, message.written_ms) {

@@ -4,7 +4,7 @@ use marquee_ledger::{AccountId, EventId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::entity::{Stars, Summary};
+use super::entity::{RatingSummary, Stars};
 
 /// A review command. All are idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -77,7 +77,7 @@ pub enum Refusal {
     #[stored(since = 0)]
     UnknownReview,
     /// The text exceeds the length limit.
-    #[error("a review has at most {max} characters", max = super::entity::TEXT_MAX)]
+    #[error("a review has at most {max} characters", max = super::entity::REVIEW_CHARS_MAX)]
     #[stored(since = 0)]
     TooLong,
 }
@@ -88,5 +88,5 @@ pub struct Change {
     /// The reviewed event.
     pub event: EventId,
     /// The new summary.
-    pub summary: Summary,
+    pub summary: RatingSummary,
 }

@@ -2,16 +2,18 @@
 
 use std::ops::RangeInclusive;
 
+#[doc(hidden)]
+pub use crate::compat::reviews::entity::*;
 use marquee_ledger::{AccountId, EventId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 /// The maximum length of a review or reply, in characters.
-pub const TEXT_MAX: usize = 2_000;
+pub const REVIEW_CHARS_MAX: usize = 2_000;
 /// The range of star ratings.
-pub const STARS: RangeInclusive<u8> = 1..=5;
+pub const STARS_RANGE: RangeInclusive<u8> = 1..=5;
 /// The weight of the global mean in an event's score, as a number of reviews.
-const PRIOR_REVIEWS: f64 = 8.0;
+const PRIOR_WEIGHT: f64 = 8.0;
 /// The global mean to assume while there are no reviews at all.
 const PRIOR_MEAN: f64 = 3.7;
 
@@ -24,13 +26,13 @@ pub struct Stars(u8);
 /// The error for a rating that is out of range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("stars are a number from 1 to 5")]
-pub struct NoStars;
+pub struct InvalidStars;
 
 impl TryFrom<u8> for Stars {
-    type Error = NoStars;
+    type Error = InvalidStars;
 
-    fn try_from(stars: u8) -> Result<Self, NoStars> {
-        if STARS.contains(&stars) { Ok(Self(stars)) } else { Err(NoStars) }
+    fn try_from(stars: u8) -> Result<Self, InvalidStars> {
+        if STARS_RANGE.contains(&stars) { Ok(Self(stars)) } else { Err(InvalidStars) }
     }
 }
 
@@ -61,15 +63,15 @@ pub struct Review {
     /// The time of the last edit, in Unix milliseconds.
     pub updated_ms: u64,
     /// The organizer's reply.
-    pub answer: Option<Answered>,
+    pub answer: Option<OrganizerReply>,
     /// The moderation record, if the review is hidden.
-    pub hidden: Option<Hidden>,
+    pub hidden: Option<ModerationRecord>,
 }
 
 /// An organizer's reply to a review.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub struct Answered {
+pub struct OrganizerReply {
     /// The reply text.
     pub text: String,
     /// The time of the reply, in Unix milliseconds.
@@ -79,7 +81,7 @@ pub struct Answered {
 /// The moderation record of a hidden review.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub struct Hidden {
+pub struct ModerationRecord {
     /// The support agent who hid it.
     pub by: AccountId,
     /// The reason for hiding it.
@@ -91,12 +93,12 @@ pub struct Hidden {
 /// The rating histogram of an event's visible reviews.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 1)]
-pub struct Summary {
+pub struct RatingSummary {
     /// The number of reviews with one star, two stars, and so on.
     pub counts: [u32; 5],
 }
 
-impl Summary {
+impl RatingSummary {
     /// Returns the number of reviews.
     #[must_use]
     pub fn count(&self) -> u64 {
@@ -105,7 +107,7 @@ impl Summary {
 
     /// Returns the sum of all ratings.
     #[must_use]
-    pub fn stars(&self) -> u64 {
+    pub fn total_stars(&self) -> u64 {
         (1..).zip(self.counts).map(|(stars, count)| stars * u64::from(count)).sum()
     }
 
@@ -113,7 +115,7 @@ impl Summary {
     #[must_use]
     pub fn mean(&self) -> Option<f64> {
         let count = self.count();
-        (count > 0).then(|| self.stars() as f64 / count as f64)
+        (count > 0).then(|| self.total_stars() as f64 / count as f64)
     }
 
     /// Returns the ranking score, from 1 to 5. It is a Bayesian average with the mean of `everybody` as its
@@ -121,7 +123,7 @@ impl Summary {
     #[must_use]
     pub fn score(&self, everybody: &Self) -> f64 {
         let prior = everybody.mean().unwrap_or(PRIOR_MEAN);
-        (prior * PRIOR_REVIEWS + self.stars() as f64) / (PRIOR_REVIEWS + self.count() as f64)
+        (prior * PRIOR_WEIGHT + self.total_stars() as f64) / (PRIOR_WEIGHT + self.count() as f64)
     }
 
     /// Adds a rating.
@@ -131,14 +133,14 @@ impl Summary {
     }
 
     /// Removes a rating.
-    pub fn take(&mut self, stars: Stars) {
+    pub fn remove(&mut self, stars: Stars) {
         let count = &mut self.counts[usize::from(stars.0) - 1];
         *count = count.saturating_sub(1);
     }
 
     /// Returns the sum of this summary and `other`.
     #[must_use]
-    pub fn and(mut self, other: &Self) -> Self {
+    pub fn merged_with(mut self, other: &Self) -> Self {
         for (count, more) in self.counts.iter_mut().zip(other.counts) {
             *count = count.saturating_add(more);
         }

@@ -4,13 +4,13 @@
 //! person has at most one review per event, and can edit or delete it. The organizer can add one reply, and
 //! support can hide the review, giving a reason. Hidden reviews do not count toward the rating.
 //!
-//! Reviews are a [part](Reviews) of the group that owns the events, so a review and the event's [`Summary`]
+//! Reviews are a [part](Reviews) of the group that owns the events, so a review and the event's [`RatingSummary`]
 //! change in the same log entry. Summaries are distributed to all nodes with the catalog; review texts are
 //! read from the event's home node. Before a review is written, the account's shard records which event it is
 //! for, so that deleting the account also deletes its reviews.
 //!
 //! A handful of reviews is weak evidence, so events are ranked by a Bayesian average that pulls toward the
-//! global mean; see [`Summary::score`].
+//! global mean; see [`RatingSummary::score`].
 //!
 //! Reading order: [`entity`], [`command`], `part` with its `tables`.
 //!
@@ -24,7 +24,9 @@ mod tables;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use crate::compat::reviews::*;
 pub use command::{Command, Outcome, Refusal};
-pub use entity::{Review, Stars, Summary};
+pub use entity::{RatingSummary, Review, Stars};
 pub use part::Reviews;
 pub use tables::Snapshot;

@@ -1,27 +1,27 @@
 //! The reviews part of the state machine. All writes to its tables happen here.
 
-use marquee_ledger::{AccountId, Broken, EventId, TableVisitor};
+use marquee_ledger::{AccountId, EventId, FatalError, TableVisitor};
 use marquee_schema::{Level, Stored as _};
 use redb::{ReadTransaction, WriteTransaction};
 
 use super::command::{Change, Command, Outcome, Refusal};
-use super::entity::{Answered, Hidden, Review, Stars, TEXT_MAX};
-use super::tables::{Names, Snapshot, Tables};
+use super::entity::{ModerationRecord, OrganizerReply, REVIEW_CHARS_MAX, Review, Stars};
+use super::tables::{Snapshot, TableNames, Tables};
 use crate::catalog;
-use crate::machine::Public;
-use crate::part::{Entry, Part};
+use crate::machine::PublicChange;
+use crate::part::{EntryContext, Part};
 use crate::partition::Partition;
 
 /// The reviews of one group.
 pub struct Reviews {
-    names: Names,
+    names: TableNames,
 }
 
 impl Reviews {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: Names::new(namespace) }
+        Self { names: TableNames::new(namespace) }
     }
 }
 
@@ -31,31 +31,34 @@ impl Part for Reviews {
     type Refusal = Refusal;
     type Change = Change;
 
-    fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Change>) -> Result<(), Broken> {
-        all.extend(Tables::open(state, &self.names)?.all()?);
+    fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Change>) -> Result<(), FatalError> {
+        all.extend(Tables::open(state, &self.names)?.all_summaries()?);
         Ok(())
     }
 
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        self.names.visit(visitor)
+        self.names.visit_tables(visitor)
     }
 
     fn apply(
         &mut self,
-        entry: &mut Entry<'_>,
+        entry: &mut EntryContext<'_>,
         command: &Command,
         changes: &mut Vec<Change>,
-    ) -> Result<Result<Outcome, Refusal>, Broken> {
-        let mut step =
-            Step { tables: Tables::open(entry.state, &self.names)?, now_ms: entry.at.now_ms, changes };
+    ) -> Result<Result<Outcome, Refusal>, FatalError> {
+        let mut step = ApplyContext {
+            tables: Tables::open(entry.state, &self.names)?,
+            now_ms: entry.at.now_ms,
+            changes,
+        };
         match command {
             Command::Write { event, account, author, stars, text } => {
-                step.write(*event, *account, author, *stars, text)
+                step.write_review(*event, *account, author, *stars, text)
             }
-            Command::Remove { event, account } => step.remove(*event, *account),
-            Command::Answer { event, number, text } => step.answer(*event, *number, text.as_deref()),
+            Command::Remove { event, account } => step.remove_review(*event, *account),
+            Command::Answer { event, number, text } => step.set_reply(*event, *number, text.as_deref()),
             Command::Hide { event, number, by, because } => {
-                step.hide(*event, *number, *by, because.as_deref())
+                step.set_hidden(*event, *number, *by, because.as_deref())
             }
         }
     }
@@ -70,14 +73,14 @@ impl Part for Reviews {
     }
 
     /// Publishes a review summary to all nodes as a catalog change.
-    fn tell(&mut self, change: Change, _now_ms: u64) -> Option<Public> {
-        Some(Public::Catalog(catalog::Change::Rating(change.event, change.summary)))
+    fn tell(&mut self, change: Change, _now_ms: u64) -> Option<PublicChange> {
+        Some(PublicChange::Catalog(catalog::Change::Rating(change.event, change.summary)))
     }
 
-    fn news(state: &ReadTransaction, namespace: &str) -> Result<Vec<Public>, Broken> {
-        let all = Snapshot::new(state, namespace).all()?.into_iter();
+    fn news(state: &ReadTransaction, namespace: &str) -> Result<Vec<PublicChange>, FatalError> {
+        let all = Snapshot::new(state, namespace).all_summaries()?.into_iter();
         Ok(all
-            .map(|Change { event, summary }| Public::Catalog(catalog::Change::Rating(event, summary)))
+            .map(|Change { event, summary }| PublicChange::Catalog(catalog::Change::Rating(event, summary)))
             .collect())
     }
 
@@ -86,29 +89,29 @@ impl Part for Reviews {
     }
 }
 
-type Decided = Result<Result<Outcome, Refusal>, Broken>;
+type ApplyResult = Result<Result<Outcome, Refusal>, FatalError>;
 
 /// The context for applying one command.
-struct Step<'t, 's> {
+struct ApplyContext<'t, 's> {
     tables: Tables<'t>,
     now_ms: u64,
     changes: &'s mut Vec<Change>,
 }
 
-impl Step<'_, '_> {
-    fn write(
+impl ApplyContext<'_, '_> {
+    fn write_review(
         &mut self,
         event: EventId,
         account: AccountId,
         author: &str,
         stars: Stars,
         text: &str,
-    ) -> Decided {
-        if is_long(text) {
+    ) -> ApplyResult {
+        if is_too_long(text) {
             return Ok(Err(Refusal::TooLong));
         }
         let before = self.tables.review_by(event, account)?;
-        let mut kept = self.tables.kept(event)?;
+        let mut kept = self.tables.summary_record(event)?;
         let review = match &before {
             Some(before) => Review {
                 author: author.to_owned(),
@@ -133,54 +136,61 @@ impl Step<'_, '_> {
                 }
             }
         };
-        self.tables.keep(event, kept)?;
-        self.replace(event, before.as_ref(), Some(&review))?;
+        self.tables.put_summary_record(event, kept)?;
+        self.replace_review(event, before.as_ref(), Some(&review))?;
         Ok(Ok(Outcome::Written { number: review.number }))
     }
 
-    fn remove(&mut self, event: EventId, account: AccountId) -> Decided {
+    fn remove_review(&mut self, event: EventId, account: AccountId) -> ApplyResult {
         if let Some(review) = self.tables.review_by(event, account)? {
-            self.replace(event, Some(&review), None)?;
+            self.replace_review(event, Some(&review), None)?;
         }
         Ok(Ok(Outcome::Removed))
     }
 
-    fn answer(&mut self, event: EventId, number: u64, text: Option<&str>) -> Decided {
-        if text.is_some_and(is_long) {
+    fn set_reply(&mut self, event: EventId, number: u64, text: Option<&str>) -> ApplyResult {
+        if text.is_some_and(is_too_long) {
             return Ok(Err(Refusal::TooLong));
         }
         let Some(mut review) = self.tables.review(event, number)? else {
             return Ok(Err(Refusal::UnknownReview));
         };
-        review.answer = text.map(|text| Answered { text: text.to_owned(), at_ms: self.now_ms });
+        review.answer = text.map(|text| OrganizerReply { text: text.to_owned(), at_ms: self.now_ms });
         self.tables.put(&review)?;
         Ok(Ok(Outcome::Written { number }))
     }
 
-    fn hide(&mut self, event: EventId, number: u64, by: AccountId, because: Option<&str>) -> Decided {
-        if because.is_some_and(is_long) {
+    fn set_hidden(
+        &mut self,
+        event: EventId,
+        number: u64,
+        by: AccountId,
+        because: Option<&str>,
+    ) -> ApplyResult {
+        if because.is_some_and(is_too_long) {
             return Ok(Err(Refusal::TooLong));
         }
         let Some(before) = self.tables.review(event, number)? else {
             return Ok(Err(Refusal::UnknownReview));
         };
-        let hidden = because.map(|because| Hidden { by, because: because.to_owned(), at_ms: self.now_ms });
+        let hidden =
+            because.map(|because| ModerationRecord { by, because: because.to_owned(), at_ms: self.now_ms });
         let review = Review { hidden, ..before.clone() };
-        self.replace(event, Some(&before), Some(&review))?;
+        self.replace_review(event, Some(&before), Some(&review))?;
         Ok(Ok(Outcome::Written { number }))
     }
 
     /// Adds, replaces or deletes a review, and updates the event's summary.
-    fn replace(
+    fn replace_review(
         &mut self,
         event: EventId,
         before: Option<&Review>,
         after: Option<&Review>,
-    ) -> Result<(), Broken> {
-        let mut kept = self.tables.kept(event)?;
+    ) -> Result<(), FatalError> {
+        let mut kept = self.tables.summary_record(event)?;
         let was = kept.summary;
         if let Some(before) = before.filter(|review| review.hidden.is_none()) {
-            kept.summary.take(before.stars);
+            kept.summary.remove(before.stars);
         }
         if let Some(after) = after.filter(|review| review.hidden.is_none()) {
             kept.summary.add(after.stars);
@@ -191,13 +201,13 @@ impl Step<'_, '_> {
             (None, None) => {}
         }
         if kept.summary != was {
-            self.tables.keep(event, kept)?;
+            self.tables.put_summary_record(event, kept)?;
             self.changes.push(Change { event, summary: kept.summary });
         }
         Ok(())
     }
 }
 
-fn is_long(text: &str) -> bool {
-    text.chars().count() > TEXT_MAX
+fn is_too_long(text: &str) -> bool {
+    text.chars().count() > REVIEW_CHARS_MAX
 }

@@ -4,61 +4,61 @@
 //! |---|---|---|
 //! | `reviews_reviews` | event id, review number | [`Review`] |
 //! | `reviews_authors` | event id, account id | the number of the account's review |
-//! | `reviews_summaries` | event id | [`Kept`]: the summary and the last review number issued |
+//! | `reviews_summaries` | event id | [`SummaryRecord`]: the summary and the last review number issued |
 //!
 //! All table names are prefixed with the group's namespace. Values are checksummed records.
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, Broken, EventId, TableVisitor};
+use marquee_ledger::{AccountId, EventId, FatalError, TableVisitor};
 use marquee_schema::Stored;
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::Deserialize;
 
 use super::command::Change;
-use super::entity::{Review, Summary};
+use super::entity::{RatingSummary, Review};
 use crate::tables::read_table;
 
-type Records = &'static [u8];
+type RecordBytes = &'static [u8];
 
 /// An event's review summary and review counter.
 #[derive(Debug, Clone, Copy, Default, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub(super) struct Kept {
-    pub(super) summary: Summary,
+pub(super) struct SummaryRecord {
+    pub(super) summary: RatingSummary,
     pub(super) last_number: u64,
 }
 
 /// The table names for one group.
 #[derive(Debug, Clone)]
-pub(super) struct Names {
+pub(super) struct TableNames {
     reviews: String,
     authors: String,
     summaries: String,
 }
 
-impl Names {
+impl TableNames {
     pub(super) fn new(namespace: &str) -> Self {
         let name = |table: &str| format!("{namespace}/reviews_{table}");
         Self { reviews: name("reviews"), authors: name("authors"), summaries: name("summaries") }
     }
 
-    pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<(u128, u64), Records>(TableDefinition::new(&self.reviews))?;
+    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+        visitor.table::<(u128, u64), RecordBytes>(TableDefinition::new(&self.reviews))?;
         visitor.table::<(u128, u128), u64>(TableDefinition::new(&self.authors))?;
-        visitor.table::<u128, Records>(TableDefinition::new(&self.summaries))
+        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.summaries))
     }
 }
 
 /// The tables, open for writing.
 pub(super) struct Tables<'t> {
-    reviews: Table<'t, (u128, u64), Records>,
+    reviews: Table<'t, (u128, u64), RecordBytes>,
     authors: Table<'t, (u128, u128), u64>,
-    summaries: Table<'t, u128, Records>,
+    summaries: Table<'t, u128, RecordBytes>,
 }
 
 impl<'t> Tables<'t> {
     /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
+    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
         Ok(Self {
             reviews: state.open_table(TableDefinition::new(&names.reviews))?,
             authors: state.open_table(TableDefinition::new(&names.authors))?,
@@ -66,47 +66,51 @@ impl<'t> Tables<'t> {
         })
     }
 
-    pub(super) fn review(&self, event: EventId, number: u64) -> Result<Option<Review>, Broken> {
+    pub(super) fn review(&self, event: EventId, number: u64) -> Result<Option<Review>, FatalError> {
         self.reviews.get((event.0, number))?.map(|record| decode(record.value())).transpose()
     }
 
-    pub(super) fn review_by(&self, event: EventId, account: AccountId) -> Result<Option<Review>, Broken> {
+    pub(super) fn review_by(&self, event: EventId, account: AccountId) -> Result<Option<Review>, FatalError> {
         let number = self.authors.get((event.0, account.0))?.map(|number| number.value());
         number.map_or(Ok(None), |number| self.review(event, number))
     }
 
-    pub(super) fn put(&mut self, review: &Review) -> Result<(), Broken> {
+    pub(super) fn put(&mut self, review: &Review) -> Result<(), FatalError> {
         self.reviews.insert((review.event.0, review.number), encode(review).as_slice())?;
         self.authors.insert((review.event.0, review.account.0), review.number)?;
         Ok(())
     }
 
-    pub(super) fn remove(&mut self, review: &Review) -> Result<(), Broken> {
+    pub(super) fn remove(&mut self, review: &Review) -> Result<(), FatalError> {
         self.reviews.remove((review.event.0, review.number))?;
         self.authors.remove((review.event.0, review.account.0))?;
         Ok(())
     }
 
-    pub(super) fn kept(&self, event: EventId) -> Result<Kept, Broken> {
+    pub(super) fn summary_record(&self, event: EventId) -> Result<SummaryRecord, FatalError> {
         let kept = self.summaries.get(event.0)?;
-        kept.map_or_else(|| Ok(Kept::default()), |record| decode(record.value()))
+        kept.map_or_else(|| Ok(SummaryRecord::default()), |record| decode(record.value()))
     }
 
-    pub(super) fn keep(&mut self, event: EventId, kept: Kept) -> Result<(), Broken> {
+    pub(super) fn put_summary_record(
+        &mut self,
+        event: EventId,
+        kept: SummaryRecord,
+    ) -> Result<(), FatalError> {
         self.summaries.insert(event.0, encode(&kept).as_slice())?;
         Ok(())
     }
 
-    pub(super) fn all(&self) -> Result<Vec<Change>, Broken> {
-        summaries(&self.summaries)
+    pub(super) fn all_summaries(&self) -> Result<Vec<Change>, FatalError> {
+        read_summaries(&self.summaries)
     }
 }
 
-fn summaries(table: &impl ReadableTable<u128, Records>) -> Result<Vec<Change>, Broken> {
+fn read_summaries(table: &impl ReadableTable<u128, RecordBytes>) -> Result<Vec<Change>, FatalError> {
     let mut all = Vec::new();
     for row in table.range::<u128>(..)? {
         let (event, record) = row?;
-        let Kept { summary, .. } = decode(record.value())?;
+        let SummaryRecord { summary, .. } = decode(record.value())?;
         all.push(Change { event: EventId(event.value()), summary });
     }
     Ok(all)
@@ -115,14 +119,14 @@ fn summaries(table: &impl ReadableTable<u128, Records>) -> Result<Vec<Change>, B
 /// A read-only view of the tables as of one commit.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
-    names: Names,
+    names: TableNames,
 }
 
 impl<'t> Snapshot<'t> {
     /// Creates a view of the reviews in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
-        Self { state, names: Names::new(namespace) }
+        Self { state, names: TableNames::new(namespace) }
     }
 
     /// Returns up to `limit` of an event's reviews, newest first. If `before` is given, returns only lower
@@ -136,8 +140,8 @@ impl<'t> Snapshot<'t> {
         before: Option<u64>,
         limit: usize,
         with_hidden: bool,
-    ) -> Result<Vec<Review>, Broken> {
-        let Some(table) = self.table::<(u128, u64), Records>(&self.names.reviews)? else {
+    ) -> Result<Vec<Review>, FatalError> {
+        let Some(table) = self.open_table::<(u128, u64), RecordBytes>(&self.names.reviews)? else {
             return Ok(Vec::new());
         };
         let mut reviews = Vec::new();
@@ -157,8 +161,10 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn review(&self, event: EventId, number: u64) -> Result<Option<Review>, Broken> {
-        let Some(table) = self.table::<(u128, u64), Records>(&self.names.reviews)? else { return Ok(None) };
+    pub fn review(&self, event: EventId, number: u64) -> Result<Option<Review>, FatalError> {
+        let Some(table) = self.open_table::<(u128, u64), RecordBytes>(&self.names.reviews)? else {
+            return Ok(None);
+        };
         table.get((event.0, number))?.map(|record| decode(record.value())).transpose()
     }
 
@@ -166,8 +172,8 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn review_by(&self, event: EventId, account: AccountId) -> Result<Option<Review>, Broken> {
-        let Some(table) = self.table::<(u128, u128), u64>(&self.names.authors)? else { return Ok(None) };
+    pub fn review_by(&self, event: EventId, account: AccountId) -> Result<Option<Review>, FatalError> {
+        let Some(table) = self.open_table::<(u128, u128), u64>(&self.names.authors)? else { return Ok(None) };
         let number = table.get((event.0, account.0))?.map(|number| number.value());
         number.map_or(Ok(None), |number| self.review(event, number))
     }
@@ -176,15 +182,15 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn all(&self) -> Result<Vec<Change>, Broken> {
-        let table = self.table::<u128, Records>(&self.names.summaries)?;
-        table.map_or_else(|| Ok(Vec::new()), |table| summaries(&table))
+    pub fn all_summaries(&self) -> Result<Vec<Change>, FatalError> {
+        let table = self.open_table::<u128, RecordBytes>(&self.names.summaries)?;
+        table.map_or_else(|| Ok(Vec::new()), |table| read_summaries(&table))
     }
 
-    fn table<K: redb::Key + 'static, V: redb::Value + 'static>(
+    fn open_table<K: redb::Key + 'static, V: redb::Value + 'static>(
         &self,
         name: &str,
-    ) -> Result<Option<ReadOnlyTable<K, V>>, Broken> {
+    ) -> Result<Option<ReadOnlyTable<K, V>>, FatalError> {
         read_table(self.state, name)
     }
 }

@@ -6,19 +6,21 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::entity::{
-    ASKED_MAX, ASKED_PER_DAY_MAX, Author, LINES_MAX, OPENED_PER_DAY_MAX, Requester, SUBJECT_CHARS_MAX, State,
-    TEXT_CHARS_MAX,
+    Author, CONVERSATION_LENGTH_MAX, CONVERSATIONS_PER_DAY_MAX, ConversationStatus, MESSAGES_PER_DAY_MAX,
+    REQUESTER_MESSAGES_MAX, Requester, SUBJECT_CHARS_MAX, TEXT_CHARS_MAX,
 };
+#[doc(hidden)]
+pub use crate::compat::support::command::*;
 
 /// The maximum number of e-mails that one command dequeues.
-pub const LETTERS_MAX: usize = 200;
+pub const EMAIL_BATCH_MAX: usize = 200;
 
 /// A support command.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
     /// Starts a conversation.
     #[stored(since = 5)]
-    Open(Box<Opening>),
+    Open(Box<OpenConversation>),
     /// Adds a message to a conversation.
     #[stored(since = 5, fields = 5)]
     Say {
@@ -48,7 +50,7 @@ pub enum Command {
         /// The conversation's id.
         conversation: ConversationId,
         /// The new status.
-        state: State,
+        state: ConversationStatus,
         /// The number of the last message that the caller has read.
         seen: u16,
     },
@@ -57,7 +59,7 @@ pub enum Command {
     Post {
         /// The shard that stores the e-mails' conversations.
         shard: u32,
-        /// At most [`LETTERS_MAX`] e-mails, each identified by conversation and message number.
+        /// At most [`EMAIL_BATCH_MAX`] e-mails, each identified by conversation and message number.
         letters: Vec<(ConversationId, u16)>,
     },
     /// Deletes all conversations of an account.
@@ -77,7 +79,7 @@ pub enum Command {
 /// The data for starting a conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 7)]
-pub struct Opening {
+pub struct OpenConversation {
     /// The person asking for help.
     pub requester: Requester,
     /// The secret that gives a guest access to the conversation.
@@ -139,12 +141,12 @@ pub enum Refusal {
     Unfit,
     /// The conversation has reached its message limit.
     #[error(
-        "a conversation has at most {LINES_MAX} messages, and a customer can no longer write once it has {ASKED_MAX}"
+        "a conversation has at most {CONVERSATION_LENGTH_MAX} messages, and a customer can no longer write once it has {REQUESTER_MESSAGES_MAX}"
     )]
     #[stored(since = 5)]
     Full,
     /// The requester has reached the daily limit of new conversations.
-    #[error("at most {OPENED_PER_DAY_MAX} conversations can be started per day")]
+    #[error("at most {CONVERSATIONS_PER_DAY_MAX} conversations can be started per day")]
     #[stored(since = 5)]
     TooMany,
     /// The requester or another agent has written a message that the caller has not read.
@@ -152,7 +154,7 @@ pub enum Refusal {
     #[stored(since = 5)]
     Asked,
     /// The requester has reached the daily limit of messages.
-    #[error("at most {ASKED_PER_DAY_MAX} messages can be sent per day")]
+    #[error("at most {MESSAGES_PER_DAY_MAX} messages can be sent per day")]
     #[stored(since = 5)]
     WrittenEnough,
 }

@@ -6,20 +6,22 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::accounts::{EmailAddress, shard_of};
+#[doc(hidden)]
+pub use crate::compat::support::entity::*;
 
 /// The maximum length of a subject, in characters.
 pub const SUBJECT_CHARS_MAX: usize = 150;
 /// The maximum length of a message, in characters.
 pub const TEXT_CHARS_MAX: usize = 4_000;
 /// The maximum number of messages per conversation.
-pub const LINES_MAX: u16 = 200;
+pub const CONVERSATION_LENGTH_MAX: u16 = 200;
 /// The conversation length at which the requester can no longer write. The remaining messages are reserved
 /// for agents.
-pub const ASKED_MAX: u16 = 180;
+pub const REQUESTER_MESSAGES_MAX: u16 = 180;
 /// The maximum number of new conversations per requester per day.
-pub const OPENED_PER_DAY_MAX: usize = 10;
+pub const CONVERSATIONS_PER_DAY_MAX: usize = 10;
 /// The maximum number of messages per requester per day, across all their conversations.
-pub const ASKED_PER_DAY_MAX: u16 = 50;
+pub const MESSAGES_PER_DAY_MAX: u16 = 50;
 
 /// The person who asks for help.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -38,7 +40,7 @@ pub struct Requester {
 impl Requester {
     /// Returns the key that groups a requester's conversations: the account id, or a hash of the e-mail
     /// address.
-    pub(super) fn person(&self) -> u128 {
+    pub(super) fn index_key(&self) -> u128 {
         match self.account {
             Some(account) => account.0,
             None => {
@@ -59,7 +61,7 @@ impl Requester {
 
 /// The status of a conversation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-pub enum State {
+pub enum ConversationStatus {
     /// The requester is waiting for a reply.
     #[stored(since = 5)]
     Open,
@@ -71,13 +73,13 @@ pub enum State {
     Closed,
 }
 
-impl State {
+impl ConversationStatus {
     /// All statuses.
     pub const ALL: [Self; 3] = [Self::Open, Self::Answered, Self::Closed];
 
     /// Returns the status's stable name.
     #[must_use]
-    pub const fn word(self) -> &'static str {
+    pub const fn as_str(self) -> &'static str {
         match self {
             Self::Open => "open",
             Self::Answered => "answered",
@@ -86,7 +88,7 @@ impl State {
     }
 
     /// Returns the byte that represents the status in table keys.
-    pub(super) const fn rank(self) -> u8 {
+    pub(super) const fn key_byte(self) -> u8 {
         match self {
             Self::Open => 0,
             Self::Answered => 1,
@@ -112,7 +114,7 @@ pub struct Conversation {
     /// The event of the related order. Its organizer can also act as an agent.
     pub event: Option<EventId>,
     /// The current status.
-    pub state: State,
+    pub state: ConversationStatus,
     /// The time the conversation entered its current status, in Unix milliseconds.
     pub since_ms: u64,
     /// The assigned agent.
@@ -144,7 +146,7 @@ pub enum Author {
 /// A message in a conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 4)]
-pub struct Line {
+pub struct SupportMessage {
     /// The message's number in the conversation, starting at 1.
     pub number: u16,
     /// The author.

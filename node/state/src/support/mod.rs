@@ -20,7 +20,9 @@ mod tables;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use crate::compat::support::*;
 pub use command::{Change, Command, Outcome, Refusal};
-pub use entity::{Author, Conversation, Line, Requester, State};
+pub use entity::{Author, Conversation, ConversationStatus, Requester, SupportMessage};
 pub use part::Support;
-pub use tables::{Place, Snapshot};
+pub use tables::{QueueCursor, Snapshot};

@@ -3,7 +3,7 @@
 //! | table | key | value |
 //! |---|---|---|
 //! | `support_conversations` | conversation id | [`Conversation`] |
-//! | `support_lines` | conversation id, message number | [`Line`] |
+//! | `support_lines` | conversation id, message number | [`SupportMessage`] |
 //! | `support_queue` | status, time, conversation id | none; indexes conversations by status and the time they entered it |
 //! | `support_people` | shard, account id or e-mail address hash, conversation id | none; indexes conversations by requester |
 //! | `support_letters` | shard, conversation id, message number | none; the messages that still need an e-mail |
@@ -15,28 +15,28 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, Broken, ConversationId, TableVisitor};
+use marquee_ledger::{AccountId, ConversationId, FatalError, TableVisitor};
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
 
-use super::entity::{Author, Conversation, Line, State};
+use super::entity::{Author, Conversation, ConversationStatus, SupportMessage};
 use crate::tables::read_table;
 
-type Records = &'static [u8];
+type RecordBytes = &'static [u8];
 /// The key of the message table: conversation id, message number.
-type LineKey = (u128, u16);
+type MessageKey = (u128, u16);
 /// The key of the status index: status, time of entering it, conversation id.
-type Standing = (u8, u64, u128);
+type QueueKey = (u8, u64, u128);
 /// The key of the requester index: shard, account id or e-mail address hash, conversation id.
-type Whose = (u32, u128, u128);
+type RequesterIndexKey = (u32, u128, u128);
 /// The key of the e-mail queue: shard, conversation id, message number.
-type Letter = (u32, u128, u16);
+type PendingEmailKey = (u32, u128, u16);
 
 /// A cursor in a status queue: the time the conversation entered the status, and its id.
-pub type Place = (u64, ConversationId);
+pub type QueueCursor = (u64, ConversationId);
 
 /// The table names for one group.
 #[derive(Debug, Clone)]
-pub(super) struct Names {
+pub(super) struct TableNames {
     conversations: String,
     lines: String,
     queue: String,
@@ -44,7 +44,7 @@ pub(super) struct Names {
     letters: String,
 }
 
-impl Names {
+impl TableNames {
     pub(super) fn new(namespace: &str) -> Self {
         let name = |table: &str| format!("{namespace}/support_{table}");
         Self {
@@ -56,32 +56,32 @@ impl Names {
         }
     }
 
-    pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<u128, Records>(TableDefinition::new(&self.conversations))?;
-        visitor.table::<LineKey, Records>(TableDefinition::new(&self.lines))?;
-        visitor.table::<Standing, ()>(TableDefinition::new(&self.queue))?;
-        visitor.table::<Whose, ()>(TableDefinition::new(&self.people))?;
-        visitor.table::<Letter, ()>(TableDefinition::new(&self.letters))
+    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.conversations))?;
+        visitor.table::<MessageKey, RecordBytes>(TableDefinition::new(&self.lines))?;
+        visitor.table::<QueueKey, ()>(TableDefinition::new(&self.queue))?;
+        visitor.table::<RequesterIndexKey, ()>(TableDefinition::new(&self.people))?;
+        visitor.table::<PendingEmailKey, ()>(TableDefinition::new(&self.letters))
     }
 
     /// Returns whether the tables have been created.
-    pub(super) fn are_in(&self, state: &WriteTransaction) -> Result<bool, Broken> {
+    pub(super) fn tables_exist(&self, state: &WriteTransaction) -> Result<bool, FatalError> {
         Ok(state.list_tables()?.any(|table| table.name() == self.conversations))
     }
 }
 
 /// The tables, open for writing.
 pub(super) struct Tables<'t> {
-    conversations: Table<'t, u128, Records>,
-    lines: Table<'t, LineKey, Records>,
-    queue: Table<'t, Standing, ()>,
-    people: Table<'t, Whose, ()>,
-    letters: Table<'t, Letter, ()>,
+    conversations: Table<'t, u128, RecordBytes>,
+    lines: Table<'t, MessageKey, RecordBytes>,
+    queue: Table<'t, QueueKey, ()>,
+    people: Table<'t, RequesterIndexKey, ()>,
+    letters: Table<'t, PendingEmailKey, ()>,
 }
 
 impl<'t> Tables<'t> {
     /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
+    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
         Ok(Self {
             conversations: state.open_table(TableDefinition::new(&names.conversations))?,
             lines: state.open_table(TableDefinition::new(&names.lines))?,
@@ -91,22 +91,30 @@ impl<'t> Tables<'t> {
         })
     }
 
-    pub(super) fn conversation(&self, id: ConversationId) -> Result<Option<Conversation>, Broken> {
+    pub(super) fn conversation(&self, id: ConversationId) -> Result<Option<Conversation>, FatalError> {
         self.conversations.get(id.0)?.map(|record| decode(record.value())).transpose()
     }
 
     /// Stores a conversation. `before` is the currently stored version, if any.
-    pub(super) fn put(&mut self, after: &Conversation, before: Option<&Conversation>) -> Result<(), Broken> {
+    pub(super) fn put(
+        &mut self,
+        after: &Conversation,
+        before: Option<&Conversation>,
+    ) -> Result<(), FatalError> {
         match before {
-            Some(before) => _ = self.queue.remove(standing(before))?,
-            None => _ = self.people.insert(whose(after), ())?,
+            Some(before) => _ = self.queue.remove(queue_key(before))?,
+            None => _ = self.people.insert(requester_index_key(after), ())?,
         }
-        self.queue.insert(standing(after), ())?;
+        self.queue.insert(queue_key(after), ())?;
         self.conversations.insert(after.id.0, encode(after).as_slice())?;
         Ok(())
     }
 
-    pub(super) fn put_line(&mut self, id: ConversationId, line: &Line) -> Result<(), Broken> {
+    pub(super) fn put_message(
+        &mut self,
+        id: ConversationId,
+        line: &SupportMessage,
+    ) -> Result<(), FatalError> {
         self.lines.insert((id.0, line.number), encode(line).as_slice())?;
         Ok(())
     }
@@ -117,9 +125,9 @@ impl<'t> Tables<'t> {
         id: ConversationId,
         seen: u16,
         agent: AccountId,
-    ) -> Result<bool, Broken> {
+    ) -> Result<bool, FatalError> {
         for row in self.lines.range((id.0, seen.saturating_add(1))..=(id.0, u16::MAX))? {
-            let line: Line = decode(row?.1.value())?;
+            let line: SupportMessage = decode(row?.1.value())?;
             if matches!(line.by, Author::Agent(by) if by != agent) {
                 return Ok(true);
             }
@@ -127,20 +135,20 @@ impl<'t> Tables<'t> {
         Ok(false)
     }
 
-    pub(super) fn put_letter(&mut self, (id, line): (ConversationId, u16)) -> Result<(), Broken> {
+    pub(super) fn queue_email(&mut self, (id, line): (ConversationId, u16)) -> Result<(), FatalError> {
         self.letters.insert((id.partition(), id.0, line), ())?;
         Ok(())
     }
 
-    pub(super) fn take_letter(&mut self, (id, line): (ConversationId, u16)) -> Result<(), Broken> {
+    pub(super) fn dequeue_email(&mut self, (id, line): (ConversationId, u16)) -> Result<(), FatalError> {
         self.letters.remove((id.partition(), id.0, line))?;
         Ok(())
     }
 
-    pub(super) fn remove(&mut self, id: ConversationId) -> Result<(), Broken> {
+    pub(super) fn remove(&mut self, id: ConversationId) -> Result<(), FatalError> {
         let Some(known) = self.conversation(id)? else { return Ok(()) };
-        self.queue.remove(standing(&known))?;
-        self.people.remove(whose(&known))?;
+        self.queue.remove(queue_key(&known))?;
+        self.people.remove(requester_index_key(&known))?;
         self.lines.retain_in((id.0, 0)..=(id.0, u16::MAX), |_line, _text| false)?;
         let shard = id.partition();
         self.letters.retain_in((shard, id.0, 0)..=(shard, id.0, u16::MAX), |_letter, ()| false)?;
@@ -149,21 +157,21 @@ impl<'t> Tables<'t> {
     }
 
     /// Returns up to `limit` of a requester's conversations, newest first.
-    pub(super) fn of_person(
+    pub(super) fn requester_conversations(
         &self,
         shard: u32,
         person: u128,
         limit: usize,
-    ) -> Result<Vec<ConversationId>, Broken> {
+    ) -> Result<Vec<ConversationId>, FatalError> {
         let rows = self.people.range((shard, person, 0)..=(shard, person, u128::MAX))?;
         rows.rev().take(limit).map(|row| Ok(ConversationId(row?.0.value().2))).collect()
     }
 
     /// Deletes up to `max` conversations that have been inactive since before `before_ms`.
-    pub(super) fn sweep(&mut self, before_ms: u64, max: usize) -> Result<(), Broken> {
+    pub(super) fn sweep_inactive(&mut self, before_ms: u64, max: usize) -> Result<(), FatalError> {
         let mut old = Vec::new();
-        for state in State::ALL {
-            let rank = state.rank();
+        for state in ConversationStatus::ALL {
+            let rank = state.key_byte();
             for row in self.queue.range((rank, 0, 0)..(rank, before_ms, 0))?.take(max - old.len()) {
                 old.push(ConversationId(row?.0.value().2));
             }
@@ -172,7 +180,7 @@ impl<'t> Tables<'t> {
     }
 
     /// Returns the shards that contain a conversation.
-    pub(super) fn shards(&self) -> Result<BTreeSet<u32>, Broken> {
+    pub(super) fn shards(&self) -> Result<BTreeSet<u32>, FatalError> {
         let mut shards = BTreeSet::new();
         let mut next = Some(0);
         while let Some(from) = next {
@@ -184,33 +192,33 @@ impl<'t> Tables<'t> {
     }
 }
 
-const fn standing(conversation: &Conversation) -> Standing {
-    (conversation.state.rank(), conversation.since_ms, conversation.id.0)
+const fn queue_key(conversation: &Conversation) -> QueueKey {
+    (conversation.state.key_byte(), conversation.since_ms, conversation.id.0)
 }
 
-fn whose(conversation: &Conversation) -> Whose {
-    (conversation.id.partition(), conversation.requester.person(), conversation.id.0)
+fn requester_index_key(conversation: &Conversation) -> RequesterIndexKey {
+    (conversation.id.partition(), conversation.requester.index_key(), conversation.id.0)
 }
 
 /// A read-only view of the tables as of one commit.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
-    names: Names,
+    names: TableNames,
 }
 
 impl<'t> Snapshot<'t> {
     /// Creates a view of the conversations in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
-        Self { state, names: Names::new(namespace) }
+        Self { state, names: TableNames::new(namespace) }
     }
 
     /// Looks up a conversation by id.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn conversation(&self, id: ConversationId) -> Result<Option<Conversation>, Broken> {
-        let Some(all) = read_table::<u128, Records>(self.state, &self.names.conversations)? else {
+    pub fn conversation(&self, id: ConversationId) -> Result<Option<Conversation>, FatalError> {
+        let Some(all) = read_table::<u128, RecordBytes>(self.state, &self.names.conversations)? else {
             return Ok(None);
         };
         all.get(id.0)?.map(|record| decode(record.value())).transpose()
@@ -220,8 +228,8 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn lines(&self, id: ConversationId) -> Result<Vec<Line>, Broken> {
-        let Some(lines) = read_table::<LineKey, Records>(self.state, &self.names.lines)? else {
+    pub fn conversation_messages(&self, id: ConversationId) -> Result<Vec<SupportMessage>, FatalError> {
+        let Some(lines) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.lines)? else {
             return Ok(Vec::new());
         };
         lines.range((id.0, 0)..=(id.0, u16::MAX))?.map(|row| decode(row?.1.value())).collect()
@@ -231,8 +239,12 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn line(&self, id: ConversationId, number: u16) -> Result<Option<Line>, Broken> {
-        let Some(lines) = read_table::<LineKey, Records>(self.state, &self.names.lines)? else {
+    pub fn conversation_message(
+        &self,
+        id: ConversationId,
+        number: u16,
+    ) -> Result<Option<SupportMessage>, FatalError> {
+        let Some(lines) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.lines)? else {
             return Ok(None);
         };
         lines.get((id.0, number))?.map(|record| decode(record.value())).transpose()
@@ -242,19 +254,20 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn of_account(
+    pub fn account_conversations(
         &self,
         account: AccountId,
         before: Option<ConversationId>,
         limit: usize,
-    ) -> Result<Vec<Conversation>, Broken> {
-        let Some(people) = read_table::<Whose, ()>(self.state, &self.names.people)? else {
+    ) -> Result<Vec<Conversation>, FatalError> {
+        let Some(people) = read_table::<RequesterIndexKey, ()>(self.state, &self.names.people)? else {
             return Ok(Vec::new());
         };
         let (shard, end) = (account.partition(), before.map_or(u128::MAX, |before| before.0));
         let rows = people.range((shard, account.0, 0)..(shard, account.0, end))?.rev().take(limit);
         let ids = rows.map(|row| Ok(ConversationId(row?.0.value().2)));
-        ids.filter_map(|id: Result<_, Broken>| id.and_then(|id| self.conversation(id)).transpose()).collect()
+        ids.filter_map(|id: Result<_, FatalError>| id.and_then(|id| self.conversation(id)).transpose())
+            .collect()
     }
 
     /// Returns up to `limit` conversations with this status, after the cursor `after`. Open conversations are
@@ -262,23 +275,23 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn queue(
+    pub fn conversations_by_status(
         &self,
-        state: State,
-        after: Option<Place>,
+        state: ConversationStatus,
+        after: Option<QueueCursor>,
         limit: usize,
-    ) -> Result<Vec<Conversation>, Broken> {
-        let Some(queue) = read_table::<Standing, ()>(self.state, &self.names.queue)? else {
+    ) -> Result<Vec<Conversation>, FatalError> {
+        let Some(queue) = read_table::<QueueKey, ()>(self.state, &self.names.queue)? else {
             return Ok(Vec::new());
         };
-        let rank = state.rank();
+        let rank = state.key_byte();
         let (first, last) = ((rank, 0, 0), (rank, u64::MAX, u128::MAX));
         let after = after.map(|(since_ms, id)| (rank, since_ms, id.0));
-        let read = |row: Result<(redb::AccessGuard<'_, Standing>, _), redb::StorageError>| {
-            let id = row.map_err(Broken::from).map(|row: (_, redb::AccessGuard<'_, ()>)| row.0.value().2);
+        let read = |row: Result<(redb::AccessGuard<'_, QueueKey>, _), redb::StorageError>| {
+            let id = row.map_err(FatalError::from).map(|row: (_, redb::AccessGuard<'_, ()>)| row.0.value().2);
             id.and_then(|id| self.conversation(ConversationId(id))).transpose()
         };
-        if state == State::Open {
+        if state == ConversationStatus::Open {
             let rest = queue.range(after.unwrap_or(first)..=last)?;
             let rest =
                 rest.filter(|row| !matches!((row, after), (Ok(row), Some(after)) if row.0.value() == after));
@@ -292,8 +305,8 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn letters(&self, limit: usize) -> Result<Vec<(Conversation, u16)>, Broken> {
-        let Some(letters) = read_table::<Letter, ()>(self.state, &self.names.letters)? else {
+    pub fn pending_emails(&self, limit: usize) -> Result<Vec<(Conversation, u16)>, FatalError> {
+        let Some(letters) = read_table::<PendingEmailKey, ()>(self.state, &self.names.letters)? else {
             return Ok(Vec::new());
         };
         let mut due = Vec::new();

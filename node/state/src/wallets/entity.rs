@@ -22,7 +22,7 @@ pub struct PassId {
 impl PassId {
     /// Parses the `Display` format.
     #[must_use]
-    pub fn read(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let (ticket, rest) = text.split_once('-')?;
         let (serial, language) = rest.split_once('-')?;
         Some(Self {

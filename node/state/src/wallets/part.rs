@@ -2,30 +2,30 @@
 
 use std::convert::Infallible;
 
-use marquee_ledger::{Broken, TableVisitor};
+use marquee_ledger::{FatalError, TableVisitor};
 use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
 use super::command::{Command, DEVICES_MAX, Outcome, Refusal};
 use super::entity::{Device, Registration};
-use super::tables::{Names, Tables};
-use crate::machine::Public;
-use crate::part::{Decision, Entry, Part};
+use super::tables::{TableNames, Tables};
+use crate::machine::PublicChange;
+use crate::part::{CommandResult, EntryContext, Part};
 use crate::partition::Partition;
 
 /// The registrations of one group.
 pub struct Wallets {
-    names: Names,
+    names: TableNames,
 }
 
 impl Wallets {
     /// The partition that owns all registrations.
-    pub const OWNER: Partition = Partition::Venue(0);
+    pub const PARTITION: Partition = Partition::Venue(0);
 
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: Names::new(namespace) }
+        Self { names: TableNames::new(namespace) }
     }
 }
 
@@ -36,25 +36,26 @@ impl Part for Wallets {
     type Change = Infallible;
 
     /// Does nothing, because the tables are created on first use; see `tables`.
-    fn open(&mut self, _state: &WriteTransaction, _all: &mut Vec<Infallible>) -> Result<(), Broken> {
+    fn open(&mut self, _state: &WriteTransaction, _all: &mut Vec<Infallible>) -> Result<(), FatalError> {
         Ok(())
     }
 
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        self.names.visit(visitor)
+        self.names.visit_tables(visitor)
     }
 
     fn apply(
         &mut self,
-        entry: &mut Entry<'_>,
+        entry: &mut EntryContext<'_>,
         command: &Command,
         _changes: &mut Vec<Infallible>,
-    ) -> Result<Decision<Self>, Broken> {
+    ) -> Result<CommandResult<Self>, FatalError> {
         let (mut tables, revision) = (Tables::open(entry.state, &self.names)?, entry.at.index);
         match command {
             Command::Register { key, push_token } => {
                 let is_first = tables.get(key)?.is_none();
-                if is_first && key.device != Device::Google && tables.apple_devices(key)? >= DEVICES_MAX {
+                if is_first && key.device != Device::Google && tables.count_apple_devices(key)? >= DEVICES_MAX
+                {
                     return Ok(Err(Refusal::TooManyDevices));
                 }
                 let (key, push_token) = (key.clone(), push_token.clone());
@@ -90,14 +91,14 @@ impl Part for Wallets {
     }
 
     fn partition(_command: &Command) -> Partition {
-        Self::OWNER
+        Self::PARTITION
     }
 
     fn level(command: &Command) -> Level {
         command.required_level()
     }
 
-    fn tell(&mut self, change: Infallible, _now_ms: u64) -> Option<Public> {
+    fn tell(&mut self, change: Infallible, _now_ms: u64) -> Option<PublicChange> {
         match change {}
     }
 

@@ -11,22 +11,22 @@
 use std::ops::Bound;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{Broken, PerformanceId, TableVisitor};
+use marquee_ledger::{FatalError, PerformanceId, TableVisitor};
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
 
 use super::entity::{Device, Registration, RegistrationKey};
 use crate::tables::read_table;
 
-type Records = &'static [u8];
-type ByPerformance = (u128, &'static str, &'static str);
-type ByDevice = (&'static str, &'static str);
+type RecordBytes = &'static [u8];
+type PerformanceIndexKey = (u128, &'static str, &'static str);
+type DeviceIndexKey = (&'static str, &'static str);
 
-pub(super) struct Names {
+pub(super) struct TableNames {
     registrations: String,
     devices: String,
 }
 
-impl Names {
+impl TableNames {
     pub(super) fn new(namespace: &str) -> Self {
         Self {
             registrations: format!("{namespace}/wallets_registrations"),
@@ -34,28 +34,28 @@ impl Names {
         }
     }
 
-    pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<ByPerformance, Records>(TableDefinition::new(&self.registrations))?;
-        visitor.table::<ByDevice, u64>(TableDefinition::new(&self.devices))
+    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+        visitor.table::<PerformanceIndexKey, RecordBytes>(TableDefinition::new(&self.registrations))?;
+        visitor.table::<DeviceIndexKey, u64>(TableDefinition::new(&self.devices))
     }
 }
 
 /// The tables, open for writing.
 pub(super) struct Tables<'t> {
-    registrations: Table<'t, ByPerformance, Records>,
-    devices: Table<'t, ByDevice, u64>,
+    registrations: Table<'t, PerformanceIndexKey, RecordBytes>,
+    devices: Table<'t, DeviceIndexKey, u64>,
 }
 
 impl<'t> Tables<'t> {
-    pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
+    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
         Ok(Self {
             registrations: state.open_table(TableDefinition::new(&names.registrations))?,
             devices: state.open_table(TableDefinition::new(&names.devices))?,
         })
     }
 
-    pub(super) fn get(&self, key: &RegistrationKey) -> Result<Option<Registration>, Broken> {
-        let (performance, pass, device) = columns(key);
+    pub(super) fn get(&self, key: &RegistrationKey) -> Result<Option<Registration>, FatalError> {
+        let (performance, pass, device) = key_columns(key);
         self.registrations
             .get((performance, &*pass, device))?
             .map(|record| decode(record.value()))
@@ -63,15 +63,15 @@ impl<'t> Tables<'t> {
     }
 
     /// Counts the Apple devices registered for the key's pass.
-    pub(super) fn apple_devices(&self, key: &RegistrationKey) -> Result<usize, Broken> {
-        let (performance, pass, _device) = columns(key);
+    pub(super) fn count_apple_devices(&self, key: &RegistrationKey) -> Result<usize, FatalError> {
+        let (performance, pass, _device) = key_columns(key);
         let next = format!("{pass}\0");
         let mut rows = self.registrations.range((performance, &*pass, "\0")..(performance, &*next, ""))?;
         Ok(rows.try_fold(0, |count, row| row.map(|_row| count + 1))?)
     }
 
-    pub(super) fn put(&mut self, registration: &Registration) -> Result<(), Broken> {
-        let (performance, pass, device) = columns(&registration.key);
+    pub(super) fn put(&mut self, registration: &Registration) -> Result<(), FatalError> {
+        let (performance, pass, device) = key_columns(&registration.key);
         self.registrations.insert((performance, &*pass, device), encode(registration).as_slice())?;
         if registration.key.device != Device::Google {
             self.devices.insert((device, &*pass), registration.revision)?;
@@ -79,8 +79,8 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    pub(super) fn remove(&mut self, key: &RegistrationKey) -> Result<(), Broken> {
-        let (performance, pass, device) = columns(key);
+    pub(super) fn remove(&mut self, key: &RegistrationKey) -> Result<(), FatalError> {
+        let (performance, pass, device) = key_columns(key);
         self.registrations.remove((performance, &*pass, device))?;
         self.devices.remove((device, &*pass))?;
         Ok(())
@@ -90,20 +90,22 @@ impl<'t> Tables<'t> {
 /// A read-only view of the registrations as of one commit. Reads fail only on a storage error.
 pub struct Snapshot<'s> {
     state: &'s ReadTransaction,
-    names: Names,
+    names: TableNames,
 }
 
 impl<'s> Snapshot<'s> {
     /// Creates a view of the registrations in the group with this namespace.
     #[must_use]
     pub fn new(state: &'s ReadTransaction, namespace: &str) -> Self {
-        Self { state, names: Names::new(namespace) }
+        Self { state, names: TableNames::new(namespace) }
     }
 
     /// Returns the performances that have registrations, using one lookup per performance.
-    pub fn performances(&self) -> Result<Vec<PerformanceId>, Broken> {
+    pub fn performances(&self) -> Result<Vec<PerformanceId>, FatalError> {
         let mut found = Vec::new();
-        let Some(table) = read_table::<ByPerformance, Records>(self.state, &self.names.registrations)? else {
+        let Some(table) =
+            read_table::<PerformanceIndexKey, RecordBytes>(self.state, &self.names.registrations)?
+        else {
             return Ok(found);
         };
         let mut before = u128::MAX;
@@ -115,24 +117,26 @@ impl<'s> Snapshot<'s> {
     }
 
     /// Returns up to `limit` registrations for a performance, starting after `after`.
-    pub fn of_performance(
+    pub fn performance_registrations(
         &self,
         id: PerformanceId,
         after: Option<&RegistrationKey>,
         limit: usize,
-    ) -> Result<Vec<Registration>, Broken> {
-        let Some(table) = read_table::<ByPerformance, Records>(self.state, &self.names.registrations)? else {
+    ) -> Result<Vec<Registration>, FatalError> {
+        let Some(table) =
+            read_table::<PerformanceIndexKey, RecordBytes>(self.state, &self.names.registrations)?
+        else {
             return Ok(Vec::new());
         };
-        let (_performance, pass, device) = after.map(columns).unwrap_or_default();
+        let (_performance, pass, device) = after.map(key_columns).unwrap_or_default();
         let (from, to) = ((id.0, &*pass, device), (id.0.saturating_add(1), "", ""));
         let rows = table.range((Bound::Excluded(from), Bound::Excluded(to)))?;
         rows.take(limit).map(|row| decode(row?.1.value())).collect()
     }
 
     /// Returns the id and revision of each pass on an Apple device.
-    pub fn on_device(&self, device: &str) -> Result<Vec<(String, u64)>, Broken> {
-        let Some(table) = read_table::<ByDevice, u64>(self.state, &self.names.devices)? else {
+    pub fn passes_on_device(&self, device: &str) -> Result<Vec<(String, u64)>, FatalError> {
+        let Some(table) = read_table::<DeviceIndexKey, u64>(self.state, &self.names.devices)? else {
             return Ok(Vec::new());
         };
         let next = format!("{device}\0");
@@ -141,7 +145,7 @@ impl<'s> Snapshot<'s> {
     }
 }
 
-fn columns(key: &RegistrationKey) -> (u128, String, &str) {
+fn key_columns(key: &RegistrationKey) -> (u128, String, &str) {
     let device = match &key.device {
         Device::Apple(library) => library.as_str(),
         Device::Google => "",

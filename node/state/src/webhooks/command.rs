@@ -4,21 +4,25 @@ use marquee_ledger::AccountId;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::entity::{Attempt, DeliveryId, Endpoint, EndpointId, Happening, Kinds, Secret, State};
-use super::tables::Place;
+use super::entity::{
+    Attempt, DeliveryId, DeliveryStatus, Endpoint, EndpointId, Secret, WebhookEvent, WebhookEventTypes,
+};
+use super::tables::DeliveryCursor;
+#[doc(hidden)]
+pub use crate::compat::webhooks::command::*;
 
 /// The maximum number of endpoints per account.
 pub const ENDPOINTS_MAX: usize = 10;
 /// The maximum length of an endpoint URL, in bytes.
 pub const URL_BYTES_MAX: usize = 500;
 /// The maximum number of deliveries that one command queues, settles or replays.
-pub const AT_ONCE_MAX: usize = 1_000;
+pub const DELIVERY_BATCH_MAX: usize = 1_000;
 /// The number of deliveries kept per endpoint. The oldest are deleted first.
-pub const KEPT_MAX: u32 = 50_000;
+pub const RETAINED_DELIVERIES_MAX: u32 = 50_000;
 /// The number of attempts kept per delivery.
-pub const ATTEMPTS_KEPT: usize = 8;
+pub const RETAINED_ATTEMPTS_MAX: usize = 8;
 /// The maximum stored length of a response, in bytes.
-pub const SAID_BYTES_MAX: usize = 300;
+pub const RESPONSE_BYTES_MAX: usize = 300;
 
 /// A webhook command. All are safe to retry.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -33,7 +37,7 @@ pub enum Command {
         /// The URL, at most [`URL_BYTES_MAX`] bytes.
         url: String,
         /// The event types to subscribe to.
-        kinds: Kinds,
+        kinds: WebhookEventTypes,
         /// The signing secret.
         secret: Secret,
     },
@@ -47,7 +51,7 @@ pub enum Command {
         /// The new URL.
         url: Option<String>,
         /// The new event types.
-        kinds: Option<Kinds>,
+        kinds: Option<WebhookEventTypes>,
         /// Enables or disables the endpoint.
         is_on: Option<bool>,
     },
@@ -80,8 +84,8 @@ pub enum Command {
     Tell {
         /// The account that owns the endpoints.
         account: AccountId,
-        /// The delivery ids and payloads, at most [`AT_ONCE_MAX`].
-        told: Vec<(DeliveryId, Happening)>,
+        /// The delivery ids and payloads, at most [`DELIVERY_BATCH_MAX`].
+        told: Vec<(DeliveryId, WebhookEvent)>,
     },
     /// Queues a test delivery for a single endpoint.
     #[stored(since = 6, fields = 3)]
@@ -91,7 +95,7 @@ pub enum Command {
         /// The endpoint to test.
         id: EndpointId,
         /// The delivery id and payload.
-        told: (DeliveryId, Happening),
+        told: (DeliveryId, WebhookEvent),
     },
     /// Resends a delivery.
     #[stored(since = 6, fields = 3)]
@@ -111,22 +115,22 @@ pub enum Command {
         /// The target endpoint.
         id: EndpointId,
         /// The cursor, exclusive.
-        after: Place,
+        after: DeliveryCursor,
     },
     /// Records the results of delivery attempts.
     #[stored(since = 6, fields = 2)]
     Settle {
         /// The shard of the endpoints.
         shard: u32,
-        /// The results, at most [`AT_ONCE_MAX`].
-        results: Vec<Settled>,
+        /// The results, at most [`DELIVERY_BATCH_MAX`].
+        results: Vec<AttemptResult>,
     },
 }
 
 /// The result of a delivery attempt.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 7)]
-pub struct Settled {
+pub struct AttemptResult {
     /// The account that owns the endpoint.
     pub account: AccountId,
     /// The target endpoint.
@@ -138,7 +142,7 @@ pub struct Settled {
     /// The details of the attempt.
     pub attempt: Attempt,
     /// The delivery's new status.
-    pub state: State,
+    pub state: DeliveryStatus,
     /// Whether the endpoint responded with 410 Gone.
     pub is_gone: bool,
 }
@@ -170,7 +174,7 @@ pub enum Outcome {
     Endpoint(Box<Endpoint>),
     /// Deliveries were queued for resending.
     #[stored(since = 6)]
-    Replayed(Replayed),
+    Replayed(ReplayProgress),
     /// The change was recorded.
     #[stored(since = 6)]
     Noted,
@@ -179,11 +183,11 @@ pub enum Outcome {
 /// The result of replaying a batch of deliveries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 2)]
-pub struct Replayed {
+pub struct ReplayProgress {
     /// The number of deliveries queued.
     pub count: u32,
     /// The cursor for the next batch, if there may be more.
-    pub next: Option<Place>,
+    pub next: Option<DeliveryCursor>,
 }
 
 /// The reason why a command was refused. A refused command changes nothing.
@@ -202,7 +206,7 @@ pub enum Refusal {
     #[stored(since = 6)]
     TooManyEndpoints,
     /// The URL is too long, or the command has too many items.
-    #[error("a URL can have at most {URL_BYTES_MAX} bytes, and a request at most {AT_ONCE_MAX} items")]
+    #[error("a URL can have at most {URL_BYTES_MAX} bytes, and a request at most {DELIVERY_BATCH_MAX} items")]
     #[stored(since = 6)]
     TooMuch,
 }

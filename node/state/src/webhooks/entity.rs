@@ -3,6 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+#[doc(hidden)]
+pub use crate::compat::webhooks::entity::*;
 use marquee_ledger::{AccountId, EventId, Money, OrderId, PerformanceId, TicketId};
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
@@ -57,7 +59,7 @@ impl DeliveryId {
     /// Derives the id from `cause`, which identifies the triggering change. The same change always yields the
     /// same id, so duplicates are detected.
     #[must_use]
-    pub fn of(cause: &[&[u8]]) -> Self {
+    pub fn from_cause(cause: &[&[u8]]) -> Self {
         let mut hasher = blake3::Hasher::new();
         for part in cause {
             hasher.update(&(part.len() as u64).to_le_bytes()).update(part);
@@ -70,7 +72,7 @@ impl DeliveryId {
 
 /// A webhook event type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
-pub enum Kind {
+pub enum WebhookEventType {
     /// A booking was paid or was free, so its tickets are valid.
     #[stored(since = 6)]
     BookingPaid,
@@ -103,7 +105,7 @@ pub enum Kind {
     Test,
 }
 
-impl Kind {
+impl WebhookEventType {
     /// The event types that endpoints can subscribe to.
     pub const ALL: [Self; 9] = [
         Self::BookingPaid,
@@ -119,7 +121,7 @@ impl Kind {
 
     /// Returns the stable name used in the API.
     #[must_use]
-    pub const fn word(self) -> &'static str {
+    pub const fn as_str(self) -> &'static str {
         match self {
             Self::BookingPaid => "booking.paid",
             Self::BookingUnfulfilled => "booking.unfulfilled",
@@ -136,11 +138,11 @@ impl Kind {
 
     /// Looks up a subscribable event type by name.
     #[must_use]
-    pub fn by_word(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|kind| kind.word() == word)
+    pub fn from_name(word: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|kind| kind.as_str() == word)
     }
 
-    /// Returns the type's bit in [`Kinds`]. The values are stored and must never change.
+    /// Returns the type's bit in [`WebhookEventTypes`]. The values are stored and must never change.
     const fn bit(self) -> u32 {
         match self {
             Self::BookingPaid => 1,
@@ -161,34 +163,34 @@ impl Kind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 6)]
-pub struct Kinds(#[stored(level = level_of_kinds)] u32);
+pub struct WebhookEventTypes(#[stored(level = level_of_kinds)] u32);
 
 /// The highest feature level among the event kinds in a bit set.
 fn level_of_kinds(bits: &u32) -> Level {
-    Kinds(*bits).iter().map(|kind| kind.required_level()).max().unwrap_or(Level::FIRST)
+    WebhookEventTypes(*bits).iter().map(|kind| kind.required_level()).max().unwrap_or(Level::FIRST)
 }
 
-impl Kinds {
+impl WebhookEventTypes {
     /// Returns whether the set contains `kind`.
     #[must_use]
-    pub const fn has(self, kind: Kind) -> bool {
+    pub const fn has(self, kind: WebhookEventType) -> bool {
         self.0 & kind.bit() != 0
     }
 
     /// Returns whether the set is empty.
     #[must_use]
-    pub const fn are_none(self) -> bool {
+    pub const fn is_empty(self) -> bool {
         self.0 == 0
     }
 
     /// Iterates over the types in the set.
-    pub fn iter(self) -> impl Iterator<Item = Kind> {
-        Kind::ALL.into_iter().filter(move |kind| self.has(*kind))
+    pub fn iter(self) -> impl Iterator<Item = WebhookEventType> {
+        WebhookEventType::ALL.into_iter().filter(move |kind| self.has(*kind))
     }
 }
 
-impl FromIterator<Kind> for Kinds {
-    fn from_iter<I: IntoIterator<Item = Kind>>(kinds: I) -> Self {
+impl FromIterator<WebhookEventType> for WebhookEventTypes {
+    fn from_iter<I: IntoIterator<Item = WebhookEventType>>(kinds: I) -> Self {
         Self(kinds.into_iter().fold(0, |kinds, kind| kinds | kind.bit()))
     }
 }
@@ -215,7 +217,7 @@ pub struct Endpoint {
     /// The URL that deliveries are sent to.
     pub url: String,
     /// The subscribed event types.
-    pub kinds: Kinds,
+    pub kinds: WebhookEventTypes,
     /// The signing secret.
     pub secret: Secret,
     /// The previous secret, and the time until which it is also used for signing, in Unix milliseconds.
@@ -223,14 +225,14 @@ pub struct Endpoint {
     /// The creation time, in Unix milliseconds.
     pub added_ms: u64,
     /// Whether the endpoint is enabled.
-    pub standing: Standing,
+    pub standing: EndpointStatus,
     /// The number of stored deliveries.
     pub kept: u32,
 }
 
 /// The status of an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-pub enum Standing {
+pub enum EndpointStatus {
     /// Enabled.
     #[stored(since = 6)]
     On,
@@ -246,9 +248,9 @@ pub enum Standing {
 /// A webhook event: the payload of a delivery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 7)]
-pub struct Happening {
+pub struct WebhookEvent {
     /// The event type.
-    pub kind: Kind,
+    pub kind: WebhookEventType,
     /// The time the event occurred, in Unix milliseconds.
     pub at_ms: u64,
     /// The related catalog event.
@@ -279,7 +281,7 @@ pub struct Attempt {
 
 /// The status of a delivery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-pub enum State {
+pub enum DeliveryStatus {
     /// Pending, with the earliest time of the next attempt in Unix milliseconds.
     #[stored(since = 6)]
     Waiting(u64),
@@ -302,7 +304,7 @@ pub struct Delivery {
     /// The account that owns the endpoint.
     pub account: AccountId,
     /// The payload.
-    pub happening: Happening,
+    pub happening: WebhookEvent,
     /// The time the delivery was first queued, in Unix milliseconds.
     pub told_ms: u64,
     /// The start of the current series of attempts, in Unix milliseconds. A replay resets it.
@@ -312,5 +314,5 @@ pub struct Delivery {
     /// The most recent attempts, oldest first.
     pub attempts: Vec<Attempt>,
     /// The delivery status.
-    pub state: State,
+    pub state: DeliveryStatus,
 }

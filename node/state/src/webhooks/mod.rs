@@ -27,9 +27,12 @@ mod tables;
 #[cfg(test)]
 mod tests;
 
-pub use command::{Change, Command, Outcome, Refusal, Replayed, Settled};
+#[doc(hidden)]
+pub use crate::compat::webhooks::*;
+pub use command::{AttemptResult, Change, Command, Outcome, Refusal, ReplayProgress};
 pub use entity::{
-    Attempt, Delivery, DeliveryId, Endpoint, EndpointId, Happening, Kind, Kinds, Secret, Standing, State,
+    Attempt, Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus, Secret,
+    WebhookEvent, WebhookEventType, WebhookEventTypes,
 };
 pub use part::Webhooks;
-pub use tables::{Place, Snapshot};
+pub use tables::{DeliveryCursor, Snapshot};

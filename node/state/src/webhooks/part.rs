@@ -2,47 +2,49 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::{AccountId, Broken, TableVisitor};
+use marquee_ledger::{AccountId, FatalError, TableVisitor};
 use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
 use super::command::{
-    AT_ONCE_MAX, ATTEMPTS_KEPT, Change, Command, ENDPOINTS_MAX, KEPT_MAX, Outcome, Refusal, Replayed,
-    SAID_BYTES_MAX, Settled, URL_BYTES_MAX,
+    AttemptResult, Change, Command, DELIVERY_BATCH_MAX, ENDPOINTS_MAX, Outcome, RESPONSE_BYTES_MAX,
+    RETAINED_ATTEMPTS_MAX, RETAINED_DELIVERIES_MAX, Refusal, ReplayProgress, URL_BYTES_MAX,
 };
-use super::entity::{Delivery, DeliveryId, Endpoint, EndpointId, Happening, Standing, State};
-use super::tables::{Names, Place, Tables};
-use crate::machine::Public;
-use crate::part::{Entry, Part};
+use super::entity::{
+    Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus, WebhookEvent,
+};
+use super::tables::{DeliveryCursor, TableNames, Tables};
+use crate::machine::PublicChange;
+use crate::part::{EntryContext, Part};
 use crate::partition::Partition;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// The retention period of a delivery, in milliseconds.
-const KEPT_MS: u64 = 30 * DAY_MS;
+const RETENTION_MS: u64 = 30 * DAY_MS;
 /// How long a replaced secret is still used for signing, in milliseconds.
-const FORMER_MS: u64 = DAY_MS;
+const SECRET_OVERLAP_MS: u64 = DAY_MS;
 /// A command that queues deliveries deletes up to this many expired ones, plus one for each payload that it
 /// carries.
-const SWEPT_MIN: usize = 8;
+const SWEEP_BATCH_MIN: usize = 8;
 
 /// The webhooks of one group.
 pub struct Webhooks {
-    names: Names,
+    names: TableNames,
 }
 
 impl Webhooks {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: Names::new(namespace) }
+        Self { names: TableNames::new(namespace) }
     }
 
     /// Returns the shards that contain endpoints.
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, Broken> {
-        if self.names.are_in(state)? {
+    pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, FatalError> {
+        if self.names.tables_exist(state)? {
             Tables::open(state, &self.names)?.shards()
         } else {
             Ok(BTreeSet::new())
@@ -57,26 +59,26 @@ impl Part for Webhooks {
     type Change = Change;
 
     /// Does nothing, because the tables are created on first use; see `tables`.
-    fn open(&mut self, _state: &WriteTransaction, _all: &mut Vec<Change>) -> Result<(), Broken> {
+    fn open(&mut self, _state: &WriteTransaction, _all: &mut Vec<Change>) -> Result<(), FatalError> {
         Ok(())
     }
 
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        self.names.visit(visitor)
+        self.names.visit_tables(visitor)
     }
 
     fn apply(
         &mut self,
-        entry: &mut Entry<'_>,
+        entry: &mut EntryContext<'_>,
         command: &Command,
         changes: &mut Vec<Change>,
-    ) -> Result<Result<Outcome, Refusal>, Broken> {
+    ) -> Result<Result<Outcome, Refusal>, FatalError> {
         let tables = Tables::open(entry.state, &self.names)?;
-        let mut step = Step { tables, now_ms: entry.at.now_ms, changes };
-        match step.decide(command) {
+        let mut step = ApplyContext { tables, now_ms: entry.at.now_ms, changes };
+        match step.apply_command(command) {
             Ok(outcome) => Ok(Ok(outcome)),
-            Err(Stop::Refused(refusal)) => Ok(Err(refusal)),
-            Err(Stop::Broken(broken)) => Err(broken),
+            Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
+            Err(ApplyError::Broken(broken)) => Err(broken),
         }
     }
 
@@ -88,7 +90,7 @@ impl Part for Webhooks {
         command.required_level()
     }
 
-    fn tell(&mut self, _change: Change, _now_ms: u64) -> Option<Public> {
+    fn tell(&mut self, _change: Change, _now_ms: u64) -> Option<PublicChange> {
         None
     }
 
@@ -98,31 +100,31 @@ impl Part for Webhooks {
 }
 
 /// The reason why a command was aborted.
-enum Stop {
+enum ApplyError {
     Refused(Refusal),
-    Broken(Broken),
+    Broken(FatalError),
 }
 
-impl From<Refusal> for Stop {
+impl From<Refusal> for ApplyError {
     fn from(refusal: Refusal) -> Self {
         Self::Refused(refusal)
     }
 }
 
-impl<E: Into<Broken>> From<E> for Stop {
+impl<E: Into<FatalError>> From<E> for ApplyError {
     fn from(error: E) -> Self {
         Self::Broken(error.into())
     }
 }
 
-struct Step<'s> {
+struct ApplyContext<'s> {
     tables: Tables<'s>,
     now_ms: u64,
     changes: &'s mut Vec<Change>,
 }
 
-impl Step<'_> {
-    fn decide(&mut self, command: &Command) -> Result<Outcome, Stop> {
+impl ApplyContext<'_> {
+    fn apply_command(&mut self, command: &Command) -> Result<Outcome, ApplyError> {
         match command {
             Command::Add { account, id, url, kinds, secret } => {
                 let endpoint = Endpoint {
@@ -133,10 +135,10 @@ impl Step<'_> {
                     secret: *secret,
                     former: None,
                     added_ms: self.now_ms,
-                    standing: Standing::On,
+                    standing: EndpointStatus::On,
                     kept: 0,
                 };
-                self.add(endpoint)
+                self.add_endpoint(endpoint)
             }
             Command::Change { url: Some(url), .. } if url.len() > URL_BYTES_MAX => {
                 Err(Refusal::TooMuch.into())
@@ -146,20 +148,20 @@ impl Step<'_> {
                 endpoint.url = url.clone().unwrap_or(endpoint.url);
                 endpoint.kinds = kinds.unwrap_or(endpoint.kinds);
                 match is_on {
-                    Some(true) => endpoint.standing = Standing::On,
-                    Some(false) => endpoint.standing = Standing::Off,
+                    Some(true) => endpoint.standing = EndpointStatus::On,
+                    Some(false) => endpoint.standing = EndpointStatus::Off,
                     None => {}
                 }
                 self.changes.push(Change::Waiting);
-                self.put(endpoint)
+                self.save_endpoint(endpoint)
             }
             Command::Roll { account, id, secret } => {
                 let mut endpoint = self.endpoint(*account, *id)?;
                 if endpoint.secret != *secret {
-                    endpoint.former = Some((endpoint.secret, self.now_ms + FORMER_MS));
+                    endpoint.former = Some((endpoint.secret, self.now_ms + SECRET_OVERLAP_MS));
                     endpoint.secret = *secret;
                 }
-                self.put(endpoint)
+                self.save_endpoint(endpoint)
             }
             Command::Remove { account, id } => {
                 if let Some(endpoint) = self.tables.endpoint(*account, *id)? {
@@ -173,20 +175,23 @@ impl Step<'_> {
                 }
                 Ok(Outcome::Noted)
             }
-            Command::Tell { told, .. } if told.len() > AT_ONCE_MAX => Err(Refusal::TooMuch.into()),
-            Command::Settle { results, .. } if results.len() > AT_ONCE_MAX => Err(Refusal::TooMuch.into()),
+            Command::Tell { told, .. } if told.len() > DELIVERY_BATCH_MAX => Err(Refusal::TooMuch.into()),
+            Command::Settle { results, .. } if results.len() > DELIVERY_BATCH_MAX => {
+                Err(Refusal::TooMuch.into())
+            }
             Command::Tell { account, told } => {
-                self.tables.sweep(self.now_ms.saturating_sub(KEPT_MS), told.len() + SWEPT_MIN)?;
+                self.tables
+                    .sweep_expired(self.now_ms.saturating_sub(RETENTION_MS), told.len() + SWEEP_BATCH_MIN)?;
                 for endpoint in self.tables.endpoints(*account)? {
                     let kinds = endpoint.kinds;
                     let wanted = told.iter().filter(|(_id, happening)| kinds.has(happening.kind));
-                    self.tell(endpoint, wanted)?;
+                    self.queue_deliveries(endpoint, wanted)?;
                 }
                 Ok(Outcome::Noted)
             }
             Command::Try { account, id, told } => {
                 let endpoint = self.endpoint(*account, *id)?;
-                self.tell(endpoint, std::iter::once(told))?;
+                self.queue_deliveries(endpoint, std::iter::once(told))?;
                 Ok(Outcome::Noted)
             }
             Command::Replay { account, id, delivery } => {
@@ -197,22 +202,22 @@ impl Step<'_> {
             }
             Command::ReplayAfter { account, id, after } => self.replay_after(*account, *id, *after),
             Command::Settle { results, .. } => {
-                results.iter().try_for_each(|result| self.settle(result))?;
+                results.iter().try_for_each(|result| self.record_attempt(result))?;
                 Ok(Outcome::Noted)
             }
         }
     }
 
-    fn endpoint(&self, account: AccountId, id: EndpointId) -> Result<Endpoint, Stop> {
+    fn endpoint(&self, account: AccountId, id: EndpointId) -> Result<Endpoint, ApplyError> {
         self.tables.endpoint(account, id)?.ok_or_else(|| Refusal::UnknownEndpoint.into())
     }
 
-    fn put(&mut self, endpoint: Endpoint) -> Result<Outcome, Stop> {
+    fn save_endpoint(&mut self, endpoint: Endpoint) -> Result<Outcome, ApplyError> {
         self.tables.put_endpoint(&endpoint)?;
         Ok(Outcome::Endpoint(Box::new(endpoint)))
     }
 
-    fn add(&mut self, endpoint: Endpoint) -> Result<Outcome, Stop> {
+    fn add_endpoint(&mut self, endpoint: Endpoint) -> Result<Outcome, ApplyError> {
         let known = self.tables.endpoints(endpoint.account)?;
         let count = known.len();
         if let Some(known) = known.into_iter().find(|known| known.id == endpoint.id) {
@@ -224,15 +229,15 @@ impl Step<'_> {
         if count >= ENDPOINTS_MAX {
             return Err(Refusal::TooManyEndpoints.into());
         }
-        self.put(endpoint)
+        self.save_endpoint(endpoint)
     }
 
     /// Queues deliveries for an endpoint, skipping those that already exist.
-    fn tell<'h>(
+    fn queue_deliveries<'h>(
         &mut self,
         mut endpoint: Endpoint,
-        told: impl Iterator<Item = &'h (DeliveryId, Happening)>,
-    ) -> Result<(), Broken> {
+        told: impl Iterator<Item = &'h (DeliveryId, WebhookEvent)>,
+    ) -> Result<(), FatalError> {
         let (now_ms, before) = (self.now_ms, endpoint.kept);
         for (id, happening) in told {
             if self.tables.delivery(endpoint.id, *id)?.is_some() {
@@ -247,15 +252,15 @@ impl Step<'_> {
                 tried_ms: now_ms,
                 failures: 0,
                 attempts: Vec::new(),
-                state: State::Waiting(now_ms),
+                state: DeliveryStatus::Waiting(now_ms),
             };
-            self.tables.put(&delivery, None)?;
+            self.tables.put_delivery(&delivery, None)?;
             endpoint.kept += 1;
         }
         if endpoint.kept == before {
             return Ok(());
         }
-        let excess = endpoint.kept.saturating_sub(KEPT_MAX);
+        let excess = endpoint.kept.saturating_sub(RETAINED_DELIVERIES_MAX);
         if excess > 0 {
             endpoint.kept -= self.tables.remove_oldest(endpoint.id, excess)?;
         }
@@ -263,48 +268,56 @@ impl Step<'_> {
         self.tables.put_endpoint(&endpoint)
     }
 
-    fn replay(&mut self, before: &Delivery) -> Result<(), Broken> {
-        let (tried_ms, state) = (self.now_ms, State::Waiting(self.now_ms));
+    fn replay(&mut self, before: &Delivery) -> Result<(), FatalError> {
+        let (tried_ms, state) = (self.now_ms, DeliveryStatus::Waiting(self.now_ms));
         let again = Delivery { tried_ms, failures: 0, state, ..before.clone() };
         self.changes.push(Change::Waiting);
-        self.tables.put(&again, Some(before))
+        self.tables.put_delivery(&again, Some(before))
     }
 
-    fn replay_after(&mut self, account: AccountId, id: EndpointId, after: Place) -> Result<Outcome, Stop> {
+    fn replay_after(
+        &mut self,
+        account: AccountId,
+        id: EndpointId,
+        after: DeliveryCursor,
+    ) -> Result<Outcome, ApplyError> {
         self.endpoint(account, id)?;
-        let some = self.tables.after(id, after, AT_ONCE_MAX)?;
+        let some = self.tables.deliveries_after(id, after, DELIVERY_BATCH_MAX)?;
         some.iter().try_for_each(|delivery| self.replay(delivery))?;
-        let last = some.last().filter(|_last| some.len() == AT_ONCE_MAX);
+        let last = some.last().filter(|_last| some.len() == DELIVERY_BATCH_MAX);
         let next = last.map(|last| (last.told_ms, last.id));
-        // The length is at most `AT_ONCE_MAX`, so the cast is safe.
-        Ok(Outcome::Replayed(Replayed { count: some.len() as u32, next }))
+        // The length is at most `DELIVERY_BATCH_MAX`, so the cast is safe.
+        Ok(Outcome::Replayed(ReplayProgress { count: some.len() as u32, next }))
     }
 
-    fn settle(&mut self, result: &Settled) -> Result<(), Broken> {
+    fn record_attempt(&mut self, result: &AttemptResult) -> Result<(), FatalError> {
         if result.is_gone
             && let Some(endpoint) = self.tables.endpoint(result.account, result.endpoint)?
-            && endpoint.standing == Standing::On
+            && endpoint.standing == EndpointStatus::On
         {
-            let standing = Standing::Gone(self.now_ms);
+            let standing = EndpointStatus::Gone(self.now_ms);
             self.tables.put_endpoint(&Endpoint { standing, ..endpoint })?;
         }
         let Some(before) = self.tables.delivery(result.endpoint, result.delivery)? else { return Ok(()) };
         // Ignore duplicate results, and results of attempts made before a replay.
         let is_known = before.attempts.iter().any(|attempt| attempt.at_ms == result.attempt.at_ms);
-        if is_known || before.tried_ms != result.tried_ms || !matches!(before.state, State::Waiting(_)) {
+        if is_known
+            || before.tried_ms != result.tried_ms
+            || !matches!(before.state, DeliveryStatus::Waiting(_))
+        {
             return Ok(());
         }
         let mut after = before.clone();
         let said = &result.attempt.said;
         let mut attempt = result.attempt.clone();
-        attempt.said = said[..said.floor_char_boundary(SAID_BYTES_MAX)].to_owned();
+        attempt.said = said[..said.floor_char_boundary(RESPONSE_BYTES_MAX)].to_owned();
         after.attempts.push(attempt);
-        let forgotten = after.attempts.len().saturating_sub(ATTEMPTS_KEPT);
+        let forgotten = after.attempts.len().saturating_sub(RETAINED_ATTEMPTS_MAX);
         after.attempts.drain(..forgotten);
         after.state = result.state;
-        if result.state != State::Delivered {
+        if result.state != DeliveryStatus::Delivered {
             after.failures = after.failures.saturating_add(1);
         }
-        self.tables.put(&after, Some(&before))
+        self.tables.put_delivery(&after, Some(&before))
     }
 }

@@ -6,14 +6,14 @@ use http_body_util::Full;
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
-use super::{organizer, told};
-use crate::house::ask;
-use crate::pages::{Browser, check_page, text};
-use crate::show::{BUYER, ORGANIZER, STRANGER, Show};
-use crate::trio::Trio;
+use super::{element_text, organizer_browser};
+use crate::pages::{Browser, assert_page, body_text};
+use crate::sales_fixture::{BUYER, ORGANIZER, STRANGER, SalesFixture};
+use crate::test_node::build_request;
+use crate::three_nodes::ThreeNodeCluster;
 
 /// Polls until all performances are counted and the report shows `tickets` tickets.
-async fn counted<F: Future<Output = Value>>(read: impl Fn() -> F, tickets: i64) -> Value {
+async fn wait_for_report<F: Future<Output = Value>>(read: impl Fn() -> F, tickets: i64) -> Value {
     let deadline = Instant::now() + Duration::from_secs(60);
     loop {
         let told = read().await;
@@ -27,12 +27,12 @@ async fn counted<F: Future<Output = Value>>(read: impl Fn() -> F, tickets: i64) 
 
 #[tokio::test]
 async fn sales_are_reported_immediately_by_day_event_and_type() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let token = show.bearer(ORGANIZER, &[Role::Organizer]);
     let own = [("authorization", token.as_str())];
     let read = async |query: &str| show.get(&format!("/v1/analytics{query}"), &own).await;
     show.book(&show.hold(&[0, 1]).await, "card_ok").await;
-    let first = counted(|| async { read("").await.json() }, 2).await;
+    let first = wait_for_report(|| async { read("").await.json() }, 2).await;
     let dollars = &first["currencies"][0];
     assert_eq!(
         (&dollars["currency"], &dollars["sold"], &dollars["net"]),
@@ -64,11 +64,12 @@ async fn sales_are_reported_immediately_by_day_event_and_type() {
     let person = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
     for agent in [person, person, "Mozilla/5.0 (compatible; Examplebot/2.1)", "curl/8.5"] {
         show.get(&format!("/performances/{}", show.performance), &[("user-agent", agent)]).await;
-        show.house.app.views.count(&show.house.app.replica).await;
+        show.house.app.views.flush(&show.house.app.replica).await;
     }
     assert_eq!(read("").await.json()["conversion"]["views"], 2);
     assert!(
-        text(&organizer(&show.house).get("/organizer/analytics").await).contains("data-testid=\"views\">2<")
+        body_text(&organizer_browser(&show.house).get("/organizer/analytics").await)
+            .contains("data-testid=\"views\">2<")
     );
 
     // Days are in the venue's time zone, and sales outside the period are excluded.
@@ -86,18 +87,18 @@ async fn sales_are_reported_immediately_by_day_event_and_type() {
         ("?currency=dollars", "currency: "),
         ("?organizer=x", "organizer: "),
     ] {
-        let wrong = read(query).await.problem(400, "invalid-query");
+        let wrong = read(query).await.assert_problem(400, "invalid-query");
         assert!(wrong["detail"].as_str().unwrap().to_lowercase().starts_with(part), "{wrong}");
     }
-    read("?event=evt_00000000000000000000000001").await.problem(404, "unknown-event");
-    read(&format!("?organizer={STRANGER}")).await.problem(403, "forbidden");
-    show.get("/v1/analytics", &[]).await.problem(401, "unauthenticated");
+    read("?event=evt_00000000000000000000000001").await.assert_problem(404, "unknown-event");
+    read(&format!("?organizer={STRANGER}")).await.assert_problem(403, "forbidden");
+    show.get("/v1/analytics", &[]).await.assert_problem(401, "unauthenticated");
     let buyer = show.bearer(BUYER, &[]);
-    show.get("/v1/analytics", &[("authorization", &buyer)]).await.problem(403, "forbidden");
+    show.get("/v1/analytics", &[("authorization", &buyer)]).await.assert_problem(403, "forbidden");
     let other = show.bearer(STRANGER, &[Role::Organizer]);
     let other = [("authorization", other.as_str())];
     assert_eq!(show.get("/v1/analytics", &other).await.json()["currencies"], json!([]));
-    show.get(&format!("/v1/analytics?event={}", show.event), &other).await.problem(403, "forbidden");
+    show.get(&format!("/v1/analytics?event={}", show.event), &other).await.assert_problem(403, "forbidden");
     let operator = show.bearer(STRANGER, &[Role::Operator]);
     let operator = [("authorization", operator.as_str())];
     for query in [String::new(), format!("?organizer={ORGANIZER}")] {
@@ -109,46 +110,46 @@ async fn sales_are_reported_immediately_by_day_event_and_type() {
 
 #[tokio::test]
 async fn analytics_page_shows_charts_and_exports_csv() {
-    let show = Show::open().await;
-    let mut browser = organizer(&show.house);
+    let show = SalesFixture::open().await;
+    let mut browser = organizer_browser(&show.house);
     let empty = browser.get("/organizer/analytics").await;
-    check_page(&empty, 200, "Sales");
-    assert!(text(&empty).contains("data-testid=\"nothing-sold\""), "{}", text(&empty));
+    assert_page(&empty, 200, "Sales");
+    assert!(body_text(&empty).contains("data-testid=\"nothing-sold\""), "{}", body_text(&empty));
     show.book(&show.hold(&[0, 1]).await, "card_ok").await;
     let token = show.bearer(ORGANIZER, &[Role::Organizer]);
     let own = [("authorization", token.as_str())];
-    counted(|| async { show.get("/v1/analytics", &own).await.json() }, 2).await;
+    wait_for_report(|| async { show.get("/v1/analytics", &own).await.json() }, 2).await;
 
     let all = browser.get("/organizer/analytics").await;
-    assert_eq!(["sold", "net", "tickets"].map(|id| told(&all, id)), ["$90.00", "$90.00", "2"]);
-    assert!(text(&all).contains("Harbour Lights") && text(&all).contains("data-testid=\"chart\""));
+    assert_eq!(["sold", "net", "tickets"].map(|id| element_text(&all, id)), ["$90.00", "$90.00", "2"]);
+    assert!(body_text(&all).contains("Harbour Lights") && body_text(&all).contains("data-testid=\"chart\""));
     let of_event = format!("/organizer/analytics?event={}", show.event);
     let event = browser.get(&of_event).await;
-    check_page(&event, 200, "Harbour Lights");
-    let heat = text(&event).split_once("data-testid=\"heat\"").expect("the hall is drawn").1;
+    assert_page(&event, 200, "Harbour Lights");
+    let heat = body_text(&event).split_once("data-testid=\"heat\"").expect("the hall is drawn").1;
     assert!(heat.contains("shade-4") && heat.contains(">Stalls</th>"), "{heat}");
     let performance = browser.get(&format!("/organizer/analytics?performance={}", show.performance)).await;
-    assert_eq!(told(&performance, "sold"), "$90.00");
+    assert_eq!(element_text(&performance, "sold"), "$90.00");
     let other = browser.get(&format!("/organizer/analytics?performance={}", show.other_performance)).await;
-    assert!(text(&other).contains("data-testid=\"nothing-sold\""), "{}", text(&other));
+    assert!(body_text(&other).contains("data-testid=\"nothing-sold\""), "{}", body_text(&other));
 
     let wrong = browser.get("/organizer/analytics?from=2027-02-01&to=2027-01-01").await;
-    assert!(told(&wrong, "sales-fault").contains("before the start date"));
+    assert!(element_text(&wrong, "sales-fault").contains("before the start date"));
     assert_eq!(browser.get("/organizer/analytics?event=evt_x").await.status, 404);
-    let mut stranger = super::signed(&show.house, STRANGER, &[Role::Organizer]);
+    let mut stranger = super::signed_in_browser(&show.house, STRANGER, &[Role::Organizer]);
     assert_eq!(stranger.get(&of_event).await.status, 403);
     assert_eq!(Browser::new(&show.house).get("/organizer/analytics").await.status, 303);
 
     let table = async |language: &str| {
         let cookies = format!("marquee_access={}", browser.cookies["marquee_access"]);
-        let request = ask("GET", "/organizer/analytics.csv")
+        let request = build_request("GET", "/organizer/analytics.csv")
             .header("accept", "text/html")
             .header("accept-language", language)
             .header("cookie", cookies);
         let answer = show.house.send(request.body(Full::default()).unwrap()).await;
         assert_eq!(answer.status, 200, "{answer:?}");
         assert!(answer.header("content-disposition").contains("sales.csv"));
-        text(&answer).to_owned()
+        body_text(&answer).to_owned()
     };
     let english = table("en").await;
     assert!(english.starts_with("\u{feff}Day,Currency,Tickets sold,"), "{english}");
@@ -161,22 +162,22 @@ async fn analytics_page_shows_charts_and_exports_csv() {
 
 #[tokio::test]
 async fn all_nodes_report_the_same_sales_after_a_venue_move() {
-    let trio = Trio::open().await;
-    let on_sale = trio.sell_in(3, 2).await;
+    let trio = ThreeNodeCluster::open().await;
+    let on_sale = trio.put_on_sale_in(3, 2).await;
     let buy = async |seat: usize| {
         let wish = json!({"seats": [on_sale.seats[seat]]});
         let path = format!("/v1/performances/{}/holds", on_sale.performance);
-        let hold = trio.ask(1, "POST", &path, &wish).await.json();
+        let hold = trio.send(1, "POST", &path, &wish).await.json();
         let body = json!({
             "hold_id": hold["id"], "hold_token": hold["token"], "payment": {"method": "card_ok"},
             "email": "ada@example.com", "name": "Ada",
         });
-        let booked = trio.ask(2, "POST", "/v1/bookings", &body).await;
+        let booked = trio.send(2, "POST", "/v1/bookings", &body).await;
         assert_eq!(booked.status, 201, "{booked:?}");
     };
     let told_by = async |node: u64, tickets: i64| {
-        let read = || async { trio.ask(node, "GET", "/v1/analytics", &Value::Null).await.json() };
-        counted(read, tickets).await
+        let read = || async { trio.send(node, "GET", "/v1/analytics", &Value::Null).await.json() };
+        wait_for_report(read, tickets).await
     };
     buy(0).await;
     let first = told_by(1, 1).await;
@@ -191,6 +192,6 @@ async fn all_nodes_report_the_same_sales_after_a_venue_move() {
     let second = told_by(1, 2).await;
     assert_eq!(second["currencies"][0]["sold"], 9_000);
     // The audits compare the totals with the orders.
-    trio.audits().await;
+    trio.audit_ledgers().await;
     trio.close().await;
 }

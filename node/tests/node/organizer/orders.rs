@@ -2,17 +2,17 @@
 
 use serde_json::json;
 
-use super::organizer;
-use crate::house::Answer;
-use crate::pages::{Browser, text};
-use crate::show::Show;
+use super::organizer_browser;
+use crate::pages::{Browser, body_text};
+use crate::sales_fixture::SalesFixture;
+use crate::test_node::TestResponse;
 
 #[tokio::test]
 async fn orders_are_paginated_and_search_covers_all_pages() {
     const ORDERS: usize = 63;
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let event = show.event;
-    let seats = show.seats().await;
+    let seats = show.seat_map().await;
     let floor = seats["areas"][0]["id"].as_str().unwrap().to_owned();
     for (performance, count) in [(show.performance, ORDERS - 10), (show.other_performance, 10)] {
         let map = show.get(&format!("/v1/performances/{performance}/seats"), &[]).await.json();
@@ -28,15 +28,15 @@ async fn orders_are_paginated_and_search_covers_all_pages() {
             assert_eq!(bought.status, 201, "{bought:?}");
         }
     }
-    let mut browser = organizer(&show.house);
+    let mut browser = organizer_browser(&show.house);
     let walk = async |browser: &mut Browser<'_>, path: String| {
         let (mut ids, mut pages, mut path) = (Vec::new(), 0, path);
         loop {
             let page = browser.get(&path).await;
-            let shown = text(&page).split("data-testid=\"order\" data-id=\"").skip(1);
+            let shown = body_text(&page).split("data-testid=\"order\" data-id=\"").skip(1);
             ids.extend(shown.map(|rest| rest.split('"').next().unwrap().to_owned()));
             pages += 1;
-            let Some((before, _)) = text(&page).split_once("rel=\"next\"") else { return (ids, pages) };
+            let Some((before, _)) = body_text(&page).split_once("rel=\"next\"") else { return (ids, pages) };
             let next = before.rsplit("href=\"").next().unwrap().split('"').next().unwrap();
             path = next.replace("&#38;", "&");
         }
@@ -55,14 +55,14 @@ async fn orders_are_paginated_and_search_covers_all_pages() {
     let table = browser.get(&format!("{of_one}.csv")).await;
     assert_eq!(table.header("content-type"), "text/csv; charset=utf-8");
     assert!(table.body.starts_with("\u{feff}order,".as_bytes()), "Excel needs the byte order mark");
-    assert_eq!(tickets(&table), one, "one ticket per order");
+    assert_eq!(check_ticket_csv(&table), one, "one ticket per order");
     let table = browser.get(&format!("/organizer/events/{event}/orders.csv")).await;
-    assert_eq!(tickets(&table), all);
+    assert_eq!(check_ticket_csv(&table), all);
     show.close().await;
 }
 
 /// Checks the rows of a ticket CSV and returns their order ids. Each order has one ticket.
-fn tickets(table: &Answer) -> Vec<String> {
+fn check_ticket_csv(table: &TestResponse) -> Vec<String> {
     let mut lines = csv::Reader::from_reader(&table.body[..]);
     let names = lines.headers().unwrap().clone();
     let column = |name: &str| names.iter().position(|known| known == name).unwrap();
@@ -81,11 +81,11 @@ fn tickets(table: &Answer) -> Vec<String> {
 
 #[tokio::test]
 async fn order_is_found_by_its_booking_number() {
-    let show = Show::open().await;
+    let show = SalesFixture::open().await;
     let booked = show.book(&show.hold(&[2]).await, "card_ok").await.json();
     let number = booked["number"].as_str().unwrap();
     assert!(number.len() <= 8, "{number}");
-    let mut browser = organizer(&show.house);
+    let mut browser = organizer_browser(&show.house);
     for written in [number.to_owned(), number.to_lowercase().replace('-', "+")] {
         let found = browser.get(&format!("/organizer/orders?q={written}")).await;
         let order = booked["id"].as_str().unwrap();

@@ -5,20 +5,23 @@ use std::time::{Duration, Instant};
 use http_body_util::Full;
 use serde_json::json;
 
-use super::{filled, led_on, organizer, told, until};
-use crate::house::{ask, send};
-use crate::pages::{Browser, check_page, text};
-use crate::show::Show;
-use crate::trio::Trio;
+use super::{element_text, expect_redirect, organizer_browser, override_fields, poll_page};
+use crate::pages::{Browser, assert_page, body_text};
+use crate::sales_fixture::SalesFixture;
+use crate::test_node::{build_request, send};
+use crate::three_nodes::ThreeNodeCluster;
 
 #[tokio::test]
 async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {
-    let show = Show::open().await;
-    let mut browser = organizer(&show.house);
+    let show = SalesFixture::open().await;
+    let mut browser = organizer_browser(&show.house);
     let live = format!("/organizer/performances/{}", show.performance);
     let before = browser.get(&live).await;
-    check_page(&before, 200, "Harbour Lights");
-    assert_eq!((told(&before, "revenue"), told(&before, "free")), ("$0.00".to_owned(), "110".to_owned()));
+    assert_page(&before, 200, "Harbour Lights");
+    assert_eq!(
+        (element_text(&before, "revenue"), element_text(&before, "free")),
+        ("$0.00".to_owned(), "110".to_owned())
+    );
 
     // Two seats for Ada, one for Ben, and one on hold.
     let ada = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
@@ -29,25 +32,28 @@ async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {
     });
     let ben = show.post("/v1/bookings", &[("prefer", "wait=30")], &ben).await.json();
     show.hold(&[9]).await;
-    let page = until(&mut browser, &live, |page| told(page, "tickets-sold") == "3").await;
-    assert_eq!(told(&page, "revenue"), "$135.00");
-    assert_eq!((told(&page, "held"), told(&page, "free")), ("1".to_owned(), "106".to_owned()));
+    let page = poll_page(&mut browser, &live, |page| element_text(page, "tickets-sold") == "3").await;
+    assert_eq!(element_text(&page, "revenue"), "$135.00");
+    assert_eq!(
+        (element_text(&page, "held"), element_text(&page, "free")),
+        ("1".to_owned(), "106".to_owned())
+    );
     // The current minute may have changed since the orders were placed.
-    let minutes = told(&page, "minutes");
+    let minutes = element_text(&page, "minutes");
     let counts: Vec<u32> =
         minutes.split(|letter: char| !letter.is_ascii_digit()).filter_map(|word| word.parse().ok()).collect();
     assert!(counts[..2] == [30, 2] && counts[2] <= 2, "{minutes}");
-    let best: Vec<_> = text(&page).split("data-testid=\"category\"").collect();
+    let best: Vec<_> = body_text(&page).split("data-testid=\"category\"").collect();
     assert!(
         best[1].contains("BEST") && best[1].contains(">3</td>") && best[1].contains(">$135.00</td>"),
         "{}",
         best[1]
     );
     let event = format!("/organizer/events/{}", show.event);
-    let event = until(&mut browser, &event, |page| told(page, "tickets-sold") == "3").await;
-    assert_eq!(told(&event, "revenue"), "$135.00");
-    let desk = until(&mut browser, "/organizer", |page| text(page).contains("3 tickets")).await;
-    assert_eq!(told(&desk, "revenue"), "$135.00");
+    let event = poll_page(&mut browser, &event, |page| element_text(page, "tickets-sold") == "3").await;
+    assert_eq!(element_text(&event, "revenue"), "$135.00");
+    let desk = poll_page(&mut browser, "/organizer", |page| body_text(page).contains("3 tickets")).await;
+    assert_eq!(element_text(&desk, "revenue"), "$135.00");
 
     // Search by seat, name, e-mail address and id, in both the performance's list and the event's.
     let orders = format!("{live}/orders");
@@ -55,8 +61,8 @@ async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {
     let found = async |browser: &mut Browser<'_>, path: &str, q: &str| {
         let q: String = form_urlencoded::byte_serialize(q.as_bytes()).collect();
         let page = browser.get(&format!("{path}?q={q}")).await;
-        assert_eq!(page.status, 200, "{}", text(&page));
-        let ids = text(&page).split("data-testid=\"order\" data-id=\"").skip(1);
+        assert_eq!(page.status, 200, "{}", body_text(&page));
+        let ids = body_text(&page).split("data-testid=\"order\" data-id=\"").skip(1);
         ids.map(|rest| rest.split('"').next().unwrap().to_owned()).collect::<Vec<_>>()
     };
     let of_event = format!("/organizer/events/{}/orders", show.event);
@@ -69,42 +75,43 @@ async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {
         assert_eq!(found(&mut browser, path, "stalls row A seat 2").await, std::slice::from_ref(&ada));
         assert!(found(&mut browser, path, "nobody").await.is_empty());
         let by_number = browser.get(&format!("{path}?q={ada}")).await;
-        assert_eq!(led_on(&by_number), format!("/organizer/orders/{ada}"));
+        assert_eq!(expect_redirect(&by_number), format!("/organizer/orders/{ada}"));
     }
     let listed = browser.get(&orders).await;
-    assert!(text(&listed).contains("Ben &#60;b&#62;Brown&#60;/b&#62; 🎟"), "{}", text(&listed));
+    assert!(body_text(&listed).contains("Ben &#60;b&#62;Brown&#60;/b&#62; 🎟"), "{}", body_text(&listed));
 
     // The order page shows the booking link, in case the guest has lost it.
     let at = format!("/organizer/orders/{ada}");
     let order = browser.get(&at).await;
-    check_page(
+    assert_page(
         &order,
         200,
         "Order <span class=\"tag good\" data-testid=\"order-status\" data-status=\"booked\">Booked</span>",
     );
-    let link = text(&order).split_once("id=\"booking-link\" value=\"").unwrap().1.split('"').next().unwrap();
+    let link =
+        body_text(&order).split_once("id=\"booking-link\" value=\"").unwrap().1.split('"').next().unwrap();
     let link = link.split_once("/bookings/").unwrap().1;
     let guest = Browser::new(&show.house).get(&format!("/bookings/{link}")).await;
-    assert_eq!(led_on(&guest), format!("/bookings/{ada}"));
-    assert!(text(&order).contains("$90.00 was paid."));
+    assert_eq!(expect_redirect(&guest), format!("/bookings/{ada}"));
+    assert!(body_text(&order).contains("$90.00 was paid."));
 
     // Refund an amount. An excessive amount is a field error, the total is shown for review, and a double
     // submission refunds once.
     let refund = format!("{at}/refund");
     let much = browser.get(&format!("{refund}?review=yes&what=amount&amount=90.01&reason=Late")).await;
     assert_eq!(much.status, 422);
-    assert!(text(&much).contains("Up to $90.00 can be refunded."), "{}", text(&much));
+    assert!(body_text(&much).contains("Up to $90.00 can be refunded."), "{}", body_text(&much));
     for (amount, words) in
         [("-1", "Enter 0 or more"), ("1.0012", "at most 2 decimal places"), ("", "Enter an amount")]
     {
         let wrong =
             browser.get(&format!("{refund}?review=yes&what=amount&amount={amount}&reason=Late")).await;
-        assert!(wrong.status == 422 && text(&wrong).contains(words), "{amount}: {}", text(&wrong));
+        assert!(wrong.status == 422 && body_text(&wrong).contains(words), "{amount}: {}", body_text(&wrong));
     }
     let silent = browser.get(&format!("{refund}?review=yes&what=amount&amount=10&reason=")).await;
-    assert!(silent.status == 422 && text(&silent).contains("fault-reason"));
+    assert!(silent.status == 422 && body_text(&silent).contains("fault-reason"));
     let review = browser.get(&format!("{refund}?review=yes&what=amount&amount=10&reason=Late+start")).await;
-    assert_eq!(told(&review, "refund-total"), "$10.00");
+    assert_eq!(element_text(&review, "refund-total"), "$10.00");
     let goodwill = [
         ("what", "amount"),
         ("tickets", ""),
@@ -113,21 +120,30 @@ async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {
         ("expected", "1000"),
     ];
     let done = browser.submit(&review, &refund, &goodwill).await;
-    assert_eq!(led_on(&done), at);
-    led_on(&browser.submit(&review, &refund, &goodwill).await);
-    let order = until(&mut browser, &at, |page| {
-        text(page).contains("data-testid=\"refund\" data-status=\"settled\"")
+    assert_eq!(expect_redirect(&done), at);
+    expect_redirect(&browser.submit(&review, &refund, &goodwill).await);
+    let order = poll_page(&mut browser, &at, |page| {
+        body_text(page).contains("data-testid=\"refund\" data-status=\"settled\"")
     })
     .await;
-    assert_eq!(text(&order).matches("data-testid=\"refund\"").count(), 1);
-    assert!(text(&order).contains("A refund of $10.00 was granted.") && text(&order).contains("Late start"));
+    assert_eq!(body_text(&order).matches("data-testid=\"refund\"").count(), 1);
+    assert!(
+        body_text(&order).contains("A refund of $10.00 was granted.")
+            && body_text(&order).contains("Late start")
+    );
 
     // Refund one ticket. The refund goes ahead only if its amount matches the reviewed one.
     let choose = browser.get(&refund).await;
-    let ticket =
-        text(&choose).split_once("name=\"ticket\" value=\"").unwrap().1.split('"').next().unwrap().to_owned();
+    let ticket = body_text(&choose)
+        .split_once("name=\"ticket\" value=\"")
+        .unwrap()
+        .1
+        .split('"')
+        .next()
+        .unwrap()
+        .to_owned();
     let review = browser.get(&format!("{refund}?review=yes&what=tickets&ticket={ticket}&reason=Ill")).await;
-    assert_eq!(told(&review, "refund-total"), "$45.00");
+    assert_eq!(element_text(&review, "refund-total"), "$45.00");
     let one = [
         ("what", "tickets"),
         ("tickets", ticket.as_str()),
@@ -136,60 +152,70 @@ async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {
         ("expected", "4400"),
     ];
     let shown_again = browser.submit(&review, &refund, &one).await;
-    assert_eq!((shown_again.status.as_u16(), told(&shown_again, "refund-total")), (409, "$45.00".to_owned()));
-    let right = filled(&one, &[("expected", "4500")]);
-    led_on(&browser.submit(&review, &refund, &right).await);
+    assert_eq!(
+        (shown_again.status.as_u16(), element_text(&shown_again, "refund-total")),
+        (409, "$45.00".to_owned())
+    );
+    let right = override_fields(&one, &[("expected", "4500")]);
+    expect_redirect(&browser.submit(&review, &refund, &right).await);
     // The earlier goodwill refund is deducted from the remainder.
     let review = browser.get(&format!("{refund}?review=yes&what=all&reason=Called+off")).await;
-    assert_eq!(told(&review, "refund-total"), "$35.00");
-    let page = until(&mut browser, &live, |page| told(page, "refunded") == "$55.00").await;
-    assert_eq!((told(&page, "revenue"), told(&page, "tickets-sold")), ("$80.00".to_owned(), "2".to_owned()));
+    assert_eq!(element_text(&review, "refund-total"), "$35.00");
+    let page = poll_page(&mut browser, &live, |page| element_text(page, "refunded") == "$55.00").await;
+    assert_eq!(
+        (element_text(&page, "revenue"), element_text(&page, "tickets-sold")),
+        ("$80.00".to_owned(), "2".to_owned())
+    );
     show.close().await;
 }
 
 #[tokio::test]
 async fn every_node_shows_sales_made_at_another() {
-    let trio = Trio::open().await;
-    let on_sale = trio.sell_in(3, 2).await;
+    let trio = ThreeNodeCluster::open().await;
+    let on_sale = trio.put_on_sale_in(3, 2).await;
     let wish = json!({"seats": [on_sale.seats[12]]});
-    let hold = trio.ask(1, "POST", &format!("/v1/performances/{}/holds", on_sale.performance), &wish).await;
+    let hold = trio.send(1, "POST", &format!("/v1/performances/{}/holds", on_sale.performance), &wish).await;
     let hold = hold.json();
     let body = json!({
         "hold_id": hold["id"], "hold_token": hold["token"], "payment": {"method": "card_ok"},
         "email": "ada@example.com", "name": "Ada Adams",
     });
-    let order = trio.ask(2, "POST", "/v1/bookings", &body).await.json();
+    let order = trio.send(2, "POST", "/v1/bookings", &body).await.json();
     let order = order["id"].as_str().unwrap();
     let event = {
-        let catalog = trio.town.app(1).replica.catalog_copy().read();
+        let catalog = trio.town.app(1).replica.catalog_cache().read();
         catalog.performance(on_sale.performance).unwrap().event
     };
     for node in 1..=3 {
         let page = async |path: &str| {
-            let cookie = format!("marquee_access={}", trio.town.operator());
-            let request = ask("GET", path).header("cookie", cookie).header("accept", "text/html");
+            let cookie = format!("marquee_access={}", trio.town.operator_token());
+            let request = build_request("GET", path).header("cookie", cookie).header("accept", "text/html");
             let answer = send(trio.town.address(node), request.body(Full::default()).unwrap()).await;
-            assert_eq!(answer.status, 200, "{path} at {node}: {}", text(&answer));
+            assert_eq!(answer.status, 200, "{path} at {node}: {}", body_text(&answer));
             answer
         };
         for of in [format!("performances/{}", on_sale.performance), format!("events/{event}")] {
             let orders = page(&format!("/organizer/{of}/orders?q=ada+row+2")).await;
-            assert!(text(&orders).contains(&format!("data-id=\"{order}\"")), "{of}: {}", text(&orders));
+            assert!(
+                body_text(&orders).contains(&format!("data-id=\"{order}\"")),
+                "{of}: {}",
+                body_text(&orders)
+            );
         }
         let found = page(&format!("/organizer/orders/{order}")).await;
-        assert_eq!(told(&found, "buyer"), "Ada Adams");
+        assert_eq!(element_text(&found, "buyer"), "Ada Adams");
         let deadline = Instant::now() + Duration::from_secs(60);
         for path in
             [format!("/organizer/performances/{}", on_sale.performance), format!("/organizer/events/{event}")]
         {
             loop {
                 let counted = page(&path).await;
-                let is_counted = !text(&counted).contains("data-testid=\"counting\"");
-                if is_counted && told(&counted, "tickets-sold") == "1" {
-                    assert_eq!(told(&counted, "revenue"), "$45.00");
+                let is_counted = !body_text(&counted).contains("data-testid=\"counting\"");
+                if is_counted && element_text(&counted, "tickets-sold") == "1" {
+                    assert_eq!(element_text(&counted, "revenue"), "$45.00");
                     break;
                 }
-                assert!(Instant::now() < deadline, "{path} at {node}: {}", text(&counted));
+                assert!(Instant::now() < deadline, "{path} at {node}: {}", body_text(&counted));
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         }

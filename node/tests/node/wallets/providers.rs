@@ -23,14 +23,14 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
-use crate::house::Answer;
-use crate::town::guarded;
+use crate::test_cluster::with_timeout;
+use crate::test_node::TestResponse;
 
 pub(super) const PASS_TYPE: &str = "pass.example.tickets";
 /// A push token that the mock reports as unregistered.
-pub(super) const DEAD: &str = "dead";
+pub(super) const UNREGISTERED_TOKEN: &str = "dead";
 
-const CERTIFICATES: &str = r#"
+const CERTIFICATE_SCRIPT: &str = r#"
     make() { name=$1 subject=$2; shift 2; openssl req -x509 -nodes -days 90 -keyout $name.key -out $name.pem -subj $subject "$@"; }
     curve='-newkey ec -pkeyopt ec_paramgen_curve:P-256' leaf='-addext basicConstraints=CA:FALSE'
     make root /CN=Root $curve
@@ -43,7 +43,7 @@ const CERTIFICATES: &str = r#"
 
 /// State of the mocks: the requests they received and whether they simulate an outage.
 #[derive(Default)]
-pub(super) struct Told {
+pub(super) struct ProviderState {
     pub(super) pushes: Vec<String>,
     /// Google's classes and objects, by id.
     pub(super) resources: BTreeMap<String, Value>,
@@ -54,18 +54,18 @@ pub(super) struct Told {
     pub(super) missed: Vec<String>,
 }
 
-pub(super) struct Providers {
-    pub(super) told: watch::Sender<Told>,
+pub(super) struct MockProviders {
+    pub(super) told: watch::Sender<ProviderState>,
     /// Node settings that point at these mocks.
     pub(super) toml: String,
     pub(super) folder: TempDir,
     _serving: JoinSet<()>,
 }
 
-impl Providers {
+impl MockProviders {
     pub(super) async fn start(recheck: &str) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        shell(folder.path(), CERTIFICATES);
+        run_shell(folder.path(), CERTIFICATE_SCRIPT);
         let apple = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let google = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (push, api, at) =
@@ -79,15 +79,15 @@ impl Providers {
              service_url = 'https://tickets.example'\npush_url = 'https://{push}'\npush_authority.file = '{at}/root.pem'\n\
              [cluster.wallets.google]\nissuer = '33'\nservice_account.file = '{at}/google.json'\nurl = 'http://{api}'"
         );
-        let told = watch::Sender::new(Told::default());
+        let told = watch::Sender::new(ProviderState::default());
         let (telling, keys) = (told.clone(), folder.path().to_owned());
         let router = Router::new().fallback(move |request: Parts, body: String| {
             let mut answer = (500, Value::Null);
-            telling.send_modify(|told| answer = told.answer(&keys, &request, &body));
+            telling.send_modify(|told| answer = told.handle_request(&keys, &request, &body));
             std::future::ready((StatusCode::from_u16(answer.0).unwrap(), axum::Json(answer.1)))
         });
         let mut serving = JoinSet::new();
-        serving.spawn(serve_tls(apple, acceptor(folder.path()), router.clone()));
+        serving.spawn(serve_tls(apple, tls_acceptor(folder.path()), router.clone()));
         serving.spawn(async { axum::serve(google, router).await.unwrap() });
         Self { told, toml, folder, _serving: serving }
     }
@@ -96,15 +96,15 @@ impl Providers {
         Settings::parse(&self.toml, "wallets.toml").unwrap()
     }
 
-    pub(super) async fn until(&self, what: &str, is_so: impl FnMut(&Told) -> bool) {
-        drop(guarded(what, self.told.subscribe().wait_for(is_so)).await.unwrap());
+    pub(super) async fn wait_until(&self, what: &str, is_so: impl FnMut(&ProviderState) -> bool) {
+        drop(with_timeout(what, self.told.subscribe().wait_for(is_so)).await.unwrap());
     }
 
     /// Verifies a pass archive's signature chain and manifest, and returns its `pass.json`.
-    pub(super) fn open(&self, answer: &Answer) -> Value {
+    pub(super) fn verify_pass(&self, answer: &TestResponse) -> Value {
         assert_eq!(answer.header("content-type"), "application/vnd.apple.pkpass", "{answer:?}");
         let unpacked = tempfile::tempdir_in(&self.folder).unwrap();
-        let run = |script| shell(unpacked.path(), script);
+        let run = |script| run_shell(unpacked.path(), script);
         std::fs::write(unpacked.path().join("pass.zip"), &answer.body).unwrap();
         run("unzip -q pass.zip; rm pass.zip; test -s icon.png");
         let manifest = run(
@@ -118,9 +118,9 @@ impl Providers {
     }
 
     /// Returns the id of the object that a Google save link adds.
-    pub(super) fn saved_by(&self, link: &str) -> String {
+    pub(super) fn saved_object_id(&self, link: &str) -> String {
         let claims =
-            verified(self.folder.path(), link.strip_prefix("https://pay.google.com/gp/v/save/").unwrap());
+            verify_jwt(self.folder.path(), link.strip_prefix("https://pay.google.com/gp/v/save/").unwrap());
         assert!(
             link.len() < 1_800 && claims["aud"] == "google" && claims["typ"] == "savetowallet",
             "{claims}"
@@ -128,13 +128,13 @@ impl Providers {
         claims["payload"]["eventTicketObjects"][0]["id"].as_str().unwrap().to_owned()
     }
 
-    pub(super) fn resource(&self, id: &str) -> Value {
+    pub(super) fn google_resource(&self, id: &str) -> Value {
         self.told.borrow().resources[id].clone()
     }
 }
 
-impl Told {
-    fn answer(&mut self, keys: &Path, request: &Parts, body: &str) -> (u16, Value) {
+impl ProviderState {
+    fn handle_request(&mut self, keys: &Path, request: &Parts, body: &str) -> (u16, Value) {
         let path = request.uri.path();
         if self.is_out {
             self.missed.push(path.to_owned());
@@ -144,21 +144,25 @@ impl Told {
             assert_eq!((request.version, request.method.as_str(), body), (Version::HTTP_2, "POST", "{}"));
             assert_eq!(request.headers["apns-topic"], PASS_TYPE);
             self.pushes.push(token.to_owned());
-            return if token == DEAD { (410, json!({"reason": "Unregistered"})) } else { (200, Value::Null) };
+            return if token == UNREGISTERED_TOKEN {
+                (410, json!({"reason": "Unregistered"}))
+            } else {
+                (200, Value::Null)
+            };
         }
         if path == "/token" {
             let form: BTreeMap<_, _> = form_urlencoded::parse(body.as_bytes()).collect();
             assert_eq!(form["grant_type"], "urn:ietf:params:oauth:grant-type:jwt-bearer");
-            assert_eq!(verified(keys, &form["assertion"])["aud"], request.uri.to_string());
+            assert_eq!(verify_jwt(keys, &form["assertion"])["aud"], request.uri.to_string());
             self.tokens += 1;
             return (200, json!({"access_token": "let-in", "expires_in": 3_599}));
         }
         assert_eq!(request.headers["authorization"], "Bearer let-in");
         let path = path.strip_prefix("/walletobjects/v1/eventTicket").unwrap();
-        self.rest(request.method.as_str(), path, &serde_json::from_str(body).unwrap_or_default())
+        self.handle_google_api(request.method.as_str(), path, &serde_json::from_str(body).unwrap_or_default())
     }
 
-    fn rest(&mut self, method: &str, path: &str, body: &Value) -> (u16, Value) {
+    fn handle_google_api(&mut self, method: &str, path: &str, body: &Value) -> (u16, Value) {
         let (kind, id) = path.split_once('/').unwrap_or_else(|| (path, body["id"].as_str().unwrap()));
         let is_whole = match kind {
             "Class" => body["reviewStatus"] == "UNDER_REVIEW",
@@ -183,16 +187,16 @@ impl Told {
 }
 
 /// Verifies that the service account signed a JWT, and returns its claims.
-fn verified(keys: &Path, jwt: &str) -> Value {
+fn verify_jwt(keys: &Path, jwt: &str) -> Value {
     let decoded = |part: &str| BASE64URL_NOPAD.decode(part.as_bytes()).unwrap();
     let ((signed, signature), folder) = (jwt.rsplit_once('.').unwrap(), tempfile::tempdir_in(keys).unwrap());
     std::fs::write(folder.path().join("signed"), signed).unwrap();
     std::fs::write(folder.path().join("signature"), decoded(signature)).unwrap();
-    shell(folder.path(), "openssl sha256 -prverify ../google.key -signature signature signed");
+    run_shell(folder.path(), "openssl sha256 -prverify ../google.key -signature signature signed");
     serde_json::from_slice(&decoded(signed.split_once('.').unwrap().1)).unwrap()
 }
 
-fn acceptor(keys: &Path) -> TlsAcceptor {
+fn tls_acceptor(keys: &Path) -> TlsAcceptor {
     let certificate = |name| CertificateDer::from_pem_file(keys.join(name)).unwrap();
     let (mut roots, ring) =
         (rustls::RootCertStore::empty(), Arc::new(rustls::crypto::ring::default_provider()));
@@ -218,7 +222,7 @@ async fn serve_tls(listener: TcpListener, tls: TlsAcceptor, router: Router) {
     }
 }
 
-pub(super) fn shell(folder: &Path, script: &str) -> String {
+pub(super) fn run_shell(folder: &Path, script: &str) -> String {
     let output = Command::new("sh").args(["-ec", script]).current_dir(folder).output().unwrap();
     assert!(output.status.success(), "{script}: {output:?}");
     String::from_utf8(output.stdout).unwrap()

@@ -2,20 +2,21 @@
 
 use serde_json::{Value, json};
 
-use crate::pass::{Field, Pass, local};
+use crate::pass::{Pass, PassField, format_local_time};
 
-pub(super) fn of(pass: &Pass) -> Value {
+pub(super) fn build_pass_json(pass: &Pass) -> Value {
     let occasion = &pass.occasion;
     let place = [("section", &pass.section), ("row", &pass.row), ("seat", &pass.seat)];
-    let place: Value = place.into_iter().filter_map(|(key, part)| Some(field(key, part.as_ref()?))).collect();
+    let place: Value =
+        place.into_iter().filter_map(|(key, part)| Some(field_json(key, part.as_ref()?))).collect();
     let address = json!({"key": "address", "label": occasion.venue, "value": occasion.address});
-    let notes = pass.notes.iter().enumerate().map(|(nth, note)| field(&format!("note-{nth}"), note));
-    let mut status = field("status", &pass.status);
+    let notes = pass.notes.iter().enumerate().map(|(nth, note)| field_json(&format!("note-{nth}"), note));
+    let mut status = field_json("status", &pass.status);
     status["changeMessage"] = "%@".into();
     let start = json!({
         "key": "start",
         "label": pass.start_label,
-        "value": local(&occasion.starts_at),
+        "value": format_local_time(&occasion.starts_at),
         "dateStyle": "PKDateStyleMedium",
         "timeStyle": "PKDateStyleShort",
         // Show the venue's local time, wherever the phone is.
@@ -32,7 +33,7 @@ pub(super) fn of(pass: &Pass) -> Value {
         "backgroundColor": "rgb(156, 28, 60)",
         "foregroundColor": "rgb(255, 255, 255)",
         "labelColor": "rgb(255, 222, 230)",
-        "expirationDate": local(&occasion.expires_at),
+        "expirationDate": format_local_time(&occasion.expires_at),
         "voided": pass.code.is_none(),
         // A shared copy would have the same code. Tickets are transferred on their page instead.
         "sharingProhibited": true,
@@ -45,13 +46,13 @@ pub(super) fn of(pass: &Pass) -> Value {
         },
     });
     if let Some(code) = &pass.code {
-        document["relevantDate"] = local(&occasion.starts_at).into();
+        document["relevantDate"] = format_local_time(&occasion.starts_at).into();
         document["barcodes"] =
             json!([{"format": "PKBarcodeFormatQR", "message": code, "messageEncoding": "iso-8859-1"}]);
     }
     document
 }
 
-fn field(key: &str, field: &Field) -> Value {
+fn field_json(key: &str, field: &PassField) -> Value {
     json!({"key": key, "label": field.label, "value": field.value})
 }

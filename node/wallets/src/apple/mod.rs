@@ -11,13 +11,13 @@ use http::{Request, StatusCode};
 use hyper_rustls::ConfigBuilderExt;
 use jiff::Timestamp;
 use marquee_config::{AppleWallet, PublicUrl};
-use marquee_print::picture::icon;
+use marquee_print::link_preview::render_icon;
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use serde_json::Value;
-use signer::Signer;
+use signer::PassSigner;
 
 use crate::client::{self, Client};
 use crate::{Pass, SetupError, WalletError};
@@ -25,8 +25,8 @@ use crate::{Pass, SetupError, WalletError};
 const PUSH_URL: &str = "https://api.push.apple.com";
 
 /// Creates passes of one pass type and sends update notifications to phones.
-pub struct Apple {
-    signer: Signer,
+pub struct AppleWalletClient {
+    signer: PassSigner,
     icons: [(&'static str, Vec<u8>); 3],
     service_url: String,
     push_url: String,
@@ -35,30 +35,35 @@ pub struct Apple {
 
 /// The result of a push notification.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Pushed {
+pub enum PushOutcome {
     /// The push service accepted it.
     Taken,
     /// The device token is permanently invalid.
     Gone,
 }
 
-impl Apple {
+impl AppleWalletClient {
     pub(crate) fn new(settings: &AppleWallet) -> Result<Self, SetupError> {
-        let signer = Signer::read(settings.certificates.read()?.expose(), settings.key.read()?.expose())?;
+        let signer =
+            PassSigner::from_pem(settings.certificates.read()?.expose(), settings.key.read()?.expose())?;
         let tls = match &settings.push_authority {
-            None => client::tls()?.with_webpki_roots(),
+            None => client::tls_config_builder()?.with_webpki_roots(),
             Some(source) => {
                 let root = CertificateDer::from_pem_slice(source.read()?.expose().as_bytes());
                 let mut roots = RootCertStore::empty();
                 roots
                     .add(root.map_err(|_no_pem| SetupError::Unfit("apple.push_authority must be in PEM"))?)?;
-                client::tls()?.with_root_certificates(roots)
+                client::tls_config_builder()?.with_root_certificates(roots)
             }
         };
         Ok(Self {
             client: Client::new(tls.with_client_auth_cert(signer.chain.clone(), signer.key.der.clone_key())?),
             signer,
-            icons: [("icon.png", icon(29)?), ("icon@2x.png", icon(58)?), ("icon@3x.png", icon(87)?)],
+            icons: [
+                ("icon.png", render_icon(29)?),
+                ("icon@2x.png", render_icon(58)?),
+                ("icon@3x.png", render_icon(87)?),
+            ],
             service_url: settings.service_url.to_string(),
             push_url: settings.push_url.as_ref().map_or(PUSH_URL, PublicUrl::as_str).to_owned(),
         })
@@ -88,7 +93,7 @@ impl Apple {
         token: &str,
         now: Timestamp,
     ) -> Result<Vec<u8>, WalletError> {
-        let mut document = layout::of(pass);
+        let mut document = layout::build_pass_json(pass);
         document["passTypeIdentifier"] = self.pass_type().into();
         document["teamIdentifier"] = self.signer.team.as_str().into();
         document["webServiceURL"] = format!("{}{service_path}", self.service_url).into();
@@ -99,26 +104,27 @@ impl Apple {
         let hash = |bytes: &[u8]| HEXLOWER.encode(digest(&SHA1_FOR_LEGACY_USE_ONLY, bytes).as_ref());
         let manifest: Value = files.iter().map(|(name, bytes)| (*name, hash(bytes))).collect();
         let manifest = manifest.to_string().into_bytes();
-        files.extend([("signature", self.signer.detached(&manifest, now)?), ("manifest.json", manifest)]);
-        Ok(zipped(&files)?)
+        files
+            .extend([("signature", self.signer.sign_detached(&manifest, now)?), ("manifest.json", manifest)]);
+        Ok(zip_files(&files)?)
     }
 
     /// Prompts a phone to check for changed passes. `token` is the hexadecimal device token.
     ///
     /// # Errors
     /// Fails if the push service did not accept the request. A retry may succeed.
-    pub async fn push(&self, token: &str) -> Result<Pushed, WalletError> {
+    pub async fn push(&self, token: &str) -> Result<PushOutcome, WalletError> {
         let request = Request::post(format!("{}/3/device/{token}", self.push_url))
             .header("apns-topic", self.pass_type());
         let answer = self.client.send(request, "{}".to_owned()).await?;
         if answer.status == StatusCode::GONE || answer.body["reason"] == "BadDeviceToken" {
-            return Ok(Pushed::Gone);
+            return Ok(PushOutcome::Gone);
         }
-        answer.accepted().map(|_empty| Pushed::Taken)
+        answer.into_success_body().map(|_empty| PushOutcome::Taken)
     }
 }
 
-fn zipped(files: &[(&str, Vec<u8>)]) -> io::Result<Vec<u8>> {
+fn zip_files(files: &[(&str, Vec<u8>)]) -> io::Result<Vec<u8>> {
     let mut zip = rawzip::ZipArchiveWriter::new(Vec::new());
     for (name, bytes) in files {
         let file = zip.new_file(*name).compression_method(rawzip::CompressionMethod::DEFLATE);

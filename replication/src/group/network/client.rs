@@ -19,16 +19,19 @@ use openraft::{BasicNode, OptionalSend, RPCTypes};
 use parking_lot::Mutex;
 
 use super::super::GroupOptions;
-use super::super::consensus::{CommittedLeader, Consensus, ConsensusLogId, ConsensusVote};
-use super::super::snapshot::{GroupSnapshot, SendError, send};
-use super::super::state::Marks;
-use super::wire::{Answer, Ask, Asked, CALL, Garbage, Question, WirePoint, WireVote, opening, read_message};
-use super::{GroupNetwork, Unanswered, appends};
+use super::super::consensus::{CommittedLeaderId, Consensus, ConsensusLogId, ConsensusVote};
+use super::super::snapshot::{GroupSnapshot, SendError, send_snapshot};
+use super::super::state::GroupStatus;
+use super::wire::{
+    CALL_STREAM_TAG, GroupRequest, GroupResponse, InvalidMessage, RequestBody, SentAppend, WireLogId,
+    WireVote, decode_message, encode_first_frame,
+};
+use super::{GroupNetwork, PeerCallError, appends};
 use crate::identity::{GroupId, NodeId};
 use crate::transport::TransportError;
 
 /// Creates a group's Raft clients, one for each peer.
-pub(in crate::group) struct Peers {
+pub(in crate::group) struct PeerClientFactory {
     network: Arc<GroupNetwork>,
     group: GroupId,
     node: NodeId,
@@ -36,19 +39,19 @@ pub(in crate::group) struct Peers {
     patience: Duration,
     /// The delay before retrying an unreachable peer.
     pause: Duration,
-    marks: Arc<Marks>,
+    marks: Arc<GroupStatus>,
 }
 
 /// A group's Raft client for one peer.
-pub(in crate::group) struct Peer {
+pub(in crate::group) struct PeerClient {
     network: Arc<GroupNetwork>,
     group: GroupId,
     node: NodeId,
     peer: NodeId,
     patience: Duration,
     pause: Duration,
-    marks: Arc<Marks>,
-    way: Way,
+    marks: Arc<GroupStatus>,
+    way: AppendMode,
     /// The last entry that the peer acknowledged.
     acked: Mutex<Option<ConsensusLogId>>,
     /// Whether the loss of acknowledged entries by this peer has been logged.
@@ -57,31 +60,31 @@ pub(in crate::group) struct Peer {
 
 /// How appends are sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Way {
+enum AppendMode {
     /// On a dedicated stream.
     Stream,
     /// Batched with the heartbeats of other groups.
     Beats,
 }
 
-impl Peers {
+impl PeerClientFactory {
     pub(in crate::group) fn new(
         network: &Arc<GroupNetwork>,
-        marks: &Arc<Marks>,
+        marks: &Arc<GroupStatus>,
         options: &GroupOptions,
     ) -> Self {
         Self {
             network: Arc::clone(network),
             group: options.id,
             node: options.node,
-            patience: options.patience(),
+            patience: options.response_timeout(),
             pause: options.timeouts.heartbeat,
             marks: Arc::clone(marks),
         }
     }
 
-    fn peer(&self, peer: NodeId, way: Way) -> Peer {
-        Peer {
+    fn create_client(&self, peer: NodeId, way: AppendMode) -> PeerClient {
+        PeerClient {
             network: Arc::clone(&self.network),
             group: self.group,
             node: self.node,
@@ -96,74 +99,79 @@ impl Peers {
     }
 }
 
-impl RaftNetworkFactory<Consensus> for Peers {
-    type Network = Peer;
+impl RaftNetworkFactory<Consensus> for PeerClientFactory {
+    type Network = PeerClient;
 
-    async fn new_client(&mut self, target: NodeId, _node: &BasicNode) -> Peer {
-        self.peer(target, Way::Stream)
+    async fn new_client(&mut self, target: NodeId, _node: &BasicNode) -> PeerClient {
+        self.create_client(target, AppendMode::Stream)
     }
 
-    async fn new_heartbeat_client(&mut self, target: NodeId, _node: &BasicNode) -> Peer {
-        self.peer(target, Way::Beats)
+    async fn new_heartbeat_client(&mut self, target: NodeId, _node: &BasicNode) -> PeerClient {
+        self.create_client(target, AppendMode::Beats)
     }
 }
 
-impl Peer {
-    fn error(&self, why: &Unanswered, action: RPCTypes, timeout: Duration) -> RPCError<Consensus> {
-        if let Unanswered::Transport(TransportError::Late { .. }) = why {
+impl PeerClient {
+    fn to_rpc_error(&self, why: &PeerCallError, action: RPCTypes, timeout: Duration) -> RPCError<Consensus> {
+        if let PeerCallError::Transport(TransportError::Late { .. }) = why {
             return Timeout { action, id: self.node, target: self.peer, timeout }.into();
         }
         Unreachable::new(why).into()
     }
 
-    async fn ask(&self, ask: Ask, deadline: Duration) -> Result<Answer, Unanswered> {
-        let question = Question { group: self.group.0, ask };
-        let answer = self.network.call(self.peer, opening(CALL, &question), deadline).await?;
-        match read_message(&answer)? {
-            Answer::Refused(refusal) => Err(refusal.into()),
-            answer @ (Answer::Vote { .. }
-            | Answer::HandOver { .. }
-            | Answer::Digest(_)
-            | Answer::Renewal { .. }
-            | Answer::Behind { .. }) => Ok(answer),
+    async fn send_request(
+        &self,
+        ask: RequestBody,
+        deadline: Duration,
+    ) -> Result<GroupResponse, PeerCallError> {
+        let question = GroupRequest { group: self.group.0, ask };
+        let answer =
+            self.network.call(self.peer, encode_first_frame(CALL_STREAM_TAG, &question), deadline).await?;
+        match decode_message(&answer)? {
+            GroupResponse::Refused(refusal) => Err(refusal.into()),
+            answer @ (GroupResponse::Vote { .. }
+            | GroupResponse::HandOver { .. }
+            | GroupResponse::Digest(_)
+            | GroupResponse::Renewal { .. }
+            | GroupResponse::Behind { .. }) => Ok(answer),
         }
     }
 
-    async fn ask_vote(
+    async fn request_vote(
         &self,
-        ask: Ask,
+        ask: RequestBody,
         deadline: Duration,
     ) -> Result<VoteResponse<Consensus>, RPCError<Consensus>> {
-        let answer = self.ask(ask, deadline).await.and_then(|answer| match answer {
-            Answer::Vote { vote, last, granted } => {
-                Ok(VoteResponse::new(vote.read()?, last.map(WirePoint::read), granted))
+        let answer = self.send_request(ask, deadline).await.and_then(|answer| match answer {
+            GroupResponse::Vote { vote, last, granted } => {
+                Ok(VoteResponse::new(vote.to_vote()?, last.map(WireLogId::to_log_id), granted))
             }
-            Answer::HandOver { .. }
-            | Answer::Digest(_)
-            | Answer::Renewal { .. }
-            | Answer::Behind { .. }
-            | Answer::Refused(_) => Err(Garbage::Contradiction.into()),
+            GroupResponse::HandOver { .. }
+            | GroupResponse::Digest(_)
+            | GroupResponse::Renewal { .. }
+            | GroupResponse::Behind { .. }
+            | GroupResponse::Refused(_) => Err(InvalidMessage::Contradiction.into()),
         });
-        answer.map_err(|why| self.error(&why, RPCTypes::Vote, deadline))
+        answer.map_err(|why| self.to_rpc_error(&why, RPCTypes::Vote, deadline))
     }
 
     /// Passes a response through, unless it shows that the peer lost entries that it had acknowledged. Raft
     /// relies on replicas keeping their entries, so such a peer is treated as unreachable.
-    fn check(
+    fn check_log_loss(
         &self,
         answer: StreamAppendResult<Consensus>,
-    ) -> Result<StreamAppendResult<Consensus>, Unanswered> {
+    ) -> Result<StreamAppendResult<Consensus>, PeerCallError> {
         let mut acked = self.acked.lock();
         match &answer {
             Ok(upto) => *acked = (*acked).max(*upto),
             // A conflict at an acknowledged entry means that the peer lost it. This holds for any conflict on
             // a heartbeat, because heartbeats refer only to acknowledged entries.
-            Err(StreamAppendError::Conflict(at)) if self.way == Way::Beats || Some(*at) <= *acked => {
+            Err(StreamAppendError::Conflict(at)) if self.way == AppendMode::Beats || Some(*at) <= *acked => {
                 if !self.is_told.swap(true, Ordering::Relaxed) {
                     let (group, peer) = (self.group, self.peer);
-                    tracing::error!(%group, %peer, "{}", Unanswered::Reverted);
+                    tracing::error!(%group, %peer, "{}", PeerCallError::Reverted);
                 }
-                return Err(Unanswered::Reverted);
+                return Err(PeerCallError::Reverted);
             }
             Err(StreamAppendError::Conflict(_) | StreamAppendError::HigherVote(_)) => {}
         }
@@ -171,19 +179,22 @@ impl Peer {
     }
 
     /// Sends one append, batched with the heartbeats of other groups.
-    async fn beat(
+    async fn send_heartbeat(
         &self,
         request: &AppendEntriesRequest<Consensus>,
         deadline: Duration,
     ) -> Result<StreamAppendResult<Consensus>, RPCError<Consensus>> {
-        let said =
-            self.network.say(self.peer, self.group, super::wire::append_frame(request), deadline).await;
-        let answer = said.and_then(|answer| self.check(answer.read(&Asked::new(request))??));
-        answer.map_err(|why| self.error(&why, RPCTypes::AppendEntries, deadline))
+        let said = self
+            .network
+            .send_heartbeat(self.peer, self.group, super::wire::encode_append(request), deadline)
+            .await;
+        let answer =
+            said.and_then(|answer| self.check_log_loss(answer.to_append_result(&SentAppend::new(request))??));
+        answer.map_err(|why| self.to_rpc_error(&why, RPCTypes::AppendEntries, deadline))
     }
 }
 
-impl RaftNetworkV2<Consensus> for Peer {
+impl RaftNetworkV2<Consensus> for PeerClient {
     type SnapshotData = GroupSnapshot;
 
     async fn append_entries(
@@ -191,7 +202,7 @@ impl RaftNetworkV2<Consensus> for Peer {
         rpc: AppendEntriesRequest<Consensus>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<Consensus>, RPCError<Consensus>> {
-        Ok(match self.beat(&rpc, option.soft_ttl()).await? {
+        Ok(match self.send_heartbeat(&rpc, option.soft_ttl()).await? {
             Ok(_upto) => AppendEntriesResponse::Success,
             Err(StreamAppendError::Conflict(_)) => AppendEntriesResponse::Conflict,
             Err(StreamAppendError::HigherVote(vote)) => AppendEntriesResponse::HigherVote(vote),
@@ -213,28 +224,30 @@ impl RaftNetworkV2<Consensus> for Peer {
         S: Stream<Item = AppendEntriesRequest<Consensus>> + OptionalSend + Unpin + 'static,
     {
         let peer = &*self;
-        if peer.way == Way::Beats {
+        if peer.way == AppendMode::Beats {
             // Use Raft's hard timeout, after which Raft discards the response anyway.
             let deadline = option.hard_ttl();
             let answers = stream::once(async move {
                 let request = input.next().await?;
-                Some(peer.beat(&request, deadline).await)
+                Some(peer.send_heartbeat(&request, deadline).await)
             });
             let answers: BoxStream<'s, _> = answers.filter_map(async |answer| answer).boxed();
             return async move { Ok(answers) }.boxed();
         }
         async move {
-            let error = |why: &Unanswered| peer.error(why, RPCTypes::AppendEntries, peer.patience);
+            let error = |why: &PeerCallError| peer.to_rpc_error(why, RPCTypes::AppendEntries, peer.patience);
             // Wait for the first request before connecting, because it arrives only after Raft's backoff.
             // Otherwise a peer that is down would be retried in a busy loop.
             let Some(first) = input.next().await else { return Ok(stream::empty().boxed()) };
             let input = stream::iter([first]).chain(input);
             peer.network.count_append_stream();
-            let opened = appends::open(&peer.network, peer.peer, peer.group, peer.patience).await;
+            let opened = appends::open_stream(&peer.network, peer.peer, peer.group, peer.patience).await;
             let stream = opened.map_err(|why| error(&why))?;
-            let answers = appends::run(stream, peer.peer, input, peer.patience);
+            let answers = appends::pipeline_appends(stream, peer.peer, input, peer.patience);
             let answers: BoxStream<'s, _> = answers
-                .map(move |answer| answer.and_then(|answer| peer.check(answer)).map_err(|why| error(&why)))
+                .map(move |answer| {
+                    answer.and_then(|answer| peer.check_log_loss(answer)).map_err(|why| error(&why))
+                })
                 .boxed();
             Ok(answers)
         }
@@ -246,7 +259,7 @@ impl RaftNetworkV2<Consensus> for Peer {
         rpc: VoteRequest<Consensus>,
         option: RPCOption,
     ) -> Result<VoteResponse<Consensus>, RPCError<Consensus>> {
-        self.ask_vote(Ask::vote(&rpc), option.soft_ttl()).await
+        self.request_vote(RequestBody::from_vote(&rpc), option.soft_ttl()).await
     }
 
     async fn pre_vote(
@@ -254,17 +267,17 @@ impl RaftNetworkV2<Consensus> for Peer {
         rpc: VoteRequest<Consensus>,
         option: RPCOption,
     ) -> Result<VoteResponse<Consensus>, RPCError<Consensus>> {
-        self.ask_vote(Ask::pre_vote(&rpc), option.soft_ttl()).await
+        self.request_vote(RequestBody::from_pre_vote(&rpc), option.soft_ttl()).await
     }
 
     async fn full_snapshot(
         &mut self,
         vote: ConsensusVote,
-        snapshot: Snapshot<CommittedLeader, NodeId, BasicNode, GroupSnapshot>,
+        snapshot: Snapshot<CommittedLeaderId, NodeId, BasicNode, GroupSnapshot>,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<Consensus>, StreamingError<Consensus>> {
-        let unreachable = |why: &Unanswered| StreamingError::Unreachable(Unreachable::new(why));
+        let unreachable = |why: &PeerCallError| StreamingError::Unreachable(Unreachable::new(why));
         let GroupSnapshot::Export(export) = snapshot.snapshot else {
             return Err(Unreachable::from_string("there is no snapshot to send").into());
         };
@@ -275,12 +288,12 @@ impl RaftNetworkV2<Consensus> for Peer {
             // Wait until this state has been compared with the other voters. The receiver lacks the log and
             // cannot verify the state, so sending a diverged state could give that state a majority. If too
             // few voters respond in time, send the state anyway, because no other is available.
-            let _ = tokio::time::timeout(self.patience, accord.compared(at)).await;
-            if !accord.may_give(self.node) {
+            let _ = tokio::time::timeout(self.patience, accord.wait_until_compared(at)).await;
+            if !accord.may_send_state(self.node) {
                 tracing::trace!(target: "probe", snapshot_withheld = true);
                 return None;
             }
-            Some(send(transport.as_ref(), self.peer, self.group, &vote, export, self.patience).await)
+            Some(send_snapshot(transport.as_ref(), self.peer, self.group, &vote, export, self.patience).await)
         };
         let sent = tokio::select! {
             biased;
@@ -301,21 +314,21 @@ impl RaftNetworkV2<Consensus> for Peer {
         req: TransferLeaderRequest<Consensus>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<Consensus>, RPCError<Consensus>> {
-        let ask = Ask::HandOver {
+        let ask = RequestBody::HandOver {
             from_leader: WireVote::new(req.from_leader()),
             to: req.to_node_id().0,
-            last: req.last_log_id().map(WirePoint::new),
+            last: req.last_log_id().map(WireLogId::new),
         };
         let deadline = option.soft_ttl();
-        let answer = self.ask(ask, deadline).await.and_then(|answer| match answer {
-            Answer::HandOver { taken } => Ok(taken),
-            Answer::Vote { .. }
-            | Answer::Digest(_)
-            | Answer::Renewal { .. }
-            | Answer::Behind { .. }
-            | Answer::Refused(_) => Err(Garbage::Contradiction.into()),
+        let answer = self.send_request(ask, deadline).await.and_then(|answer| match answer {
+            GroupResponse::HandOver { taken } => Ok(taken),
+            GroupResponse::Vote { .. }
+            | GroupResponse::Digest(_)
+            | GroupResponse::Renewal { .. }
+            | GroupResponse::Behind { .. }
+            | GroupResponse::Refused(_) => Err(InvalidMessage::Contradiction.into()),
         });
-        let taken = answer.map_err(|why| self.error(&why, RPCTypes::TransferLeader, deadline))?;
+        let taken = answer.map_err(|why| self.to_rpc_error(&why, RPCTypes::TransferLeader, deadline))?;
         let refused =
             || TransferLeaderError::LogNotFlushed { expected: req.last_log_id().copied(), actual: None };
         Ok(if taken { Ok(()) } else { Err(refused()) })

@@ -9,12 +9,12 @@
 //! inconsistent, or claim another sender are rejected, counted, and logged at debug level.
 
 mod appends;
-mod asking;
-mod beats;
 mod client;
+mod heartbeats;
+mod peer_requests;
 mod replica;
-mod serving;
-mod waiting;
+mod server;
+mod stateless_replica;
 pub(super) mod wire;
 
 use std::collections::BTreeMap;
@@ -27,24 +27,24 @@ use bytes::Bytes;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::{Notify, mpsc};
 
-use self::beats::Beat;
-pub(super) use self::client::Peers;
-pub(super) use self::replica::{OpenReplica, Replica};
-pub(super) use self::waiting::WaitingReplica;
+pub(super) use self::client::PeerClientFactory;
+use self::heartbeats::Heartbeat;
+pub(super) use self::replica::{ActiveReplica, Replica};
+pub(super) use self::stateless_replica::StatelessReplica;
 use crate::identity::{GroupId, NodeId};
-use crate::transport::{Kind, Switch, Transport, TransportError, call};
+use crate::transport::{Dispatcher, TrafficKind, Transport, TransportError, call};
 
-type OnUnknown = Arc<dyn Fn(GroupId, NodeId) + Send + Sync>;
+type UnknownGroupCallback = Arc<dyn Fn(GroupId, NodeId) + Send + Sync>;
 
 /// Connects a node's groups to their peers. Each node has one.
 pub struct GroupNetwork {
     transport: Option<Arc<dyn Transport>>,
-    open: RwLock<BTreeMap<GroupId, Open>>,
+    open: RwLock<BTreeMap<GroupId, RegisteredGroup>>,
     /// Notified when `open` changes.
     changed: Arc<Notify>,
-    on_unknown: RwLock<Option<OnUnknown>>,
+    on_unknown: RwLock<Option<UnknownGroupCallback>>,
     /// The heartbeat queue of each peer.
-    beats: Mutex<BTreeMap<NodeId, mpsc::Sender<Beat>>>,
+    beats: Mutex<BTreeMap<NodeId, mpsc::Sender<Heartbeat>>>,
     is_beating: Mutex<bool>,
     refused: AtomicU64,
     beat_count: AtomicU64,
@@ -69,22 +69,22 @@ pub struct GroupNetworkMetrics {
 }
 
 #[derive(Clone)]
-struct Open {
+struct RegisteredGroup {
     replica: Arc<dyn Replica>,
     heartbeat_interval: Duration,
 }
 
 /// An error calling a peer.
 #[derive(Clone, Debug, thiserror::Error)]
-enum Unanswered {
+enum PeerCallError {
     #[error("this node has no cluster network")]
     Alone,
     #[error(transparent)]
     Transport(#[from] TransportError),
     #[error("invalid response from the peer: {0}")]
-    Garbage(#[from] wire::Garbage),
+    Garbage(#[from] wire::InvalidMessage),
     #[error("the peer rejected the request: {0}")]
-    Refused(#[from] wire::Refusal),
+    Refused(#[from] wire::PeerRejection),
     #[error(
         "a replica lost log entries that it had acknowledged and is treated as unreachable; a node that \
          lost its files must rejoin under a new node id"
@@ -96,19 +96,19 @@ impl GroupNetwork {
     /// Creates a node's group network. It registers for consensus and snapshot streams on `switch` and routes
     /// them to the open groups, which reach their peers through `transport`.
     #[must_use]
-    pub fn new(transport: Arc<dyn Transport>, switch: &Switch) -> Arc<Self> {
-        let network = Arc::new(Self::with(Some(transport)));
+    pub fn new(transport: Arc<dyn Transport>, switch: &Dispatcher) -> Arc<Self> {
+        let network = Arc::new(Self::from_transport(Some(transport)));
         // The switch outlives the node's components and must not keep them alive.
         let weak = Arc::downgrade(&network);
-        switch.on_stream(Kind::Consensus, move |from, stream| {
+        switch.on_stream(TrafficKind::Consensus, move |from, stream| {
             if let Some(network) = Weak::upgrade(&weak) {
-                tokio::spawn(serving::serve(network, from, stream));
+                tokio::spawn(server::serve_consensus(network, from, stream));
             }
         });
         let weak = Arc::downgrade(&network);
-        switch.on_stream(Kind::Snapshot, move |from, stream| {
+        switch.on_stream(TrafficKind::Snapshot, move |from, stream| {
             if let Some(network) = Weak::upgrade(&weak) {
-                tokio::spawn(serving::serve_snapshot(network, from, stream));
+                tokio::spawn(server::serve_snapshot(network, from, stream));
             }
         });
         network
@@ -116,11 +116,11 @@ impl GroupNetwork {
 
     /// Creates the network of a standalone node.
     #[must_use]
-    pub fn alone() -> Arc<Self> {
-        Arc::new(Self::with(None))
+    pub fn standalone() -> Arc<Self> {
+        Arc::new(Self::from_transport(None))
     }
 
-    fn with(transport: Option<Arc<dyn Transport>>) -> Self {
+    fn from_transport(transport: Option<Arc<dyn Transport>>) -> Self {
         Self {
             transport,
             open: RwLock::default(),
@@ -161,35 +161,35 @@ impl GroupNetwork {
     }
 
     /// Registers a group's replica so that its peers can reach it.
-    pub(super) fn enter(
+    pub(super) fn register_group(
         self: &Arc<Self>,
         group: GroupId,
         replica: Arc<dyn Replica>,
         heartbeat_interval: Duration,
     ) {
-        self.open.write().insert(group, Open { replica, heartbeat_interval });
+        self.open.write().insert(group, RegisteredGroup { replica, heartbeat_interval });
         let mut is_beating = self.is_beating.lock();
         if !*is_beating {
             *is_beating = true;
-            tokio::spawn(beats::beat(Arc::downgrade(self), Arc::clone(&self.changed)));
+            tokio::spawn(heartbeats::run_heartbeat_timer(Arc::downgrade(self), Arc::clone(&self.changed)));
         }
         self.changed.notify_one();
     }
 
     /// Unregisters a group's replica.
-    pub(super) fn leave(&self, group: GroupId) {
+    pub(super) fn unregister_group(&self, group: GroupId) {
         self.open.write().remove(&group);
         self.changed.notify_one();
     }
 
-    fn replica(&self, group: GroupId, from: NodeId) -> Result<Arc<dyn Replica>, wire::Refusal> {
+    fn find_replica(&self, group: GroupId, from: NodeId) -> Result<Arc<dyn Replica>, wire::PeerRejection> {
         let replica = self.open.read().get(&group).map(|open| Arc::clone(&open.replica));
         // A confined node (a box office node with restricted trust) may only send messages to the group that
         // it founded. Its messages never trigger the callback for unknown groups.
         if self.transport.as_ref().is_some_and(|transport| transport.is_confined(from)) {
             return replica.filter(|_open| group.0 == from.0).ok_or_else(|| {
                 self.refused.fetch_add(1, Ordering::Relaxed);
-                wire::Refusal::UnknownGroup
+                wire::PeerRejection::UnknownGroup
             });
         }
         replica.ok_or_else(|| {
@@ -198,7 +198,7 @@ impl GroupNetwork {
             if let Some(tell) = tell {
                 tell(group, from);
             }
-            wire::Refusal::UnknownGroup
+            wire::PeerRejection::UnknownGroup
         })
     }
 
@@ -206,18 +206,18 @@ impl GroupNetwork {
         self.append_streams.fetch_add(1, Ordering::Relaxed);
     }
 
-    fn count_garbage(&self, from: NodeId, garbage: wire::Garbage) {
+    fn count_invalid_message(&self, from: NodeId, garbage: wire::InvalidMessage) {
         self.refused.fetch_add(1, Ordering::Relaxed);
         tracing::debug!(%from, %garbage, "rejected an invalid group message from a peer");
     }
 
-    fn transport(&self) -> Result<&Arc<dyn Transport>, Unanswered> {
-        self.transport.as_ref().ok_or(Unanswered::Alone)
+    fn transport(&self) -> Result<&Arc<dyn Transport>, PeerCallError> {
+        self.transport.as_ref().ok_or(PeerCallError::Alone)
     }
 
-    async fn call(&self, peer: NodeId, question: Bytes, deadline: Duration) -> Result<Bytes, Unanswered> {
+    async fn call(&self, peer: NodeId, question: Bytes, deadline: Duration) -> Result<Bytes, PeerCallError> {
         let transport = self.transport()?;
-        Ok(call(transport.as_ref(), peer, Kind::Consensus, question, deadline).await?)
+        Ok(call(transport.as_ref(), peer, TrafficKind::Consensus, question, deadline).await?)
     }
 }
 

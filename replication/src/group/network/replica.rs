@@ -13,16 +13,16 @@ use openraft::{Instant, Raft, ServerState};
 use tokio::sync::Semaphore;
 
 use super::super::consensus::Consensus;
-use super::super::digests::Digests;
-use super::super::renewal::parted_since;
-use super::super::snapshot::{Head, Receiver, SnapshotAnswer};
-use super::super::state::{GroupState, Marks};
+use super::super::digests::DigestReader;
+use super::super::snapshot::{SnapshotHeader, SnapshotReceiver, SnapshotResult};
+use super::super::state::{GroupState, GroupStatus};
+use super::super::state_replacement::find_divergence;
 use super::GroupNetwork;
-use super::wire::{AppendAnswer, Refusal};
+use super::wire::{AppendResponse, PeerRejection};
 use crate::identity::NodeId;
 use crate::machine::{Digest, Machine};
-use crate::store::Sabotage;
-use crate::transport::{Duplex, Transport};
+use crate::store::InjectedBugs;
+use crate::transport::{DuplexStream, Transport};
 
 /// The requests that peers can send to a replica, independent of its state machine type.
 pub(in crate::group) trait Replica: Send + Sync {
@@ -30,33 +30,36 @@ pub(in crate::group) trait Replica: Send + Sync {
     fn appends(
         &self,
         requests: BoxStream<'static, AppendEntriesRequest<Consensus>>,
-    ) -> BoxStream<'static, AppendAnswer>;
+    ) -> BoxStream<'static, AppendResponse>;
 
-    fn append(&self, request: AppendEntriesRequest<Consensus>) -> BoxFuture<'static, AppendAnswer> {
+    fn append(&self, request: AppendEntriesRequest<Consensus>) -> BoxFuture<'static, AppendResponse> {
         let mut answers = self.appends(futures_util::stream::once(async { request }).boxed());
-        async move { answers.next().await.unwrap_or(AppendAnswer::Refused(Refusal::Stopped)) }.boxed()
+        async move { answers.next().await.unwrap_or(AppendResponse::Refused(PeerRejection::Stopped)) }.boxed()
     }
 
     fn vote(
         &self,
         request: VoteRequest<Consensus>,
-    ) -> BoxFuture<'static, Result<VoteResponse<Consensus>, Refusal>>;
+    ) -> BoxFuture<'static, Result<VoteResponse<Consensus>, PeerRejection>>;
 
     fn pre_vote(
         &self,
         request: VoteRequest<Consensus>,
-    ) -> BoxFuture<'static, Result<VoteResponse<Consensus>, Refusal>>;
+    ) -> BoxFuture<'static, Result<VoteResponse<Consensus>, PeerRejection>>;
 
     /// Handles a leadership transfer. Every follower receives the request, not only the target. Returns
     /// whether this replica accepted it.
     fn hand_over(
         &self,
         request: TransferLeaderRequest<Consensus>,
-    ) -> BoxFuture<'static, Result<bool, Refusal>>;
+    ) -> BoxFuture<'static, Result<bool, PeerRejection>>;
 
     /// Returns the state digest at `index`, waiting briefly for that entry to be applied.
-    fn digest(&self, from: NodeId, index: u64)
-    -> BoxFuture<'static, Result<Result<Digest, Behind>, Refusal>>;
+    fn digest(
+        &self,
+        from: NodeId,
+        index: u64,
+    ) -> BoxFuture<'static, Result<Result<Digest, LaggingReplica>, PeerRejection>>;
 
     /// Starts sending a snapshot to a diverged peer, if this replica has the majority's state and has applied
     /// `index`. Waits briefly for that entry, but not for the transfer. Returns whether the transfer started.
@@ -65,36 +68,36 @@ pub(in crate::group) trait Replica: Send + Sync {
         transport: Arc<dyn Transport>,
         to: NodeId,
         index: u64,
-    ) -> BoxFuture<'static, Result<bool, Refusal>>;
+    ) -> BoxFuture<'static, Result<bool, PeerRejection>>;
 
     /// Receives the snapshot whose header is `head`.
     fn receive<'s>(
         &'s self,
         network: &'s GroupNetwork,
         from: NodeId,
-        head: Head,
-        stream: &'s mut Duplex,
-    ) -> BoxFuture<'s, SnapshotAnswer>;
+        head: SnapshotHeader,
+        stream: &'s mut DuplexStream,
+    ) -> BoxFuture<'s, SnapshotResult>;
 
     /// Sends a heartbeat if this replica is the leader.
     fn beat(&self) -> BoxFuture<'static, ()>;
 }
 
 /// The last applied index of a replica that has not reached the requested one.
-pub(in crate::group) struct Behind {
+pub(in crate::group) struct LaggingReplica {
     pub(super) applied: u64,
 }
 
 /// The replica of an open group.
-pub(in crate::group) struct OpenReplica<M: Machine> {
+pub(in crate::group) struct ActiveReplica<M: Machine> {
     pub(in crate::group) raft: Raft<Consensus, GroupState<M>>,
-    pub(in crate::group) receiver: Arc<Receiver<M>>,
-    pub(in crate::group) marks: Arc<Marks>,
-    pub(in crate::group) digests: Digests,
+    pub(in crate::group) receiver: Arc<SnapshotReceiver<M>>,
+    pub(in crate::group) marks: Arc<GroupStatus>,
+    pub(in crate::group) digests: DigestReader,
     pub(in crate::group) node: NodeId,
     /// Held while a snapshot is being sent to a diverged peer.
     pub(in crate::group) renewing: Arc<Semaphore>,
-    pub(in crate::group) sabotage: Sabotage,
+    pub(in crate::group) sabotage: InjectedBugs,
     /// The leader lease: how long followers stay with a leader after its last message.
     pub(in crate::group) lease: Duration,
 }
@@ -103,53 +106,54 @@ pub(in crate::group) struct OpenReplica<M: Machine> {
 /// that can send but not receive would prevent the others from electing a working one. After two lease
 /// periods without a response, the leader therefore alternates between three periods without heartbeats,
 /// which allow an election, and one period with heartbeats, in case the followers were only paused.
-fn is_heard(silence: Duration, lease: Duration) -> bool {
+fn should_send_heartbeats(silence: Duration, lease: Duration) -> bool {
     let lease_ns = lease.as_nanos().max(1);
     let leases = silence.as_nanos() / lease_ns;
     leases < 2 || leases % 4 == 1
 }
 
-impl<M: Machine> Replica for OpenReplica<M> {
+impl<M: Machine> Replica for ActiveReplica<M> {
     fn appends(
         &self,
         requests: BoxStream<'static, AppendEntriesRequest<Consensus>>,
-    ) -> BoxStream<'static, AppendAnswer> {
-        appended(&self.raft, requests)
+    ) -> BoxStream<'static, AppendResponse> {
+        forward_appends(&self.raft, requests)
     }
 
     fn vote(
         &self,
         request: VoteRequest<Consensus>,
-    ) -> BoxFuture<'static, Result<VoteResponse<Consensus>, Refusal>> {
+    ) -> BoxFuture<'static, Result<VoteResponse<Consensus>, PeerRejection>> {
         if self.sabotage.term_ignored {
-            return granted(&request);
+            return grant_any_vote(&request);
         }
         let raft = self.raft.clone();
-        async move { raft.vote(request).await.map_err(|_stopped| Refusal::Stopped) }.boxed()
+        async move { raft.vote(request).await.map_err(|_stopped| PeerRejection::Stopped) }.boxed()
     }
 
     fn pre_vote(
         &self,
         request: VoteRequest<Consensus>,
-    ) -> BoxFuture<'static, Result<VoteResponse<Consensus>, Refusal>> {
+    ) -> BoxFuture<'static, Result<VoteResponse<Consensus>, PeerRejection>> {
         if self.sabotage.term_ignored {
-            return granted(&request);
+            return grant_any_vote(&request);
         }
         let raft = self.raft.clone();
-        async move { raft.pre_vote(request).await.map_err(|_stopped| Refusal::Stopped) }.boxed()
+        async move { raft.pre_vote(request).await.map_err(|_stopped| PeerRejection::Stopped) }.boxed()
     }
 
     fn hand_over(
         &self,
         request: TransferLeaderRequest<Consensus>,
-    ) -> BoxFuture<'static, Result<bool, Refusal>> {
+    ) -> BoxFuture<'static, Result<bool, PeerRejection>> {
         // A diverged replica must not become the leader.
-        if *request.to_node_id() == self.node && !self.marks.accord.agrees() {
+        if *request.to_node_id() == self.node && !self.marks.accord.matches_majority() {
             return async { Ok(false) }.boxed();
         }
         let raft = self.raft.clone();
         async move {
-            let taken = raft.handle_transfer_leader(request).await.map_err(|_stopped| Refusal::Stopped)?;
+            let taken =
+                raft.handle_transfer_leader(request).await.map_err(|_stopped| PeerRejection::Stopped)?;
             Ok(taken.is_ok())
         }
         .boxed()
@@ -159,18 +163,18 @@ impl<M: Machine> Replica for OpenReplica<M> {
         &self,
         from: NodeId,
         index: u64,
-    ) -> BoxFuture<'static, Result<Result<Digest, Behind>, Refusal>> {
+    ) -> BoxFuture<'static, Result<Result<Digest, LaggingReplica>, PeerRejection>> {
         let (marks, digests, patience) = (Arc::clone(&self.marks), self.digests.clone(), self.lease);
         async move {
-            if !marks.members.lock().has(from) {
-                return Err(Refusal::UnknownGroup);
+            if !marks.members.lock().contains(from) {
+                return Err(PeerRejection::UnknownGroup);
             }
             let mut applied = marks.applied.subscribe();
             let is_there = applied.wait_for(|applied| *applied >= index);
             if !matches!(tokio::time::timeout(patience, is_there).await, Ok(Ok(_))) {
-                return Ok(Err(Behind { applied: *marks.applied.borrow() }));
+                return Ok(Err(LaggingReplica { applied: *marks.applied.borrow() }));
             }
-            digests.at(index).ok().flatten().map(Ok).ok_or(Refusal::Stopped)
+            digests.digest_at(index).ok().flatten().map(Ok).ok_or(PeerRejection::Stopped)
         }
         .boxed()
     }
@@ -180,25 +184,25 @@ impl<M: Machine> Replica for OpenReplica<M> {
         transport: Arc<dyn Transport>,
         to: NodeId,
         index: u64,
-    ) -> BoxFuture<'static, Result<bool, Refusal>> {
+    ) -> BoxFuture<'static, Result<bool, PeerRejection>> {
         let (marks, patience, node) = (Arc::clone(&self.marks), self.lease, self.node);
         let (receiver, renewing, raft) =
             (Arc::clone(&self.receiver), Arc::clone(&self.renewing), self.raft.clone());
         async move {
-            if !marks.members.lock().has(to) {
-                return Err(Refusal::UnknownGroup);
+            if !marks.members.lock().contains(to) {
+                return Err(PeerRejection::UnknownGroup);
             }
             let mut applied = marks.applied.subscribe();
             let is_there = applied.wait_for(|applied| *applied >= index);
             let is_there = matches!(tokio::time::timeout(patience, is_there).await, Ok(Ok(_)));
             let Ok(permit) = renewing.try_acquire_owned() else { return Ok(false) };
-            if !is_there || !marks.accord.may_give(node) {
+            if !is_there || !marks.accord.may_send_state(node) {
                 return Ok(false);
             }
             tokio::spawn(async move {
                 let mut server = raft.server_metrics();
                 tokio::select! {
-                    sent = receiver.send_renewal(transport.as_ref(), node, to, patience) => {
+                    sent = receiver.send_replacement(transport.as_ref(), node, to, patience) => {
                         if let Err(error) = sent {
                             let group = receiver.group;
                             tracing::warn!(%group, peer = %to, %error, "failed to send the state to a peer that requested it");
@@ -218,19 +222,19 @@ impl<M: Machine> Replica for OpenReplica<M> {
         &'s self,
         network: &'s GroupNetwork,
         from: NodeId,
-        head: Head,
-        stream: &'s mut Duplex,
-    ) -> BoxFuture<'s, SnapshotAnswer> {
-        if head.is_renewal() {
-            return self.receiver.receive_renewal(from, head, stream).boxed();
+        head: SnapshotHeader,
+        stream: &'s mut DuplexStream,
+    ) -> BoxFuture<'s, SnapshotResult> {
+        if head.is_replacement() {
+            return self.receiver.receive_replacement(from, head, stream).boxed();
         }
         async move {
             // Reject the snapshot, because it would overwrite a diverged state that must be retained. This
             // replica is already fetching a replacement state.
             if self.marks.accord.is_frozen() {
-                return SnapshotAnswer::Refused(Refusal::Stopped);
+                return SnapshotResult::Refused(PeerRejection::Stopped);
             }
-            let parted = parted_since(network, &self.digests, &self.marks, from, self.lease * 4).await;
+            let parted = find_divergence(network, &self.digests, &self.marks, from, self.lease * 4).await;
             self.receiver.receive(&self.raft, from, head, stream, parted).await
         }
         .boxed()
@@ -241,13 +245,13 @@ impl<M: Machine> Replica for OpenReplica<M> {
         async move {
             // A diverged leader sends no heartbeats, so that the other replicas elect a leader that has the
             // majority's state.
-            if marks.accord.is_parted() {
+            if marks.accord.is_diverged() {
                 return;
             }
             let is_home = raft.server_metrics().borrow_watched().state == ServerState::Leader;
             let acked = raft.data_metrics().borrow_watched().last_quorum_acked;
             let silence = acked.map_or(Duration::ZERO, |acked| acked.elapsed());
-            if is_home && is_heard(silence, lease) {
+            if is_home && should_send_heartbeats(silence, lease) {
                 // An error means that Raft has stopped, so no heartbeat is needed.
                 let _ = raft.trigger().heartbeat().await;
             }
@@ -257,19 +261,21 @@ impl<M: Machine> Replica for OpenReplica<M> {
 }
 
 /// Passes appends to Raft and converts its responses.
-pub(super) fn appended<S: RaftStateMachine<Consensus>>(
+pub(super) fn forward_appends<S: RaftStateMachine<Consensus>>(
     raft: &Raft<Consensus, S>,
     requests: BoxStream<'static, AppendEntriesRequest<Consensus>>,
-) -> BoxStream<'static, AppendAnswer> {
+) -> BoxStream<'static, AppendResponse> {
     let answers = raft.stream_append(requests).map(|answer| match answer {
-        Ok(result) => AppendAnswer::new(&result),
-        Err(_stopped) => AppendAnswer::Refused(Refusal::Stopped),
+        Ok(result) => AppendResponse::new(&result),
+        Err(_stopped) => AppendResponse::Refused(PeerRejection::Stopped),
     });
     answers.boxed()
 }
 
 /// Grants any vote request. Used for fault injection.
-fn granted(request: &VoteRequest<Consensus>) -> BoxFuture<'static, Result<VoteResponse<Consensus>, Refusal>> {
+fn grant_any_vote(
+    request: &VoteRequest<Consensus>,
+) -> BoxFuture<'static, Result<VoteResponse<Consensus>, PeerRejection>> {
     let response = VoteResponse::new(request.vote, request.last_log_id, true);
     async move { Ok(response) }.boxed()
 }
@@ -281,7 +287,7 @@ mod tests {
     #[test]
     fn leader_without_quorum_pauses_its_heartbeats() {
         let lease = Duration::from_millis(250);
-        let heard = |ms| is_heard(Duration::from_millis(ms), lease);
+        let heard = |ms| should_send_heartbeats(Duration::from_millis(ms), lease);
         let at: Vec<_> = (0..=2_400).step_by(125).filter(|ms| heard(*ms)).collect();
         assert_eq!(at, [0, 125, 250, 375, 1_250, 1_375, 2_250, 2_375]);
     }

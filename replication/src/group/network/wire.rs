@@ -1,6 +1,6 @@
 //! The wire format of group messages.
 //!
-//! Every [`Kind::Consensus`](crate::transport::Kind::Consensus) stream starts with a frame whose first byte
+//! Every [`TrafficKind::Consensus`](crate::transport::TrafficKind::Consensus) stream starts with a frame whose first byte
 //! is the protocol version and whose second byte is the stream's purpose:
 //!
 //! ```text
@@ -25,7 +25,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::super::consensus::{
-    Consensus, ConsensusEntry, ConsensusLogId, ConsensusVote, Leader, from_record, log_id, point, to_record,
+    Consensus, ConsensusEntry, ConsensusLeaderId, ConsensusLogId, ConsensusVote, entry_from_record,
+    entry_to_record, to_log_id, to_log_point,
 };
 use crate::identity::{GroupId, NodeId};
 use crate::machine::Digest;
@@ -33,18 +34,18 @@ use crate::store::record::{LogPoint, LogRecord, read_u32};
 
 /// The protocol version.
 pub(in crate::group) const VERSION: u8 = 1;
-pub(super) const CALL: u8 = 1;
-pub(super) const APPENDS: u8 = 2;
-pub(super) const BEATS: u8 = 3;
+pub(super) const CALL_STREAM_TAG: u8 = 1;
+pub(super) const APPEND_STREAM_TAG: u8 = 2;
+pub(super) const HEARTBEAT_STREAM_TAG: u8 = 3;
 
 /// The maximum number of heartbeats in one frame.
-pub(super) const BEATS_MAX: usize = 4096;
+pub(super) const FRAME_HEARTBEATS_MAX: usize = 4096;
 /// The highest accepted term. Real elections never reach it, and incrementing a larger value could overflow.
 const TERM_MAX: u64 = 1 << 62;
 
 /// A peer's message is malformed or inconsistent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub(in crate::group) enum Garbage {
+pub(in crate::group) enum InvalidMessage {
     #[error("unknown protocol version {0}")]
     Version(u8),
     #[error("the message is truncated")]
@@ -67,60 +68,60 @@ impl WireVote {
         Self { term: vote.leader_id.term, node: vote.leader_id.voted_for.0, committed: vote.committed }
     }
 
-    pub(in crate::group) fn read(self) -> Result<ConsensusVote, Garbage> {
+    pub(in crate::group) fn to_vote(self) -> Result<ConsensusVote, InvalidMessage> {
         if self.term > TERM_MAX {
-            return Err(Garbage::Contradiction);
+            return Err(InvalidMessage::Contradiction);
         }
-        let leader_id = Leader { term: self.term, voted_for: NodeId(self.node) };
+        let leader_id = ConsensusLeaderId { term: self.term, voted_for: NodeId(self.node) };
         Ok(ConsensusVote { leader_id, committed: self.committed })
     }
 
     /// Decodes the vote and checks that it is the sending peer's own.
-    pub(in crate::group) fn read_of(self, peer: NodeId) -> Result<ConsensusVote, Garbage> {
-        if NodeId(self.node) == peer { self.read() } else { Err(Garbage::Contradiction) }
+    pub(in crate::group) fn to_peer_vote(self, peer: NodeId) -> Result<ConsensusVote, InvalidMessage> {
+        if NodeId(self.node) == peer { self.to_vote() } else { Err(InvalidMessage::Contradiction) }
     }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::group) struct WirePoint {
+pub(in crate::group) struct WireLogId {
     term: u64,
     index: u64,
 }
 
-impl WirePoint {
+impl WireLogId {
     pub(in crate::group) fn new(at: &ConsensusLogId) -> Self {
-        let LogPoint { term, index } = point(at);
+        let LogPoint { term, index } = to_log_point(at);
         Self { term, index }
     }
 
-    pub(in crate::group) fn read(self) -> ConsensusLogId {
-        log_id(LogPoint { term: self.term, index: self.index })
+    pub(in crate::group) fn to_log_id(self) -> ConsensusLogId {
+        to_log_id(LogPoint { term: self.term, index: self.index })
     }
 }
 
 /// A request to a peer's replica of a group.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) struct Question {
+pub(super) struct GroupRequest {
     pub(super) group: u64,
-    pub(super) ask: Ask,
+    pub(super) ask: RequestBody,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) enum Ask {
+pub(super) enum RequestBody {
     Vote {
         vote: WireVote,
-        last: Option<WirePoint>,
+        last: Option<WireLogId>,
         #[serde(default)]
         hand_over: bool,
     },
     PreVote {
         vote: WireVote,
-        last: Option<WirePoint>,
+        last: Option<WireLogId>,
     },
     HandOver {
         from_leader: WireVote,
         to: u64,
-        last: Option<WirePoint>,
+        last: Option<WireLogId>,
     },
     /// Requests the state digest at this index.
     Digest {
@@ -133,10 +134,10 @@ pub(super) enum Ask {
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) enum Answer {
+pub(super) enum GroupResponse {
     Vote {
         vote: WireVote,
-        last: Option<WirePoint>,
+        last: Option<WireLogId>,
         granted: bool,
     },
     HandOver {
@@ -151,12 +152,12 @@ pub(super) enum Answer {
     Behind {
         applied: u64,
     },
-    Refused(Refusal),
+    Refused(PeerRejection),
 }
 
 /// The reason a node rejected a request. The request had no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-pub(in crate::group) enum Refusal {
+pub(in crate::group) enum PeerRejection {
     #[error("the group is not open there")]
     UnknownGroup,
     #[error("its replica has stopped")]
@@ -167,22 +168,22 @@ pub(in crate::group) enum Refusal {
 
 /// The response to one append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::group) enum AppendAnswer {
+pub(in crate::group) enum AppendResponse {
     Done,
     Conflict,
     HigherVote(WireVote),
-    Refused(Refusal),
+    Refused(PeerRejection),
 }
 
 /// The response to one heartbeat in a frame.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) struct BeatAnswer {
+pub(super) struct HeartbeatResponse {
     /// The heartbeat's zero-based position in the frame.
     pub(super) number: u32,
-    pub(super) answer: AppendAnswer,
+    pub(super) answer: AppendResponse,
 }
 
-impl AppendAnswer {
+impl AppendResponse {
     pub(super) fn new(result: &StreamAppendResult<Consensus>) -> Self {
         match result {
             Ok(_upto) => Self::Done,
@@ -192,18 +193,20 @@ impl AppendAnswer {
     }
 
     /// Interprets the response to an append of the entries after `asked.prev`, up to `asked.last`.
-    pub(super) fn read(
+    pub(super) fn to_append_result(
         self,
-        asked: &Asked,
-    ) -> Result<Result<StreamAppendResult<Consensus>, Refusal>, Garbage> {
+        asked: &SentAppend,
+    ) -> Result<Result<StreamAppendResult<Consensus>, PeerRejection>, InvalidMessage> {
         Ok(match self {
             Self::Done => Ok(Ok(asked.last)),
             // An append at the start of the log has no previous entry, so it cannot conflict.
-            Self::Conflict => Ok(Err(StreamAppendError::Conflict(asked.prev.ok_or(Garbage::Contradiction)?))),
+            Self::Conflict => {
+                Ok(Err(StreamAppendError::Conflict(asked.prev.ok_or(InvalidMessage::Contradiction)?)))
+            }
             Self::HigherVote(vote) => {
-                let vote = vote.read()?;
+                let vote = vote.to_vote()?;
                 if vote <= asked.vote {
-                    return Err(Garbage::Contradiction);
+                    return Err(InvalidMessage::Contradiction);
                 }
                 Ok(Err(StreamAppendError::HigherVote(vote)))
             }
@@ -214,13 +217,13 @@ impl AppendAnswer {
 
 /// The parts of an append request that are needed to interpret its response.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Asked {
+pub(super) struct SentAppend {
     vote: ConsensusVote,
     prev: Option<ConsensusLogId>,
     last: Option<ConsensusLogId>,
 }
 
-impl Asked {
+impl SentAppend {
     pub(super) fn new(request: &AppendEntriesRequest<Consensus>) -> Self {
         let last = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id);
         Self { vote: request.vote, prev: request.prev_log_id, last }
@@ -228,15 +231,15 @@ impl Asked {
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-struct AppendHead {
+struct AppendHeader {
     vote: WireVote,
-    prev: Option<WirePoint>,
-    commit: Option<WirePoint>,
-    entries: Vec<EntryHead>,
+    prev: Option<WireLogId>,
+    commit: Option<WireLogId>,
+    entries: Vec<EntryHeader>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-struct EntryHead {
+struct EntryHeader {
     term: u64,
     index: u64,
     kind: u8,
@@ -244,58 +247,58 @@ struct EntryHead {
 }
 
 /// Encodes the first frame of a stream: version, purpose and message.
-pub(super) fn opening(purpose: u8, message: &impl Serialize) -> Bytes {
+pub(super) fn encode_first_frame(purpose: u8, message: &impl Serialize) -> Bytes {
     let mut frame = vec![VERSION, purpose];
-    put(&mut frame, message);
+    write_message(&mut frame, message);
     frame.into()
 }
 
 /// Starts the first frame of a stream with the version and purpose. The caller appends the rest.
-pub(super) fn opening_raw(purpose: u8) -> BytesMut {
+pub(super) fn begin_first_frame(purpose: u8) -> BytesMut {
     BytesMut::from([VERSION, purpose].as_slice())
 }
 
 /// Splits the first frame of a stream into its purpose and the remainder.
-pub(super) fn read_opening(mut frame: Bytes) -> Result<(u8, Bytes), Garbage> {
+pub(super) fn decode_first_frame(mut frame: Bytes) -> Result<(u8, Bytes), InvalidMessage> {
     match frame.as_ref() {
         [VERSION, purpose, ..] => {
             let purpose = *purpose;
             frame.advance(2);
             Ok((purpose, frame))
         }
-        [] | [VERSION] => Err(Garbage::Short),
-        [version, ..] => Err(Garbage::Version(*version)),
+        [] | [VERSION] => Err(InvalidMessage::Short),
+        [version, ..] => Err(InvalidMessage::Version(*version)),
     }
 }
 
-pub(in crate::group) fn message(message: &impl Serialize) -> Bytes {
+pub(in crate::group) fn encode_message(message: &impl Serialize) -> Bytes {
     let mut frame = Vec::new();
-    put(&mut frame, message);
+    write_message(&mut frame, message);
     frame.into()
 }
 
-pub(in crate::group) fn read_message<T: DeserializeOwned>(frame: &[u8]) -> Result<T, Garbage> {
-    rmp_serde::from_slice(frame).map_err(|_reason| Garbage::Unreadable)
+pub(in crate::group) fn decode_message<T: DeserializeOwned>(frame: &[u8]) -> Result<T, InvalidMessage> {
+    rmp_serde::from_slice(frame).map_err(|_reason| InvalidMessage::Unreadable)
 }
 
-fn put(frame: &mut Vec<u8>, message: &impl Serialize) {
+fn write_message(frame: &mut Vec<u8>, message: &impl Serialize) {
     // Writing to memory cannot fail, and no message has map keys that MessagePack rejects.
     rmp_serde::encode::write_named(frame, message).expect("encoding to memory cannot fail");
 }
 
 /// Encodes an append request as a frame.
-pub(super) fn append_frame(request: &AppendEntriesRequest<Consensus>) -> Bytes {
-    let records: Vec<LogRecord<Bytes>> = request.entries.iter().map(to_record).collect();
-    let head = AppendHead {
+pub(super) fn encode_append(request: &AppendEntriesRequest<Consensus>) -> Bytes {
+    let records: Vec<LogRecord<Bytes>> = request.entries.iter().map(entry_to_record).collect();
+    let head = AppendHeader {
         vote: WireVote::new(&request.vote),
-        prev: request.prev_log_id.as_ref().map(WirePoint::new),
-        commit: request.leader_commit.as_ref().map(WirePoint::new),
-        entries: records.iter().map(EntryHead::new).collect(),
+        prev: request.prev_log_id.as_ref().map(WireLogId::new),
+        commit: request.leader_commit.as_ref().map(WireLogId::new),
+        entries: records.iter().map(EntryHeader::new).collect(),
     };
-    let head = message(&head);
+    let head = encode_message(&head);
     let bodies: usize = records.iter().map(|record| record.body.len()).sum();
     let mut frame = BytesMut::with_capacity(4 + head.len() + bodies);
-    frame.put_u32_le(short(head.len()));
+    frame.put_u32_le(length_as_u32(head.len()));
     frame.put_slice(&head);
     for record in records {
         frame.put_slice(&record.body);
@@ -303,25 +306,25 @@ pub(super) fn append_frame(request: &AppendEntriesRequest<Consensus>) -> Bytes {
     frame.freeze()
 }
 
-impl EntryHead {
+impl EntryHeader {
     fn new(record: &LogRecord<Bytes>) -> Self {
         let LogPoint { term, index } = record.at;
-        Self { term, index, kind: record.kind, bytes: short(record.body.len()) }
+        Self { term, index, kind: record.kind, bytes: length_as_u32(record.body.len()) }
     }
 }
 
 /// Decodes and validates an append request from `peer`.
-pub(super) fn read_append(
+pub(super) fn decode_append(
     mut frame: Bytes,
     peer: NodeId,
-) -> Result<AppendEntriesRequest<Consensus>, Garbage> {
-    let head_length = read_u32(&frame).map_err(|_short| Garbage::Short)? as usize;
+) -> Result<AppendEntriesRequest<Consensus>, InvalidMessage> {
+    let head_length = read_u32(&frame).map_err(|_short| InvalidMessage::Short)? as usize;
     frame.advance(4);
     if frame.len() < head_length {
-        return Err(Garbage::Short);
+        return Err(InvalidMessage::Short);
     }
-    let head: AppendHead = read_message(&frame.split_to(head_length))?;
-    let vote = head.vote.read_of(peer)?;
+    let head: AppendHeader = decode_message(&frame.split_to(head_length))?;
+    let vote = head.vote.to_peer_vote(peer)?;
     let mut entries: Vec<ConsensusEntry> = Vec::with_capacity(head.entries.len());
     let mut before = head.prev;
     for entry in head.entries {
@@ -329,78 +332,78 @@ pub(super) fn read_append(
             before.index.checked_add(1) == Some(entry.index) && before.term <= entry.term
         });
         if !follows || entry.term > vote.leader_id.term {
-            return Err(Garbage::Contradiction);
+            return Err(InvalidMessage::Contradiction);
         }
         if frame.len() < entry.bytes as usize {
-            return Err(Garbage::Short);
+            return Err(InvalidMessage::Short);
         }
         let at = LogPoint { term: entry.term, index: entry.index };
         let body = frame.split_to(entry.bytes as usize);
         let record = LogRecord { at, kind: entry.kind, body };
-        entries.push(from_record(record).map_err(|_damage| Garbage::Unreadable)?);
-        before = Some(WirePoint { term: entry.term, index: entry.index });
+        entries.push(entry_from_record(record).map_err(|_damage| InvalidMessage::Unreadable)?);
+        before = Some(WireLogId { term: entry.term, index: entry.index });
     }
-    let is_ahead = |at: WirePoint| at.term > vote.leader_id.term;
+    let is_ahead = |at: WireLogId| at.term > vote.leader_id.term;
     if !frame.is_empty() || head.prev.is_some_and(is_ahead) || head.commit.is_some_and(is_ahead) {
-        return Err(Garbage::Contradiction);
+        return Err(InvalidMessage::Contradiction);
     }
     Ok(AppendEntriesRequest {
         vote,
-        prev_log_id: head.prev.map(WirePoint::read),
+        prev_log_id: head.prev.map(WireLogId::to_log_id),
         entries,
-        leader_commit: head.commit.map(WirePoint::read),
+        leader_commit: head.commit.map(WireLogId::to_log_id),
     })
 }
 
 /// Adds a group's append to a heartbeat frame.
-pub(super) fn put_beat(frame: &mut BytesMut, group: GroupId, append: &[u8]) {
+pub(super) fn write_heartbeat(frame: &mut BytesMut, group: GroupId, append: &[u8]) {
     frame.put_u64_le(group.0);
-    frame.put_u32_le(short(append.len()));
+    frame.put_u32_le(length_as_u32(append.len()));
     frame.put_slice(append);
 }
 
 /// Decodes a heartbeat frame into each group's append.
-pub(super) fn read_beats(mut frame: Bytes) -> Result<Vec<(GroupId, Bytes)>, Garbage> {
+pub(super) fn decode_heartbeats(mut frame: Bytes) -> Result<Vec<(GroupId, Bytes)>, InvalidMessage> {
     let mut beats = Vec::new();
     while !frame.is_empty() {
-        if frame.len() < 12 || beats.len() == BEATS_MAX {
-            return Err(Garbage::Short);
+        if frame.len() < 12 || beats.len() == FRAME_HEARTBEATS_MAX {
+            return Err(InvalidMessage::Short);
         }
         let group = GroupId(frame.get_u64_le());
         let length = frame.get_u32_le() as usize;
         if frame.len() < length {
-            return Err(Garbage::Short);
+            return Err(InvalidMessage::Short);
         }
         beats.push((group, frame.split_to(length)));
     }
     Ok(beats)
 }
 
-pub(super) fn read_group(frame: &Bytes) -> Result<GroupId, Garbage> {
-    let bytes = <[u8; 8]>::try_from(frame.as_ref()).map_err(|_length| Garbage::Short)?;
+pub(super) fn decode_group_id(frame: &Bytes) -> Result<GroupId, InvalidMessage> {
+    let bytes = <[u8; 8]>::try_from(frame.as_ref()).map_err(|_length| InvalidMessage::Short)?;
     Ok(GroupId(u64::from_le_bytes(bytes)))
 }
 
-impl Ask {
-    pub(super) fn vote(request: &VoteRequest<Consensus>) -> Self {
-        let last = request.last_log_id.as_ref().map(WirePoint::new);
+impl RequestBody {
+    pub(super) fn from_vote(request: &VoteRequest<Consensus>) -> Self {
+        let last = request.last_log_id.as_ref().map(WireLogId::new);
         Self::Vote { vote: WireVote::new(&request.vote), last, hand_over: request.leadership_transfer }
     }
 
-    pub(super) fn pre_vote(request: &VoteRequest<Consensus>) -> Self {
-        let last = request.last_log_id.as_ref().map(WirePoint::new);
+    pub(super) fn from_pre_vote(request: &VoteRequest<Consensus>) -> Self {
+        let last = request.last_log_id.as_ref().map(WireLogId::new);
         Self::PreVote { vote: WireVote::new(&request.vote), last }
     }
 }
 
-impl Answer {
-    pub(super) fn vote(response: &VoteResponse<Consensus>) -> Self {
-        let last = response.last_log_id.as_ref().map(WirePoint::new);
+impl GroupResponse {
+    pub(super) fn from_vote(response: &VoteResponse<Consensus>) -> Self {
+        let last = response.last_log_id.as_ref().map(WireLogId::new);
         Self::Vote { vote: WireVote::new(&response.vote), last, granted: response.vote_granted }
     }
 }
 
-fn short(length: usize) -> u32 {
+fn length_as_u32(length: usize) -> u32 {
     // Entry and frame sizes are limited to far less than 4 GiB.
     u32::try_from(length).expect("frame lengths fit in 32 bits")
 }

@@ -7,31 +7,35 @@ use parking_lot::Mutex;
 use redb::WriteTransaction;
 use tokio::sync::oneshot;
 
-use super::super::consensus::{decode_membership, log_id};
-use super::super::leftovers;
+use super::super::consensus::{decode_membership, to_log_id};
+use super::super::diverged_states;
 use super::super::members::Members;
-use super::super::state::{Marks, Running};
-use super::tables::Tables;
+use super::super::state::{GroupStatus, RunningMachine};
+use super::tables::SnapshotTables;
 use crate::identity::{GroupId, NodeId};
 use crate::machine::{Machine, MachineError};
 use crate::store::Store;
-use crate::store::progress::Progress;
+use crate::store::progress::ApplyProgress;
 use crate::store::state::{GroupProgress, StateJob};
 
 /// The handles needed to install a snapshot into a group.
-pub(in crate::group) struct Place<'a, M: Machine> {
+pub(in crate::group) struct SnapshotInstaller<'a, M: Machine> {
     pub(in crate::group) store: &'a Store,
     pub(in crate::group) group: GroupId,
     pub(in crate::group) node: NodeId,
-    pub(in crate::group) running: &'a Arc<Mutex<Running<M>>>,
-    pub(in crate::group) tables: &'a Tables,
-    pub(in crate::group) marks: &'a Arc<Marks>,
+    pub(in crate::group) running: &'a Arc<Mutex<RunningMachine<M>>>,
+    pub(in crate::group) tables: &'a SnapshotTables,
+    pub(in crate::group) marks: &'a Arc<GroupStatus>,
 }
 
-impl<M: Machine> Place<'_, M> {
+impl<M: Machine> SnapshotInstaller<'_, M> {
     /// Replaces the group's state with the staged snapshot and syncs it to disk. If `parted` is set, the old
     /// state diverged from the sender's at that index and is retained.
-    pub(in crate::group) async fn install(&self, progress: Progress, parted: Option<u64>) -> io::Result<()> {
+    pub(in crate::group) async fn install(
+        &self,
+        progress: ApplyProgress,
+        parted: Option<u64>,
+    ) -> io::Result<()> {
         let (done, installed) = oneshot::channel();
         let job = InstallJob {
             group: self.group,
@@ -44,12 +48,12 @@ impl<M: Machine> Place<'_, M> {
             parted,
             done,
         };
-        self.store.send_state(Box::new(job)).map_err(io::Error::other)?;
-        installed.await.map_err(|_dropped| io::Error::other(self.store.stopped()))?;
+        self.store.submit_state_job(Box::new(job)).map_err(io::Error::other)?;
+        installed.await.map_err(|_dropped| io::Error::other(self.store.stopped_error()))?;
         // The log is purged next, so the state must be durable first.
         self.store.sync_state().await.map_err(io::Error::other)?;
         tracing::info!(
-            group = %self.group, at = ?progress.applied.map(log_id), ?parted, "installed a snapshot from another replica"
+            group = %self.group, at = ?progress.applied.map(to_log_id), ?parted, "installed a snapshot from another replica"
         );
         Ok(())
     }
@@ -57,12 +61,12 @@ impl<M: Machine> Place<'_, M> {
 
 struct InstallJob<M: Machine> {
     group: GroupId,
-    running: Arc<Mutex<Running<M>>>,
-    tables: Tables,
-    marks: Arc<Marks>,
+    running: Arc<Mutex<RunningMachine<M>>>,
+    tables: SnapshotTables,
+    marks: Arc<GroupStatus>,
     members: Members,
     node: NodeId,
-    progress: Progress,
+    progress: ApplyProgress,
     parted: Option<u64>,
     done: oneshot::Sender<()>,
 }
@@ -71,7 +75,7 @@ impl<M: Machine> StateJob for InstallJob<M> {
     fn apply(&mut self, state: &WriteTransaction) -> Result<GroupProgress, MachineError> {
         let mut running = self.running.lock();
         if let Some(since) = self.parted {
-            leftovers::put_aside(state, self.group, &self.tables, since, &running.progress)?;
+            diverged_states::archive_tables(state, self.group, &self.tables, since, &running.progress)?;
         }
         for table in self.tables.iter() {
             table.replace(state)?;
@@ -84,8 +88,8 @@ impl<M: Machine> StateJob for InstallJob<M> {
 
     fn committed(self: Box<Self>) {
         self.running.lock().machine.committed();
-        self.marks.note(&self.progress);
-        self.marks.note_members(self.members, self.node);
+        self.marks.record_progress(&self.progress);
+        self.marks.record_members(self.members, self.node);
         self.marks.applied.send_replace(self.progress.applied.map_or(0, |at| at.index));
         // Raft may have stopped waiting if it is shutting down.
         let _ = self.done.send(());

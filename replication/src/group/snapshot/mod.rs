@@ -24,67 +24,67 @@ mod tables;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-pub(super) use self::installing::Place;
-pub(super) use self::receiving::{Arrived, Receiver, check_rows};
-pub(super) use self::sending::{Export, SendError, send};
-pub(super) use self::tables::{Rows, SnapshotTable, Tables, tables_of};
-use super::network::wire::{Refusal, WirePoint, WireVote};
+pub(super) use self::installing::SnapshotInstaller;
+pub(super) use self::receiving::{SnapshotReceiver, StagedSnapshot, check_rows};
+pub(super) use self::sending::{SendError, SnapshotExport, send_snapshot};
+pub(super) use self::tables::{RowBuffer, SnapshotTable, SnapshotTables, collect_tables};
+use super::network::wire::{PeerRejection, WireLogId, WireVote};
 use crate::identity::Level;
-use crate::store::progress::Progress;
+use crate::store::progress::ApplyProgress;
 
-const ROWS: u8 = 1;
-const END: u8 = 2;
+const ROWS_CHUNK_TAG: u8 = 1;
+const END_CHUNK_TAG: u8 = 2;
 
 /// The timeout for sending or receiving one chunk.
-const PIECE_PATIENCE: std::time::Duration = std::time::Duration::from_secs(20);
+const CHUNK_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(20);
 /// The timeout for the peer to install a complete snapshot.
-const INSTALL_PATIENCE: std::time::Duration = std::time::Duration::from_secs(60);
+const INSTALL_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// The snapshot data passed to and from Raft.
 pub(super) enum GroupSnapshot {
     /// A marker for the durable state, which lets Raft purge the log. It carries no data.
     Durable,
     /// A point-in-time view of the state, to be sent to a peer.
-    Export(Export),
+    Export(SnapshotExport),
     /// A snapshot received from the leader and staged next to the group's tables. The second field is the
     /// index at which the local state diverged from the leader's, if it did; the old tables are then
     /// retained.
-    Arrived(Progress, Option<u64>),
+    Arrived(ApplyProgress, Option<u64>),
 }
 
 /// The header of a snapshot stream.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Head {
+pub(super) struct SnapshotHeader {
     pub(super) group: u64,
     vote: WireVote,
-    at: WirePoint,
+    at: WireLogId,
     now_ms: u64,
     /// Omitted at the first feature level, so that nodes that predate feature levels can read the header.
     #[serde(default, skip_serializing_if = "Level::is_first")]
     level: Level,
     membership: Bytes,
-    tables: Vec<TableHead>,
+    tables: Vec<TableHeader>,
     /// Whether the receiver requested this snapshot to replace its state. Such a snapshot is installed
     /// directly, without going through Raft.
     #[serde(default)]
     renewal: bool,
 }
 
-impl Head {
-    pub(super) fn is_renewal(&self) -> bool {
+impl SnapshotHeader {
+    pub(super) fn is_replacement(&self) -> bool {
         self.renewal
     }
 }
 
 /// A table's name, key type and value type.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct TableHead {
+pub(super) struct TableHeader {
     name: String,
     key: String,
     value: String,
 }
 
-impl TableHead {
+impl TableHeader {
     pub(super) fn name(&self) -> &str {
         &self.name
     }
@@ -92,8 +92,8 @@ impl TableHead {
 
 /// The receiver's final response.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) enum SnapshotAnswer {
+pub(super) enum SnapshotResult {
     /// The snapshot was installed or was not needed. Contains the receiver's vote.
     Done(WireVote),
-    Refused(Refusal),
+    Refused(PeerRejection),
 }

@@ -11,35 +11,36 @@ use parking_lot::Mutex;
 use redb::WriteTransaction;
 use tokio::sync::oneshot;
 
-use super::super::consensus::{Consensus, ConsensusVote, decode_membership, point};
-use super::super::network::wire::{Garbage, Refusal, WireVote};
-use super::super::state::{GroupState, Running};
-use super::sending::{Export, SendError, send};
-use super::tables::{SnapshotTable, Tables, next_row};
-use super::{END, GroupSnapshot, Head, PIECE_PATIENCE, ROWS, SnapshotAnswer};
+use super::super::consensus::{Consensus, ConsensusVote, decode_membership, to_log_point};
+use super::super::network::wire::{InvalidMessage, PeerRejection, WireVote};
+use super::super::state::{GroupState, RunningMachine};
+use super::sending::{SendError, SnapshotExport, send_snapshot};
+use super::tables::{SnapshotTable, SnapshotTables, next_row};
+use super::{CHUNK_TIMEOUT, END_CHUNK_TAG, GroupSnapshot, ROWS_CHUNK_TAG, SnapshotHeader, SnapshotResult};
 use crate::identity::{GroupId, Level, NodeId};
 use crate::machine::{Machine, MachineError};
-use crate::store::progress::Progress;
+use crate::store::progress::ApplyProgress;
 use crate::store::state::{GroupProgress, StateJob};
 use crate::store::{Store, StoreError};
-use crate::transport::{Duplex, FrameReceiver, Transport, TransportError};
+use crate::transport::{DuplexStream, FrameReceiver, Transport, TransportError};
 
 /// Receives snapshots for a group, one at a time.
-pub(in crate::group) struct Receiver<M: Machine> {
+pub(in crate::group) struct SnapshotReceiver<M: Machine> {
     pub(in crate::group) store: Store,
     pub(in crate::group) group: GroupId,
-    pub(in crate::group) tables: Tables,
-    pub(in crate::group) running: Arc<Mutex<Running<M>>>,
+    pub(in crate::group) tables: SnapshotTables,
+    pub(in crate::group) running: Arc<Mutex<RunningMachine<M>>>,
     /// Held from the first chunk of a snapshot until it is installed or abandoned.
     pub(in crate::group) busy: Arc<tokio::sync::Mutex<()>>,
     /// The peer from which a replacement state was requested, and the channel that signals the start of the
     /// transfer.
-    pub(in crate::group) expected: Mutex<Option<(NodeId, oneshot::Sender<oneshot::Receiver<Arrived>>)>>,
+    pub(in crate::group) expected:
+        Mutex<Option<(NodeId, oneshot::Sender<oneshot::Receiver<StagedSnapshot>>)>>,
 }
 
 /// A complete snapshot, which stays staged next to the group's state while this value is alive.
-pub(in crate::group) struct Arrived {
-    pub(in crate::group) progress: Progress,
+pub(in crate::group) struct StagedSnapshot {
+    pub(in crate::group) progress: ApplyProgress,
     _busy: tokio::sync::OwnedMutexGuard<()>,
 }
 
@@ -47,7 +48,7 @@ pub(in crate::group) struct Arrived {
 #[derive(Debug, thiserror::Error)]
 enum ReceiveError {
     #[error(transparent)]
-    Garbage(#[from] Garbage),
+    Garbage(#[from] InvalidMessage),
     #[error(transparent)]
     Transport(#[from] TransportError),
     #[error("table {0} is unknown to this version or has different key or value types")]
@@ -65,9 +66,9 @@ enum ReceiveError {
     Stopped,
 }
 
-impl<M: Machine> Receiver<M> {
+impl<M: Machine> SnapshotReceiver<M> {
     /// Sends the group's state to a peer that requested it to replace its own.
-    pub(in crate::group) async fn send_renewal(
+    pub(in crate::group) async fn send_replacement(
         &self,
         transport: &dyn Transport,
         node: NodeId,
@@ -75,53 +76,53 @@ impl<M: Machine> Receiver<M> {
         deadline: Duration,
     ) -> Result<(), SendError> {
         let state = self.store.snapshot().map_err(|closed| SendError::State(closed.to_string()))?;
-        let export = Export::new(state, self.group, &self.tables)?;
+        let export = SnapshotExport::new(state, self.group, &self.tables)?;
         let Some(export) = export else { return Ok(()) };
-        let (export, vote) = export.for_renewal(node);
-        send(transport, to, self.group, &vote, export, deadline).await?;
+        let (export, vote) = export.into_replacement(node);
+        send_snapshot(transport, to, self.group, &vote, export, deadline).await?;
         Ok(())
     }
 
     /// Allows `from` to send a replacement state. The returned channel resolves when the transfer starts, and
     /// yields another that resolves when it completes.
-    pub(in crate::group) fn expect_renewal(
+    pub(in crate::group) fn expect_replacement(
         &self,
         from: NodeId,
-    ) -> oneshot::Receiver<oneshot::Receiver<Arrived>> {
+    ) -> oneshot::Receiver<oneshot::Receiver<StagedSnapshot>> {
         let (begins, begun) = oneshot::channel();
         *self.expected.lock() = Some((from, begins));
         begun
     }
 
     /// Stops accepting replacement states.
-    pub(in crate::group) fn expect_nothing(&self) {
+    pub(in crate::group) fn stop_expecting(&self) {
         *self.expected.lock() = None;
     }
 
     /// Receives a replacement state from the peer that was asked for it, and stages it next to the group's
     /// state.
-    pub(in crate::group) async fn receive_renewal(
+    pub(in crate::group) async fn receive_replacement(
         &self,
         from: NodeId,
-        head: Head,
-        stream: &mut Duplex,
-    ) -> SnapshotAnswer {
+        head: SnapshotHeader,
+        stream: &mut DuplexStream,
+    ) -> SnapshotResult {
         let expected = self.expected.lock().take_if(|(peer, _)| *peer == from);
-        let Some((_, begins)) = expected else { return SnapshotAnswer::Refused(Refusal::Stopped) };
+        let Some((_, begins)) = expected else { return SnapshotResult::Refused(PeerRejection::Stopped) };
         let busy = Arc::clone(&self.busy).lock_owned().await;
         let (whole, arriving) = oneshot::channel();
         if begins.send(arriving).is_err() {
-            return SnapshotAnswer::Refused(Refusal::Stopped);
+            return SnapshotResult::Refused(PeerRejection::Stopped);
         }
         let taken = async {
-            let vote = head.vote.read_of(from)?;
-            let (progress, _meta) = read_head(&head, &vote)?;
-            self.take_tables(&head, stream.receiver.as_mut()).await?;
+            let vote = head.vote.to_peer_vote(from)?;
+            let (progress, _meta) = decode_header(&head, &vote)?;
+            self.stage_tables(&head, stream.receiver.as_mut()).await?;
             // The requester may have stopped waiting.
-            let _ = whole.send(Arrived { progress, _busy: busy });
+            let _ = whole.send(StagedSnapshot { progress, _busy: busy });
             Ok(vote)
         };
-        self.answer(from, taken.await)
+        self.build_response(from, taken.await)
     }
 
     /// Receives the snapshot whose header is `head`, and installs it if it is newer than the local state.
@@ -130,42 +131,42 @@ impl<M: Machine> Receiver<M> {
         &self,
         raft: &Raft<Consensus, GroupState<M>>,
         from: NodeId,
-        head: Head,
-        stream: &mut Duplex,
+        head: SnapshotHeader,
+        stream: &mut DuplexStream,
         parted: Option<u64>,
-    ) -> SnapshotAnswer {
+    ) -> SnapshotResult {
         let _busy = self.busy.lock().await;
-        let taken = self.take(raft, from, head, stream.receiver.as_mut(), parted).await;
-        self.answer(from, taken)
+        let taken = self.stage_and_install(raft, from, head, stream.receiver.as_mut(), parted).await;
+        self.build_response(from, taken)
     }
 
-    fn answer(&self, from: NodeId, taken: Result<ConsensusVote, ReceiveError>) -> SnapshotAnswer {
+    fn build_response(&self, from: NodeId, taken: Result<ConsensusVote, ReceiveError>) -> SnapshotResult {
         match taken {
-            Ok(vote) => SnapshotAnswer::Done(WireVote::new(&vote)),
+            Ok(vote) => SnapshotResult::Done(WireVote::new(&vote)),
             Err(error) => {
                 tracing::warn!(group = %self.group, %from, %error, "failed to receive a snapshot; the local state is unchanged");
-                SnapshotAnswer::Refused(match error {
-                    ReceiveError::Store(_) | ReceiveError::Stopped => Refusal::Stopped,
+                SnapshotResult::Refused(match error {
+                    ReceiveError::Store(_) | ReceiveError::Stopped => PeerRejection::Stopped,
                     ReceiveError::Garbage(_)
                     | ReceiveError::Transport(_)
                     | ReceiveError::Table(_)
                     | ReceiveError::TooNew(_)
-                    | ReceiveError::Incomplete { .. } => Refusal::Unreadable,
+                    | ReceiveError::Incomplete { .. } => PeerRejection::Unreadable,
                 })
             }
         }
     }
 
-    async fn take(
+    async fn stage_and_install(
         &self,
         raft: &Raft<Consensus, GroupState<M>>,
         from: NodeId,
-        head: Head,
+        head: SnapshotHeader,
         pieces: &mut dyn FrameReceiver,
         parted: Option<u64>,
     ) -> Result<ConsensusVote, ReceiveError> {
-        let vote = head.vote.read_of(from)?;
-        let (progress, meta) = read_head(&head, &vote)?;
+        let vote = head.vote.to_peer_vote(from)?;
+        let (progress, meta) = decode_header(&head, &vote)?;
         let known = raft.with_raft_state(|state| (*state.vote_ref(), state.local_committed().copied()));
         let (own_vote, committed) = known.await.map_err(|_stopped| ReceiveError::Stopped)?;
         if own_vote > vote {
@@ -174,31 +175,35 @@ impl<M: Machine> Receiver<M> {
         if meta.last_log_id <= committed {
             return Ok(vote);
         }
-        self.take_tables(&head, pieces).await?;
+        self.stage_tables(&head, pieces).await?;
         let snapshot = Snapshot { meta, snapshot: GroupSnapshot::Arrived(progress, parted) };
         let installed = raft.install_full_snapshot(vote, snapshot).await;
         let response = installed.map_err(|_stopped| ReceiveError::Stopped)?;
         // Raft may have ignored the snapshot because it received the entries in the meantime.
-        self.run(Import::Clear).await?;
+        self.run_import(ImportStep::Clear).await?;
         Ok(response.vote)
     }
 
     /// Writes the sender's tables to staging tables. Discards them all on failure.
-    async fn take_tables(&self, head: &Head, pieces: &mut dyn FrameReceiver) -> Result<(), ReceiveError> {
+    async fn stage_tables(
+        &self,
+        head: &SnapshotHeader,
+        pieces: &mut dyn FrameReceiver,
+    ) -> Result<(), ReceiveError> {
         if head.level > self.running.lock().machine.level_max() {
             return Err(ReceiveError::TooNew(head.level));
         }
-        let tables = self.tables_of(head)?;
-        self.run(Import::Clear).await?;
-        let result = self.take_pieces(&tables, pieces).await;
+        let tables = self.resolve_tables(head)?;
+        self.run_import(ImportStep::Clear).await?;
+        let result = self.receive_chunks(&tables, pieces).await;
         if result.is_err() {
-            self.run(Import::Clear).await?;
+            self.run_import(ImportStep::Clear).await?;
         }
         result
     }
 
     /// Returns this node's tables in the sender's order.
-    fn tables_of(&self, head: &Head) -> Result<Vec<Arc<dyn SnapshotTable>>, ReceiveError> {
+    fn resolve_tables(&self, head: &SnapshotHeader) -> Result<Vec<Arc<dyn SnapshotTable>>, ReceiveError> {
         let own: BTreeMap<String, _> = self.tables.iter().map(|table| (table.head().name, table)).collect();
         let tables = head.tables.iter().map(|wanted| {
             let table = own.get(&wanted.name).filter(|table| table.head() == *wanted);
@@ -207,51 +212,61 @@ impl<M: Machine> Receiver<M> {
         tables.collect()
     }
 
-    async fn take_pieces(
+    async fn receive_chunks(
         &self,
         tables: &[Arc<dyn SnapshotTable>],
         pieces: &mut dyn FrameReceiver,
     ) -> Result<(), ReceiveError> {
         let mut came = 0;
         loop {
-            let piece = tokio::time::timeout(PIECE_PATIENCE, pieces.receive()).await;
-            let piece = piece.map_err(|_elapsed| Garbage::Short)??;
-            let mut piece = piece.ok_or(Garbage::Short)?;
+            let piece = tokio::time::timeout(CHUNK_TIMEOUT, pieces.receive()).await;
+            let piece = piece.map_err(|_elapsed| InvalidMessage::Short)??;
+            let mut piece = piece.ok_or(InvalidMessage::Short)?;
             match piece.first() {
-                Some(&ROWS) if piece.len() >= 5 => {
+                Some(&ROWS_CHUNK_TAG) if piece.len() >= 5 => {
                     piece.advance(1);
-                    let table = tables.get(piece.get_u32_le() as usize).ok_or(Garbage::Contradiction)?;
+                    let table =
+                        tables.get(piece.get_u32_le() as usize).ok_or(InvalidMessage::Contradiction)?;
                     came += check_rows(table.as_ref(), piece.clone())?;
-                    self.run(Import::Rows { table: Arc::clone(table), rows: piece }).await?;
+                    self.run_import(ImportStep::Rows { table: Arc::clone(table), rows: piece }).await?;
                 }
-                Some(&END) if piece.len() == 9 => {
+                Some(&END_CHUNK_TAG) if piece.len() == 9 => {
                     piece.advance(1);
                     let announced = piece.get_u64_le();
                     let is_whole = came == announced;
                     return is_whole.then_some(()).ok_or(ReceiveError::Incomplete { came, announced });
                 }
-                Some(_) | None => return Err(Garbage::Unreadable.into()),
+                Some(_) | None => return Err(InvalidMessage::Unreadable.into()),
             }
         }
     }
 
-    async fn run(&self, import: Import) -> Result<(), StoreError> {
+    async fn run_import(&self, import: ImportStep) -> Result<(), StoreError> {
         let (done, imported) = oneshot::channel();
         let running = Arc::clone(&self.running);
         let tables = Arc::clone(&self.tables);
-        self.store.send_state(Box::new(ImportJob { group: self.group, running, tables, import, done }))?;
-        imported.await.map_err(|_dropped| self.store.stopped())
+        self.store.submit_state_job(Box::new(ImportJob {
+            group: self.group,
+            running,
+            tables,
+            import,
+            done,
+        }))?;
+        imported.await.map_err(|_dropped| self.store.stopped_error())
     }
 }
 
 /// Decodes the header and checks what Raft assumes about a snapshot.
-fn read_head(head: &Head, vote: &ConsensusVote) -> Result<(Progress, Meta), Garbage> {
-    let at = head.at.read();
+fn decode_header(
+    head: &SnapshotHeader,
+    vote: &ConsensusVote,
+) -> Result<(ApplyProgress, RaftSnapshotMeta), InvalidMessage> {
+    let at = head.at.to_log_id();
     if at.leader_id.term > vote.leader_id.term || !vote.committed {
-        return Err(Garbage::Contradiction);
+        return Err(InvalidMessage::Contradiction);
     }
-    let applied = Some(point(&at));
-    let progress = Progress {
+    let applied = Some(to_log_point(&at));
+    let progress = ApplyProgress {
         applied,
         now_ms: head.now_ms,
         level: head.level,
@@ -259,29 +274,32 @@ fn read_head(head: &Head, vote: &ConsensusVote) -> Result<(Progress, Meta), Garb
         arrived: applied,
         answered: 0,
     };
-    let last_membership = decode_membership(&progress).map_err(|_damage| Garbage::Unreadable)?;
+    let last_membership = decode_membership(&progress).map_err(|_damage| InvalidMessage::Unreadable)?;
     if last_membership.log_id().is_some_and(|changed| changed > at) {
-        return Err(Garbage::Contradiction);
+        return Err(InvalidMessage::Contradiction);
     }
     Ok((progress, SnapshotMeta { last_log_id: Some(at), last_membership }))
 }
 
-type Meta = SnapshotMeta<super::super::consensus::CommittedLeader, NodeId, openraft::BasicNode>;
+type RaftSnapshotMeta = SnapshotMeta<super::super::consensus::CommittedLeaderId, NodeId, openraft::BasicNode>;
 
 /// Validates encoded rows against a table's types and returns their count.
-pub(in crate::group) fn check_rows(table: &dyn SnapshotTable, mut rows: Bytes) -> Result<u64, Garbage> {
+pub(in crate::group) fn check_rows(
+    table: &dyn SnapshotTable,
+    mut rows: Bytes,
+) -> Result<u64, InvalidMessage> {
     let mut count = 0;
     while !rows.is_empty() {
-        let (key, value) = next_row(&mut rows).ok_or(Garbage::Short)?;
+        let (key, value) = next_row(&mut rows).ok_or(InvalidMessage::Short)?;
         if !table.takes(&key, &value) {
-            return Err(Garbage::Unreadable);
+            return Err(InvalidMessage::Unreadable);
         }
         count += 1;
     }
     Ok(count)
 }
 
-enum Import {
+enum ImportStep {
     Clear,
     Rows { table: Arc<dyn SnapshotTable>, rows: Bytes },
 }
@@ -289,21 +307,21 @@ enum Import {
 /// A job that writes to the staging tables and leaves the group's own tables unchanged.
 struct ImportJob<M> {
     group: GroupId,
-    running: Arc<Mutex<Running<M>>>,
-    tables: Tables,
-    import: Import,
+    running: Arc<Mutex<RunningMachine<M>>>,
+    tables: SnapshotTables,
+    import: ImportStep,
     done: oneshot::Sender<()>,
 }
 
 impl<M: Machine> StateJob for ImportJob<M> {
     fn apply(&mut self, state: &WriteTransaction) -> Result<GroupProgress, MachineError> {
         match &mut self.import {
-            Import::Clear => {
+            ImportStep::Clear => {
                 for table in self.tables.iter() {
                     table.clear_incoming(state)?;
                 }
             }
-            Import::Rows { table, rows } => table.insert_incoming(state, std::mem::take(rows))?,
+            ImportStep::Rows { table, rows } => table.insert_incoming(state, std::mem::take(rows))?,
         }
         let progress = self.running.lock().progress.clone();
         Ok(GroupProgress { group: self.group.0, progress })

@@ -10,20 +10,20 @@ use redb::{
     Key, ReadTransaction, ReadableTableMetadata, TableDefinition, TableError, Value, WriteTransaction,
 };
 
-use super::TableHead;
+use super::TableHeader;
 use crate::machine::{Machine, MachineError, TableVisitor};
 
 /// The name suffix of the staging table that receives a snapshot's rows.
-const INCOMING: &str = ".incoming";
+const STAGING_SUFFIX: &str = ".incoming";
 
 /// All tables of a state machine, in the order in which it visits them.
-pub(in crate::group) type Tables = Arc<[Arc<dyn SnapshotTable>]>;
+pub(in crate::group) type SnapshotTables = Arc<[Arc<dyn SnapshotTable>]>;
 
 /// A table whose rows are read and written as raw bytes.
 pub(in crate::group) trait SnapshotTable: Send + Sync {
     fn name(&self) -> &str;
 
-    fn head(&self) -> TableHead;
+    fn head(&self) -> TableHeader;
 
     /// Returns whether the table exists and has rows. Empty tables are treated as absent, because a replica
     /// on an older version may not know them.
@@ -35,7 +35,7 @@ pub(in crate::group) trait SnapshotTable: Send + Sync {
         &self,
         state: &ReadTransaction,
         after: Option<&[u8]>,
-        rows: &mut Rows,
+        rows: &mut RowBuffer,
         bytes_max: usize,
     ) -> Result<Option<Vec<u8>>, MachineError>;
 
@@ -57,12 +57,12 @@ pub(in crate::group) trait SnapshotTable: Send + Sync {
 
 /// A buffer of encoded rows.
 #[derive(Default)]
-pub(in crate::group) struct Rows {
+pub(in crate::group) struct RowBuffer {
     pub(in crate::group) bytes: BytesMut,
     pub(in crate::group) count: u64,
 }
 
-impl Rows {
+impl RowBuffer {
     fn push(&mut self, key: &[u8], value: &[u8]) {
         // redb's keys and values are shorter than 4 GiB.
         self.bytes.put_u32_le(u32::try_from(key.len()).expect("a key is shorter than 4 GiB"));
@@ -73,7 +73,7 @@ impl Rows {
     }
 }
 
-/// Decodes the next row written by [`Rows`]. Returns `None` if the input is truncated.
+/// Decodes the next row written by [`RowBuffer`]. Returns `None` if the input is truncated.
 pub(super) fn next_row(rows: &mut Bytes) -> Option<(Bytes, Bytes)> {
     if rows.len() < 8 {
         return None;
@@ -88,49 +88,49 @@ pub(super) fn next_row(rows: &mut Bytes) -> Option<(Bytes, Bytes)> {
 }
 
 /// Collects the tables of a state machine.
-pub(in crate::group) fn tables_of<M: Machine>(machine: &M) -> Result<Tables, MachineError> {
-    let mut collector = Collector(Vec::new());
+pub(in crate::group) fn collect_tables<M: Machine>(machine: &M) -> Result<SnapshotTables, MachineError> {
+    let mut collector = TableCollector(Vec::new());
     machine.visit_tables(&mut collector)?;
     Ok(collector.0.into())
 }
 
-struct Collector(Vec<Arc<dyn SnapshotTable>>);
+struct TableCollector(Vec<Arc<dyn SnapshotTable>>);
 
-impl TableVisitor for Collector {
+impl TableVisitor for TableCollector {
     fn table<K: Key + 'static, V: Value + 'static>(
         &mut self,
         definition: TableDefinition<'_, K, V>,
     ) -> Result<(), MachineError> {
         let name = redb::TableHandle::name(&definition).to_owned();
-        let incoming = format!("{name}{INCOMING}");
-        self.0.push(Arc::new(Typed::<K, V> { name, incoming, types: PhantomData }));
+        let incoming = format!("{name}{STAGING_SUFFIX}");
+        self.0.push(Arc::new(TypedTable::<K, V> { name, incoming, types: PhantomData }));
         Ok(())
     }
 }
 
-struct Typed<K, V> {
+struct TypedTable<K, V> {
     name: String,
     incoming: String,
     types: PhantomData<fn() -> (K, V)>,
 }
 
-impl<K: Key + 'static, V: Value + 'static> Typed<K, V> {
-    fn own(&self) -> TableDefinition<'_, K, V> {
+impl<K: Key + 'static, V: Value + 'static> TypedTable<K, V> {
+    fn live_table(&self) -> TableDefinition<'_, K, V> {
         TableDefinition::new(&self.name)
     }
 
-    fn incoming(&self) -> TableDefinition<'_, K, V> {
+    fn staging_table(&self) -> TableDefinition<'_, K, V> {
         TableDefinition::new(&self.incoming)
     }
 }
 
-impl<K: Key + 'static, V: Value + 'static> SnapshotTable for Typed<K, V> {
+impl<K: Key + 'static, V: Value + 'static> SnapshotTable for TypedTable<K, V> {
     fn name(&self) -> &str {
         &self.name
     }
 
-    fn head(&self) -> TableHead {
-        TableHead {
+    fn head(&self) -> TableHeader {
+        TableHeader {
             name: self.name.clone(),
             key: K::type_name().name().to_owned(),
             value: V::type_name().name().to_owned(),
@@ -138,7 +138,7 @@ impl<K: Key + 'static, V: Value + 'static> SnapshotTable for Typed<K, V> {
     }
 
     fn has_rows(&self, state: &ReadTransaction) -> Result<bool, MachineError> {
-        match state.open_table(self.own()) {
+        match state.open_table(self.live_table()) {
             Err(TableError::TableDoesNotExist(_)) => Ok(false),
             table => Ok(!table?.is_empty()?),
         }
@@ -148,10 +148,10 @@ impl<K: Key + 'static, V: Value + 'static> SnapshotTable for Typed<K, V> {
         &self,
         state: &ReadTransaction,
         after: Option<&[u8]>,
-        rows: &mut Rows,
+        rows: &mut RowBuffer,
         bytes_max: usize,
     ) -> Result<Option<Vec<u8>>, MachineError> {
-        let table = match state.open_table(self.own()) {
+        let table = match state.open_table(self.live_table()) {
             Err(TableError::TableDoesNotExist(_)) => return Ok(None),
             table => table?,
         };
@@ -181,12 +181,12 @@ impl<K: Key + 'static, V: Value + 'static> SnapshotTable for Typed<K, V> {
     }
 
     fn clear_incoming(&self, state: &WriteTransaction) -> Result<(), MachineError> {
-        state.delete_table(self.incoming())?;
+        state.delete_table(self.staging_table())?;
         Ok(())
     }
 
     fn insert_incoming(&self, state: &WriteTransaction, mut rows: Bytes) -> Result<(), MachineError> {
-        let mut table = state.open_table(self.incoming())?;
+        let mut table = state.open_table(self.staging_table())?;
         while let Some((key, value)) = next_row(&mut rows) {
             table.insert(K::from_bytes(&key), V::from_bytes(&value))?;
         }
@@ -194,15 +194,15 @@ impl<K: Key + 'static, V: Value + 'static> SnapshotTable for Typed<K, V> {
     }
 
     fn put_aside(&self, state: &WriteTransaction, name: &str) -> Result<bool, MachineError> {
-        match state.rename_table(self.own(), TableDefinition::<K, V>::new(name)) {
+        match state.rename_table(self.live_table(), TableDefinition::<K, V>::new(name)) {
             Err(TableError::TableDoesNotExist(_)) => Ok(false),
             renamed => Ok(renamed.map(|()| true)?),
         }
     }
 
     fn replace(&self, state: &WriteTransaction) -> Result<(), MachineError> {
-        state.delete_table(self.own())?;
-        match state.rename_table(self.incoming(), self.own()) {
+        state.delete_table(self.live_table())?;
+        match state.rename_table(self.staging_table(), self.live_table()) {
             Err(TableError::TableDoesNotExist(_)) => Ok(()),
             renamed => Ok(renamed?),
         }
@@ -220,7 +220,7 @@ mod tests {
     fn a_table_without_rows_is_not_sent() {
         const NAME: TableDefinition<'_, u64, u64> = TableDefinition::new("later");
         let state = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
-        let mut collector = Collector(Vec::new());
+        let mut collector = TableCollector(Vec::new());
         collector.table(NAME).unwrap();
         let has_rows = || collector.0[0].has_rows(&state.begin_read().unwrap()).unwrap();
         let write = |row: Option<u64>| {

@@ -1,5 +1,5 @@
 //! An in-memory network for nodes in one process, with partitions and simulated link conditions
-//! ([`Weather`]).
+//! ([`NetworkConditions`]).
 //!
 //! To its callers it behaves like the QUIC transport:
 //!
@@ -9,18 +9,18 @@
 //! * A node that [leaves](MemoryNetwork::leave) is silent too, until another with the same id joins. The new
 //!   node does not know the old connections, and resets them.
 //! * The frames of a stream stay in order. Datagrams do not.
-//! * Nodes that [announce](MemoryNetwork::join_knowing) their restart counter are checked against their
-//!   peers' [`Starts`]. An outdated node is rejected and notified. Two nodes with the same id cannot be
+//! * Nodes that [announce](MemoryNetwork::join_with_starts) their restart counter are checked against their
+//!   peers' [`PeerStarts`]. An outdated node is rejected and notified. Two nodes with the same id cannot be
 //!   present at once.
 //!
 //! Time comes from tokio. A node that runs on its own runtime, with its own clock, must
 //! [specify](MemoryNetwork::join_at) the network time at which it joins.
 
+mod conditions;
 mod connection;
-mod meeting;
-mod post;
+mod delivery;
+mod start_check;
 mod stream;
-mod weather;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -35,67 +35,67 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use self::connection::{Connection, End};
-use self::meeting::Memories;
-use self::post::{Parcel, Post};
-pub use self::weather::{Link, Weather};
-use super::duplex::Duplex;
+pub use self::conditions::{LinkConditions, NetworkConditions};
+use self::connection::{Connection, NodeInstance};
+use self::delivery::{DeliveryQueue, InFlightItem};
+use self::start_check::StartCheckState;
+use super::dispatcher::Dispatcher;
+use super::duplex::DuplexStream;
 use super::error::TransportError;
-use super::kind::Kind;
-use super::quic::Barred;
-use super::starts::Starts;
-use super::switch::Switch;
+use super::kind::TrafficKind;
+use super::quic::BanNotice;
+use super::restart_tracking::PeerStarts;
 use super::{DATAGRAM_BYTES_MAX, FRAME_BYTES_MAX, Transport};
-use crate::identity::{NodeId, Start};
+use crate::identity::{NodeId, NodeStart};
 
 /// A connection breaks after this long without traffic from the peer.
 pub const IDLE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The network shared by all nodes in a process. Clones are handles to the same network.
 #[derive(Clone)]
-pub struct MemoryNetwork(Arc<Network>);
+pub struct MemoryNetwork(Arc<NetworkInner>);
 
-struct Network {
-    links: Mutex<Links>,
+struct NetworkInner {
+    links: Mutex<Topology>,
     /// Wakes tasks that are waiting for a link to change. The value is meaningless.
     changed: watch::Sender<u64>,
     /// The network's creation time, for nodes that share one clock.
     origin: Instant,
 }
 
-struct Links {
-    nodes: BTreeMap<NodeId, Joined>,
+struct Topology {
+    nodes: BTreeMap<NodeId, JoinedNode>,
     joined: u64,
     /// The blocked links, as (sender, receiver).
     cut: BTreeSet<(NodeId, NodeId)>,
     connections: BTreeMap<(NodeId, NodeId), Arc<Connection>>,
-    weather: Option<Weather>,
+    weather: Option<NetworkConditions>,
 }
 
 /// A node that is currently on the network.
-struct Joined {
-    end: End,
-    clock: Clock,
-    switch: Arc<Switch>,
-    memories: Arc<Memories>,
+struct JoinedNode {
+    end: NodeInstance,
+    clock: NodeClock,
+    switch: Arc<Dispatcher>,
+    memories: Arc<StartCheckState>,
     /// The queue for delayed delivery. Only present with simulated link conditions.
-    post: Option<Post>,
+    post: Option<DeliveryQueue>,
 }
 
 /// Maps between a node's clock and network time.
 #[derive(Clone, Copy, Debug)]
-struct Clock {
+struct NodeClock {
     began: Instant,
     /// The network time that corresponds to `began` on the node's clock.
     at: Duration,
 }
 
-impl Clock {
+impl NodeClock {
     fn now(self) -> Duration {
         self.at + self.began.elapsed()
     }
 
-    fn instant(self, time: Duration) -> Instant {
+    fn to_instant(self, time: Duration) -> Instant {
         self.began + time.saturating_sub(self.at)
     }
 }
@@ -116,18 +116,18 @@ impl MemoryNetwork {
     /// Creates an empty network that delivers everything immediately.
     #[must_use]
     pub fn new() -> Self {
-        Self::make(None)
+        Self::from_conditions(None)
     }
 
     /// Creates an empty network with simulated link conditions. Nodes must join from within a runtime, which
     /// runs their delivery task.
     #[must_use]
-    pub fn with_weather(weather: Weather) -> Self {
-        Self::make(Some(weather))
+    pub fn with_conditions(weather: NetworkConditions) -> Self {
+        Self::from_conditions(Some(weather))
     }
 
-    fn make(weather: Option<Weather>) -> Self {
-        let links = Links {
+    fn from_conditions(weather: Option<NetworkConditions>) -> Self {
+        let links = Topology {
             nodes: BTreeMap::new(),
             joined: 0,
             cut: BTreeSet::new(),
@@ -135,143 +135,145 @@ impl MemoryNetwork {
             weather,
         };
         let changed = watch::Sender::new(0);
-        Self(Arc::new(Network { links: Mutex::new(links), changed, origin: Instant::now() }))
+        Self(Arc::new(NetworkInner { links: Mutex::new(links), changed, origin: Instant::now() }))
     }
 
     /// Adds a node, replacing any earlier node with the same id.
     #[must_use]
-    pub fn join(&self, node: NodeId, switch: Arc<Switch>) -> Arc<MemoryTransport> {
-        let clock = Clock { began: self.0.origin, at: Duration::ZERO };
-        self.join_by(node, switch, clock, (None, Starts::new(BTreeMap::new())))
+    pub fn join(&self, node: NodeId, switch: Arc<Dispatcher>) -> Arc<MemoryTransport> {
+        let clock = NodeClock { began: self.0.origin, at: Duration::ZERO };
+        self.add_node(node, switch, clock, (None, PeerStarts::new(BTreeMap::new())))
     }
 
     /// Adds a node whose runtime has its own clock. `at` is the current network time, measured from the
     /// network's creation.
     #[must_use]
-    pub fn join_at(&self, node: NodeId, switch: Arc<Switch>, at: Duration) -> Arc<MemoryTransport> {
-        let clock = Clock { began: Instant::now(), at };
-        self.join_by(node, switch, clock, (None, Starts::new(BTreeMap::new())))
+    pub fn join_at(&self, node: NodeId, switch: Arc<Dispatcher>, at: Duration) -> Arc<MemoryTransport> {
+        let clock = NodeClock { began: Instant::now(), at };
+        self.add_node(node, switch, clock, (None, PeerStarts::new(BTreeMap::new())))
     }
 
     /// Like `join_at`, for a node that announces its restart counter (`start`) and checks those of its peers
     /// against `starts`.
     #[must_use]
-    pub fn join_knowing(
+    pub fn join_with_starts(
         &self,
         node: NodeId,
-        switch: Arc<Switch>,
+        switch: Arc<Dispatcher>,
         at: Duration,
-        start: Start,
-        starts: Starts,
+        start: NodeStart,
+        starts: PeerStarts,
     ) -> Arc<MemoryTransport> {
-        self.join_by(node, switch, Clock { began: Instant::now(), at }, (Some(start), starts))
+        self.add_node(node, switch, NodeClock { began: Instant::now(), at }, (Some(start), starts))
     }
 
-    fn join_by(
+    fn add_node(
         &self,
         node: NodeId,
-        switch: Arc<Switch>,
-        clock: Clock,
-        (start, starts): (Option<Start>, Starts),
+        switch: Arc<Dispatcher>,
+        clock: NodeClock,
+        (start, starts): (Option<NodeStart>, PeerStarts),
     ) -> Arc<MemoryTransport> {
         let mut links = self.0.links.lock();
         links.joined += 1;
-        let end = End { node, joined: links.joined, start };
-        let memories = Arc::new(Memories::new(starts));
-        let post =
-            links.weather.is_some().then(|| Post::start(self.clone(), end, Arc::clone(&switch), clock));
-        links.nodes.insert(node, Joined { end, clock, switch, memories: Arc::clone(&memories), post });
+        let end = NodeInstance { node, joined: links.joined, start };
+        let memories = Arc::new(StartCheckState::new(starts));
+        let post = links
+            .weather
+            .is_some()
+            .then(|| DeliveryQueue::start(self.clone(), end, Arc::clone(&switch), clock));
+        links.nodes.insert(node, JoinedNode { end, clock, switch, memories: Arc::clone(&memories), post });
         drop(links);
-        self.tell();
+        self.notify_changed();
         Arc::new(MemoryTransport { end, clock, memories, network: self.clone() })
     }
 
     /// Removes a node without notifying its peers. It can no longer send or receive.
     pub fn leave(&self, node: NodeId) {
         self.0.links.lock().nodes.remove(&node);
-        self.tell();
+        self.notify_changed();
     }
 
     /// Blocks traffic from one node to another. The opposite direction is unaffected.
-    pub fn cut(&self, from: NodeId, to: NodeId) {
+    pub fn cut_link(&self, from: NodeId, to: NodeId) {
         self.0.links.lock().cut.insert((from, to));
-        self.tell();
+        self.notify_changed();
     }
 
     /// Unblocks traffic from one node to another.
-    pub fn mend(&self, from: NodeId, to: NodeId) {
+    pub fn restore_link(&self, from: NodeId, to: NodeId) {
         self.0.links.lock().cut.remove(&(from, to));
-        self.tell();
+        self.notify_changed();
     }
 
     /// Unblocks all links.
     pub fn heal(&self) {
         self.0.links.lock().cut.clear();
-        self.tell();
+        self.notify_changed();
     }
 
     /// Changes the simulated link conditions, if the network has any.
-    pub fn change_weather(&self, change: impl FnOnce(&mut Weather)) {
+    pub fn change_conditions(&self, change: impl FnOnce(&mut NetworkConditions)) {
         if let Some(weather) = &mut self.0.links.lock().weather {
             change(weather);
         }
     }
 
-    fn tell(&self) {
+    fn notify_changed(&self) {
         self.0.changed.send_modify(|turn| *turn = turn.wrapping_add(1));
     }
 
     /// Returns the arrival time of a frame sent now, or `None` if the network delivers immediately.
-    fn frame_arrives(&self, from: NodeId, to: NodeId, bytes: usize, now: Duration) -> Option<Duration> {
+    fn frame_arrival_time(&self, from: NodeId, to: NodeId, bytes: usize, now: Duration) -> Option<Duration> {
         let weather = &mut self.0.links.lock().weather;
-        weather.as_mut().map(|weather| weather.frame(from, to, bytes, now))
+        weather.as_mut().map(|weather| weather.frame_arrival_time(from, to, bytes, now))
     }
 
     /// Delivers a datagram, message or new stream to a node, immediately or at `due`.
-    fn deliver(&self, from: End, to: NodeId, parcel: Parcel, due: Option<Duration>) {
+    fn deliver(&self, from: NodeInstance, to: NodeId, parcel: InFlightItem, due: Option<Duration>) {
         let links = self.0.links.lock();
         let Some(joined) = links.nodes.get(&to) else { return };
         if let (Some(post), Some(due)) = (&joined.post, due) {
-            post.take(from, parcel, due);
+            post.enqueue(from, parcel, due);
             return;
         }
-        if matches!(parcel, Parcel::Datagram { .. }) && !links.meet(from, joined.end) {
+        if matches!(parcel, InFlightItem::Datagram { .. }) && !links.exchange_starts(from, joined.end) {
             return;
         }
         let switch = Arc::clone(&joined.switch);
         drop(links);
-        parcel.hand_over(from.node, &switch);
+        parcel.dispatch(from.node, &switch);
     }
 }
 
-impl Links {
-    fn is_there(&self, end: End) -> bool {
+impl Topology {
+    fn is_present(&self, end: NodeInstance) -> bool {
         self.nodes.get(&end.node).is_some_and(|joined| joined.end == end)
     }
 
-    fn passes(&self, from: End, to: End) -> bool {
-        self.is_there(from) && self.is_there(to) && !self.cut.contains(&(from.node, to.node))
+    fn can_deliver(&self, from: NodeInstance, to: NodeInstance) -> bool {
+        self.is_present(from) && self.is_present(to) && !self.cut.contains(&(from.node, to.node))
     }
 }
 
 /// A node's transport on a [`MemoryNetwork`].
 pub struct MemoryTransport {
-    end: End,
-    clock: Clock,
-    memories: Arc<Memories>,
+    end: NodeInstance,
+    clock: NodeClock,
+    memories: Arc<StartCheckState>,
     network: MemoryNetwork,
 }
 
 impl MemoryTransport {
     /// Returns the latest restart counter that this node knows for each peer.
     #[must_use]
-    pub fn starts(&self) -> &Starts {
+    pub fn peer_starts(&self) -> &PeerStarts {
         &self.memories.starts
     }
 
     /// Returns a watch that is set when a peer rejects this node.
     #[must_use]
-    pub fn barred(&self) -> watch::Receiver<Option<Barred>> {
+    pub fn watch_ban(&self) -> watch::Receiver<Option<BanNotice>> {
         self.memories.barred.subscribe()
     }
 }
@@ -295,7 +297,7 @@ impl Transport for MemoryTransport {
 
     fn forget(&self, _peer: NodeId) {}
 
-    fn send_datagram(&self, to: NodeId, kind: Kind, payload: Bytes) {
+    fn send_datagram(&self, to: NodeId, kind: TrafficKind, payload: Bytes) {
         if payload.len() > DATAGRAM_BYTES_MAX {
             return;
         }
@@ -303,17 +305,17 @@ impl Transport for MemoryTransport {
         let (bytes, from) = (payload.len(), self.end);
         let copies = {
             let mut links = self.network.0.links.lock();
-            if !links.is_there(from) || links.cut.contains(&(from.node, to)) {
+            if !links.is_present(from) || links.cut.contains(&(from.node, to)) {
                 return;
             }
-            links.weather.as_mut().map(|weather| weather.datagram(from.node, to, bytes, now))
+            links.weather.as_mut().map(|weather| weather.datagram_arrival_times(from.node, to, bytes, now))
         };
         let Some(copies) = copies else {
-            self.network.deliver(from, to, Parcel::Datagram { kind, payload }, None);
+            self.network.deliver(from, to, InFlightItem::Datagram { kind, payload }, None);
             return;
         };
         for due in copies.into_iter().flatten() {
-            let parcel = Parcel::Datagram { kind, payload: payload.clone() };
+            let parcel = InFlightItem::Datagram { kind, payload: payload.clone() };
             self.network.deliver(from, to, parcel, Some(due));
         }
     }
@@ -321,16 +323,16 @@ impl Transport for MemoryTransport {
     fn send_message(
         &self,
         to: NodeId,
-        kind: Kind,
+        kind: TrafficKind,
         payload: Bytes,
         deadline: Duration,
     ) -> BoxFuture<'static, Result<(), TransportError>> {
         let (network, from, clock) = (self.network.clone(), self.end, self.clock);
         async move {
-            check(&payload)?;
-            let connection = connection::reach(&network, from, to, clock, deadline).await?;
-            let due = network.frame_arrives(from.node, to, payload.len(), clock.now());
-            network.deliver(from, to, Parcel::Message { kind, payload, connection }, due);
+            check_frame_size(&payload)?;
+            let connection = connection::get_or_connect(&network, from, to, clock, deadline).await?;
+            let due = network.frame_arrival_time(from.node, to, payload.len(), clock.now());
+            network.deliver(from, to, InFlightItem::Message { kind, payload, connection }, due);
             Ok(())
         }
         .boxed()
@@ -339,15 +341,15 @@ impl Transport for MemoryTransport {
     fn open(
         &self,
         to: NodeId,
-        kind: Kind,
+        kind: TrafficKind,
         deadline: Duration,
-    ) -> BoxFuture<'static, Result<Duplex, TransportError>> {
+    ) -> BoxFuture<'static, Result<DuplexStream, TransportError>> {
         let (network, from, clock) = (self.network.clone(), self.end, self.clock);
         async move {
-            let connection = connection::reach(&network, from, to, clock, deadline).await?;
-            let due = network.frame_arrives(from.node, to, 1, clock.now());
-            let (here, there) = stream::pair(&network, &connection, from, clock);
-            network.deliver(from, to, Parcel::Stream { kind, ends: Box::new(there), connection }, due);
+            let connection = connection::get_or_connect(&network, from, to, clock, deadline).await?;
+            let due = network.frame_arrival_time(from.node, to, 1, clock.now());
+            let (here, there) = stream::create_pair(&network, &connection, from, clock);
+            network.deliver(from, to, InFlightItem::Stream { kind, ends: Box::new(there), connection }, due);
             Ok(here)
         }
         .boxed()
@@ -356,27 +358,28 @@ impl Transport for MemoryTransport {
     fn round_trip(&self, peer: NodeId) -> Option<Duration> {
         let (here, links) = (self.end, self.network.0.links.lock());
         let there = links.nodes.get(&peer)?.end;
-        if !links.passes(here, there) || !links.passes(there, here) {
+        if !links.can_deliver(here, there) || !links.can_deliver(there, here) {
             return None;
         }
         let typical = |from: NodeId, to: NodeId| {
-            let link = links.weather.as_ref().map_or_else(Link::default, |weather| weather.link(from, to));
+            let link =
+                links.weather.as_ref().map_or_else(LinkConditions::default, |weather| weather.link(from, to));
             link.delay + link.jitter / 2
         };
         Some(typical(here.node, peer) + typical(peer, here.node))
     }
 
     fn close(&self) -> BoxFuture<'static, ()> {
-        let is_there = self.network.0.links.lock().is_there(self.end);
+        let is_there = self.network.0.links.lock().is_present(self.end);
         if is_there {
-            connection::break_all(&self.network, self.end);
+            connection::close_all(&self.network, self.end);
             self.network.leave(self.end.node);
         }
         async {}.boxed()
     }
 }
 
-fn check(frame: &Bytes) -> Result<(), TransportError> {
+fn check_frame_size(frame: &Bytes) -> Result<(), TransportError> {
     let bytes = frame.len();
     if bytes <= FRAME_BYTES_MAX {
         Ok(())

@@ -16,29 +16,29 @@ use quinn::{
 };
 use zeroize::Zeroizing;
 
-use super::refusal::{Counters, Refusal};
+use super::rejection::{QuicCounters, RejectionReason};
 use crate::trust::NodeIdentity;
 
 /// A connection id is a four-byte nonce followed by a four-byte checksum of it.
 const NONCE_BYTES: usize = 4;
-const NAME_BYTES: usize = 8;
+const CONNECTION_ID_BYTES: usize = 8;
 /// The minimum size of a packet: first byte, connection id, packet number, and the shortest authenticated
 /// payload.
 const PACKET_BYTES_MIN: usize = 21;
-const QUIC_1: [u8; 4] = [0, 0, 0, 1];
+const QUIC_VERSION_1: [u8; 4] = [0, 0, 0, 1];
 
 /// Binds the socket and creates the endpoint on it.
 pub(super) fn open(
     listen: SocketAddr,
     identity: &NodeIdentity,
     server: ServerConfig,
-    counters: &Arc<Counters>,
+    counters: &Arc<QuicCounters>,
 ) -> io::Result<Endpoint> {
-    let ids = ConnectionIds::of(identity);
+    let ids = ConnectionIds::from_identity(identity);
     // Derive the stateless reset key from the node's key. A restarted node can then reset its peers' old
     // connections, so they need not wait for the idle timeout.
     let mut config =
-        EndpointConfig::new(Arc::new(ResetKey(identity.derived_key("marquee 2026 QUIC resets"))));
+        EndpointConfig::new(Arc::new(StatelessResetKey(identity.derived_key("marquee 2026 QUIC resets"))));
     config.cid_generator(move || Box::new(ids));
     let runtime = Arc::new(TokioRuntime);
     let socket = runtime.wrap_udp_socket(UdpSocket::bind(listen)?)?;
@@ -54,17 +54,17 @@ struct ConnectionIds {
 }
 
 impl ConnectionIds {
-    fn of(identity: &NodeIdentity) -> Self {
+    fn from_identity(identity: &NodeIdentity) -> Self {
         let key = identity.derived_key("marquee 2026 QUIC connection names");
         Self { key: u32::from_be_bytes([key[0], key[1], key[2], key[3]]) }
     }
 
-    fn tail(self, nonce: &[u8]) -> [u8; NAME_BYTES - NONCE_BYTES] {
+    fn checksum(self, nonce: &[u8]) -> [u8; CONNECTION_ID_BYTES - NONCE_BYTES] {
         crc32c::crc32c_append(self.key, nonce).to_be_bytes()
     }
 
     /// Returns whether a datagram could be a QUIC packet for this node.
-    fn know(self, datagram: &[u8]) -> bool {
+    fn recognizes_packet(self, datagram: &[u8]) -> bool {
         let Some((first, rest)) = datagram.split_first() else {
             return false;
         };
@@ -72,25 +72,25 @@ impl ConnectionIds {
             return false;
         }
         if first & 0x80 != 0 {
-            return rest[..QUIC_1.len()] == QUIC_1;
+            return rest[..QUIC_VERSION_1.len()] == QUIC_VERSION_1;
         }
-        let (nonce, tail) = rest[..NAME_BYTES].split_at(NONCE_BYTES);
-        self.tail(nonce) == tail
+        let (nonce, tail) = rest[..CONNECTION_ID_BYTES].split_at(NONCE_BYTES);
+        self.checksum(nonce) == tail
     }
 }
 
 impl ConnectionIdGenerator for ConnectionIds {
     fn generate_cid(&mut self) -> ConnectionId {
-        let mut name = [0; NAME_BYTES];
+        let mut name = [0; CONNECTION_ID_BYTES];
         let (nonce, tail) = name.split_at_mut(NONCE_BYTES);
         // Ids only have to be unique. If randomness fails, quinn detects the collision and requests another.
         let _ = getrandom::fill(nonce);
-        tail.copy_from_slice(&self.tail(nonce));
+        tail.copy_from_slice(&self.checksum(nonce));
         ConnectionId::new(&name)
     }
 
     fn cid_len(&self) -> usize {
-        NAME_BYTES
+        CONNECTION_ID_BYTES
     }
 
     fn cid_lifetime(&self) -> Option<Duration> {
@@ -98,9 +98,9 @@ impl ConnectionIdGenerator for ConnectionIds {
     }
 }
 
-struct ResetKey(Zeroizing<[u8; 32]>);
+struct StatelessResetKey(Zeroizing<[u8; 32]>);
 
-impl HmacKey for ResetKey {
+impl HmacKey for StatelessResetKey {
     fn sign(&self, data: &[u8], signature_out: &mut [u8]) {
         signature_out.copy_from_slice(blake3::keyed_hash(&self.0, data).as_bytes());
     }
@@ -120,7 +120,7 @@ impl HmacKey for ResetKey {
 struct CountingSocket {
     socket: Arc<dyn AsyncUdpSocket>,
     ids: ConnectionIds,
-    counters: Arc<Counters>,
+    counters: Arc<QuicCounters>,
 }
 
 impl AsyncUdpSocket for CountingSocket {
@@ -142,11 +142,11 @@ impl AsyncUdpSocket for CountingSocket {
         if let Poll::Ready(Ok(count)) = received {
             let stray = bufs.iter().zip(meta.iter()).take(count).map(|(buffer, meta)| {
                 let datagrams = buffer[..meta.len].chunks(meta.stride.max(1));
-                datagrams.filter(|datagram| !self.ids.know(datagram)).count()
+                datagrams.filter(|datagram| !self.ids.recognizes_packet(datagram)).count()
             });
             let stray: usize = stray.sum();
             if stray > 0 {
-                self.counters.refuse_many(Refusal::StrayDatagram, stray as u64);
+                self.counters.count_rejections(RejectionReason::StrayDatagram, stray as u64);
                 tracing::debug!(count = stray, from = %meta[0].addr, "received datagrams that belong to no connection");
             }
         }

@@ -2,7 +2,7 @@
 //!
 //! # Wire format
 //!
-//! * A stream starts with a version byte (1) and the number of its [`Kind`]. Frames follow, each a four-byte
+//! * A stream starts with a version byte (1) and the number of its [`TrafficKind`]. Frames follow, each a four-byte
 //!   big-endian length and a payload. A message is a unidirectional stream with one frame.
 //! * A datagram starts with the number of its kind.
 //! * The handshake authenticates both nodes; see [`trust`](crate::trust).
@@ -19,19 +19,19 @@
 //! # Limits
 //!
 //! [`QuicOptions`] limits every resource that a peer or an unauthenticated client can use. Anything beyond a
-//! limit is rejected, logged at debug level and counted as a [`Refusal`]. An unread stream blocks its sender
+//! limit is rejected, logged at debug level and counted as a [`RejectionReason`]. An unread stream blocks its sender
 //! after 1 MiB.
 
 mod accept;
+mod connection;
 mod dial;
 mod endpoint;
 mod frames;
-mod inner;
 mod join;
-mod link;
 mod options;
 mod peers;
-mod refusal;
+mod rejection;
+mod shared_state;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -48,19 +48,19 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::Instant;
 use tokio_util::task::TaskTracker;
 
-use self::frames::{Assembly, check_length};
-pub use self::inner::Barred;
-use self::inner::Inner;
-pub use self::join::join_call;
+use self::frames::{ReassemblyBudget, check_length};
+pub use self::join::send_join_request;
 pub use self::options::QuicOptions;
-use self::peers::{Peers, Way};
-use self::refusal::{Counters, code};
-pub use self::refusal::{QuicMetrics, Refusal};
-use super::duplex::Duplex;
+use self::peers::{PeerRoute, PeerTable};
+use self::rejection::{QuicCounters, code};
+pub use self::rejection::{QuicMetrics, RejectionReason};
+pub use self::shared_state::BanNotice;
+use self::shared_state::TransportState;
+use super::dispatcher::Dispatcher;
+use super::duplex::DuplexStream;
 use super::error::TransportError;
-use super::kind::Kind;
-use super::starts::Starts;
-use super::switch::Switch;
+use super::kind::TrafficKind;
+use super::restart_tracking::PeerStarts;
 use super::{DATAGRAM_BYTES_MAX, Transport};
 use crate::identity::NodeId;
 use crate::trust::{IdentityStore, TrustError, tls};
@@ -94,7 +94,7 @@ pub enum BindError {
 
 /// The QUIC implementation of [`Transport`].
 pub struct QuicTransport {
-    inner: Arc<Inner>,
+    inner: Arc<TransportState>,
     address: SocketAddr,
 }
 
@@ -106,10 +106,10 @@ impl QuicTransport {
     /// Fails if the socket address is in use or the identity is unusable.
     pub fn bind(
         options: QuicOptions,
-        switch: Arc<Switch>,
+        switch: Arc<Dispatcher>,
         identity: Arc<IdentityStore>,
     ) -> Result<Arc<Self>, BindError> {
-        Self::bind_knowing(options, switch, identity, Starts::new(BTreeMap::new()))
+        Self::bind_with_starts(options, switch, identity, PeerStarts::new(BTreeMap::new()))
     }
 
     /// Like `bind`, with the peers' last known restart counters, which are used to reject outdated copies of
@@ -117,31 +117,31 @@ impl QuicTransport {
     ///
     /// # Errors
     /// Same as [`bind`](Self::bind).
-    pub fn bind_knowing(
+    pub fn bind_with_starts(
         options: QuicOptions,
-        switch: Arc<Switch>,
+        switch: Arc<Dispatcher>,
         identity: Arc<IdentityStore>,
-        starts: Starts,
+        starts: PeerStarts,
     ) -> Result<Arc<Self>, BindError> {
         let mut server = quinn::ServerConfig::with_crypto(Arc::new(QuicServerConfig::try_from(
             tls::server_config(&identity)?,
         )?));
-        server.transport_config(options.answered());
+        server.transport_config(options.incoming_config());
         // Limit the number of pending connections, and the data buffered for each.
         server.max_incoming(options.handshakes_max).incoming_buffer_size(64 << 10);
         let mut client =
             quinn::ClientConfig::new(Arc::new(QuicClientConfig::try_from(tls::client_config(&identity)?)?));
-        client.transport_config(options.dialled());
+        client.transport_config(options.outgoing_config());
 
-        let counters = Arc::new(Counters::default());
+        let counters = Arc::new(QuicCounters::default());
         let listen = |source| BindError::Listen { address: options.listen, source };
         let endpoint =
             endpoint::open(options.listen, &identity.identity(), server, &counters).map_err(listen)?;
         let address = endpoint.local_addr().map_err(listen)?;
-        let inner = Arc::new(Inner {
+        let inner = Arc::new(TransportState {
             node: identity.node(),
-            peers: Peers::new(identity.node(), options.backoff),
-            assembly: Assembly::new(options.assembly_bytes_max),
+            peers: PeerTable::new(identity.node(), options.backoff),
+            assembly: ReassemblyBudget::new(options.assembly_bytes_max),
             handshakes: Arc::new(Semaphore::new(options.handshakes_max)),
             newcomers: Arc::new(Semaphore::new(options.newcomers_max)),
             tasks: TaskTracker::new(),
@@ -157,7 +157,7 @@ impl QuicTransport {
             client,
             counters,
         });
-        inner.spawn(accept::accept(Arc::clone(&inner)));
+        inner.spawn(accept::accept_connections(Arc::clone(&inner)));
         Ok(Arc::new(Self { inner, address }))
     }
 
@@ -169,19 +169,19 @@ impl QuicTransport {
 
     /// Returns the latest restart counter that this node knows for each peer.
     #[must_use]
-    pub fn starts(&self) -> &Starts {
+    pub fn peer_starts(&self) -> &PeerStarts {
         &self.inner.starts
     }
 
     /// Returns a watch that is set when a peer no longer accepts this node.
     #[must_use]
-    pub fn barred(&self) -> watch::Receiver<Option<Barred>> {
+    pub fn watch_ban(&self) -> watch::Receiver<Option<BanNotice>> {
         self.inner.barred.subscribe()
     }
 
     /// Records that a peer no longer accepts this node. The transport detects this itself if the peer closes
     /// the connection; call this if the rejection arrived in another way.
-    pub fn bar(&self, barred: Barred) {
+    pub fn record_ban(&self, barred: BanNotice) {
         self.inner.barred.send_replace(Some(barred));
     }
 
@@ -207,30 +207,30 @@ impl Transport for QuicTransport {
 
     fn forget(&self, peer: NodeId) {
         for link in self.inner.peers.forget(peer) {
-            link.connection.close(Refusal::Forgotten.code(), b"left the cluster");
+            link.connection.close(RejectionReason::Forgotten.quic_error_code(), b"left the cluster");
         }
     }
 
-    fn send_datagram(&self, to: NodeId, kind: Kind, payload: Bytes) {
+    fn send_datagram(&self, to: NodeId, kind: TrafficKind, payload: Bytes) {
         if payload.len() > DATAGRAM_BYTES_MAX || self.inner.is_closed() {
-            return Counters::add(&self.inner.counters.datagrams_dropped);
+            return QuicCounters::increment(&self.inner.counters.datagrams_dropped);
         }
         let mut datagram = BytesMut::with_capacity(1 + payload.len());
         datagram.put_u8(kind.number());
         datagram.put_slice(&payload);
         let datagram = datagram.freeze();
-        match self.inner.peers.way_of_datagram(to, &datagram) {
-            Way::Link(link) => self.inner.send_datagram(&link, datagram),
-            Way::Wait(_) => {}
-            Way::Dial(address, _) => self.inner.spawn(dial::dial(Arc::clone(&self.inner), to, address)),
-            Way::None(_) => Counters::add(&self.inner.counters.datagrams_dropped),
+        match self.inner.peers.route_datagram(to, &datagram) {
+            PeerRoute::Link(link) => self.inner.send_datagram(&link, datagram),
+            PeerRoute::Wait(_) => {}
+            PeerRoute::Dial(address, _) => self.inner.spawn(dial::dial(Arc::clone(&self.inner), to, address)),
+            PeerRoute::None(_) => QuicCounters::increment(&self.inner.counters.datagrams_dropped),
         }
     }
 
     fn send_message(
         &self,
         to: NodeId,
-        kind: Kind,
+        kind: TrafficKind,
         payload: Bytes,
         deadline: Duration,
     ) -> BoxFuture<'static, Result<(), TransportError>> {
@@ -238,7 +238,7 @@ impl Transport for QuicTransport {
         let ends_at = Instant::now() + deadline;
         async move {
             check_length(&payload)?;
-            inner.message(to, kind, payload, ends_at).await
+            inner.send_message(to, kind, payload, ends_at).await
         }
         .boxed()
     }
@@ -246,16 +246,16 @@ impl Transport for QuicTransport {
     fn open(
         &self,
         to: NodeId,
-        kind: Kind,
+        kind: TrafficKind,
         deadline: Duration,
-    ) -> BoxFuture<'static, Result<Duplex, TransportError>> {
+    ) -> BoxFuture<'static, Result<DuplexStream, TransportError>> {
         let inner = Arc::clone(&self.inner);
         let ends_at = Instant::now() + deadline;
-        async move { inner.open(to, kind, ends_at).await }.boxed()
+        async move { inner.open_duplex(to, kind, ends_at).await }.boxed()
     }
 
     fn round_trip(&self, peer: NodeId) -> Option<Duration> {
-        self.inner.peers.link(peer).map(|link| link.connection.rtt())
+        self.inner.peers.usable_connection(peer).map(|link| link.connection.rtt())
     }
 
     fn is_confined(&self, peer: NodeId) -> bool {
@@ -266,7 +266,7 @@ impl Transport for QuicTransport {
         let inner = Arc::clone(&self.inner);
         async move {
             inner.is_closed.store(true, Ordering::Release);
-            inner.endpoint.close(code::CLOSING, b"the node closes");
+            inner.endpoint.close(code::NODE_SHUTDOWN, b"the node closes");
             inner.tasks.close();
             let ended = async {
                 inner.tasks.wait().await;
@@ -284,7 +284,7 @@ impl Drop for QuicTransport {
     fn drop(&mut self) {
         // Closing the endpoint ends the tasks, which hold the remaining references.
         self.inner.is_closed.store(true, Ordering::Release);
-        self.inner.endpoint.close(code::CLOSING, b"the node closes");
+        self.inner.endpoint.close(code::NODE_SHUTDOWN, b"the node closes");
     }
 }
 

@@ -12,9 +12,9 @@ const STREAM_WINDOW_BYTES: u32 = 1 << 20;
 /// The flow control window of a member's connection. It takes at least 64 unread streams to fill it.
 pub(super) const MEMBER_WINDOW_BYTES: u32 = 64 << 20;
 /// The flow control window of a connection before the peer is authenticated.
-const STRANGER_WINDOW_BYTES: u32 = 1 << 20;
+const UNAUTHENTICATED_WINDOW_BYTES: u32 = 1 << 20;
 /// The maximum number of streams of an unauthenticated peer, including a joining node.
-pub(super) const STRANGER_STREAMS_MAX: u32 = 4;
+pub(super) const UNAUTHENTICATED_STREAMS_MAX: u32 = 4;
 
 /// The limits and timeouts of a QUIC transport. Anything beyond a limit is rejected and counted.
 #[derive(Clone, Debug)]
@@ -70,8 +70,8 @@ impl QuicOptions {
 
     /// Returns the configuration for outgoing connections. The peer is authenticated before it can send
     /// anything.
-    pub(super) fn dialled(&self) -> Arc<TransportConfig> {
-        let mut config = self.transport();
+    pub(super) fn outgoing_config(&self) -> Arc<TransportConfig> {
+        let mut config = self.base_config();
         config
             .receive_window(VarInt::from_u32(MEMBER_WINDOW_BYTES))
             .max_concurrent_bidi_streams(VarInt::from_u32(self.streams_per_peer_max))
@@ -81,16 +81,16 @@ impl QuicOptions {
 
     /// Returns the configuration for incoming connections. Limits stay low until the peer has presented a
     /// certificate.
-    pub(super) fn answered(&self) -> Arc<TransportConfig> {
-        let mut config = self.transport();
+    pub(super) fn incoming_config(&self) -> Arc<TransportConfig> {
+        let mut config = self.base_config();
         config
-            .receive_window(VarInt::from_u32(STRANGER_WINDOW_BYTES))
-            .max_concurrent_bidi_streams(VarInt::from_u32(STRANGER_STREAMS_MAX))
+            .receive_window(VarInt::from_u32(UNAUTHENTICATED_WINDOW_BYTES))
+            .max_concurrent_bidi_streams(VarInt::from_u32(UNAUTHENTICATED_STREAMS_MAX))
             .max_concurrent_uni_streams(VarInt::from_u32(0));
         Arc::new(config)
     }
 
-    fn transport(&self) -> TransportConfig {
+    fn base_config(&self) -> TransportConfig {
         // A timeout above QUIC's maximum of about 146 million years disables it.
         let idle = IdleTimeout::try_from(self.idle_timeout).ok();
         let mut cubic = CubicConfig::default();

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::link::Link;
+use super::connection::PeerConnection;
 use crate::identity::NodeId;
 
 /// The maximum number of datagrams queued while a connection is being established.
@@ -19,17 +19,17 @@ const DATAGRAMS_WAITING_MAX: usize = 16;
 
 /// The table of peers, with their socket addresses and connections.
 #[derive(Debug)]
-pub(super) struct Peers {
+pub(super) struct PeerTable {
     node: NodeId,
     backoff: (Duration, Duration),
-    table: Mutex<BTreeMap<NodeId, Peer>>,
+    table: Mutex<BTreeMap<NodeId, PeerEntry>>,
 }
 
 #[derive(Debug, Default)]
-struct Peer {
+struct PeerEntry {
     address: Option<SocketAddr>,
     is_forgotten: bool,
-    links: Vec<Arc<Link>>,
+    links: Vec<Arc<PeerConnection>>,
     /// Dropped when the connection attempt ends.
     dialling: Option<watch::Sender<()>>,
     failures: u32,
@@ -39,9 +39,9 @@ struct Peer {
 }
 
 /// How to reach a peer.
-pub(super) enum Way {
+pub(super) enum PeerRoute {
     /// Use this connection.
-    Link(Arc<Link>),
+    Link(Arc<PeerConnection>),
     /// Wait for the connection attempt in progress. The receiver resolves when it ends.
     Wait(watch::Receiver<()>),
     /// The caller must start a connection attempt.
@@ -50,33 +50,33 @@ pub(super) enum Way {
     None(String),
 }
 
-impl Peer {
-    fn link(&self) -> Option<&Arc<Link>> {
+impl PeerEntry {
+    fn usable_connection(&self) -> Option<&Arc<PeerConnection>> {
         self.links.iter().rev().find(|link| link.is_usable())
     }
 
-    fn way(&mut self) -> Way {
+    fn route(&mut self) -> PeerRoute {
         if self.is_forgotten {
-            return Way::None("it has left the cluster".to_owned());
+            return PeerRoute::None("it has left the cluster".to_owned());
         }
-        if let Some(link) = self.link() {
-            return Way::Link(Arc::clone(link));
+        if let Some(link) = self.usable_connection() {
+            return PeerRoute::Link(Arc::clone(link));
         }
         if let Some(dialling) = &self.dialling {
-            return Way::Wait(dialling.subscribe());
+            return PeerRoute::Wait(dialling.subscribe());
         }
         let Some(address) = self.address else {
-            return Way::None("its address is not known".to_owned());
+            return PeerRoute::None("its address is not known".to_owned());
         };
         if self.not_before.is_some_and(|instant| Instant::now() < instant) {
-            return Way::None(format!("{}; will retry shortly", self.failure));
+            return PeerRoute::None(format!("{}; will retry shortly", self.failure));
         }
         let (dialling, ended) = watch::channel(());
         self.dialling = Some(dialling);
-        Way::Dial(address, ended)
+        PeerRoute::Dial(address, ended)
     }
 
-    fn fail(&mut self, reason: String, (first, last): (Duration, Duration)) {
+    fn record_failure(&mut self, reason: String, (first, last): (Duration, Duration)) {
         let wait = Backoff::exponential(first, last).delay(self.failures.min(10));
         self.failures = self.failures.saturating_add(1);
         self.not_before = Some(Instant::now() + wait);
@@ -84,12 +84,12 @@ impl Peer {
         self.datagrams.clear();
     }
 
-    fn forgive(&mut self) {
+    fn reset_backoff(&mut self) {
         (self.failures, self.not_before) = (0, None);
     }
 }
 
-impl Peers {
+impl PeerTable {
     pub(super) fn new(node: NodeId, backoff: (Duration, Duration)) -> Self {
         Self { node, backoff, table: Mutex::default() }
     }
@@ -98,7 +98,7 @@ impl Peers {
         let mut table = self.table.lock();
         let peer = table.entry(peer).or_default();
         if !peer.is_forgotten && peer.address.replace(address) != Some(address) {
-            peer.forgive();
+            peer.reset_backoff();
             // The old socket address no longer belongs to this peer, so retire connections to it.
             for link in peer.links.iter().filter(|link| link.is_dialled) {
                 if link.connection.remote_address() != address {
@@ -113,40 +113,40 @@ impl Peers {
     }
 
     /// Marks a peer as permanently removed, and returns its connections for the caller to close.
-    pub(super) fn forget(&self, peer: NodeId) -> Vec<Arc<Link>> {
+    pub(super) fn forget(&self, peer: NodeId) -> Vec<Arc<PeerConnection>> {
         let mut table = self.table.lock();
         let peer = table.entry(peer).or_default();
-        std::mem::replace(peer, Peer { is_forgotten: true, ..Peer::default() }).links
+        std::mem::replace(peer, PeerEntry { is_forgotten: true, ..PeerEntry::default() }).links
     }
 
     pub(super) fn is_forgotten(&self, peer: NodeId) -> bool {
         self.table.lock().get(&peer).is_some_and(|peer| peer.is_forgotten)
     }
 
-    pub(super) fn link(&self, peer: NodeId) -> Option<Arc<Link>> {
-        self.table.lock().get(&peer)?.link().cloned()
+    pub(super) fn usable_connection(&self, peer: NodeId) -> Option<Arc<PeerConnection>> {
+        self.table.lock().get(&peer)?.usable_connection().cloned()
     }
 
-    pub(super) fn way(&self, peer: NodeId) -> Way {
+    pub(super) fn route(&self, peer: NodeId) -> PeerRoute {
         if peer == self.node {
-            return Way::None("it is this node".to_owned());
+            return PeerRoute::None("it is this node".to_owned());
         }
         match self.table.lock().get_mut(&peer) {
-            Some(peer) => peer.way(),
-            None => Way::None("its address is not known".to_owned()),
+            Some(peer) => peer.route(),
+            None => PeerRoute::None("its address is not known".to_owned()),
         }
     }
 
-    /// Like [`way`](Self::way), but queues the datagram if a connection is being established.
-    pub(super) fn way_of_datagram(&self, peer: NodeId, datagram: &Bytes) -> Way {
+    /// Like [`route`](Self::route), but queues the datagram if a connection is being established.
+    pub(super) fn route_datagram(&self, peer: NodeId, datagram: &Bytes) -> PeerRoute {
         let mut table = self.table.lock();
         let Some(peer) = table.get_mut(&peer).filter(|_known| peer != self.node) else {
-            return Way::None(String::new());
+            return PeerRoute::None(String::new());
         };
-        let way = peer.way();
-        if matches!(way, Way::Wait(_) | Way::Dial(..)) {
+        let way = peer.route();
+        if matches!(way, PeerRoute::Wait(_) | PeerRoute::Dial(..)) {
             if peer.datagrams.len() >= DATAGRAMS_WAITING_MAX {
-                return Way::None(String::new());
+                return PeerRoute::None(String::new());
             }
             peer.datagrams.push(datagram.clone());
         }
@@ -154,16 +154,16 @@ impl Peers {
     }
 
     /// Returns the open connections to the same peer that belong to another run of its process.
-    pub(super) fn earlier(&self, link: &Link) -> Vec<Arc<Link>> {
+    pub(super) fn stale_connections(&self, link: &PeerConnection) -> Vec<Arc<PeerConnection>> {
         let table = self.table.lock();
         let links = table.get(&link.peer).into_iter().flat_map(|peer| &peer.links);
-        let is_open = |other: &&Arc<Link>| other.connection.close_reason().is_none();
+        let is_open = |other: &&Arc<PeerConnection>| other.connection.close_reason().is_none();
         links.filter(|other| other.start != link.start).filter(is_open).cloned().collect()
     }
 
     /// Registers a connection and returns the datagrams queued for it. Returns `None` if the peer was
     /// permanently removed.
-    pub(super) fn install(&self, link: &Arc<Link>) -> Option<Vec<Bytes>> {
+    pub(super) fn add_connection(&self, link: &Arc<PeerConnection>) -> Option<Vec<Bytes>> {
         let mut table = self.table.lock();
         let peer = table.entry(link.peer).or_default();
         if peer.is_forgotten {
@@ -179,30 +179,30 @@ impl Peers {
         peer.links.push(Arc::clone(link));
         peer.dialling = None;
         if !link.is_dialled {
-            peer.forgive();
+            peer.reset_backoff();
         }
         Some(std::mem::take(&mut peer.datagrams))
     }
 
     /// Records a failed connection attempt.
-    pub(super) fn dial_failed(&self, peer: NodeId, address: SocketAddr, reason: String) {
+    pub(super) fn record_dial_failure(&self, peer: NodeId, address: SocketAddr, reason: String) {
         if let Some(peer) = self.table.lock().get_mut(&peer) {
             peer.dialling = None;
             // Ignore the failure if the peer's socket address has changed since.
             if peer.address == Some(address) {
-                peer.fail(reason, self.backoff);
+                peer.record_failure(reason, self.backoff);
             }
         }
     }
 
     /// Records that a connection has closed.
-    pub(super) fn lost(&self, link: &Arc<Link>, reason: String) {
+    pub(super) fn remove_connection(&self, link: &Arc<PeerConnection>, reason: String) {
         if let Some(peer) = self.table.lock().get_mut(&link.peer) {
             peer.links.retain(|other| !Arc::ptr_eq(other, link));
-            if link.was_turned_away() && !link.is_retired() {
-                peer.fail(reason, self.backoff);
+            if link.was_rejected() && !link.is_retired() {
+                peer.record_failure(reason, self.backoff);
             } else if link.is_dialled {
-                peer.forgive();
+                peer.reset_backoff();
             }
         }
     }

@@ -14,55 +14,57 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_ledger::migration::Verdict;
-use marquee_ledger::money::Account;
+use marquee_ledger::migration::ConflictVerdict;
+use marquee_ledger::money::PostingAccount;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::read::Reader;
-use marquee_ledger::{Broken, Order, TillId};
-use marquee_services::office::read;
+use marquee_ledger::{FatalError, Order, TillId};
+use marquee_services::office::read_ledger;
 
-use super::House;
-use super::books::{Books, Sold};
-use super::staff::FLOAT;
-use crate::cluster::world::{CALM_MS_MAX, World};
+use super::VenueWithBranch;
+use super::records::{OfficeRecords, TillSale};
+use super::staff::OPENING_FLOAT;
+use crate::cluster::world::{CONVERGENCE_TIMEOUT_MS, World};
 
 /// Runs the checks and reports violations to the world's auditor.
-pub(super) fn examine(world: &mut World, houses: [House; 2], books: &mut Books) {
-    world.run_while(CALM_MS_MAX, |world| world.why_unsettled().is_some());
-    let mut audit = Audit { books, wrong: Vec::new() };
+pub(super) fn check_ledgers(world: &mut World, houses: [VenueWithBranch; 2], books: &mut OfficeRecords) {
+    world.run_while(CONVERGENCE_TIMEOUT_MS, |world| world.why_unsettled().is_some());
+    let mut audit = OfficeAudit { books, wrong: Vec::new() };
     for house in houses {
-        if audit.house(world, house).is_none() {
+        if audit.check_venue(world, house).is_none() {
             audit.wrong.push(format!("venue {} cannot be audited", house.venue()));
         }
     }
-    audit.wrong.into_iter().for_each(|what| world.auditor.violated(what));
+    audit.wrong.into_iter().for_each(|what| world.auditor.record_violation(what));
 }
 
-struct Audit<'b> {
-    books: &'b mut Books,
+struct OfficeAudit<'b> {
+    books: &'b mut OfficeRecords,
     wrong: Vec<String>,
 }
 
-impl Audit<'_> {
-    fn house(&mut self, world: &World, house: House) -> Option<()> {
-        let homes = world.homesteads();
-        let owner = &homes.get(&world.view()?.group_of_venue(house.venue()))?.replica;
+impl OfficeAudit<'_> {
+    fn check_venue(&mut self, world: &World, house: VenueWithBranch) -> Option<()> {
+        let homes = world.leaders();
+        let owner = &homes.get(&world.directory_view()?.group_of_venue(house.venue()))?.replica;
         let branch = &homes.get(&house.branch_group())?.replica;
-        read(owner, |ledger| self.orders(ledger, house)).ok()?;
-        read(owner, |ledger| self.doors(ledger, house)).ok()?;
+        read_ledger(owner, |ledger| self.check_orders(ledger, house)).ok()?;
+        read_ledger(owner, |ledger| self.check_admissions(ledger, house)).ok()?;
         for (till, _side) in house.tills() {
-            read(if till.office().is_own() { owner } else { branch }, |ledger| self.drawer(ledger, till))
-                .ok()?;
+            read_ledger(if till.office().is_venue_office() { owner } else { branch }, |ledger| {
+                self.check_drawer(ledger, till)
+            })
+            .ok()?;
         }
         Some(())
     }
 
-    fn orders(&mut self, ledger: &Reader<'_>, house: House) -> Result<(), Broken> {
+    fn check_orders(&mut self, ledger: &Reader<'_>, house: VenueWithBranch) -> Result<(), FatalError> {
         let allotments = ledger.allotments(house.performance)?.into_iter();
         self.books.clashes.extend(allotments.flat_map(|allotment| allotment.clashes));
         let books = &*self.books;
         let is_listed = |id| books.clashes.contains(&id) || books.conflicts.contains_key(&id);
-        let orders = ledger.orders_of(house.performance, None, usize::MAX)?;
+        let orders = ledger.performance_orders(house.performance, None, usize::MAX)?;
         let mut owners = BTreeMap::new();
         for order in &orders {
             // If a sale's response was lost before a forced failover, the retry goes to a group that does not
@@ -76,12 +78,14 @@ impl Audit<'_> {
                 }
             }
         }
-        for (id, sold) in books.sales_of(house.venue()) {
+        for (id, sold) in books.venue_sales(house.venue()) {
             let order = orders.iter().find(|order| order.id == id);
-            if let Some(flaw) = order.map_or(Some("is lost"), |order| flaw(books, sold, order)) {
+            if let Some(flaw) = order.map_or(Some("is lost"), |order| find_discrepancy(books, sold, order)) {
                 self.wrong.push(format!("{id} {flaw}: {sold:?}, {:?}", books.conflicts.get(&id)));
             }
-            for other in books.rivals(id).filter(|other| id < *other && !is_listed(id) && !is_listed(*other))
+            for other in books
+                .overlapping_sales(id)
+                .filter(|other| id < *other && !is_listed(id) && !is_listed(*other))
             {
                 self.wrong.push(format!(
                     "{id} and {other} share a seat, but neither is listed as a conflict or clash"
@@ -89,7 +93,7 @@ impl Audit<'_> {
             }
         }
         let free = ledger.performance(house.performance)?.map(|performance| performance.seats.free);
-        if free != Some(super::SEATS - owners.len() as u32) {
+        if free != Some(super::SEAT_COUNT - owners.len() as u32) {
             self.wrong.push(format!(
                 "{} has {} valid tickets but {free:?} free seats",
                 house.performance,
@@ -99,11 +103,11 @@ impl Audit<'_> {
         Ok(())
     }
 
-    fn doors(&mut self, ledger: &Reader<'_>, house: House) -> Result<(), Broken> {
+    fn check_admissions(&mut self, ledger: &Reader<'_>, house: VenueWithBranch) -> Result<(), FatalError> {
         let (books, venue) = (&*self.books, house.venue());
         let mut expected = BTreeSet::new();
         for (ticket, entries) in books.entries.iter().filter(|(ticket, _all)| ticket.partition() == venue) {
-            let kept = || entries.iter().filter(|(_key, entered)| !books.is_past_copy(venue, entered.by));
+            let kept = || entries.iter().filter(|(_key, entered)| !books.is_unreplicated(venue, entered.by));
             let admitted = || entries.values().filter(|entered| entered.is_admitted);
             let groups: BTreeSet<_> = admitted().map(|entered| entered.by.group).collect();
             if kept().filter(|(_key, entered)| entered.is_admitted).count() > 1
@@ -124,15 +128,15 @@ impl Audit<'_> {
         Ok(())
     }
 
-    fn drawer(&mut self, ledger: &Reader<'_>, till: TillId) -> Result<(), Broken> {
+    fn check_drawer(&mut self, ledger: &Reader<'_>, till: TillId) -> Result<(), FatalError> {
         let venue = till.office().venue();
-        let counts = |at, by| at == till && !self.books.is_past_copy(venue, by);
-        let mut cash = FLOAT;
-        for (_id, sold) in self.books.sales_of(venue) {
+        let counts = |at, by| at == till && !self.books.is_unreplicated(venue, by);
+        let mut cash = OPENING_FLOAT;
+        for (_id, sold) in self.books.venue_sales(venue) {
             let returns = sold.returns.iter().filter(|(at, by)| counts(*at, *by)).count();
             cash += sold.price() * (i64::from(counts(sold.till, sold.by)) - returns as i64);
         }
-        let booked = ledger.till(till)?.session.map(|session| session.drawer());
+        let booked = ledger.till(till)?.session.map(|session| session.drawer_balance());
         if booked != Some(cash) {
             self.wrong.push(format!("the drawer of {till} holds {cash}, but the ledger records {booked:?}"));
         }
@@ -141,26 +145,32 @@ impl Audit<'_> {
 }
 
 /// Describes the first way in which an order contradicts its recorded sale, if any.
-fn flaw(books: &Books, sold: &Sold, order: &Order) -> Option<&'static str> {
+fn find_discrepancy(books: &OfficeRecords, sold: &TillSale, order: &Order) -> Option<&'static str> {
     let (conflict, is_clash) = (books.conflicts.get(&order.id), books.clashes.contains(&order.id));
     let verdict = conflict.and_then(|conflict| conflict.verdict);
     let (is_booked, is_returned) = (order.status == OrderStatus::Booked, !sold.returns.is_empty());
     // The box office may have refunded the sale without the new owner or the clerk learning of it.
     let is_in_doubt = conflict.is_some() && sold.returns_asked > 0;
-    let may_be_cancelled = is_returned || is_clash || is_in_doubt || verdict == Some(Verdict::Refund);
+    let may_be_cancelled = is_returned || is_clash || is_in_doubt || verdict == Some(ConflictVerdict::Refund);
     let postings = order.postings.iter().flat_map(|posting| &posting.lines);
     let cash: i64 =
-        postings.filter(|(account, _amount)| *account == Account::Gateway).map(|line| line.1).sum();
+        postings.filter(|(account, _amount)| *account == PostingAccount::Gateway).map(|line| line.1).sum();
     let is_used = books.entries.keys().any(|ticket| ticket.order() == order.id);
-    let may_clash = sold.returns.len() > 1 || (is_returned && is_used) || books.is_at_risk(order.id);
+    let may_clash = sold.returns.len() > 1 || (is_returned && is_used) || books.may_be_resold(order.id);
     let flaws = [
         (
             !order.tickets.iter().map(|ticket| &ticket.place.place).eq(&sold.places),
             "has different seats than were sold",
         ),
         (!is_booked && !may_be_cancelled, "was cancelled without a refund or conflict"),
-        (is_booked && is_returned && verdict != Some(Verdict::Leave), "was refunded but is still valid"),
-        (is_booked && verdict == Some(Verdict::Refund), "was refunded as a conflict but is still valid"),
+        (
+            is_booked && is_returned && verdict != Some(ConflictVerdict::Leave),
+            "was refunded but is still valid",
+        ),
+        (
+            is_booked && verdict == Some(ConflictVerdict::Refund),
+            "was refunded as a conflict but is still valid",
+        ),
         (
             sold.returns.len() > 1 && !is_clash && conflict.is_none(),
             "was refunded twice but is not listed as a conflict or clash",

@@ -1,17 +1,17 @@
 //! The seeded fault plan for a cluster with a box office.
 
 use marquee_replication::NodeId;
-use marquee_replication::testing::Dice;
+use marquee_replication::testing::SeededRng;
 
-use super::REGIONS;
+use super::REGIONAL_NODES;
 use crate::cluster::plan::{Fault, Plan};
 
 /// Extra length of the fault phase in this scenario, in milliseconds. Returning an allotment takes seconds.
-const LONGER_MS: u64 = 10_000;
+const EXTRA_FAULT_PHASE_MS: u64 = 10_000;
 
 /// The variant that a seed runs in addition to partitions and crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Twist {
+pub(super) enum ScenarioVariant {
     /// Venues move with their offices. No double sale is acceptable.
     Moves,
     /// The box office's venue is taken over from a replica while the box office keeps selling.
@@ -31,15 +31,15 @@ pub(super) enum Incident {
     Promotion,
 }
 
-impl Twist {
-    pub(super) const fn of(seed: u64) -> Self {
+impl ScenarioVariant {
+    pub(super) const fn from_seed(seed: u64) -> Self {
         [Self::Moves, Self::Promotion, Self::Seizures][(seed % 3) as usize]
     }
 }
 
 /// Adapts a seed's plan to this scenario. Removes membership changes, and the faults that a single-voter
 /// group cannot tolerate: damaged disks and wrong clocks.
-pub(in crate::cluster) fn fit(plan: Plan, seed: u64) -> Plan {
+pub(in crate::cluster) fn adapt_plan(plan: Plan, seed: u64) -> Plan {
     let fits = |fault: &Fault| match fault {
         Fault::Cut { .. }
         | Fault::Isolate { .. }
@@ -52,7 +52,7 @@ pub(in crate::cluster) fn fit(plan: Plan, seed: u64) -> Plan {
         | Fault::SlowDisk { .. }
         | Fault::HandOver { .. }
         | Fault::Pace { .. } => true,
-        Fault::Move { .. } => Twist::of(seed) == Twist::Moves,
+        Fault::Move { .. } => ScenarioVariant::from_seed(seed) == ScenarioVariant::Moves,
         Fault::Rot { .. }
         | Fault::PutBack { .. }
         | Fault::WrongClock { .. }
@@ -61,11 +61,11 @@ pub(in crate::cluster) fn fit(plan: Plan, seed: u64) -> Plan {
         | Fault::Join
         | Fault::Replace { .. } => false,
     };
-    let storm_ms = plan.storm_ms + LONGER_MS;
+    let storm_ms = plan.storm_ms + EXTRA_FAULT_PHASE_MS;
     let faults = plan.faults.into_iter().filter(|(_at_ms, fault)| fits(fault));
     Plan {
-        nodes: REGIONS.len() as u64 + 1,
-        replicas: REGIONS.len(),
+        nodes: REGIONAL_NODES.len() as u64 + 1,
+        replicas: REGIONAL_NODES.len(),
         customers: 0,
         begins_earlier: false,
         keys_rot: false,
@@ -78,26 +78,26 @@ pub(in crate::cluster) fn fit(plan: Plan, seed: u64) -> Plan {
 
 /// Returns all incidents in order, with their times from the start of the fault phase. `heir` is the node
 /// that takes over the box office's venue in a forced failover.
-pub(super) fn incidents(plan: &Plan, seed: u64, heir: NodeId) -> Vec<(u64, Incident)> {
-    let mut dice = Dice::new(seed ^ 0x0ff1_ce00);
+pub(super) fn schedule_incidents(plan: &Plan, seed: u64, heir: NodeId) -> Vec<(u64, Incident)> {
+    let mut dice = SeededRng::new(seed ^ 0x0ff1_ce00);
     let mut all: Vec<_> =
         plan.faults.iter().map(|(at_ms, fault)| (*at_ms, Incident::Fault(*fault))).collect();
-    let (cut_ms, for_ms) = (plan.storm_ms / 2 + dice.roll(2_000), dice.between(3_000, 6_000));
-    all.push((cut_ms, Incident::LineCut { from: REGIONS.to_vec(), for_ms }));
-    match Twist::of(seed) {
-        Twist::Moves => {
-            let moving = Fault::Move { venue: dice.roll(1_000), to: dice.roll(1_000) };
-            all.push((dice.roll(plan.storm_ms), Incident::Fault(moving)));
+    let (cut_ms, for_ms) = (plan.storm_ms / 2 + dice.next_below(2_000), dice.between(3_000, 6_000));
+    all.push((cut_ms, Incident::LineCut { from: REGIONAL_NODES.to_vec(), for_ms }));
+    match ScenarioVariant::from_seed(seed) {
+        ScenarioVariant::Moves => {
+            let moving = Fault::Move { venue: dice.next_below(1_000), to: dice.next_below(1_000) };
+            all.push((dice.next_below(plan.storm_ms), Incident::Fault(moving)));
         }
-        Twist::Promotion => {
-            let behind_ms = dice.roll(6_000);
+        ScenarioVariant::Promotion => {
+            let behind_ms = dice.next_below(6_000);
             all.push((
                 cut_ms - behind_ms,
                 Incident::LineCut { from: vec![heir], for_ms: behind_ms + for_ms },
             ));
             all.push((cut_ms + dice.between(100, 1_500), Incident::Promotion));
         }
-        Twist::Seizures => {}
+        ScenarioVariant::Seizures => {}
     }
     all.sort_by_key(|(at_ms, _incident)| *at_ms);
     all

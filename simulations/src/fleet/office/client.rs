@@ -7,12 +7,12 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
 
-use crate::fleet::until;
+use crate::fleet::poll_until;
 use crate::load::connection::Connection;
 use crate::load::request::Request;
 
 /// Timeout for one response.
-const ANSWER_MAX: Duration = Duration::from_secs(15);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// An HTTP client. Cancelling a request closes its connection, so the next request can start immediately.
 #[derive(Debug)]
@@ -31,7 +31,7 @@ impl Client {
     }
 
     /// Returns a client with the same bearer token for the node at `address`.
-    pub(super) fn at(&self, address: SocketAddr) -> Self {
+    pub(super) fn for_node(&self, address: SocketAddr) -> Self {
         Self { bearer: self.bearer.clone(), ..Self::new(address) }
     }
 
@@ -41,16 +41,16 @@ impl Client {
     }
 
     pub(super) async fn get(&mut self, path: &str) -> anyhow::Result<Value> {
-        self.insist("GET", path, "").await
+        self.send_with_retries("GET", path, "").await
     }
 
     pub(super) async fn post(&mut self, path: &str, form: &Value) -> anyhow::Result<Value> {
-        self.insist("POST", path, &form.to_string()).await
+        self.send_with_retries("POST", path, &form.to_string()).await
     }
 
     /// Sends a request with retries. Fails if the node rejects it or stays unavailable for too long.
-    async fn insist(&mut self, method: &str, path: &str, body: &str) -> anyhow::Result<Value> {
-        let key = format!("{:032x}", u128::from_be_bytes(marquee_node::keys::random()));
+    async fn send_with_retries(&mut self, method: &str, path: &str, body: &str) -> anyhow::Result<Value> {
+        let key = format!("{:032x}", u128::from_be_bytes(marquee_node::keys::random_bytes()));
         let request = Request {
             method,
             path,
@@ -60,12 +60,13 @@ impl Client {
             body: body.as_bytes(),
         };
         let mut said = String::new();
-        let answered = until(path, async || {
+        let answered = poll_until(path, async || {
             let mut connection = match self.connection.take().filter(Connection::is_usable) {
                 Some(connection) => connection,
                 None => Connection::open(self.address).await.ok()?,
             };
-            let answer = tokio::time::timeout(ANSWER_MAX, connection.exchange(&request)).await.ok()?.ok()?;
+            let answer =
+                tokio::time::timeout(RESPONSE_TIMEOUT, connection.exchange(&request)).await.ok()?.ok()?;
             let status = answer.status;
             said = String::from_utf8_lossy(answer.body).into_owned();
             self.connection = Some(connection);
@@ -78,7 +79,7 @@ impl Client {
 }
 
 /// Returns the string at a JSON pointer in a response.
-pub(super) fn text(answer: &Value, pointer: &str) -> anyhow::Result<String> {
+pub(super) fn string_at(answer: &Value, pointer: &str) -> anyhow::Result<String> {
     let found = answer.pointer(pointer).and_then(Value::as_str);
     Ok(found.with_context(|| format!("{pointer} is missing in {answer}"))?.to_owned())
 }

@@ -1,12 +1,12 @@
-//! A box office and two regional nodes as real processes. [`cut`] tests selling during a network partition,
-//! and [`machine`] measures the box office's resource needs.
+//! A box office and two regional nodes as real processes. [`partition`] tests selling during a network partition,
+//! and [`resources`] measures the box office's resource needs.
 //!
 //! Operators and organizers use a regional node. Only clerks and scanners use the box office.
 
 mod client;
-pub mod cut;
-mod house;
-pub mod machine;
+pub mod partition;
+pub mod resources;
+mod venue;
 
 use std::path::Path;
 
@@ -15,17 +15,19 @@ use clap::ValueEnum;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::{Fleet, Program, until};
+use super::{Executable, Fleet, poll_until};
+#[doc(hidden)]
+pub use crate::compat::fleet::office::*;
 
-const REGION: u8 = 1;
-const OTHER_REGION: u8 = 2;
+const REGIONAL_NODE: u8 = 1;
+const OTHER_REGIONAL_NODE: u8 = 2;
 const BOX_OFFICE: u8 = 3;
-const MEMBERS: [u8; 3] = [REGION, OTHER_REGION, BOX_OFFICE];
+const MEMBERS: [u8; 3] = [REGIONAL_NODE, OTHER_REGIONAL_NODE, BOX_OFFICE];
 
 /// Where a venue is hosted. Its branch is on the other side of the partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum VenueAt {
+pub enum VenueLocation {
     /// At the box office. A till sells on each side.
     BoxOffice,
     /// In a region, where the venue sells to web buyers.
@@ -33,16 +35,16 @@ pub enum VenueAt {
 }
 
 /// Starts the cluster in an empty directory.
-pub async fn start(program: Program, folder: &Path) -> anyhow::Result<Fleet> {
+pub async fn start(program: Executable, folder: &Path) -> anyhow::Result<Fleet> {
     let mut fleet = Fleet::start(program, 1, folder).await?;
-    fleet.join(OTHER_REGION).await?;
+    fleet.join(OTHER_REGIONAL_NODE).await?;
     fleet.join_box_office(BOX_OFFICE).await?;
-    until_settled(&fleet).await?;
+    wait_until_settled(&fleet).await?;
     Ok(fleet)
 }
 
-async fn until_settled(fleet: &Fleet) -> anyhow::Result<()> {
-    let mut operator = fleet.operator(REGION).await?;
+async fn wait_until_settled(fleet: &Fleet) -> anyhow::Result<()> {
+    let mut operator = fleet.operator(REGIONAL_NODE).await?;
     // Groups are listed by number, and a group has the number of its founding node.
     let has_settled = async || {
         let cluster: Value = operator.call("GET", "/v1/cluster", None).await.ok()?;
@@ -52,12 +54,12 @@ async fn until_settled(fleet: &Fleet) -> anyhow::Result<()> {
         let copies = replicas.filter(|replica| replica["role"] != "voter" && replica["lag"] == 0);
         (are_home && copies.count() == 2).then_some(())
     };
-    until("every group's leader and two replicas of the box office", has_settled).await
+    poll_until("every group's leader and two replicas of the box office", has_settled).await
 }
 
 /// Stops all nodes once the replicas have caught up, and fails unless `marquee ledger verify` passes on each.
 pub async fn verify(mut fleet: Fleet) -> anyhow::Result<()> {
-    until_settled(&fleet).await?;
+    wait_until_settled(&fleet).await?;
     fleet.stop_all().await?;
     for member in MEMBERS {
         let report = fleet.verify(member)?;

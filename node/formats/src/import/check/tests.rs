@@ -2,7 +2,7 @@
 
 use super::*;
 
-const HALL: &str = r##"{
+const SAMPLE_DOCUMENT: &str = r##"{
   "marquee_catalog": 1,
   "venues": [
     {"key": "fox", "kind": "theater", "name": "Fox Theater", "city": "Oakland", "country": "US",
@@ -21,58 +21,63 @@ const HALL: &str = r##"{
   ]
 }"##;
 
-fn sources(texts: &[&str]) -> Vec<Source> {
+fn to_sources(texts: &[&str]) -> Vec<SourceFile> {
     let source =
-        |(nth, text): (usize, &&str)| Source { name: format!("{nth}.json"), text: (*text).to_owned() };
+        |(nth, text): (usize, &&str)| SourceFile { name: format!("{nth}.json"), text: (*text).to_owned() };
     texts.iter().enumerate().map(source).collect()
 }
 
-fn mistakes(texts: &[&str]) -> Vec<String> {
-    let told = check(&sources(texts), &Selling::default()).unwrap_err();
+fn validation_errors(texts: &[&str]) -> Vec<String> {
+    let told = check(&to_sources(texts), &SalesDefaults::default()).unwrap_err();
     told.iter().map(ToString::to_string).collect()
 }
 
-/// Returns the errors for `HALL` after replacing `from` with `to`.
-fn with(from: &str, to: &str) -> Vec<String> {
-    assert!(HALL.contains(from), "{from}");
-    mistakes(&[&HALL.replacen(from, to, 1)])
+/// Returns the errors for `SAMPLE_DOCUMENT` after replacing `from` with `to`.
+fn errors_after_replacing(from: &str, to: &str) -> Vec<String> {
+    assert!(SAMPLE_DOCUMENT.contains(from), "{from}");
+    validation_errors(&[&SAMPLE_DOCUMENT.replacen(from, to, 1)])
 }
 
 #[test]
 fn a_catalog_may_be_spread_over_documents_in_any_order() {
-    let whole = check(&sources(&[HALL]), &Selling::default()).unwrap();
+    let whole = check(&to_sources(&[SAMPLE_DOCUMENT]), &SalesDefaults::default()).unwrap();
     assert_eq!((whole.venues.len(), whole.halls.len(), whole.events.len()), (1, 1, 1));
     assert_eq!(whole.performances[0].key, "hamlet/main/+3d 19:30");
     assert_eq!(whole.halls[0].map.seats.len(), 15);
-    let document: Map<String, Value> = serde_json::from_str(HALL).unwrap();
-    let parts: Vec<String> = LISTS
+    let document: Map<String, Value> = serde_json::from_str(SAMPLE_DOCUMENT).unwrap();
+    let parts: Vec<String> = TOP_LEVEL_LISTS
         .iter()
         .rev()
         .map(|list| serde_json::json!({"marquee_catalog": 1, *list: document[*list]}).to_string())
         .collect();
     let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
-    let spread = check(&sources(&parts), &Selling::default()).unwrap();
+    let spread = check(&to_sources(&parts), &SalesDefaults::default()).unwrap();
     assert_eq!(format!("{spread:?}"), format!("{whole:?}"));
 }
 
 #[test]
 fn non_catalog_documents_are_rejected() {
     assert_eq!(
-        mistakes(&["{\n  \"marquee_catalog\": 1,\n  x}"]),
+        validation_errors(&["{\n  \"marquee_catalog\": 1,\n  x}"]),
         ["0.json:3:3: invalid JSON: key must be a string"]
     );
-    assert!(mistakes(&["[]"])[0].starts_with("0.json:1:1: a catalog document must be a JSON object"));
-    assert!(mistakes(&["{\"venues\": []}"])[0].contains("it must have \"marquee_catalog\": 1"));
     assert!(
-        mistakes(&["{\n\"marquee_catalog\": 2}"])[0]
+        validation_errors(&["[]"])[0].starts_with("0.json:1:1: a catalog document must be a JSON object")
+    );
+    assert!(validation_errors(&["{\"venues\": []}"])[0].contains("it must have \"marquee_catalog\": 1"));
+    assert!(
+        validation_errors(&["{\n\"marquee_catalog\": 2}"])[0]
             .starts_with("0.json:2:20: /marquee_catalog: only version 1")
     );
-    let unknown = mistakes(&["{\"marquee_catalog\": 1,\n \"venue\": []}"]);
+    let unknown = validation_errors(&["{\"marquee_catalog\": 1,\n \"venue\": []}"]);
     assert!(
         unknown[0].starts_with("0.json:2:11: /venue: unknown field; expected one of: venues"),
         "{unknown:?}"
     );
-    assert!(mistakes(&["{\"marquee_catalog\": 1, \"events\": {}}"])[0].ends_with("/events: must be a list"));
+    assert!(
+        validation_errors(&["{\"marquee_catalog\": 1, \"events\": {}}"])[0]
+            .ends_with("/events: must be a list")
+    );
 }
 
 #[test]
@@ -133,9 +138,9 @@ fn every_error_has_its_line_and_field() {
         ),
     ];
     for (from, to, line, place, field, words) in cases {
-        assert!(HALL.contains(from), "{from}");
-        let text = HALL.replacen(from, to, 1);
-        let told = check(&sources(&[&text]), &Selling::default()).unwrap_err();
+        assert!(SAMPLE_DOCUMENT.contains(from), "{from}");
+        let text = SAMPLE_DOCUMENT.replacen(from, to, 1);
+        let told = check(&to_sources(&[&text]), &SalesDefaults::default()).unwrap_err();
         let found = told.iter().any(|told| {
             let rest = &text.lines().nth(told.line - 1).unwrap()[told.column - 1..];
             told.line == line
@@ -149,17 +154,17 @@ fn every_error_has_its_line_and_field() {
 
 #[test]
 fn errors_are_reported_together_up_to_a_limit() {
-    let two = HALL.replace("\"US\"", "\"Atlantis\"").replace("\"Hamlet\"", "\"\"");
-    let told = mistakes(&[&two]);
+    let two = SAMPLE_DOCUMENT.replace("\"US\"", "\"Atlantis\"").replace("\"Hamlet\"", "\"\"");
+    let told = validation_errors(&[&two]);
     assert_eq!(told.len(), 2, "{told:#?}");
-    let twice = mistakes(&[
-        HALL,
+    let twice = validation_errors(&[
+        SAMPLE_DOCUMENT,
         "{\"marquee_catalog\": 1, \"events\": [{\"key\": \"hamlet\", \"kind\": \"talk\", \"title\": \"H\"}]}",
     ]);
     assert_eq!(twice, ["1.json:1:43: /events/0/key: there is another event with the key \"hamlet\""]);
     let events = vec!["{}"; 1_000].join(",\n");
-    let many = mistakes(&[&format!("{{\"marquee_catalog\": 1, \"events\": [{events}]}}")]);
-    assert_eq!(many.len(), crate::import::mistake::MISTAKES_MAX);
+    let many = validation_errors(&[&format!("{{\"marquee_catalog\": 1, \"events\": [{events}]}}")]);
+    assert_eq!(many.len(), crate::import::diagnostic::DIAGNOSTICS_MAX);
 }
 
 #[test]
@@ -167,11 +172,11 @@ fn series_size_is_limited_and_duplicate_starts_are_rejected() {
     let daily = |days: u64| {
         format!("\"daily\": {{\"from_day\": 1, \"days\": {days}, \"times\": [\"14:00\", \"19:30\"]}}")
     };
-    let runs = HALL.replace("\"starts\": [\"+3d 19:30\"]", &daily(30));
-    assert_eq!(check(&sources(&[&runs]), &Selling::default()).unwrap().performances.len(), 60);
-    let told = with("\"starts\": [\"+3d 19:30\"]", &daily(4_000_000_000));
+    let runs = SAMPLE_DOCUMENT.replace("\"starts\": [\"+3d 19:30\"]", &daily(30));
+    assert_eq!(check(&to_sources(&[&runs]), &SalesDefaults::default()).unwrap().performances.len(), 60);
+    let told = errors_after_replacing("\"starts\": [\"+3d 19:30\"]", &daily(4_000_000_000));
     assert!(told[0].contains("/performances/0/daily/days: must be at most 2000 performances"), "{told:?}");
-    let told = with("[\"+3d 19:30\"]", "[\"+3d 19:30\", \"+3d 19:30\"]");
+    let told = errors_after_replacing("[\"+3d 19:30\"]", "[\"+3d 19:30\", \"+3d 19:30\"]");
     assert!(
         told[0].contains("there is another performance with the key \"hamlet/main/+3d 19:30\""),
         "{told:?}"
@@ -180,8 +185,8 @@ fn series_size_is_limited_and_duplicate_starts_are_rejected() {
 
 #[test]
 fn demo_catalog_is_valid_and_has_the_documented_size() {
-    let sources = Source::demo();
-    let checked = check(&sources, &Selling::default());
+    let sources = SourceFile::demo();
+    let checked = check(&sources, &SalesDefaults::default());
     let checked = checked.unwrap_or_else(|mistakes| {
         panic!("{}", mistakes.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"))
     });

@@ -4,84 +4,84 @@
 //! [`chart`] has an equivalent table.
 
 mod chart;
-mod heat;
-mod pace;
-mod table;
+mod csv_export;
+mod heat_map;
+mod sales_pace;
 
 use std::sync::Arc;
 
 use askama::Template;
 use axum::response::Response;
-use chart::Chart;
-use heat::Heat;
+use chart::SalesChart;
+pub(super) use csv_export::export_sales_csv;
+use heat_map::HeatMap;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use marquee_cluster::books::sales::Period;
-use marquee_formats::moments;
+use marquee_cluster::reports::sales::DayRange;
+use marquee_formats::datetime;
 use marquee_http::Problem;
-use marquee_http::analytics::Whose;
 use marquee_http::extract::Query;
-use marquee_ledger::turnover::{Day, DaySales};
+use marquee_http::selling::analytics::OrganizerScope;
+use marquee_ledger::sales_totals::{Day, DaySales};
 use marquee_ledger::{Currency, EventId, PerformanceId};
-use marquee_services::selling::Showing;
-use marquee_services::selling::books::analysis::{Analysis, add_days, day_of};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::reports::analysis::{SalesAnalysis, add_daily_sales, date_to_day};
 use marquee_state::catalog::entity::{Event, Performance};
-use pace::Pace;
+use sales_pace::PaceChart;
 use serde::Deserialize;
-pub(super) use table::download;
 
-use super::super::visit::{Frame, Here, Visit};
-use super::rights::Desk;
-use super::say::Say;
-use super::shown::Crumb;
+use super::super::web::visit::{NavItem, PageContext, PageLayout};
+use super::access::OrganizerContext;
+use super::localizer::Localizer;
+use super::view_models::Breadcrumb;
 
 /// Preset periods in days. 0 means all time.
-const PERIODS: [u32; 4] = [7, 30, 90, 0];
+const PRESET_PERIOD_DAYS: [u32; 4] = [7, 30, 90, 0];
 /// Default period of the all-events report, in days.
-const DAYS_USUAL: u32 = 30;
+const DEFAULT_PERIOD_DAYS: u32 = 30;
 /// If a period began fewer than this many days ago, its chart starts on the period's first day. Otherwise the
 /// chart starts at the first sale.
-const SPAN_MAX: u32 = 400;
+const CHART_SPAN_DAYS_MAX: u32 = 400;
 /// Maximum number of events listed.
 const EVENTS_MAX: usize = 25;
 
 #[derive(Template)]
 #[template(path = "organizer/analytics.html")]
 struct AnalyticsPage {
-    frame: Frame,
-    trail: Vec<Crumb>,
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
     /// The last breadcrumb.
     here: String,
     title: String,
     about: String,
     /// Query parameter that identifies the report's subject, for the filter form.
     subject: Option<(&'static str, String)>,
-    periods: Vec<Choice>,
-    currencies: Vec<Choice>,
+    periods: Vec<FilterLink>,
+    currencies: Vec<FilterLink>,
     currency: String,
     from: String,
     to: String,
     fault: Option<String>,
     uncounted: Option<String>,
-    figures: Option<Figures>,
-    chart: Option<Chart>,
-    events: Vec<Line>,
-    types: Vec<Line>,
-    pace: Option<Pace>,
-    heat: Option<Heat>,
+    figures: Option<PeriodTotals>,
+    chart: Option<SalesChart>,
+    events: Vec<BreakdownRow>,
+    types: Vec<BreakdownRow>,
+    pace: Option<PaceChart>,
+    heat: Option<HeatMap>,
     table_href: String,
 }
 
 /// A link to this page with a different period or currency.
-struct Choice {
+struct FilterLink {
     href: String,
     name: String,
     is_chosen: bool,
 }
 
 /// Totals for the period.
-struct Figures {
+struct PeriodTotals {
     sold: String,
     refunded: String,
     net: String,
@@ -94,7 +94,7 @@ struct Figures {
 }
 
 /// A table row with a bar whose length is in permille.
-struct Line {
+struct BreakdownRow {
     href: String,
     name: String,
     tickets: String,
@@ -105,7 +105,7 @@ struct Line {
 /// Query parameters of the report.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default)]
-pub(super) struct Wish {
+pub(super) struct ReportQuery {
     event: String,
     performance: String,
     days: String,
@@ -115,59 +115,67 @@ pub(super) struct Wish {
 }
 
 /// The subject of the report.
-enum Subject {
+enum ReportScope {
     All,
     Event(Arc<Event>),
-    Performance(Box<Showing>),
+    Performance(Box<PerformanceDetails>),
 }
 
 /// The parsed report request.
-struct Asked {
-    subject: Subject,
+struct ReportRequest {
+    subject: ReportScope,
     performances: Vec<Arc<Performance>>,
-    /// One of [`PERIODS`], or `None` for a custom date range.
+    /// One of [`PRESET_PERIOD_DAYS`], or `None` for a custom date range.
     days: Option<u32>,
-    period: Period,
+    period: DayRange,
     /// The elapsed days of the period, if it has a start.
     span: Option<(Day, Day)>,
     fault: Option<String>,
 }
 
 /// Shows the sales report.
-pub(super) async fn analytics(visit: Visit, Query(wish): Query<Wish>) -> Result<Response, Problem> {
-    let desk = Desk::open(visit)?;
-    let asked = Asked::read(&desk, &wish)?;
-    let analysis = desk.visit.app.selling.analysis(&asked.performances, asked.period).await?;
-    let currency = chosen(&analysis, &wish.currency, &asked.performances);
+pub(super) async fn show_sales_report(
+    visit: PageContext,
+    Query(wish): Query<ReportQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let asked = ReportRequest::from_query(&desk, &wish)?;
+    let analysis = desk.visit.app.selling.analyze_sales(&asked.performances, asked.period).await?;
+    let currency = select_currency(&analysis, &wish.currency, &asked.performances);
     let (pace, heat) = match &asked.subject {
-        Subject::All => (None, None),
+        ReportScope::All => (None, None),
         // Omit the heat map if a hall's home node does not respond.
-        Subject::Event(event) => (None, heat::heat(&desk, event.id, None).await.unwrap_or_default()),
-        Subject::Performance(showing) => {
+        ReportScope::Event(event) => {
+            (None, heat_map::build_heat_map(&desk, event.id, None).await.unwrap_or_default())
+        }
+        ReportScope::Performance(showing) => {
             let hall = Some(showing.hall.id);
-            (pace::pace(&desk, showing).await?, heat::heat(&desk, showing.event.id, hall).await?)
+            (
+                sales_pace::build_pace_chart(&desk, showing).await?,
+                heat_map::build_heat_map(&desk, showing.event.id, hall).await?,
+            )
         }
     };
     let say = &desk.say;
-    let Head { here, title, about, trail } = Head::new(say, &asked.subject);
+    let ReportHeader { here, title, about, trail } = ReportHeader::new(say, &asked.subject);
     let currencies = analysis.total.sales.keys().filter(|_| analysis.total.sales.len() > 1);
     let page = AnalyticsPage {
-        frame: desk.visit.frame(Here::Organize),
+        frame: desk.visit.layout(NavItem::Organize),
         trail,
         here,
         title,
         about,
-        subject: asked.subject.parameter(),
-        periods: PERIODS
-            .map(|days| Choice {
-                href: wish.address("", &[("days", &days.to_string()), ("from", ""), ("to", "")]),
+        subject: asked.subject.query_parameter(),
+        periods: PRESET_PERIOD_DAYS
+            .map(|days| FilterLink {
+                href: wish.build_url("", &[("days", &days.to_string()), ("from", ""), ("to", "")]),
                 name: if days == 0 { say.t("sales-always") } else { say.count("sales-days", days.into()) },
                 is_chosen: asked.days == Some(days),
             })
             .into(),
         currencies: currencies
-            .map(|known| Choice {
-                href: wish.address("", &[("currency", known.code())]),
+            .map(|known| FilterLink {
+                href: wish.build_url("", &[("currency", known.code())]),
                 name: known.code().to_owned(),
                 is_chosen: Some(*known) == currency,
             })
@@ -178,55 +186,60 @@ pub(super) async fn analytics(visit: Visit, Query(wish): Query<Wish>) -> Result<
         fault: asked.fault,
         uncounted: (analysis.total.uncounted > 0)
             .then(|| say.count("sales-uncounted", analysis.total.uncounted)),
-        figures: currency.map(|currency| Figures::new(say, &analysis, currency)),
+        figures: currency.map(|currency| PeriodTotals::new(say, &analysis, currency)),
         chart: currency.and_then(|currency| {
-            Chart::new(say, &analysis.total.sales.get(&currency)?.days, asked.span, currency)
+            SalesChart::new(say, &analysis.total.sales.get(&currency)?.days, asked.span, currency)
         }),
         events: match (&asked.subject, currency) {
-            (Subject::All, Some(currency)) => event_lines(&desk, &analysis, currency),
+            (ReportScope::All, Some(currency)) => rows_by_event(&desk, &analysis, currency),
             _one => Vec::new(),
         },
-        types: currency.map(|currency| type_lines(say, &analysis, currency)).unwrap_or_default(),
+        types: currency.map(|currency| rows_by_ticket_type(say, &analysis, currency)).unwrap_or_default(),
         pace,
         heat,
-        table_href: wish.address(".csv", &[]),
+        table_href: wish.build_url(".csv", &[]),
     };
-    desk.visit.show(&page)
+    desk.visit.render(&page)
 }
 
-impl Asked {
-    fn read(desk: &Desk, wish: &Wish) -> Result<Self, Problem> {
+impl ReportRequest {
+    fn from_query(desk: &OrganizerContext, wish: &ReportQuery) -> Result<Self, Problem> {
         let no_id = |_wrong| Problem::not_found("page");
-        let catalog = || desk.visit.app.replica.catalog_copy().read();
-        let whose = if desk.sees_all() { Whose::All } else { Whose::Of(desk.writer.by().account) };
+        let catalog = || desk.visit.app.replica.catalog_cache().read();
+        let whose = if desk.is_operator() {
+            OrganizerScope::All
+        } else {
+            OrganizerScope::Of(desk.writer.actor().account)
+        };
         let (subject, performances) = if !wish.performance.is_empty() {
             let id = wish.performance.parse::<PerformanceId>().map_err(no_id)?;
-            let showing = desk.showing(id)?;
+            let showing = desk.load_performance(id)?;
             let performances = vec![Arc::clone(&showing.performance)];
-            (Subject::Performance(Box::new(showing)), performances)
+            (ReportScope::Performance(Box::new(showing)), performances)
         } else if !wish.event.is_empty() {
-            let event = desk.event(wish.event.parse::<EventId>().map_err(no_id)?)?;
+            let event = desk.load_event(wish.event.parse::<EventId>().map_err(no_id)?)?;
             let performances = whose.performances(&catalog(), Some(event.id));
-            (Subject::Event(event), performances)
+            (ReportScope::Event(event), performances)
         } else {
-            (Subject::All, whose.performances(&catalog(), None))
+            (ReportScope::All, whose.performances(&catalog(), None))
         };
-        let usual = if matches!(subject, Subject::All) { DAYS_USUAL } else { 0 };
-        let zone = performances.last().map_or(TimeZone::UTC, |last| catalog().zone(last.venue));
-        let today = today(desk.say.now_ms(), &zone);
+        let usual = if matches!(subject, ReportScope::All) { DEFAULT_PERIOD_DAYS } else { 0 };
+        let zone = performances.last().map_or(TimeZone::UTC, |last| catalog().time_zone(last.venue));
+        let today = current_day(desk.say.now_ms(), &zone);
         let (mut days, mut fault) = (None, None);
-        let period = match (day("from", wish), day("to", wish)) {
+        let period = match (parse_date_field("from", wish), parse_date_field("to", wish)) {
             (Ok(None), Ok(None)) => {
-                let known = PERIODS.into_iter().find(|days| days.to_string() == wish.days);
+                let known = PRESET_PERIOD_DAYS.into_iter().find(|days| days.to_string() == wish.days);
                 let chosen = known.unwrap_or(usual);
                 days = Some(chosen);
                 match chosen {
-                    0 => Period::ALWAYS,
-                    _ => Period { from: today.saturating_sub(chosen - 1), until: Day::MAX },
+                    0 => DayRange::ALL_TIME,
+                    _ => DayRange { from: today.saturating_sub(chosen - 1), until: Day::MAX },
                 }
             }
             (Ok(from), Ok(to)) => {
-                let period = Period { from: from.map_or(0, day_of), until: to.map_or(Day::MAX, day_of) };
+                let period =
+                    DayRange { from: from.map_or(0, date_to_day), until: to.map_or(Day::MAX, date_to_day) };
                 if period.from > period.until {
                     fault = Some(desk.say.t("sales-fault-order"));
                 }
@@ -234,19 +247,19 @@ impl Asked {
             }
             (Err(()), _) | (_, Err(())) => {
                 fault = Some(desk.say.t("org-filter-from-fault"));
-                Period::ALWAYS
+                DayRange::ALL_TIME
             }
         };
-        let period = if fault.is_some() { Period::ALWAYS } else { period };
+        let period = if fault.is_some() { DayRange::ALL_TIME } else { period };
         // A period that starts long ago would give a mostly empty chart.
-        let is_short = period.from > 0 && today.saturating_sub(period.from) < SPAN_MAX;
+        let is_short = period.from > 0 && today.saturating_sub(period.from) < CHART_SPAN_DAYS_MAX;
         let span = is_short.then(|| (period.from, period.until.min(today).max(period.from)));
         Ok(Self { subject, performances, days, period, span, fault })
     }
 }
 
-impl Subject {
-    fn parameter(&self) -> Option<(&'static str, String)> {
+impl ReportScope {
+    fn query_parameter(&self) -> Option<(&'static str, String)> {
         match self {
             Self::All => None,
             Self::Event(event) => Some(("event", event.id.to_string())),
@@ -255,9 +268,9 @@ impl Subject {
     }
 }
 
-impl Wish {
+impl ReportQuery {
     /// Builds the URL of this report with some parameters replaced.
-    fn address(&self, ending: &str, others: &[(&str, &str)]) -> String {
+    fn build_url(&self, ending: &str, others: &[(&str, &str)]) -> String {
         let own = [
             ("event", &self.event),
             ("performance", &self.performance),
@@ -279,118 +292,129 @@ impl Wish {
 }
 
 /// Parses the `from` or `to` date field.
-fn day(name: &str, wish: &Wish) -> Result<Option<Date>, ()> {
+fn parse_date_field(name: &str, wish: &ReportQuery) -> Result<Option<Date>, ()> {
     let text = if name == "from" { &wish.from } else { &wish.to };
     match text.trim() {
         "" => Ok(None),
-        text => moments::read_day(text, None).map(Some).map_err(|_no_date| ()),
+        text => datetime::parse_date(text, None).map(Some).map_err(|_no_date| ()),
     }
 }
 
-fn today(now_ms: u64, zone: &TimeZone) -> Day {
+fn current_day(now_ms: u64, zone: &TimeZone) -> Day {
     let now = i64::try_from(now_ms).ok().and_then(|now| Timestamp::from_millisecond(now).ok());
-    day_of(zone.to_datetime(now.unwrap_or(Timestamp::MAX)).date())
+    date_to_day(zone.to_datetime(now.unwrap_or(Timestamp::MAX)).date())
 }
 
 /// Returns the currency to show: the requested one, else the one with the most tickets sold.
-fn chosen(analysis: &Analysis, wish: &str, performances: &[Arc<Performance>]) -> Option<Currency> {
+fn select_currency(
+    analysis: &SalesAnalysis,
+    wish: &str,
+    performances: &[Arc<Performance>],
+) -> Option<Currency> {
     let wanted = wish.parse().ok().filter(|wanted| analysis.total.sales.contains_key(wanted));
-    let tickets =
-        |sales: &marquee_ledger::turnover::Sales| sales.types.values().map(|sold| sold.tickets).sum::<i64>();
+    let tickets = |sales: &marquee_ledger::sales_totals::CurrencySales| {
+        sales.types.values().map(|sold| sold.tickets).sum::<i64>()
+    };
     let most = analysis.total.sales.iter().max_by_key(|(_currency, sales)| tickets(sales));
     let usual = || performances.last().map(|last| last.sale.currency);
     wanted.or_else(|| most.map(|(currency, _sales)| *currency)).or_else(usual)
 }
 
 /// Page title and breadcrumbs.
-struct Head {
+struct ReportHeader {
     here: String,
     title: String,
     about: String,
-    trail: Vec<Crumb>,
+    trail: Vec<Breadcrumb>,
 }
 
-impl Head {
-    fn new(say: &Say, subject: &Subject) -> Self {
-        let (desk, all) = (Crumb::desk(say), Crumb::new("/organizer/analytics", say.t("sales-title")));
+impl ReportHeader {
+    fn new(say: &Localizer, subject: &ReportScope) -> Self {
+        let (desk, all) =
+            (Breadcrumb::dashboard(say), Breadcrumb::new("/organizer/analytics", say.t("sales-title")));
         match subject {
-            Subject::All => {
+            ReportScope::All => {
                 let title = say.t("sales-title");
                 Self { here: title.clone(), title, about: say.t("sales-about"), trail: vec![desk] }
             }
-            Subject::Event(event) => {
+            ReportScope::Event(event) => {
                 let title = event.facts.title.clone();
                 Self { here: title.clone(), title, about: String::new(), trail: vec![desk, all] }
             }
-            Subject::Performance(showing) => {
+            ReportScope::Performance(showing) => {
                 let title = showing.event.facts.title.clone();
                 let of_event = format!("/organizer/analytics?event={}", showing.event.id);
-                let when = say.when(showing.performance.schedule.starts_at_ms, &showing.zone).text;
+                let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone).text;
                 let about = format!("{when} · {}", showing.venue.facts.name);
-                let trail = vec![desk, all, Crumb::new(of_event, title.clone())];
+                let trail = vec![desk, all, Breadcrumb::new(of_event, title.clone())];
                 Self { here: when, title, about, trail }
             }
         }
     }
 }
 
-impl Figures {
-    fn new(say: &Say, analysis: &Analysis, currency: Currency) -> Self {
+impl PeriodTotals {
+    fn new(say: &Localizer, analysis: &SalesAnalysis, currency: Currency) -> Self {
         let mut all = DaySales::default();
         let days = analysis.total.sales.get(&currency).into_iter().flat_map(|sales| sales.days.values());
-        add_days(&mut all, days);
+        add_daily_sales(&mut all, days);
         let (holds, bought) = (analysis.total.holds, analysis.total.holds_bought);
         let views = (analysis.total.views > 0).then(|| {
-            let words =
-                say.with2("sales-views-words", "holds", &say.number(holds), "bought", &say.number(bought));
-            (say.number(analysis.total.views), words)
+            let words = say.with2(
+                "sales-views-words",
+                "holds",
+                &say.format_number(holds),
+                "bought",
+                &say.format_number(bought),
+            );
+            (say.format_number(analysis.total.views), words)
         });
         let conversion = (holds > 0).then(|| {
             let words = say.with2(
                 "sales-conversion-words",
                 "bought",
-                &say.number(bought),
+                &say.format_number(bought),
                 "holds",
-                &say.number(holds),
+                &say.format_number(holds),
             );
             // The value is at most 1,000, so the cast is lossless.
-            (say.share((bought * 1_000 / holds).min(1_000) as u32), words)
+            (say.format_permille((bought * 1_000 / holds).min(1_000) as u32), words)
         });
         Self {
-            sold: say.money(all.sold, currency),
-            refunded: say.money(all.refunded, currency),
-            net: say.money(all.sold - all.refunded, currency),
-            tickets: say.number(all.tickets.unsigned_abs()),
-            cancelled: say.number(all.cancelled.unsigned_abs()),
+            sold: say.format_money(all.sold, currency),
+            refunded: say.format_money(all.refunded, currency),
+            net: say.format_money(all.sold - all.refunded, currency),
+            tickets: say.format_number(all.tickets.unsigned_abs()),
+            cancelled: say.format_number(all.cancelled.unsigned_abs()),
             views,
             conversion,
         }
     }
 }
 
-fn event_lines(desk: &Desk, analysis: &Analysis, currency: Currency) -> Vec<Line> {
+fn rows_by_event(desk: &OrganizerContext, analysis: &SalesAnalysis, currency: Currency) -> Vec<BreakdownRow> {
     let say = &desk.say;
     let events = analysis.events.get(&currency).map_or(&[][..], Vec::as_slice);
     let most = events.iter().map(|(_event, sold)| sold.sold).max().unwrap_or(0).max(1);
-    let catalog = desk.visit.app.replica.catalog_copy().read();
-    let lines = events.iter().take(EVENTS_MAX).map(|(event, sold)| Line {
+    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let lines = events.iter().take(EVENTS_MAX).map(|(event, sold)| BreakdownRow {
         href: format!("/organizer/analytics?event={event}"),
         name: catalog.event_or_draft(*event).map(|event| event.facts.title.clone()).unwrap_or_default(),
-        tickets: say.number(sold.tickets.unsigned_abs()),
-        amount: say.money(sold.sold, currency),
+        tickets: say.format_number(sold.tickets.unsigned_abs()),
+        amount: say.format_money(sold.sold, currency),
         permille: sold.sold * 1_000 / most,
     });
     lines.collect()
 }
 
-fn type_lines(say: &Say, analysis: &Analysis, currency: Currency) -> Vec<Line> {
+fn rows_by_ticket_type(say: &Localizer, analysis: &SalesAnalysis, currency: Currency) -> Vec<BreakdownRow> {
     let types = analysis.types.get(&currency).map_or(&[][..], Vec::as_slice);
     let most = types.iter().map(|(_kind, sold)| sold.amount).max().unwrap_or(0).max(1);
-    let lines = types.iter().map(|(kind, sold)| Line {
+    let lines = types.iter().map(|(kind, sold)| BreakdownRow {
         href: String::new(),
-        name: format!("{}, {}", kind.category, say.concession(&kind.concession)),
-        tickets: say.number(sold.tickets.unsigned_abs()),
-        amount: say.money(sold.amount, currency),
+        name: format!("{}, {}", kind.category, say.concession_label(&kind.concession)),
+        tickets: say.format_number(sold.tickets.unsigned_abs()),
+        amount: say.format_money(sold.amount, currency),
         permille: sold.amount * 1_000 / most,
     });
     lines.collect()

@@ -11,13 +11,13 @@ use super::*;
 const MINUTE_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 /// The adapter's call timeout.
-const DEADLINE: Duration = Duration::from_secs(30);
+const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 /// The real-time limit for one step.
-const PATIENCE: Duration = Duration::from_secs(60);
+const STEP_TIMEOUT: Duration = Duration::from_secs(60);
 /// An upper bound on the calls for a purchase and a refund when one call fails.
 const CALLS_MAX: usize = 6;
 /// The gateway's search lag.
-const FOUND_AFTER: Duration = Duration::from_secs(40);
+const SEARCH_DELAY: Duration = Duration::from_secs(40);
 
 /// The fault injected into one call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,7 +39,7 @@ const FAULTS: [Fault; 5] =
 
 /// The leader's behavior once the faulty call has started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Home {
+enum LeaderBehavior {
     Stays,
     /// The leader stops, and a new one starts this many milliseconds later.
     Passes(u64),
@@ -47,21 +47,21 @@ enum Home {
 
 /// A gateway that expires keys after a day, settles an object on its second read, and has a lagging search.
 #[derive(Default)]
-struct Faulty {
+struct FaultyGateway {
     clock: OnceLock<Arc<AtomicU64>>,
-    accounts: Mutex<Accounts>,
+    accounts: Mutex<FaultyGatewayState>,
 }
 
 #[derive(Default)]
-struct Accounts {
+struct FaultyGatewayState {
     calls: usize,
     fault: Option<(usize, Fault)>,
-    charges: Vec<Made<Intent>>,
-    refunds: Vec<Made<Refund>>,
+    charges: Vec<GatewayRecord<Intent>>,
+    refunds: Vec<GatewayRecord<Refund>>,
 }
 
 /// A charge or refund with its idempotency key.
-struct Made<T> {
+struct GatewayRecord<T> {
     key: String,
     at_ms: u64,
     at: tokio::time::Instant,
@@ -69,58 +69,59 @@ struct Made<T> {
     what: T,
 }
 
-impl<T> Made<T> {
+impl<T> GatewayRecord<T> {
     fn new(key: String, at_ms: u64, what: T) -> Self {
         Self { key, at_ms, at: tokio::time::Instant::now(), looks: 0, what }
     }
 
     /// Counts a read and returns whether the object has settled.
-    fn look(&mut self) -> bool {
+    fn count_read(&mut self) -> bool {
         self.looks += 1;
         self.looks > 1
     }
 }
 
-impl Made<Intent> {
-    fn seen(&mut self) -> Intent {
-        if self.look() {
+impl GatewayRecord<Intent> {
+    fn poll_intent(&mut self) -> Intent {
+        if self.count_read() {
             self.what.status = IntentStatus::Succeeded;
         }
         self.what.clone()
     }
 }
 
-impl Made<Refund> {
-    fn seen(&mut self) -> Refund {
-        if self.look() {
+impl GatewayRecord<Refund> {
+    fn poll_refund(&mut self) -> Refund {
+        if self.count_read() {
             self.what.status = RefundStatus::Succeeded;
         }
         self.what.clone()
     }
 }
 
-impl Faulty {
-    fn answer<T: Send + 'static>(
+impl FaultyGateway {
+    fn respond<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&mut Accounts, u64) -> Result<T, GatewayError>,
-    ) -> Answer<'_, T> {
+        work: impl FnOnce(&mut FaultyGatewayState, u64) -> Result<T, GatewayError>,
+    ) -> GatewayFuture<'_, T> {
         let now_ms = self.clock.get().unwrap().load(Ordering::Relaxed);
         let mut accounts = self.accounts.lock();
         accounts.calls += 1;
         let fault = accounts.fault.and_then(|(at, fault)| (at == accounts.calls).then_some(fault));
         let is_done = !matches!(fault, Some(Fault::FailsBefore | Fault::SilentBefore));
-        let answer = if is_done { work(&mut accounts, now_ms) } else { Err(unknown("nothing was done")) };
+        let answer =
+            if is_done { work(&mut accounts, now_ms) } else { Err(refusal_error("nothing was done")) };
         let lost = |reason: &str| Err(GatewayError::Unknown { reason: reason.to_owned() });
         async move {
             match fault {
                 None => answer,
                 Some(Fault::Late) => {
-                    tokio::time::sleep(DEADLINE - Duration::from_secs(1)).await;
+                    tokio::time::sleep(CALL_TIMEOUT - Duration::from_secs(1)).await;
                     answer
                 }
                 Some(Fault::FailsAfterwards | Fault::FailsBefore) => lost("status 500"),
                 Some(Fault::SilentAfterwards | Fault::SilentBefore) => {
-                    tokio::time::sleep(DEADLINE).await;
+                    tokio::time::sleep(CALL_TIMEOUT).await;
                     lost("no answer")
                 }
             }
@@ -153,54 +154,57 @@ impl Faulty {
     }
 }
 
-impl PaymentGateway for Faulty {
+impl PaymentGateway for FaultyGateway {
     fn name(&self) -> &'static str {
         "faulty"
     }
 
-    fn charge(&self, request: ChargeRequest) -> Answer<'_, Intent> {
-        self.answer(|accounts, now_ms| {
-            let is_it = |made: &&mut Made<Intent>| made.key == request.key && now_ms < made.at_ms + DAY_MS;
+    fn charge(&self, request: ChargeRequest) -> GatewayFuture<'_, Intent> {
+        self.respond(|accounts, now_ms| {
+            let is_it =
+                |made: &&mut GatewayRecord<Intent>| made.key == request.key && now_ms < made.at_ms + DAY_MS;
             if let Some(known) = accounts.charges.iter_mut().find(is_it) {
-                return Ok(known.seen());
+                return Ok(known.poll_intent());
             }
             let id = IntentId::new(format!("pi_{}", accounts.charges.len()));
             let (order, amount) = (request.order, request.amount);
-            let mut made = Made::new(
+            let mut made = GatewayRecord::new(
                 request.key,
                 now_ms,
                 Intent { id, order, amount, status: IntentStatus::Processing },
             );
-            let seen = made.seen();
+            let seen = made.poll_intent();
             accounts.charges.push(made);
             Ok(seen)
         })
     }
 
-    fn intent(&self, intent: IntentId) -> Answer<'_, Intent> {
-        self.answer(|accounts, _now_ms| {
+    fn intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
+        self.respond(|accounts, _now_ms| {
             let known = accounts.charges.iter_mut().find(|made| made.what.id == intent);
-            known.map(Made::<Intent>::seen).ok_or_else(|| unknown("no such intent"))
+            known.map(GatewayRecord::<Intent>::poll_intent).ok_or_else(|| refusal_error("no such intent"))
         })
     }
 
-    fn find(&self, order: String) -> Answer<'_, Option<Intent>> {
-        self.answer(|accounts, _now_ms| {
-            let is_it =
-                |made: &&mut Made<Intent>| made.what.order == order && made.at.elapsed() >= FOUND_AFTER;
-            Ok(accounts.charges.iter_mut().find(is_it).map(Made::<Intent>::seen))
+    fn find(&self, order: String) -> GatewayFuture<'_, Option<Intent>> {
+        self.respond(|accounts, _now_ms| {
+            let is_it = |made: &&mut GatewayRecord<Intent>| {
+                made.what.order == order && made.at.elapsed() >= SEARCH_DELAY
+            };
+            Ok(accounts.charges.iter_mut().find(is_it).map(GatewayRecord::<Intent>::poll_intent))
         })
     }
 
     fn search_lag(&self) -> Duration {
-        FOUND_AFTER
+        SEARCH_DELAY
     }
 
-    fn refund(&self, request: RefundRequest) -> Answer<'_, Refund> {
-        self.answer(|accounts, now_ms| {
-            let is_it = |made: &&mut Made<Refund>| made.key == request.key && now_ms < made.at_ms + DAY_MS;
+    fn refund(&self, request: RefundRequest) -> GatewayFuture<'_, Refund> {
+        self.respond(|accounts, now_ms| {
+            let is_it =
+                |made: &&mut GatewayRecord<Refund>| made.key == request.key && now_ms < made.at_ms + DAY_MS;
             if let Some(known) = accounts.refunds.iter_mut().find(is_it) {
-                return Ok(known.seen());
+                return Ok(known.poll_refund());
             }
             let refund = Refund {
                 id: RefundId::new(format!("re_{}", accounts.refunds.len())),
@@ -209,27 +213,31 @@ impl PaymentGateway for Faulty {
                 amount: request.amount,
                 status: RefundStatus::Pending,
             };
-            let mut made = Made::new(request.key, now_ms, refund);
-            let seen = made.seen();
+            let mut made = GatewayRecord::new(request.key, now_ms, refund);
+            let seen = made.poll_refund();
             accounts.refunds.push(made);
             Ok(seen)
         })
     }
 
-    fn find_refund(&self, _intent: IntentId, key: String) -> Answer<'_, Option<Refund>> {
-        self.answer(|accounts, _now_ms| {
-            Ok(accounts.refunds.iter_mut().find(|made| made.key == key).map(Made::<Refund>::seen))
+    fn find_refund(&self, _intent: IntentId, key: String) -> GatewayFuture<'_, Option<Refund>> {
+        self.respond(|accounts, _now_ms| {
+            Ok(accounts
+                .refunds
+                .iter_mut()
+                .find(|made| made.key == key)
+                .map(GatewayRecord::<Refund>::poll_refund))
         })
     }
 
-    fn refund_status(&self, refund: RefundId) -> Answer<'_, Refund> {
-        self.answer(|accounts, _now_ms| {
+    fn refund_status(&self, refund: RefundId) -> GatewayFuture<'_, Refund> {
+        self.respond(|accounts, _now_ms| {
             let known = accounts.refunds.iter_mut().find(|made| made.what.id == refund);
-            known.map(Made::<Refund>::seen).ok_or_else(|| unknown("no such refund"))
+            known.map(GatewayRecord::<Refund>::poll_refund).ok_or_else(|| refusal_error("no such refund"))
         })
     }
 
-    fn cancel_intent(&self, intent: IntentId) -> Answer<'_, Intent> {
+    fn cancel_intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
         self.intent(intent)
     }
 
@@ -245,29 +253,34 @@ impl PaymentGateway for Faulty {
 
 /// One test scenario.
 #[derive(Debug, Clone, Copy)]
-struct Case {
+struct FaultScenario {
     fault: Fault,
     /// The number of the faulty call, starting at 1.
     at: usize,
-    home: Home,
+    home: LeaderBehavior,
     /// Whether webhooks arrive while the leader is polling, or only at the end.
     tells: bool,
 }
 
-impl Case {
+impl FaultScenario {
     /// Runs the scenario until the order satisfies `is_wanted`.
-    async fn until(&self, stage: &Stage<Faulty>, id: OrderId, is_wanted: impl Fn(&Order) -> bool) -> Order {
+    async fn run_until(
+        &self,
+        stage: &OutboxFixture<FaultyGateway>,
+        id: OrderId,
+        is_wanted: impl Fn(&Order) -> bool,
+    ) -> Order {
         // Virtual time runs ahead during a commit, so the timeout must use real time.
         let begun = std::time::Instant::now();
-        while begun.elapsed() < PATIENCE {
+        while begun.elapsed() < STEP_TIMEOUT {
             let has_begun = stage.gateway.accounts.lock().calls >= self.at;
-            if let (true, Home::Passes(after_ms)) = (has_begun, self.home)
+            if let (true, LeaderBehavior::Passes(after_ms)) = (has_begun, self.home)
                 && stage.now_ms.load(Ordering::Relaxed) == START_MS
             {
-                stage.rest_until(START_MS + after_ms).await;
+                stage.restart_at(START_MS + after_ms).await;
             }
             if self.tells {
-                tell_all(stage).await;
+                deliver_all_events(stage).await;
             }
             let order = stage.order(id);
             if is_wanted(&order) {
@@ -280,32 +293,32 @@ impl Case {
 }
 
 /// Delivers every event twice, newest first.
-async fn tell_all(stage: &Stage<Faulty>) {
+async fn deliver_all_events(stage: &OutboxFixture<FaultyGateway>) {
     for event in stage.gateway.events().into_iter().flat_map(|event| [event.clone(), event]) {
         // An event that fails is delivered again in the next round.
-        _ = stage.outbox.event("forgetful", event).await;
+        _ = stage.outbox.handle_gateway_event("forgetful", event).await;
     }
 }
 
 /// Buys two seats and cancels one. Returns whether the faulty call was reached.
-async fn play(case: Case) -> bool {
-    let stage = Stage::<Faulty>::new().await;
+async fn run_scenario(case: FaultScenario) -> bool {
+    let stage = OutboxFixture::<FaultyGateway>::new().await;
     stage.gateway.clock.set(Arc::clone(&stage.now_ms)).unwrap();
     stage.gateway.accounts.lock().fault = Some((case.at, case.fault));
-    stage.outbox.begin();
+    stage.outbox.launch();
     // Let the outbox finish scanning the empty task table.
     tokio::time::sleep(Duration::from_secs(1)).await;
     let id = stage.buy_both_seats().await;
-    stage.tell_of_tasks();
-    let order = case.until(&stage, id, |order| order.charge_task.is_none()).await;
+    stage.publish_stored_tasks();
+    let order = case.run_until(&stage, id, |order| order.charge_task.is_none()).await;
     if order.status == OrderStatus::Booked {
         let (tickets, reason) = (vec![id.ticket(0)], "ill".to_owned());
-        let ground = CancelGround::Seller;
-        stage.tell(Command::CancelTickets { order: id, tickets, ground, reason, by: None }).await;
-        stage.tell_of_tasks();
+        let ground = CancellingParty::Seller;
+        stage.submit(Command::CancelTickets { order: id, tickets, ground, reason, by: None }).await;
+        stage.publish_stored_tasks();
     }
-    case.until(&stage, id, |order| order.refunds.iter().all(|refund| refund.task.is_none())).await;
-    tell_all(&stage).await;
+    case.run_until(&stage, id, |order| order.refunds.iter().all(|refund| refund.task.is_none())).await;
+    deliver_all_events(&stage).await;
 
     let order = stage.order(id);
     let gateway = Arc::clone(&stage.gateway);
@@ -324,12 +337,16 @@ async fn play(case: Case) -> bool {
 
 #[tokio::test(start_paused = true)]
 async fn nobody_is_charged_or_refunded_twice_whatever_the_gateway_does() {
-    let homes = [Home::Stays, Home::Passes(MINUTE_MS), Home::Passes(DAY_MS + MINUTE_MS)];
+    let homes = [
+        LeaderBehavior::Stays,
+        LeaderBehavior::Passes(MINUTE_MS),
+        LeaderBehavior::Passes(DAY_MS + MINUTE_MS),
+    ];
     let mut happened = BTreeSet::new();
     for (fault, at) in FAULTS.into_iter().flat_map(|fault| (1..=CALLS_MAX).map(move |at| (fault, at))) {
         for home in homes {
             for tells in [false, true] {
-                if play(Case { fault, at, home, tells }).await {
+                if run_scenario(FaultScenario { fault, at, home, tells }).await {
                     happened.insert(at);
                 }
             }

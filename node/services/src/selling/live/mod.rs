@@ -1,13 +1,13 @@
 //! Live updates: seat changes for open seat maps, and order changes for buyers waiting on a payment.
 //!
-//! The commit thread publishes every change ([`Live::publish`]). It copies only the changes that someone is
+//! The commit thread publishes every change ([`LiveUpdates::publish`]). It copies only the changes that someone is
 //! watching; for the rest it just reads a counter. One task for orders and one for seats do the fan-out, so
 //! neither thousands of browsers nor slow ones delay a sale.
 //!
 //! Nothing is persisted. After a restart, browsers reconnect and start from a snapshot, and waiting buyers
 //! reread their order.
 
-mod door;
+mod change_queue;
 mod orders;
 mod seats;
 #[cfg(test)]
@@ -15,41 +15,43 @@ mod tests;
 
 use std::sync::{Arc, Once};
 
+#[doc(hidden)]
+pub use crate::compat::selling::live::*;
 use marquee_cluster::workers::{Worker, Workers};
 use marquee_ledger::change::SeatChange;
 use marquee_ledger::{Change, OrderId, PerformanceId};
 use marquee_replication::GroupId;
-use marquee_state::machine::Listener;
+use marquee_state::machine::CommitListener;
 pub use orders::OrderWatch;
-use orders::Orders;
-use seats::Seats;
-pub use seats::{Base, News, SeatEvent, SeatWatch};
+use orders::OrderWatchRegistry;
+use seats::SeatWatchRegistry;
+pub use seats::{SeatEvent, SeatSnapshot, SeatStreamItem, SeatWatch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 /// The hub for live updates. Its two tasks start with the first watcher, on that watcher's runtime, and stop
 /// when it is dropped.
-pub struct Live {
-    orders: Arc<Orders>,
-    seats: Arc<Seats>,
+pub struct LiveUpdates {
+    orders: Arc<OrderWatchRegistry>,
+    seats: Arc<SeatWatchRegistry>,
     /// The dispatchers of orders and of seats.
     workers: [Worker; 2],
     tasks: Once,
     end: DropGuard,
 }
 
-impl Default for Live {
+impl Default for LiveUpdates {
     fn default() -> Self {
         Self::new(&Workers::default(), None)
     }
 }
 
-impl Live {
+impl LiveUpdates {
     /// Registers the two dispatchers as workers of `group`, or of the node.
     #[must_use]
     pub fn new(workers: &Workers, group: Option<GroupId>) -> Self {
         Self {
-            orders: Arc::new(Orders::new()),
-            seats: Arc::new(Seats::new()),
+            orders: Arc::new(OrderWatchRegistry::new()),
+            seats: Arc::new(SeatWatchRegistry::new()),
             workers: ["live-orders", "live-seats"].map(|name| workers.register(group, name)),
             tasks: Once::new(),
             end: CancellationToken::new().drop_guard(),
@@ -65,12 +67,12 @@ impl Live {
     /// Publishes a change committed on another node. `change` covers all sequence numbers from `first_seq`
     /// on. Never blocks.
     pub fn publish_seats(&self, first_seq: u64, change: SeatChange) {
-        self.seats.publish_from(first_seq, change);
+        self.seats.publish_range(first_seq, change);
     }
 
     /// Resets all watchers of a performance, so that they restart from a snapshot.
-    pub fn begin_anew(&self, performance: PerformanceId) {
-        self.seats.begin_anew(performance);
+    pub fn reset_watchers(&self, performance: PerformanceId) {
+        self.seats.reset_watchers(performance);
     }
 
     /// Returns whether a performance's seats are being watched or were watched recently.
@@ -81,17 +83,17 @@ impl Live {
 
     /// Watches an order. To miss no change, call this first, then read the order, then wait.
     pub fn watch_order(&self, order: OrderId) -> OrderWatch {
-        self.begin();
+        self.start_dispatchers();
         self.orders.watch(order)
     }
 
     /// Watches a performance's seats. Returns `None` if there are already `max` seat watchers.
     pub fn watch_seats(&self, performance: PerformanceId, max: usize) -> Option<SeatWatch> {
-        self.begin();
+        self.start_dispatchers();
         self.seats.watch(performance, max)
     }
 
-    fn begin(&self) {
+    fn start_dispatchers(&self) {
         self.tasks.call_once(|| {
             let [for_orders, for_seats] = self.workers.clone();
             let (orders, seats) = (Arc::clone(&self.orders), Arc::clone(&self.seats));
@@ -108,7 +110,7 @@ impl Live {
     }
 }
 
-impl Listener for Live {
+impl CommitListener for LiveUpdates {
     fn ledger_changed(&self, changes: &[Change]) {
         self.publish(changes);
     }

@@ -8,41 +8,45 @@ use marquee_ledger::{Change, OrderId};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use super::door::Door;
+use super::change_queue::ChangeQueue;
 
 /// The maximum number of queued order changes. On overflow, all watchers are woken.
-const CHANGES_WAITING_MAX: usize = 65_536;
+const MAX_QUEUED_CHANGES: usize = 65_536;
 
 /// The registry of order watchers.
-pub(super) struct Orders {
-    door: Door<Left>,
-    watches: Mutex<Watches>,
+pub(super) struct OrderWatchRegistry {
+    door: ChangeQueue<QueuedOrderChange>,
+    watches: Mutex<WatcherTable>,
     // The number of watchers. While it is 0, the commit thread reads nothing else.
     count: AtomicUsize,
 }
 
-enum Left {
+enum QueuedOrderChange {
     Changed(OrderId),
     /// The venue is no longer sold by this group.
     Departed(u32),
 }
 
 #[derive(Default)]
-struct Watches {
+struct WatcherTable {
     by_order: BTreeMap<(OrderId, u64), oneshot::Sender<()>>,
     last: u64,
 }
 
 /// Waits for the next change of an order.
 pub struct OrderWatch {
-    orders: Arc<Orders>,
+    orders: Arc<OrderWatchRegistry>,
     key: (OrderId, u64),
     told: oneshot::Receiver<()>,
 }
 
-impl Orders {
+impl OrderWatchRegistry {
     pub(super) fn new() -> Self {
-        Self { door: Door::new(CHANGES_WAITING_MAX), watches: Mutex::default(), count: AtomicUsize::new(0) }
+        Self {
+            door: ChangeQueue::new(MAX_QUEUED_CHANGES),
+            watches: Mutex::default(),
+            count: AtomicUsize::new(0),
+        }
     }
 
     pub(super) fn publish(&self, changes: &[Change]) {
@@ -51,9 +55,11 @@ impl Orders {
         if self.count.load(Ordering::SeqCst) == 0 {
             return;
         }
-        self.door.leave(changes.iter().filter_map(|change| match change {
-            Change::Order { order, .. } => Some((Left::Changed(*order), 1)),
-            Change::Venue { venue, standing } if !standing.sells() => Some((Left::Departed(*venue), 1)),
+        self.door.push_all(changes.iter().filter_map(|change| match change {
+            Change::Order { order, .. } => Some((QueuedOrderChange::Changed(*order), 1)),
+            Change::Venue { venue, standing } if !standing.is_selling() => {
+                Some((QueuedOrderChange::Departed(*venue), 1))
+            }
             Change::Seats(_)
             | Change::Performance(_)
             | Change::Task { .. }
@@ -79,11 +85,11 @@ impl Orders {
             }
             for left in taken.news {
                 let told: Vec<_> = match left {
-                    Left::Changed(order) => {
+                    QueuedOrderChange::Changed(order) => {
                         let watching = watches.by_order.range((order, 0)..=(order, u64::MAX));
                         watching.map(|(key, _watch)| *key).collect()
                     }
-                    Left::Departed(venue) => {
+                    QueuedOrderChange::Departed(venue) => {
                         let watching = watches.by_order.keys();
                         watching.filter(|(order, _watch)| order.partition() == venue).copied().collect()
                     }
@@ -111,7 +117,7 @@ impl Orders {
     }
 
     #[cfg(test)]
-    pub(super) fn watched(&self) -> usize {
+    pub(super) fn watcher_count(&self) -> usize {
         assert_eq!(self.watches.lock().by_order.len(), self.count.load(Ordering::SeqCst));
         self.count.load(Ordering::SeqCst)
     }

@@ -2,10 +2,10 @@
 //!
 //! A performance has a *channel* while it is watched and for a minute afterwards. The channel buffers recent
 //! events, so a briefly disconnected browser can resume. All watchers share each event, which is encoded
-//! once. An isolated change is sent immediately. Under load, the changes within [`PACE`] are merged into one
+//! once. An isolated change is sent immediately. Under load, the changes within [`MIN_EVENT_INTERVAL`] are merged into one
 //! event, because only a seat's latest status matters.
 //!
-//! A watcher that would miss a change gets [`News::Reset`], and its stream ends. This happens to a watcher
+//! A watcher that would miss a change gets [`SeatStreamItem::Reset`], and its stream ends. This happens to a watcher
 //! that is too slow, and to all watchers when the change queue overflows, a performance's terms change or its
 //! venue moves to another group.
 
@@ -24,33 +24,33 @@ use tokio::sync::broadcast;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::Instant;
 
-use super::door::Door;
+use super::change_queue::ChangeQueue;
 
 /// The minimum interval between two events of a performance.
-pub(super) const PACE: Duration = Duration::from_millis(50);
+pub(super) const MIN_EVENT_INTERVAL: Duration = Duration::from_millis(50);
 /// How long a channel is kept without watchers.
-const LINGER: Duration = Duration::from_secs(60);
+const IDLE_CHANNEL_TTL: Duration = Duration::from_secs(60);
 /// The maximum number of seat changes queued for the dispatcher. On overflow, all watchers are reset.
-const CHANGES_WAITING_MAX: usize = 1_000_000;
+const MAX_QUEUED_CHANGES: usize = 1_000_000;
 /// The maximum number of events that a channel buffers for reconnecting watchers.
-const KEPT_EVENTS_MAX: usize = 256;
-const KEPT_SEATS_MAX: usize = 100_000;
+const MAX_BUFFERED_EVENTS: usize = 256;
+const MAX_BUFFERED_SEATS: usize = 100_000;
 /// The maximum number of events that a watcher may lag behind.
-pub(super) const BEHIND_EVENTS_MAX: usize = 64;
+pub(super) const MAX_WATCHER_LAG: usize = 64;
 /// The number of channel counters, shared among performances by hash. A collision only costs an unneeded copy
 /// of a change.
-const COUNTERS: usize = 1_024;
+const CHANNEL_COUNTER_BUCKETS: usize = 1_024;
 
 /// The registry of seat channels.
-pub(super) struct Seats {
-    door: Door<Left>,
+pub(super) struct SeatWatchRegistry {
+    door: ChangeQueue<QueuedSeatChange>,
     // The number of channels per performance hash. This is all that the commit thread reads.
     channels_by_hash: Box<[AtomicU32]>,
-    channels: Mutex<HashMap<PerformanceId, Arc<Channel>>>,
+    channels: Mutex<HashMap<PerformanceId, Arc<SeatChannel>>>,
     watches: AtomicUsize,
 }
 
-enum Left {
+enum QueuedSeatChange {
     /// A seat change, with the first sequence number that it covers.
     Changed(u64, SeatChange),
     OtherTerms(PerformanceId),
@@ -58,21 +58,21 @@ enum Left {
     Departed(u32),
 }
 
-struct Channel {
+struct SeatChannel {
     performance: PerformanceId,
-    state: Mutex<State>,
+    state: Mutex<ChannelState>,
     sender: broadcast::Sender<Arc<SeatEvent>>,
     /// Ensures that only one snapshot is built at a time.
     building: tokio::sync::Mutex<()>,
 }
 
-struct State {
+struct ChannelState {
     /// Every change after this sequence number is buffered or still to come. `None` until the first snapshot
     /// establishes where the channel began.
     complete_after: Option<u64>,
     kept: VecDeque<Arc<SeatEvent>>,
     kept_seats: usize,
-    base: Option<Arc<Base>>,
+    base: Option<Arc<SeatSnapshot>>,
     watches: usize,
     unwatched_since: Instant,
     /// The time of the last event, for rate limiting.
@@ -80,7 +80,7 @@ struct State {
 }
 
 /// A snapshot of all seats, from which new watchers start.
-pub struct Base {
+pub struct SeatSnapshot {
     /// The status of every seat and area.
     pub availability: Availability,
     encoded: OnceLock<Bytes>,
@@ -103,7 +103,7 @@ pub struct SeatEvent {
 
 /// An item in a seat watcher's stream.
 #[derive(Debug, Clone)]
-pub enum News {
+pub enum SeatStreamItem {
     /// Seats changed.
     Seats(Arc<SeatEvent>),
     /// Changes were missed, so the watcher must restart from a snapshot. This ends the stream.
@@ -112,15 +112,15 @@ pub enum News {
 
 /// Watches the seats of a performance.
 pub struct SeatWatch {
-    seats: Arc<Seats>,
-    channel: Arc<Channel>,
+    seats: Arc<SeatWatchRegistry>,
+    channel: Arc<SeatChannel>,
     receiver: broadcast::Receiver<Arc<SeatEvent>>,
     backlog: VecDeque<Arc<SeatEvent>>,
     seen: u64,
     is_over: bool,
 }
 
-impl Base {
+impl SeatSnapshot {
     /// Wraps a snapshot of a performance's seats.
     #[must_use]
     pub const fn new(availability: Availability) -> Self {
@@ -155,28 +155,28 @@ impl SeatEvent {
     }
 }
 
-impl Seats {
+impl SeatWatchRegistry {
     pub(super) fn new() -> Self {
         Self {
-            door: Door::new(CHANGES_WAITING_MAX),
-            channels_by_hash: (0..COUNTERS).map(|_counter| AtomicU32::new(0)).collect(),
+            door: ChangeQueue::new(MAX_QUEUED_CHANGES),
+            channels_by_hash: (0..CHANNEL_COUNTER_BUCKETS).map(|_counter| AtomicU32::new(0)).collect(),
             channels: Mutex::default(),
             watches: AtomicUsize::new(0),
         }
     }
 
     pub(super) fn publish(&self, changes: &[Change]) {
-        self.door.leave(changes.iter().filter_map(|change| match change {
+        self.door.push_all(changes.iter().filter_map(|change| match change {
             // A channel's counter is incremented before its snapshot is read. So either `is_watched` sees the
             // channel, or the snapshot includes the commit being published.
             Change::Seats(change) if self.is_watched(change.performance) => {
-                Some((Left::Changed(change.seq, change.clone()), weight(change)))
+                Some((QueuedSeatChange::Changed(change.seq, change.clone()), change_weight(change)))
             }
             Change::Performance(performance) if self.is_watched(*performance) => {
-                Some((Left::OtherTerms(*performance), 1))
+                Some((QueuedSeatChange::OtherTerms(*performance), 1))
             }
-            Change::Venue { venue, standing } if !standing.sells() && self.is_anything_watched() => {
-                Some((Left::Departed(*venue), 1))
+            Change::Venue { venue, standing } if !standing.is_selling() && self.is_anything_watched() => {
+                Some((QueuedSeatChange::Departed(*venue), 1))
             }
             Change::Seats(_)
             | Change::Performance(_)
@@ -191,15 +191,15 @@ impl Seats {
         self.watches.load(Ordering::SeqCst) > 0
     }
 
-    pub(super) fn publish_from(&self, first_seq: u64, change: SeatChange) {
+    pub(super) fn publish_range(&self, first_seq: u64, change: SeatChange) {
         if self.is_watched(change.performance) {
-            let weight = weight(&change);
-            self.door.leave(std::iter::once((Left::Changed(first_seq, change), weight)));
+            let weight = change_weight(&change);
+            self.door.push_all(std::iter::once((QueuedSeatChange::Changed(first_seq, change), weight)));
         }
     }
 
-    pub(super) fn begin_anew(&self, performance: PerformanceId) {
-        self.door.leave(std::iter::once((Left::OtherTerms(performance), 1)));
+    pub(super) fn reset_watchers(&self, performance: PerformanceId) {
+        self.door.push_all(std::iter::once((QueuedSeatChange::OtherTerms(performance), 1)));
     }
 
     pub(super) fn has_channel(&self, performance: PerformanceId) -> bool {
@@ -207,10 +207,10 @@ impl Seats {
     }
 
     fn is_watched(&self, performance: PerformanceId) -> bool {
-        self.counter(performance).load(Ordering::SeqCst) > 0
+        self.channel_counter(performance).load(Ordering::SeqCst) > 0
     }
 
-    fn counter(&self, performance: PerformanceId) -> &AtomicU32 {
+    fn channel_counter(&self, performance: PerformanceId) -> &AtomicU32 {
         // Hash the bits that differ between performances: the timestamp and the counter.
         let mixed = (performance.0 >> 8) as u64 ^ (performance.0 >> 80) as u64;
         &self.channels_by_hash[(mixed.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 54) as usize]
@@ -223,8 +223,8 @@ impl Seats {
         }
         let mut channels = self.channels.lock();
         let channel = channels.entry(performance).or_insert_with(|| {
-            self.counter(performance).fetch_add(1, Ordering::SeqCst);
-            Arc::new(Channel::new(performance))
+            self.channel_counter(performance).fetch_add(1, Ordering::SeqCst);
+            Arc::new(SeatChannel::new(performance))
         });
         channel.state.lock().watches += 1;
         Some(SeatWatch {
@@ -243,8 +243,8 @@ impl Seats {
             // The crashed dispatcher may have dropped changes.
             self.door.mark_lost();
         }
-        let mut pending: BTreeMap<PerformanceId, Pending> = BTreeMap::new();
-        let mut sweep = tokio::time::interval(LINGER / 4);
+        let mut pending: BTreeMap<PerformanceId, PendingEvent> = BTreeMap::new();
+        let mut sweep = tokio::time::interval(IDLE_CHANNEL_TTL / 4);
         sweep.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
             let due = pending.values().map(|pending| pending.due).min();
@@ -260,11 +260,11 @@ impl Seats {
                         pending.clear();
                         self.reset_all();
                     } else {
-                        taken.news.into_iter().for_each(|left| self.absorb(&mut pending, left));
+                        taken.news.into_iter().for_each(|left| self.merge_change(&mut pending, left));
                     }
                 }
                 () = pause => {}
-                _tick = sweep.tick() => self.forget_unwatched(&pending),
+                _tick = sweep.tick() => self.remove_idle_channels(&pending),
             }
             let now = Instant::now();
             pending.retain(|_performance, pending| {
@@ -277,76 +277,76 @@ impl Seats {
         }
     }
 
-    fn absorb(&self, pending: &mut BTreeMap<PerformanceId, Pending>, left: Left) {
+    fn merge_change(&self, pending: &mut BTreeMap<PerformanceId, PendingEvent>, left: QueuedSeatChange) {
         match left {
-            Left::Changed(first_seq, change) => {
+            QueuedSeatChange::Changed(first_seq, change) => {
                 if let Some(pending) = pending.get_mut(&change.performance) {
                     pending.merge(&change);
                     return;
                 }
                 let channel = self.channels.lock().get(&change.performance).cloned();
                 if let Some(channel) = channel {
-                    pending.insert(change.performance, Pending::new(channel, first_seq, &change));
+                    pending.insert(change.performance, PendingEvent::new(channel, first_seq, &change));
                 }
             }
-            Left::OtherTerms(performance) => {
+            QueuedSeatChange::OtherTerms(performance) => {
                 pending.remove(&performance);
                 let channel = self.channels.lock().remove(&performance);
-                channel.into_iter().for_each(|channel| self.end(&channel));
+                channel.into_iter().for_each(|channel| self.close_channel(&channel));
             }
-            Left::Departed(venue) => {
+            QueuedSeatChange::Departed(venue) => {
                 pending.retain(|performance, _changes| performance.partition() != venue);
                 let mut channels = self.channels.lock();
                 let departed: Vec<_> =
                     channels.extract_if(|performance, _channel| performance.partition() == venue).collect();
                 drop(channels);
-                departed.iter().for_each(|(_performance, channel)| self.end(channel));
+                departed.iter().for_each(|(_performance, channel)| self.close_channel(channel));
             }
         }
     }
 
     fn reset_all(&self) {
         let channels = std::mem::take(&mut *self.channels.lock());
-        channels.into_values().for_each(|channel| self.end(&channel));
+        channels.into_values().for_each(|channel| self.close_channel(&channel));
     }
 
     /// Ends a channel that was removed from the registry. The next watcher creates a new one.
-    fn end(&self, channel: &Channel) {
-        self.counter(channel.performance).fetch_sub(1, Ordering::SeqCst);
+    fn close_channel(&self, channel: &SeatChannel) {
+        self.channel_counter(channel.performance).fetch_sub(1, Ordering::SeqCst);
         // Sending fails if there are no watchers, which is fine.
         _ = channel.sender.send(Arc::new(SeatEvent { is_reset: true, ..SeatEvent::default() }));
     }
 
     /// Removes idle channels. A channel with pending changes is kept, because later changes are merged into
     /// them.
-    fn forget_unwatched(&self, pending: &BTreeMap<PerformanceId, Pending>) {
+    fn remove_idle_channels(&self, pending: &BTreeMap<PerformanceId, PendingEvent>) {
         let now = Instant::now();
         self.channels.lock().retain(|performance, channel| {
             let state = channel.state.lock();
             let stays = state.watches > 0
-                || now.duration_since(state.unwatched_since) < LINGER
+                || now.duration_since(state.unwatched_since) < IDLE_CHANNEL_TTL
                 || pending.contains_key(performance);
             if !stays {
-                self.counter(*performance).fetch_sub(1, Ordering::SeqCst);
+                self.channel_counter(*performance).fetch_sub(1, Ordering::SeqCst);
             }
             stays
         });
     }
 
     #[cfg(test)]
-    pub(super) fn counted(&self) -> (usize, usize, u32) {
+    pub(super) fn debug_counts(&self) -> (usize, usize, u32) {
         let counters = self.channels_by_hash.iter().map(|counter| counter.load(Ordering::SeqCst)).sum();
         (self.watches.load(Ordering::SeqCst), self.channels.lock().len(), counters)
     }
 }
 
-fn weight(change: &SeatChange) -> usize {
+fn change_weight(change: &SeatChange) -> usize {
     change.seats.len() + change.areas.len() + 1
 }
 
 /// A performance's merged changes that have not been sent yet.
-struct Pending {
-    channel: Arc<Channel>,
+struct PendingEvent {
+    channel: Arc<SeatChannel>,
     due: Instant,
     first_seq: u64,
     seq: u64,
@@ -354,9 +354,10 @@ struct Pending {
     areas: BTreeMap<u16, u32>,
 }
 
-impl Pending {
-    fn new(channel: Arc<Channel>, first_seq: u64, change: &SeatChange) -> Self {
-        let due = channel.state.lock().sent_at.map_or_else(Instant::now, |sent_at| sent_at + PACE);
+impl PendingEvent {
+    fn new(channel: Arc<SeatChannel>, first_seq: u64, change: &SeatChange) -> Self {
+        let due =
+            channel.state.lock().sent_at.map_or_else(Instant::now, |sent_at| sent_at + MIN_EVENT_INTERVAL);
         Self {
             channel,
             due,
@@ -379,18 +380,18 @@ impl Pending {
         let event = Arc::new(SeatEvent::new(self.first_seq..=self.seq, seats, areas));
         let mut state = self.channel.state.lock();
         state.sent_at = Some(now);
-        state.keep(Arc::clone(&event));
+        state.buffer_event(Arc::clone(&event));
         // Send under the lock, so that a new watcher finds every event either in the buffer or in its
         // receiver. Sending fails if there are no watchers, which is fine.
         _ = self.channel.sender.send(event);
     }
 }
 
-impl Channel {
+impl SeatChannel {
     fn new(performance: PerformanceId) -> Self {
         Self {
             performance,
-            state: Mutex::new(State {
+            state: Mutex::new(ChannelState {
                 complete_after: None,
                 kept: VecDeque::new(),
                 kept_seats: 0,
@@ -399,28 +400,28 @@ impl Channel {
                 unwatched_since: Instant::now(),
                 sent_at: None,
             }),
-            sender: broadcast::Sender::new(BEHIND_EVENTS_MAX),
+            sender: broadcast::Sender::new(MAX_WATCHER_LAG),
             building: tokio::sync::Mutex::new(()),
         }
     }
 }
 
-impl State {
-    fn keep(&mut self, event: Arc<SeatEvent>) {
+impl ChannelState {
+    fn buffer_event(&mut self, event: Arc<SeatEvent>) {
         self.kept_seats += event.weight();
         self.kept.push_back(event);
-        while self.kept.len() > KEPT_EVENTS_MAX || self.kept_seats > KEPT_SEATS_MAX {
+        while self.kept.len() > MAX_BUFFERED_EVENTS || self.kept_seats > MAX_BUFFERED_SEATS {
             let Some(oldest) = self.kept.pop_front() else { break };
             self.kept_seats -= oldest.weight();
             self.complete_after = self.complete_after.map(|after| after.max(oldest.seq));
         }
     }
 
-    fn is_complete_after(&self, seq: u64) -> bool {
+    fn has_all_events_after(&self, seq: u64) -> bool {
         self.complete_after.is_some_and(|after| after <= seq)
     }
 
-    fn kept_after(&self, seq: u64) -> VecDeque<Arc<SeatEvent>> {
+    fn events_after(&self, seq: u64) -> VecDeque<Arc<SeatEvent>> {
         self.kept.iter().filter(|event| event.seq > seq).cloned().collect()
     }
 }
@@ -430,10 +431,10 @@ impl SeatWatch {
     /// `current` is the performance's sequence number, read after the watch began.
     pub fn resume(&mut self, after: u64, current: u64) -> bool {
         let state = self.channel.state.lock();
-        if after > current || !state.is_complete_after(after) {
+        if after > current || !state.has_all_events_after(after) {
             return false;
         }
-        self.backlog = state.kept_after(after);
+        self.backlog = state.events_after(after);
         self.seen = after;
         true
     }
@@ -443,10 +444,10 @@ impl SeatWatch {
     ///
     /// # Errors
     /// If `build` fails.
-    pub async fn begin<E>(
+    pub async fn initial_snapshot<E>(
         &mut self,
         build: impl AsyncFnOnce() -> Result<Option<Availability>, E>,
-    ) -> Result<Option<Arc<Base>>, E> {
+    ) -> Result<Option<Arc<SeatSnapshot>>, E> {
         let channel = Arc::clone(&self.channel);
         let _building = channel.building.lock().await;
         let known = channel.state.lock().base.clone();
@@ -456,24 +457,24 @@ impl SeatWatch {
             return Ok(Some(base));
         }
         let Some(availability) = build().await? else { return Ok(None) };
-        let base = Arc::new(Base::new(availability));
+        let base = Arc::new(SeatSnapshot::new(availability));
         let mut state = channel.state.lock();
         // The channel existed before the snapshot was read, so it receives all later changes.
         state.complete_after.get_or_insert(base.availability.seq);
         state.base = Some(Arc::clone(&base));
         self.seen = base.availability.seq;
-        self.backlog = state.kept_after(self.seen);
+        self.backlog = state.events_after(self.seen);
         Ok(Some(base))
     }
 
     /// Returns the sequence number up to which all changes have been delivered.
     #[must_use]
-    pub const fn seen(&self) -> u64 {
+    pub const fn last_seq(&self) -> u64 {
         self.seen
     }
 
-    /// Returns the next item, or `None` after a [`News::Reset`].
-    pub async fn next(&mut self) -> Option<News> {
+    /// Returns the next item, or `None` after a [`SeatStreamItem::Reset`].
+    pub async fn next(&mut self) -> Option<SeatStreamItem> {
         if self.is_over {
             return None;
         }
@@ -486,12 +487,12 @@ impl SeatWatch {
                 Ok(event) if !event.is_reset && event.seq <= self.seen => {}
                 Ok(event) if !event.is_reset && event.first_seq <= self.seen + 1 => {
                     self.seen = event.seq;
-                    return Some(News::Seats(event));
+                    return Some(SeatStreamItem::Seats(event));
                 }
                 // There is a gap, the watcher lagged, or the channel ended.
                 Ok(_) | Err(RecvError::Lagged(_) | RecvError::Closed) => {
                     self.is_over = true;
-                    return Some(News::Reset);
+                    return Some(SeatStreamItem::Reset);
                 }
             }
         }

@@ -1,0 +1,60 @@
+//! Changing an order's buyer, because someone else will attend or the e-mail address was mistyped.
+//!
+//! The tickets may have been e-mailed to a stranger, so the change replaces the order's secret and the ticket
+//! codes.
+
+use super::orders::{check_buyer, customer_keys};
+use super::refunds::RefundReason;
+use super::{CommandResult, LedgerEntry};
+use crate::change::{OrderNotice, OutboxTask};
+use crate::command::{BuyerChange, Outcome};
+use crate::error::FatalError;
+use crate::order::{Buyer, Order, OrderAction, OrderStatus, TicketStatus};
+use crate::refusal::Refusal;
+
+impl LedgerEntry<'_> {
+    pub(super) fn change_buyer(&mut self, change: &BuyerChange) -> CommandResult {
+        let BuyerChange { order, buyer, secret, reason, by } = change;
+        let mut order = self.load_order(*order)?;
+        if order.status != OrderStatus::Booked {
+            return Err(Refusal::NotBooked.into());
+        }
+        check_buyer(buyer)?;
+        // All checks passed; no rejection past this point.
+        self.move_ticket_counts(&mut order, buyer)?;
+        if let Some(account) = buyer.account.filter(|_account| buyer.account != order.buyer.account) {
+            self.add_task(OutboxTask::IndexOrder { account, order: order.id })?;
+        }
+        let deed = OrderAction::BuyerChanged { former: order.secret };
+        self.add_remark(&mut order, deed, &RefundReason { reason, by: *by });
+        order.secret = *secret;
+        order.buyer = buyer.clone();
+        let own = order.tickets.iter_mut().filter(|ticket| ticket.gift.is_none());
+        for ticket in own.filter(|ticket| ticket.status == TicketStatus::Valid) {
+            ticket.offered = None;
+            ticket.serial += 1;
+        }
+        self.notify_buyer(&order, OrderNotice::Booked)?;
+        self.save_order(&mut order)?;
+        Ok(Outcome::Done)
+    }
+
+    /// Moves the order's live tickets from the previous buyer's ticket limit to the new buyer's. The caller
+    /// must save the order.
+    fn move_ticket_counts(&mut self, order: &mut Order, buyer: &Buyer) -> Result<(), FatalError> {
+        // The order is not counted toward any ticket limit.
+        if order.customers.is_empty() {
+            return Ok(());
+        }
+        let (before, after) = (customer_keys(&order.buyer), customer_keys(buyer));
+        let (gone, mut kept): (Vec<_>, Vec<_>) =
+            order.customers.iter().copied().partition(|key| before.contains(key) && !after.contains(key));
+        let come: Vec<_> = after.into_iter().filter(|key| !kept.contains(key)).collect();
+        let live = order.valid_tickets().count();
+        self.subtract_live_tickets(order.performance, &gone, live)?;
+        self.add_live_tickets(order.performance, &come, live)?;
+        kept.extend(come);
+        order.customers = kept;
+        Ok(())
+    }
+}

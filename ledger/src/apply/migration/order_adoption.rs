@@ -1,0 +1,95 @@
+//! Adopting an order that the venue's previous group sold after a forced takeover.
+
+use std::collections::BTreeSet;
+
+use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::change::{OutboxTask, SeatStatus};
+use crate::command::{Outcome, PricedSeat, SeatOrArea};
+use crate::migration::OrderImport;
+use crate::office::rows::{OfficeRows, ReportedOrder};
+use crate::order::{Order, OrderStatus};
+use crate::refusal::Refusal;
+use crate::tables::{self, order_key};
+use crate::terms::PerformanceStatus;
+
+impl LedgerEntry<'_> {
+    /// Imports an order and books its seats. An order that already exists here is left unchanged, unless a
+    /// branch's sales report created it.
+    pub(super) fn adopt_order(&mut self, venue: u32, adoption: &OrderImport) -> CommandResult {
+        let mut order = adoption.order.clone();
+        if order.id.partition() != venue || order.performance.partition() != venue {
+            return Err(Refusal::Invalid("the order is another venue's".to_owned()).into());
+        }
+        if let Some(known) = tables::read_order(&*self.tables.orders, order.id)? {
+            let reported = self.tables.offices.one::<ReportedOrder>(known.performance.0, known.id.0)?;
+            return if reported.is_some() {
+                self.adopt_reported_order(known, &order)
+            } else {
+                Ok(Outcome::Done)
+            };
+        }
+        let places: Vec<PricedSeat> = order.valid_tickets().map(|(_index, ticket)| ticket.place).collect();
+        self.check_adoptable(adoption, &places)?;
+        // All checks passed; no rejection past this point.
+        if !places.is_empty() {
+            let to = booked_by(order.id);
+            self.inventory_mut(order.performance)?.transition_seats(
+                without_prices(&places),
+                FREE_SEAT,
+                to,
+            )?;
+            self.add_live_tickets(order.performance, &order.customers, places.len())?;
+        }
+        let holders = order.tickets.iter().filter_map(|ticket| ticket.gift.as_ref()?.holder.account);
+        let accounts: BTreeSet<_> = order.buyer.account.into_iter().chain(holders).collect();
+        for account in accounts {
+            self.add_task(OutboxTask::IndexOrder { account, order: order.id })?;
+        }
+        self.count_hold(order.performance, order.hold)?;
+        self.tables.performance_orders.insert(&order_key(order.performance, order.id), ())?;
+        self.save_order(&mut order)?;
+        Ok(Outcome::Done)
+    }
+
+    /// Rejects the adoption if the order has a pending payment or refund, or if its seats cannot be booked
+    /// here.
+    fn check_adoptable(&mut self, adoption: &OrderImport, places: &[PricedSeat]) -> Result<(), ApplyError> {
+        let OrderImport { order, layout_version, .. } = adoption;
+        let inventory = self.inventory(order.performance)?;
+        if order.has_pending_gateway_work() || (order.status == OrderStatus::Booked) == places.is_empty() {
+            return Err(unsettled_order_refusal(order).into());
+        }
+        if places.is_empty() {
+            return if order.occupies_seats() { Err(unsettled_order_refusal(order).into()) } else { Ok(()) };
+        }
+        match inventory.offer.status {
+            PerformanceStatus::Cancelled => return Err(Refusal::PerformanceCancelled.into()),
+            PerformanceStatus::Scheduled => {}
+        }
+        if inventory.offer.terms.layout_version != *layout_version {
+            let words = "the hall has another seat map than when the order was placed";
+            return Err(Refusal::Invalid(words.to_owned()).into());
+        }
+        if inventory.are_free(places) {
+            return Ok(());
+        }
+        let seats = places.iter().filter_map(|place| match place.place {
+            SeatOrArea::Seat(seat) => (inventory.status(seat) != Some(SeatStatus::Free)).then_some(seat),
+            SeatOrArea::Area(_) => None,
+        });
+        let seats: Vec<_> = seats.collect();
+        let area = places.iter().find_map(|place| match place.place {
+            SeatOrArea::Area(area) => Some(area),
+            SeatOrArea::Seat(_) => None,
+        });
+        match area.filter(|_area| seats.is_empty()) {
+            Some(area) => Err(Refusal::AreaFull { area, free: inventory.area_capacity_left(area) }.into()),
+            None => Err(Refusal::SeatsTaken { seats }.into()),
+        }
+    }
+}
+
+fn unsettled_order_refusal(order: &Order) -> Refusal {
+    Refusal::Invalid(format!("{} is not settled where it was sold", order.id))
+}

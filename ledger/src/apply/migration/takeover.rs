@@ -1,0 +1,283 @@
+//! Giving up a venue after a forced takeover, and resolving the orders that this group sold in the meantime.
+
+use redb::ReadableTable;
+
+use crate::apply::gateway_updates::GatewayUpdate;
+use crate::apply::refunds::RefundReason;
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::command::{CancellingParty, Outcome};
+use crate::error::FatalError;
+use crate::ids::OrderId;
+use crate::migration::{
+    Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, GatewayResult, HandoverPoint, MigrationPhase,
+    MigrationState, venue_performances,
+};
+use crate::office::rows::{OfficeRows, ReportedOrder};
+use crate::order::{Order, OrderStatus};
+use crate::record;
+use crate::refusal::Refusal;
+use crate::tables::{self, PairKey, order_key, split_pair};
+
+/// Cancellation reason shown to the buyer when a takeover conflict is resolved with a refund.
+const CANCELLATION_REASON: &str =
+    "The box office that sold it was cut off, and the venue had been taken over.";
+
+impl LedgerEntry<'_> {
+    /// Stops selling the venue and records its conflicts. Reads every order of the venue once, which blocks
+    /// the group's other commands for that time.
+    pub(super) fn yield_venue(&mut self, venue: u32, epoch: u64, base: HandoverPoint) -> CommandResult {
+        let before = self.migration_state(venue);
+        match before.stage {
+            MigrationPhase::Yielded(_) if before.epoch == epoch => return Ok(Outcome::Stands(before)),
+            MigrationPhase::Owned | MigrationPhase::Copied(_) | MigrationPhase::Departed(_)
+                if before.epoch < epoch => {}
+            MigrationPhase::Owned
+            | MigrationPhase::Copied(_)
+            | MigrationPhase::Departed(_)
+            | MigrationPhase::Arriving(_)
+            | MigrationPhase::Leaving
+            | MigrationPhase::Gone
+            | MigrationPhase::Yielded(_) => return Err(Refusal::StaleStep.into()),
+        }
+        // All checks passed; no rejection past this point.
+        let after = MigrationState { epoch, stage: MigrationPhase::Yielded(base) };
+        for (id, hold) in self.venue_holds(venue)? {
+            match (before.should_expire_hold(hold.order), after.should_expire_hold(hold.order)) {
+                (true, false) => self.memory.unindex_hold(id, &hold),
+                (false, true) => self.memory.index_hold(id, &hold),
+                (true, true) | (false, false) => {}
+            }
+        }
+        for order in self.venue_orders(venue)? {
+            if order.changed_at_index > base.link.index {
+                let origin =
+                    if base.is_before(order.id) { ConflictCause::Late } else { ConflictCause::Changed };
+                self.save_conflict(venue, &Conflict::new(order.id, origin))?;
+            }
+        }
+        self.delete_tracked_changes(venue)?;
+        Ok(self.save_migration_state(venue, after)?)
+    }
+
+    pub(super) fn record_verdict(
+        &mut self,
+        venue: u32,
+        epoch: u64,
+        id: OrderId,
+        verdict: ConflictVerdict,
+    ) -> CommandResult {
+        let mut conflict = self.load_open_conflict(venue, epoch, id)?;
+        match conflict.verdict {
+            Some(known) if known == verdict => return Ok(Outcome::Done),
+            Some(_) => return Err(Refusal::Judged.into()),
+            None => {}
+        }
+        let mut order = self.load_order(id)?;
+        // A branch order's id is reserved when the allotment is created, so the id does not show whether the
+        // new owner has the order.
+        let may_be_late = verdict != ConflictVerdict::Leave
+            && self.tables.offices.one::<ReportedOrder>(order.performance.0, id.0)?.is_some();
+        check_verdict(&order, if may_be_late { ConflictCause::Late } else { conflict.origin }, verdict)?;
+        // All checks passed; no rejection past this point.
+        if verdict == ConflictVerdict::Refund {
+            self.cancel_conflicting_order(&mut order)?;
+        }
+        conflict.verdict = Some(verdict);
+        conflict.verdicts += 1;
+        conflict.objection = None;
+        self.save_conflict(venue, &conflict)?;
+        Ok(Outcome::Done)
+    }
+
+    pub(super) fn apply_late_result(
+        &mut self,
+        venue: u32,
+        epoch: u64,
+        id: OrderId,
+        news: &GatewayResult,
+    ) -> CommandResult {
+        let conflict = self.load_conflict(venue, epoch, id)?;
+        if !conflict.is_open() {
+            return Ok(Outcome::Done);
+        }
+        let outcome = match news {
+            GatewayResult::Payment(result) => self.settle_payment(id, result)?,
+            GatewayResult::Refund { refund, result } => self.settle_refund(id, *refund, result)?,
+            GatewayResult::AtGateway { intent, name, amount, act } => {
+                self.record_gateway_update(id, GatewayUpdate { intent, name, amount: *amount, act: *act })?
+            }
+        };
+        // All checks passed; no rejection past this point. If the conflict is being resolved with a refund, a
+        // late payment is refunded immediately.
+        if conflict.verdict == Some(ConflictVerdict::Refund) {
+            let mut order = self.load_order(id)?;
+            self.cancel_conflicting_order(&mut order)?;
+        }
+        Ok(outcome)
+    }
+
+    pub(super) fn retract_verdict(
+        &mut self,
+        venue: u32,
+        epoch: u64,
+        id: OrderId,
+        why: &str,
+    ) -> CommandResult {
+        let mut conflict = self.load_open_conflict(venue, epoch, id)?;
+        if conflict.verdict != Some(ConflictVerdict::Keep) {
+            return Err(Refusal::StaleStep.into());
+        }
+        // All checks passed; no rejection past this point.
+        conflict.verdict = None;
+        conflict.objection = Some(why.to_owned());
+        self.save_conflict(venue, &conflict)?;
+        Ok(Outcome::Done)
+    }
+
+    pub(super) fn close_conflict(
+        &mut self,
+        venue: u32,
+        epoch: u64,
+        id: OrderId,
+        end: ConflictOutcome,
+    ) -> CommandResult {
+        let mut conflict = self.load_conflict(venue, epoch, id)?;
+        match conflict.end {
+            Some(known) if known == end => return Ok(Outcome::Done),
+            Some(_) => return Err(Refusal::NoConflict.into()),
+            None => {}
+        }
+        let is_over = self.load_order(id)?.is_closed();
+        let fits = match (end, conflict.origin, conflict.verdict) {
+            (ConflictOutcome::Refunded, _, verdict) => verdict == Some(ConflictVerdict::Refund) && is_over,
+            (ConflictOutcome::Void, origin, verdict) => {
+                verdict.is_none() && origin == ConflictCause::Late && is_over
+            }
+            (ConflictOutcome::Kept, _, verdict) => verdict == Some(ConflictVerdict::Keep),
+            (ConflictOutcome::Left, _, verdict) => verdict == Some(ConflictVerdict::Leave),
+            (ConflictOutcome::Same, origin, _) => origin == ConflictCause::Changed,
+        };
+        if !fits {
+            return Err(Refusal::StaleStep.into());
+        }
+        // All checks passed; no rejection past this point.
+        conflict.end = Some(end);
+        self.save_conflict(venue, &conflict)?;
+        Ok(Outcome::Done)
+    }
+
+    /// Prepares the deletion of a venue that another group has taken over. Rejects the command if any
+    /// conflict is still open.
+    pub(super) fn prepare_venue_deletion(&mut self, venue: u32) -> Result<(), ApplyError> {
+        for row in self.tables.conflicts.range((venue, 0)..=(venue, u128::MAX))? {
+            if record::decode::<Conflict>(row?.1.value())?.is_open() {
+                return Err(Refusal::InConflict.into());
+            }
+        }
+        let standing = self.migration_state(venue);
+        for (id, hold) in self.venue_holds(venue)? {
+            if standing.should_expire_hold(hold.order) {
+                self.memory.unindex_hold(id, &hold);
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn delete_conflicts(&mut self, venue: u32) -> Result<(), FatalError> {
+        self.tables.conflicts.retain_in((venue, 0)..=(venue, u128::MAX), |_order, _conflict| false)?;
+        Ok(())
+    }
+
+    /// Cancels and refunds a booked order. For a pending order, expires the hold; a late payment is then
+    /// refunded too.
+    fn cancel_conflicting_order(&mut self, order: &mut Order) -> Result<(), FatalError> {
+        match order.status {
+            OrderStatus::AwaitingPayment => {
+                let hold = tables::read_hold(&*self.tables.holds, order.hold.0)?;
+                let hold = hold.ok_or_else(|| {
+                    FatalError::contradiction(format!("{} awaits payment without a hold", order.id))
+                })?;
+                self.free_hold(order.hold, &hold)
+            }
+            OrderStatus::Booked => {
+                let valid: Vec<usize> = order.valid_tickets().map(|(index, _ticket)| index).collect();
+                self.cancel_and_refund(
+                    order,
+                    &valid,
+                    CancellingParty::Seller,
+                    &RefundReason { reason: CANCELLATION_REASON, by: None },
+                )?;
+                self.save_order(order)
+            }
+            OrderStatus::Lapsed
+            | OrderStatus::Declined
+            | OrderStatus::Unfulfilled
+            | OrderStatus::Cancelled => Ok(()),
+        }
+    }
+
+    fn load_open_conflict(&self, venue: u32, epoch: u64, id: OrderId) -> Result<Conflict, ApplyError> {
+        let conflict = self.load_conflict(venue, epoch, id)?;
+        if conflict.is_open() { Ok(conflict) } else { Err(Refusal::NoConflict.into()) }
+    }
+
+    fn load_conflict(&self, venue: u32, epoch: u64, id: OrderId) -> Result<Conflict, ApplyError> {
+        let standing = self.migration_state(venue);
+        if standing.epoch != epoch || !matches!(standing.stage, MigrationPhase::Yielded(_)) {
+            return Err(Refusal::StaleStep.into());
+        }
+        let known = self.tables.conflicts.get((venue, id.0))?;
+        let known = known.map(|bytes| record::decode(bytes.value())).transpose()?;
+        known.ok_or_else(|| Refusal::NoConflict.into())
+    }
+
+    fn save_conflict(&mut self, venue: u32, conflict: &Conflict) -> Result<(), FatalError> {
+        self.tables.conflicts.insert((venue, conflict.order.0), record::encode(conflict).as_slice())?;
+        Ok(())
+    }
+
+    fn venue_orders(&self, venue: u32) -> Result<Vec<Order>, FatalError> {
+        let mut orders = Vec::new();
+        for performance in venue_performances(&*self.tables.offers, venue)? {
+            let (first, last) =
+                (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
+            for row in self.tables.performance_orders.range::<&PairKey>(&first..=&last)? {
+                let id = OrderId(split_pair(row?.0.value()).1);
+                let order = tables::read_order(&*self.tables.orders, id)?;
+                orders.push(
+                    order.ok_or_else(|| {
+                        FatalError::contradiction(format!("{performance} has no order {id}"))
+                    })?,
+                );
+            }
+        }
+        Ok(orders)
+    }
+}
+
+/// Rejects a verdict that is not allowed for this order.
+fn check_verdict(order: &Order, origin: ConflictCause, verdict: ConflictVerdict) -> Result<(), Refusal> {
+    let why = match (verdict, origin) {
+        (ConflictVerdict::Refund, ConflictCause::Late) => return Ok(()),
+        (ConflictVerdict::Keep, ConflictCause::Late) => {
+            if order.status == OrderStatus::Booked && !order.has_pending_gateway_work() {
+                return Ok(());
+            }
+            "only an order that is booked, and of which no money is under way, can be kept"
+        }
+        (ConflictVerdict::Leave, ConflictCause::Changed) => {
+            let is_refund_open = order.refunds.iter().any(|refund| refund.task.is_some());
+            if !is_refund_open {
+                return Ok(());
+            }
+            "money of it is on its way back: wait until it has arrived"
+        }
+        (ConflictVerdict::Refund | ConflictVerdict::Keep, ConflictCause::Changed) => {
+            "the venue's owner has this order as it was: cancel it there if need be, and leave it"
+        }
+        (ConflictVerdict::Leave, ConflictCause::Late) => {
+            "the venue's owner does not know this order: keep it or refund it"
+        }
+    };
+    Err(Refusal::Invalid(why.to_owned()))
+}

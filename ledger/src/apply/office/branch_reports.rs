@@ -1,0 +1,204 @@
+//! Turning a branch's reported sales into orders at the venue. A branch runs on an untrusted machine, so
+//! every entry is validated.
+
+use std::collections::BTreeSet;
+
+use super::invalid_refusal;
+use crate::apply::performances::killed_by;
+use crate::apply::refunds::RefundReason;
+use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::change::OrderNotice;
+use crate::command::{CancellingParty, Outcome, SeatOrArea};
+use crate::error::FatalError;
+use crate::ids::{OrderId, TICKETS_PER_ORDER_MAX, TicketId};
+use crate::layout::SeatIndex;
+use crate::money::PostingAccount;
+use crate::office::OfficeOutcome;
+use crate::office::allotment::{Allotment, AllotmentStatus, CounterSale, MAX_ALLOTMENT_SEATS, SalesLogEntry};
+use crate::office::door::TicketAttendance;
+use crate::office::rows::{AllottedSeatList, OfficeRows, ReportedOrder};
+use crate::order::{Order, OrderStatus, TicketStatus};
+use crate::tables::{self, KillRecord};
+use crate::terms::PRICE_MAX;
+
+const CLASH_REFUND_REASON: &str =
+    "The seats had been taken back from the box office that sold them, and were sold again.";
+const VOID_REASON: &str = "Voided where it was sold.";
+
+impl LedgerEntry<'_> {
+    pub(super) fn apply_branch_report(
+        &mut self,
+        mut allotment: Allotment,
+        first: u32,
+        entries: &[SalesLogEntry],
+    ) -> CommandResult {
+        let known = allotment
+            .reported
+            .checked_sub(first)
+            .filter(|_known| allotment.status != AllotmentStatus::Reclaimed);
+        let entries = known.and_then(|known| entries.get(known as usize..)).unwrap_or_default();
+        let lots =
+            self.tables.offices.one::<AllottedSeatList>(allotment.performance.office().0, allotment.id.0)?;
+        let seats: Option<BTreeSet<_>> =
+            lots.map(|AllottedSeatList(lots)| lots.iter().map(|lot| lot.seat).collect());
+        for entry in entries {
+            Self::check_reported_entry(&allotment, seats.as_ref(), entry)?;
+        }
+        // All checks passed; no rejection past this point.
+        let mut kill = tables::read_record::<KillRecord>(&*self.tables.kills, allotment.id.0)?;
+        for entry in entries {
+            let (order, is_sound) = match entry {
+                SalesLogEntry::Sold(sale) => {
+                    (sale.order, self.book_reported_sale(&mut allotment, kill.as_mut(), sale)?)
+                }
+                SalesLogEntry::Voided(order) => (*order, self.void_reported_sale(&allotment, *order)?),
+            };
+            if !is_sound && !allotment.clashes.contains(&order) {
+                allotment.clashes.push(order);
+            }
+            allotment.reported += 1;
+        }
+        if !entries.is_empty() {
+            if let Some(kill) = kill {
+                self.save_kill(allotment.id.0, &kill)?;
+            }
+            self.save_allotment(&allotment)?;
+        }
+        Ok(OfficeOutcome::Reported(allotment.reported).into())
+    }
+
+    fn check_reported_entry(
+        allotment: &Allotment,
+        seats: Option<&BTreeSet<SeatIndex>>,
+        entry: &SalesLogEntry,
+    ) -> Result<(), ApplyError> {
+        // If the allotment's record was lost, its seats are unknown, so only the global limit applies.
+        let orders = if seats.is_none() { MAX_ALLOTMENT_SEATS } else { allotment.seats };
+        let is_sound = match entry {
+            SalesLogEntry::Voided(order) => allotment.id.has_order(*order, orders),
+            SalesLogEntry::Sold(sale) => {
+                allotment.id.has_order(sale.order, orders)
+                    && (1..=TICKETS_PER_ORDER_MAX).contains(&sale.places.len())
+                    && sale.places.is_sorted_by(|one, next| one.place < next.place)
+                    && sale.places.iter().all(|place| {
+                        matches!(place.place, SeatOrArea::Seat(seat) if seats.is_none_or(|seats| seats.contains(&seat))) && (0..=PRICE_MAX).contains(&place.price)
+                    })
+            }
+        };
+        if is_sound { Ok(()) } else { Err(invalid_refusal("an entry is none of this allotment")) }
+    }
+
+    /// Creates the order for a reported sale. Returns whether the order got its seats.
+    fn book_reported_sale(
+        &mut self,
+        allotment: &mut Allotment,
+        kill: Option<&mut KillRecord>,
+        sale: &CounterSale,
+    ) -> Result<bool, FatalError> {
+        if let Some(known) = tables::read_order(&*self.tables.orders, sale.order)? {
+            // The order may already have been adopted when a conflict was resolved after a takeover.
+            let is_same = known.original_secret() == sale.secret && known.is_paid_at_counter();
+            if is_same {
+                self.tables.offices.put_record(
+                    known.performance.0,
+                    sale.order.0,
+                    &ReportedOrder(allotment.id),
+                )?;
+            }
+            return Ok(is_same);
+        }
+        let (performance, now_ms) = (allotment.performance, self.at.now_ms);
+        let inventory = self.inventory_mut(performance)?;
+        // The branch's clock may be wrong, so clamp the sale time to between the allotment and this report.
+        let sale = CounterSale { at_ms: sale.at_ms.max(allotment.id.millis()).min(now_ms), ..sale.clone() };
+        let mut order = sale.to_order(performance, &inventory.offer.terms);
+        let from = if allotment.is_open() { killed_by(allotment.id.0) } else { FREE_SEAT };
+        let is_there = |place| matches!(place, SeatOrArea::Seat(seat) if inventory.status(seat).zip(inventory.owner(seat)) == Some(from));
+        let gets_seats = without_prices(&sale.places).all(is_there);
+        let mut notice = OrderNotice::Booked;
+        if gets_seats {
+            inventory.transition_seats(without_prices(&sale.places), from, booked_by(order.id))?;
+            allotment.sold += sale.places.len() as u32;
+            if let Some(kill) = kill {
+                kill.seats.retain(|seat| inventory.owner(*seat) == Some(allotment.id.0));
+            }
+            if let Some(called_off) = inventory.offer.called_off.clone() {
+                let all: Vec<usize> = (0..order.tickets.len()).collect();
+                let (refund, _amount) = self.cancel_and_refund(
+                    &mut order,
+                    &all,
+                    CancellingParty::Seller,
+                    &RefundReason { reason: &called_off.reason, by: None },
+                )?;
+                notice = OrderNotice::Cancelled { refund };
+            }
+        } else {
+            order.status = OrderStatus::Cancelled;
+            order.tickets.iter_mut().for_each(|ticket| ticket.status = TicketStatus::Cancelled);
+            let total = order.total;
+            self.add_posting(&mut order, &[(PostingAccount::Sales, total), (PostingAccount::Owed, -total)]);
+            notice = OrderNotice::Cancelled {
+                refund: self.request_refund(
+                    &mut order,
+                    total,
+                    &RefundReason { reason: CLASH_REFUND_REASON, by: None },
+                )?,
+            };
+        }
+        self.tables.offices.put_record(performance.0, order.id.0, &ReportedOrder(allotment.id))?;
+        self.count_hold(performance, order.hold)?;
+        self.save_counter_order(&mut order, notice)?;
+        Ok(gets_seats)
+    }
+
+    /// Cancels an order that the branch voided and refunded. Returns `false` if the void needs manual
+    /// attention: the order is not from this allotment, a ticket was already used, or the refundable amount
+    /// differs from the order's total.
+    fn void_reported_sale(&mut self, allotment: &Allotment, id: OrderId) -> Result<bool, FatalError> {
+        let scope = allotment.performance.0;
+        let is_own =
+            self.tables.offices.one(scope, id.0)?.is_some_and(|ReportedOrder(by)| by == allotment.id);
+        let Some(mut order) = tables::read_order(&*self.tables.orders, id)?.filter(|_order| is_own) else {
+            return Ok(false);
+        };
+        let used = self.tables.offices.some::<TicketAttendance>(scope, id.0, 1)?;
+        let is_unused = used.iter().all(|(ticket, _used)| TicketId(*ticket).order() != id);
+        let is_owed = order.counter_refund_amount(-order.balance(PostingAccount::Sales)) == order.total;
+        let valid: Vec<usize> = order.valid_tickets().map(|(index, _ticket)| index).collect();
+        self.refund_at_till(&mut order, &valid, VOID_REASON)?;
+        Ok(is_unused && is_owed)
+    }
+
+    /// Handles an order imported after a takeover (`theirs`) that a branch has also reported here (`known`).
+    /// If the imported order is cancelled, cancels the local one too. Rejects the import if only the local
+    /// order is cancelled.
+    pub(in crate::apply) fn adopt_reported_order(
+        &mut self,
+        mut known: Order,
+        theirs: &Order,
+    ) -> CommandResult {
+        let valid: Vec<usize> = known.valid_tickets().map(|(index, _ticket)| index).collect();
+        match (valid.is_empty(), theirs.occupies_seats()) {
+            (true, true) => {
+                return Err(invalid_refusal(
+                    "its branch has reported it to the venue's owner, where it is cancelled",
+                ));
+            }
+            (false, false) if theirs.counter_refund_amount(0) == 0 => {
+                self.refund_at_till(&mut known, &valid, VOID_REASON)?
+            }
+            (false, false) => {
+                self.cancel_and_refund(
+                    &mut known,
+                    &valid,
+                    CancellingParty::Seller,
+                    &RefundReason { reason: VOID_REASON, by: None },
+                )?;
+                self.save_order(&mut known)?;
+            }
+            (true, false) | (false, true) => {}
+        }
+        Ok(Outcome::Done)
+    }
+}

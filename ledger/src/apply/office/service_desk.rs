@@ -1,0 +1,105 @@
+//! Will-call reservations and order notes for door staff.
+
+use super::till_transactions::check_counter_sale_window;
+use super::{check_same_venue, invalid_refusal};
+use crate::apply::holds::ValidatedHold;
+use crate::apply::{ApplyError, CommandResult, LedgerEntry, seat_selection};
+use crate::command::{HoldRequest, Holder, Outcome};
+use crate::error::FatalError;
+use crate::hold::Hold;
+use crate::ids::{HoldId, OfficeId, PerformanceId};
+use crate::office::OfficeOutcome;
+use crate::office::rows::OfficeRows;
+use crate::office::till::{DeskCommand, Reservation};
+use crate::refusal::Refusal;
+use crate::tables;
+
+/// Placeholder holder for the holds that back reservations. When a hold with any other holder ends, there is
+/// no reservation record to look up and delete.
+pub(in crate::apply) const RESERVATION_HOLDER: Holder = Holder::Guest(0);
+
+impl LedgerEntry<'_> {
+    pub(super) fn apply_desk_command(&mut self, office: OfficeId, act: &DeskCommand) -> CommandResult {
+        match act {
+            DeskCommand::Reserve { performance, selection, reservation, secret } => {
+                check_same_venue(office, performance.partition(), Refusal::UnknownPerformance)?;
+                let request = HoldRequest {
+                    performance: *performance,
+                    holder: RESERVATION_HOLDER,
+                    selection: selection.clone(),
+                    secret: *secret,
+                };
+                self.reserve(&request, reservation)
+            }
+            DeskCommand::Release(id) => {
+                let (hold, _reservation) = self.load_reservation(office, *id)?;
+                self.free_hold(*id, &hold)?;
+                Ok(Outcome::Done)
+            }
+            DeskCommand::Note(id, note) => {
+                check_same_venue(office, id.partition(), Refusal::UnknownOrder)?;
+                let order = self.load_order(*id)?;
+                self.tables.offices.put_record(order.performance.0, id.0, note)?;
+                Ok(Outcome::Done)
+            }
+        }
+    }
+
+    /// Returns a reservation and its hold, even if the hold is past its expiry time.
+    pub(super) fn load_reservation(
+        &self,
+        office: OfficeId,
+        id: HoldId,
+    ) -> Result<(Hold, Reservation), ApplyError> {
+        check_same_venue(office, id.partition(), Refusal::UnknownHold)?;
+        let hold = tables::read_hold(&*self.tables.holds, id.0)?.filter(|hold| hold.order.is_none());
+        let hold = hold.ok_or(Refusal::UnknownHold)?;
+        let reservation = self.tables.offices.one(hold.performance.0, id.0)?.ok_or(Refusal::UnknownHold)?;
+        Ok((hold, reservation))
+    }
+
+    /// Recomputes the expiry of a performance's reservations for a new start time.
+    pub(in crate::apply) fn reschedule_reservations(
+        &mut self,
+        performance: PerformanceId,
+        starts_at_ms: u64,
+    ) -> Result<(), FatalError> {
+        for (id, reservation) in self.tables.offices.all::<Reservation>(performance.0)? {
+            if let Some(mut hold) = tables::read_hold(&*self.tables.holds, id)? {
+                self.set_expiry(
+                    HoldId(id),
+                    &mut hold,
+                    starts_at_ms.saturating_sub(reservation.until_ms_before),
+                );
+                self.save_hold(HoldId(id), &hold)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn reserve(&mut self, request: &HoldRequest, reservation: &Reservation) -> CommandResult {
+        let (now_ms, places_max) = (self.at.now_ms, self.limits.max_seats_per_hold());
+        let inventory = self.scheduled_inventory(request.performance)?;
+        let terms = &inventory.offer.terms;
+        check_counter_sale_window(terms, now_ms)?;
+        let expires_at_ms = terms.starts_at_ms.saturating_sub(reservation.until_ms_before);
+        if expires_at_ms <= now_ms {
+            return Err(invalid_refusal(
+                "the reservation would have ended already: keep it until nearer to the start",
+            ));
+        }
+        let places = seat_selection::select_seats(inventory, &request.selection, places_max)?;
+        let granted = ValidatedHold {
+            places,
+            customers: Vec::new(),
+            ticket_limit: 0,
+            currency: terms.currency,
+            expires_at_ms,
+        };
+        // All checks passed; no rejection past this point.
+        let (id, hold) = self.make_hold(request, granted)?;
+        self.save_hold(id, &hold)?;
+        self.tables.offices.put_record(request.performance.0, id.0, reservation)?;
+        Ok(OfficeOutcome::Reserved(id).into())
+    }
+}

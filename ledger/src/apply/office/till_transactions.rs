@@ -1,0 +1,352 @@
+//! Sales, returns and exchanges at a till. Both halves of an exchange are validated before either is applied.
+
+use super::branches::ConsignmentStock;
+use super::tills::check_drawer_balance;
+use super::{check_same_venue, invalid_refusal};
+use crate::apply::refunds::{RefundReason, resolve_ticket_indices};
+use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
+use crate::apply::{ApplyError, LedgerEntry, seat_selection};
+use crate::change::OrderNotice;
+use crate::command::{CancellingParty, PricedSeat};
+use crate::error::FatalError;
+use crate::hold::Hold;
+use crate::ids::{HoldId, OfficeId, OrderId, TillId};
+use crate::money::{Currency, PostingAccount};
+use crate::office::OfficeRefusal;
+use crate::office::allotment::{Consignment, CounterSale};
+use crate::office::rows::{BranchOrder, OfficeRows, ReturnedUnpaidSale};
+use crate::office::till::{
+    LATE_SALE_WINDOW_MS, MAX_PENDING_CARD_PAYMENTS, PendingCardPayment, ReceiptEvent, ReceiptLines,
+    RequestedSeats, Return, Sale, Session, Tender, Till, TillTransaction,
+};
+use crate::order::{Order, OrderAction, RefundStatus};
+use crate::refusal::Refusal;
+use crate::tables::order_key;
+use crate::terms::{PRICE_MAX, Terms};
+
+/// A validated sale.
+struct CheckedSale<'s> {
+    sale: &'s Sale,
+    places: Vec<PricedSeat>,
+    currency: Currency,
+    source: SeatSource,
+}
+
+/// Source of the seats in a sale.
+enum SeatSource {
+    Free,
+    /// A reservation, with the name it was made under.
+    Reserved(HoldId, Hold, String),
+    Allotted(Box<ConsignmentStock>),
+}
+
+/// A validated return.
+struct CheckedReturn {
+    lines: ReceiptLines,
+    currency: Currency,
+    method: String,
+    undo: ReturnTarget,
+}
+
+/// The tickets or branch order that a return cancels.
+enum ReturnTarget {
+    Tickets(Box<Order>, Vec<usize>),
+    Allotted(Box<(Consignment, BranchOrder)>),
+}
+
+impl LedgerEntry<'_> {
+    /// Applies a trade and returns the amount and event for its receipt.
+    pub(super) fn apply_till_transaction(
+        &mut self,
+        id: TillId,
+        till: &mut Till,
+        session: &Session,
+        trade: &TillTransaction,
+    ) -> Result<(i64, ReceiptEvent), ApplyError> {
+        let (office, tender) = (id.office(), &trade.tender);
+        let sale = trade.sale.as_ref().map(|sale| self.check_sale(office, sale, tender)).transpose()?;
+        let back = trade.back.as_ref().map(|back| self.check_return(id, till, back)).transpose()?;
+        let due = validate_tender(till, session, trade, sale.as_ref(), back.as_ref())?;
+        // All checks passed; no rejection past this point.
+        let reason = trade.back.as_ref().map(|back| back.reason.clone()).unwrap_or_default();
+        let returned = back.map(|back| self.apply_return(office, back, &reason)).transpose()?;
+        let sold = sale.map(|sale| self.apply_sale(id, till, sale, tender)).transpose()?;
+        if *tender == Tender::Card
+            && let Some(lines) = sold.as_ref().or(returned.as_ref())
+        {
+            // If the returned order's card payment was never confirmed, do not refund it to the card.
+            let is_undone = |unpaid: &mut PendingCardPayment| {
+                unpaid.amount > 0 && returned.as_ref().is_some_and(|lines| lines.order == unpaid.order)
+            };
+            let (mut amount, receipt) = (due, till.receipts + 1);
+            for undone in till.unpaid.extract_if(.., is_undone) {
+                amount += undone.amount;
+                let late = PendingCardPayment { amount: -undone.amount, ..undone };
+                self.tables.offices.put_record(id.0, undone.receipt.into(), &ReturnedUnpaidSale(late))?;
+            }
+            if amount != 0 {
+                till.unpaid.push(PendingCardPayment { receipt, order: lines.order, amount });
+            }
+        }
+        Ok((due, ReceiptEvent::Traded { sold, returned, reason, tender: tender.clone() }))
+    }
+
+    fn check_sale<'s>(
+        &mut self,
+        office: OfficeId,
+        sale: &'s Sale,
+        tender: &Tender,
+    ) -> Result<CheckedSale<'s>, ApplyError> {
+        check_same_venue(office, sale.performance.partition(), Refusal::UnknownPerformance)?;
+        let (now_ms, places_max) = (self.at.now_ms, self.limits.max_seats_per_hold());
+        let (mut places, currency, source) = match (&sale.places, office.is_venue_office()) {
+            (RequestedSeats::Free(selection), true) => {
+                let inventory = self.scheduled_inventory(sale.performance)?;
+                check_counter_sale_window(&inventory.offer.terms, now_ms)?;
+                (
+                    seat_selection::select_seats(inventory, selection, places_max)?,
+                    inventory.offer.terms.currency,
+                    SeatSource::Free,
+                )
+            }
+            (RequestedSeats::Reserved(id), true) => {
+                let (hold, reservation) = self.load_reservation(office, *id)?;
+                if hold.performance != sale.performance {
+                    return Err(Refusal::UnknownHold.into());
+                }
+                let currency = self.scheduled_inventory(sale.performance)?.offer.terms.currency;
+                (hold.places.clone(), currency, SeatSource::Reserved(*id, hold, reservation.name))
+            }
+            (_, false) => {
+                let (pick, places) = self.select_allotted_seats(office, sale)?;
+                check_counter_sale_window(&pick.consignment.terms, now_ms)?;
+                (places, pick.consignment.terms.currency, SeatSource::Allotted(Box::new(pick)))
+            }
+        };
+        if let Tender::Free { .. } = tender {
+            places.iter_mut().for_each(|place| place.price = 0);
+        }
+        Ok(CheckedSale { sale, places, currency, source })
+    }
+
+    fn apply_sale(
+        &mut self,
+        id: TillId,
+        till: &Till,
+        checked: CheckedSale<'_>,
+        tender: &Tender,
+    ) -> Result<ReceiptLines, FatalError> {
+        let CheckedSale { sale, places, source, .. } = checked;
+        let performance = sale.performance;
+        let reference = format!("{}/{}", id.number(), till.receipts + 1);
+        let (order, reference) = match &source {
+            SeatSource::Allotted(pick) => (pick.next_order_id(), format!("{} {reference}", pick.channel)),
+            SeatSource::Free | SeatSource::Reserved(..) => (OrderId(self.next_id(performance)), reference),
+        };
+        let mut made = self.build_counter_sale(order, sale, places.clone(), tender.method(), reference);
+        let lines = ReceiptLines { order, performance, places, amount: made.total() };
+        let (from, hold) = match source {
+            SeatSource::Allotted(pick) => {
+                self.record_branch_sale(id.office(), *pick, made, Some((id.number(), till.sessions)))?;
+                return Ok(lines);
+            }
+            SeatSource::Free => {
+                self.count_hold(performance, HoldId(order.0))?;
+                (FREE_SEAT, HoldId(order.0))
+            }
+            SeatSource::Reserved(id, hold, name) => {
+                self.remove_hold(id, &hold)?;
+                if made.buyer.name.is_empty() {
+                    made.buyer.name = name;
+                }
+                (held_by(id), id)
+            }
+        };
+        let inventory = self.inventory_mut(performance)?;
+        inventory.transition_seats(without_prices(&made.places), from, booked_by(order))?;
+        let mut order = Order { hold, ..made.to_order(performance, &inventory.offer.terms) };
+        self.save_counter_order(&mut order, OrderNotice::Booked)?;
+        Ok(lines)
+    }
+
+    pub(super) fn build_counter_sale(
+        &self,
+        order: OrderId,
+        sale: &Sale,
+        places: Vec<PricedSeat>,
+        method: &str,
+        reference: String,
+    ) -> CounterSale {
+        let Sale { buyer, secret, seller, .. } = sale;
+        CounterSale {
+            order,
+            at_ms: self.at.now_ms,
+            places,
+            buyer: buyer.clone(),
+            secret: *secret,
+            method: method.to_owned(),
+            seller: seller.clone(),
+            reference,
+        }
+    }
+
+    /// Stores and indexes a new box office order, and enqueues its notification.
+    pub(super) fn save_counter_order(
+        &mut self,
+        order: &mut Order,
+        notice: OrderNotice,
+    ) -> Result<(), FatalError> {
+        self.tables.performance_orders.insert(&order_key(order.performance, order.id), ())?;
+        self.notify_buyer(order, notice)?;
+        self.save_order(order)
+    }
+
+    fn check_return(&self, id: TillId, till: &Till, back: &Return) -> Result<CheckedReturn, ApplyError> {
+        let office = id.office();
+        check_same_venue(office, back.order.partition(), Refusal::UnknownOrder)?;
+        if !office.is_venue_office() {
+            let (consignment, sold) =
+                self.check_void(office, back.order, Some((id.number(), till.sessions)))?;
+            if back.tickets.is_some() {
+                return Err(OfficeRefusal::OtherOffice.into());
+            }
+            let lines = ReceiptLines {
+                order: back.order,
+                performance: consignment.performance,
+                places: sold.sale.places.clone(),
+                amount: sold.sale.total(),
+            };
+            let (currency, method) = (consignment.terms.currency, sold.sale.method.clone());
+            return Ok(CheckedReturn {
+                lines,
+                currency,
+                method,
+                undo: ReturnTarget::Allotted(Box::new((consignment, sold))),
+            });
+        }
+        self.check_pending_card_payment(id, back.order)?;
+        let order = self.load_order(back.order)?;
+        let chosen = match back.tickets.as_deref() {
+            Some([]) => Vec::new(),
+            tickets => resolve_ticket_indices(&order, tickets.unwrap_or_default())?,
+        };
+        let places: Vec<PricedSeat> = chosen.iter().map(|index| order.tickets[*index].place).collect();
+        let amount = order.counter_refund_amount(places.iter().map(|place| place.price).sum());
+        if chosen.is_empty() && amount == 0 {
+            return Err(Refusal::NotBooked.into());
+        }
+        let lines = ReceiptLines { order: order.id, performance: order.performance, places, amount };
+        let (currency, method) = (order.currency, order.choice.method.clone());
+        Ok(CheckedReturn { lines, currency, method, undo: ReturnTarget::Tickets(Box::new(order), chosen) })
+    }
+
+    /// Rejects a return while another till has an unconfirmed card payment for the order.
+    fn check_pending_card_payment(&self, here: TillId, order: OrderId) -> Result<(), ApplyError> {
+        let tills = self.tables.offices.all::<Till>(here.office().0)?;
+        let mut others = tills.iter().filter(|(number, _till)| *number != u128::from(here.number()));
+        match others.find(|(_number, till)| till.unpaid.iter().any(|unpaid| unpaid.order == order)) {
+            Some((number, _till)) => Err(invalid_refusal(format!(
+                "its card payment is open at till {number}: confirm or void it there"
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    fn apply_return(
+        &mut self,
+        office: OfficeId,
+        back: CheckedReturn,
+        reason: &str,
+    ) -> Result<ReceiptLines, FatalError> {
+        match back.undo {
+            ReturnTarget::Tickets(mut order, chosen) => self.refund_at_till(&mut order, &chosen, reason)?,
+            ReturnTarget::Allotted(both) => self.void_branch_sale(office, both.0, both.1)?,
+        }
+        Ok(back.lines)
+    }
+
+    /// Cancels `tickets`, which must be valid, and records that the box office paid out everything it owed
+    /// for the order.
+    pub(super) fn refund_at_till(
+        &mut self,
+        order: &mut Order,
+        tickets: &[usize],
+        reason: &str,
+    ) -> Result<(), FatalError> {
+        if !tickets.is_empty() {
+            let why = RefundReason { reason, by: None };
+            let (refund, _amount) = self.cancel_and_refund(order, tickets, CancellingParty::Seller, &why)?;
+            if refund.is_none() {
+                // The cast is safe: an order has at most 200 tickets.
+                self.add_remark(order, OrderAction::Cancelled { tickets: tickets.len() as u16 }, &why);
+            }
+            self.notify_buyer(order, OrderNotice::Cancelled { refund })?;
+        }
+        if order.is_paid_at_counter() {
+            let owed = order.counter_refund_amount(0);
+            let open = order.refunds.iter_mut().filter(|refund| refund.status == RefundStatus::Requested);
+            open.for_each(|refund| refund.status = RefundStatus::Settled);
+            self.add_posting(order, &[(PostingAccount::Gateway, -owed), (PostingAccount::Owed, owed)]);
+        }
+        self.save_order(order)
+    }
+}
+
+/// Validates the currency and tender of a trade. Returns the amount due from the customer, which is negative
+/// for a payout.
+fn validate_tender(
+    till: &Till,
+    session: &Session,
+    trade: &TillTransaction,
+    sale: Option<&CheckedSale<'_>>,
+    back: Option<&CheckedReturn>,
+) -> Result<i64, ApplyError> {
+    if sale.is_none() && back.is_none() {
+        return Err(Refusal::EmptySelection.into());
+    }
+    let mut currencies = sale.map(|sale| sale.currency).into_iter().chain(back.map(|back| back.currency));
+    if let Some(other) = currencies.find(|currency| *currency != session.currency) {
+        return Err(invalid_refusal(format!(
+            "this till counts {}: open another one for {other}",
+            session.currency
+        )));
+    }
+    if let Some(back) = back.filter(|back| back.lines.amount > 0 && back.method != trade.tender.method()) {
+        return Err(OfficeRefusal::OtherTender { method: back.method.clone() }.into());
+    }
+    let price: i64 = sale.iter().flat_map(|sale| &sale.places).map(|place| place.price).sum();
+    let due = price - back.map_or(0, |back| back.lines.amount);
+    if trade.expected.is_some_and(|expected| expected != due) {
+        return Err(OfficeRefusal::OtherAmount { due }.into());
+    }
+    let undoes = |unpaid: &PendingCardPayment| {
+        unpaid.amount > 0 && back.is_some_and(|back| back.lines.order == unpaid.order)
+    };
+    let leaves_some = back.is_some_and(|back| matches!(&back.undo, ReturnTarget::Tickets(order, chosen) if chosen.len() < order.valid_tickets().count()));
+    if sale.is_some() && leaves_some && till.unpaid.iter().any(undoes) {
+        // Otherwise, one unconfirmed card payment would cover two orders.
+        return Err(OfficeRefusal::CardsOpen.into());
+    }
+    match trade.tender {
+        Tender::Cash { given: Some(given) } if !(due.max(0)..=PRICE_MAX).contains(&given) => {
+            Err(OfficeRefusal::OtherAmount { due })
+        }
+        Tender::Cash { .. } => check_drawer_balance(session, due),
+        Tender::Card if till.unpaid.len() >= MAX_PENDING_CARD_PAYMENTS && !till.unpaid.iter().any(undoes) => {
+            Err(OfficeRefusal::CardsOpen)
+        }
+        Tender::Card | Tender::Invoice { .. } | Tender::Free { .. } => Ok(()),
+    }?;
+    Ok(due)
+}
+
+/// Rejects a till sale outside the box office sales window.
+pub(super) const fn check_counter_sale_window(terms: &Terms, now_ms: u64) -> Result<(), Refusal> {
+    if now_ms < terms.on_sale_from_ms {
+        return Err(Refusal::NotOnSaleYet { from_ms: terms.on_sale_from_ms });
+    }
+    if now_ms > terms.starts_at_ms.saturating_add(LATE_SALE_WINDOW_MS) {
+        return Err(Refusal::SaleOver);
+    }
+    Ok(())
+}

@@ -1,0 +1,101 @@
+//! Incremental maintenance of sales totals.
+//!
+//! Counting starts when a command [creates](LedgerEntry::backfill_sales_totals) the performance's totals. Existing
+//! orders are then added in batches. Changes to an order are ignored until the backfill has reached it.
+
+use std::num::NonZeroU64;
+
+use redb::ReadableTable;
+
+use super::{CommandResult, LedgerEntry};
+use crate::command::Outcome;
+use crate::error::FatalError;
+use crate::ids::{HoldId, OrderId, PerformanceId};
+use crate::order::Order;
+use crate::record;
+use crate::refusal::Refusal;
+use crate::sales_totals::{ALL_ORDERS_COUNTED, SalesTotals, UtcOffsets};
+use crate::tables::{self, PairKey, id_key, order_key, split_pair};
+
+impl LedgerEntry<'_> {
+    pub(super) fn backfill_sales_totals(
+        &mut self,
+        performance: PerformanceId,
+        clock: &UtcOffsets,
+        limit: u32,
+    ) -> CommandResult {
+        if self.tables.offers.get(&id_key(performance.0))?.is_none() {
+            return Err(Refusal::UnknownPerformance.into());
+        }
+        if !clock.is_valid() {
+            return Err(Refusal::Invalid("the clock runs backwards, or is set too often".to_owned()).into());
+        }
+        // All checks passed; no rejection past this point.
+        let holds_after = self.numbers.id;
+        let known = self.memory.sales_totals_mut(&self.tables, performance)?;
+        let mut turnover = match known.take() {
+            Some(known) if known.clock == *clock => known,
+            Some(known) => known.reset_for_recount(clock.clone()),
+            None => SalesTotals::new(clock.clone(), holds_after),
+        };
+        let mut count = 0;
+        if !turnover.is_complete() {
+            let after = order_key(performance, OrderId(turnover.through.0.saturating_add(1)));
+            let end = order_key(performance, OrderId(u128::MAX));
+            let rows = self.tables.performance_orders.range::<&PairKey>(&after..=&end)?;
+            for row in rows.take(limit as usize) {
+                let id = OrderId(split_pair(row?.0.value()).1);
+                let order = tables::read_order(&*self.tables.orders, id)?
+                    .ok_or_else(|| FatalError::contradiction(format!("{performance} has no order {id}")))?;
+                turnover.add(&order);
+                turnover.through = id;
+                count += 1;
+            }
+            if count < limit {
+                turnover.through = ALL_ORDERS_COUNTED;
+            }
+        }
+        *self.memory.sales_totals_mut(&self.tables, performance)? = Some(turnover);
+        Ok(Outcome::Treated { count })
+    }
+
+    pub(super) fn add_seat_map_views(&mut self, performance: PerformanceId, views: u32) -> CommandResult {
+        let Some(turnover) = self.memory.sales_totals_mut(&self.tables, performance)? else {
+            return Ok(Outcome::Treated { count: 0 });
+        };
+        turnover.views = NonZeroU64::new(turnover.views().saturating_add(views.into()));
+        Ok(Outcome::Treated { count: views })
+    }
+
+    /// Counts a new hold, or the hold of an imported order.
+    pub(super) fn count_hold(&mut self, performance: PerformanceId, hold: HoldId) -> Result<(), FatalError> {
+        if let Some(turnover) = self.memory.sales_totals_mut(&self.tables, performance)?
+            && turnover.counts_hold(hold)
+        {
+            turnover.holds += 1;
+        }
+        Ok(())
+    }
+
+    /// Updates the sales totals for a changed order: subtracts its stored version and adds the new one. Must
+    /// be called before the order is written.
+    pub(super) fn update_sales_totals(&mut self, order: &Order) -> Result<(), FatalError> {
+        if let Some(turnover) = self.memory.sales_totals_mut(&self.tables, order.performance)?
+            && order.id <= turnover.through
+        {
+            if let Some(before) = tables::read_order(&*self.tables.orders, order.id)? {
+                turnover.subtract(&before);
+            }
+            turnover.add(order);
+        }
+        Ok(())
+    }
+
+    /// Writes the sales totals that the entry may have changed.
+    pub(super) fn write_sales_totals(&mut self) -> Result<(), FatalError> {
+        for (performance, turnover) in self.memory.take_sales_totals() {
+            self.tables.turnovers.insert(&id_key(performance.0), record::encode(&turnover).as_slice())?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,209 @@
+//! State updates shared by several commands.
+
+use redb::ReadableTable;
+
+use super::office::RESERVATION_HOLDER;
+use super::{ApplyError, LedgerEntry};
+use crate::change::{Change, OrderNotice, OutboxTask, SeatStatus, SellerEvent, TicketNotice};
+use crate::command::{PricedSeat, SeatOrArea};
+use crate::error::FatalError;
+use crate::hold::{CustomerKey, Hold};
+use crate::ids::{HoldId, OrderId, PerformanceId, pack};
+use crate::inventory::{Inventory, NO_OWNER, SeatOwner};
+use crate::office::till::Reservation;
+use crate::order::Order;
+use crate::record;
+use crate::refusal::Refusal;
+use crate::tables::{self, PerformanceRecord, customer_key, id_key};
+
+/// Status and owner of a free seat.
+pub(super) const FREE_SEAT: (SeatStatus, SeatOwner) = (SeatStatus::Free, NO_OWNER);
+
+pub(super) const fn held_by(hold: HoldId) -> (SeatStatus, SeatOwner) {
+    (SeatStatus::Held, hold.0)
+}
+
+pub(super) const fn booked_by(order: OrderId) -> (SeatStatus, SeatOwner) {
+    (SeatStatus::Booked, order.0)
+}
+
+pub(super) fn without_prices(priced: &[PricedSeat]) -> impl Iterator<Item = SeatOrArea> + '_ {
+    priced.iter().map(|priced| priced.place)
+}
+
+impl LedgerEntry<'_> {
+    /// Returns a performance's inventory for reading. Rejects the command if the performance is unknown.
+    pub(super) fn inventory(&mut self, performance: PerformanceId) -> Result<&mut Inventory, ApplyError> {
+        let inventory = self.memory.inventory(&self.tables, performance, self.at.index)?;
+        inventory.ok_or_else(|| Refusal::UnknownPerformance.into())
+    }
+
+    /// Returns a performance's inventory and marks it as changed, so that it is stored when the log entry
+    /// finishes. A missing performance is a fatal inconsistency.
+    pub(super) fn inventory_mut(&mut self, performance: PerformanceId) -> Result<&mut Inventory, FatalError> {
+        self.memory.mark_changed(performance);
+        let inventory = self.memory.inventory(&self.tables, performance, self.at.index)?;
+        inventory.ok_or_else(|| {
+            FatalError::contradiction(format!("{performance} is gone, but not all of its holds are"))
+        })
+    }
+
+    pub(super) fn next_id(&mut self, performance: PerformanceId) -> u128 {
+        self.numbers.id += 1;
+        pack(self.at.now_ms, performance.partition(), self.numbers.id, 0)
+    }
+
+    pub(super) fn load_order(&self, id: OrderId) -> Result<Order, ApplyError> {
+        tables::read_order(&*self.tables.orders, id)?.ok_or_else(|| Refusal::UnknownOrder.into())
+    }
+
+    pub(super) fn save_performance(
+        &mut self,
+        performance: PerformanceId,
+        offer: &PerformanceRecord,
+    ) -> Result<(), FatalError> {
+        self.tables.offers.insert(&id_key(performance.0), record::encode(offer).as_slice())?;
+        self.memory.update_hall_schedule(performance, offer);
+        self.changes.push(Change::Performance(performance));
+        Ok(())
+    }
+
+    pub(super) fn save_order(&mut self, order: &mut Order) -> Result<(), FatalError> {
+        // Queries compute this field from the performance's terms, so always store 0.
+        order.whole_until_ms = 0;
+        order.changed_at_index = self.at.index;
+        self.update_sales_totals(order)?;
+        self.tables.orders.insert(&id_key(order.id.0), record::encode(order).as_slice())?;
+        self.changes.push(Change::Order { order: order.id, status: order.status });
+        Ok(())
+    }
+
+    pub(super) fn save_hold(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
+        self.tables.holds.insert(&id_key(id.0), record::encode(hold).as_slice())?;
+        Ok(())
+    }
+
+    /// Deletes a hold. The caller frees or reassigns its seats.
+    pub(super) fn remove_hold(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
+        self.memory.unindex_hold(id, hold);
+        if hold.holder == RESERVATION_HOLDER {
+            self.tables.offices.delete_record::<Reservation>(hold.performance.0, id.0)?;
+        }
+        self.tables.holds.remove(&id_key(id.0))?;
+        Ok(())
+    }
+
+    /// Changes a hold's expiry time. The caller must save the hold.
+    pub(super) fn set_expiry(&mut self, id: HoldId, hold: &mut Hold, expires_at_ms: u64) {
+        self.memory.expiries.remove(&(hold.expires_at_ms, id));
+        self.memory.expiries.insert((expires_at_ms, id));
+        hold.expires_at_ms = expires_at_ms;
+    }
+
+    pub(super) fn add_task(&mut self, task: OutboxTask) -> Result<u64, FatalError> {
+        self.enqueue_task(task, false)
+    }
+
+    /// Enqueues a task that migrated here with its venue.
+    pub(super) fn add_migrated_task(&mut self, task: OutboxTask) -> Result<u64, FatalError> {
+        self.enqueue_task(task, true)
+    }
+
+    fn enqueue_task(&mut self, task: OutboxTask, is_begun: bool) -> Result<u64, FatalError> {
+        self.numbers.task += 1;
+        let number = self.numbers.task;
+        self.tables.outbox.insert(number, &task)?;
+        self.changes.push(Change::Task { number, task, is_begun });
+        Ok(number)
+    }
+
+    /// Enqueues a notification for the buyer and the seller's webhook endpoints. Does nothing if webhook
+    /// events are off and the buyer has no notification language.
+    pub(super) fn notify_buyer(&mut self, order: &Order, notice: OrderNotice) -> Result<(), FatalError> {
+        if self.tells_programs || !order.buyer.language.is_empty() {
+            self.add_task(OutboxTask::Notify { order: order.id, notice, index: self.at.index })?;
+        }
+        Ok(())
+    }
+
+    /// Enqueues an event for the seller's webhook endpoints.
+    pub(super) fn enqueue_webhook_event(&mut self, report: SellerEvent) -> Result<(), FatalError> {
+        if self.tells_programs {
+            self.add_task(OutboxTask::Report { report, at_ms: self.at.now_ms, index: self.at.index })?;
+        }
+        Ok(())
+    }
+
+    /// Enqueues a notification for the recipient of a ticket transfer.
+    pub(super) fn notify_holder(
+        &mut self,
+        order: OrderId,
+        index: usize,
+        what: TicketNotice,
+    ) -> Result<(), FatalError> {
+        if self.writes_to_all {
+            // The cast is safe: an order has at most 200 tickets.
+            let notice = OrderNotice::Ticket { ticket: index as u8, what };
+            self.add_task(OutboxTask::Notify { order, notice, index: self.at.index })?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn remove_task(&mut self, number: Option<u64>) -> Result<(), FatalError> {
+        if let Some(number) = number {
+            self.tables.outbox.remove(number)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the number of held or booked tickets counted toward a customer's limit for a performance.
+    pub(super) fn live_ticket_count(
+        &self,
+        performance: PerformanceId,
+        customer: CustomerKey,
+    ) -> Result<u32, FatalError> {
+        let count = self.tables.customers.get(&customer_key(performance, customer))?;
+        Ok(count.map(|bytes| record::decode(bytes.value())).transpose()?.unwrap_or(0))
+    }
+
+    pub(super) fn add_live_tickets(
+        &mut self,
+        performance: PerformanceId,
+        customers: &[CustomerKey],
+        tickets: usize,
+    ) -> Result<(), FatalError> {
+        self.update_ticket_counts(performance, customers, |live| live.checked_add(tickets as u32))
+    }
+
+    pub(super) fn subtract_live_tickets(
+        &mut self,
+        performance: PerformanceId,
+        customers: &[CustomerKey],
+        tickets: usize,
+    ) -> Result<(), FatalError> {
+        self.update_ticket_counts(performance, customers, |live| live.checked_sub(tickets as u32))
+    }
+
+    fn update_ticket_counts(
+        &mut self,
+        performance: PerformanceId,
+        customers: &[CustomerKey],
+        change: impl Fn(u32) -> Option<u32>,
+    ) -> Result<(), FatalError> {
+        for customer in customers {
+            let live = self.live_ticket_count(performance, *customer)?;
+            let live = change(live).ok_or_else(|| {
+                FatalError::contradiction(format!(
+                    "a customer of {performance} would have less than no tickets"
+                ))
+            })?;
+            let key = customer_key(performance, *customer);
+            if live == 0 {
+                self.tables.customers.remove(&key)?;
+            } else {
+                self.tables.customers.insert(&key, record::encode(&live).as_slice())?;
+            }
+        }
+        Ok(())
+    }
+}

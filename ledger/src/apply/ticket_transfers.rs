@@ -1,0 +1,100 @@
+//! Ticket transfers: offering, accepting and cancelling.
+//!
+//! Each step increments the ticket's serial and so changes its code. The sender has seen the original code,
+//! the code during the offer is shown to nobody, and the final code is shown only to the resulting holder.
+
+use super::orders::check_buyer;
+use super::{ApplyError, CommandResult, LedgerEntry};
+use crate::change::{OutboxTask, SellerEvent, TicketNotice};
+use crate::command::{Outcome, Secret};
+use crate::ids::TicketId;
+use crate::order::{Buyer, Order, OrderStatus, TicketStatus, TicketTransfer};
+use crate::refusal::Refusal;
+
+impl LedgerEntry<'_> {
+    pub(super) fn transfer_ticket(&mut self, id: TicketId, to: &Buyer) -> CommandResult {
+        let (mut order, index) = self.load_valid_ticket(id)?;
+        check_buyer(to)?;
+        self.check_tickets_unused(&order, &[index])?;
+        // All checks passed; no rejection past this point.
+        order.tickets[index].offered = Some(to.clone());
+        if !to.language.is_empty() {
+            self.notify_holder(order.id, index, TicketNotice::Offered)?;
+        }
+        self.reissue_ticket_code(order, index)
+    }
+
+    pub(super) fn accept_ticket(
+        &mut self,
+        id: TicketId,
+        serial: u32,
+        holder: &Buyer,
+        secret: Secret,
+    ) -> CommandResult {
+        let (mut order, index) = self.load_valid_ticket(id)?;
+        check_buyer(holder)?;
+        let ticket = &order.tickets[index];
+        if ticket.offered.is_none() || ticket.serial != serial {
+            return Err(Refusal::NotOffered.into());
+        }
+        // All checks passed; no rejection past this point.
+        let giver = order.holder(ticket);
+        let from = Buyer {
+            account: giver.account,
+            email: String::new(),
+            name: giver.name.clone(),
+            language: String::new(),
+        };
+        let buyer = order.buyer.account;
+        let gift = if holder.account.is_some() && holder.account == buyer {
+            None
+        } else {
+            if let Some(account) = holder.account {
+                self.add_task(OutboxTask::IndexOrder { account, order: order.id })?;
+            }
+            if !holder.language.is_empty() {
+                self.notify_holder(order.id, index, TicketNotice::Accepted)?;
+            }
+            Some(TicketTransfer { holder: holder.clone(), secret, from })
+        };
+        // The cast is safe: an order has at most 200 tickets.
+        self.enqueue_webhook_event(SellerEvent::Passed { order: order.id, ticket: index as u8 })?;
+        let ticket = &mut order.tickets[index];
+        ticket.offered = None;
+        ticket.gift = gift;
+        self.reissue_ticket_code(order, index)
+    }
+
+    pub(super) fn cancel_ticket_transfer(&mut self, id: TicketId) -> CommandResult {
+        let (mut order, index) = self.load_valid_ticket(id)?;
+        if order.tickets[index].offered.is_none() {
+            return Err(Refusal::NotOffered.into());
+        }
+        // All checks passed; no rejection past this point.
+        order.tickets[index].offered = None;
+        self.reissue_ticket_code(order, index)
+    }
+
+    /// Returns the order and index of a valid ticket.
+    fn load_valid_ticket(&self, id: TicketId) -> Result<(Order, usize), ApplyError> {
+        let order = self.load_order(id.order())?;
+        if order.status != OrderStatus::Booked {
+            return Err(Refusal::NotBooked.into());
+        }
+        let index = id.index().map_or(usize::MAX, usize::from);
+        match order.tickets.get(index).map(|ticket| ticket.status) {
+            Some(TicketStatus::Valid) => Ok((order, index)),
+            Some(TicketStatus::Pending | TicketStatus::Cancelled) | None => {
+                Err(Refusal::UnknownTicket.into())
+            }
+        }
+    }
+
+    fn reissue_ticket_code(&mut self, mut order: Order, index: usize) -> CommandResult {
+        let ticket = &mut order.tickets[index];
+        ticket.serial += 1;
+        let serial = ticket.serial;
+        self.save_order(&mut order)?;
+        Ok(Outcome::Transferred { serial })
+    }
+}

@@ -1,0 +1,66 @@
+//! Verifies each performance's sales totals against its orders.
+
+use std::collections::BTreeMap;
+
+use redb::{ReadTransaction, ReadableTable, TableError};
+
+use super::{Findings, migrations};
+use crate::error::FatalError;
+use crate::ids::PerformanceId;
+use crate::migration::MigrationState;
+use crate::order::Order;
+use crate::sales_totals::SalesTotals;
+use crate::tables::TableNames;
+
+/// Each performance's stored sales totals, paired with the totals recomputed from its orders.
+pub(super) struct SalesTotalsAudit(BTreeMap<PerformanceId, (SalesTotals, SalesTotals)>);
+
+impl SalesTotalsAudit {
+    /// Reads the sales totals of all venues whose data is complete here.
+    pub(super) fn read(
+        state: &ReadTransaction,
+        names: &TableNames,
+        standings: &BTreeMap<u32, MigrationState>,
+        findings: &mut Findings<'_>,
+    ) -> Result<Self, FatalError> {
+        let table = match state.open_table(names.sales_totals()) {
+            // The database predates the table of sales totals.
+            Err(TableError::TableDoesNotExist(_)) => return Ok(Self(BTreeMap::new())),
+            table => table?,
+        };
+        let mut turnovers = BTreeMap::new();
+        for row in table.iter()? {
+            let (key, bytes) = row?;
+            let id = PerformanceId(u128::from_be_bytes(*key.value()));
+            let name = || format!("what {id} sold");
+            let Some(kept) = findings.decode_or_report::<SalesTotals>(bytes.value(), name) else { continue };
+            if migrations::is_venue_complete(standings, id.partition()) {
+                let again =
+                    SalesTotals { through: kept.through, ..kept.reset_for_recount(kept.clock.clone()) };
+                turnovers.insert(id, (kept, again));
+            }
+        }
+        Ok(Self(turnovers))
+    }
+
+    pub(super) fn add_order(&mut self, order: &Order) {
+        if let Some((kept, again)) = self.0.get_mut(&order.performance)
+            && order.id <= kept.through
+        {
+            again.add(order);
+        }
+    }
+
+    pub(super) fn check(&self, findings: &mut Findings<'_>, exists: impl Fn(PerformanceId) -> bool) {
+        for (id, (kept, again)) in &self.0 {
+            findings.check(exists(*id), || format!("{id} sold something, but does not exist"));
+            findings.check(kept == again, || {
+                format!("{id} is said to have sold {kept:?}; its orders say {again:?}")
+            });
+            let holds = (kept.holds, kept.holds_bought);
+            findings.check(holds.0 >= holds.1, || {
+                format!("{id} had {} holds, and {} were bought", holds.0, holds.1)
+            });
+        }
+    }
+}

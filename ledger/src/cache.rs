@@ -1,0 +1,268 @@
+//! The ledger's in-memory caches and indexes. All of them derive from the tables, so a restart cannot change
+//! any result.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Weak};
+
+use redb::ReadableTable;
+
+use crate::command::Holder;
+use crate::compiled_layout::CompiledLayout;
+use crate::error::FatalError;
+use crate::hall_schedule::HallSchedule;
+use crate::hold::Hold;
+use crate::ids::{HallId, HoldId, PerformanceId};
+use crate::inventory::Inventory;
+use crate::migration::MigrationState;
+use crate::record;
+use crate::sales_totals::SalesTotals;
+use crate::tables::{self, PerformanceRecord, Tables};
+use crate::terms::PerformanceStatus;
+
+/// Fixed memory overhead of an inventory, expressed as a number of seats.
+const INVENTORY_OVERHEAD_SEATS: usize = 256;
+
+#[derive(Default)]
+pub(crate) struct LedgerCache {
+    inventories: BTreeMap<PerformanceId, Inventory>,
+    /// Performances changed by the current entry.
+    touched: BTreeSet<PerformanceId>,
+    plans: BTreeMap<(HallId, u32), Weak<CompiledLayout>>,
+    /// Open holds, ordered by expiry time.
+    pub(crate) expiries: BTreeSet<(u64, HoldId)>,
+    /// Number of open holds per holder. Holders without holds have no entry.
+    holders: BTreeMap<Holder, u32>,
+    /// Migration state by venue. A venue without an entry has never migrated, so this group is assumed to own
+    /// it.
+    standings: BTreeMap<u32, MigrationState>,
+    /// Hall schedules, loaded on first use.
+    halls: Option<HallSchedule<HallId, PerformanceId>>,
+    /// Sales totals used by the current log entry. `None` means that the performance has no record of totals
+    /// yet.
+    turnovers: BTreeMap<PerformanceId, Option<SalesTotals>>,
+}
+
+impl LedgerCache {
+    /// Resets all caches, and loads the migration states and open holds from the tables.
+    pub(crate) fn reload(&mut self, tables: &Tables<'_>) -> Result<(), FatalError> {
+        *self = Self { standings: tables::read_migration_states(&tables.standings)?, ..Self::default() };
+        for row in tables.holds.iter()? {
+            let (id, bytes) = row?;
+            let id = HoldId(u128::from_be_bytes(*id.value()));
+            let hold: Hold = record::decode(bytes.value())?;
+            if self
+                .migration_state(id.partition())
+                .unwrap_or(MigrationState::NEVER_MIGRATED)
+                .should_expire_hold(hold.order)
+            {
+                self.index_hold(id, &hold);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the venue's migration state, or `None` if it never migrated.
+    pub(crate) fn migration_state(&self, venue: u32) -> Option<MigrationState> {
+        self.standings.get(&venue).copied()
+    }
+
+    /// Returns whether this group sells the venue.
+    pub(crate) fn sells_venue(&self, venue: u32) -> bool {
+        self.standings.get(&venue).is_none_or(|standing| standing.is_selling())
+    }
+
+    pub(crate) fn set_migration_state(&mut self, venue: u32, standing: MigrationState) {
+        self.standings.insert(venue, standing);
+    }
+
+    /// Returns the venues whose row changes are tracked for a migration.
+    pub(crate) fn tracked_venues(&self) -> BTreeSet<u32> {
+        let noted = self.standings.iter().filter(|(_venue, standing)| standing.tracks_changes());
+        noted.map(|(venue, _standing)| *venue).collect()
+    }
+
+    /// Adds a hold to the expiry index and to its holder's count.
+    pub(crate) fn index_hold(&mut self, id: HoldId, hold: &Hold) {
+        self.expiries.insert((hold.expires_at_ms, id));
+        *self.holders.entry(hold.holder).or_default() += 1;
+    }
+
+    /// Removes a hold from the expiry index and from its holder's count.
+    pub(crate) fn unindex_hold(&mut self, id: HoldId, hold: &Hold) {
+        self.expiries.remove(&(hold.expires_at_ms, id));
+        if let Entry::Occupied(mut count) = self.holders.entry(hold.holder) {
+            *count.get_mut() -= 1;
+            if *count.get() == 0 {
+                count.remove();
+            }
+        }
+    }
+
+    /// Returns the holder's number of open holds across all performances.
+    pub(crate) fn open_hold_count(&self, holder: Holder) -> u32 {
+        self.holders.get(&holder).copied().unwrap_or(0)
+    }
+
+    /// Returns the earliest hold expiry, or `u64::MAX` if no hold is open.
+    pub(crate) fn next_expiry_ms(&self) -> u64 {
+        self.expiries.first().map_or(u64::MAX, |(at_ms, _hold)| *at_ms)
+    }
+
+    /// Returns a performance's inventory, loading it if necessary, or `None` if the performance does not
+    /// exist.
+    pub(crate) fn inventory(
+        &mut self,
+        tables: &Tables<'_>,
+        performance: PerformanceId,
+        used_at: u64,
+    ) -> Result<Option<&mut Inventory>, FatalError> {
+        if !self.inventories.contains_key(&performance) {
+            let Some(offer) = tables::read_record::<PerformanceRecord>(&*tables.offers, performance.0)?
+            else {
+                return Ok(None);
+            };
+            let (hall, version) = (offer.terms.hall, offer.terms.layout_version);
+            let plan = self.compiled_layout(tables, hall, version)?.ok_or_else(|| {
+                FatalError::contradiction(format!(
+                    "the layout of {performance} is missing: {hall}, version {version}"
+                ))
+            })?;
+            let inventory = Inventory::load(tables, performance, offer, plan)?;
+            self.inventories.insert(performance, inventory);
+        }
+        let inventory = self.inventories.get_mut(&performance);
+        let Some(inventory) = inventory else { return Ok(None) };
+        inventory.used_at = used_at;
+        Ok(Some(inventory))
+    }
+
+    /// Returns a compiled layout, or `None` if the layout does not exist.
+    pub(crate) fn compiled_layout(
+        &mut self,
+        tables: &Tables<'_>,
+        hall: HallId,
+        version: u32,
+    ) -> Result<Option<Arc<CompiledLayout>>, FatalError> {
+        if let Some(known) = self.plans.get(&(hall, version)).and_then(Weak::upgrade) {
+            return Ok(Some(known));
+        }
+        let Some(layout) = tables::read_layout(&*tables.layouts, hall, version)? else { return Ok(None) };
+        let plan = Arc::new(CompiledLayout::new(&layout));
+        self.plans.insert((hall, version), Arc::downgrade(&plan));
+        Ok(Some(plan))
+    }
+
+    /// Returns the hall schedules, which exclude cancelled performances.
+    pub(crate) fn hall_schedule(
+        &mut self,
+        tables: &Tables<'_>,
+    ) -> Result<&HallSchedule<HallId, PerformanceId>, FatalError> {
+        let halls = match self.halls.take() {
+            Some(known) => known,
+            None => {
+                let mut halls = HallSchedule::default();
+                for row in tables.offers.iter()? {
+                    let (id, bytes) = row?;
+                    let id = PerformanceId(u128::from_be_bytes(*id.value()));
+                    update_hall_slot(&mut halls, id, &record::decode(bytes.value())?);
+                }
+                halls
+            }
+        };
+        Ok(self.halls.insert(halls))
+    }
+
+    /// Updates the hall schedules after a performance's terms or status changed.
+    pub(crate) fn update_hall_schedule(&mut self, performance: PerformanceId, offer: &PerformanceRecord) {
+        if let Some(halls) = &mut self.halls {
+            update_hall_slot(halls, performance, offer);
+        }
+    }
+
+    /// Invalidates the hall schedules after a migration imported performances.
+    pub(crate) fn invalidate_hall_schedule(&mut self) {
+        self.halls = None;
+    }
+
+    /// Marks a performance as changed, so that its seats are written to the tables when the log entry
+    /// finishes.
+    pub(crate) fn mark_changed(&mut self, performance: PerformanceId) {
+        self.touched.insert(performance);
+    }
+
+    /// Returns a performance's sales totals for updating. The slot is `None` if the totals have not been
+    /// created yet.
+    pub(crate) fn sales_totals_mut(
+        &mut self,
+        tables: &Tables<'_>,
+        performance: PerformanceId,
+    ) -> Result<&mut Option<SalesTotals>, FatalError> {
+        match self.turnovers.entry(performance) {
+            Entry::Occupied(known) => Ok(known.into_mut()),
+            Entry::Vacant(unknown) => {
+                Ok(unknown.insert(tables::read_record(&*tables.turnovers, performance.0)?))
+            }
+        }
+    }
+
+    /// Drains the sales totals that must be written to their table, in order of performance id.
+    pub(crate) fn take_sales_totals(&mut self) -> impl Iterator<Item = (PerformanceId, SalesTotals)> + use<> {
+        let turnovers = std::mem::take(&mut self.turnovers).into_iter();
+        turnovers.filter_map(|(performance, turnover)| Some((performance, turnover?)))
+    }
+
+    /// Drains the set of performances to write back.
+    pub(crate) fn take_changed_performances(&mut self) -> BTreeSet<PerformanceId> {
+        std::mem::take(&mut self.touched)
+    }
+
+    pub(crate) fn cached_inventory(&mut self, performance: PerformanceId) -> Option<&mut Inventory> {
+        self.inventories.get_mut(&performance)
+    }
+
+    /// Evicts a deleted performance from all caches.
+    pub(crate) fn evict_performance(&mut self, performance: PerformanceId) {
+        self.inventories.remove(&performance);
+        self.touched.remove(&performance);
+        self.turnovers.remove(&performance);
+        if let Some(halls) = &mut self.halls {
+            halls.remove(performance);
+        }
+    }
+
+    /// Evicts the least recently used inventories if the cache holds more than `seats_max` seats. Call it
+    /// only between entries, when all inventories have been written back.
+    pub(crate) fn evict_to_limit(&mut self, seats_max: usize) {
+        let cost = |inventory: &Inventory| inventory.plan.seats.len() + INVENTORY_OVERHEAD_SEATS;
+        let mut seats: usize = self.inventories.values().map(cost).sum();
+        if seats <= seats_max {
+            return;
+        }
+        let by_age: BTreeSet<_> = self.inventories.iter().map(|(id, it)| (it.used_at, *id)).collect();
+        for (_used_at, id) in by_age {
+            // Shrink to 7/8 of the limit so that not every entry evicts, and always keep one inventory.
+            if seats <= seats_max / 8 * 7 || self.inventories.len() == 1 {
+                break;
+            }
+            if let Some(dropped) = self.inventories.remove(&id) {
+                seats -= cost(&dropped);
+            }
+        }
+        self.plans.retain(|_version, plan| plan.strong_count() > 0);
+    }
+}
+
+fn update_hall_slot(
+    halls: &mut HallSchedule<HallId, PerformanceId>,
+    performance: PerformanceId,
+    offer: &PerformanceRecord,
+) {
+    let terms = &offer.terms;
+    match offer.status {
+        PerformanceStatus::Scheduled => {
+            halls.put(performance, terms.hall, terms.starts_at_ms, terms.occupancy_end_ms());
+        }
+        PerformanceStatus::Cancelled => halls.remove(performance),
+    }
+}

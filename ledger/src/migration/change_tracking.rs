@@ -1,0 +1,177 @@
+//! Change tracking for venues that are migrating.
+//!
+//! All writes to a venue's rows go through [`TrackedTable`] and [`TrackedOutbox`], which record the row's key if
+//! the venue is being copied. The keys written by one log entry are stored as one record, keyed by venue and
+//! log index.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Deref;
+use std::rc::Rc;
+
+use redb::{ReadableTable, Table};
+
+use super::rows::{RowKey, TableKind};
+use crate::change::OutboxTask;
+use crate::error::FatalError;
+use crate::record;
+
+type Bytes = &'static [u8];
+
+/// The rows of migrating venues that the current entry has written.
+#[derive(Default)]
+pub(crate) struct ChangeTracker(RefCell<TrackedChanges>);
+
+#[derive(Default)]
+struct TrackedChanges {
+    venues: BTreeSet<u32>,
+    rows: BTreeMap<u32, BTreeSet<RowKey>>,
+}
+
+impl ChangeTracker {
+    pub(crate) fn new(venues: BTreeSet<u32>) -> Rc<Self> {
+        Rc::new(Self(RefCell::new(TrackedChanges { venues, rows: BTreeMap::new() })))
+    }
+
+    /// Starts or stops tracking a venue's rows.
+    pub(crate) fn set_tracking(&self, venue: u32, is_noted: bool) {
+        let mut notes = self.0.borrow_mut();
+        if is_noted {
+            notes.venues.insert(venue);
+        } else {
+            notes.venues.remove(&venue);
+            notes.rows.remove(&venue);
+        }
+    }
+
+    /// Drains the tracked row keys, grouped by venue.
+    pub(crate) fn take_changed_rows(&self) -> BTreeMap<u32, BTreeSet<RowKey>> {
+        std::mem::take(&mut self.0.borrow_mut().rows)
+    }
+
+    fn is_empty(&self) -> bool {
+        self.0.borrow().venues.is_empty()
+    }
+
+    fn record_change(&self, venue: u32, shelf: TableKind, key: &[u8]) {
+        let mut notes = self.0.borrow_mut();
+        if notes.venues.contains(&venue) {
+            notes.rows.entry(venue).or_default().insert(RowKey::new(shelf, key));
+        }
+    }
+}
+
+/// A change-tracking table. Each key begins with an id that encodes the venue.
+pub(crate) struct TrackedTable<'t, const N: usize> {
+    rows: Table<'t, &'static [u8; N], Bytes>,
+    shelf: TableKind,
+    notebook: Rc<ChangeTracker>,
+}
+
+impl<'t, const N: usize> TrackedTable<'t, N> {
+    pub(crate) const fn new(
+        rows: Table<'t, &'static [u8; N], Bytes>,
+        shelf: TableKind,
+        notebook: Rc<ChangeTracker>,
+    ) -> Self {
+        Self { rows, shelf, notebook }
+    }
+
+    pub(crate) fn insert(&mut self, key: &[u8; N], record: &[u8]) -> Result<(), FatalError> {
+        self.record_change(key);
+        self.rows.insert(key, record)?;
+        Ok(())
+    }
+
+    pub(crate) fn remove(&mut self, key: &[u8; N]) -> Result<(), FatalError> {
+        self.record_change(key);
+        self.rows.remove(key)?;
+        Ok(())
+    }
+
+    /// Removes the rows with keys in `first..=last`.
+    pub(crate) fn remove_range(&mut self, first: &[u8; N], last: &[u8; N]) -> Result<(), FatalError> {
+        let (shelf, notebook) = (self.shelf, &self.notebook);
+        self.rows.retain_in::<&[u8; N], _>(first..=last, |key, _record| {
+            if !notebook.is_empty() {
+                notebook.record_change(venue_from_key(key), shelf, key);
+            }
+            false
+        })?;
+        Ok(())
+    }
+
+    fn record_change(&self, key: &[u8; N]) {
+        if !self.notebook.is_empty() {
+            self.notebook.record_change(venue_from_key(key), self.shelf, key);
+        }
+    }
+}
+
+impl<'t, const N: usize> Deref for TrackedTable<'t, N> {
+    type Target = Table<'t, &'static [u8; N], Bytes>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.rows
+    }
+}
+
+/// The change-tracking outbox table. The venue is read from the task, since the key is only a number.
+pub(crate) struct TrackedOutbox<'t> {
+    rows: Table<'t, u64, Bytes>,
+    notebook: Rc<ChangeTracker>,
+}
+
+impl<'t> TrackedOutbox<'t> {
+    pub(crate) const fn new(rows: Table<'t, u64, Bytes>, notebook: Rc<ChangeTracker>) -> Self {
+        Self { rows, notebook }
+    }
+
+    pub(crate) fn insert(&mut self, number: u64, task: &OutboxTask) -> Result<(), FatalError> {
+        self.notebook.record_change(task.partition(), TableKind::Task, &number.to_be_bytes());
+        self.rows.insert(number, record::encode(task).as_slice())?;
+        Ok(())
+    }
+
+    /// Removes a task. Does nothing if it does not exist.
+    pub(crate) fn remove(&mut self, number: u64) -> Result<(), FatalError> {
+        if !self.notebook.is_empty()
+            && let Some(bytes) = self.rows.get(number)?
+        {
+            let task: OutboxTask = record::decode(bytes.value())?;
+            self.notebook.record_change(task.partition(), TableKind::Task, &number.to_be_bytes());
+        }
+        self.rows.remove(number)?;
+        Ok(())
+    }
+}
+
+impl<'t> Deref for TrackedOutbox<'t> {
+    type Target = Table<'t, u64, Bytes>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.rows
+    }
+}
+
+/// Extracts the venue number from the id at the start of a key.
+pub(crate) fn venue_from_key(key: &[u8]) -> u32 {
+    let mut venue = [0; 4];
+    if let Some(bytes) = key.get(6..10) {
+        venue.copy_from_slice(bytes);
+    }
+    u32::from_be_bytes(venue)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ids::OrderId;
+
+    #[test]
+    fn venue_number_is_extracted_from_a_key() {
+        let order = OrderId::from_parts(1_764_000_000_000, 0x0102_0304, 41);
+        assert_eq!(venue_from_key(&order.0.to_be_bytes()), 0x0102_0304);
+        assert_eq!(venue_from_key(&[0; 4]), 0);
+    }
+}

@@ -1,0 +1,244 @@
+//! Snapshot queries for box offices. They fail only on a storage error or a corrupt record.
+
+use redb::{ReadOnlyTable, TableError};
+
+use super::allotment::{Allotment, AllotmentGrant, AllottedSeat, Branch, Consignment, SalesLogEntry};
+use super::door::{AdmissionRules, TicketAttendance, Visitors};
+use super::member::Member;
+use super::rows::{
+    AllottedSeatList, BranchOrder, HostedBranch, OfficeRecord, OfficeRows, OpenAllotment, SalesLogRecord,
+    group_scope, sales_log_key,
+};
+use super::till::{DeviceJob, DoorNote, Receipt, ReceiptAnnotations, Reservation, Till};
+use crate::error::FatalError;
+use crate::hold::Hold;
+use crate::ids::{
+    AllotmentId, GROUP_PARTITION_FLAG, HoldId, OfficeId, OrderId, PerformanceId, TicketId, TillId,
+};
+use crate::order::{Order, OrderStatus, TicketStatus};
+use crate::read::Reader;
+use crate::tables::PairKey;
+
+impl Reader<'_> {
+    /// Returns the office member with this number.
+    pub fn member(&self, office: OfficeId, number: u64) -> Result<Option<Member>, FatalError> {
+        self.read_office_record(office.0, number.into())
+    }
+
+    /// Returns all members of an office, oldest first.
+    pub fn members(&self, office: OfficeId) -> Result<Vec<Member>, FatalError> {
+        self.read_office_records(office.0, |_number, member| member)
+    }
+
+    /// Returns a till's state, or the default if it was never opened.
+    pub fn till(&self, till: TillId) -> Result<Till, FatalError> {
+        Ok(self.read_office_record(till.office().0, till.number().into())?.unwrap_or_default())
+    }
+
+    /// Returns all tills of an office that were ever opened.
+    pub fn tills(&self, office: OfficeId) -> Result<Vec<(TillId, Till)>, FatalError> {
+        self.read_office_records(office.0, |number, till| (office.till(number as u8), till))
+    }
+
+    /// Returns a till receipt with its card approval and fiscal signature.
+    pub fn till_receipt(
+        &self,
+        till: TillId,
+        number: u64,
+    ) -> Result<Option<(Receipt, ReceiptAnnotations)>, FatalError> {
+        let Some(receipt) = self.read_office_record(till.0, number.into())? else { return Ok(None) };
+        Ok(Some((receipt, self.read_office_record(till.0, number.into())?.unwrap_or_default())))
+    }
+
+    /// Returns up to `limit` pending signing and print jobs of a till, with their receipt numbers, starting
+    /// at receipt `first`.
+    pub fn pending_device_jobs(
+        &self,
+        till: TillId,
+        first: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, DeviceJob)>, FatalError> {
+        let jobs = self.with_office_table(|rows| rows.some(till.0, first.into(), limit))?;
+        Ok(jobs.into_iter().map(|(number, job)| (number as u64, job)).collect())
+    }
+
+    /// Returns a performance's open reservations with their holds.
+    pub fn reservations(
+        &self,
+        performance: PerformanceId,
+    ) -> Result<Vec<(HoldId, Reservation, Hold)>, FatalError> {
+        let mut open = Vec::new();
+        for (id, reservation) in
+            self.read_office_records(performance.0, |id, reservation| (HoldId(id), reservation))?
+        {
+            open.extend(self.hold(id)?.map(|hold| (id, reservation, hold)));
+        }
+        Ok(open)
+    }
+
+    /// Returns an order's note for door staff.
+    pub fn door_note(&self, order: &Order) -> Result<DoorNote, FatalError> {
+        Ok(self.read_office_record(order.performance.0, order.id.0)?.unwrap_or_default())
+    }
+
+    /// Returns the door rules in effect for a performance, or the venue's default rules for `None`.
+    pub fn door_rules(
+        &self,
+        office: OfficeId,
+        performance: Option<PerformanceId>,
+    ) -> Result<AdmissionRules, FatalError> {
+        match performance {
+            Some(performance) => self.with_office_table(|rows| rows.rules(performance)),
+            None => Ok(self.read_office_record(office.0, 0)?.unwrap_or_default()),
+        }
+    }
+
+    /// Returns a ticket's entry and exit history.
+    pub fn attendance(
+        &self,
+        performance: PerformanceId,
+        ticket: TicketId,
+    ) -> Result<TicketAttendance, FatalError> {
+        Ok(self.read_office_record(performance.0, ticket.0)?.unwrap_or_default())
+    }
+
+    /// Returns the history of every used ticket of a performance, sorted by ticket id.
+    pub fn attendances(
+        &self,
+        performance: PerformanceId,
+    ) -> Result<Vec<(TicketId, TicketAttendance)>, FatalError> {
+        self.read_office_records(performance.0, |ticket, attendance| (TicketId(ticket), attendance))
+    }
+
+    /// Returns a performance's attendance counts.
+    pub fn visitors(&self, performance: PerformanceId) -> Result<Visitors, FatalError> {
+        Ok(self.read_office_record(performance.0, 0)?.unwrap_or_default())
+    }
+
+    /// Returns a venue's branches. Call it on the ledger that sells the venue.
+    pub fn branches(&self, venue: u32) -> Result<Vec<(OfficeId, Branch)>, FatalError> {
+        self.read_office_records(OfficeId::for_venue(venue).0, |id, branch| (OfficeId(id), branch))
+    }
+
+    /// Returns the ids and names of the branches that this ledger hosts. `group` is the number of the
+    /// ledger's group.
+    pub fn hosted_branches(&self, group: u32) -> Result<Vec<(OfficeId, String)>, FatalError> {
+        self.read_office_records(group_scope(GROUP_PARTITION_FLAG | group), |id, HostedBranch(name)| {
+            (OfficeId(id), name)
+        })
+    }
+
+    /// Returns the venue's record of an allotment.
+    pub fn allotment(&self, id: AllotmentId) -> Result<Option<Allotment>, FatalError> {
+        self.read_office_record(OfficeId::for_venue(id.partition()).0, id.0)
+    }
+
+    /// Returns all allotments of a performance, including closed ones.
+    pub fn allotments(&self, performance: PerformanceId) -> Result<Vec<Allotment>, FatalError> {
+        self.with_office_table(|rows| rows.allotments(performance))
+    }
+
+    /// Returns the allotments that are still open at a venue's own office, or not yet settled at a branch.
+    pub fn open_allotments(&self, office: OfficeId) -> Result<Vec<(AllotmentId, PerformanceId)>, FatalError> {
+        self.read_office_records(office.0, |id, OpenAllotment(performance)| (AllotmentId(id), performance))
+    }
+
+    /// Returns the data to send to an allotment's branch, or `None` unless the allotment is open.
+    pub fn allotment_grant(&self, id: AllotmentId) -> Result<Option<AllotmentGrant>, FatalError> {
+        let Some(allotment) = self.allotment(id)?.filter(Allotment::is_open) else { return Ok(None) };
+        let Some(sold) = self.performance(allotment.performance)? else { return Ok(None) };
+        let lots = self.allotted_seats(allotment.performance.office(), id)?;
+        let seq = (self.migration_state(id.partition())?.epoch, sold.seq);
+        Ok(Some(AllotmentGrant { allotment, terms: sold.terms, seq, lots }))
+    }
+
+    /// Returns an allotment's seats. A venue's own office has all of them until the allotment is reclaimed; a
+    /// branch has those it can still sell.
+    pub fn allotted_seats(&self, office: OfficeId, id: AllotmentId) -> Result<Vec<AllottedSeat>, FatalError> {
+        Ok(self.read_office_record::<AllottedSeatList>(office.0, id.0)?.unwrap_or_default().0)
+    }
+
+    /// Returns whether a branch has stopped selling an allotment that it accepted. Selling out does not count
+    /// as stopping.
+    pub fn has_stopped_selling(&self, branch: OfficeId, id: AllotmentId) -> Result<bool, FatalError> {
+        Ok(self.read_office_record::<AllottedSeatList>(branch.0, id.0)?.is_none())
+    }
+
+    /// Returns the branch's record of an allotment.
+    pub fn consignment(&self, branch: OfficeId, id: AllotmentId) -> Result<Option<Consignment>, FatalError> {
+        self.read_office_record(branch.0, id.0)
+    }
+
+    /// Returns up to `limit` entries of a branch's sales log for an allotment, starting at entry number
+    /// `first`.
+    pub fn sales_log_entries(
+        &self,
+        branch: OfficeId,
+        id: AllotmentId,
+        first: u32,
+        limit: u32,
+    ) -> Result<Vec<SalesLogEntry>, FatalError> {
+        let mut entries = Vec::new();
+        for number in first..first.saturating_add(limit) {
+            let Some(SalesLogRecord { order, is_void }) =
+                self.read_office_record(branch.0, sales_log_key(id, number))?
+            else {
+                break;
+            };
+            let sold: Option<BranchOrder> = self.read_office_record(branch.0, order.0)?;
+            let sold = sold.ok_or_else(|| FatalError::contradiction(format!("{branch} has lost {order}")))?;
+            entries.push(if is_void {
+                SalesLogEntry::Voided(order)
+            } else {
+                SalesLogEntry::Sold(Box::new(sold.sale))
+            });
+        }
+        Ok(entries)
+    }
+
+    /// Returns an order as an office sees it. A venue's own office sees all of the venue's orders; a branch
+    /// sees only its local record of its own sales.
+    pub fn office_order(&self, office: OfficeId, id: OrderId) -> Result<Option<Order>, FatalError> {
+        if office.is_venue_office() {
+            return if id.partition() == office.venue() { self.order(id) } else { Ok(None) };
+        }
+        let Some(sold) = self.read_office_record::<BranchOrder>(office.0, id.0)? else { return Ok(None) };
+        let Some(consignment) = self.consignment(office, sold.allotment)? else { return Ok(None) };
+        let mut order = sold.sale.to_order(consignment.performance, &consignment.terms);
+        if sold.is_void {
+            order.status = OrderStatus::Cancelled;
+            order.tickets.iter_mut().for_each(|ticket| ticket.status = TicketStatus::Cancelled);
+        }
+        Ok(Some(order))
+    }
+
+    /// Opens the office table. Returns `None` if the database predates that table.
+    pub(crate) fn open_office_table(&self) -> Result<Option<OfficeTable>, FatalError> {
+        match self.state.open_table(self.names.offices()) {
+            Err(TableError::TableDoesNotExist(_)) => Ok(None),
+            table => Ok(Some(table?)),
+        }
+    }
+
+    fn with_office_table<T: Default>(
+        &self,
+        read: impl FnOnce(&OfficeTable) -> Result<T, FatalError>,
+    ) -> Result<T, FatalError> {
+        self.open_office_table()?.map_or_else(|| Ok(T::default()), |rows| read(&rows))
+    }
+
+    fn read_office_record<T: OfficeRecord>(&self, scope: u128, item: u128) -> Result<Option<T>, FatalError> {
+        self.with_office_table(|rows| rows.one(scope, item))
+    }
+
+    fn read_office_records<T: OfficeRecord, U>(
+        &self,
+        scope: u128,
+        told: impl Fn(u128, T) -> U,
+    ) -> Result<Vec<U>, FatalError> {
+        let rows = self.with_office_table(|rows| rows.all(scope))?;
+        Ok(rows.into_iter().map(|(item, row)| told(item, row)).collect())
+    }
+}
+
+type OfficeTable = ReadOnlyTable<&'static PairKey, &'static [u8]>;

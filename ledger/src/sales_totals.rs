@@ -1,0 +1,341 @@
+//! Sales and refund totals of a performance, by day and by price category and concession.
+//!
+//! Apart from the view and hold counters, a [`SalesTotals`] is the sum of each order's contribution
+//! ([`add`](SalesTotals::add)). Changing an order subtracts its old contribution and adds the new one. Counting
+//! can therefore start at any time and proceed in batches while sales continue, and the [audit](crate::audit)
+//! can recompute the totals.
+//!
+//! The totals have one entry per day with a sale or refund, and one per price type. A year of sales takes a
+//! few kilobytes.
+//!
+//! Amounts are in minor units. All values are signed, because an order is subtracted before it is added
+//! again.
+
+mod fast_decoder;
+
+use std::collections::BTreeMap;
+use std::num::NonZeroU64;
+
+pub(crate) use fast_decoder::decode_sales_totals;
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use crate::ids::{COUNTER_MAX, HoldId, OrderId};
+use crate::money::Currency;
+use crate::order::{Order, OrderStatus, PaymentStatus, RefundStatus, TicketStatus};
+
+/// Maximum number of UTC offsets in a [`UtcOffsets`].
+pub const MAX_UTC_OFFSETS: usize = 64;
+
+const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
+
+/// A calendar day in the venue's time zone, as the number of days since 1970-01-01.
+pub type Day = u32;
+
+/// A venue's time zone, as pairs of a start time (in Unix milliseconds) and the UTC offset in seconds that
+/// applies from then on.
+///
+/// Nodes may have different time zone databases. The command that creates a performance's sales totals
+/// therefore carries the offsets, and all replicas use those.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 5)]
+pub struct UtcOffsets(pub Vec<(u64, i32)>);
+
+/// Sales totals of one performance.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 5, fields = 11)]
+pub struct SalesTotals {
+    /// The last order counted so far, or [`ALL_ORDERS_COUNTED`] once all are counted.
+    pub through: OrderId,
+    /// The UTC offsets that assign timestamps to days.
+    pub clock: UtcOffsets,
+    /// Value of the group's id counter when these totals were created. Only holds with a higher counter are
+    /// counted.
+    pub holds_after: u64,
+    /// Number of holds placed since these totals were created.
+    pub holds: i64,
+    /// Number of counted holds that led to a purchase.
+    pub holds_bought: i64,
+    /// Orders that are paid and have valid tickets.
+    pub booked: i64,
+    /// Orders whose payment is pending or may still arrive.
+    pub waiting: i64,
+    /// Orders whose tickets were all cancelled.
+    pub cancelled: i64,
+    /// Refunds that are still pending.
+    pub refunds_under_way: i64,
+    /// Refunds that the gateway rejected.
+    pub refunds_failed: i64,
+    /// Sales by currency. A performance's currency can change over time.
+    pub sales: BTreeMap<Currency, CurrencySales>,
+    /// Number of seat map views. Requires feature level 6.
+    #[stored(since = 6)]
+    #[serde(default)]
+    pub views: Option<NonZeroU64>,
+}
+
+/// Value of [`through`](SalesTotals::through) once all orders are counted.
+pub const ALL_ORDERS_COUNTED: OrderId = OrderId(u128::MAX);
+
+/// Sales in one currency.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 5, fields = 3)]
+pub struct CurrencySales {
+    /// Overall totals.
+    pub sums: MoneyTotals,
+    /// Sales and refunds by day.
+    pub days: BTreeMap<Day, DaySales>,
+    /// Valid tickets, keyed by category index and concession index.
+    pub types: BTreeMap<(u8, u8), TicketTypeSales>,
+}
+
+/// Overall money totals in one currency.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 5, fields = 3)]
+pub struct MoneyTotals {
+    /// Captured amount minus settled and pending refunds.
+    pub net: i64,
+    /// Settled and pending refunds.
+    pub refunded: i64,
+    /// The amount that would be refunded if the seller cancelled every valid ticket.
+    pub at_stake: i64,
+}
+
+/// Sales and refunds on one day.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 5, fields = 4)]
+pub struct DaySales {
+    /// Number of tickets sold that day.
+    pub tickets: i64,
+    /// Number of tickets sold that day that were later cancelled.
+    pub cancelled: i64,
+    /// Amount paid for the tickets sold that day.
+    pub sold: i64,
+    /// Amount refunded that day, regardless of when the tickets were sold.
+    pub refunded: i64,
+}
+
+/// The valid tickets of a price category and concession.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 5, fields = 2)]
+pub struct TicketTypeSales {
+    /// Number of tickets.
+    pub tickets: i64,
+    /// Sum of the tickets' prices, in minor units.
+    pub amount: i64,
+}
+
+impl UtcOffsets {
+    /// Returns the local day that contains `at_ms`.
+    #[must_use]
+    pub fn day(&self, at_ms: u64) -> Day {
+        let later = self.0.partition_point(|(from_ms, _ahead)| *from_ms <= at_ms);
+        // The first offset also applies to earlier times.
+        let ahead_s = self.0.get(later.saturating_sub(1)).map_or(0, |(_from_ms, ahead_s)| *ahead_s);
+        let at_ms = i64::try_from(at_ms).unwrap_or(i64::MAX);
+        let day = at_ms.saturating_add(i64::from(ahead_s) * 1_000).div_euclid(DAY_MS);
+        Day::try_from(day.max(0)).unwrap_or(Day::MAX)
+    }
+
+    /// Returns whether the start times strictly increase and there are at most `MAX_UTC_OFFSETS` of them.
+    pub(crate) fn is_valid(&self) -> bool {
+        self.0.len() <= MAX_UTC_OFFSETS && self.0.is_sorted_by(|(before, _), (after, _)| before < after)
+    }
+}
+
+impl SalesTotals {
+    /// Creates totals in which no order has been counted.
+    #[must_use]
+    pub fn new(clock: UtcOffsets, holds_after: u64) -> Self {
+        Self {
+            through: OrderId(0),
+            clock,
+            holds_after: holds_after & COUNTER_MAX,
+            holds: 0,
+            holds_bought: 0,
+            booked: 0,
+            waiting: 0,
+            cancelled: 0,
+            refunds_under_way: 0,
+            refunds_failed: 0,
+            sales: BTreeMap::new(),
+            views: None,
+        }
+    }
+
+    /// Returns a copy with the order totals reset for a recount. View and hold counts are kept, because they
+    /// cannot be recomputed.
+    #[must_use]
+    pub fn reset_for_recount(&self, clock: UtcOffsets) -> Self {
+        Self { holds: self.holds, views: self.views, ..Self::new(clock, self.holds_after) }
+    }
+
+    /// Returns the number of seat map views.
+    #[must_use]
+    pub fn views(&self) -> u64 {
+        self.views.map_or(0, NonZeroU64::get)
+    }
+
+    /// Returns whether all orders are counted.
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
+        self.through == ALL_ORDERS_COUNTED
+    }
+
+    /// Returns whether `hold` was placed after counting of holds started.
+    pub(crate) const fn counts_hold(&self, hold: HoldId) -> bool {
+        (hold.0 >> 8) as u64 & COUNTER_MAX > self.holds_after
+    }
+
+    /// Adds an order's contribution.
+    pub fn add(&mut self, order: &Order) {
+        self.tally_order(order, 1);
+    }
+
+    /// Subtracts an order's contribution. Pass the order in the state in which it was added.
+    pub fn subtract(&mut self, order: &Order) {
+        self.tally_order(order, -1);
+    }
+
+    fn tally_order(&mut self, order: &Order, sign: i64) {
+        let is_sale = match order.status {
+            OrderStatus::AwaitingPayment | OrderStatus::Lapsed => {
+                self.waiting += sign;
+                return;
+            }
+            OrderStatus::Declined => return,
+            OrderStatus::Unfulfilled => false,
+            OrderStatus::Booked => {
+                self.booked += sign;
+                true
+            }
+            OrderStatus::Cancelled => {
+                self.cancelled += sign;
+                true
+            }
+        };
+        if is_sale && self.counts_hold(order.hold) {
+            self.holds_bought += sign;
+        }
+        for refund in &order.refunds {
+            match refund.status {
+                RefundStatus::Requested => self.refunds_under_way += sign,
+                RefundStatus::Settled | RefundStatus::AtGateway { .. } => {}
+                RefundStatus::Failed { .. } => self.refunds_failed += sign,
+            }
+        }
+        let clock = &self.clock;
+        update_map_entry(&mut self.sales, order.currency, |sales| {
+            sales.tally_order(order, is_sale, clock, sign)
+        });
+    }
+}
+
+impl CurrencySales {
+    /// Adds or subtracts an order, depending on `sign`. `is_sale` is false if the order never had valid
+    /// tickets, so that its payment was only captured and refunded.
+    fn tally_order(&mut self, order: &Order, is_sale: bool, clock: &UtcOffsets, sign: i64) {
+        let is_back = |status: &RefundStatus| status.is_refunded() || *status == RefundStatus::Requested;
+        let refunds = order.refunds.iter().filter(|refund| is_back(&refund.status));
+        for refund in refunds {
+            self.sums.refunded += sign * refund.amount;
+            if is_sale {
+                let day = clock.day(refund.requested_at_ms);
+                update_map_entry(&mut self.days, day, |day| day.refunded += sign * refund.amount);
+            }
+        }
+        let net = order.refundable();
+        self.sums.net += sign * net;
+        if is_sale {
+            let (valid, cancelled) = self.count_tickets(order, sign);
+            self.sums.at_stake += sign * valid.min(net).max(0);
+            update_map_entry(&mut self.days, clock.day(sold_at_ms(order)), |day| {
+                // The cast is safe: an order has at most `TICKETS_PER_ORDER_MAX` tickets.
+                day.tickets += sign * order.tickets.len() as i64;
+                day.cancelled += sign * cancelled;
+                day.sold += sign * order.total;
+            });
+        }
+    }
+
+    /// Updates the totals by price type. Returns the total price of the valid tickets and the number of
+    /// cancelled ones.
+    fn count_tickets(&mut self, order: &Order, sign: i64) -> (i64, i64) {
+        let (mut valid, mut cancelled) = (0, 0);
+        for ticket in &order.tickets {
+            let place = &ticket.place;
+            match ticket.status {
+                TicketStatus::Valid => {
+                    valid += place.price;
+                    // Disputed or charged-back tickets do not grant entry, so leave them out.
+                    if !order.is_blocked() {
+                        update_map_entry(&mut self.types, (place.category, place.concession), |sales| {
+                            sales.tickets += sign;
+                            sales.amount += sign * place.price;
+                        });
+                    }
+                }
+                TicketStatus::Cancelled => cancelled += 1,
+                TicketStatus::Pending => {}
+            }
+        }
+        (valid, cancelled)
+    }
+}
+
+/// Returns the time at which an order's tickets became valid: the capture time, or the order time for a free
+/// order.
+const fn sold_at_ms(order: &Order) -> u64 {
+    match order.payment {
+        PaymentStatus::Captured { at_ms } => at_ms,
+        PaymentStatus::Free
+        | PaymentStatus::Pending
+        | PaymentStatus::ActionRequired { .. }
+        | PaymentStatus::Declined { .. } => order.placed_at_ms,
+    }
+}
+
+/// Updates a map entry and drops it if it is all zero, so that equal totals encode to identical records.
+fn update_map_entry<K: Ord, V: Default + PartialEq>(
+    entries: &mut BTreeMap<K, V>,
+    key: K,
+    change: impl FnOnce(&mut V),
+) {
+    use std::collections::btree_map::Entry;
+    match entries.entry(key) {
+        Entry::Occupied(mut known) => {
+            change(known.get_mut());
+            if *known.get() == V::default() {
+                known.remove();
+            }
+        }
+        Entry::Vacant(unknown) => {
+            let mut value = V::default();
+            change(&mut value);
+            if value != V::default() {
+                unknown.insert(value);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn days_start_at_local_midnight() {
+        const HOUR_MS: u64 = 3_600_000;
+        let utc = UtcOffsets::default();
+        assert_eq!((utc.day(0), utc.day(24 * HOUR_MS - 1), utc.day(24 * HOUR_MS)), (0, 0, 1));
+        // UTC+1, then UTC+2 from hour 100 on.
+        let berlin = UtcOffsets(vec![(10, 3_600), (100 * HOUR_MS, 7_200)]);
+        assert_eq!(berlin.day(0), 0, "the first offset also applies to earlier times");
+        assert_eq!((berlin.day(23 * HOUR_MS - 1), berlin.day(23 * HOUR_MS)), (0, 1));
+        assert_eq!((berlin.day(118 * HOUR_MS - 1), berlin.day(118 * HOUR_MS)), (4, 5));
+        let chicago = UtcOffsets(vec![(0, -21_600)]);
+        assert_eq!((chicago.day(0), chicago.day(30 * HOUR_MS - 1), chicago.day(30 * HOUR_MS)), (0, 0, 1));
+        assert!(berlin.is_valid() && !UtcOffsets(vec![(5, 0), (5, 1)]).is_valid());
+        assert!(!UtcOffsets((0..65).map(|at| (at, 0)).collect()).is_valid());
+    }
+}

@@ -1,0 +1,246 @@
+//! The protocol for joining a cluster.
+//!
+//! The joining node connects to a member and verifies its certificate against the fingerprint in the token.
+//! It sends the token's secret and a description of itself. The member registers it in the directory, and
+//! responds with a node id, the cluster's CA and the shared secrets. The new node then issues its own
+//! certificate. With a box office token, it instead receives the credentials described in
+//! [`confinement`](super::confinement).
+//!
+//! A token is single-use. If the response is lost, the node can retry with the same key (see
+//! [`join_key`](super::join_key)) for one minute, as long as it has not started yet.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use marquee_config::{FailoverMode, Settings};
+use marquee_ledger::RequestKey;
+use marquee_replication::transport::{TrafficKind, TransportError, send_join_request, serve_call};
+use marquee_replication::trust::{JoinSecret, JoinToken};
+use marquee_replication::{Level, NodeId};
+use marquee_state::directory::{
+    Command, DIRECTORY_GROUP, GroupKind, NodeDescription, Outcome, Refusal, TokenHash,
+};
+use marquee_state::keys::{KeyError, KeyFolder};
+use marquee_state::levels;
+use serde::{Deserialize, Serialize};
+
+use super::confinement::{CredentialIssuer, OfficeCredentials, RenewalRequest};
+use super::identity::{ClusterMembership, MembershipFileError};
+use super::join_key::{JoinKey, JoinProof};
+use super::net::ClusterNetwork;
+use super::rpc;
+use crate::replica::{Failure, Replica};
+
+/// Timeout for a join request.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(15);
+
+#[derive(Serialize, Deserialize)]
+struct JoinRequest {
+    secret: JoinSecret,
+    facts: NodeDescription,
+    /// Failover mode of the group that the node founds.
+    #[serde(default)]
+    group: GroupKind,
+    /// Identifies the node when it retries. Versions that use data format 1 neither send nor require it.
+    #[serde(default)]
+    proof: Option<JoinProof>,
+}
+
+#[derive(Serialize, Deserialize)]
+enum JoinResponse {
+    Welcome(Box<MemberCredentials>),
+    Refused(String),
+    Confined(Box<OfficeCredentials>),
+}
+
+#[derive(Serialize, Deserialize)]
+struct MemberCredentials {
+    node: NodeId,
+    authority: String,
+    keys: Vec<(String, Bytes)>,
+    peers: Vec<(NodeId, SocketAddr)>,
+}
+
+/// Error returned when a node fails to join.
+#[derive(Debug, thiserror::Error)]
+pub enum JoinError {
+    /// The member is unreachable or does not belong to the token's cluster.
+    #[error("no response from the member at {address}: {source}")]
+    Transport {
+        /// The member's IP address and port.
+        address: SocketAddr,
+        /// The transport error.
+        source: TransportError,
+    },
+    /// The cluster rejected the node, for the given reason.
+    #[error("the cluster rejected the request: {0}")]
+    Refused(String),
+    /// The response cannot be decoded, probably because of a version mismatch.
+    #[error("cannot decode the member's response; run the same version on both nodes")]
+    Unreadable,
+    /// The data directory already belongs to a cluster or cannot be written.
+    #[error(transparent)]
+    Belonging(#[from] MembershipFileError),
+    /// The shared keys cannot be written.
+    #[error(transparent)]
+    Keys(#[from] KeyError),
+}
+
+/// Joins the token's cluster through the member at `address`, and stores the received credentials in the data
+/// directory.
+///
+/// # Errors
+/// If the node is rejected or gets no response. The data directory is then not a member's. If the response
+/// was lost, the same token and data directory can be used again for one minute.
+pub async fn join(
+    settings: &Settings,
+    facts: NodeDescription,
+    address: SocketAddr,
+    token: &JoinToken,
+) -> Result<ClusterMembership, JoinError> {
+    let folder = &settings.storage.data_dir;
+    if let Some(known) = ClusterMembership::read(folder)? {
+        let (cluster, node) = (known.cluster_name().to_owned(), known.node());
+        return Err(MembershipFileError::Taken { path: folder.clone(), cluster, node }.into());
+    }
+    let group = match settings.node.group {
+        FailoverMode::Shared => GroupKind::Shared,
+        FailoverMode::Solo => GroupKind::Solo,
+    };
+    let newcomer = JoinKey::open(folder)?;
+    let proof = Some(newcomer.sign_token(token));
+    let question = rpc::encode_message(&JoinRequest { secret: token.secret().clone(), facts, group, proof });
+    let answer = send_join_request(address, token.fingerprint(), question, JOIN_TIMEOUT).await;
+    let answer = answer.map_err(|source| JoinError::Transport { address, source })?;
+    let welcome = match rpc::decode_message::<JoinResponse>(&answer).ok_or(JoinError::Unreadable)? {
+        JoinResponse::Welcome(welcome) => welcome,
+        JoinResponse::Confined(outfit) => return outfit.install(folder, &newcomer),
+        JoinResponse::Refused(why) => return Err(JoinError::Refused(why)),
+    };
+    KeyFolder::open(folder)?.import_secrets(&welcome.keys)?;
+    let lifetime = settings.cluster.trust.certificate_lifetime;
+    let belonging =
+        ClusterMembership::join_cluster(folder, &welcome.authority, welcome.node, &welcome.peers, lifetime)?;
+    if let Err(error) = newcomer.delete() {
+        tracing::warn!(%error, "failed to delete the temporary join key; it is no longer needed");
+    }
+    Ok(belonging)
+}
+
+/// Serves join requests, and certificate renewals for confined box offices. Issued certificates are valid for
+/// `lifetime`. A confined node serves neither.
+pub fn serve_join_requests(net: &ClusterNetwork, replica: Replica, keys: KeyFolder, lifetime: Duration) {
+    let (belonging, quic) = (Arc::clone(&net.belonging), Arc::clone(&net.quic));
+    net.switch.on_stream(TrafficKind::Join, move |from, stream| {
+        let (replica, belonging, keys) = (replica.clone(), Arc::clone(&belonging), keys.clone());
+        let quic = Arc::clone(&quic);
+        tokio::spawn(async move {
+            let Some(authority) = belonging.authority() else { return };
+            let issuer = CredentialIssuer { authority, keys: &keys, lifetime };
+            let answered = serve_call(stream, from, |question| async move {
+                if let Some(renewal) = rpc::decode_message::<RenewalRequest>(&question) {
+                    return rpc::encode_message(&issuer.renew(
+                        &replica.context().views.current(),
+                        quic.peer_starts(),
+                        &renewal,
+                    ));
+                }
+                let answer = handle_join_request(&replica, &issuer, &question).await.unwrap_or_else(|why| {
+                    tracing::warn!(why, "rejected a join request");
+                    JoinResponse::Refused(why)
+                });
+                rpc::encode_message(&answer)
+            });
+            if let Err(error) = answered.await {
+                tracing::debug!(%error, "joining node disconnected");
+            }
+        });
+    });
+}
+
+/// Handles a join request. Returns the node's credentials or the reason for rejecting it.
+async fn handle_join_request(
+    replica: &Replica,
+    issuer: &CredentialIssuer<'_>,
+    question: &Bytes,
+) -> Result<JoinResponse, String> {
+    let JoinRequest { secret, facts, group, proof } = rpc::decode_message(question)
+        .ok_or("cannot decode the join request; run the same version on both nodes")?;
+    let (token, name) = (secret.hash(), facts.name.clone());
+    let checked = |proof: JoinProof| {
+        proof
+            .verify(issuer.authority.fingerprint(), &token)
+            .ok_or("the joining node's signature does not match its key")
+    };
+    let newcomer = proof.map(checked).transpose()?;
+    // If the leader does not report its feature level, use the command that every level supports.
+    let level = replica.fetch_group_status(DIRECTORY_GROUP).await.map_or(Level::FIRST, |status| status.level);
+    let answered = match (newcomer.filter(|_key| level >= levels::JOIN_KEYS), facts.clone()) {
+        (Some(key), facts) => {
+            replica.submit_directory(None, Command::JoinWithKey { token, facts, group, key }).await
+        }
+        (None, facts) => {
+            replica
+                .submit_directory(Some(single_use_key(&token, &name)), Command::Join { token, facts, group })
+                .await
+        }
+    };
+    // The request does not state the token's type, so try an unknown token as a box office token.
+    if let (Ok(Err(Refusal::UnknownToken)), Some(key)) = (&answered, newcomer)
+        && level >= levels::BOX_OFFICES
+    {
+        let keys = issuer.derive_office_keys(key, &token).map_err(|error| error.to_string())?;
+        let answered = replica.submit_directory(None, Command::JoinOffice { token, facts, keys }).await;
+        let node = joined_node_id(answered, &name, GroupKind::Solo)?;
+        let outfit = issuer
+            .issue_credentials(node, &keys, peer_addresses(replica, node))
+            .map_err(|error| error.to_string())?;
+        return Ok(JoinResponse::Confined(Box::new(outfit)));
+    }
+    let node = joined_node_id(answered, &name, group)?;
+    Ok(JoinResponse::Welcome(Box::new(MemberCredentials {
+        node,
+        authority: issuer.authority.to_pem().to_string(),
+        keys: issuer.keys.export_secrets().map_err(|error| error.to_string())?,
+        peers: peer_addresses(replica, node),
+    })))
+}
+
+/// Extracts the new node's id from the directory's response, or the reason for the rejection.
+fn joined_node_id(
+    answered: Result<Result<Outcome, Refusal>, Failure>,
+    name: &str,
+    group: GroupKind,
+) -> Result<NodeId, String> {
+    match answered {
+        Ok(Ok(Outcome::Joined(node))) => {
+            tracing::info!(%node, name, group = group.name(), "node joined");
+            Ok(node)
+        }
+        Ok(Ok(Outcome::JoinedBefore(node))) => {
+            tracing::warn!(%node, name, "node repeated its join request; resending the response");
+            Ok(node)
+        }
+        Ok(Ok(Outcome::Done | Outcome::Placed(_) | Outcome::Moving(_))) => {
+            Err("unexpected response from the directory".to_owned())
+        }
+        Ok(Err(refusal)) => Err(refusal.to_string()),
+        Err(Failure::KeyReused) => Err(Refusal::TokenUsed.to_string()),
+        Err(failure) => Err(format!("{failure}; try again in a moment")),
+    }
+}
+
+fn peer_addresses(replica: &Replica, node: NodeId) -> Vec<(NodeId, SocketAddr)> {
+    let view = replica.context().views.current();
+    view.members().filter(|known| known.id != node).map(|known| (known.id, known.facts.quic)).collect()
+}
+
+/// Returns an idempotency key that only succeeds for the first request. Without it, feature level 1 would
+/// admit any later caller with the same token and node name.
+pub fn single_use_key(token: &TokenHash, name: &str) -> RequestKey {
+    let mut id = [0; 16];
+    blake3::Hasher::new().update(b"join").update(token).update(name.as_bytes()).finalize_xof().fill(&mut id);
+    RequestKey { id: u128::from_le_bytes(id), body: u128::from_le_bytes(marquee_state::keys::random_bytes()) }
+}

@@ -1,0 +1,589 @@
+//! The public data cached on every node: the in-memory catalog and directory, filled from local replicas and
+//! from the feed.
+//!
+//! An object may arrive through both paths, in any order. Only a higher version replaces the cached one, so a
+//! lagging replica cannot undo an update from the feed. Local commits are cached before they are answered, so
+//! callers can read their own writes.
+//!
+//! Every commit is published to the feed. A replica also publishes its whole public state each time it is
+//! opened; only then does the feed treat the group's data as complete.
+//!
+//! A replica of a confined box office's group publishes only that box office's venues. A venue may appear in
+//! the replica before the directory update that permits it. The feed then treats the group's data as
+//! incomplete, and all of it is republished when the update arrives.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, OnceLock};
+
+use bytes::Bytes;
+use marquee_ledger::{EventId, HallId, PerformanceId, VenueId};
+use marquee_replication::GroupId;
+use marquee_replication::feed::{
+    EphemeralObject, Feed, FeedKey, FeedObject, FeedSink, FeedState, FeedVersion,
+};
+use marquee_state::accounts::{Revocations, SessionId};
+use marquee_state::catalog::{self, CatalogCache, SeatMap};
+use marquee_state::directory::{self, SharedDirectoryView};
+use marquee_state::machine::{ChangePublisher, PublicChange, PublicSnapshot};
+use marquee_state::reviews::RatingSummary;
+use parking_lot::{Mutex, RwLock};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::sync::watch;
+
+/// Object kinds in the feed. The numbers must never change.
+mod kind {
+    pub(super) const VENUE: u8 = 1;
+    pub(super) const HALL: u8 = 2;
+    pub(super) const SEAT_MAP: u8 = 3;
+    pub(super) const EVENT: u8 = 4;
+    pub(super) const PERFORMANCE: u8 = 5;
+    pub(super) const RATING: u8 = 6;
+    pub(super) const NODE: u8 = 20;
+    pub(super) const GROUP: u8 = 21;
+    pub(super) const PLACEMENT: u8 = 22;
+    pub(super) const SHARDS: u8 = 23;
+    pub(super) const OFFICE: u8 = 24;
+    pub(super) const AVAILABILITY: u8 = 40;
+    pub(super) const SESSION: u8 = 50;
+}
+
+/// A performance's availability.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, serde::Deserialize)]
+pub struct SeatAvailability {
+    /// Number of available seats.
+    pub free: u32,
+    /// Total capacity.
+    pub capacity: u32,
+    /// Whether the performance is still scheduled.
+    pub is_scheduled: bool,
+}
+
+/// Keeps a node's caches of public data up to date, and publishes local commits to the feed.
+pub struct PublicCache {
+    copy: Arc<CatalogCache>,
+    views: Arc<SharedDirectoryView>,
+    revocations: Arc<Revocations>,
+    taken: Mutex<BTreeMap<FeedKey, CachedVersion>>,
+    free: RwLock<BTreeMap<PerformanceId, SeatAvailability>>,
+    feed: OnceLock<Feed>,
+    /// Whether this node leads each group. Only a leader broadcasts its commits.
+    homes: RwLock<BTreeMap<GroupId, bool>>,
+    changed: watch::Sender<u64>,
+    openings: watch::Sender<BTreeMap<GroupId, ReplicaOpened>>,
+    now_ms: Arc<dyn Fn() -> u64 + Send + Sync>,
+}
+
+/// The complete public state of a replica.
+pub struct PublicState<'s> {
+    /// The version to publish the objects with, derived from the index of the replica's last entry.
+    pub stamp: u64,
+    /// All objects except seat maps.
+    pub all: &'s [PublicChange],
+    /// The hall and version of each seat map.
+    pub seat_maps: Vec<(HallId, u32)>,
+    /// Venues that belong to another group but may still have data here.
+    pub away: BTreeSet<u32>,
+}
+
+/// Signals that a replica's complete public state must be published, as after the replica was opened or its
+/// state was replaced.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ReplicaOpened {
+    /// Number of times the replica's complete state has needed publishing.
+    pub count: u64,
+    /// Index of the last entry in the state.
+    pub index: u64,
+}
+
+/// Wraps a draft event in the feed so that older versions cannot decode it. They would otherwise ignore the
+/// unknown draft field and show the event.
+#[derive(Serialize, serde::Deserialize)]
+struct DraftEnvelope {
+    draft: Arc<catalog::Event>,
+}
+
+#[derive(Clone, Copy)]
+struct CachedVersion {
+    version: FeedVersion,
+    group: GroupId,
+    is_gone: bool,
+}
+
+impl PublicCache {
+    /// Creates an instance that has received no data yet.
+    #[must_use]
+    pub fn new(
+        copy: Arc<CatalogCache>,
+        views: Arc<SharedDirectoryView>,
+        revocations: Arc<Revocations>,
+        now_ms: Arc<dyn Fn() -> u64 + Send + Sync>,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            copy,
+            views,
+            revocations,
+            taken: Mutex::default(),
+            free: RwLock::default(),
+            feed: OnceLock::new(),
+            homes: RwLock::default(),
+            changed: watch::Sender::new(0),
+            openings: watch::Sender::default(),
+            now_ms,
+        })
+    }
+
+    /// Connects to the feed. Call it once; a standalone node has no feed.
+    pub fn connect_feed(self: &Arc<Self>, feed: Feed) {
+        feed.subscribe(Arc::clone(self) as Arc<dyn FeedSink>);
+        // A second call is a programming error, but harmless, so it is ignored.
+        let _ = self.feed.set(feed);
+    }
+
+    /// Returns the feed, if connected.
+    #[must_use]
+    pub fn feed(&self) -> Option<&Feed> {
+        self.feed.get()
+    }
+
+    /// Records whether this node is a group's leader.
+    pub fn set_leader(&self, group: GroupId, is_home: bool) {
+        self.homes.write().insert(group, is_home);
+        if let Some(feed) = self.feed.get() {
+            feed.set_leader(group, is_home);
+        }
+    }
+
+    /// Subscribes to cache updates.
+    #[must_use]
+    pub fn changes(&self) -> watch::Receiver<u64> {
+        self.changed.subscribe()
+    }
+
+    /// Returns a version of a hall's seat map, if the feed has it.
+    #[must_use]
+    pub fn seat_map(&self, hall: HallId, version: u32) -> Option<SeatMap> {
+        let object = self.feed.get()?.object(&seat_map_key(hall, version))?;
+        decode(object.body.as_ref()?)
+    }
+
+    /// Returns a receiver that changes whenever a local replica's complete state must be published, as after
+    /// it is opened or replaced.
+    #[must_use]
+    pub fn watch_replica_opens(&self) -> watch::Receiver<BTreeMap<GroupId, ReplicaOpened>> {
+        self.openings.subscribe()
+    }
+
+    /// Publishes a replica's complete public state to the feed. Seat maps are immutable, so those already in
+    /// the feed are not read again.
+    ///
+    /// # Errors
+    /// Any error from `read_map`.
+    pub fn publish_all<E>(
+        &self,
+        group: GroupId,
+        told: PublicState<'_>,
+        read_map: impl Fn(HallId, u32) -> Result<Option<SeatMap>, E>,
+    ) -> Result<(), E> {
+        let Some(feed) = self.feed.get() else { return Ok(()) };
+        let PublicState { stamp, all, seat_maps, away } = told;
+        let head = feed_version(stamp);
+        let object = |key, body| FeedObject { key, group, version: head, body: Some(body) };
+        let objects =
+            all.iter().filter_map(|change| Some(object(key_for_change(change)?, encode_change(change)?)));
+        let mut state = FeedState { head, objects: objects.collect(), kept: Vec::new() };
+        // Keep the objects of venues that left this group. They were not deleted, and the new group's updates
+        // are on their way.
+        let ours: Vec<FeedKey> = {
+            let taken = self.taken.lock();
+            let ours =
+                taken.iter().filter(|(key, taken)| taken.group == group && belongs_to_venues(key, &away));
+            ours.map(|(key, _taken)| key.clone()).collect()
+        };
+        state.kept.extend(ours.into_iter().filter(|key| {
+            feed.object(key).is_some_and(|object| object.group == group && object.body.is_some())
+        }));
+        for (hall, version) in seat_maps {
+            let key = seat_map_key(hall, version);
+            if feed.object(&key).is_some_and(|object| object.body.is_some()) {
+                state.kept.push(key);
+            } else if let Some(map) = read_map(hall, version)? {
+                state.objects.push(object(key, encode(&map)));
+            }
+        }
+        if state.objects.iter().all(|object| self.may_publish(group, &object.key)) {
+            feed.replace_all(group, state, self.is_leader(group));
+        }
+        Ok(())
+    }
+
+    /// Returns a performance's availability, as last published by its home node.
+    #[must_use]
+    pub fn availability(&self, performance: PerformanceId) -> Option<SeatAvailability> {
+        self.free.read().get(&performance).copied()
+    }
+
+    /// Publishes a performance's availability to all nodes. `term` and `seq` order the updates.
+    pub fn publish_availability(
+        &self,
+        group: GroupId,
+        performance: PerformanceId,
+        term: u64,
+        seq: u64,
+        free: SeatAvailability,
+    ) {
+        if !self.may_publish(group, &feed_key(kind::PERFORMANCE, performance.0)) {
+            return;
+        }
+        self.free.write().insert(performance, free);
+        if let Some(feed) = self.feed.get() {
+            let key = feed_key(kind::AVAILABILITY, performance.0);
+            feed.publish_ephemeral(group, key, (term, seq), encode(&free));
+        }
+    }
+
+    /// Returns whether a group may publish an object. A confined box office trusts its own group, because its
+    /// directory may be stale.
+    fn may_publish(&self, group: GroupId, key: &FeedKey) -> bool {
+        self.feed.get().is_some_and(|feed| feed.node().0 == group.0)
+            || self
+                .views
+                .current()
+                .office_of(group)
+                .is_none_or(|office| belongs_to_venues(key, &office.venues))
+    }
+
+    /// Triggers republishing of a local replica's complete public state.
+    fn request_republish(&self, group: GroupId) {
+        self.openings.send_modify(|openings| {
+            if let Some(opening) = openings.get_mut(&group) {
+                opening.count += 1;
+            }
+        });
+    }
+
+    fn is_leader(&self, group: GroupId) -> bool {
+        self.homes.read().get(&group).copied().unwrap_or(false)
+    }
+
+    /// Caches the changes whose version is higher than the known one, or equal to it if `or_equal` is set.
+    fn apply_newer(
+        &self,
+        group: GroupId,
+        changes: Vec<(FeedKey, FeedVersion, PublicChange)>,
+        or_equal: bool,
+    ) {
+        let mut directory = Vec::new();
+        let mut catalog = Vec::new();
+        {
+            let mut taken = self.taken.lock();
+            for (key, version, change) in changes {
+                let known = taken.get(&key).map(|known| known.version);
+                if known.is_some_and(|known| known > version || (known == version && !or_equal)) {
+                    continue;
+                }
+                taken.insert(key, CachedVersion { version, group, is_gone: is_deletion(&change) });
+                match change {
+                    PublicChange::Catalog(change) => catalog.push(change),
+                    PublicChange::Directory(change) => directory.push(change),
+                    PublicChange::SessionEnded { .. } => {}
+                }
+            }
+            // Publish while holding the lock, so that higher versions are published last.
+            self.copy.publish(catalog.into_iter().filter(|change| {
+                !matches!(change, catalog::Change::SeatMap(..) | catalog::Change::SeatMapGone(..))
+            }));
+            self.views.apply_changes(&directory);
+        }
+        for change in &directory {
+            if let directory::Change::Office(office) = change {
+                self.request_republish(office.group());
+            }
+        }
+        self.changed.send_modify(|generation| *generation += 1);
+    }
+}
+
+impl ChangePublisher for PublicCache {
+    fn opened(&self, group: GroupId, opened: PublicSnapshot) {
+        let PublicSnapshot { index, stamp, all, away } = opened;
+        let versioned = |change: PublicChange| Some((key_for_change(&change)?, feed_version(stamp), change));
+        let mut changes: Vec<_> = all.into_iter().filter_map(versioned).collect();
+        changes.retain(|(key, ..)| self.may_publish(group, key));
+        // Objects that the group no longer has were deleted while this node was not following it.
+        let gone: Vec<FeedKey> = {
+            let here: BTreeSet<_> = changes.iter().map(|(key, ..)| key.clone()).collect();
+            let taken = self.taken.lock();
+            let ours = taken.iter().filter(|(_, taken)| taken.group == group && !taken.is_gone);
+            let gone = ours.filter(|(key, taken)| {
+                key.kind != kind::SEAT_MAP
+                    && taken.version < feed_version(stamp)
+                    && !here.contains(*key)
+                    // A moved venue is published by its new group, whose stamps may be lower than this
+                    // group's.
+                    && !belongs_to_venues(key, &away)
+            });
+            gone.map(|(key, _)| key.clone()).collect()
+        };
+        changes.extend(gone.into_iter().filter_map(|key| {
+            let change = decode_change(&key, None)?;
+            Some((key, feed_version(stamp), change))
+        }));
+        self.apply_newer(group, changes, true);
+        if let Some(feed) = self.feed.get() {
+            feed.mark_state_replaced(group);
+        }
+        self.openings.send_modify(|openings| {
+            let count = openings.get(&group).map_or(0, |opening| opening.count) + 1;
+            openings.insert(group, ReplicaOpened { count, index });
+        });
+    }
+
+    fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>) {
+        let head = feed_version(changes.last().map_or(0, |(index, _)| *index));
+        for (_, change) in &changes {
+            if let PublicChange::SessionEnded { session, until_ms } = change
+                && let Some(feed) = self.feed.get()
+                && self.is_leader(group)
+            {
+                feed.publish_ephemeral(
+                    group,
+                    feed_key(kind::SESSION, session.0),
+                    (*until_ms, 0),
+                    encode(until_ms),
+                );
+            }
+        }
+        let versioned = |(index, change): (u64, PublicChange)| {
+            Some((key_for_change(&change)?, feed_version(index), change))
+        };
+        let changes = dedup_keep_last(changes.into_iter().filter_map(versioned).collect());
+        let (changes, foreign): (Vec<_>, Vec<_>) =
+            changes.into_iter().partition(|(key, ..)| self.may_publish(group, key));
+        if let Some((key, ..)) = foreign.first() {
+            tracing::warn!(%group, ?key, "withheld a box office's change: it does not belong to one of its known venues");
+            if let Some(feed) = self.feed.get() {
+                feed.mark_state_replaced(group);
+            }
+            self.request_republish(group);
+        }
+        if changes.is_empty() {
+            return;
+        }
+        self.publish(group, head, &changes);
+        self.apply_newer(group, changes, false);
+    }
+}
+
+impl PublicCache {
+    fn publish(&self, group: GroupId, head: FeedVersion, changes: &[(FeedKey, FeedVersion, PublicChange)]) {
+        let Some(feed) = self.feed.get() else { return };
+        let object = |(key, version, change): &(FeedKey, FeedVersion, PublicChange)| FeedObject {
+            key: key.clone(),
+            group,
+            version: *version,
+            body: encode_change(change),
+        };
+        feed.publish(group, head, changes.iter().map(object).collect(), self.is_leader(group));
+    }
+}
+
+impl FeedSink for PublicCache {
+    fn take(&self, objects: &[FeedObject]) {
+        let mut by_group: BTreeMap<GroupId, Vec<_>> = BTreeMap::new();
+        for object in objects {
+            match decode_change(&object.key, object.body.as_ref()) {
+                Some(change) => {
+                    let changes = by_group.entry(object.group).or_default();
+                    changes.push((object.key.clone(), object.version, change));
+                }
+                None => tracing::debug!(key = ?object.key, "failed to decode a feed object"),
+            }
+        }
+        for (group, changes) in by_group {
+            self.apply_newer(group, changes, false);
+        }
+    }
+
+    fn take_fleeting(&self, objects: &[EphemeralObject]) {
+        for EphemeralObject { key, body, .. } in objects {
+            match (key.kind, id_from_key(key)) {
+                (kind::AVAILABILITY, Some(performance)) => {
+                    if let Some(free) = decode(body) {
+                        self.free.write().insert(PerformanceId(performance), free);
+                    }
+                }
+                (kind::SESSION, Some(session)) => {
+                    if let Some(until_ms) = decode(body) {
+                        self.revocations.add(SessionId(session), until_ms, (self.now_ms)());
+                    }
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Keeps only the last change of each object, preserving order. Several commands in one entry may change the
+/// same object, and they all share the entry's version.
+fn dedup_keep_last(
+    mut changes: Vec<(FeedKey, FeedVersion, PublicChange)>,
+) -> Vec<(FeedKey, FeedVersion, PublicChange)> {
+    tracing::trace!(target: "probe", record_changed_twice_in_entry = {
+        changes.iter().map(|(key, version, _)| (key, version)).collect::<BTreeSet<_>>().len() < changes.len()
+    });
+    let mut seen = BTreeSet::new();
+    changes.reverse();
+    changes.retain(|(key, ..)| seen.insert(key.clone()));
+    changes.reverse();
+    changes
+}
+
+fn feed_version(index: u64) -> FeedVersion {
+    FeedVersion { epoch: 0, index }
+}
+
+/// Returns whether an object belongs to one of `venues`.
+fn belongs_to_venues(key: &FeedKey, venues: &BTreeSet<u32>) -> bool {
+    let is_venues = matches!(key.kind, kind::VENUE | kind::HALL | kind::SEAT_MAP | kind::PERFORMANCE);
+    let id = key.id.get(..16).and_then(|id| id.try_into().ok()).map(u128::from_be_bytes);
+    is_venues && id.is_some_and(|id| venues.contains(&PerformanceId(id).partition()))
+}
+
+fn feed_key(kind: u8, id: u128) -> FeedKey {
+    FeedKey { kind, id: Bytes::copy_from_slice(&id.to_be_bytes()) }
+}
+
+fn seat_map_key(hall: HallId, version: u32) -> FeedKey {
+    let mut id = hall.0.to_be_bytes().to_vec();
+    id.extend_from_slice(&version.to_be_bytes());
+    FeedKey { kind: kind::SEAT_MAP, id: id.into() }
+}
+
+fn id_from_key(key: &FeedKey) -> Option<u128> {
+    Some(u128::from_be_bytes(key.id.as_ref().try_into().ok()?))
+}
+
+fn key_for_change(change: &PublicChange) -> Option<FeedKey> {
+    use catalog::Change as Of;
+    Some(match change {
+        PublicChange::Catalog(change) => match change {
+            Of::Venue(venue) => feed_key(kind::VENUE, venue.id.0),
+            Of::VenueGone(id) => feed_key(kind::VENUE, id.0),
+            Of::Hall(hall) => feed_key(kind::HALL, hall.id.0),
+            Of::HallGone(id) => feed_key(kind::HALL, id.0),
+            Of::SeatMap(hall, version, _) | Of::SeatMapGone(hall, version) => seat_map_key(*hall, *version),
+            Of::Event(event) => feed_key(kind::EVENT, event.id.0),
+            Of::EventGone(id) => feed_key(kind::EVENT, id.0),
+            Of::Performance(performance) => feed_key(kind::PERFORMANCE, performance.id.0),
+            Of::PerformanceGone(id) => feed_key(kind::PERFORMANCE, id.0),
+            Of::Rating(event, _) => feed_key(kind::RATING, event.0),
+        },
+        PublicChange::Directory(change) => match change {
+            directory::Change::Node(node) => feed_key(kind::NODE, u128::from(node.id.0)),
+            directory::Change::Group(group) => feed_key(kind::GROUP, u128::from(group.id.0)),
+            directory::Change::Placement(placement) => feed_key(kind::PLACEMENT, u128::from(placement.venue)),
+            directory::Change::Office(office) => feed_key(kind::OFFICE, u128::from(office.node.0)),
+            directory::Change::Shards(_) => feed_key(kind::SHARDS, 0),
+        },
+        PublicChange::SessionEnded { .. } => return None,
+    })
+}
+
+fn is_deletion(change: &PublicChange) -> bool {
+    use catalog::Change as Of;
+    match change {
+        PublicChange::Catalog(change) => match change {
+            Of::VenueGone(_)
+            | Of::HallGone(_)
+            | Of::SeatMapGone(..)
+            | Of::EventGone(_)
+            | Of::PerformanceGone(_) => true,
+            Of::Venue(_)
+            | Of::Hall(_)
+            | Of::SeatMap(..)
+            | Of::Event(_)
+            | Of::Performance(_)
+            | Of::Rating(..) => false,
+        },
+        PublicChange::Directory(_) | PublicChange::SessionEnded { .. } => false,
+    }
+}
+
+fn encode_change(change: &PublicChange) -> Option<Bytes> {
+    use catalog::Change as Of;
+    match change {
+        PublicChange::Catalog(change) => match change {
+            Of::Venue(venue) => Some(encode(&**venue)),
+            Of::Hall(hall) => Some(encode(&**hall)),
+            Of::SeatMap(_, _, map) => Some(encode(&**map)),
+            Of::Event(event) if event.is_draft() => Some(encode(&DraftEnvelope { draft: Arc::clone(event) })),
+            Of::Event(event) => Some(encode(&**event)),
+            Of::Performance(performance) => Some(encode(&**performance)),
+            Of::Rating(_, summary) => Some(encode(summary)),
+            Of::VenueGone(_)
+            | Of::HallGone(_)
+            | Of::SeatMapGone(..)
+            | Of::EventGone(_)
+            | Of::PerformanceGone(_) => None,
+        },
+        PublicChange::Directory(change) => Some(match change {
+            directory::Change::Node(node) => encode(&**node),
+            directory::Change::Group(group) => encode(&**group),
+            directory::Change::Placement(placement) => encode(placement),
+            directory::Change::Office(office) => encode(&**office),
+            directory::Change::Shards(shards) => encode(&**shards),
+        }),
+        PublicChange::SessionEnded { .. } => None,
+    }
+}
+
+/// Decodes a feed object into a change. Returns `None` if it is malformed or of an unknown kind.
+fn decode_change(key: &FeedKey, body: Option<&Bytes>) -> Option<PublicChange> {
+    use catalog::Change as Of;
+    let catalog = |change| Some(PublicChange::Catalog(change));
+    let directory = |change| Some(PublicChange::Directory(change));
+    match (key.kind, body) {
+        (kind::VENUE, Some(body)) => catalog(Of::Venue(Arc::new(decode(body)?))),
+        (kind::VENUE, None) => catalog(Of::VenueGone(VenueId(id_from_key(key)?))),
+        (kind::HALL, Some(body)) => catalog(Of::Hall(Arc::new(decode(body)?))),
+        (kind::HALL, None) => catalog(Of::HallGone(HallId(id_from_key(key)?))),
+        // Seat maps are not decoded here. They stay in the feed's store until requested.
+        (kind::SEAT_MAP, _) => {
+            let (hall, version) = key.id.split_at_checked(16)?;
+            let hall = HallId(u128::from_be_bytes(hall.try_into().ok()?));
+            catalog(Of::SeatMapGone(hall, u32::from_be_bytes(version.try_into().ok()?)))
+        }
+        (kind::EVENT, Some(body)) => {
+            let draft = || decode(body).map(|DraftEnvelope { draft }| draft);
+            catalog(Of::Event(decode(body).or_else(draft)?))
+        }
+        (kind::EVENT, None) => catalog(Of::EventGone(EventId(id_from_key(key)?))),
+        (kind::PERFORMANCE, Some(body)) => catalog(Of::Performance(Arc::new(decode(body)?))),
+        (kind::PERFORMANCE, None) => catalog(Of::PerformanceGone(PerformanceId(id_from_key(key)?))),
+        (kind::RATING, Some(body)) => catalog(Of::Rating(EventId(id_from_key(key)?), decode(body)?)),
+        (kind::RATING, None) => catalog(Of::Rating(EventId(id_from_key(key)?), RatingSummary::default())),
+        (kind::NODE, Some(body)) => directory(directory::Change::Node(Arc::new(decode(body)?))),
+        (kind::GROUP, Some(body)) => directory(directory::Change::Group(Arc::new(decode(body)?))),
+        (kind::PLACEMENT, Some(body)) => directory(directory::Change::Placement(decode(body)?)),
+        (kind::OFFICE, Some(body)) => directory(directory::Change::Office(Arc::new(decode(body)?))),
+        (kind::SHARDS, Some(body)) => directory(directory::Change::Shards(Arc::new(decode(body)?))),
+        (_, _) => None,
+    }
+}
+
+/// Encodes with named fields, so that different versions can read each other's objects.
+#[expect(
+    clippy::expect_used,
+    reason = "writing to memory cannot fail, and objects have no maps of unknown length"
+)]
+fn encode<T: Serialize>(object: &T) -> Bytes {
+    rmp_serde::to_vec_named(object).expect("encoding an object cannot fail").into()
+}
+
+fn decode<T: DeserializeOwned>(body: &Bytes) -> Option<T> {
+    rmp_serde::from_slice(body).ok()
+}

@@ -1,0 +1,85 @@
+use marquee_ledger::AccountId;
+use marquee_replication::NodeId;
+use marquee_state::catalog::VenueKind;
+use marquee_state::catalog::entity::{EntityMetadata, Venue, VenueDetails};
+use marquee_state::directory::{DIRECTORY_GROUP, GroupKind, GroupRecord};
+
+use super::*;
+
+fn group_change(replicas: &[u64]) -> PublicChange {
+    let replicas: Vec<NodeId> = replicas.iter().copied().map(NodeId).collect();
+    let record = GroupRecord { id: GroupId(3), kind: GroupKind::Shared, preferred: replicas[0], replicas };
+    PublicChange::Directory(directory::Change::Group(Arc::new(record)))
+}
+
+#[test]
+fn last_change_in_an_entry_wins() {
+    let views = Arc::<SharedDirectoryView>::default();
+    let spread = PublicCache::new(Arc::default(), Arc::clone(&views), Arc::default(), Arc::new(|| 0));
+    let replicas = || views.current().replicas(GroupId(3)).to_vec();
+
+    spread.committed(
+        DIRECTORY_GROUP,
+        vec![(7, group_change(&[3])), (7, group_change(&[3, 1])), (7, group_change(&[4, 3]))],
+    );
+    assert_eq!(replicas(), [NodeId(4), NodeId(3)]);
+
+    // A lagging replica does not undo newer data.
+    spread.committed(DIRECTORY_GROUP, vec![(6, group_change(&[3]))]);
+    assert_eq!(replicas(), [NodeId(4), NodeId(3)]);
+}
+
+fn venue_change(id: VenueId, name: &str) -> PublicChange {
+    let facts = VenueDetails {
+        name: name.to_owned(),
+        kind: VenueKind::Theater,
+        address: String::new(),
+        city: "Oakland".to_owned(),
+        region: String::new(),
+        country: "US".to_owned(),
+        zip: String::new(),
+        point: None,
+        time_zone: "UTC".to_owned(),
+    };
+    let stamp = EntityMetadata { version: 1, created_ms: 0, updated_ms: 0, owner: AccountId(1), key: None };
+    PublicChange::Catalog(catalog::Change::Venue(Arc::new(Venue { id, stamp, facts, pictures: Vec::new() })))
+}
+
+#[test]
+fn moved_venue_is_not_treated_as_deleted() {
+    let copy = Arc::<CatalogCache>::default();
+    let spread = PublicCache::new(Arc::clone(&copy), Arc::default(), Arc::default(), Arc::new(|| 0));
+    let id = VenueId::from_parts(1, 7, 1);
+    let (before, after) = (GroupId(2), GroupId(3));
+    spread.committed(before, vec![(20, venue_change(id, "Fox"))]);
+
+    // This node was down while the venue moved. It first gets a much later snapshot of the old group. The new
+    // group's update, which has a lower stamp, arrives afterwards.
+    let moved = PublicSnapshot { index: 90, stamp: 90, all: Vec::new(), away: BTreeSet::from([7]) };
+    spread.opened(before, moved);
+    assert!(copy.read().venue(id).is_some(), "the venue should still be listed");
+    spread.committed(after, vec![(31, venue_change(id, "Fox Theater"))]);
+    assert_eq!(copy.read().venue(id).unwrap().facts.name, "Fox Theater");
+
+    // A venue that really was deleted is removed.
+    spread.opened(after, PublicSnapshot { index: 95, stamp: 95, ..PublicSnapshot::default() });
+    assert!(copy.read().venue(id).is_none());
+}
+
+#[test]
+fn earlier_versions_cannot_decode_a_draft() {
+    use catalog::entity::EventDetails;
+    use catalog::presentation::EventPresentation;
+    use catalog::publication::{DraftState, PreviewKey};
+
+    for draft in [None, Some(DraftState { preview: PreviewKey::random(), publish_at_ms: None })] {
+        let stamp =
+            EntityMetadata { version: 1, created_ms: 0, updated_ms: 0, owner: AccountId(1), key: None };
+        let showcase = EventPresentation { draft, ..EventPresentation::default() };
+        let event = catalog::Event { id: EventId(7), stamp, facts: EventDetails::default(), showcase };
+        let change = PublicChange::Catalog(catalog::Change::Event(Arc::new(event)));
+        let body = encode_change(&change).unwrap();
+        assert_eq!(decode::<catalog::Event>(&body).is_some(), draft.is_none());
+        assert_eq!(decode_change(&feed_key(kind::EVENT, 7), Some(&body)), Some(change));
+    }
+}

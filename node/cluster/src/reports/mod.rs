@@ -1,0 +1,14 @@
+//! Reports for organizers, read from a group's ledger: order search, revenue and sales statistics.
+//!
+//! Reports scan the ledger's tables in key order, in chunks, and write nothing. A search stops after
+//! [`MAX_SCANNED_ORDERS`] orders and returns a cursor.
+
+pub mod order_rate;
+pub mod order_search;
+pub mod revenue;
+pub mod sales;
+
+/// Maximum number of orders that one request scans.
+pub const MAX_SCANNED_ORDERS: usize = 20_000;
+/// Number of orders read at a time.
+const SCAN_BATCH_SIZE: usize = 500;

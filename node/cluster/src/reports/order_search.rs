@@ -1,0 +1,188 @@
+//! Paginated listing and keyword search of the orders of performances.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::layout::Layout;
+use marquee_ledger::read::Reader;
+use marquee_ledger::{BookingNumber, HallId, Order, OrderId, PerformanceId};
+use marquee_search::fold::fold;
+use serde::{Deserialize, Serialize};
+
+use super::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE};
+use crate::replica::Failure;
+
+/// Pagination cursor: a performance and the last order scanned in it.
+pub type OrderCursor = (PerformanceId, OrderId);
+
+/// The cursor value that starts a search at a performance's first order.
+pub const START_CURSOR: OrderId = OrderId(0);
+
+/// An order search request.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OrderSearchQuery {
+    /// The performances to search, in this order.
+    pub performances: Vec<PerformanceId>,
+    /// In the first performance, start after this order.
+    pub after: OrderId,
+    /// Keywords that must all appear in the order's number, names, e-mail addresses or seat labels.
+    pub words: Keywords,
+    /// Maximum number of orders to return.
+    pub limit: usize,
+}
+
+/// Normalized search keywords.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Keywords(Vec<String>);
+
+/// One page of matching orders.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct OrderSearchPage {
+    /// Sorted by performance, then by the time they were placed.
+    pub orders: Vec<Order>,
+    /// Cursor for the next page, if the scan stopped early.
+    pub next: Option<OrderCursor>,
+}
+
+impl Keywords {
+    /// Normalizes `text` and splits it into keywords.
+    #[must_use]
+    pub fn new(text: &str) -> Self {
+        Self(fold(text).split(' ').filter(|word| !word.is_empty()).map(str::to_owned).collect())
+    }
+
+    /// Returns whether there are no keywords.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns whether `text` contains every keyword. Keywords of one or two characters must match a whole
+    /// word: they denote a row or seat, and would otherwise match almost any order number.
+    #[must_use]
+    pub fn matches(&self, text: &str) -> bool {
+        self.0.iter().all(|word| match word.chars().count() {
+            0..=2 => text.split(' ').any(|whole| whole == word),
+            _longer => text.contains(word.as_str()),
+        })
+    }
+}
+
+/// Returns one page of matching orders.
+///
+/// # Errors
+/// If reading the state fails.
+pub fn search_orders(ledger: &Reader<'_>, wish: &OrderSearchQuery) -> Result<OrderSearchPage, Failure> {
+    let mut found = OrderSearchPage::default();
+    let mut halls = SeatLabelCache::default();
+    let mut looked = 0;
+    let mut after = wish.after;
+    for performance in &wish.performances {
+        loop {
+            // Read one extra order to detect whether there is a next page.
+            let chunk =
+                if wish.words.0.is_empty() { (wish.limit + 1).min(SCAN_BATCH_SIZE) } else { SCAN_BATCH_SIZE };
+            let orders = ledger.performance_orders(*performance, Some(after), chunk)?;
+            let is_end = orders.len() < chunk;
+            for order in orders {
+                if found.orders.len() == wish.limit || looked == MAX_SCANNED_ORDERS {
+                    found.next = Some((*performance, after));
+                    return Ok(found);
+                }
+                looked += 1;
+                after = order.id;
+                if wish.words.0.is_empty() || wish.words.matches(&halls.searchable_text(ledger, &order)?) {
+                    found.orders.push(order);
+                }
+            }
+            if is_end {
+                break;
+            }
+        }
+        after = START_CURSOR;
+    }
+    Ok(found)
+}
+
+/// Cache of normalized seat and area labels, loaded on first use for each hall.
+#[derive(Default)]
+struct SeatLabelCache {
+    terms: BTreeMap<PerformanceId, Option<(HallId, u32)>>,
+    halls: BTreeMap<(HallId, u32), HallLabels>,
+}
+
+#[derive(Default)]
+struct HallLabels {
+    seats: Vec<String>,
+    areas: Vec<String>,
+}
+
+impl SeatLabelCache {
+    /// Returns the searchable text of an order.
+    fn searchable_text(&mut self, ledger: &Reader<'_>, order: &Order) -> Result<String, Failure> {
+        let given = order.tickets.iter().flat_map(|ticket| {
+            let holder = ticket.gift.as_ref().map(|gift| &gift.holder);
+            holder.into_iter().chain(&ticket.offered)
+        });
+        let people = std::iter::once(&order.buyer).chain(given);
+        let mut text = order.id.to_string().replace('_', " ");
+        text.push(' ');
+        text.push_str(&fold(&BookingNumber::from(order.id).to_string()));
+        for person in people {
+            text.push(' ');
+            text.push_str(&fold(&format!("{} {}", person.email, person.name)));
+        }
+        if let Some(names) = self.labels_for(ledger, order.performance)? {
+            for ticket in &order.tickets {
+                let name = match ticket.place.place {
+                    SeatOrArea::Seat(seat) => names.seats.get(seat as usize),
+                    SeatOrArea::Area(area) => names.areas.get(usize::from(area)),
+                };
+                text.push(' ');
+                text.push_str(name.map_or("", String::as_str));
+            }
+        }
+        Ok(text)
+    }
+
+    fn labels_for(
+        &mut self,
+        ledger: &Reader<'_>,
+        performance: PerformanceId,
+    ) -> Result<Option<&HallLabels>, Failure> {
+        let hall = match self.terms.get(&performance) {
+            Some(known) => *known,
+            None => {
+                let sold = ledger.performance(performance)?;
+                let hall = sold.map(|sold| (sold.terms.hall, sold.terms.layout_version));
+                self.terms.insert(performance, hall);
+                hall
+            }
+        };
+        let Some(hall) = hall else { return Ok(None) };
+        Ok(Some(match self.halls.entry(hall) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(unknown) => {
+                let layout = ledger.layout(hall.0, hall.1)?;
+                unknown.insert(layout.as_ref().map(HallLabels::new).unwrap_or_default())
+            }
+        }))
+    }
+}
+
+impl HallLabels {
+    fn new(layout: &Layout) -> Self {
+        let section = |index: u16| layout.sections.get(usize::from(index)).map_or("", String::as_str);
+        let seats = layout.rows.iter().flat_map(|row| {
+            let before = fold(&format!("{} row {}", section(row.section), row.label));
+            let row_label = fold(&row.label);
+            row.seats.iter().map(move |seat| {
+                let seat = fold(&seat.label);
+                // Match `C12` and `C 12` as well as `seat 12`.
+                format!("{before} seat {seat} {row_label}{seat}")
+            })
+        });
+        Self { seats: seats.collect(), areas: layout.areas.iter().map(|area| fold(&area.name)).collect() }
+    }
+}

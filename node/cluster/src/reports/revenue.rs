@@ -1,0 +1,280 @@
+//! Revenue and order totals.
+
+use std::collections::BTreeMap;
+
+use marquee_ledger::order::{OrderStatus, RefundStatus};
+use marquee_ledger::read::Reader;
+use marquee_ledger::{Currency, Order, OrderId, PerformanceId, SalesTotals};
+use serde::{Deserialize, Serialize};
+
+use super::SCAN_BATCH_SIZE;
+use crate::replica::Failure;
+
+/// Revenue and order totals of one or more performances.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RevenueTotals {
+    /// Number of paid orders with valid tickets.
+    pub booked: u64,
+    /// Number of valid tickets.
+    pub tickets: u64,
+    /// Number of orders with a pending payment.
+    pub waiting: u64,
+    /// Number of orders whose tickets were all cancelled.
+    pub cancelled: u64,
+    /// Number of refunds pending at the gateway.
+    pub refunds_under_way: u64,
+    /// Number of refunds that the gateway rejected.
+    pub refunds_failed: u64,
+    /// Amounts by currency. A performance may have been sold in several currencies.
+    pub money: BTreeMap<Currency, RevenueAmounts>,
+    /// Valid tickets by price category index. Meaningful only for a single performance.
+    pub categories: BTreeMap<u8, CategoryRevenue>,
+}
+
+/// Amounts of one currency, in minor units.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RevenueAmounts {
+    /// Net revenue: captured payments minus completed and pending refunds.
+    pub net: i64,
+    /// Completed and pending refunds.
+    pub refunded: i64,
+    /// The amount to refund if the seller cancels every valid ticket.
+    pub at_stake: i64,
+}
+
+/// Totals of the valid tickets in one price category.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct CategoryRevenue {
+    /// Number of tickets.
+    pub tickets: u64,
+    /// Sum of their prices, in minor units of the order's currency.
+    pub amount: i64,
+}
+
+impl RevenueTotals {
+    /// Adds an order.
+    pub fn add(&mut self, order: &Order) {
+        match order.status {
+            OrderStatus::AwaitingPayment | OrderStatus::Lapsed => self.waiting += 1,
+            OrderStatus::Booked => self.booked += 1,
+            OrderStatus::Cancelled => self.cancelled += 1,
+            OrderStatus::Declined | OrderStatus::Unfulfilled => {}
+        }
+        let sums = self.money.entry(order.currency).or_default();
+        sums.net += order.refundable();
+        for refund in &order.refunds {
+            match refund.status {
+                RefundStatus::Requested => {
+                    self.refunds_under_way += 1;
+                    sums.refunded += refund.amount;
+                }
+                RefundStatus::Settled => sums.refunded += refund.amount,
+                RefundStatus::Failed { .. } => self.refunds_failed += 1,
+                RefundStatus::AtGateway { .. } if refund.status.is_refunded() => {
+                    sums.refunded += refund.amount
+                }
+                RefundStatus::AtGateway { .. } => {}
+            }
+        }
+        let mut valid = 0;
+        for (_index, ticket) in order.valid_tickets() {
+            let category = self.categories.entry(ticket.place.category).or_default();
+            category.tickets += 1;
+            category.amount += ticket.place.price;
+            self.tickets += 1;
+            valid += ticket.place.price;
+        }
+        sums.at_stake += seller_refund_amount(order, valid);
+    }
+
+    /// Adds the ledger's counters for a performance.
+    pub fn add_sales_totals(&mut self, turnover: &SalesTotals) {
+        // Counts are never negative once the ledger has counted all of the performance's orders.
+        let number = |count: i64| u64::try_from(count).unwrap_or(0);
+        self.booked += number(turnover.booked);
+        self.waiting += number(turnover.waiting);
+        self.cancelled += number(turnover.cancelled);
+        self.refunds_under_way += number(turnover.refunds_under_way);
+        self.refunds_failed += number(turnover.refunds_failed);
+        for (currency, sales) in &turnover.sales {
+            let sums = self.money.entry(*currency).or_default();
+            sums.net += sales.sums.net;
+            sums.refunded += sales.sums.refunded;
+            sums.at_stake += sales.sums.at_stake;
+            for ((category, _concession), sold) in &sales.types {
+                let category = self.categories.entry(*category).or_default();
+                category.tickets += number(sold.tickets);
+                category.amount += sold.amount;
+                self.tickets += number(sold.tickets);
+            }
+        }
+    }
+
+    /// Adds the totals of `other`.
+    pub fn merge(&mut self, other: &Self) {
+        self.booked += other.booked;
+        self.tickets += other.tickets;
+        self.waiting += other.waiting;
+        self.cancelled += other.cancelled;
+        self.refunds_under_way += other.refunds_under_way;
+        self.refunds_failed += other.refunds_failed;
+        for (currency, sums) in &other.money {
+            let known = self.money.entry(*currency).or_default();
+            known.net += sums.net;
+            known.refunded += sums.refunded;
+            known.at_stake += sums.at_stake;
+        }
+        for (category, takings) in &other.categories {
+            let known = self.categories.entry(*category).or_default();
+            known.tickets += takings.tickets;
+            known.amount += takings.amount;
+        }
+    }
+}
+
+/// Returns the refund if the seller cancels valid tickets worth `price`: the full price, capped at the
+/// order's unrefunded amount.
+#[must_use]
+pub fn seller_refund_amount(order: &Order, price: i64) -> i64 {
+    price.min(order.refundable()).max(0)
+}
+
+/// Returns the totals of the performances. Uses the ledger's counters where they are complete, and scans the
+/// orders otherwise.
+///
+/// # Errors
+/// If reading the state fails.
+pub fn compute_revenue(
+    ledger: &Reader<'_>,
+    performances: &[PerformanceId],
+) -> Result<RevenueTotals, Failure> {
+    let mut takings = RevenueTotals::default();
+    for performance in performances {
+        match ledger.sales_totals(*performance)?.filter(SalesTotals::is_complete) {
+            Some(turnover) => takings.add_sales_totals(&turnover),
+            None => for_each_order(ledger, *performance, |order| takings.add(order))?,
+        }
+    }
+    Ok(takings)
+}
+
+/// Calls `show` for every order of a performance.
+///
+/// # Errors
+/// If reading the state fails.
+pub fn for_each_order(
+    ledger: &Reader<'_>,
+    performance: PerformanceId,
+    mut show: impl FnMut(&Order),
+) -> Result<(), Failure> {
+    let mut after = OrderId(0);
+    loop {
+        let orders = ledger.performance_orders(performance, Some(after), SCAN_BATCH_SIZE)?;
+        orders.iter().for_each(&mut show);
+        let Some(last) = orders.last().filter(|_last| orders.len() == SCAN_BATCH_SIZE) else { return Ok(()) };
+        after = last.id;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection};
+    use marquee_ledger::layout::{Layout, Row, Seat, SeatKind};
+    use marquee_ledger::order::Buyer;
+    use marquee_ledger::sales_totals::UtcOffsets;
+    use marquee_ledger::terms::{Price, RefundPolicy, Terms};
+    use marquee_ledger::{Command, EventId, HallId, Outcome, Request};
+
+    use super::*;
+    use crate::replica::Replica;
+
+    const PERFORMANCE: PerformanceId = PerformanceId::from_parts(2, 1, 2);
+
+    async fn submit_command(replica: &Replica, command: Command) -> Outcome {
+        replica.submit_ledger(Request { key: None, command }).await.unwrap().result.unwrap()
+    }
+
+    async fn buy(replica: &Replica, seats: &[u32]) -> (OrderId, i64) {
+        let secret = Secret(7);
+        let selection = Selection::Seats(seats.iter().map(|seat| (*seat, 0)).collect());
+        let hold = HoldRequest { performance: PERFORMANCE, holder: Holder::Guest(1), selection, secret };
+        let email = "ann@example.org".to_owned();
+        let buyer = Buyer { account: None, email, name: String::new(), language: String::new() };
+        let payment = PaymentChoice {
+            gateway: "sandbox".to_owned(),
+            method: String::new(),
+            return_url: String::new(),
+            seller: String::new(),
+        };
+        let bought = submit_command(replica, Command::Buy { hold, buyer, payment }).await;
+        let Outcome::Ordered { order, total, .. } = bought else { panic!("{bought:?}") };
+        (order, total.amount)
+    }
+
+    async fn pay(replica: &Replica, (order, amount): (OrderId, i64)) {
+        let result = PaymentResult::Captured { intent: "pi".to_owned(), amount };
+        submit_command(replica, Command::SettlePayment { order, result }).await;
+    }
+
+    #[tokio::test]
+    async fn ledger_counters_match_a_scan_of_the_orders() {
+        let (replica, _store) = Replica::in_memory().await;
+        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
+        let hall = HallId::from_parts(1, 1, 1);
+        let seat = |label: u32| Seat {
+            label: label.to_string(),
+            category: u8::from(label > 4),
+            kind: SeatKind::Standard,
+            apart: false,
+        };
+        let layout = Layout {
+            sections: vec!["S".to_owned()],
+            categories: vec!["A".to_owned(), "B".to_owned()],
+            rows: vec![Row { section: 0, label: "1".to_owned(), rank: 0, seats: (1..9).map(seat).collect() }],
+            areas: Vec::new(),
+            sight: None,
+        };
+        submit_command(&replica, Command::DefineLayout { hall, version: 1, layout }).await;
+        let day_ms = 86_400_000;
+        let starts_at_ms = replica.now_ms() + 9 * day_ms;
+        let terms = Terms {
+            event: EventId::from_parts(3, 1, 3),
+            hall,
+            layout_version: 1,
+            starts_at_ms,
+            on_sale_from_ms: 0,
+            on_sale_until_ms: starts_at_ms,
+            currency: "EUR".parse().unwrap(),
+            concessions: vec!["adult".to_owned()],
+            prices: (0..2).map(|category| Price { category, concession: 0, amount: 1_000 }).collect(),
+            refund: RefundPolicy { until_ms_before: day_ms, share_basis_points: 5_000, halves_up: false },
+            ticket_limit: 0,
+            hold_ms: 60_000,
+            extension_ms: 0,
+            payment_ms: 60_000,
+            occupancy: None,
+        };
+        submit_command(&replica, Command::OpenPerformance { performance: PERFORMANCE, terms }).await;
+        pay(&replica, buy(&replica, &[0, 5]).await).await;
+        let given_back = buy(&replica, &[1, 2]).await;
+        pay(&replica, given_back).await;
+        let ground = marquee_ledger::command::CancellingParty::Buyer;
+        let (order, tickets) = (given_back.0, vec![given_back.0.ticket(0)]);
+        let cancel = Command::CancelTickets { order, tickets, ground, reason: String::new(), by: None };
+        submit_command(&replica, cancel).await;
+        buy(&replica, &[3]).await;
+
+        let state = replica.snapshot().unwrap();
+        let by_orders = compute_revenue(&state.ledger().unwrap(), &[PERFORMANCE]).unwrap();
+        assert_eq!((by_orders.booked, by_orders.tickets, by_orders.waiting), (2, 3, 1));
+        let begin =
+            Command::CountTurnover { performance: PERFORMANCE, clock: UtcOffsets::default(), limit: 9 };
+        submit_command(&replica, begin).await;
+        let state = replica.snapshot().unwrap();
+        assert!(state.ledger().unwrap().sales_totals(PERFORMANCE).unwrap().unwrap().is_complete());
+        assert_eq!(compute_revenue(&state.ledger().unwrap(), &[PERFORMANCE]).unwrap(), by_orders);
+    }
+}

@@ -1,0 +1,116 @@
+//! Runs commands and queries on this node's replicas.
+
+use bytes::Bytes;
+use marquee_replication::NodeId;
+
+use super::queries::{Found, Query};
+use super::rpc::Reply;
+use crate::replica::{Failure, Replica};
+
+/// A replica's reply to [`RpcRequest::Reconcile`](super::rpc::RpcRequest::Reconcile) when it resolved a
+/// divergence.
+pub(crate) const DIVERGENCE_RESOLVED_REPLY: &[u8] = b"decided";
+const NO_DIVERGENCE_REPLY: &[u8] = b"nothing to decide";
+
+/// Proposes an encoded command, if the replica exists and is the leader.
+pub async fn handle_command(replica: Option<&Replica>, command: Bytes) -> Reply {
+    let Some(replica) = replica else { return not_leader_reply(None) };
+    match replica.propose_forwarded(command).await {
+        Ok(answer) => match rmp_serde::to_vec(&answer) {
+            Ok(answer) => Reply::Answer(answer.into()),
+            Err(error) => Reply::Failed(error.to_string()),
+        },
+        Err(failure) => failure_reply(replica, &failure),
+    }
+}
+
+/// Applies an operator's decision that node `right` has the correct state after a divergence.
+#[must_use]
+pub fn handle_reconcile(replica: Option<&Replica>, right: NodeId) -> Reply {
+    let Some(replica) = replica else { return not_leader_reply(None) };
+    let was_open = replica.group().resolve_divergence(right);
+    tracing::warn!(group = %replica.id(), %right, was_open, "operator selected the node with the correct state");
+    Reply::Answer(Bytes::from_static(if was_open { DIVERGENCE_RESOLVED_REPLY } else { NO_DIVERGENCE_REPLY }))
+}
+
+/// Simulates the loss of a box office, using a copy of the replica's data for `venue`.
+pub async fn handle_drill(replica: Option<&Replica>, venue: u32) -> Reply {
+    let Some(replica) = replica else { return not_leader_reply(None) };
+    match crate::migration::drill::run_drill(replica.clone(), venue).await {
+        Ok(played) => Reply::Answer(crate::rpc::encode_message(&played)),
+        Err(why) => Reply::Failed(why),
+    }
+}
+
+/// Answers a query, if the replica exists and is the leader. Any replica answers `CopyStatus`.
+pub async fn handle_query(replica: Option<&Replica>, query: Query) -> Reply {
+    let Some(replica) = replica else { return not_leader_reply(None) };
+    if let Query::GroupStatus = query {
+        // No read barrier: operators need the status of a leader that has lost its quorum.
+        return if replica.is_leader() {
+            Reply::Found(Found::GroupStatus(Box::new(replica.status())))
+        } else {
+            not_leader_reply(Some(replica))
+        };
+    }
+    if let Query::CopyStatus = query {
+        // The caller wants this replica's local state, even without a leader.
+        return match replica.run_query(query) {
+            Ok(found) => Reply::Found(found),
+            Err(failure) => failure_reply(replica, &failure),
+        };
+    }
+    if let Err(failure) = replica.read_barrier().await {
+        return failure_reply(replica, &failure);
+    }
+    if is_venue_in_other_group(replica, &query) {
+        return Reply::Moved;
+    }
+    let found = if query.reads_many() {
+        let reader = replica.clone();
+        let read = tokio::task::spawn_blocking(move || reader.run_query(query)).await;
+        read.unwrap_or(Err(Failure::Stopping))
+    } else {
+        replica.run_query(query)
+    };
+    match found {
+        Ok(found) => Reply::Found(found),
+        Err(failure) => failure_reply(replica, &failure),
+    }
+}
+
+/// Returns whether the directory places a queried venue in another group. The caller's directory may be
+/// stale, so it must get a redirect rather than "not found".
+fn is_venue_in_other_group(replica: &Replica, query: &Query) -> bool {
+    let view = replica.context().views.current();
+    let is_away = |venue: &u32| {
+        let placement = view.placements().get(venue);
+        placement.is_some_and(|placement| placement.group != replica.id())
+    };
+    query.sold().iter().any(is_away)
+}
+
+/// Returns a redirect to the leader, as far as the replica knows it.
+#[must_use]
+pub fn not_leader_reply(replica: Option<&Replica>) -> Reply {
+    let view = replica.map(|replica| *replica.watch_leader().borrow()).unwrap_or_default();
+    Reply::NotHome { home: view.home, term: view.term }
+}
+
+/// Converts a replica's failure into the reply for the caller.
+#[must_use]
+pub fn failure_reply(replica: &Replica, failure: &Failure) -> Reply {
+    match failure {
+        Failure::Overloaded => Reply::Overloaded,
+        Failure::Moved { .. } => Reply::Moved,
+        Failure::OutcomeUnknown => Reply::Unknown,
+        Failure::TooLarge => Reply::TooLarge,
+        // The caller should retry: another replica may take over, or the clock check may finish shortly.
+        Failure::Untimed | Failure::Stopping | Failure::NotHome { .. } => not_leader_reply(Some(replica)),
+        Failure::KeyReused
+        | Failure::Confined
+        | Failure::TooNew { .. }
+        | Failure::Broken(_)
+        | Failure::Store(_) => Reply::Failed(failure.to_string()),
+    }
+}

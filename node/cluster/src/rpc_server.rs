@@ -1,0 +1,90 @@
+//! Serves RPC requests from other nodes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use marquee_replication::transport::{Dispatcher, DuplexStream, TrafficKind, Transport, TransportError};
+use marquee_replication::{GroupId, NodeId};
+use marquee_state::directory::SharedDirectoryView;
+use tokio::sync::Semaphore;
+
+use super::admission;
+use super::leader_client::{LocalHandler, RpcResponse};
+use super::rpc::{self, Envelope, Reply, RpcRequest};
+use crate::replica::Failure;
+
+/// Maximum concurrent requests. Further ones are dropped, and their senders try another node.
+const MAX_CONCURRENT_REQUESTS: usize = 8_192;
+/// Upper bound on the timeout that a sender may request.
+const MAX_REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Filters a peer's request: returns the request to run, or `None` to reject it.
+type RequestFilter = dyn Fn(NodeId, GroupId, RpcRequest) -> Option<RpcRequest> + Send + Sync;
+
+/// Serves all requests unfiltered. For transports without certificates, where no node is confined.
+pub fn serve(switch: &Dispatcher, local: Arc<dyn LocalHandler>) {
+    serve_with_filter(switch, local, Arc::new(|_from, _group, request| Some(request)));
+}
+
+/// Serves requests, filtering those from confined box offices through [`admission`].
+pub fn serve_with_admission(
+    switch: &Dispatcher,
+    local: Arc<dyn LocalHandler>,
+    transport: Arc<dyn Transport>,
+    views: Arc<SharedDirectoryView>,
+) {
+    let gate = move |from, group, request| match transport.is_confined(from) {
+        true => admission::admit_request(&views.current(), from, group, request),
+        false => Some(request),
+    };
+    serve_with_filter(switch, local, Arc::new(gate));
+}
+
+fn serve_with_filter(switch: &Dispatcher, local: Arc<dyn LocalHandler>, gate: Arc<RequestFilter>) {
+    let places = Arc::new(Semaphore::new(MAX_CONCURRENT_REQUESTS));
+    switch.on_stream(TrafficKind::Forward, move |from, stream| {
+        let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
+            tracing::warn!(%from, "rejected a peer request: too many concurrent requests");
+            return;
+        };
+        let (local, gate) = (Arc::clone(&local), Arc::clone(&gate));
+        tokio::spawn(async move {
+            if let Err(error) = handle_stream(&*local, &*gate, from, stream).await {
+                tracing::debug!(%from, %error, "stream of a peer request failed");
+            }
+            drop(place);
+        });
+    });
+}
+
+async fn handle_stream(
+    local: &dyn LocalHandler,
+    gate: &RequestFilter,
+    from: NodeId,
+    mut stream: DuplexStream,
+) -> Result<(), TransportError> {
+    let frame: Option<Bytes> = stream.receiver.receive().await?;
+    let Some(Envelope { group, wait_ms, request }) = frame.as_ref().and_then(rpc::decode_message) else {
+        tracing::debug!(%from, "rejected a peer request: cannot decode it");
+        return Ok(());
+    };
+    let Some(request) = gate(from, group, request) else {
+        tracing::warn!(%from, %group, "rejected a peer request: not permitted for a confined box office");
+        stream.sender.send(rpc::encode_message(&Reply::Failed(Failure::Confined.to_string()))).await?;
+        return stream.sender.finish();
+    };
+    let wait = Duration::from_millis(wait_ms).min(MAX_REQUEST_TIMEOUT);
+    // On timeout the sender has stopped waiting. A command already in the log is still applied.
+    let Ok(RpcResponse { reply, rest }) = tokio::time::timeout(wait, local.run(group, request)).await else {
+        return Ok(());
+    };
+    let is_open = reply.has_more_frames();
+    stream.sender.send(rpc::encode_message(&reply)).await?;
+    if let Some(mut rest) = rest.filter(|_rest| is_open) {
+        while let Some(frame) = rest.receive().await? {
+            stream.sender.send(frame).await?;
+        }
+    }
+    stream.sender.finish()
+}

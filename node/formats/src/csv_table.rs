@@ -1,0 +1,777 @@
+//! Import and export of performances as CSV (RFC 4180): a header row, then one row per performance.
+//!
+//! | column | contents | required |
+//! |---|---|---|
+//! | `event` | key, id or title of one of your events | yes |
+//! | `hall` | key, id or name of one of your halls, or the name of a venue with one hall | yes |
+//! | `read_start_time` | local time at the venue: `2026-12-05T19:30`; add the UTC offset if it is ambiguous | yes |
+//! | `date`, `time` | the start in two columns | |
+//! | `status` | rows marked `cancelled`, `postponed` or `sold out` are skipped | |
+//! | `currency` | ISO 4217 code | |
+//! | `prices` | `stalls=45.00; stalls/child=20.00; floor=30.00`: price category, concession unless `adult`, amount; or one amount for all seats | |
+//! | `key` | your own identifier for the performance; defaults to a combination of event, hall and start | |
+//! | `id` | the performance id from an export; prevents duplicates | |
+//! | `doors_minutes` | minutes before the start at which the doors open | |
+//! | `on_sale_days` | days before the start at which the sale begins; by default it begins immediately | |
+//! | `ticket_limit` | maximum tickets per customer; 0 for no limit | |
+//! | `refund_until_hours`, `refund_percent` | cancellation deadline in hours before the start, and the percentage refunded | |
+//! | `accessibility` | accessibility services: `captions; sign_language` | |
+//! | `formats` | screening formats: `3D; original; subtitled` | |
+//! | `image` | URL of the event's image | |
+//! | `shares_hall` | `yes` to allow an overlap with other performances in the hall, which is otherwise rejected | |
+//! | `on_sale_from` | start of the sale, as local time at the venue; overrides `on_sale_days` | |
+//!
+//! Columns may be in any order. Their names are case-insensitive, and some have aliases ([`COLUMN_ALIASES`]).
+//! Unknown columns are ignored with a note. The delimiter is a comma, or a semicolon, tab or pipe if the
+//! header row has more of those. As in spreadsheet exports, title lines may precede the header and empty
+//! lines may appear anywhere.
+//!
+//! Times are parsed leniently ([`datetime`]). The order of day and month in `2/6/2027` is inferred from other
+//! rows or else from the venue's country, and is reported in a note.
+//!
+//! Values without a column come from the import parameters. Without prices, the terms of the event's last
+//! performance in the hall apply.
+
+mod header;
+mod start_time;
+
+use std::collections::BTreeSet;
+
+use csv::{ReaderBuilder, StringRecord, Trim};
+use marquee_ledger::PerformanceId;
+use marquee_search::fold::fold;
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::validation::FieldFault;
+use marquee_state::quoted::QuotedText;
+
+pub use self::header::COLUMN_ALIASES;
+pub(crate) use self::header::has_header_row;
+use self::header::{
+    DATE_COLUMN, STATUS_COLUMN, TIME_COLUMN, check_header, find_header_row, map_columns, split_currency,
+};
+use self::start_time::StartTimeCells;
+use super::amount::{format_decimal, parse_minor_units};
+use crate::datetime::{self, ConventionDetector, DateTimeConventions};
+use crate::file_format::ImportParams;
+use crate::forms::TermsForm;
+use crate::forms::amount::{
+    currency_from_prices, currency_from_word, normalize_currency_code, parse_amount_with_code,
+};
+use crate::forms::terms::{PriceForm, RefundPolicyForm};
+use crate::import::builder::{
+    FilePosition, ImportBuilder, ImportContext, ParsedPerformance, format_local_time,
+};
+use crate::import::{CheckedImport, Diagnostic};
+use crate::numbers;
+use crate::sale_status::SkipReason;
+
+/// Column names in export order.
+pub const COLUMNS: [&str; 16] = [
+    "id",
+    "key",
+    "event",
+    "hall",
+    "starts_at",
+    "doors_minutes",
+    "on_sale_days",
+    "currency",
+    "prices",
+    "ticket_limit",
+    "refund_until_hours",
+    "refund_percent",
+    "accessibility",
+    "shares_hall",
+    "on_sale_from",
+    "formats",
+];
+/// The ticket type of a price that names none.
+const DEFAULT_CONCESSION: &str = "adult";
+/// Words that mark a totals row when they are its first non-empty cell, in lowercase and without accents.
+const TOTALS_ROW_WORDS: [&str; 6] = ["total", "totals", "sum", "summe", "gesamt", "suma"];
+
+/// Parses a CSV file of performances.
+///
+/// # Errors
+/// Returns all errors, each with its line number and column name.
+pub fn read(
+    text: &str,
+    file: &str,
+    given: &ImportParams,
+    reader: ImportContext<'_>,
+) -> Result<CheckedImport, Vec<Diagnostic>> {
+    let mut intake = ImportBuilder::new(reader, file);
+    let (skipped, separator) = find_header_row(text);
+    let text = &text[text.split_inclusive('\n').take(skipped).map(str::len).sum::<usize>()..];
+    let above = skipped as u64;
+    let lines = || {
+        let mut lines = ReaderBuilder::new();
+        lines.delimiter(separator).trim(Trim::All).flexible(true).from_reader(text.as_bytes())
+    };
+    let names = match lines().headers() {
+        Ok(names) => names.clone(),
+        Err(error) => {
+            intake.add_error(&file_position(1, ""), format!("invalid CSV: {error}"));
+            return intake.finish();
+        }
+    };
+    let header = map_columns(&names, above, &mut intake);
+    if !check_header(&header, above, given, &mut intake) {
+        return intake.finish();
+    }
+    let prices = names.iter().zip(&header).find(|(_name, ours)| *ours == "prices");
+    let unit = prices.and_then(|(name, _ours)| split_currency(name)).map(|(_name, unit)| unit);
+    // Long tables repeat the header row on every page.
+    let is_performance = |record: &StringRecord| !record.iter().all(str::is_empty) && *record != names;
+    let mut table = CsvParser {
+        given,
+        header,
+        unit,
+        hand: ConventionDetector::default(),
+        only: [None, None],
+        told: BTreeSet::new(),
+        statuses: BTreeSet::new(),
+    };
+    table.prescan_rows(lines().records().filter_map(Result::ok).filter(is_performance));
+    let mut is_empty = true;
+    for line in lines().records() {
+        match line {
+            Ok(record) if !is_performance(&record) => continue,
+            Ok(record) => table.read_row(&record, above + record_line_number(&record, text), &mut intake),
+            Err(error) => {
+                let at = error.position().map_or(1, csv::Position::line);
+                intake.add_error(&file_position(above + at, ""), format!("invalid CSV row: {error}"));
+            }
+        }
+        is_empty = false;
+        if intake.is_at_error_limit() {
+            break;
+        }
+    }
+    if is_empty {
+        intake.add_note(&file_position(above + 1, ""), "there is no performance below the header row");
+    }
+    intake.finish()
+}
+
+/// Returns the line on which a record starts. The `csv` crate reports the end of the previous record as the
+/// position, so this adds the empty lines in between.
+fn record_line_number(record: &StringRecord, text: &str) -> u64 {
+    let Some(position) = record.position() else { return 1 };
+    let rest = usize::try_from(position.byte()).ok().and_then(|at| text.get(at..)).unwrap_or_default();
+    let ends = rest.bytes().take_while(|byte| matches!(byte, b'\r' | b'\n'));
+    position.line() + ends.filter(|byte| *byte == b'\n').count() as u64
+}
+
+fn file_position(line: u64, field: &str) -> FilePosition {
+    FilePosition { line: usize::try_from(line).unwrap_or(usize::MAX), column: 1, field: field.to_owned() }
+}
+
+/// Parser state, including the information inferred across rows.
+struct CsvParser<'t> {
+    given: &'t ImportParams,
+    header: Vec<String>,
+    /// The currency code or symbol in the header of the price column.
+    unit: Option<String>,
+    /// The date and time conventions seen in the file.
+    hand: ConventionDetector,
+    /// The event name and the hall name, each set only if all rows agree on it.
+    only: [Option<String>; 2],
+    /// Topics already reported, so that they are not repeated for every row.
+    told: BTreeSet<&'static str>,
+    /// Normalized values of the status column that already have a note saying that their rows are imported.
+    /// The limit on notes bounds the size of this set.
+    statuses: BTreeSet<String>,
+}
+
+impl CsvParser<'_> {
+    fn prescan_rows(&mut self, records: impl Iterator<Item = StringRecord>) {
+        let mut named = [BTreeSet::new(), BTreeSet::new()];
+        for record in records {
+            if self.is_totals_row(&record) {
+                continue;
+            }
+            for (names, column) in named.iter_mut().zip(["event", "hall"]) {
+                let name = self.field(&record, column);
+                let name =
+                    if column == "event" { SkipReason::strip_from_title(name) } else { name.to_owned() };
+                // Two names are enough to know that there is more than one.
+                if !name.is_empty() && names.len() < 2 {
+                    names.insert(name);
+                }
+            }
+            self.hand.add_sample(&self.start_cells(&record).combined_text());
+            // Sample only the date of the sale start. A time such as 00:00 would suggest a 24-hour clock, and
+            // a show at 7:30 would then be read as a morning show.
+            if let Some((day, _has_time)) = datetime::leading_date(self.field(&record, "on_sale_from")) {
+                self.hand.add_sample(&day);
+            }
+        }
+        self.only = named.map(|names| if names.len() == 1 { names.into_iter().next() } else { None });
+    }
+
+    fn read_row(&mut self, record: &StringRecord, at: u64, intake: &mut ImportBuilder<'_>) {
+        let (fields, columns) = (record.len(), self.header.len());
+        let status = self.field(record, STATUS_COLUMN);
+        if self.is_totals_row(record) {
+            intake.add_note(&file_position(at, ""), "skipped a totals row");
+        } else if fields != columns {
+            let hint = if fields > columns {
+                ": put quotes around values that contain a comma or a semicolon"
+            } else {
+                ""
+            };
+            intake.add_error(
+                &file_position(at, ""),
+                format!("has {fields} fields, but the header row has {columns}{hint}"),
+            );
+        } else if let Some(why) = self.find_status_marker(record, intake) {
+            let title = SkipReason::strip_from_title(self.field(record, "event"));
+            self.note_skipped_row(record, &title, &file_position(at, "event"), why, intake);
+        } else if let Some(why) = SkipReason::from_status(status) {
+            self.note_skipped_row(
+                record,
+                self.field(record, "event"),
+                &file_position(at, STATUS_COLUMN),
+                why,
+                intake,
+            );
+        } else {
+            if !status.is_empty() && intake.has_room_for_notes() && self.statuses.insert(fold(status)) {
+                let words = "is imported, like every status except cancelled, postponed and sold out";
+                intake.add_note(&file_position(at, STATUS_COLUMN), format!("{} {words}", QuotedText(status)));
+            }
+            self.read_performance(record, at, intake);
+        }
+    }
+
+    fn is_totals_row(&self, record: &StringRecord) -> bool {
+        let first = record.iter().find(|field| !field.is_empty()).unwrap_or_default();
+        TOTALS_ROW_WORDS.contains(&fold(first).as_str())
+            && datetime::leading_date(&self.start_cells(record).combined_text()).is_none()
+    }
+
+    /// Returns the status marker in a row's title, unless it is part of the event's real title.
+    fn find_status_marker(
+        &self,
+        record: &StringRecord,
+        intake: &mut ImportBuilder<'_>,
+    ) -> Option<SkipReason> {
+        let title = self.field(record, "event");
+        let why =
+            SkipReason::find_in_title(title).filter(|_why| intake.resolve_event_by_title(title).is_err())?;
+        let given = self.given.event.as_deref().and_then(|given| intake.resolve_event(given).ok());
+        given
+            .is_none_or(|given| SkipReason::find_in_title(&intake.event_facts(given).title) != Some(why))
+            .then_some(why)
+    }
+
+    fn note_skipped_row(
+        &mut self,
+        record: &StringRecord,
+        title: &str,
+        told_at: &FilePosition,
+        why: SkipReason,
+        intake: &mut ImportBuilder<'_>,
+    ) {
+        let at = told_at.line as u64;
+        let (event, hall) =
+            (self.resolve_event(title, at, intake).ok(), self.resolve_hall(record, at, intake).ok());
+        let named = ["id", "key"]
+            .into_iter()
+            .find_map(|name| intake.find_scheduled_performance(self.field(record, name)));
+        let on_sale = named.or_else(|| {
+            let start =
+                self.normalize_date_time(&self.start_cells(record).combined_text(), hall?, at, intake);
+            intake.performance_at(event?, hall?, &start)
+        });
+        let words = why.skip_message(event.map_or(title, |event| &intake.event_facts(event).title), on_sale);
+        intake.add_note(told_at, words);
+    }
+
+    fn start_cells<'r>(&self, record: &'r StringRecord) -> StartTimeCells<'r> {
+        let [start, date, time] =
+            ["starts_at", DATE_COLUMN, TIME_COLUMN].map(|name| self.field(record, name));
+        StartTimeCells { start, date, time: self.has_column(TIME_COLUMN).then_some(time) }
+    }
+
+    /// Returns a row's start as normalized by [`Self::normalize_date_time`], or an error message.
+    fn read_start_time(
+        &mut self,
+        record: &StringRecord,
+        hall: usize,
+        at: u64,
+        intake: &mut ImportBuilder<'_>,
+    ) -> Result<String, String> {
+        let cells = self.start_cells(record);
+        if let Some(words) = cells.validation_error(self.hand, intake.time_zone(hall)) {
+            return Err(words);
+        }
+        if cells.overrides_time_column() && self.told.insert("two times") {
+            let (start, time) = (QuotedText(cells.start), QuotedText(self.field(record, TIME_COLUMN)));
+            intake.add_note(
+                &file_position(at, TIME_COLUMN),
+                format!("the start is {start}, so {time} is ignored; the same applies to similar rows"),
+            );
+        }
+        Ok(self.normalize_date_time(&cells.combined_text(), hall, at, intake))
+    }
+
+    fn read_performance(&mut self, record: &StringRecord, at: u64, intake: &mut ImportBuilder<'_>) {
+        let mut wrong: Vec<(&str, String)> = Vec::new();
+        let mut need = |name: &'static str, found: Result<usize, String>| {
+            found.map_err(|words| wrong.push((name, words))).ok()
+        };
+        let event = need("event", self.resolve_event(self.field(record, "event"), at, intake));
+        let hall = need("hall", self.resolve_hall(record, at, intake));
+        let terms = self.read_terms((record, at), event.zip(hall), &mut wrong, intake);
+        let id = self.field(record, "id");
+        let known = (!id.is_empty()).then(|| id.parse::<PerformanceId>());
+        if matches!(known, Some(Err(_))) {
+            wrong.push(("id", format!("{} is not a performance id: leave it empty", QuotedText(id))));
+        }
+        let doors_minutes = self.read_integer(record, "doors_minutes", &mut wrong);
+        let on_sale_days = self.read_integer(record, "on_sale_days", &mut wrong);
+        let starts_at = hall.map(|hall| self.read_start_time(record, hall, at, intake));
+        let starts_at =
+            starts_at.and_then(|read| read.map_err(|words| wrong.push(("starts_at", words))).ok());
+        if let (Some(event), Some(hall), Some(terms), Some(starts_at)) = (event, hall, terms, starts_at) {
+            intake.add_image_url(event, self.field(record, "image"));
+            let on_sale_from = Some(self.field(record, "on_sale_from")).filter(|from| !from.is_empty());
+            let on_sale_from = on_sale_from.map(|from| self.normalize_date_time(from, hall, at, intake));
+            let wanted = ParsedPerformance {
+                id: known.and_then(Result::ok),
+                key: Some(self.field(record, "key").to_owned()).filter(|key| !key.is_empty()),
+                event,
+                hall,
+                starts_at,
+                doors_minutes,
+                on_sale_days,
+                on_sale_from,
+                terms,
+            };
+            if let Err(faults) = intake.add_performance(wanted) {
+                for fault in faults {
+                    // Do not also report an unparsable value as missing.
+                    let column = column_for_error(&fault);
+                    if !wrong.iter().any(|(name, _words)| *name == column) {
+                        wrong.push((column, fault.detail));
+                    }
+                }
+            }
+        }
+        wrong.sort_by_key(|(name, _words)| self.header.iter().position(|column| column == *name));
+        wrong.into_iter().for_each(|(name, words)| intake.add_error(&file_position(at, name), words));
+    }
+
+    /// Adds a note only once per file.
+    fn note_once(
+        &mut self,
+        what: &'static str,
+        at: u64,
+        words: impl FnOnce() -> String,
+        intake: &mut ImportBuilder<'_>,
+    ) {
+        if self.told.insert(what) {
+            intake.add_note(&file_position(at, what), words());
+        }
+    }
+
+    /// Resolves a row's event. An unknown name falls back to the caller's event if it is the only event name
+    /// in the file.
+    fn resolve_event(
+        &mut self,
+        word: &str,
+        at: u64,
+        intake: &mut ImportBuilder<'_>,
+    ) -> Result<usize, String> {
+        let given = self.given.event.as_deref();
+        match given {
+            Some(given) if word.is_empty() => return intake.resolve_event(given),
+            None if word.is_empty() => return Err("must name an event".to_owned()),
+            _both => {}
+        }
+        let unknown = match intake.resolve_event_by_title(word) {
+            Ok(event) => return Ok(event),
+            Err(unknown) => unknown,
+        };
+        let given = given.filter(|_given| self.only[0].is_some()).ok_or(unknown)?;
+        self.note_once(
+            "event",
+            at,
+            || format!("{} is imported as the event {}", QuotedText(word), QuotedText(given)),
+            intake,
+        );
+        intake.resolve_event(given)
+    }
+
+    /// Resolves a row's hall, with the same fallback as for events.
+    fn resolve_hall(
+        &mut self,
+        record: &StringRecord,
+        at: u64,
+        intake: &mut ImportBuilder<'_>,
+    ) -> Result<usize, String> {
+        let word = self.field(record, "hall").to_owned();
+        let given = self.given.hall.as_deref();
+        match given {
+            Some(given) if word.is_empty() => return intake.resolve_hall(given),
+            None if word.is_empty() => return Err("must name a hall".to_owned()),
+            _both => {}
+        }
+        let unknown = match intake.resolve_hall_by_name(&word) {
+            Ok(hall) => return Ok(hall),
+            Err(unknown) => unknown,
+        };
+        let given = given.filter(|_given| self.only[1].is_some()).ok_or(unknown)?;
+        self.note_once(
+            "hall",
+            at,
+            || format!("{} is imported as the hall {}", QuotedText(&word), QuotedText(given)),
+            intake,
+        );
+        intake.resolve_hall(given)
+    }
+
+    /// Normalizes a time to ISO 8601, or leaves it for validation if it is ambiguous. Adds a note the first
+    /// time that the result depends on inferred conventions.
+    fn normalize_date_time(
+        &mut self,
+        text: &str,
+        hall: usize,
+        at: u64,
+        intake: &mut ImportBuilder<'_>,
+    ) -> String {
+        let text = text.trim();
+        if let Ok(read) = datetime::parse_to_iso(text, DateTimeConventions::default()) {
+            return read;
+        }
+        let habits = self.hand.conventions(intake.country(hall));
+        let Ok(read) = datetime::parse_to_iso(text, habits) else {
+            return datetime::normalize_date_time(text, habits.order);
+        };
+        let without = [
+            ("starts_at", DateTimeConventions { order: None, ..habits }),
+            (TIME_COLUMN, DateTimeConventions { counts_to_24: false, ..habits }),
+        ];
+        for (column, fewer) in without {
+            if datetime::parse_to_iso(text, fewer).is_err() {
+                let words = || {
+                    format!(
+                        "{} is read as {}; the same applies to similar rows",
+                        QuotedText(text),
+                        datetime::format_long(&read)
+                    )
+                };
+                self.note_once(column, at, words, intake);
+            }
+        }
+        read
+    }
+
+    fn field<'r>(&self, record: &'r StringRecord, name: &str) -> &'r str {
+        let column = self.header.iter().position(|column| column == name);
+        column.and_then(|column| record.get(column)).unwrap_or_default()
+    }
+
+    fn has_column(&self, name: &str) -> bool {
+        self.header.iter().any(|column| column == name)
+    }
+
+    fn read_yes_no(
+        &self,
+        record: &StringRecord,
+        name: &'static str,
+        wrong: &mut Vec<(&str, String)>,
+    ) -> bool {
+        let text = self.field(record, name);
+        numbers::parse_yes_no(text).unwrap_or_else(|| {
+            wrong.push((name, format!("{} is neither yes nor no", QuotedText(text))));
+            false
+        })
+    }
+
+    fn read_integer(
+        &self,
+        record: &StringRecord,
+        name: &'static str,
+        wrong: &mut Vec<(&str, String)>,
+    ) -> Option<u32> {
+        let text = self.field(record, name);
+        if text.is_empty() {
+            return None;
+        }
+        let number = numbers::parse_integer(text, name);
+        if number.is_none() {
+            wrong.push((name, format!("{} is not a whole number", QuotedText(text))));
+        }
+        number
+    }
+
+    /// Returns the currency code for a row's prices. `usual` returns the currency of the event's last
+    /// performance.
+    fn resolve_currency(
+        &self,
+        record: &StringRecord,
+        usual: impl FnOnce() -> Option<String>,
+    ) -> Result<String, String> {
+        let said = Some(self.field(record, "currency").to_owned()).filter(|said| !said.is_empty());
+        let given =
+            || (!self.has_column("currency")).then(|| self.given.currency.clone().or_else(usual)).flatten();
+        let currency = said
+            .or_else(|| currency_from_word(self.unit.as_deref()?))
+            .or_else(given)
+            .or_else(|| currency_from_prices(self.field(record, "prices")));
+        let remedy = "fill in a currency column, or use --currency if there is no such column";
+        match (normalize_currency_code(&currency.unwrap_or_default()), &self.unit) {
+            (none, _) if none.is_empty() => Err(format!("the prices have no currency: {remedy}")),
+            (code, Some(unit)) if parse_amount_with_code(&format!("0 {unit}"), &code).is_err() => {
+                Err(format!(
+                    "the column of prices is in {}, but the currency is {}: correct its name, {remedy}",
+                    QuotedText(unit),
+                    QuotedText(&code)
+                ))
+            }
+            (code, _) => Ok(code),
+        }
+    }
+
+    /// Returns a row's sale terms, or `None` if its prices or their currency cannot be determined.
+    fn read_terms(
+        &mut self,
+        (record, at): (&StringRecord, u64),
+        of: Option<(usize, usize)>,
+        wrong: &mut Vec<(&str, String)>,
+        intake: &mut ImportBuilder<'_>,
+    ) -> Option<TermsForm> {
+        let usual = || of.and_then(|(event, hall)| intake.default_terms(event, hall));
+        let mut terms = TermsForm::default();
+        if self.has_column("prices") {
+            let currency = match self.resolve_currency(record, || usual().map(|usual| usual.currency)) {
+                Ok(currency) => currency,
+                Err(words) => {
+                    wrong.extend(of.map(|_known| ("currency", words)));
+                    return None;
+                }
+            };
+            let text = self.field(record, "prices");
+            let read = match (parse_minor_units(text, &currency), of) {
+                // A single amount applies to all price categories.
+                (Ok(amount), Some((_event, hall))) => {
+                    let categories = &intake.seat_map(hall).categories;
+                    let keys: Vec<String> = categories.iter().map(|category| category.key.clone()).collect();
+                    let words = || {
+                        format!("{} applies to every price category: {}", QuotedText(text), keys.join(", "))
+                    };
+                    self.note_once("prices", at, words, intake);
+                    let price = |category: String| PriceForm { category, concession: None, amount };
+                    Ok((Vec::new(), keys.into_iter().map(price).collect()))
+                }
+                (Ok(_amount), None) => Ok(ParsedPrices::default()),
+                (Err(words), _) if !text.is_empty() && !text.contains(['=', ':', ';']) => Err(words),
+                (Err(_several), _) => parse_prices(text, &currency),
+            };
+            terms.currency = currency;
+            match read {
+                Ok((concessions, prices)) => (terms.concessions, terms.prices) = (concessions, prices),
+                Err(words) => wrong.push(("prices", words)),
+            }
+        } else if let Some(known) = self.given.terms.clone().or_else(usual) {
+            terms = known;
+        } else {
+            // Report this only for the first row: all rows have the same problem.
+            if of.is_some() && self.told.insert("no prices") {
+                let words = "there are no prices: add the columns currency and prices, or use --currency and --prices";
+                wrong.push(("prices", words.to_owned()));
+            }
+            return None;
+        }
+        let limit = self.read_integer(record, "ticket_limit", wrong);
+        let hours = self.read_integer(record, "refund_until_hours", wrong);
+        let percent = self.read_integer(record, "refund_percent", wrong);
+        let small = |number: Option<u32>| number.map(|number| u16::try_from(number).unwrap_or(u16::MAX));
+        let usual = RefundPolicyForm { until_hours_before: 24, share_percent: 100 };
+        Some(TermsForm {
+            refund_policy: (hours.is_some() || percent.is_some())
+                .then(|| RefundPolicyForm {
+                    until_hours_before: hours.unwrap_or(usual.until_hours_before),
+                    share_percent: small(percent).unwrap_or(usual.share_percent),
+                })
+                .or(terms.refund_policy),
+            ticket_limit: small(limit).or(terms.ticket_limit),
+            accessibility: split_list(self.field(record, "accessibility")),
+            formats: self
+                .has_column("formats")
+                .then(|| split_list(&self.field(record, "formats").replace([',', ' '], ";"))),
+            shares_hall: self.read_yes_no(record, "shares_hall", wrong),
+            ..terms
+        })
+    }
+}
+
+/// Splits a list such as `captions; sign_language`.
+fn split_list(text: &str) -> Vec<String> {
+    text.split([';', ',', '\n']).map(str::trim).filter(|word| !word.is_empty()).map(str::to_owned).collect()
+}
+
+/// Maps a validation error to its column name.
+fn column_for_error(fault: &FieldFault) -> &'static str {
+    let first = fault.pointer.trim_start_matches('/').split('/').next().unwrap_or_default();
+    match first {
+        "starts_at" | "doors_at" | "on_sale_until" => "starts_at",
+        "on_sale_from" => "on_sale_from",
+        "currency" => "currency",
+        "ticket_limit" => "ticket_limit",
+        "refund_policy" if fault.pointer.ends_with("percent") => "refund_percent",
+        "refund_policy" => "refund_until_hours",
+        "key" => "key",
+        "accessibility" => "accessibility",
+        "formats" => "formats",
+        "id" => "id",
+        // The error applies to the whole row.
+        "" => "",
+        _prices => "prices",
+    }
+}
+
+/// A parsed price list: the ticket types (concessions) with the default one first, and the prices.
+type ParsedPrices = (Vec<String>, Vec<PriceForm>);
+
+/// Parses prices such as `stalls=45.00; stalls/child=20.00`.
+///
+/// # Errors
+/// Returns a message if the syntax or an amount is invalid.
+pub fn parse_prices(text: &str, currency: &str) -> Result<ParsedPrices, String> {
+    let mut concessions: Vec<String> = Vec::new();
+    let mut prices = Vec::new();
+    for item in text.split([';', '\n']).map(str::trim).filter(|item| !item.is_empty()) {
+        let (what, amount) = item.rsplit_once(['=', ':']).ok_or_else(|| {
+            format!(
+                "{} is not a valid price: write stalls=45.00, and separate prices with semicolons",
+                QuotedText(item)
+            )
+        })?;
+        let (category, concession) = match what.trim().rsplit_once('/') {
+            Some((category, concession)) => (category.trim(), Some(concession.trim().to_owned())),
+            None => (what.trim(), None),
+        };
+        let amount = parse_minor_units(amount.trim(), currency)?;
+        let named = concession.clone().unwrap_or_else(|| DEFAULT_CONCESSION.to_owned());
+        if !concessions.contains(&named) {
+            concessions.push(named);
+        }
+        let concession = Some(concession.unwrap_or_else(|| DEFAULT_CONCESSION.to_owned()));
+        prices.push(PriceForm { category: category.to_owned(), concession, amount });
+    }
+    move_default_first(&mut concessions);
+    Ok((concessions, prices))
+}
+
+/// Moves `adult` to the front, because the first concession is the default.
+pub fn move_default_first(concessions: &mut [String]) {
+    if let Some(usual) =
+        concessions.iter().position(|concession| concession.eq_ignore_ascii_case(DEFAULT_CONCESSION))
+    {
+        concessions[..=usual].rotate_right(1);
+    }
+}
+
+/// Exports performances with a header row. Performances whose hall is unknown are omitted.
+#[must_use]
+pub fn write(catalog: &CatalogIndex, performances: &[std::sync::Arc<Performance>]) -> String {
+    format_header_row() + &format_rows(catalog, performances)
+}
+
+/// Returns the header row.
+#[must_use]
+pub fn format_header_row() -> String {
+    serialize_records([COLUMNS.map(str::to_owned)])
+}
+
+/// Returns one row per performance.
+#[must_use]
+pub fn format_rows(catalog: &CatalogIndex, performances: &[std::sync::Arc<Performance>]) -> String {
+    serialize_records(performances.iter().filter_map(|performance| performance_record(catalog, performance)))
+}
+
+/// Serializes records as CSV rows.
+#[must_use]
+pub fn serialize_records<const COLUMNS: usize>(
+    records: impl IntoIterator<Item = [String; COLUMNS]>,
+) -> String {
+    let mut lines = csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(Vec::new());
+    for record in records {
+        // Writing to memory does not fail.
+        _ = lines.write_record(record);
+    }
+    let bytes = lines.into_inner().unwrap_or_default();
+    String::from_utf8(bytes).unwrap_or_default()
+}
+
+fn performance_record(catalog: &CatalogIndex, performance: &Performance) -> Option<[String; COLUMNS.len()]> {
+    let hall = catalog.hall(performance.hall)?;
+    let event = catalog.event_or_draft(performance.event)?;
+    let terms = TermsForm::from_performance(performance, hall.map_summary(performance.seat_map_version)?);
+    let schedule = &performance.schedule;
+    let currency = performance.sale.currency;
+    let prices = terms.prices.iter().map(|price| {
+        let concession = price.concession.as_ref().filter(|concession| **concession != DEFAULT_CONCESSION);
+        let concession = concession.map_or_else(String::new, |concession| format!("/{concession}"));
+        format!("{}{concession}={}", price.category, format_decimal(price.amount, currency))
+    });
+    let doors =
+        schedule.doors_at_ms.map(|doors_ms| (schedule.starts_at_ms.saturating_sub(doors_ms)) / 60_000);
+    let number = |number: Option<u64>| number.map_or_else(String::new, |number| number.to_string());
+    let refund = terms.refund_policy;
+    Some([
+        performance.id.to_string(),
+        performance.stamp.key.clone().unwrap_or_default(),
+        event.stamp.key.clone().unwrap_or_else(|| event.id.to_string()),
+        hall.stamp.key.clone().unwrap_or_else(|| hall.id.to_string()),
+        format_local_time(schedule.starts_at_ms, &catalog.time_zone(performance.venue)),
+        number(doors),
+        String::new(),
+        currency.code().to_owned(),
+        prices.collect::<Vec<_>>().join("; "),
+        number(terms.ticket_limit.map(u64::from)),
+        number(refund.map(|refund| u64::from(refund.until_hours_before))),
+        number(refund.map(|refund| u64::from(refund.share_percent))),
+        terms.accessibility.join("; "),
+        if terms.shares_hall { "yes" } else { "" }.to_owned(),
+        // Leave the cell empty if the sale began when the performance was created.
+        Some(schedule.on_sale_from_ms)
+            .filter(|from_ms| from_ms % 60_000 == 0 && *from_ms > performance.stamp.created_ms)
+            .map_or_else(String::new, |from_ms| {
+                format_local_time(from_ms, &catalog.time_zone(performance.venue))
+            }),
+        terms.formats.unwrap_or_default().join("; "),
+    ])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn prices_are_read_with_their_concessions() {
+        let (concessions, read) =
+            parse_prices("stalls=45.00; stalls/child=20; a/b/senior = 3.5", "USD").unwrap();
+        assert_eq!(concessions, ["adult", "child", "senior"]);
+        let told: Vec<_> = read
+            .iter()
+            .map(|price| (price.category.as_str(), price.concession.as_deref(), price.amount))
+            .collect();
+        assert_eq!(
+            told,
+            [
+                ("stalls", Some("adult"), 4_500),
+                ("stalls", Some("child"), 2_000),
+                ("a/b", Some("senior"), 350)
+            ]
+        );
+        assert!(parse_prices("stalls 45", "USD").unwrap_err().contains("is not a valid price"));
+        assert_eq!(parse_prices("stalls=45,00; floor=$20", "USD").unwrap().1[1].amount, 2_000);
+        assert!(parse_prices("stalls=45 or so", "USD").unwrap_err().contains("is not a valid USD amount"));
+        assert_eq!(parse_prices("", "USD").unwrap().1, []);
+    }
+}

@@ -1,0 +1,644 @@
+//! Resolves data from third-party formats against the existing catalog.
+//!
+//! A CSV or iCalendar file refers to existing events and halls by their owner's key or by id. The result is a
+//! [`CheckedImport`], as for native catalog documents, so the same [`Plan`](super::Plan) compares and applies it.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::sync::Arc;
+
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, ZonedDateTime};
+use marquee_cluster::replica::Replica;
+use marquee_config::SalesDefaults;
+use marquee_ledger::hall_schedule::HallSchedule;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
+use marquee_search::fold::fold;
+use marquee_state::catalog::entity::{EventDetails, PriceCategory, Schedule};
+use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
+use marquee_state::catalog::{EntityKind, SeatMap};
+use marquee_state::quoted::QuotedText;
+use marquee_state::sanitize::normalize_to_ascii;
+
+use super::check::{CheckedEvent, CheckedHall, CheckedImport, CheckedPerformance, CheckedVenue};
+use super::diagnostic::{DIAGNOSTICS_MAX, Diagnostic};
+use super::images::ImportedItem;
+use super::start_time::StartTime;
+use crate::datetime;
+use crate::forms::TermsForm;
+
+/// Maximum length of a performance key, in characters.
+const KEY_CHARS_MAX: usize = 200;
+/// Maximum number of performances per file.
+const PERFORMANCES_MAX: usize = 100_000;
+
+/// Context of an import.
+#[derive(Clone, Copy)]
+pub struct ImportContext<'k> {
+    /// The replica that provides the catalog.
+    pub replica: &'k Replica,
+    /// The account that will own the imported objects.
+    pub owner: AccountId,
+    /// Current Unix time in milliseconds. Performances that start by then are skipped.
+    pub now_ms: u64,
+    /// Default sale settings.
+    pub selling: &'k SalesDefaults,
+}
+
+/// A position in a file.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct FilePosition {
+    /// Line number, starting at 1.
+    pub line: usize,
+    /// Column number, starting at 1.
+    pub column: usize,
+    /// Column name, property name or JSON pointer.
+    pub field: String,
+}
+
+/// A performance as parsed from a file, before validation.
+#[derive(Debug, Clone, Default)]
+pub struct ParsedPerformance {
+    /// Id of the performance, if the file contains it.
+    pub id: Option<PerformanceId>,
+    /// The owner's key for the performance. Defaults to a combination of event, hall and start.
+    pub key: Option<String>,
+    /// Index returned by [`ImportBuilder::resolve_event`] or [`ImportBuilder::add_event`].
+    pub event: usize,
+    /// Index returned by [`ImportBuilder::resolve_hall`].
+    pub hall: usize,
+    /// Start time, either with a UTC offset or as local time at the venue.
+    pub starts_at: String,
+    /// Minutes before the start at which the doors open.
+    pub doors_minutes: Option<u32>,
+    /// Days before the start at which the sale begins. By default it begins immediately.
+    pub on_sale_days: Option<u32>,
+    /// Time at which the sale begins. Takes precedence over `on_sale_days`.
+    pub on_sale_from: Option<String>,
+    /// Sale terms.
+    pub terms: TermsForm,
+}
+
+/// Collects and validates the contents of one file.
+pub struct ImportBuilder<'k> {
+    reader: ImportContext<'k>,
+    file: String,
+    checked: CheckedImport,
+    venues: BTreeMap<VenueId, usize>,
+    halls: BTreeMap<HallId, usize>,
+    events: BTreeMap<String, usize>,
+    keys: BTreeMap<String, usize>,
+    /// Hall occupancy by the performances in the file.
+    times: HallSchedule<usize, usize>,
+    mistakes: Vec<Diagnostic>,
+    /// Number of performances skipped because they are in the past.
+    over: usize,
+    /// Number of notes dropped after the limit was reached.
+    untold: usize,
+    /// Whether `PERFORMANCES_MAX` was exceeded.
+    is_cut: bool,
+}
+
+impl<'k> ImportBuilder<'k> {
+    /// Creates an empty collector for one imported file. `file` is the name used in messages.
+    #[must_use]
+    pub fn new(reader: ImportContext<'k>, file: &str) -> Self {
+        Self {
+            reader,
+            file: file.to_owned(),
+            checked: CheckedImport::default(),
+            venues: BTreeMap::new(),
+            halls: BTreeMap::new(),
+            events: BTreeMap::new(),
+            keys: BTreeMap::new(),
+            times: HallSchedule::default(),
+            mistakes: Vec::new(),
+            over: 0,
+            untold: 0,
+            is_cut: false,
+        }
+    }
+
+    fn diagnostic_at(&self, spot: &FilePosition, detail: String) -> Diagnostic {
+        Diagnostic {
+            file: self.file.clone(),
+            line: spot.line,
+            column: spot.column,
+            pointer: spot.field.clone(),
+            detail,
+        }
+    }
+
+    /// Returns the time of the import, in Unix milliseconds.
+    #[must_use]
+    pub const fn now_ms(&self) -> u64 {
+        self.reader.now_ms
+    }
+
+    /// Records an error.
+    pub fn add_error(&mut self, spot: &FilePosition, detail: impl Into<String>) {
+        if !self.is_at_error_limit() {
+            let mistake = self.diagnostic_at(spot, detail.into());
+            self.mistakes.push(mistake);
+        }
+    }
+
+    /// Records a note for the user about input that was skipped or may have been misinterpreted.
+    pub fn add_note(&mut self, spot: &FilePosition, detail: impl Into<String>) {
+        if self.has_room_for_notes() {
+            let note = self.diagnostic_at(spot, detail.into());
+            self.checked.notes.push(note);
+        } else {
+            self.untold += 1;
+        }
+    }
+
+    /// Returns whether another note would be stored rather than only counted.
+    pub(crate) const fn has_room_for_notes(&self) -> bool {
+        self.checked.notes.len() < DIAGNOSTICS_MAX
+    }
+
+    /// Returns whether the error limit has been reached.
+    #[must_use]
+    pub const fn is_at_error_limit(&self) -> bool {
+        self.mistakes.len() >= DIAGNOSTICS_MAX
+    }
+
+    /// Resolves an existing venue by key or id and returns its index.
+    ///
+    /// # Errors
+    /// Returns a message if there is no such venue.
+    pub fn resolve_venue(&mut self, word: &str) -> Result<usize, String> {
+        let catalog = self.reader.replica.catalog_cache().read();
+        let keyed = catalog.id_by_external_key(self.reader.owner, EntityKind::Venue, word).map(VenueId);
+        let venue = keyed.or_else(|| word.parse().ok()).and_then(|id| catalog.venue(id)).cloned();
+        drop(catalog);
+        let venue = venue.ok_or_else(|| not_found_message("venue", word))?;
+        Ok(match self.venues.entry(venue.id) {
+            Entry::Occupied(known) => *known.get(),
+            Entry::Vacant(unknown) => {
+                let key = venue.stamp.key.clone().unwrap_or_else(|| venue.id.to_string());
+                // Time zones in the catalog are always valid.
+                let zone = TimeZone::get(&venue.facts.time_zone).unwrap_or(TimeZone::UTC);
+                self.checked.venues.push(CheckedVenue {
+                    key,
+                    facts: venue.facts.clone(),
+                    zone,
+                    known: Some(venue.id),
+                });
+                *unknown.insert(self.checked.venues.len() - 1)
+            }
+        })
+    }
+
+    /// Resolves an existing hall by key or id, loads its latest seat map and returns its index.
+    ///
+    /// # Errors
+    /// Returns a message if there is no such hall or its seat map cannot be read.
+    pub fn resolve_hall(&mut self, word: &str) -> Result<usize, String> {
+        let catalog = self.reader.replica.catalog_cache().read();
+        let keyed = catalog.id_by_external_key(self.reader.owner, EntityKind::Hall, word).map(HallId);
+        let hall = keyed.or_else(|| word.parse().ok()).and_then(|id| catalog.hall(id)).cloned();
+        drop(catalog);
+        let hall = hall.ok_or_else(|| not_found_message("hall", word))?;
+        if let Some(known) = self.halls.get(&hall.id) {
+            return Ok(*known);
+        }
+        let map = self
+            .reader
+            .replica
+            .seat_map(hall.id, hall.latest_map_version())
+            .map_err(|failure| failure.to_string())?;
+        let map = map.ok_or_else(|| {
+            format!(
+                "the seat map of {} is not on this node: run the import on a node that sells its venue",
+                QuotedText(word)
+            )
+        })?;
+        let venue = self.resolve_venue(&hall.venue.to_string())?;
+        let key = hall.stamp.key.clone().unwrap_or_else(|| hall.id.to_string());
+        let known = Some(hall.id);
+        self.checked.halls.push(CheckedHall {
+            venue,
+            key,
+            name: hall.name.clone(),
+            map: Arc::new(map),
+            known,
+        });
+        self.halls.insert(hall.id, self.checked.halls.len() - 1);
+        Ok(self.checked.halls.len() - 1)
+    }
+
+    /// Resolves the only hall of the owner's venue with this name.
+    ///
+    /// # Errors
+    /// Returns a message if there is no such hall or more than one.
+    pub fn resolve_hall_by_venue(&mut self, venue: &str) -> Result<usize, String> {
+        let name = QuotedText(venue);
+        match self.halls_of_venue(venue).as_slice() {
+            [hall] => self.resolve_hall(&hall.to_string()),
+            [] => Err(format!("you have no venue {name} with a hall: create it first, or specify a hall")),
+            _several => Err(format!("{name} has several halls: specify which one to use")),
+        }
+    }
+
+    fn halls_of_venue(&self, venue: &str) -> Vec<HallId> {
+        let catalog = self.reader.replica.catalog_cache().read();
+        let venues = catalog.venues_all().filter(|known| known.stamp.owner == self.reader.owner);
+        let venues = venues.filter(|known| names_match(&known.facts.name, venue));
+        venues.flat_map(|venue| catalog.halls_of(venue.id).map(|hall| hall.id)).collect()
+    }
+
+    /// Resolves a hall by key, id or name, or by the name of a venue that has only one hall.
+    ///
+    /// # Errors
+    /// Returns a message if there is no match or the name is ambiguous.
+    pub fn resolve_hall_by_name(&mut self, word: &str) -> Result<usize, String> {
+        let unknown = match self.resolve_hall(word) {
+            Ok(hall) => return Ok(hall),
+            Err(unknown) => unknown,
+        };
+        let named: Vec<HallId> = {
+            let catalog = self.reader.replica.catalog_cache().read();
+            let own = catalog.halls().filter(|hall| hall.stamp.owner == self.reader.owner);
+            own.filter(|hall| names_match(&hall.name, word)).map(|hall| hall.id).collect()
+        };
+        let [hall] = named.as_slice() else {
+            if !self.halls_of_venue(word).is_empty() {
+                return self.resolve_hall_by_venue(word);
+            }
+            if named.is_empty() {
+                return self.resolve_hall(&normalize_key(word)).or(Err(unknown));
+            }
+            return Err(format!("several halls are called {}: use the hall's key instead", QuotedText(word)));
+        };
+        self.resolve_hall(&hall.to_string())
+    }
+
+    /// Resolves an event by key, id or title.
+    ///
+    /// # Errors
+    /// Returns a message if there is no match or the title is ambiguous.
+    pub fn resolve_event_by_title(&mut self, word: &str) -> Result<usize, String> {
+        let unknown = match self.resolve_event(word) {
+            Ok(event) => return Ok(event),
+            Err(unknown) => unknown,
+        };
+        let titled: Vec<EventId> = {
+            let catalog = self.reader.replica.catalog_cache().read();
+            let own = catalog.events_and_drafts().filter(|event| event.stamp.owner == self.reader.owner);
+            own.filter(|event| names_match(&event.facts.title, word)).map(|event| event.id).collect()
+        };
+        match titled.as_slice() {
+            [event] => self.resolve_event(&event.to_string()),
+            [] => self.resolve_event(&normalize_key(word)).or(Err(unknown)),
+            _several => {
+                Err(format!("several events are called {}: use the event's key instead", QuotedText(word)))
+            }
+        }
+    }
+
+    /// Resolves an existing event by key or id and returns its index.
+    ///
+    /// # Errors
+    /// Returns a message if there is no such event.
+    pub fn resolve_event(&mut self, word: &str) -> Result<usize, String> {
+        if let Some(known) = self.events.get(word) {
+            return Ok(*known);
+        }
+        let catalog = self.reader.replica.catalog_cache().read();
+        let keyed = catalog.id_by_external_key(self.reader.owner, EntityKind::Event, word).map(EventId);
+        let event = keyed.or_else(|| word.parse().ok()).and_then(|id| catalog.event_or_draft(id)).cloned();
+        drop(catalog);
+        let event = event.ok_or_else(|| not_found_message("event", word))?;
+        let key = event.stamp.key.clone().unwrap_or_else(|| event.id.to_string());
+        let names = [word.to_owned(), key.clone(), event.id.to_string()];
+        let index = self.events.get(&key).copied().unwrap_or(self.checked.events.len());
+        if index == self.checked.events.len() {
+            let known = Some(event.id);
+            self.checked.events.push(CheckedEvent { key, facts: event.facts.clone(), known, is_told: false });
+        }
+        names.into_iter().for_each(|name| _ = self.events.insert(name, index));
+        Ok(index)
+    }
+
+    /// Adds an event that the file defines and returns its index. If the key repeats, the first definition
+    /// wins.
+    pub fn add_event(&mut self, key: &str, facts: EventDetails) -> usize {
+        match self.events.entry(key.to_owned()) {
+            Entry::Occupied(known) => *known.get(),
+            Entry::Vacant(unknown) => {
+                let event = CheckedEvent { key: key.to_owned(), facts, known: None, is_told: true };
+                self.checked.events.push(event);
+                *unknown.insert(self.checked.events.len() - 1)
+            }
+        }
+    }
+
+    /// Records the URL of an event's image. The first non-empty URL wins.
+    pub fn add_image_url(&mut self, event: usize, url: &str) {
+        self.checked.images.add(ImportedItem::Event(event), url);
+    }
+
+    /// Returns the details of the event with index `event`, such as its title and duration.
+    #[must_use]
+    pub fn event_facts(&self, event: usize) -> &EventDetails {
+        &self.checked.events[event].facts
+    }
+
+    /// Replaces the details of an existing event with those from the file. Only the first call for an event
+    /// has an effect.
+    pub fn set_event_facts(&mut self, event: usize, facts: EventDetails) {
+        let event = &mut self.checked.events[event];
+        if !event.is_told {
+            (event.facts, event.is_told) = (facts, true);
+        }
+    }
+
+    /// Looks up an existing, non-cancelled performance by id or by the owner's key.
+    #[must_use]
+    pub fn find_scheduled_performance(&self, word: &str) -> Option<PerformanceId> {
+        let catalog = self.reader.replica.catalog_cache().read();
+        let keyed =
+            catalog.id_by_external_key(self.reader.owner, EntityKind::Performance, word).map(PerformanceId);
+        let known = catalog.performance_or_draft(keyed.or_else(|| word.parse().ok())?)?;
+        (known.status == PerformanceStatus::Scheduled).then_some(known.id)
+    }
+
+    /// Looks up a non-cancelled performance by event, hall and start time.
+    #[must_use]
+    pub fn performance_at(&self, event: usize, hall: usize, starts_at: &str) -> Option<PerformanceId> {
+        let (event, known) = (self.checked.events[event].known?, self.checked.halls[hall].known?);
+        let at_ms = datetime::parse_instant_ms(starts_at, self.time_zone(hall)).ok()?;
+        let catalog = self.reader.replica.catalog_cache().read();
+        let mut then =
+            catalog.upcoming_for_event(event, at_ms).take_while(|other| other.schedule.starts_at_ms == at_ms);
+        then.find(|other| other.hall == known && other.status == PerformanceStatus::Scheduled)
+            .map(|found| found.id)
+    }
+
+    /// Adds a hall that the file defines.
+    pub fn add_hall(&mut self, venue: usize, key: String, name: String, map: SeatMap) {
+        self.checked.halls.push(CheckedHall { venue, key, name, map: Arc::new(map), known: None });
+    }
+
+    /// Returns the time zone of a hall's venue.
+    #[must_use]
+    pub fn time_zone(&self, hall: usize) -> &TimeZone {
+        &self.checked.venues[self.checked.halls[hall].venue].zone
+    }
+
+    /// Returns the country of a hall's venue.
+    #[must_use]
+    pub fn country(&self, hall: usize) -> &str {
+        &self.checked.venues[self.checked.halls[hall].venue].facts.country
+    }
+
+    /// Returns the seat map used for a hall's performances.
+    #[must_use]
+    pub fn seat_map(&self, hall: usize) -> &SeatMap {
+        &self.checked.halls[hall].map
+    }
+
+    /// Returns the sale terms of the event's last performance in the hall.
+    #[must_use]
+    pub fn default_terms(&self, event: usize, hall: usize) -> Option<TermsForm> {
+        let (event, hall) = (self.checked.events.get(event)?.known?, self.checked.halls.get(hall)?.known?);
+        let catalog = self.reader.replica.catalog_cache().read();
+        let performances = catalog.performances_of(event).filter(|known| known.hall == hall);
+        let last = performances.max_by_key(|known| known.schedule.starts_at_ms)?;
+        let summary = catalog.hall(hall)?.map_summary(last.seat_map_version)?;
+        Some(TermsForm::from_sale(&last.sale, summary))
+    }
+
+    /// Validates and adds a performance.
+    ///
+    /// # Errors
+    /// Returns all its errors, with field pointers such as `/starts_at` or `/prices/0/amount`.
+    pub fn add_performance(&mut self, mut wanted: ParsedPerformance) -> Result<(), Vec<FieldFault>> {
+        if self.checked.performances.len() >= PERFORMANCES_MAX {
+            // Report the limit only once.
+            let words =
+                format!("at most {PERFORMANCES_MAX} performances can be imported at once: split the file");
+            let fault = FieldFault { pointer: String::new(), detail: words };
+            return if std::mem::replace(&mut self.is_cut, true) { Ok(()) } else { Err(vec![fault]) };
+        }
+        let mut faults = FieldFaults::default();
+        let hall = &self.checked.halls[wanted.hall];
+        let zone = &self.checked.venues[hall.venue].zone;
+        resolve_category_keys(&mut wanted.terms, &hall.map.categories);
+        wanted.starts_at = datetime::normalize_date_time(&wanted.starts_at, None);
+        let at_ms = faults.ok_or_record("/starts_at", datetime::parse_instant_ms(&wanted.starts_at, zone));
+        if at_ms.is_some() && !wanted.starts_at.contains(':') {
+            let words = match wanted.starts_at.split_once(['T', 't', ' ']) {
+                Some((_day, time)) => datetime::ParseDateTimeError::NoTime(time.to_owned()).to_string(),
+                None => format!(
+                    "{0} is a date: a performance needs a time of day, such as {0}T19:30",
+                    wanted.starts_at
+                ),
+            };
+            faults.add("/starts_at", words);
+        } else if at_ms.is_some_and(|at_ms| at_ms <= self.reader.now_ms) {
+            self.over += 1;
+            return Ok(());
+        }
+        let on_sale_from =
+            wanted.on_sale_from.as_deref().map(|text| datetime::parse_instant_ms(text, zone)).transpose();
+        let on_sale_from_ms = faults.ok_or_record("/on_sale_from", on_sale_from).flatten();
+        // Validate the terms with a placeholder schedule, as for catalog documents.
+        let time = Schedule::PLACEHOLDER;
+        _ = wanted.terms.to_offer(time, None, self.reader.selling, &mut faults);
+        for (nth, price) in wanted.terms.prices.iter().enumerate() {
+            let known = &hall.map.categories;
+            if !known.iter().any(|category| category.key == price.category) {
+                let keys: Vec<_> = known.iter().map(|category| category.key.as_str()).collect();
+                let words = format!(
+                    "{} is not a price category of the hall {}; the categories are: {}",
+                    QuotedText(&price.category),
+                    QuotedText(&hall.key),
+                    keys.join(", ")
+                );
+                faults.add(format!("/prices/{nth}/category"), words);
+            }
+        }
+        if let Some(id) = wanted.id
+            && let Some(known) = self.reader.replica.catalog_cache().read().performance_or_draft(id)
+            && (self.checked.events[wanted.event].known != Some(known.event)
+                || hall.known != Some(known.hall))
+        {
+            faults.add("/id", format!("{id} is a performance of another event, or in another hall"));
+        }
+        let made_key = at_ms.map(|at_ms| {
+            let rest = format!("/{}/{}", hall.key, format_local_time(at_ms, zone));
+            // Truncate the event key if necessary. The hall and start time are enough to keep performance
+            // keys distinct.
+            let room = KEY_CHARS_MAX.saturating_sub(rest.chars().count());
+            self.checked.events[wanted.event].key.chars().take(room).chain(rest.chars()).collect::<String>()
+        });
+        let key = wanted.key.clone().or_else(|| made_key.clone());
+        faults.check_external_key(key.as_deref());
+        if let Some(key) = &key
+            && self.keys.contains_key(key)
+        {
+            faults.add("/key", format!("there is another performance {} in this file", QuotedText(key)));
+        }
+        let index = self.checked.performances.len();
+        if let Some(at_ms) = at_ms {
+            let until_ms = at_ms + self.checked.events[wanted.event].facts.length_ms();
+            if !wanted.terms.shares_hall
+                && let Some(other) = self.find_hall_conflict(&wanted, &[&key, &made_key], at_ms, until_ms)
+            {
+                faults.add("/starts_at", other);
+            }
+            // Record the hall as occupied only for a valid performance. A rejected one is not stored, so
+            // later ones must not conflict with it.
+            if faults.is_empty() {
+                self.times.put(index, wanted.hall, at_ms, until_ms);
+            }
+        }
+        faults.finish()?;
+        let key = key.unwrap_or_default();
+        self.keys.insert(key.clone(), self.checked.performances.len());
+        self.checked.performances.push(CheckedPerformance {
+            key,
+            event: wanted.event,
+            hall: wanted.hall,
+            terms: Arc::new(wanted.terms),
+            start: StartTime::Fixed(wanted.starts_at),
+            doors_minutes: wanted.doors_minutes,
+            on_sale_days: wanted.on_sale_days,
+            on_sale_from_ms,
+            known: wanted.id,
+            made_key,
+        });
+        Ok(())
+    }
+
+    /// Returns an error message if another performance uses the hall at that time. An existing performance
+    /// whose start is unchanged does not conflict with the catalog.
+    fn find_hall_conflict(
+        &self,
+        wanted: &ParsedPerformance,
+        keys: &[&Option<String>],
+        at_ms: u64,
+        until_ms: u64,
+    ) -> Option<String> {
+        let other = match self.times.find_overlap(None, wanted.hall, at_ms, until_ms) {
+            Some(other) => self.checked.performances[other].key.clone(),
+            None => {
+                let catalog = self.reader.replica.catalog_cache().read();
+                let mut keys = keys.iter().copied().flatten();
+                let keyed = keys.find_map(|key| {
+                    catalog.id_by_external_key(self.reader.owner, EntityKind::Performance, key)
+                });
+                let known = wanted.id.or(keyed.map(PerformanceId));
+                let known = known.and_then(|id| catalog.performance_or_draft(id));
+                if known.is_some_and(|known| known.schedule.starts_at_ms == at_ms) {
+                    return None;
+                }
+                let hall = catalog.hall(self.checked.halls[wanted.hall].known?)?;
+                let other = catalog.find_hall_conflict(hall, known.map(|known| known.id), at_ms, until_ms)?;
+                // If the file also contains the other performance, it may be moving it to another time.
+                let key = other.stamp.key.clone().unwrap_or_else(|| other.id.to_string());
+                if self.keys.contains_key(&key) {
+                    return None;
+                }
+                key
+            }
+        };
+        let other = QuotedText(&other);
+        Some(format!("the hall is in use by {other} at that time: choose another time, or set shares_hall"))
+    }
+
+    /// Returns the validated contents of the file.
+    ///
+    /// # Errors
+    /// Returns all errors in file order.
+    pub fn finish(mut self) -> Result<CheckedImport, Vec<Diagnostic>> {
+        if self.mistakes.is_empty() {
+            if self.over > 0 {
+                let words = match self.over {
+                    1 => "skipped 1 performance in the past".to_owned(),
+                    over => format!("skipped {over} performances in the past"),
+                };
+                let note =
+                    self.diagnostic_at(&FilePosition { line: 1, column: 1, field: String::new() }, words);
+                self.checked.notes.push(note);
+            }
+            if self.untold > 0 {
+                let words = format!("additional notes not shown: {}", self.untold);
+                let note =
+                    self.diagnostic_at(&FilePosition { line: 1, column: 1, field: String::new() }, words);
+                self.checked.notes.push(note);
+            }
+            return Ok(self.checked);
+        }
+        self.mistakes.sort_by_key(|mistake| (mistake.line, mistake.column));
+        Err(self.mistakes)
+    }
+}
+
+fn not_found_message(kind: &str, word: &str) -> String {
+    format!("there is no {kind} {}: use one of your keys, or an id", QuotedText(word))
+}
+
+/// Normalizes a key by undoing a phone keyboard's automatic capital letter and trailing period.
+fn normalize_key(word: &str) -> String {
+    normalize_to_ascii(word).trim_end_matches('.').to_lowercase()
+}
+
+/// Replaces loosely written category keys and display names in the prices with the exact keys.
+fn resolve_category_keys(terms: &mut TermsForm, categories: &[PriceCategory]) {
+    for price in
+        terms.prices.iter_mut().filter(|price| categories.iter().all(|known| known.key != price.category))
+    {
+        let is_meant = |known: &&PriceCategory| {
+            names_match(&known.key, &price.category) || names_match(&known.name, &price.category)
+        };
+        let meant: Vec<&PriceCategory> = categories.iter().filter(is_meant).collect();
+        if let [only] = meant[..] {
+            price.category.clone_from(&only.key);
+        }
+    }
+}
+
+/// Compares two names, ignoring case, accents and punctuation.
+fn names_match(name: &str, word: &str) -> bool {
+    let folded = fold(word);
+    if folded.is_empty() { name.trim() == word.trim() } else { fold(name) == folded }
+}
+
+/// Formats a timestamp as local time in the format that [`validation::parse_instant`] parses. Adds the UTC offset if
+/// the local time is ambiguous.
+pub fn format_local_time(at_ms: u64, zone: &TimeZone) -> String {
+    let at = i64::try_from(at_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    let at = ZonedDateTime::new(at.unwrap_or(Timestamp::MAX), zone.clone());
+    let seconds = if at.second() == 0 { "" } else { ":%S" };
+    let text = at.strftime(&format!("%Y-%m-%dT%H:%M{seconds}")).to_string();
+    if validation::parse_instant(&text, zone) == Ok(at_ms) {
+        text
+    } else {
+        at.strftime("%Y-%m-%dT%H:%M:%S%:z").to_string()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ambiguous_local_times_round_trip() {
+        let york = TimeZone::get("America/New_York").unwrap();
+        for (text, written) in [
+            ("2026-12-05T19:30", "2026-12-05T19:30"),
+            ("2026-12-05T19:30:07", "2026-12-05T19:30:07"),
+            ("2026-11-01T01:30-04:00", "2026-11-01T01:30:00-04:00"),
+            ("2026-11-01T01:30-05:00", "2026-11-01T01:30:00-05:00"),
+        ] {
+            let at_ms = validation::parse_instant(text, &york).unwrap();
+            assert_eq!(format_local_time(at_ms, &york), written);
+            assert_eq!(validation::parse_instant(&format_local_time(at_ms, &york), &york), Ok(at_ms));
+        }
+    }
+}

@@ -1,0 +1,308 @@
+//! Export of an account's personal data. Long histories are streamed.
+
+use axum::extract::State;
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use futures_util::stream::{self, Stream, StreamExt};
+use marquee_cluster::replica::Failure;
+use marquee_ledger::{AccountId, OrderId};
+use marquee_services::selling::orders::OrderWithReceipt;
+use marquee_services::selling::permissions::CallerCredentials;
+use marquee_state::messages::notifications::RETAINED_PER_ACCOUNT_MAX;
+use marquee_texts::{Language, Texts};
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::accounts::follows::FollowBody;
+use crate::accounts::lists::EventListBody;
+use crate::accounts::sessions::SessionInfoBody;
+use crate::accounts::{AccountBody, account_body};
+use crate::api::timestamps::format_timestamp;
+use crate::catalog::reviews::ReviewBody;
+use crate::extract::{Caller, VerifiedClaims};
+use crate::messaging::announcements::AnnouncementBody;
+use crate::messaging::notifications::{EmailPreferencesBody, NotificationBody, load_email_opt_outs};
+use crate::messaging::preferences::{self, PhoneBody, PreferencesBody};
+use crate::messaging::scheduled::ScheduledMessageBody;
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::selling::bookings::OrderRenderer;
+use crate::selling::bookings::body::OrderBody;
+use crate::selling::tickets::{TicketDetailsBody, render_received_tickets};
+use crate::support::ExportedConversation;
+use crate::web::streaming::{self, HeaderFooter};
+use crate::webhooks::endpoints::EndpointBody;
+use crate::{App, routes};
+
+/// Number of orders read per batch.
+const ORDER_BATCH_SIZE: usize = 100;
+/// Maximum number of reviews exported. Exceeding it would take one review a day for years.
+const REVIEWS_MAX: usize = 2_000;
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app).api_route(&routes::ACCOUNT_EXPORT, routes!(export_account))
+}
+
+/// All personal data stored for an account.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Everything)]
+pub(crate) struct AccountExport {
+    /// Time of the export.
+    exported_at: String,
+    /// The account.
+    account: AccountBody,
+    /// Current and recently ended sessions.
+    sessions: Vec<SessionInfoBody>,
+    /// Reviews written by the account.
+    reviews: Vec<ExportedReview>,
+    /// Followed events, venues and performers.
+    follows: Vec<FollowBody>,
+    /// The watchlist and other lists.
+    lists: Vec<EventListBody>,
+    /// Recent notifications.
+    notifications: Vec<NotificationBody>,
+    /// Recent announcements sent to ticket holders.
+    announcements: Vec<AnnouncementBody>,
+    /// Scheduled messages to ticket holders.
+    timed_messages: Vec<ScheduledMessageBody>,
+    /// Registered webhook endpoints.
+    webhook_endpoints: Vec<EndpointBody>,
+    /// E-mail preferences.
+    letters: EmailPreferencesBody,
+    /// SMS, push and reminder preferences.
+    preferences: PreferencesBody,
+    /// The mobile number and recent SMS and push messages.
+    phone: PhoneBody,
+    /// Orders with their tickets and payments.
+    /// This field and the following ones come last so that they can be streamed.
+    bookings: Vec<OrderBody>,
+    /// Tickets transferred to the account.
+    tickets: Vec<TicketDetailsBody>,
+    /// Support conversations, newest first.
+    conversations: Vec<ExportedConversation>,
+}
+
+/// A review with its event.
+#[derive(Serialize, ToSchema)]
+#[schema(as = OwnReview)]
+struct ExportedReview {
+    /// The event.
+    event_id: String,
+    /// Title of the event, if it is still in the catalog.
+    event_title: Option<String>,
+    #[serde(flatten)]
+    review: ReviewBody,
+}
+
+/// Export your personal data
+///
+/// Includes your account, sessions, reviews, follows, notifications, messages to ticket holders, support
+/// conversations, bookings with tickets and payments, and tickets transferred to you. Your password is stored
+/// only as a hash and is not included.
+#[utoipa::path(
+    get, operation_id = "export", path = routes::ACCOUNT_EXPORT.path, tag = "accounts",
+    responses((status = 200, description = "The exported data", body = AccountExport)),
+)]
+async fn export_account(State(app): State<App>, caller: Caller) -> Result<Response, Problem> {
+    export_response(&app, caller.account()?).await
+}
+
+/// Returns the export as a streamed file download.
+///
+/// # Errors
+/// If a leader is unavailable before the response begins.
+pub async fn export_response(app: &App, by: &VerifiedClaims) -> Result<Response, Problem> {
+    let headers = [
+        (header::CONTENT_TYPE, "application/json"),
+        (header::CONTENT_DISPOSITION, "attachment; filename=\"marquee-account.json\""),
+        (header::CACHE_CONTROL, "private, no-store"),
+    ];
+    let first = app.selling.orders_bought_by(by.account, None, ORDER_BATCH_SIZE).await?;
+    let mut head = to_json(&collect_account_data(app, by, &first).await?)?;
+    head.truncate(
+        head.len() - TICKETS_START_JSON.len() - CONVERSATIONS_START_JSON.len() - DOCUMENT_END_JSON.len(),
+    );
+    let begins_tickets = stream::iter([Ok(vec![ExportItem::BeginsTickets])]);
+    let bought = stream_remaining_orders(app.clone(), by.account, &first);
+    let begins_conversations = stream::iter([Ok(vec![ExportItem::BeginsConversations])]);
+    let rows = bought.chain(begins_tickets).chain(stream_transferred_orders(app.clone(), by.account));
+    let rows = rows.chain(begins_conversations).chain(stream_conversations(app.clone(), by.account));
+    let (writer, by) = (app.clone(), *by);
+    let write = move |rows: Vec<ExportItem>| {
+        let mut piece = String::new();
+        for row in rows {
+            row.write_json(&writer, &by, &mut piece)?;
+        }
+        Ok(piece)
+    };
+    let ends = HeaderFooter { head, foot: DOCUMENT_END_JSON.to_owned() };
+    Ok((headers, streaming::streamed_body(ends, rows, write)).into_response())
+}
+
+/// JSON that closes the bookings array and opens the tickets array.
+const TICKETS_START_JSON: &str = "],\"tickets\":[";
+/// JSON that closes the tickets array and opens the conversations array.
+const CONVERSATIONS_START_JSON: &str = "],\"conversations\":[";
+/// JSON that closes the conversations array and the document.
+const DOCUMENT_END_JSON: &str = "]}";
+
+fn to_json(value: &impl Serialize) -> Result<String, Problem> {
+    serde_json::to_string(value).map_err(|error| Problem::internal(&error))
+}
+
+/// An item in the streamed part of the export.
+enum ExportItem {
+    /// An order that the account bought, after the first batch. It is written with a leading comma.
+    Bought(OrderWithReceipt),
+    BeginsTickets,
+    /// An order with tickets transferred to the account, and whether it is the first such order.
+    Given(OrderWithReceipt, bool),
+    BeginsConversations,
+    /// A conversation, and whether it is the first one.
+    Said(Box<ExportedConversation>, bool),
+}
+
+impl ExportItem {
+    fn write_json(&self, app: &App, by: &VerifiedClaims, piece: &mut String) -> Result<(), Problem> {
+        match self {
+            Self::Bought(proved) => {
+                piece.push(',');
+                piece.push_str(&to_json(&render_booking(app, by, proved)?)?);
+            }
+            Self::BeginsTickets => piece.push_str(TICKETS_START_JSON),
+            Self::Given(proved, is_first) => {
+                for (nth, ticket) in render_received_tickets(app, &proved.order, by)?.iter().enumerate() {
+                    if nth > 0 || !is_first {
+                        piece.push(',');
+                    }
+                    piece.push_str(&to_json(ticket)?);
+                }
+            }
+            Self::BeginsConversations => piece.push_str(CONVERSATIONS_START_JSON),
+            Self::Said(conversation, is_first) => {
+                if !is_first {
+                    piece.push(',');
+                }
+                piece.push_str(&to_json(conversation)?);
+            }
+        }
+        Ok(())
+    }
+}
+
+async fn collect_account_data(
+    app: &App,
+    by: &VerifiedClaims,
+    orders: &[OrderWithReceipt],
+) -> Result<AccountExport, Problem> {
+    let (account, id) = (app.accounts().read(by, by.account)?, by.account);
+    let snapshot = app.replica.snapshot()?;
+    let sessions = snapshot.accounts().sessions(id).map_err(Failure::from)?;
+    let lists = snapshot.accounts().lists(id).map_err(Failure::from)?;
+    let follows = snapshot.accounts().follows(id).map_err(Failure::from)?;
+    let reviewed = snapshot.accounts().reviewed_events(id, REVIEWS_MAX).map_err(Failure::from)?;
+    let told =
+        snapshot.messages().notifications(id, None, RETAINED_PER_ACCOUNT_MAX).map_err(Failure::from)?;
+    let announced = snapshot.messages().announcements(id).map_err(Failure::from)?;
+    let timed = snapshot.messages().scheduled_messages(id).map_err(Failure::from)?;
+    let endpoints = snapshot.webhooks().endpoints(id).map_err(Failure::from)?;
+    drop(snapshot);
+    let bookings = orders.iter().map(|proved| render_booking(app, by, proved)).collect::<Result<_, _>>()?;
+    let reviews = app.replica.context().reviews_by(app.replica.id(), id, reviewed).await?;
+    let letters = load_email_opt_outs(app, by).await?.into();
+    let (profile, short) = preferences::load_profile(app, by)?;
+    let english = Texts::for_language(Language::English);
+    let notifications = told.iter().map(|told| NotificationBody::new(app, english, told)).collect();
+    let catalog = app.replica.catalog_cache().read();
+    let title = |event| catalog.event(event).map(|event| event.facts.title.clone());
+    Ok(AccountExport {
+        exported_at: format_timestamp(app.now_ms()),
+        account: account_body(&account),
+        sessions: sessions.iter().map(|session| SessionInfoBody::new(session, by)).collect(),
+        reviews: reviews
+            .into_iter()
+            .map(|review| ExportedReview {
+                event_id: review.event.to_string(),
+                event_title: title(review.event),
+                review: review.into(),
+            })
+            .collect(),
+        lists: lists.into_iter().map(|list| EventListBody::new(id, list)).collect(),
+        follows: follows.into_iter().map(|follow| FollowBody::new(&catalog, follow)).collect(),
+        notifications,
+        preferences: (&profile.preferences).into(),
+        phone: PhoneBody::new(app, &profile, &short),
+        announcements: announced.into_iter().map(AnnouncementBody::from).collect(),
+        timed_messages: timed
+            .iter()
+            .map(|message| ScheduledMessageBody::new(&catalog, message, app.now_ms()))
+            .collect(),
+        webhook_endpoints: endpoints.into_iter().map(EndpointBody::from).collect(),
+        letters,
+        bookings,
+        tickets: Vec::new(),
+        conversations: Vec::new(),
+    })
+}
+
+fn render_booking(app: &App, by: &VerifiedClaims, proved: &OrderWithReceipt) -> Result<OrderBody, Problem> {
+    Ok(OrderRenderer::for_performance(app, proved.order.performance)?.render_order(
+        proved,
+        &CallerCredentials::from_claims(by),
+        false,
+    ))
+}
+
+/// Streams the account's orders that follow the first batch.
+fn stream_remaining_orders(
+    app: App,
+    account: AccountId,
+    first: &[OrderWithReceipt],
+) -> impl Stream<Item = Result<Vec<ExportItem>, Problem>> + Send + 'static {
+    stream::try_unfold((app, next_cursor(first)), move |(app, before)| async move {
+        let Some(before) = before else { return Ok(None) };
+        let orders = app.selling.orders_bought_by(account, Some(before), ORDER_BATCH_SIZE).await?;
+        let next = next_cursor(&orders);
+        let rows: Vec<ExportItem> = orders.into_iter().map(ExportItem::Bought).collect();
+        Ok((!rows.is_empty()).then_some((rows, (app, next))))
+    })
+}
+
+/// Streams the orders that contain tickets transferred to the account.
+fn stream_transferred_orders(
+    app: App,
+    account: AccountId,
+) -> impl Stream<Item = Result<Vec<ExportItem>, Problem>> + Send + 'static {
+    stream::try_unfold(Some((app, None)), move |state| async move {
+        let Some((app, before)) = state else { return Ok(None) };
+        let orders = app.selling.orders_transferred_to(account, before, ORDER_BATCH_SIZE).await?;
+        let next = next_cursor(&orders).map(|last| (app, Some(last)));
+        let begins = |nth| before.is_none() && nth == 0;
+        let rows = orders.into_iter().enumerate().map(|(nth, proved)| ExportItem::Given(proved, begins(nth)));
+        let rows: Vec<ExportItem> = rows.collect();
+        Ok((!rows.is_empty()).then_some((rows, next)))
+    })
+}
+
+/// Streams the account's support conversations one at a time, because each can be long.
+fn stream_conversations(
+    app: App,
+    account: AccountId,
+) -> impl Stream<Item = Result<Vec<ExportItem>, Problem>> + Send + 'static {
+    stream::try_unfold((app, None), move |(app, before)| async move {
+        let snapshot = app.replica.snapshot()?;
+        let latest = snapshot.support().account_conversations(account, before, 1).map_err(Failure::from)?;
+        let Some(conversation) = latest.into_iter().next() else { return Ok(None) };
+        let id = conversation.id;
+        let lines = snapshot.support().conversation_messages(id).map_err(Failure::from)?;
+        let row =
+            ExportItem::Said(Box::new(ExportedConversation::new(conversation, lines)), before.is_none());
+        Ok(Some((vec![row], (app, Some(id)))))
+    })
+}
+
+/// Returns the cursor for the next batch, or `None` if this batch was not full.
+fn next_cursor(orders: &[OrderWithReceipt]) -> Option<OrderId> {
+    orders.last().filter(|_last| orders.len() == ORDER_BATCH_SIZE).map(|last| last.order.id)
+}

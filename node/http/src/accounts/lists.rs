@@ -1,0 +1,208 @@
+//! An account's watchlist and other event lists. The leader of the account's Raft group handles these
+//! requests.
+
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use marquee_cluster::replica::Failure;
+use marquee_ledger::command::Secret;
+use marquee_ledger::{AccountId, EventId};
+use marquee_state::accounts::Command;
+use marquee_state::accounts::event_lists::{EventList, LIST_NAME_CHARS_MAX, ListEdit, WATCHLIST_NAME};
+use marquee_state::keys::random_bytes;
+use marquee_state::levels;
+use marquee_state::partition::Partition;
+use marquee_state::sanitize::strip_invisible;
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::extract::{Caller, PagedList};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::{App, kinds, routes, selling::guest_tokens};
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::LISTS, routes!(read_my_lists))
+        .api_route(&routes::LIST_DELETE, routes!(delete_list))
+        .api_route(&routes::LIST_ADD, routes!(add_to_list))
+        .api_route(&routes::LIST_REMOVE, routes!(remove_from_list))
+        .api_route(&routes::LIST_SHARE, routes!(share_list))
+        .api_route(&routes::LIST_UNSHARE, routes!(unshare_list))
+}
+
+/// One of your event lists.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Collection)]
+pub(crate) struct EventListBody {
+    /// `watchlist`, or the name that you chose.
+    name: String,
+    /// Event ids, in the order in which they were added.
+    events: Vec<String>,
+    /// Path of the list's public page; null while the list is private.
+    shared_path: Option<String>,
+}
+
+impl EventListBody {
+    pub(crate) fn new(account: AccountId, list: EventList) -> Self {
+        let events = list.events.iter().map(ToString::to_string).collect();
+        Self { shared_path: shared_path(account, &list), name: list.name, events }
+    }
+}
+
+/// Returns the path of a list's public page, if the list is shared.
+#[must_use]
+pub fn shared_path(account: AccountId, list: &EventList) -> Option<String> {
+    list.link.map(|link| format!("/lists/{account}?key={}", guest_tokens::encode(link)))
+}
+
+/// Returns whether this node can query an account's event lists. It cannot if it is a confined box office, or
+/// if the account's leader runs an older version without lists.
+#[must_use]
+pub fn can_query_lists(app: &App, account: AccountId) -> bool {
+    let context = app.replica.context();
+    let home = context
+        .home_client
+        .leader_of(context.owning_group(Partition::Shard(account.partition()), app.replica.id()));
+    let level = app
+        .net
+        .as_ref()
+        .zip(home)
+        .and_then(|(net, (home, _term))| levels::announced_by_node(&net.gossip, home));
+    !app.is_confined_box_office() && level.is_none_or(|level| level >= levels::EVENT_LISTS)
+}
+
+/// Returns the edit that shares a list under an unguessable link.
+#[must_use]
+pub fn new_share_edit() -> ListEdit {
+    ListEdit::Share(Secret(u128::from_be_bytes(random_bytes())))
+}
+
+/// Applies an edit to the list named `typed`, which is unvalidated user input.
+///
+/// # Errors
+/// `invalid` for a bad name, `unknown-event` or `lists-full`.
+pub async fn edit_list(app: &App, account: AccountId, typed: &str, edit: ListEdit) -> Result<(), Problem> {
+    let mut name = strip_invisible(typed).trim().to_owned();
+    if !(1..=LIST_NAME_CHARS_MAX).contains(&name.chars().count()) || name.contains(char::is_control) {
+        return Err(Problem::invalid(
+            "/list",
+            &format!("the list name must be one line of 1 to {LIST_NAME_CHARS_MAX} characters"),
+        ));
+    }
+    if name.eq_ignore_ascii_case(WATCHLIST_NAME) {
+        name.make_ascii_lowercase();
+    }
+    if let ListEdit::Add(event) = edit
+        && app.replica.catalog_cache().read().event(event).is_none()
+    {
+        return Err(Problem::new(kinds::UNKNOWN_EVENT));
+    }
+    app.replica.submit_accounts(None, Command::EditList { account, name, edit }).await??;
+    Ok(())
+}
+
+/// Get your watchlist and other lists
+#[utoipa::path(
+    get, operation_id = "own_lists", path = routes::LISTS.path, tag = "accounts",
+    responses((status = 200, description = "All your lists", body = PagedList<EventListBody>)),
+)]
+async fn read_my_lists(
+    State(app): State<App>,
+    caller: Caller,
+) -> Result<axum::Json<PagedList<EventListBody>>, Problem> {
+    let account = caller.account()?.account;
+    let lists = app.replica.snapshot()?.accounts().lists(account).map_err(Failure::from)?;
+    let items = lists.into_iter().map(|list| EventListBody::new(account, list)).collect();
+    Ok(axum::Json(PagedList::new(items, None::<()>)))
+}
+
+/// Add an event to a list
+///
+/// Creates the list if it does not exist. The watchlist is named `watchlist`. You can have up to 30 lists of
+/// 500 events each.
+#[utoipa::path(
+    put, path = routes::LIST_ADD.path, tag = "accounts",
+    params(("list" = String, Path, description = "The list's name"), ("event" = String, Path, description = "The event")),
+    responses((status = 204, description = "The event is on the list")),
+)]
+async fn add_to_list(
+    State(app): State<App>,
+    Path((list, event)): Path<(String, String)>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    edit_list(&app, caller.account()?.account, &list, ListEdit::Add(parse_event_id(&event)?)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Remove an event from a list
+#[utoipa::path(
+    delete, path = routes::LIST_REMOVE.path, tag = "accounts",
+    params(("list" = String, Path, description = "The list's name"), ("event" = String, Path, description = "The event")),
+    responses((status = 204, description = "The event is not on the list")),
+)]
+async fn remove_from_list(
+    State(app): State<App>,
+    Path((list, event)): Path<(String, String)>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    edit_list(&app, caller.account()?.account, &list, ListEdit::Remove(parse_event_id(&event)?)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Share a list
+///
+/// Gives the list a `shared_path`, or keeps the existing one. The shared page does not show your name.
+#[utoipa::path(
+    put, path = routes::LIST_SHARE.path, tag = "accounts",
+    params(("list" = String, Path, description = "The list's name")),
+    responses((status = 204, description = "The list is shared")),
+)]
+async fn share_list(
+    State(app): State<App>,
+    Path(list): Path<String>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    edit_list(&app, caller.account()?.account, &list, new_share_edit()).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Make a list private
+///
+/// The shared link stops working permanently.
+#[utoipa::path(
+    delete, path = routes::LIST_UNSHARE.path, tag = "accounts",
+    params(("list" = String, Path, description = "The list's name")),
+    responses((status = 204, description = "The list is private")),
+)]
+async fn unshare_list(
+    State(app): State<App>,
+    Path(list): Path<String>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    edit_list(&app, caller.account()?.account, &list, ListEdit::Unshare).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Delete a list
+#[utoipa::path(
+    delete, path = routes::LIST_DELETE.path, tag = "accounts",
+    params(("list" = String, Path, description = "The list's name")),
+    responses((status = 204, description = "The list was deleted")),
+)]
+async fn delete_list(
+    State(app): State<App>,
+    Path(list): Path<String>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    edit_list(&app, caller.account()?.account, &list, ListEdit::Delete).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Parses an event id from a request.
+///
+/// # Errors
+/// `unknown-event` if the text is not an event id.
+pub fn parse_event_id(text: &str) -> Result<EventId, Problem> {
+    text.parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_EVENT))
+}

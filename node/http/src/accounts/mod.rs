@@ -1,0 +1,427 @@
+//! Account routes: sign-up, profile, deletion and roles.
+
+pub mod account_emails;
+pub mod export;
+pub mod follows;
+pub mod lists;
+pub mod sessions;
+
+use std::str::FromStr;
+
+use axum::extract::{FromRequestParts, Path, State};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use marquee_ledger::AccountId;
+use marquee_services::accounts::{self as service, AccountPatch, NewAccount};
+use marquee_state::accounts::{Account, Password, Role};
+use marquee_texts::Language;
+use serde::{Deserialize, Deserializer, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+use zeroize::Zeroizing;
+
+use super::api::timestamps::format_timestamp;
+use super::extract::{
+    Caller, ClientIp, ETag, IdempotencyKey, IfMatch, IfNoneMatch, Json, RawBody, VerifiedClaims, parse_json,
+};
+use super::problem::Problem;
+use super::routing::Routes;
+use super::web::rate_limits::AuthAttempt;
+use super::{App, kinds, routes};
+#[doc(hidden)]
+pub use crate::compat::accounts::*;
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::ACCOUNTS, routes!(sign_up))
+        .api_route(&routes::ACCOUNT, routes!(read_account))
+        .api_route(&routes::ACCOUNT_PATCH, routes!(update_account))
+        .api_route(&routes::ACCOUNT_DELETE, routes!(delete_account))
+        .api_route(&routes::ACCOUNT_ROLES, routes!(set_roles))
+}
+
+/// An account.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Account)]
+pub(crate) struct AccountBody {
+    #[schema(example = "acc_01hqj8p6q80000040000000080")]
+    id: String,
+    #[schema(example = "ann@example.com")]
+    email: String,
+    /// Whether the e-mail address is confirmed.
+    email_proved: bool,
+    /// A new e-mail address that is awaiting confirmation.
+    next_email: Option<String>,
+    #[schema(example = "Ann Archer")]
+    name: String,
+    /// Postal code used to find nearby events.
+    #[schema(example = "94612")]
+    zip: Option<String>,
+    /// The account's roles.
+    roles: Vec<RoleName>,
+    #[schema(example = "2026-12-05T19:30:00Z")]
+    created_at: String,
+}
+
+/// A role of an account.
+#[derive(Clone, Copy, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[schema(as = Role)]
+enum RoleName {
+    /// Buys tickets. Every account has this role.
+    Customer,
+    /// Creates and sells their own events.
+    Organizer,
+    /// Sells and scans tickets at a venue's box office.
+    BoxOffice,
+    /// Provides customer support.
+    Support,
+    /// Has every permission.
+    Operator,
+}
+
+/// Details of a new account.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = SignUp)]
+struct SignUpForm {
+    #[schema(example = "ann@example.com")]
+    email: String,
+    /// Must differ from the e-mail address.
+    #[serde(deserialize_with = "deserialize_password")]
+    #[schema(value_type = String, format = Password, example = "correct horse battery staple")]
+    password: Password,
+    /// Name printed on tickets.
+    #[schema(example = "Ann Archer")]
+    name: String,
+    /// Postal code used to find nearby events.
+    #[schema(example = "94612")]
+    zip: Option<String>,
+}
+
+/// Account fields to update. Omitted fields are unchanged; a null `zip` removes the postal code.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct AccountPatchBody {
+    /// Requires `current_password`. If e-mail is enabled, it is stored as `next_email` until confirmed.
+    email: Option<String>,
+    name: Option<String>,
+    #[serde(default, deserialize_with = "deserialize_nullable")]
+    #[schema(value_type = Option<String>)]
+    zip: Option<Option<String>>,
+    /// Requires `current_password`, and ends the account's other sessions.
+    #[serde(default, deserialize_with = "deserialize_optional_password")]
+    #[schema(value_type = Option<String>, format = Password)]
+    password: Option<Password>,
+    #[serde(default, deserialize_with = "deserialize_optional_password")]
+    #[schema(value_type = Option<String>, format = Password)]
+    current_password: Option<Password>,
+}
+
+/// Confirmation for deleting an account.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = Deletion)]
+struct AccountDeletionForm {
+    /// Required to delete your own account.
+    #[serde(default, deserialize_with = "deserialize_optional_password")]
+    #[schema(value_type = Option<String>, format = Password)]
+    current_password: Option<Password>,
+}
+
+/// The account's new set of roles.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct RolesBody {
+    roles: Vec<RoleName>,
+}
+
+/// The account in the path, where `me` means the caller.
+struct TargetAccount {
+    by: VerifiedClaims,
+    account: AccountId,
+}
+
+impl FromRequestParts<App> for TargetAccount {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
+        let by = *Caller::from_request_parts(parts, app).await?.account()?;
+        let unknown = || Problem::new(kinds::UNKNOWN_ACCOUNT);
+        let Path(text) = Path::<String>::from_request_parts(parts, app).await.map_err(|_none| unknown())?;
+        let account = match text.as_str() {
+            "me" => by.account,
+            id => id.parse().map_err(|_no_id| unknown())?,
+        };
+        Ok(Self { by, account })
+    }
+}
+
+/// Sign up
+///
+/// Creates a customer account and sends a confirmation link to its e-mail address. Then sign in with
+/// `POST /v1/sessions`.
+#[utoipa::path(
+    post, path = routes::ACCOUNTS.path, tag = "accounts",
+    request_body = SignUpForm,
+    responses((
+        status = 201, description = "The new account", body = AccountBody,
+        headers(("Location" = String, description = "URL of the account"), ("ETag" = String, description = "The account's version")),
+    )),
+)]
+async fn sign_up(
+    State(app): State<App>,
+    ClientIp(address): ClientIp,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
+    Json(body): Json<SignUpForm>,
+) -> Result<Response, Problem> {
+    let mut fields = FieldErrors::default();
+    let email = fields.parse_field("/email", &body.email);
+    let name = fields.parse_field("/name", &body.name);
+    let zip = body.zip.map(|zip| fields.parse_field("/zip", &zip));
+    let (Some(email), Some(name), Some(zip)) = (email, name, zip.map_or(Some(None), |zip| zip.map(Some)))
+    else {
+        return Err(fields.into_problem());
+    };
+    let account = NewAccount { email, name, zip, password: body.password };
+    app.limits.count_sign_up(address)?;
+    let account = app.accounts().sign_up(idempotency.key(), account).await?;
+    account_emails::queue_confirmation_email(&app, account.clone(), Language::negotiate(&headers, None));
+    let location = HeaderValue::try_from(format!("{}/{}", routes::ACCOUNTS.path, account.id));
+    // Ids are ASCII, so the header value is valid.
+    let location = (header::LOCATION, location.unwrap_or(HeaderValue::from_static(routes::ACCOUNTS.path)));
+    Ok((StatusCode::CREATED, [location, etag_header(&account)], axum::Json(account_body(&account)))
+        .into_response())
+}
+
+/// Get an account
+///
+/// Returns your own account, by id or as `me`. Support can read any account.
+#[utoipa::path(
+    operation_id = "read_account",
+    get, path = routes::ACCOUNT.path, tag = "accounts",
+    params(("id" = String, Path, description = "`me` or an account's id")),
+    responses(
+        (status = 200, description = "The account", body = AccountBody,
+            headers(("ETag" = String, description = "The account's version"))),
+        (status = 304, description = "Not modified"),
+    ),
+)]
+async fn read_account(
+    State(app): State<App>,
+    subject: TargetAccount,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    let account = app.accounts().read(&subject.by, subject.account)?;
+    Ok(has.respond(&ETag::from_version(account.version), || axum::Json(account_body(&account))))
+}
+
+/// Update an account
+///
+/// The update is atomic. Changing your own e-mail address or password requires `current_password`, and a new
+/// password ends your other sessions. If e-mail is enabled, your new e-mail address takes effect once you
+/// open the link sent to it, and the current e-mail address receives a link that cancels the change. Support
+/// can change the names and postal codes of customers; operators can change every field.
+#[utoipa::path(
+    patch, operation_id = "update", path = routes::ACCOUNT_PATCH.path, tag = "accounts",
+    params(
+        ("id" = String, Path, description = "`me` or an account's id"),
+        ("If-Match" = String, Header, description = "The account's current ETag, or `*`"),
+    ),
+    request_body = AccountPatchBody,
+    responses((status = 200, description = "The updated account", body = AccountBody,
+        headers(("ETag" = String, description = "The account's version")))),
+)]
+async fn update_account(
+    State(app): State<App>,
+    ClientIp(address): ClientIp,
+    subject: TargetAccount,
+    version: IfMatch,
+    headers: HeaderMap,
+    Json(body): Json<AccountPatchBody>,
+) -> Result<Response, Problem> {
+    let mut fields = FieldErrors::default();
+    let patch = AccountPatch {
+        email: body.email.and_then(|email| fields.parse_field("/email", &email)),
+        name: body.name.and_then(|name| fields.parse_field("/name", &name)),
+        zip: body.zip.map(|zip| zip.and_then(|zip| fields.parse_field("/zip", &zip))),
+        password: body.password,
+        current_password: body.current_password,
+        language: account_emails::email_language(&app, Language::negotiate(&headers, None)),
+    };
+    fields.finish()?;
+    let guess = match patch.current_password {
+        Some(_) => Some(start_password_attempt(&app, subject.by.account, address)?),
+        None => None,
+    };
+    let accounts = app.accounts();
+    let account = accounts.update(&subject.by, subject.account, version.version(), patch).await;
+    let account = finish_password_attempt(guess, account)?;
+    Ok(([etag_header(&account)], axum::Json(account_body(&account))).into_response())
+}
+
+/// Delete an account
+///
+/// Deletes all personal data and ends all sessions. Orders are anonymized and retained for accounting.
+/// Deleting your own account requires `current_password`. Support (for customer accounts) and operators send
+/// no body. Fails with `still-selling` if the account has performances that are on sale or upcoming.
+#[utoipa::path(
+    operation_id = "delete_account",
+    delete, path = routes::ACCOUNT_DELETE.path, tag = "accounts",
+    params(("id" = String, Path, description = "`me` or an account's id")),
+    request_body = AccountDeletionForm,
+    responses((status = 204, description = "The account was deleted")),
+)]
+async fn delete_account(
+    State(app): State<App>,
+    ClientIp(address): ClientIp,
+    subject: TargetAccount,
+    RawBody(body): RawBody,
+) -> Result<StatusCode, Problem> {
+    let body = match body.is_empty() {
+        true => AccountDeletionForm { current_password: None },
+        false => parse_json(&body)?,
+    };
+    let guess = match body.current_password {
+        Some(_) => Some(start_password_attempt(&app, subject.by.account, address)?),
+        None => None,
+    };
+    let deleted = app.accounts().delete(&subject.by, subject.account, body.current_password).await;
+    finish_password_attempt(guess, deleted)?;
+    app.outbox.trigger_anonymization();
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Set an account's roles
+///
+/// For operators. Removing a role ends the account's sessions. An added role takes effect at the next token
+/// refresh. With `If-Match`, the update applies only to that version.
+#[utoipa::path(
+    put, path = routes::ACCOUNT_ROLES.path, tag = "accounts",
+    params(("id" = String, Path, description = "An account's id")),
+    request_body = RolesBody,
+    responses((status = 200, description = "The updated account", body = AccountBody,
+        headers(("ETag" = String, description = "The account's version")))),
+)]
+async fn set_roles(
+    State(app): State<App>,
+    subject: TargetAccount,
+    version: Option<IfMatch>,
+    Json(body): Json<RolesBody>,
+) -> Result<Response, Problem> {
+    let roles = body.roles.into_iter().map(Role::from).collect();
+    let version = version.and_then(IfMatch::version);
+    let account = app.accounts().set_roles(&subject.by, subject.account, version, roles).await?;
+    Ok(([etag_header(&account)], axum::Json(account_body(&account))).into_response())
+}
+
+/// Counts a password check by a signed-in account against the sign-in rate limit, so that a stolen token or
+/// an unattended browser cannot be used to guess the password. Call it wherever the current password is
+/// checked.
+///
+/// # Errors
+/// `rate-limited` after several failed attempts.
+pub fn start_password_attempt(
+    app: &App,
+    by: AccountId,
+    address: std::net::IpAddr,
+) -> Result<AuthAttempt<'_>, Problem> {
+    app.limits.start_auth_attempt(&by.to_string(), address, false)
+}
+
+/// Reports `result` to the rate limiter if the request included a password, so that only wrong passwords
+/// count against the limit.
+fn finish_password_attempt<T>(
+    guess: Option<AuthAttempt<'_>>,
+    result: Result<T, service::Error>,
+) -> Result<T, Problem> {
+    match guess {
+        Some(guess) => guess.record_result(result),
+        None => Ok(result?),
+    }
+}
+
+fn etag_header(account: &Account) -> (HeaderName, HeaderValue) {
+    (header::ETAG, ETag::from_version(account.version).to_header_value())
+}
+
+pub(crate) fn account_body(account: &Account) -> AccountBody {
+    AccountBody {
+        id: account.id.to_string(),
+        email: account.email.as_str().to_owned(),
+        email_proved: account.address.is_proved,
+        next_email: account.address.next.as_ref().map(|next| next.as_str().to_owned()),
+        name: account.name.as_str().to_owned(),
+        zip: account.zip.as_ref().map(|zip| zip.as_str().to_owned()),
+        roles: account.roles.iter().map(RoleName::from).collect(),
+        created_at: format_timestamp(account.created_ms),
+    }
+}
+
+impl From<Role> for RoleName {
+    fn from(role: Role) -> Self {
+        match role {
+            Role::Customer => Self::Customer,
+            Role::Organizer => Self::Organizer,
+            Role::BoxOffice => Self::BoxOffice,
+            Role::Support => Self::Support,
+            Role::Operator => Self::Operator,
+        }
+    }
+}
+
+impl From<RoleName> for Role {
+    fn from(name: RoleName) -> Self {
+        match name {
+            RoleName::Customer => Self::Customer,
+            RoleName::Organizer => Self::Organizer,
+            RoleName::BoxOffice => Self::BoxOffice,
+            RoleName::Support => Self::Support,
+            RoleName::Operator => Self::Operator,
+        }
+    }
+}
+
+/// Collects field errors, so that one response reports all of them.
+#[derive(Default)]
+struct FieldErrors(Option<Problem>);
+
+impl FieldErrors {
+    fn parse_field<T: FromStr<Err: std::fmt::Display>>(&mut self, pointer: &str, text: &str) -> Option<T> {
+        match text.parse() {
+            Ok(value) => Some(value),
+            Err(error) => {
+                let problem = self.0.take().unwrap_or_else(|| Problem::new(kinds::INVALID));
+                self.0 = Some(problem.with_field_error(pointer, error.to_string()));
+                None
+            }
+        }
+    }
+
+    fn finish(self) -> Result<(), Problem> {
+        self.0.map_or(Ok(()), Err)
+    }
+
+    fn into_problem(self) -> Problem {
+        self.0.unwrap_or_else(|| Problem::new(kinds::INVALID))
+    }
+}
+
+/// Deserializes a password, zeroizing the intermediate string.
+pub fn deserialize_password<'de, D: Deserializer<'de>>(source: D) -> Result<Password, D::Error> {
+    let text = Zeroizing::new(String::deserialize(source)?);
+    Ok(Password::new(&text))
+}
+
+fn deserialize_optional_password<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Password>, D::Error> {
+    let text = Option::<String>::deserialize(source)?.map(Zeroizing::new);
+    Ok(text.map(|text| Password::new(&text)))
+}
+
+/// Deserializes a patch field, so that an explicit null (`Some(None)`) differs from an omitted field
+/// (`None`).
+fn deserialize_nullable<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Option<String>>, D::Error> {
+    Option::deserialize(source).map(Some)
+}

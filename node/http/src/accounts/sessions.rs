@@ -1,0 +1,248 @@
+//! Session routes: sign-in, token refresh and sign-out.
+
+use axum::extract::{Path, State};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::response::{AppendHeaders, IntoResponse, Response};
+use marquee_services::accounts::SessionTokens;
+use marquee_state::accounts::{Claims, EmailAddress, Password, RefreshToken, Session, SessionId, UserAgent};
+use marquee_texts::Language;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::accounts::deserialize_password;
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Caller, ClientIp, IdempotencyKey, Json};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::{App, accounts::account_emails, kinds, routes, web::cookies};
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::SESSIONS, routes!(list_sessions))
+        .api_route(&routes::SESSIONS_POST, routes!(sign_in))
+        .api_route(&routes::SESSIONS_DELETE, routes!(sign_out_everywhere))
+        .api_route(&routes::SESSION_REFRESH, routes!(refresh_session))
+        .api_route(&routes::SESSION_CURRENT, routes!(sign_out))
+        .api_route(&routes::SESSION, routes!(end_session))
+}
+
+/// Sign-in credentials.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = SignIn)]
+struct SignInForm {
+    #[schema(example = "ann@example.com")]
+    email: String,
+    #[serde(deserialize_with = "deserialize_password")]
+    #[schema(value_type = String, format = Password, example = "correct horse battery staple")]
+    password: Password,
+}
+
+/// A request to refresh a session's tokens.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = Refresh)]
+struct RefreshTokenForm {
+    /// The refresh token from the last sign-in or refresh.
+    refresh_token: String,
+}
+
+/// The tokens of a session.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Session)]
+struct SessionTokensBody {
+    /// Authenticates requests. Send it as `Authorization: Bearer ...`.
+    access_token: String,
+    /// Can be exchanged once for new tokens. Protect it like a password.
+    refresh_token: String,
+    /// Expiry time of the access token.
+    #[schema(example = "2026-12-05T19:30:00Z")]
+    expires_at: String,
+    #[schema(example = "acc_01hqj8p6q80000040000000080")]
+    account_id: String,
+}
+
+/// A session. It begins at sign-in and ends at sign-out or after a period of inactivity.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = OpenSession)]
+pub(crate) struct SessionInfoBody {
+    /// Unique id of the session.
+    #[schema(example = "ses_0197f3a0b2c44d5e8f90a1b2c3d4e5f6")]
+    id: String,
+    /// Whether this is the caller's current session.
+    is_current: bool,
+    /// The `User-Agent` of the sign-in; empty if none was sent.
+    #[schema(example = "curl/8.5.0")]
+    user_agent: String,
+    /// Time of the sign-in.
+    begun_at: String,
+    /// Time of the last refresh.
+    continued_at: String,
+    /// Time at which the session expires unless it is refreshed.
+    ends_at: String,
+}
+
+impl SessionInfoBody {
+    pub(crate) fn new(session: &Session, by: &Claims) -> Self {
+        Self {
+            id: session.id.to_string(),
+            is_current: session.id == by.session,
+            user_agent: session.agent.as_str().to_owned(),
+            begun_at: format_timestamp(session.opened_ms),
+            continued_at: format_timestamp(session.refreshed_ms),
+            ends_at: format_timestamp(session.expires_ms),
+        }
+    }
+}
+
+/// Your active sessions.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Stays)]
+struct SessionListBody {
+    /// Up to 20 sessions, most recently used first.
+    items: Vec<SessionInfoBody>,
+}
+
+/// Returns the request's `User-Agent`.
+pub fn user_agent(headers: &HeaderMap) -> UserAgent {
+    headers.get(header::USER_AGENT).map(|said| UserAgent::new(said.as_bytes())).unwrap_or_default()
+}
+
+/// List your sessions
+///
+/// Lists the devices on which you are signed in.
+#[utoipa::path(
+    operation_id = "list_sessions",
+    get, path = routes::SESSIONS.path, tag = "accounts",
+    responses((status = 200, description = "The active sessions", body = SessionListBody)),
+)]
+async fn list_sessions(
+    State(app): State<App>,
+    caller: Caller,
+) -> Result<axum::Json<SessionListBody>, Problem> {
+    let by = caller.account()?;
+    let sessions = app.accounts().sessions(by)?;
+    Ok(axum::Json(SessionListBody {
+        items: sessions.iter().map(|session| SessionInfoBody::new(session, by)).collect(),
+    }))
+}
+
+/// End one of your sessions
+///
+/// Signs out that device. Succeeds even if the session has already ended.
+#[utoipa::path(
+    delete, operation_id = "end", path = routes::SESSION.path, tag = "accounts",
+    params(("id" = String, Path, description = "The session")),
+    responses((status = 204, description = "The session has ended")),
+)]
+async fn end_session(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    let by = caller.account()?;
+    let id: SessionId = id.parse().map_err(|_error| Problem::not_found("session"))?;
+    app.accounts().end_session(by, id).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Sign in
+///
+/// Starts a session. An account can have 20 sessions; a further one ends the least recently used. A sign-in
+/// from a new device triggers an e-mail to the account. A device is new if it lacks the cookie set by this
+/// response or, for API clients, if its user agent or network is new.
+#[utoipa::path(
+    post, path = routes::SESSIONS_POST.path, tag = "accounts",
+    request_body = SignInForm,
+    responses((status = 201, description = "The session's tokens", body = SessionTokensBody,
+        headers(("Location" = String, description = "URL to delete in order to sign out")))),
+)]
+async fn sign_in(
+    State(app): State<App>,
+    ClientIp(address): ClientIp,
+    idempotency: IdempotencyKey,
+    headers: HeaderMap,
+    Json(body): Json<SignInForm>,
+) -> Result<Response, Problem> {
+    let (forms, folded) = email_variants(&body.email)?;
+    let is_known = cookies::is_known_browser(&app, &headers, &folded);
+    let attempt = app.limits.start_auth_attempt(&folded, address, is_known)?;
+    let (key, secret) = (idempotency.key(), idempotency.derive_secret("refresh token"));
+    let signed_in = app.accounts().sign_in(key, secret, &forms, body.password, user_agent(&headers)).await;
+    let signed_in = attempt.record_result(signed_in)?;
+    if !is_known {
+        let language = Language::negotiate(&headers, None);
+        account_emails::queue_sign_in_alert(&app, &signed_in, (&headers, ClientIp(address)), language);
+    }
+    let location = (header::LOCATION, HeaderValue::from_static(routes::SESSION_CURRENT.path));
+    let known =
+        cookies::known_browser_cookie(&app, &headers, &folded).map(|cookie| (header::SET_COOKIE, cookie));
+    let cookie = AppendHeaders(known);
+    Ok((StatusCode::CREATED, [location], cookie, axum::Json(session_tokens_body(signed_in))).into_response())
+}
+
+/// Returns the spellings under which the e-mail address may be stored, and the normalized form used for rate
+/// limiting.
+///
+/// # Errors
+/// `credentials-wrong` if it is not an e-mail address.
+pub fn email_variants(email: &str) -> Result<(Vec<EmailAddress>, String), Problem> {
+    let wrong = |_no_address| Problem::new(kinds::CREDENTIALS_WRONG);
+    // All spellings count against the same account's limit.
+    let folded = email.parse::<EmailAddress>().map_err(wrong)?.folded();
+    Ok((EmailAddress::lookup_forms(email).map_err(wrong)?, folded))
+}
+
+/// Refresh a session
+///
+/// Exchanges the refresh token for new tokens. If the response is lost, you can repeat the request within 30
+/// seconds. After that, reusing the token ends the session, because it indicates that the token was stolen.
+#[utoipa::path(
+    post, operation_id = "refresh", path = routes::SESSION_REFRESH.path, tag = "accounts",
+    request_body = RefreshTokenForm,
+    responses((status = 200, description = "The session's new tokens", body = SessionTokensBody)),
+)]
+async fn refresh_session(
+    State(app): State<App>,
+    idempotency: IdempotencyKey,
+    Json(body): Json<RefreshTokenForm>,
+) -> Result<axum::Json<SessionTokensBody>, Problem> {
+    let token: RefreshToken =
+        body.refresh_token.parse().map_err(|_garbage| Problem::new(kinds::REFRESH_INVALID))?;
+    Ok(axum::Json(session_tokens_body(app.accounts().refresh(idempotency.key(), &token).await?)))
+}
+
+/// Sign out
+///
+/// Ends the current session. Its tokens are no longer accepted.
+#[utoipa::path(
+    delete, path = routes::SESSION_CURRENT.path, tag = "accounts",
+    responses((status = 204, description = "The session has ended")),
+)]
+async fn sign_out(State(app): State<App>, caller: Caller) -> Result<StatusCode, Problem> {
+    let by = caller.account()?;
+    app.accounts().end_session(by, by.session).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Sign out everywhere
+///
+/// Ends all your sessions, including the current one.
+#[utoipa::path(
+    delete, path = routes::SESSIONS_DELETE.path, tag = "accounts",
+    responses((status = 204, description = "All sessions have ended")),
+)]
+async fn sign_out_everywhere(State(app): State<App>, caller: Caller) -> Result<StatusCode, Problem> {
+    app.accounts().end_sessions(caller.account()?, false).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+fn session_tokens_body(signed_in: SessionTokens) -> SessionTokensBody {
+    SessionTokensBody {
+        access_token: signed_in.access_token,
+        refresh_token: signed_in.refresh_token,
+        expires_at: format_timestamp(signed_in.claims.expires_ms),
+        account_id: signed_in.claims.account.to_string(),
+    }
+}

@@ -1,0 +1,58 @@
+//! Constraints on box office request bodies.
+
+use marquee_ledger::terms::PRICE_MAX;
+use marquee_ledger::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId, TicketId};
+use marquee_state::accounts::passwords::{CHARS_MAX, CHARS_MIN};
+use serde_json::{Value, json};
+
+use super::{
+    at_most, email_constraint, length_range, matching_pattern, non_blank_line, number_range, optional_line,
+    prefixed_id,
+};
+use crate::office::allotments::LEAD_DAYS_RANGE;
+use crate::office::checkins::BATCH_SCANS_MAX;
+use crate::office::door_rules::GATES_MAX;
+use crate::office::fields::{MINUTES_MAX, NAME_CHARS_MAX, TEXT_CHARS_MAX};
+
+pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
+    let (name, name_or_none) = (non_blank_line(NAME_CHARS_MAX), optional_line(NAME_CHARS_MAX));
+    let (text, text_or_none) = (non_blank_line(TEXT_CHARS_MAX), optional_line(TEXT_CHARS_MAX));
+    let (minutes, cash) = (at_most(MINUTES_MAX), number_range(0..=PRICE_MAX));
+    let [booking, ticket, performance] =
+        [OrderId::PREFIX, TicketId::PREFIX, PerformanceId::PREFIX].map(prefixed_id);
+    let password = length_range(CHARS_MIN..=CHARS_MAX);
+    vec![
+        (
+            "MemberForm",
+            json!({"name": name, "password": password, "email": email_constraint(), "gate": name}),
+        ),
+        ("ShiftForm", json!({"name": name})),
+        ("NoteForm", json!({"note": text_or_none})),
+        ("ReservationForm", json!({"name": name, "phone": name_or_none, "until_minutes_before": minutes})),
+        ("OpeningForm", json!({"currency": matching_pattern("[A-Z]{3}", "USD"), "float": cash})),
+        ("MovementForm", json!({"amount": number_range(-PRICE_MAX..=PRICE_MAX), "reason": text})),
+        ("ClosingForm", json!({"counted": cash})),
+        ("HandoutForm", json!({"booking_id": booking})),
+        ("TradeForm", json!({"given": cash, "note": text_or_none})),
+        ("SaleForm", json!({"performance_id": performance, "reservation_id": prefixed_id(HoldId::PREFIX)})),
+        ("SaleForm", json!({"name": name_or_none, "email": email_constraint()})),
+        ("ReturnForm", json!({"booking_id": booking, "ticket_ids": {"items": ticket}, "reason": text})),
+        (
+            "ScanForm",
+            json!({"ticket_id": ticket, "gate": name_or_none, "performance_ids": {"items": performance}}),
+        ),
+        ("ScanBatch", json!({"scans": {"maxItems": BATCH_SCANS_MAX}})),
+        ("DoorRules", json!({"opens_minutes_before": minutes, "closes_minutes_after": minutes})),
+        ("DoorRules", json!({"entries": number_range(1..=u16::MAX), "gates": {"maxItems": GATES_MAX}})),
+        ("GateRule", json!({"name": name, "price_categories": {"maxItems": GATES_MAX}})),
+        ("BranchForm", json!({"name": name, "limit": at_most(u32::MAX)})),
+        ("BranchRule", json!({"days_ahead": number_range(LEAD_DAYS_RANGE), "back_minutes_before": minutes})),
+        ("RowShare", json!({"percent": number_range(1..=100), "rows": text_or_none, "section": text})),
+        (
+            "AllotmentForm",
+            json!({"branch_id": prefixed_id(OfficeId::PREFIX), "back_minutes_before": minutes}),
+        ),
+        ("RelinquishmentForm", json!({"allotment_id": prefixed_id(AllotmentId::PREFIX)})),
+        ("VoidForm", json!({"booking_id": booking})),
+    ]
+}

@@ -1,0 +1,142 @@
+//! Localized display text for seats, halls and refund policies, used on pages and in print.
+
+use marquee_ledger::Order;
+use marquee_ledger::command::{PricedSeat, SeatOrArea};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::hall::{HallMap, SeatLabel};
+use marquee_state::catalog::entity::{Performance, TermsOfSale, VenueDetails};
+use marquee_texts::{FormattedTime, Texts};
+
+/// A line item: one seat or general-admission ticket with its price.
+pub struct LineItem {
+    /// The seat or area.
+    pub place: String,
+    /// Concession, price category and any restricted-view notice.
+    pub kind: String,
+    /// The formatted price.
+    pub price: String,
+}
+
+/// Formats a priced seat as a line item.
+pub fn format_line_item(texts: Texts, hall: &HallMap, sale: &TermsOfSale, priced: &PricedSeat) -> LineItem {
+    let concession = sale.concessions.get(usize::from(priced.concession));
+    let concession = concession.map_or_else(String::new, |key| texts.word("concession", key));
+    let none = String::new();
+    let category =
+        hall.map.categories.get(usize::from(priced.category)).map_or(&none, |category| &category.name);
+    LineItem {
+        place: format_seat(texts, hall, priced.place),
+        kind: [&concession, category, &restricted_view_notice(texts, hall, priced.place)]
+            .into_iter()
+            .filter(|words| !words.is_empty())
+            .map(String::as_str)
+            .collect::<Vec<_>>()
+            .join(", "),
+        price: texts.money(priced.price, sale.currency),
+    }
+}
+
+/// Returns the restricted-view notice, or an empty string if the view is not restricted.
+fn restricted_view_notice(texts: Texts, hall: &HallMap, place: SeatOrArea) -> String {
+    let is_restricted = match place {
+        SeatOrArea::Seat(seat) => hall.seat(seat).is_some_and(|seat| seat.flags.is_restricted()),
+        SeatOrArea::Area(_area) => false,
+    };
+    if is_restricted { texts.t("seat-is-restricted").into_owned() } else { String::new() }
+}
+
+/// Formats a seat as `Stalls, row C, seat 12` or `Room, Table 1, seat 2`, or returns the area's name.
+pub fn format_seat(texts: Texts, hall: &HallMap, place: SeatOrArea) -> String {
+    match place {
+        SeatOrArea::Seat(seat) => hall.seat(seat).map_or_else(String::new, |seat| {
+            let (key, row) = seat.table.map_or(("seat-words", seat.row), |table| ("table-seat-place", table));
+            texts.with3(key, ("section", seat.section), ("row", row), ("seat", seat.number))
+        }),
+        SeatOrArea::Area(area) => {
+            hall.area(area).map_or_else(String::new, |(area, _section)| area.name.clone())
+        }
+    }
+}
+
+/// Returns the section, the row or table, and the seat number, each with the text key of its label on a
+/// ticket.
+pub const fn seat_label_parts(seat: SeatLabel<'_>) -> [(&'static str, &str); 3] {
+    let section = ("printed-section", seat.section);
+    match seat.table {
+        Some(table) => [section, ("printed-table", table), ("printed-chair", seat.number)],
+        None => [section, ("printed-row", seat.row), ("printed-seat", seat.number)],
+    }
+}
+
+/// Returns a map link for directions to the venue.
+pub fn directions_url(facts: &VenueDetails) -> String {
+    // Search by street address, because the coordinates may be only the center of the postal code.
+    let first = if facts.address.is_empty() { &facts.name } else { &facts.address };
+    let place = [first.as_str(), facts.city.as_str(), facts.country.as_str()].join(", ");
+    let query: String = form_urlencoded::byte_serialize(place.as_bytes()).collect();
+    format!("https://www.openstreetmap.org/search?query={query}")
+}
+
+/// Formats a refund policy as a sentence.
+pub fn format_refund_policy(
+    texts: Texts,
+    share_basis_points: u16,
+    until: &FormattedTime,
+    is_open: bool,
+) -> String {
+    if share_basis_points == 0 || !is_open {
+        return texts.t("no-refund").into_owned();
+    }
+    texts.with2("refund-until", "until", &until.text, "share", texts.percentage(share_basis_points))
+}
+
+/// Formats the refund terms that currently apply to an order as a sentence.
+pub fn format_order_refund_terms(
+    texts: Texts,
+    order: &Order,
+    when: impl Fn(u64) -> FormattedTime,
+    now_ms: u64,
+) -> String {
+    if now_ms < order.whole_until_ms {
+        return texts.with("refund-after-move", "until", when(order.whole_until_ms).text);
+    }
+    if order.is_paid_at_counter() {
+        return texts.t("counter-policy").into_owned();
+    }
+    let is_open = order.cancel_until_ms > now_ms;
+    format_refund_policy(texts, order.refund_policy.share_basis_points, &when(order.cancel_until_ms), is_open)
+}
+
+/// Formats the door time, if there is one: `Doors open at 6:30 PM.`
+pub fn format_door_time(texts: Texts, showing: &PerformanceDetails) -> Option<String> {
+    let doors_at_ms = showing.performance.schedule.doors_at_ms?;
+    Some(texts.with("doors-open-at", "time", texts.format_time(doors_at_ms, &showing.zone, 0).time))
+}
+
+/// Lists the performance's formats, such as `3D, Original version`. Empty for most performances.
+pub fn presentation_formats_text(texts: Texts, performance: &Performance) -> String {
+    performance
+        .formats
+        .iter()
+        .map(|format| texts.word("format", format.word()))
+        .collect::<Vec<_>>()
+        .join(", ")
+}
+
+/// Returns the title with the performance's formats: `Metropolis (3D)`.
+pub fn title_with_formats(texts: Texts, showing: &PerformanceDetails) -> String {
+    let (title, formats) =
+        (&showing.event.facts.title, presentation_formats_text(texts, &showing.performance));
+    if formats.is_empty() { title.clone() } else { format!("{title} ({formats})") }
+}
+
+/// Formats the venue as `Music Hall, Cleveland`.
+pub fn format_venue(showing: &PerformanceDetails) -> String {
+    format!("{}, {}", showing.venue.facts.name, showing.venue.facts.city)
+}
+
+/// Returns the hall's name, or an empty string if it equals the venue's name.
+pub fn distinct_hall_name(showing: &PerformanceDetails) -> String {
+    let name = &showing.hall.name;
+    if *name == showing.venue.facts.name { String::new() } else { name.clone() }
+}

@@ -1,0 +1,341 @@
+//! Maps errors of the ledger, the other state machine components and the services to problem documents.
+//! Review errors are mapped in `reviews`. The matches have no `_` arm, so that every new error must be mapped
+//! explicitly.
+
+use std::time::Duration;
+
+use marquee_cluster::divergence_resolution::ReconcileError;
+use marquee_cluster::planning::PlanError;
+use marquee_cluster::replica::Failure;
+use marquee_ledger::Refusal;
+use marquee_ledger::office::OfficeRefusal;
+use marquee_services::accounts as service;
+use marquee_services::catalog::WriteError;
+use marquee_state::accounts;
+use marquee_state::accounts::passwords::PasswordError;
+use marquee_state::catalog;
+use marquee_state::directory;
+
+use crate::api::timestamps::format_timestamp;
+use crate::hashed_text;
+use crate::kinds;
+use crate::problem::{CommandDisposition, Problem};
+
+/// `Retry-After` for overload and other transient failures.
+const TRANSIENT_RETRY_AFTER: Duration = Duration::from_secs(1);
+
+impl From<WriteError> for Problem {
+    fn from(error: WriteError) -> Self {
+        match error {
+            WriteError::Invalid(faults) => Self::invalid_fields(faults),
+            WriteError::HallTaken { by, detail } => Self::new(kinds::HALL_TAKEN)
+                .with_field_error("/starts_at", detail)
+                .with_extension("performance", by.to_string()),
+            WriteError::Refused(refusal) => refusal.into(),
+            WriteError::Failed(failure) => failure.into(),
+        }
+    }
+}
+
+impl From<catalog::Refusal> for Problem {
+    fn from(refusal: catalog::Refusal) -> Self {
+        use catalog::Refusal as Of;
+        let detail = refusal.to_string();
+        match refusal {
+            Of::UnknownVenue => Self::new(kinds::UNKNOWN_VENUE),
+            Of::UnknownPicture => Self::new(kinds::UNKNOWN_PICTURE),
+            Of::TooManyPictures => Self::new(kinds::TOO_MANY_PICTURES).detail(detail),
+            Of::UnknownHall => Self::new(kinds::UNKNOWN_HALL),
+            Of::UnknownSeatMap { .. } => Self::new(kinds::UNKNOWN_SEAT_MAP).detail(detail),
+            Of::UnknownEvent => Self::new(kinds::UNKNOWN_EVENT),
+            Of::UnknownPerformance => Self::new(kinds::UNKNOWN_PERFORMANCE),
+            Of::NotYours => Self::new(kinds::FORBIDDEN).detail(detail),
+            Of::Stale { version } => {
+                Self::new(kinds::PRECONDITION_FAILED).detail(detail).with_extension("version", version)
+            }
+            Of::TooManyPromoted => Self::new(kinds::TOO_MANY_PROMOTED).detail(detail),
+            Of::HasPerformances => Self::new(kinds::HAS_PERFORMANCES),
+            Of::KeyTaken { by, .. } => Self::new(kinds::ALREADY_EXISTS)
+                .with_field_error("/key", detail)
+                .with_extension("id", created_item_id(by)),
+            Of::UnknownCategory { price, .. } => Self::invalid(&format!("/prices/{price}/category"), &detail),
+            Of::UnknownConcession { price, .. } => {
+                Self::invalid(&format!("/prices/{price}/concession"), &detail)
+            }
+            Of::Invalid(text) => Self::new(kinds::INVALID).detail(hashed_text::display(&text)),
+            Of::Sale(refusal) => refusal.into(),
+        }
+    }
+}
+
+fn created_item_id(created: catalog::CreatedEntity) -> String {
+    match created {
+        catalog::CreatedEntity::Venue(id) => id.to_string(),
+        catalog::CreatedEntity::Hall(id) => id.to_string(),
+        catalog::CreatedEntity::Event(id) => id.to_string(),
+        catalog::CreatedEntity::Performance(id) => id.to_string(),
+    }
+}
+
+impl From<OfficeRefusal> for Problem {
+    fn from(refusal: OfficeRefusal) -> Self {
+        let detail = refusal.to_string();
+        match refusal {
+            OfficeRefusal::Unknown(_) => Self::new(kinds::NOT_FOUND).detail(detail),
+            OfficeRefusal::OtherOffice => Self::new(kinds::OTHER_OFFICE),
+            OfficeRefusal::InvitationSpent => Self::new(kinds::INVITATION_SPENT),
+            OfficeRefusal::TillClosed => Self::new(kinds::TILL_CLOSED),
+            OfficeRefusal::TillOpen => Self::new(kinds::TILL_OPEN),
+            OfficeRefusal::OtherAmount { due } => Self::new(kinds::OTHER_AMOUNT).with_extension("due", due),
+            OfficeRefusal::DrawerShort { cash } => {
+                Self::new(kinds::DRAWER_SHORT).with_extension("cash", cash)
+            }
+            OfficeRefusal::OtherTender { method } => {
+                Self::new(kinds::OTHER_TENDER).with_extension("tender", method)
+            }
+            OfficeRefusal::CardsOpen => Self::new(kinds::CARDS_OPEN),
+            OfficeRefusal::TicketUsed => Self::new(kinds::TICKET_USED),
+            OfficeRefusal::Allotted => Self::new(kinds::ALLOTTED),
+            OfficeRefusal::AllotmentLimit { max } => {
+                Self::new(kinds::ALLOTMENT_LIMIT).detail(detail).with_extension("max", max)
+            }
+        }
+    }
+}
+
+impl From<Refusal> for Problem {
+    fn from(refusal: Refusal) -> Self {
+        let detail = refusal.to_string();
+        match refusal {
+            Refusal::Office(refusal) => refusal.into(),
+            Refusal::KeyReused => Self::new(kinds::KEY_REUSED),
+            Refusal::UnknownPerformance => Self::new(kinds::UNKNOWN_PERFORMANCE),
+            Refusal::UnknownLayout => Self::new(kinds::UNKNOWN_SEAT_MAP),
+            Refusal::AlreadyExists => Self::new(kinds::ALREADY_EXISTS),
+            Refusal::Invalid(text) => Self::new(kinds::INVALID).detail(hashed_text::display(&text)),
+            Refusal::SeatsInUse { first, count } => Self::new(kinds::SEATS_IN_USE)
+                .detail(detail)
+                .with_extension("first", first)
+                .with_extension("count", count),
+            Refusal::HasOrders => Self::new(kinds::HAS_ORDERS),
+            Refusal::PerformanceCancelled => Self::new(kinds::PERFORMANCE_CANCELLED),
+            Refusal::HallTaken { by } => {
+                Self::new(kinds::HALL_TAKEN).detail(detail).with_extension("performance", by.to_string())
+            }
+            Refusal::NotOnSaleYet { from_ms } => {
+                Self::new(kinds::NOT_ON_SALE_YET).with_extension("from", format_timestamp(from_ms))
+            }
+            Refusal::SaleOver => Self::new(kinds::SALE_OVER),
+            Refusal::EmptySelection => Self::new(kinds::EMPTY_SELECTION),
+            Refusal::TooManyPlaces { max } => {
+                Self::new(kinds::TOO_MANY_PLACES).detail(detail).with_extension("max", max)
+            }
+            Refusal::UnknownSeat(seat) => {
+                Self::new(kinds::UNKNOWN_SEAT).detail(detail).with_extension("seat", seat)
+            }
+            Refusal::UnknownArea(area) => {
+                Self::new(kinds::UNKNOWN_AREA).detail(detail).with_extension("area", area)
+            }
+            Refusal::UnknownSection(_) => Self::new(kinds::UNKNOWN_SECTION).detail(detail),
+            Refusal::UnknownPrice => Self::new(kinds::UNKNOWN_PRICE),
+            Refusal::SeatsTaken { seats } => {
+                Self::new(kinds::SEATS_TAKEN).detail(detail).with_extension("seats", seats)
+            }
+            Refusal::AreaFull { area, free } => Self::new(kinds::AREA_FULL)
+                .detail(detail)
+                .with_extension("area", area)
+                .with_extension("free", free),
+            Refusal::NoneSideBySide { quantity, free } => Self::new(kinds::NONE_SIDE_BY_SIDE)
+                .detail(detail)
+                .with_extension("quantity", quantity)
+                .with_extension("free", free),
+            Refusal::TooManyHolds { max } => {
+                Self::new(kinds::TOO_MANY_HOLDS).detail(detail).with_extension("max", max)
+            }
+            Refusal::TicketLimit { limit } => {
+                Self::new(kinds::TICKET_LIMIT).detail(detail).with_extension("limit", limit)
+            }
+            Refusal::UnknownHold => Self::new(kinds::HOLD_LAPSED),
+            Refusal::NotExtendable => Self::new(kinds::NOT_EXTENDABLE),
+            Refusal::HoldOrdered { order } => {
+                Self::new(kinds::HOLD_ORDERED).with_extension("order", order.to_string())
+            }
+            Refusal::UnknownOrder => Self::new(kinds::UNKNOWN_ORDER),
+            Refusal::UnknownTicket => Self::new(kinds::UNKNOWN_TICKET),
+            Refusal::NotOffered => Self::new(kinds::UNKNOWN_TICKET).detail(detail),
+            Refusal::NotBooked => Self::new(kinds::NOT_BOOKED),
+            Refusal::TooLateToCancel { until_ms } => {
+                Self::new(kinds::TOO_LATE_TO_CANCEL).with_extension("until", format_timestamp(until_ms))
+            }
+            Refusal::RefundTooHigh { max } => {
+                Self::new(kinds::REFUND_TOO_HIGH).detail(detail).with_extension("max", max)
+            }
+            Refusal::UnknownRefund => Self::new(kinds::UNKNOWN_REFUND),
+            Refusal::AmountMismatch => Self::new(kinds::AMOUNT_MISMATCH),
+            Refusal::Moved => Self::new(kinds::NOT_HOME).retry_after(TRANSIENT_RETRY_AFTER),
+            // Only the coordinator of a venue move submits these steps; clients never do.
+            Refusal::StaleStep | Refusal::Incomplete | Refusal::LeftOver => {
+                Self::new(kinds::INVALID).detail(detail)
+            }
+            Refusal::InConflict => Self::new(kinds::IN_CONFLICT).detail(detail),
+            Refusal::NoConflict => Self::new(kinds::UNKNOWN_CONFLICT),
+            Refusal::Judged => Self::new(kinds::CONFLICT_DECIDED),
+        }
+    }
+}
+
+impl From<accounts::Refusal> for Problem {
+    fn from(refusal: accounts::Refusal) -> Self {
+        match refusal {
+            accounts::Refusal::UnknownAccount => Self::new(kinds::UNKNOWN_ACCOUNT),
+            accounts::Refusal::UnknownSession => Self::new(kinds::SESSION_ENDED),
+            accounts::Refusal::EmailTaken => Self::new(kinds::EMAIL_TAKEN),
+            accounts::Refusal::Stale { version } => Self::new(kinds::PRECONDITION_FAILED)
+                .detail(refusal.to_string())
+                .with_extension("version", version),
+            accounts::Refusal::OtherAddress => Self::new(kinds::LINK_OVER),
+            accounts::Refusal::CredentialChanged => Self::new(kinds::PASSWORD_WRONG),
+            // Only the outbox adds orders to an account, and it respects the limit.
+            accounts::Refusal::TooManyOrders => Self::internal(&refusal),
+            accounts::Refusal::ListsFull => Self::new(kinds::LISTS_FULL).detail(refusal.to_string()),
+            accounts::Refusal::TooManyFollows => {
+                Self::new(kinds::TOO_MANY_FOLLOWS).detail(refusal.to_string())
+            }
+        }
+    }
+}
+
+impl From<directory::Refusal> for Problem {
+    fn from(refusal: directory::Refusal) -> Self {
+        use directory::Refusal as Of;
+        let detail = refusal.to_string();
+        match refusal {
+            Of::UnknownNode => Self::new(kinds::UNKNOWN_NODE),
+            Of::NodeRemoved => Self::new(kinds::NODE_REMOVED),
+            Of::UnknownGroup => Self::new(kinds::UNKNOWN_GROUP),
+            Of::UnfitReplicas => Self::new(kinds::UNFIT_REPLICAS),
+            Of::UnknownVenue => Self::new(kinds::UNKNOWN_VENUE),
+            Of::AlreadyMoving { to } => {
+                Self::new(kinds::VENUE_MOVING).detail(detail).with_extension("to", to.to_string())
+            }
+            Of::InConflict => Self::new(kinds::IN_CONFLICT).detail(detail),
+            Of::HomeStays => Self::new(kinds::UNFIT_REPLICAS).detail(detail),
+            Of::AlreadyFounded
+            | Of::UnknownToken
+            | Of::TokenExpired
+            | Of::TokenUsed
+            | Of::NameTaken { .. }
+            | Of::AlreadyThere
+            | Of::NotMoving { .. }
+            | Of::NotSolo
+            | Of::UnfitSuccessor
+            | Of::OtherBase { .. } => Self::new(kinds::CLUSTER_REFUSES).detail(detail),
+        }
+    }
+}
+
+impl From<PlanError> for Problem {
+    fn from(objection: PlanError) -> Self {
+        let detail = objection.to_string();
+        match objection {
+            PlanError::UnknownNode => Self::new(kinds::UNKNOWN_NODE),
+            PlanError::UnknownGroup => Self::new(kinds::UNKNOWN_GROUP),
+            PlanError::UnknownVenue => Self::new(kinds::UNKNOWN_VENUE),
+            PlanError::AlreadyMoving(to) => {
+                Self::new(kinds::VENUE_MOVING).with_extension("to", to.to_string())
+            }
+            PlanError::Removed(node) => {
+                Self::new(kinds::NODE_REMOVED).with_extension("node", node.to_string())
+            }
+            PlanError::LastNode(node) => {
+                Self::new(kinds::LAST_NODE).detail(detail).with_extension("node", node.to_string())
+            }
+            PlanError::StillAlive(node) => {
+                Self::new(kinds::NODE_ALIVE).with_extension("node", node.to_string())
+            }
+            PlanError::OnlyReplica { groups, .. } => {
+                let groups: Vec<_> = groups.iter().map(ToString::to_string).collect();
+                Self::new(kinds::ONLY_REPLICA).detail(detail).with_extension("groups", groups)
+            }
+            PlanError::NotSolo(group) => {
+                Self::new(kinds::NOT_SOLO).detail(detail).with_extension("group", group.to_string())
+            }
+            PlanError::HomeAlive { home, .. } => {
+                Self::new(kinds::HOME_ALIVE).detail(detail).with_extension("home", home.to_string())
+            }
+            PlanError::InConflict(_) => Self::new(kinds::IN_CONFLICT).detail(detail),
+            PlanError::NoCopy(_) | PlanError::UnfitSuccessor { .. } => {
+                Self::new(kinds::UNFIT_SUCCESSOR).detail(detail)
+            }
+            PlanError::NoReplica { .. } => Self::new(kinds::NO_REPLICA).detail(detail),
+            PlanError::NotConfined(_) => Self::new(kinds::NOT_CONFINED).detail(detail),
+            PlanError::HomeStays { .. } | PlanError::Confined(_) => {
+                Self::new(kinds::UNFIT_REPLICAS).detail(detail)
+            }
+            PlanError::Unfit => Self::new(kinds::UNFIT_REPLICAS),
+        }
+    }
+}
+
+impl From<ReconcileError> for Problem {
+    fn from(undecided: ReconcileError) -> Self {
+        let detail = undecided.to_string();
+        Self::new(match undecided {
+            ReconcileError::Silent(_) => kinds::NO_REPLICA,
+            ReconcileError::Settled(_) => kinds::NOTHING_TO_DECIDE,
+        })
+        .detail(detail)
+    }
+}
+
+impl From<service::Error> for Problem {
+    fn from(error: service::Error) -> Self {
+        use service::Error;
+        let detail = error.to_string();
+        match error {
+            Error::Refused(refusal) => refusal.into(),
+            Error::UnfitPassword(unfit) => {
+                Self::new(kinds::PASSWORD_UNFIT).with_field_error("/password", unfit.to_string())
+            }
+            Error::CredentialsWrong => Self::new(kinds::CREDENTIALS_WRONG),
+            Error::PasswordWrong => Self::new(kinds::PASSWORD_WRONG),
+            Error::RefreshInvalid => Self::new(kinds::REFRESH_INVALID),
+            Error::LinkOver => Self::new(kinds::LINK_OVER),
+            Error::LinkOfAnother => Self::new(kinds::LINK_OF_ANOTHER),
+            Error::Sells { event, .. } => {
+                Self::new(kinds::STILL_SELLING).detail(detail).with_extension("event", event.to_string())
+            }
+            Error::Forbidden(why) => Self::forbidden(why),
+            Error::Passwords(PasswordError::Overloaded) => {
+                Self::new(kinds::OVERLOADED).retry_after(TRANSIENT_RETRY_AFTER)
+            }
+            Error::Passwords(error) => Self::internal(&error),
+            Error::Replica(failure) => failure.into(),
+        }
+    }
+}
+
+impl From<Failure> for Problem {
+    fn from(failure: Failure) -> Self {
+        match failure {
+            Failure::Overloaded => Self::new(kinds::OVERLOADED).retry_after(TRANSIENT_RETRY_AFTER),
+            Failure::Untimed => Self::new(kinds::CLOCK_UNCONFIRMED).retry_after(TRANSIENT_RETRY_AFTER),
+            Failure::Stopping => Self::new(kinds::STOPPING).retry_after(TRANSIENT_RETRY_AFTER),
+            Failure::NotHome { group, .. } => Self::new(kinds::NOT_HOME)
+                .retry_after(TRANSIENT_RETRY_AFTER)
+                .with_disposition(CommandDisposition::NotHome(group)),
+            Failure::Moved { .. } => Self::new(kinds::NOT_HOME)
+                .retry_after(TRANSIENT_RETRY_AFTER)
+                .with_disposition(CommandDisposition::Moved),
+            Failure::OutcomeUnknown => {
+                Self::new(kinds::OUTCOME_UNKNOWN).with_disposition(CommandDisposition::Unknown)
+            }
+            Failure::KeyReused => Self::new(kinds::KEY_REUSED),
+            Failure::Confined => Self::new(kinds::FORBIDDEN).detail(failure.to_string()),
+            Failure::TooLarge => Self::new(kinds::BODY_TOO_LARGE).detail(failure.to_string()),
+            Failure::TooNew { .. } => Self::new(kinds::UPDATE_UNFINISHED).detail(failure.to_string()),
+            Failure::Broken(broken) => Self::internal(&broken),
+            Failure::Store(error) => Self::internal(&error),
+        }
+    }
+}

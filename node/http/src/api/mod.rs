@@ -1,0 +1,10 @@
+//! Parts that all API routes share: the router, the OpenAPI document, common types and error mapping.
+
+pub(crate) mod constraints;
+pub mod display_text;
+pub(crate) mod docs;
+pub(crate) mod error_mapping;
+pub(crate) mod openapi;
+pub(crate) mod references;
+pub mod router;
+pub mod timestamps;

@@ -1,0 +1,91 @@
+//! The API router: the routers of all resources, plus the documentation routes.
+
+use axum::{Router, middleware};
+use utoipa_axum::routes;
+
+use crate::api::openapi::StaticDocument;
+use crate::extract::IfNoneMatch;
+use crate::routing::Routes;
+use crate::{
+    App, accounts, accounts::export, accounts::follows, accounts::lists, accounts::sessions, api::docs,
+    api::openapi, catalog::events, catalog::halls, catalog::images, catalog::performances, catalog::reviews,
+    catalog::seating_plans, catalog::venues, cluster, cluster::nearest, messaging::announcements,
+    messaging::notifications, messaging::preferences, messaging::scheduled, office, routes, search,
+    selling::analytics, selling::bookings, selling::holds, selling::kills, selling::payments, selling::seats,
+    selling::tickets, selling::waitlist, selling::wallets, support, web::staleness, webhooks::endpoints,
+    webhooks::incoming,
+};
+
+/// Builds the router for the API and its documentation.
+///
+/// # Errors
+/// If the OpenAPI document cannot be generated, which is a bug that tests would catch.
+pub fn router(app: &App) -> Result<Router<App>, serde_json::Error> {
+    let (api, documented) = api_routes(app).into_parts();
+    let mut document = openapi::base_document();
+    document.merge(documented);
+    let document = openapi::complete_document(&document)?;
+    let page = StaticDocument::new(docs::render_page(&document), "text/html; charset=utf-8");
+    let document = StaticDocument::new(serde_json::to_vec(&document)?, "application/json");
+    let style = StaticDocument::new(docs::STYLESHEET, "text/css; charset=utf-8");
+    let serve = |encoded: StaticDocument| {
+        move |has: IfNoneMatch| {
+            let answer = encoded.respond(&has);
+            async { answer }
+        }
+    };
+    let documentation = Routes::new(app)
+        .route(&routes::OPENAPI, serve(document))
+        .route(&routes::DOCS, serve(page))
+        .route(&routes::DOCS_STYLE, serve(style));
+    let api = api.layer(middleware::from_fn_with_state(app.clone(), staleness::add_staleness_headers));
+    let files = Routes::new(app).route(&routes::PICTURE, images::serve_image);
+    Ok(api.merge(documentation.merge(files).into_parts().0))
+}
+
+/// Merges the `router()` of every resource.
+fn api_routes(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::HEALTH, routes!(check_health))
+        .merge(accounts::router(app))
+        .merge(sessions::router(app))
+        .merge(incoming::router(app))
+        .merge(events::router(app))
+        .merge(crate::catalog::publishing::router(app))
+        .merge(search::router(app))
+        .merge(reviews::router(app))
+        .merge(follows::router(app))
+        .merge(lists::router(app))
+        .merge(notifications::router(app))
+        .merge(preferences::router(app))
+        .merge(announcements::router(app))
+        .merge(scheduled::router(app))
+        .merge(waitlist::router(app))
+        .merge(wallets::router(app))
+        .merge(endpoints::router(app))
+        .merge(export::router(app))
+        .merge(support::router(app))
+        .merge(venues::router(app))
+        .merge(images::router(app))
+        .merge(halls::router(app))
+        .merge(seating_plans::router(app))
+        .merge(performances::router(app))
+        .merge(analytics::router(app))
+        .merge(kills::router(app))
+        .merge(office::router(app))
+        .merge(seats::router(app))
+        .merge(holds::router(app))
+        .merge(bookings::router(app))
+        .merge(tickets::router(app))
+        .merge(nearest::router(app))
+        .merge(cluster::router(app))
+        .merge(payments::router(app))
+}
+
+/// Check that the node is running
+///
+/// For load balancers and for scripts that wait for the node to start.
+#[utoipa::path(get, operation_id = "health", path = routes::HEALTH.path, tag = "node", responses((status = 204, description = "The node is running")))]
+async fn check_health() -> axum::http::StatusCode {
+    axum::http::StatusCode::NO_CONTENT
+}

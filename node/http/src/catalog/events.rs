@@ -1,0 +1,586 @@
+//! Event routes. A movie is an event of kind `movie`.
+
+use axum::Extension;
+use axum::extract::State;
+use axum::http::{StatusCode, Uri};
+use axum::response::{IntoResponse, Response};
+use jiff::Timestamp;
+use marquee_formats::datetime::{self, ParseDateTimeError};
+use marquee_formats::forms::EventForm;
+use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_search::matching;
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX, Outcome};
+use marquee_state::catalog::entity::{Event, Performance};
+use marquee_state::catalog::query::{CursorPosition, EventCursor, EventFilter, TimeBound};
+use marquee_state::catalog::{CreatedEntity, EventKind};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::api::references::{HallReference, MoneyBody, VenueReference, format_local_time};
+use crate::api::timestamps::format_timestamp;
+use crate::catalog::images::ImageBody;
+use crate::catalog::organizer_access::{
+    catalog_writer, check_key_unchanged, created_response, expected_version, updated_response, validate_form,
+};
+use crate::catalog::performances::PerformanceBody;
+use crate::catalog::publishing::DraftBody;
+use crate::catalog::reviews::RatingBody;
+use crate::catalog::venues::{LocationParams, invalid_param, non_empty_param};
+use crate::extract::{
+    Caller, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Pagination, Query,
+};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::web::shared_cache::{ListCache, unversioned_response, versioned_response};
+use crate::{App, kinds, routes};
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::EVENTS, routes!(list_all_events))
+        .api_route(&routes::EVENTS_POST, routes!(create_event))
+        .api_route(&routes::EVENT, routes!(read_event))
+        .api_route(&routes::EVENT_PUT, routes!(update_event))
+        .api_route(&routes::EVENT_DELETE, routes!(delete_event))
+        .api_route(&routes::EVENT_DETAILS, routes!(read_event_details))
+        .api_route(&routes::EVENT_PERFORMANCES, routes!(list_event_performances))
+        .api_route(&routes::MOVIES, routes!(list_movies))
+        .api_route(&routes::MOVIES_POST, routes!(create_movie))
+        .api_route(&routes::MOVIE, routes!(read_movie))
+        .api_route(&routes::MOVIE_PUT, routes!(update_movie))
+        .api_route(&routes::MOVIE_DELETE, routes!(delete_movie))
+        .api_route(&routes::MOVIE_DETAILS, routes!(read_movie_details))
+        .api_route(&routes::MOVIE_PERFORMANCES, routes!(list_movie_performances))
+        .with_extension(ListCache::new())
+        .api_route(&routes::EVENTS_BATCH, routes!(create_event_batch))
+}
+
+/// An event.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Event)]
+pub(crate) struct EventBody {
+    /// Unique id of the event.
+    id: String,
+    /// The event's editable fields.
+    #[serde(flatten)]
+    told: EventForm,
+    /// Version number, incremented by every change.
+    pub(crate) version: u64,
+    /// Whether the organizer promotes the event. Label it as promoted wherever you list it.
+    is_promoted: bool,
+    /// Present until the event is published. Only its owner and operators can read a draft.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    draft: Option<DraftBody>,
+    /// The next performance; in a list, the next one that matches the filters.
+    next_performance: Option<NextPerformance>,
+    /// Aggregate rating; null if there are no reviews.
+    rating: Option<RatingBody>,
+    /// Images in gallery order. Omitted if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pictures: Vec<ImageBody>,
+}
+
+/// The next performance of an event.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct NextPerformance {
+    /// Unique id of the performance.
+    id: String,
+    /// Start time.
+    starts_at: String,
+    /// Start time in the venue's time zone.
+    local_starts_at: String,
+    /// The venue's time zone.
+    time_zone: String,
+    /// The venue.
+    venue: VenueReference,
+    /// The hall.
+    hall: HallReference,
+    /// The lowest price.
+    from_price: Option<MoneyBody>,
+}
+
+/// Filters for the event list.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct EventQuery {
+    /// Only events of this kind, such as `concert`.
+    kind: Option<String>,
+    /// Words to find in the title, performers, genres, host, venue or city. Word prefixes also match.
+    q: Option<String>,
+    /// Only events in this city: `Portland`, `Portland, ME`.
+    city: Option<String>,
+    /// Only events in or near this postal code.
+    zip: Option<String>,
+    /// Radius around the postal code, in kilometers. Defaults to 50.
+    radius_km: Option<String>,
+    /// Earliest start, as a date in the venue's time zone or a timestamp.
+    #[param(example = "2026-12-01")]
+    from: Option<String>,
+    /// Latest start, as a date (inclusive) or a timestamp.
+    to: Option<String>,
+}
+
+/// Time filters for a list of performances.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct TimeRangeQuery {
+    /// Earliest start, as a date in the venue's time zone or a timestamp.
+    from: Option<String>,
+    /// Latest start, as a date (inclusive) or a timestamp.
+    to: Option<String>,
+}
+
+/// A batch of events.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct EventBatch {
+    /// The events to create, in order.
+    events: Vec<EventForm>,
+}
+
+/// Pagination cursor of the event list.
+#[derive(Debug, Serialize, Deserialize)]
+enum EventListCursor {
+    Performance { from_ms: u64, start_ms: u64, id: PerformanceId },
+    Event { from_ms: u64, id: EventId },
+}
+
+impl EventBody {
+    fn new(index: &CatalogIndex, event: &Event, next: Option<&Performance>) -> Self {
+        Self {
+            id: event.id.to_string(),
+            told: EventForm::from_event(event),
+            version: event.stamp.version,
+            is_promoted: event.showcase.is_promoted,
+            draft: DraftBody::from_event(event),
+            next_performance: next.and_then(|next| NextPerformance::new(index, next)),
+            rating: Some(RatingBody::for_event(index, event.id)).filter(|rating| rating.count > 0),
+            pictures: ImageBody::from_images(&event.showcase.pictures),
+        }
+    }
+
+    /// Loads an event for the caller. A draft is reported as unknown unless the caller may edit it.
+    fn load_visible(
+        app: &App,
+        id: EventId,
+        kind: Option<EventKind>,
+        own: DraftAccess,
+    ) -> Result<Self, Problem> {
+        let body = Self::load(app, id, kind)?;
+        if body.draft.is_none() || own.0 { Ok(body) } else { Err(Problem::new(kinds::UNKNOWN_EVENT)) }
+    }
+
+    /// Loads an event or draft with its next performance. An event of another kind than `kind` is reported as
+    /// unknown.
+    pub(crate) fn load(app: &App, id: EventId, kind: Option<EventKind>) -> Result<Self, Problem> {
+        let copy = app.replica.catalog_cache();
+        if !copy.may_contain(id.0) {
+            return Err(Problem::new(kinds::UNKNOWN_EVENT));
+        }
+        let index = copy.read();
+        let event = index.event_or_draft(id).filter(|event| kind.is_none_or(|kind| event.facts.kind == kind));
+        let event = event.ok_or_else(|| Problem::new(kinds::UNKNOWN_EVENT))?;
+        Ok(Self::new(&index, event, index.next_performance(id, app.now_ms()).map(|next| &**next)))
+    }
+}
+
+impl NextPerformance {
+    fn new(index: &CatalogIndex, next: &Performance) -> Option<Self> {
+        let (venue, hall) = (index.venue(next.venue)?, index.hall(next.hall)?);
+        let starts_at_ms = next.schedule.starts_at_ms;
+        Some(Self {
+            id: next.id.to_string(),
+            starts_at: format_timestamp(starts_at_ms),
+            local_starts_at: format_local_time(starts_at_ms, &index.time_zone(next.venue)),
+            time_zone: venue.facts.time_zone.clone(),
+            venue: VenueReference::new(venue),
+            hall: HallReference::new(hall),
+            from_price: MoneyBody::lowest_price(next),
+        })
+    }
+}
+
+/// Returns a page of events that match the query.
+pub(crate) fn list_events(
+    app: &App,
+    query: &EventQuery,
+    kind: Option<EventKind>,
+    venue: Option<VenueId>,
+    page: &Pagination,
+) -> Result<PagedList<EventBody>, Problem> {
+    let asked = non_empty_param(&query.kind).map(str::parse::<EventKind>).transpose();
+    let asked = asked.map_err(|unknown| invalid_param("kind", &unknown.to_string()))?;
+    if let (Some(kind), Some(asked)) = (kind, asked)
+        && kind != asked
+    {
+        return Err(invalid_param("kind", &format!("must be {kind} on this route")));
+    }
+    let place = LocationParams { city: &query.city, zip: &query.zip, radius_km: &query.radius_km };
+    let filter = EventFilter {
+        kind: kind.or(asked),
+        query: matching::Query::new(non_empty_param(&query.q).unwrap_or_default()),
+        place: place.to_filter(app)?,
+        venue,
+        from: parse_time_param("from", &query.from)?,
+        to: parse_time_param("to", &query.to)?,
+    };
+    let cursor = page.decode_cursor::<EventListCursor>()?.map(EventCursor::from);
+    let index = app.replica.catalog_cache().read();
+    let found = index.events(&filter, cursor, app.now_ms(), page.limit);
+    let items =
+        found.items.iter().map(|listed| EventBody::new(&index, &listed.event, listed.next.as_deref()));
+    Ok(PagedList::new(items.collect(), found.next.map(EventListCursor::from)))
+}
+
+impl From<EventListCursor> for EventCursor {
+    fn from(cursor: EventListCursor) -> Self {
+        match cursor {
+            EventListCursor::Performance { from_ms, start_ms, id } => {
+                Self { from_ms, after: CursorPosition::Performance(start_ms, id) }
+            }
+            EventListCursor::Event { from_ms, id } => Self { from_ms, after: CursorPosition::Event(id) },
+        }
+    }
+}
+
+impl From<EventCursor> for EventListCursor {
+    fn from(EventCursor { from_ms, after }: EventCursor) -> Self {
+        match after {
+            CursorPosition::Performance(start_ms, id) => Self::Performance { from_ms, start_ms, id },
+            CursorPosition::Event(id) => Self::Event { from_ms, id },
+        }
+    }
+}
+
+fn parse_time_param(parameter: &str, text: &Option<String>) -> Result<Option<TimeBound>, Problem> {
+    let Some(text) = non_empty_param(text) else { return Ok(None) };
+    let wrong = || {
+        invalid_param(
+            parameter,
+            "enter a date such as 2026-12-01, or a timestamp such as 2026-12-01T19:30:00Z",
+        )
+    };
+    if let Ok(at) = text.parse::<Timestamp>() {
+        // No performance predates 1970, so clamp earlier times.
+        return Ok(Some(TimeBound::Instant(u64::try_from(at.as_millisecond()).unwrap_or(0))));
+    }
+    match datetime::parse_date(text, None) {
+        Ok(day) => Ok(Some(TimeBound::Day(day))),
+        // This includes a timestamp without an offset.
+        Err(ParseDateTimeError::NoDay(_)) => Err(wrong()),
+        Err(unclear) => Err(invalid_param(parameter, &unclear.to_string())),
+    }
+}
+
+/// List events
+///
+/// Sorted by the next matching performance. Events without an upcoming performance come last, unless you
+/// filter by location or time.
+#[utoipa::path(
+    operation_id = "list_events",
+    get, path = routes::EVENTS.path, tag = "catalog", params(EventQuery, Pagination),
+    responses((status = 200, description = "A page of events", body = PagedList<EventBody>)),
+)]
+async fn list_all_events(
+    State(app): State<App>,
+    Extension(lists): Extension<ListCache>,
+    uri: Uri,
+    has: IfNoneMatch,
+    Query(query): Query<EventQuery>,
+    page: Pagination,
+) -> Result<Response, Problem> {
+    lists.get_or_build(&app, &uri, &has, || list_events(&app, &query, None, None, &page))
+}
+
+/// List movies
+#[utoipa::path(
+    get, path = routes::MOVIES.path, tag = "catalog", params(EventQuery, Pagination),
+    responses((status = 200, description = "A page of movies", body = PagedList<EventBody>)),
+)]
+async fn list_movies(
+    State(app): State<App>,
+    Extension(lists): Extension<ListCache>,
+    uri: Uri,
+    has: IfNoneMatch,
+    Query(query): Query<EventQuery>,
+    page: Pagination,
+) -> Result<Response, Problem> {
+    lists.get_or_build(&app, &uri, &has, || list_events(&app, &query, Some(EventKind::Movie), None, &page))
+}
+
+/// Get an event
+#[utoipa::path(
+    operation_id = "read_event",
+    get, path = routes::EVENT.path, tag = "catalog", params(("id" = String, Path, description = "The event's id")),
+    responses((status = 200, description = "The event", body = EventBody)),
+)]
+async fn read_event(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    own: DraftAccess,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    let body = EventBody::load_visible(&app, id, None, own)?;
+    versioned_response(&has, body.version, &body).map(|answer| own.prevent_caching(answer))
+}
+
+/// Get event details
+///
+/// Alias of `GET /v1/events/{id}`.
+#[utoipa::path(
+    get, operation_id = "details", path = routes::EVENT_DETAILS.path, tag = "catalog", params(("id" = String, Path, description = "The event's id")),
+    responses((status = 200, description = "The event", body = EventBody)),
+)]
+async fn read_event_details(
+    app: State<App>,
+    id: Id<EventId>,
+    own: DraftAccess,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    read_event(app, id, own, has).await
+}
+
+/// Get a movie
+#[utoipa::path(
+    get, path = routes::MOVIE.path, tag = "catalog", params(("id" = String, Path, description = "The movie's id")),
+    responses((status = 200, description = "The movie", body = EventBody)),
+)]
+async fn read_movie(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    own: DraftAccess,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    let body = EventBody::load_visible(&app, id, Some(EventKind::Movie), own)?;
+    versioned_response(&has, body.version, &body).map(|answer| own.prevent_caching(answer))
+}
+
+/// Get movie details
+///
+/// Alias of `GET /v1/movies/{id}`.
+#[utoipa::path(
+    get, operation_id = "movie_details", path = routes::MOVIE_DETAILS.path, tag = "catalog", params(("id" = String, Path, description = "The movie's id")),
+    responses((status = 200, description = "The movie", body = EventBody)),
+)]
+async fn read_movie_details(
+    app: State<App>,
+    id: Id<EventId>,
+    own: DraftAccess,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    read_movie(app, id, own, has).await
+}
+
+/// List an event's performances
+///
+/// Sorted by start time. Includes cancelled performances.
+#[utoipa::path(
+    get, operation_id = "performances", path = routes::EVENT_PERFORMANCES.path, tag = "catalog",
+    params(("id" = String, Path, description = "The event's id"), TimeRangeQuery, Pagination),
+    responses((status = 200, description = "A page of performances", body = PagedList<PerformanceBody>)),
+)]
+async fn list_event_performances(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    own: DraftAccess,
+    has: IfNoneMatch,
+    Query(query): Query<TimeRangeQuery>,
+    page: Pagination,
+) -> Result<Response, Problem> {
+    EventBody::load_visible(&app, id, None, own)?;
+    let after = page.decode_cursor::<(u64, PerformanceId)>()?;
+    let (from, to) = (parse_time_param("from", &query.from)?, parse_time_param("to", &query.to)?);
+    let found = app.replica.catalog_cache().read().performances(id, from, to, after, page.limit);
+    let items = PerformanceBody::from_performances(&app, &found.items)?;
+    unversioned_response(&has, &PagedList::new(items, found.next)).map(|answer| own.prevent_caching(answer))
+}
+
+/// List a movie's performances
+#[utoipa::path(
+    get, operation_id = "movie_performances", path = routes::MOVIE_PERFORMANCES.path, tag = "catalog",
+    params(("id" = String, Path, description = "The movie's id"), TimeRangeQuery, Pagination),
+    responses((status = 200, description = "A page of performances", body = PagedList<PerformanceBody>)),
+)]
+async fn list_movie_performances(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    own: DraftAccess,
+    has: IfNoneMatch,
+    query: Query<TimeRangeQuery>,
+    page: Pagination,
+) -> Result<Response, Problem> {
+    EventBody::load_visible(&app, id, Some(EventKind::Movie), own)?;
+    list_event_performances(State(app), Id(id), own, has, query, page).await
+}
+
+/// Create an event
+///
+/// Requires the organizer role. You become the event's owner.
+#[utoipa::path(
+    operation_id = "create_event",
+    post, path = routes::EVENTS_POST.path, tag = "organizing", request_body = EventForm,
+    responses((status = 201, description = "The new event", body = EventBody)),
+)]
+async fn create_event(
+    State(app): State<App>,
+    caller: Caller,
+    key: IdempotencyKey,
+    Json(form): Json<EventForm>,
+) -> Result<Response, Problem> {
+    create_event_of_kind(&app, &caller, &key, form, None).await
+}
+
+/// Create a movie
+///
+/// Creates an event of kind `movie`.
+#[utoipa::path(
+    post, path = routes::MOVIES_POST.path, tag = "organizing", request_body = EventForm,
+    responses((status = 201, description = "The new movie", body = EventBody)),
+)]
+async fn create_movie(
+    State(app): State<App>,
+    caller: Caller,
+    key: IdempotencyKey,
+    Json(form): Json<EventForm>,
+) -> Result<Response, Problem> {
+    create_event_of_kind(&app, &caller, &key, form, Some(EventKind::Movie)).await
+}
+
+async fn create_event_of_kind(
+    app: &App,
+    caller: &Caller,
+    key: &IdempotencyKey,
+    form: EventForm,
+    kind: Option<EventKind>,
+) -> Result<Response, Problem> {
+    let writer = catalog_writer(app, caller)?;
+    let facts = validate_form(|faults| form.validate(kind, faults))?;
+    if let Some(kind) = kind
+        && facts.kind != kind
+    {
+        return Err(Problem::invalid("/kind", &format!("must be {kind} on this route")));
+    }
+    let created = writer.create(key.key(), Action::CreateEvents { events: vec![(form.key, facts)] }).await?;
+    let id = created.event().ok_or_else(|| Problem::unexpected(&created))?;
+    let body = EventBody::load(app, id, None)?;
+    let path = if kind.is_some() { routes::MOVIES.path } else { routes::EVENTS.path };
+    Ok(created_response(&format!("{path}/{id}"), body.version, body))
+}
+
+/// Create several events
+///
+/// Creates all the events or none. Validation errors are reported for all of them at once.
+#[utoipa::path(
+    post, operation_id = "create_batch", path = routes::EVENTS_BATCH.path, tag = "organizing", request_body = EventBatch,
+    responses((status = 201, description = "The new events, in request order", body = PagedList<EventBody>)),
+)]
+async fn create_event_batch(
+    State(app): State<App>,
+    caller: Caller,
+    key: IdempotencyKey,
+    Json(batch): Json<EventBatch>,
+) -> Result<Response, Problem> {
+    let writer = catalog_writer(&app, &caller)?;
+    if !(1..=EVENT_BATCH_MAX).contains(&batch.events.len()) {
+        return Err(Problem::invalid("/events", &format!("must be between 1 and {EVENT_BATCH_MAX}")));
+    }
+    let events = validate_form(|faults| {
+        let forms = batch.events.into_iter().enumerate();
+        let read = forms.map(|(nth, form)| {
+            let facts = faults.with_prefix(&format!("/events/{nth}"), |faults| form.validate(None, faults));
+            Some((form.key, facts?))
+        });
+        // Collect first, so that every form is validated and all errors are reported.
+        read.collect::<Vec<_>>().into_iter().collect::<Option<Vec<_>>>()
+    })?;
+    let outcome = writer.write(key.key(), Action::CreateEvents { events }).await?;
+    let Outcome::Created(created) = outcome else { return Err(Problem::unexpected(&outcome)) };
+    let ids = created.into_iter().filter_map(CreatedEntity::event);
+    let items = ids.map(|id| EventBody::load(&app, id, None)).collect::<Result<Vec<_>, _>>()?;
+    Ok((StatusCode::CREATED, axum::Json(PagedList::new(items, None::<()>))).into_response())
+}
+
+/// Update an event
+#[utoipa::path(
+    operation_id = "update_event",
+    put, path = routes::EVENT_PUT.path, tag = "organizing", request_body = EventForm,
+    params(("id" = String, Path, description = "The event's id"), ("If-Match" = String, Header, description = "The event's current ETag")),
+    responses((status = 200, description = "The updated event", body = EventBody)),
+)]
+async fn update_event(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    caller: Caller,
+    if_match: IfMatch,
+    key: IdempotencyKey,
+    Json(mut form): Json<EventForm>,
+) -> Result<Response, Problem> {
+    let writer = catalog_writer(&app, &caller)?;
+    let kind = app.replica.catalog_cache().read().event_or_draft(id).map(|event| event.facts.kind);
+    let known = EventBody::load(&app, id, None)?;
+    form.trailer = form.trailer.or(known.told.trailer);
+    let facts = validate_form(|faults| {
+        check_key_unchanged(form.key.as_deref(), known.told.key.as_deref(), faults);
+        form.validate(kind, faults)
+    })?;
+    writer.write(key.key(), Action::UpdateEvent { event: id, version: if_match.version(), facts }).await?;
+    let body = EventBody::load(&app, id, None)?;
+    Ok(updated_response(body.version, body))
+}
+
+/// Update a movie
+#[utoipa::path(
+    put, operation_id = "put_movie", path = routes::MOVIE_PUT.path, tag = "organizing", request_body = EventForm,
+    params(("id" = String, Path, description = "The movie's id"), ("If-Match" = String, Header, description = "The movie's current ETag")),
+    responses((status = 200, description = "The updated movie", body = EventBody)),
+)]
+async fn update_movie(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    caller: Caller,
+    if_match: IfMatch,
+    key: IdempotencyKey,
+    form: Json<EventForm>,
+) -> Result<Response, Problem> {
+    EventBody::load(&app, id, Some(EventKind::Movie))?;
+    update_event(State(app), Id(id), caller, if_match, key, form).await
+}
+
+/// Delete an event
+///
+/// Fails while the event has performances.
+#[utoipa::path(
+    operation_id = "delete_event",
+    delete, path = routes::EVENT_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "The event's id")),
+    responses((status = 204, description = "The event was deleted")),
+)]
+async fn delete_event(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    caller: Caller,
+    if_match: Option<IfMatch>,
+    key: IdempotencyKey,
+) -> Result<StatusCode, Problem> {
+    let delete = Action::DeleteEvent { event: id, version: expected_version(if_match) };
+    catalog_writer(&app, &caller)?.write(key.key(), delete).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Delete a movie
+///
+/// Fails while the movie has performances.
+#[utoipa::path(
+    delete, path = routes::MOVIE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "The movie's id")),
+    responses((status = 204, description = "The movie was deleted")),
+)]
+async fn delete_movie(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    caller: Caller,
+    if_match: Option<IfMatch>,
+    key: IdempotencyKey,
+) -> Result<StatusCode, Problem> {
+    EventBody::load(&app, id, Some(EventKind::Movie))?;
+    delete_event(State(app), Id(id), caller, if_match, key).await
+}

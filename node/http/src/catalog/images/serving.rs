@@ -1,0 +1,58 @@
+//! Serves `/pictures/{hash}/{width}.webp` and `.jpg`. The files are public and immutable, so any cache may
+//! store them.
+
+use std::time::Duration;
+
+use axum::extract::{Path, State};
+use axum::http::{HeaderValue, Method, header};
+use axum::response::{IntoResponse, Response};
+use marquee_services::catalog::images::Encoding;
+use marquee_state::catalog::presentation::IMAGE_WIDTHS;
+
+use crate::extract::{ETag, IfNoneMatch};
+use crate::{App, Problem, kinds, routes, routing};
+
+/// `Retry-After` when all nodes that store an image are unreachable.
+pub(super) const RETRY_AFTER: Duration = Duration::from_secs(5);
+
+/// Returns whether the path is for an image. Images have a separate rate limit and no caller-dependent
+/// headers.
+pub(crate) fn is_image_path(path: &str) -> bool {
+    let art = [&routes::EVENT_POSTER, &routes::EVENT_BACKDROP, &routes::VENUE_BACKDROP];
+    let is_art = || {
+        routing::find_route(&Method::GET, path)
+            .is_some_and(|found| art.iter().any(|art| art.path == found.route.path))
+    };
+    path.starts_with("/pictures/") || path.ends_with(".svg") && is_art()
+}
+
+pub(crate) async fn serve_image(
+    State(app): State<App>,
+    Path((hash, file)): Path<(String, String)>,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    let named = hash.parse().ok().filter(|hash| app.pictures.store.is_referenced(*hash));
+    let (hash, (width, encoding)) =
+        named.zip(parse_rendition_name(&file)).ok_or_else(|| Problem::new(kinds::UNKNOWN_PICTURE))?;
+    let bytes = app.pictures.renditions.get_or_render(hash, width, encoding).await;
+    let bytes = bytes.ok_or_else(|| Problem::new(kinds::PICTURE_UNAVAILABLE).retry_after(RETRY_AFTER))?;
+    let media_type = match encoding {
+        Encoding::WebP => "image/webp",
+        Encoding::Jpeg => "image/jpeg",
+    };
+    let tag = ETag::from_parts(&[&hash.0, file.as_bytes()]);
+    let mut response = has.respond(&tag, || ([(header::CONTENT_TYPE, media_type)], bytes).into_response());
+    let headers = response.headers_mut();
+    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("public, max-age=31536000, immutable"));
+    headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+    headers.insert("cross-origin-resource-policy", HeaderValue::from_static("cross-origin"));
+    Ok(response)
+}
+
+/// Parses a file name such as `640.webp`. Only a few widths are allowed, so that clients cannot force
+/// unlimited rendering.
+fn parse_rendition_name(file: &str) -> Option<(u32, Encoding)> {
+    let (width, extension) = file.split_once('.')?;
+    let encoding = [Encoding::WebP, Encoding::Jpeg].into_iter().find(|known| known.extension() == extension);
+    width.parse().ok().filter(|width| IMAGE_WIDTHS.contains(width)).zip(encoding)
+}

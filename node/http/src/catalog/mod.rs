@@ -1,0 +1,12 @@
+//! Routes for venues, halls, events, performances, images and reviews.
+
+pub(crate) mod events;
+pub(crate) mod halls;
+pub(crate) mod images;
+pub mod layout_cache;
+pub mod organizer_access;
+pub(crate) mod performances;
+pub mod publishing;
+pub mod reviews;
+pub(crate) mod seating_plans;
+pub(crate) mod venues;

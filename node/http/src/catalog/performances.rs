@@ -1,0 +1,535 @@
+//! Performance routes: schedule, hall, prices and sale terms.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::Response;
+use marquee_cluster::public_cache::SeatAvailability;
+use marquee_formats::drawing::form::CategoryForm;
+use marquee_formats::forms::terms::{PriceForm, RefundPolicyForm};
+use marquee_formats::forms::{TermsForm, TimesForm};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{EventId, HallId, PerformanceId};
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::command::{Action, PerformanceOffer};
+use marquee_state::catalog::entity::{Performance, Schedule};
+use marquee_state::catalog::validation::FieldFaults;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::api::references::{HallReference, VenueReference, format_local_time};
+use crate::api::timestamps::format_timestamp;
+use crate::catalog::organizer_access::{
+    catalog_writer, check_key_unchanged, created_response, expected_version, updated_response, validate_form,
+};
+use crate::extract::{Caller, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::web::shared_cache::versioned_response;
+use crate::{App, kinds, routes};
+
+const HOUR_MS: u64 = 60 * 60 * 1_000;
+const MINUTE_MS: u64 = 60 * 1_000;
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::PERFORMANCES, routes!(create_performance))
+        .api_route(&routes::PERFORMANCE, routes!(read_performance))
+        .api_route(&routes::PERFORMANCE_PUT, routes!(update_performance))
+        .api_route(&routes::PERFORMANCE_DELETE, routes!(delete_performance))
+        .api_route(&routes::PERFORMANCE_CANCELLATION, routes!(cancel_performance))
+        .api_route(&routes::PERFORMANCE_RESCHEDULE, routes!(reschedule_performance))
+}
+
+/// A performance: one dated showing of an event in one hall.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Performance)]
+pub(crate) struct PerformanceBody {
+    /// Unique id of the performance.
+    id: String,
+    /// The event.
+    event: EventReference,
+    /// The venue.
+    venue: VenueReference,
+    /// The hall.
+    hall: HallReference,
+    /// Start time.
+    starts_at: String,
+    /// Start time in the venue's time zone.
+    #[schema(example = "2026-12-05T19:30:00")]
+    local_starts_at: String,
+    /// Time until which the performance occupies the hall.
+    /// It is based on the event's duration when the performance was last saved, or two hours if that is
+    /// unknown.
+    ends_at: String,
+    /// Whether the performance may overlap with others in the same hall.
+    shares_hall: bool,
+    /// Time at which the doors open.
+    doors_at: Option<String>,
+    /// Start of ticket sales.
+    on_sale_from: String,
+    /// End of ticket sales.
+    on_sale_until: String,
+    /// `scheduled` or `cancelled`.
+    status: &'static str,
+    /// The cancellation reason given to buyers.
+    cancelled_because: Option<String>,
+    /// ISO 4217 code of all prices.
+    currency: String,
+    /// Keys of the concessions; the first is the default.
+    concessions: Vec<String>,
+    /// The price categories of the seat map.
+    price_categories: Vec<CategoryForm>,
+    /// Ticket prices.
+    prices: Vec<PriceForm>,
+    /// The cancellation deadline and refund share for buyers.
+    refund_policy: RefundPolicyForm,
+    /// Maximum number of tickets per customer; 0 for no limit.
+    ticket_limit: u16,
+    /// Minutes until a hold expires.
+    hold_minutes: u64,
+    /// Minutes added when a hold is extended, which is possible once.
+    extension_minutes: u64,
+    /// Minimum time allowed for payment after an order is placed.
+    payment_minutes: u64,
+    /// Accessibility features: `captions`, `audio_description`, `sign_language`, `hearing`, `relaxed`.
+    accessibility: Vec<&'static str>,
+    /// Presentation formats: `3d`, `imax`, `original`, `dubbed`, `subtitled`.
+    formats: Vec<&'static str>,
+    /// Version of the hall's seat map that the performance uses.
+    seat_map_version: u32,
+    /// The owner's own identifier for the performance.
+    key: Option<String>,
+    /// Version number, incremented by every change but not by sales.
+    version: u64,
+    /// Capacity and available tickets.
+    availability: Availability,
+}
+
+/// Summary of an event.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct EventReference {
+    /// The event's id.
+    id: String,
+    /// Title of the event.
+    title: String,
+    /// Kind of event, such as `concert`.
+    kind: &'static str,
+}
+
+/// Capacity and available tickets.
+#[derive(Debug, Clone, Copy, Default, Serialize, ToSchema)]
+pub(crate) struct Availability {
+    /// Numbered seats plus general-admission capacity.
+    capacity: u64,
+    /// Number of tickets currently available.
+    free: u64,
+}
+
+/// Details for creating or updating a performance.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct PerformanceForm {
+    /// Your own identifier for the performance, unique among your performances.
+    #[serde(default)]
+    key: Option<String>,
+    /// Id of the event. It cannot be changed later.
+    #[serde(default)]
+    event_id: Option<String>,
+    /// Id of the hall. It cannot be changed later.
+    #[serde(default)]
+    hall_id: Option<String>,
+    /// Start time: a timestamp, or a local time at the venue such as `2026-12-05T19:30`.
+    #[schema(example = "2026-12-05T19:30")]
+    starts_at: String,
+    /// Time at which the doors open.
+    #[serde(default)]
+    doors_at: Option<String>,
+    /// Start of ticket sales. Defaults to now.
+    #[serde(default)]
+    on_sale_from: Option<String>,
+    /// End of ticket sales. Defaults to the start of the performance.
+    #[serde(default)]
+    on_sale_until: Option<String>,
+    /// ISO 4217 code of all prices.
+    #[schema(example = "USD")]
+    currency: String,
+    /// Keys of the concessions; the first is the default. Defaults to `["adult"]`.
+    #[serde(default)]
+    #[schema(example = json!(["adult", "child"]))]
+    concessions: Vec<String>,
+    /// Ticket prices. A price category without a price is not sold.
+    prices: Vec<PriceForm>,
+    /// The refund policy. Defaults to a full refund until 24 hours before the start.
+    #[serde(default)]
+    refund_policy: Option<RefundPolicyForm>,
+    /// Maximum number of tickets per customer; 0 for no limit.
+    #[serde(default)]
+    ticket_limit: Option<u16>,
+    /// Minutes until a hold expires.
+    #[serde(default)]
+    hold_minutes: Option<u32>,
+    /// Minutes added when a hold is extended, which is possible once.
+    #[serde(default)]
+    extension_minutes: Option<u32>,
+    /// Minimum time allowed for payment after an order is placed.
+    #[serde(default)]
+    payment_minutes: Option<u32>,
+    /// Accessibility features: `captions`, `audio_description`, `sign_language`, `hearing`, `relaxed`.
+    /// `hearing` means an induction loop or headsets. Wheelchair spaces are part of the hall's seat map.
+    #[serde(default)]
+    #[schema(example = json!(["captions"]))]
+    accessibility: Vec<String>,
+    /// Presentation formats: `3d`, `imax`, `original`, `dubbed`, `subtitled`. Unchanged if omitted.
+    #[serde(default)]
+    formats: Option<Vec<String>>,
+    /// Whether the performance may overlap with others in the same hall.
+    /// By default an overlap is rejected, because each seat would be sold twice.
+    #[serde(default)]
+    shares_hall: bool,
+    /// Seat map version. Defaults to the latest on creation, and to the current one on update.
+    #[serde(default)]
+    seat_map_version: Option<u32>,
+}
+
+/// Details for cancelling a performance.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CancellationForm {
+    /// The reason given to buyers.
+    #[schema(example = "The soprano has lost her voice.")]
+    reason: String,
+}
+
+impl PerformanceBody {
+    /// Renders performances with their availability, all read from one snapshot.
+    pub(crate) fn from_performances(
+        app: &App,
+        performances: &[Arc<Performance>],
+    ) -> Result<Vec<Self>, Problem> {
+        let ids: Vec<_> = performances.iter().map(|performance| performance.id).collect();
+        let free = Availability::load_many(app, &ids)?;
+        let index = app.replica.catalog_cache().read();
+        let listed = performances.iter().zip(free);
+        Ok(listed.filter_map(|(performance, free)| Self::new(&index, performance, free)).collect())
+    }
+
+    fn load(app: &App, id: PerformanceId) -> Result<Self, Problem> {
+        let performance = find_performance(app, id)?;
+        let mut bodies = Self::from_performances(app, &[performance])?;
+        bodies.pop().ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))
+    }
+
+    /// Builds the response body. Returns `None` if the event, venue or hall is missing from the catalog,
+    /// which means that the performance is being deleted too.
+    fn new(index: &CatalogIndex, performance: &Performance, availability: Availability) -> Option<Self> {
+        let event = index.event_or_draft(performance.event)?;
+        let (venue, hall) = (index.venue(performance.venue)?, index.hall(performance.hall)?);
+        let categories = &hall.map_summary(performance.seat_map_version)?.categories;
+        let (schedule, sale) = (performance.schedule, &performance.sale);
+        let is_cancelled = performance.status == PerformanceStatus::Cancelled;
+        Some(Self {
+            id: performance.id.to_string(),
+            event: EventReference {
+                id: event.id.to_string(),
+                title: event.facts.title.clone(),
+                kind: event.facts.kind.word(),
+            },
+            venue: VenueReference::new(venue),
+            hall: HallReference::new(hall),
+            starts_at: format_timestamp(schedule.starts_at_ms),
+            local_starts_at: format_local_time(schedule.starts_at_ms, &index.time_zone(performance.venue)),
+            ends_at: format_timestamp(schedule.occupied_until_ms()),
+            shares_hall: schedule.shares_hall(),
+            doors_at: schedule.doors_at_ms.map(format_timestamp),
+            on_sale_from: format_timestamp(schedule.on_sale_from_ms),
+            on_sale_until: format_timestamp(schedule.on_sale_until_ms),
+            status: if is_cancelled { "cancelled" } else { "scheduled" },
+            cancelled_because: is_cancelled.then(|| performance.cancelled_because.clone()),
+            currency: sale.currency.to_string(),
+            concessions: sale.concessions.clone(),
+            prices: sale
+                .prices
+                .iter()
+                .filter_map(|price| {
+                    Some(PriceForm {
+                        category: categories.get(usize::from(price.category))?.key.clone(),
+                        concession: sale.concessions.get(usize::from(price.concession)).cloned(),
+                        amount: price.amount,
+                    })
+                })
+                .collect(),
+            price_categories: categories
+                .iter()
+                .map(|category| CategoryForm {
+                    key: category.key.clone(),
+                    name: category.name.clone(),
+                    color: category.color.clone(),
+                })
+                .collect(),
+            refund_policy: RefundPolicyForm {
+                until_hours_before: u32::try_from(sale.refund.until_ms_before / HOUR_MS).unwrap_or(u32::MAX),
+                share_percent: sale.refund.share_basis_points / 100,
+            },
+            ticket_limit: sale.ticket_limit,
+            hold_minutes: sale.pace.hold_ms / MINUTE_MS,
+            extension_minutes: sale.pace.extension_ms / MINUTE_MS,
+            payment_minutes: sale.pace.payment_ms / MINUTE_MS,
+            accessibility: performance.accessibility.iter().map(|aid| aid.word()).collect(),
+            formats: performance.formats.iter().map(|format| format.word()).collect(),
+            seat_map_version: performance.seat_map_version,
+            key: performance.stamp.key.clone(),
+            version: performance.stamp.version,
+            availability,
+        })
+    }
+}
+
+impl Availability {
+    /// Returns the availability of several performances. It is zero for a performance whose seat count has
+    /// not reached this node yet.
+    fn load_many(app: &App, ids: &[PerformanceId]) -> Result<Vec<Self>, Problem> {
+        let told = |free: Option<SeatAvailability>| {
+            free.map_or_else(Self::default, |free| Self {
+                capacity: u64::from(free.capacity),
+                free: u64::from(free.free),
+            })
+        };
+        Ok(app.selling.availability(ids)?.into_iter().map(told).collect())
+    }
+}
+
+impl PerformanceForm {
+    fn to_times_form(&self) -> TimesForm {
+        TimesForm {
+            starts_at: self.starts_at.clone(),
+            doors_at: self.doors_at.clone(),
+            on_sale_from: self.on_sale_from.clone(),
+            on_sale_until: self.on_sale_until.clone(),
+        }
+    }
+
+    fn to_terms_form(&self) -> TermsForm {
+        TermsForm {
+            currency: self.currency.clone(),
+            concessions: self.concessions.clone(),
+            prices: self.prices.clone(),
+            refund_policy: self.refund_policy,
+            ticket_limit: self.ticket_limit,
+            hold_minutes: self.hold_minutes,
+            extension_minutes: self.extension_minutes,
+            payment_minutes: self.payment_minutes,
+            accessibility: self.accessibility.clone(),
+            formats: self.formats.clone(),
+            shares_hall: self.shares_hall,
+        }
+    }
+
+    /// Validates the schedule and terms for `hall`. Sales start at `from_ms` unless the form sets a time.
+    fn validate(
+        &self,
+        app: &App,
+        hall: HallId,
+        from_ms: u64,
+        faults: &mut FieldFaults,
+    ) -> Option<PerformanceOffer> {
+        let zone = {
+            let index = app.replica.catalog_cache().read();
+            index.time_zone(index.hall(hall)?.venue)
+        };
+        let selling = &app.settings.cluster.selling;
+        let schedule = self.to_times_form().to_schedule(&zone, from_ms, selling.sale_ends_before, faults);
+        // Validate the terms even if the times are invalid, so that all errors are reported at once.
+        let nominal = Schedule::PLACEHOLDER;
+        let offer = self.to_terms_form().to_offer(
+            schedule.unwrap_or(nominal),
+            self.seat_map_version,
+            selling,
+            faults,
+        )?;
+        schedule.map(|_known| offer)
+    }
+}
+
+/// Looks up a performance in the catalog, including those of drafts.
+fn find_performance(app: &App, id: PerformanceId) -> Result<Arc<Performance>, Problem> {
+    let copy = app.replica.catalog_cache();
+    if !copy.may_contain(id.0) {
+        return Err(Problem::new(kinds::UNKNOWN_PERFORMANCE));
+    }
+    let index = copy.read();
+    index.performance_or_draft(id).cloned().ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))
+}
+
+/// Get a performance
+#[utoipa::path(
+    operation_id = "read_performance",
+    get, path = routes::PERFORMANCE.path, tag = "catalog", params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 200, description = "The performance", body = PerformanceBody)),
+)]
+async fn read_performance(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    own: DraftAccess,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    let body = PerformanceBody::load(&app, id)?;
+    if !own.can_see_performance(&app, id) {
+        return Err(Problem::new(kinds::UNKNOWN_PERFORMANCE));
+    }
+    versioned_response(&has, body.version, &body).map(|answer| own.prevent_caching(answer))
+}
+
+/// Create a performance and put it on sale
+///
+/// For organizers, who must own the event and the hall. Times without an offset are in the venue's time zone.
+/// A local time that is skipped or repeated by a daylight saving change is rejected.
+#[utoipa::path(
+    operation_id = "create_performance",
+    post, path = routes::PERFORMANCES.path, tag = "organizing", request_body = PerformanceForm,
+    responses((status = 201, description = "The new performance", body = PerformanceBody)),
+)]
+async fn create_performance(
+    State(app): State<App>,
+    caller: Caller,
+    key: IdempotencyKey,
+    Json(form): Json<PerformanceForm>,
+) -> Result<Response, Problem> {
+    let writer = catalog_writer(&app, &caller)?;
+    let event = parse_required_id::<EventId>("/event_id", form.event_id.as_deref())?;
+    let hall = parse_required_id::<HallId>("/hall_id", form.hall_id.as_deref())?;
+    if app.replica.catalog_cache().read().hall(hall).is_none() {
+        return Err(Problem::new(kinds::UNKNOWN_HALL));
+    }
+    let offer = validate_form(|faults| {
+        faults.check_external_key(form.key.as_deref());
+        form.validate(&app, hall, app.now_ms(), faults)
+    })?;
+    let created = writer
+        .create(key.key(), Action::CreatePerformance { key: form.key, event, event_owner: None, hall, offer })
+        .await?;
+    let id = created.performance().ok_or_else(|| Problem::unexpected(&created))?;
+    let body = PerformanceBody::load(&app, id)?;
+    Ok(created_response(&format!("{}/{id}", routes::PERFORMANCES.path), body.version, body))
+}
+
+fn parse_required_id<T: std::str::FromStr<Err: std::fmt::Display>>(
+    pointer: &str,
+    text: Option<&str>,
+) -> Result<T, Problem> {
+    let text = text.ok_or_else(|| Problem::invalid(pointer, "is required"))?;
+    text.parse().map_err(|error: T::Err| Problem::invalid(pointer, &error.to_string()))
+}
+
+/// Update a performance's times and terms
+///
+/// Existing orders keep their original terms. Fails if the change would remove seats that are in use.
+#[utoipa::path(
+    operation_id = "update_performance",
+    put, path = routes::PERFORMANCE_PUT.path, tag = "organizing", request_body = PerformanceForm,
+    params(("id" = String, Path, description = "The performance's id"), ("If-Match" = String, Header, description = "The performance's current ETag")),
+    responses((status = 200, description = "The updated performance", body = PerformanceBody)),
+)]
+async fn update_performance(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    caller: Caller,
+    if_match: IfMatch,
+    key: IdempotencyKey,
+    Json(form): Json<PerformanceForm>,
+) -> Result<Response, Problem> {
+    let writer = catalog_writer(&app, &caller)?;
+    let known = find_performance(&app, id)?;
+    let offer = validate_form(|faults| {
+        check_key_unchanged(form.key.as_deref(), known.stamp.key.as_deref(), faults);
+        let (event, hall) = (known.event.to_string(), known.hall.to_string());
+        for (pointer, written, is) in
+            [("/event_id", &form.event_id, event), ("/hall_id", &form.hall_id, hall)]
+        {
+            if written.as_ref().is_some_and(|written| *written != is) {
+                faults.add(pointer, "cannot be changed: create a new performance instead");
+            }
+        }
+        form.validate(&app, known.hall, known.schedule.on_sale_from_ms, faults)
+    })?;
+    let action = Action::UpdatePerformance { performance: id, version: if_match.version(), offer };
+    writer.write(key.key(), action).await?;
+    let body = PerformanceBody::load(&app, id)?;
+    Ok(updated_response(body.version, body))
+}
+
+/// Delete a performance
+///
+/// Possible only if it never had an order. Otherwise, cancel it.
+#[utoipa::path(
+    operation_id = "delete_performance",
+    delete, path = routes::PERFORMANCE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 204, description = "The performance was deleted")),
+)]
+async fn delete_performance(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    caller: Caller,
+    if_match: Option<IfMatch>,
+    key: IdempotencyKey,
+) -> Result<StatusCode, Problem> {
+    let delete = Action::DeletePerformance { performance: id, version: expected_version(if_match) };
+    catalog_writer(&app, &caller)?.write(key.key(), delete).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Cancel a performance
+///
+/// Stops sales and refunds all buyers automatically.
+#[utoipa::path(
+    operation_id = "cancel_performance",
+    post, path = routes::PERFORMANCE_CANCELLATION.path, tag = "organizing", request_body = CancellationForm,
+    params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 200, description = "The cancelled performance", body = PerformanceBody)),
+)]
+async fn cancel_performance(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    caller: Caller,
+    if_match: Option<IfMatch>,
+    key: IdempotencyKey,
+    Json(form): Json<CancellationForm>,
+) -> Result<Response, Problem> {
+    let action = Action::CancelPerformance {
+        performance: id,
+        version: expected_version(if_match),
+        reason: form.reason,
+    };
+    catalog_writer(&app, &caller)?.write(key.key(), action).await?;
+    let body = PerformanceBody::load(&app, id)?;
+    Ok(updated_response(body.version, body))
+}
+
+/// Reschedule a performance
+///
+/// Tickets stay valid, and a later start extends their cancellation deadline. If the door time or the end of
+/// sales is omitted, it moves by the same amount as the start.
+#[utoipa::path(
+    post, operation_id = "reschedule", path = routes::PERFORMANCE_RESCHEDULE.path, tag = "organizing", request_body = TimesForm,
+    params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 200, description = "The rescheduled performance", body = PerformanceBody)),
+)]
+async fn reschedule_performance(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    caller: Caller,
+    if_match: Option<IfMatch>,
+    key: IdempotencyKey,
+    Json(form): Json<TimesForm>,
+) -> Result<Response, Problem> {
+    let writer = catalog_writer(&app, &caller)?;
+    let known = find_performance(&app, id)?;
+    let zone = app.replica.catalog_cache().read().time_zone(known.venue);
+    let schedule = validate_form(|faults| form.reschedule(known.schedule, &zone, faults))?;
+    let action = Action::Reschedule { performance: id, version: expected_version(if_match), schedule };
+    writer.write(key.key(), action).await?;
+    let body = PerformanceBody::load(&app, id)?;
+    Ok(updated_response(body.version, body))
+}

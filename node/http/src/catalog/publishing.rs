@@ -1,0 +1,244 @@
+//! Draft events, their publication, and event promotion.
+//!
+//! Drafts are created through their own route, not through a parameter of `POST /v1/events`. An older node
+//! rejects the unknown route, whereas it would ignore an unknown parameter and publish the event.
+
+use std::collections::BTreeSet;
+
+use axum::extract::State;
+use axum::response::Response;
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use marquee_formats::forms::EventForm;
+use marquee_ledger::EventId;
+use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX};
+use marquee_state::catalog::publication::{PreviewKey, PublicationAction};
+use marquee_state::catalog::{Event, validation};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::api::timestamps::format_timestamp;
+use crate::catalog::events::EventBody;
+use crate::catalog::organizer_access::{catalog_writer, created_response, updated_response, validate_form};
+use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList, Pagination};
+use crate::routing::Routes;
+use crate::{App, Problem, routes};
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::DRAFTS, routes!(list_drafts))
+        .api_route(&routes::DRAFTS_POST, routes!(create_draft))
+        .api_route(&routes::DRAFTS_PUBLICATION, routes!(publish_drafts))
+        .api_route(&routes::EVENT_PUBLICATION_DELETE, routes!(unschedule_publication))
+        .api_route(&routes::EVENT_PREVIEW, routes!(renew_preview_link))
+        .api_route(&routes::EVENT_PROMOTION_PUT, routes!(begin_promotion))
+        .api_route(&routes::EVENT_PROMOTION_DELETE, routes!(end_promotion))
+}
+
+/// Returns the path and query of a draft's preview page, or `None` for a published event.
+#[must_use]
+pub fn preview_path(event: &Event) -> Option<String> {
+    Some(format!("/preview/{}?key={}", event.id, event.showcase.draft?.preview))
+}
+
+/// Draft details of an unpublished event.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Draft)]
+pub(crate) struct DraftBody {
+    /// Path of the preview page. Anyone who has it can view the draft, on any node.
+    preview_path: String,
+    /// Scheduled publication time; null if the draft is published manually.
+    publish_at: Option<String>,
+}
+
+impl DraftBody {
+    pub(crate) fn from_event(event: &Event) -> Option<Self> {
+        Some(Self {
+            preview_path: preview_path(event)?,
+            publish_at: event.publish_at_ms().map(format_timestamp),
+        })
+    }
+}
+
+/// Drafts to publish, and the publication time.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct PublicationForm {
+    /// Ids of the draft events.
+    #[schema(value_type = Vec<String>)]
+    events: Vec<EventId>,
+    /// A future timestamp with a UTC offset. Omit it to publish immediately.
+    #[serde(default)]
+    at: Option<String>,
+}
+
+/// List your drafts
+///
+/// Sorted by creation time. Operators see the drafts of all organizers.
+#[utoipa::path(
+    get, path = routes::DRAFTS.path, tag = "organizing", params(Pagination),
+    responses((status = 200, description = "A page of drafts", body = PagedList<EventBody>)),
+)]
+async fn list_drafts(
+    State(app): State<App>,
+    caller: Caller,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<EventBody>>, Problem> {
+    let (by, after) = (catalog_writer(&app, &caller)?.actor(), page.decode_cursor::<EventId>()?);
+    let ids: Vec<EventId> = {
+        let catalog = app.replica.catalog_cache().read();
+        let own = catalog.drafts().filter(|draft| by.operator || draft.stamp.owner == by.account);
+        own.map(|draft| draft.id).filter(|id| Some(*id) > after).take(page.limit + 1).collect()
+    };
+    let (shown, more) = ids.split_at(ids.len().min(page.limit));
+    let next = shown.last().copied().filter(|_last| !more.is_empty());
+    Ok(axum::Json(PagedList::new(load_event_bodies(&app, shown), next)))
+}
+
+/// Create a draft event
+///
+/// A draft is visible only to you and is not on sale until it is published. You can update it, add
+/// performances and delete it like any other event.
+#[utoipa::path(
+    post, path = routes::DRAFTS_POST.path, tag = "organizing", request_body = EventForm,
+    responses((status = 201, description = "The new draft", body = EventBody)),
+)]
+async fn create_draft(
+    State(app): State<App>,
+    caller: Caller,
+    key: IdempotencyKey,
+    Json(form): Json<EventForm>,
+) -> Result<Response, Problem> {
+    let writer = catalog_writer(&app, &caller)?;
+    let facts = validate_form(|faults| form.validate(None, faults))?;
+    let created = writer.create(key.key(), Action::create_events(vec![(form.key, facts)], true)).await?;
+    let id = created.event().ok_or_else(|| Problem::unexpected(&created))?;
+    let body = EventBody::load(&app, id, None)?;
+    Ok(created_response(&format!("{}/{id}", routes::EVENTS.path), body.version, body))
+}
+
+/// Publish drafts now or at a scheduled time
+///
+/// Publishes all the drafts with their performances, or none of them. Events that are already published are
+/// unchanged; an event cannot become a draft again.
+#[utoipa::path(
+    post, operation_id = "publish", path = routes::DRAFTS_PUBLICATION.path, tag = "organizing", request_body = PublicationForm,
+    responses((status = 200, description = "The events, in request order", body = PagedList<EventBody>)),
+)]
+async fn publish_drafts(
+    State(app): State<App>,
+    caller: Caller,
+    key: IdempotencyKey,
+    Json(form): Json<PublicationForm>,
+) -> Result<axum::Json<PagedList<EventBody>>, Problem> {
+    let writer = catalog_writer(&app, &caller)?;
+    if !(1..=EVENT_BATCH_MAX).contains(&form.events.len()) {
+        return Err(Problem::invalid("/events", &format!("must be between 1 and {EVENT_BATCH_MAX}")));
+    }
+    let events: BTreeSet<_> = form.events.iter().copied().collect();
+    let act = match &form.at {
+        None => PublicationAction::Publish(events),
+        Some(at) => PublicationAction::Schedule(
+            events,
+            Some(validate_form(|faults| {
+                faults.ok_or_record("/at", parse_future_timestamp(at, app.now_ms()))
+            })?),
+        ),
+    };
+    writer.write(key.key(), Action::Programme(act)).await?;
+    Ok(axum::Json(PagedList::new(load_event_bodies(&app, &form.events), None::<()>)))
+}
+
+/// Cancel a draft's scheduled publication
+#[utoipa::path(
+    delete, operation_id = "unschedule", path = routes::EVENT_PUBLICATION_DELETE.path, tag = "organizing",
+    params(("id" = String, Path, description = "The event's id")),
+    responses((status = 200, description = "The event", body = EventBody)),
+)]
+async fn unschedule_publication(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    caller: Caller,
+    key: IdempotencyKey,
+) -> Result<Response, Problem> {
+    submit_event_change(&app, &caller, &key, id, PublicationAction::Schedule([id].into(), None)).await
+}
+
+/// Replace a draft's preview link
+///
+/// The previous link stops working.
+#[utoipa::path(
+    post, operation_id = "renew_preview", path = routes::EVENT_PREVIEW.path, tag = "organizing",
+    params(("id" = String, Path, description = "The event's id")),
+    responses((status = 200, description = "The event", body = EventBody)),
+)]
+async fn renew_preview_link(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    caller: Caller,
+    key: IdempotencyKey,
+) -> Result<Response, Problem> {
+    submit_event_change(&app, &caller, &key, id, PublicationAction::RenewPreview(id, PreviewKey::random()))
+        .await
+}
+
+/// Promote an event
+///
+/// Listings feature the event and label it as promoted. An organizer can promote at most three events at a
+/// time.
+#[utoipa::path(
+    put, path = routes::EVENT_PROMOTION_PUT.path, tag = "organizing",
+    params(("id" = String, Path, description = "The event's id")),
+    responses((status = 200, description = "The event", body = EventBody)),
+)]
+async fn begin_promotion(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    caller: Caller,
+    key: IdempotencyKey,
+) -> Result<Response, Problem> {
+    submit_event_change(&app, &caller, &key, id, PublicationAction::Promote(id, true)).await
+}
+
+/// Stop promoting an event
+#[utoipa::path(
+    delete, path = routes::EVENT_PROMOTION_DELETE.path, tag = "organizing",
+    params(("id" = String, Path, description = "The event's id")),
+    responses((status = 200, description = "The event", body = EventBody)),
+)]
+async fn end_promotion(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    caller: Caller,
+    key: IdempotencyKey,
+) -> Result<Response, Problem> {
+    submit_event_change(&app, &caller, &key, id, PublicationAction::Promote(id, false)).await
+}
+
+async fn submit_event_change(
+    app: &App,
+    caller: &Caller,
+    key: &IdempotencyKey,
+    id: EventId,
+    act: PublicationAction,
+) -> Result<Response, Problem> {
+    catalog_writer(app, caller)?.write(key.key(), Action::Programme(act)).await?;
+    let body = EventBody::load(app, id, None)?;
+    Ok(updated_response(body.version, body))
+}
+
+/// Returns the response bodies of these events, skipping any that were deleted meanwhile.
+fn load_event_bodies(app: &App, ids: &[EventId]) -> Vec<EventBody> {
+    ids.iter().filter_map(|id| EventBody::load(app, *id, None).ok()).collect()
+}
+
+/// Parses a future timestamp. The offset is required because an event has no time zone. Past times are
+/// rejected so that a mistyped year does not publish immediately.
+fn parse_future_timestamp(text: &str, now_ms: u64) -> Result<u64, String> {
+    if text.parse::<Timestamp>().is_err() {
+        return Err("must be a timestamp with a UTC offset, such as 2026-12-01T10:00:00-05:00".to_owned());
+    }
+    let at_ms = validation::parse_instant(text, &TimeZone::UTC)?;
+    if at_ms > now_ms { Ok(at_ms) } else { Err("must be in the future".to_owned()) }
+}

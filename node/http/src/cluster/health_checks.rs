@@ -1,0 +1,386 @@
+//! Health findings: problems in the cluster status that need an operator's attention.
+
+use marquee_cluster::workers::WorkerId;
+use marquee_texts::{Language, Texts};
+
+use super::status_types::{
+    ClusterStatusBody, GroupStatusBody, HealthFinding, NodeStatusBody, TakeoverBody, TranslatableMessage,
+};
+
+/// A group's change feed counts as stale if its leader has sent nothing for longer than this.
+const FEED_SILENCE_MS_MAX: u64 = 5_000;
+/// A replica that is behind by more entries than this is lagging.
+const REPLICA_LAG_MAX: u64 = 10_000;
+/// Minimum remaining validity of a certificate. Renewal normally happens much earlier.
+const CERTIFICATE_VALIDITY_MS_MIN: u64 = 24 * 3_600_000;
+
+/// Runs all checks and returns their findings.
+pub(crate) fn run_health_checks(cluster: &ClusterStatusBody, now_ms: u64) -> Vec<HealthFinding> {
+    let mut findings: Vec<HealthFinding> = cluster.nodes.iter().filter_map(check_node_liveness).collect();
+    findings.extend(cluster.nodes.iter().filter_map(|node| check_certificate_expiry(node, now_ms)));
+    findings.extend(cluster.nodes.iter().filter_map(check_node_clock));
+    findings.extend(cluster.groups.iter().filter_map(check_group_time));
+    for group in &cluster.groups {
+        check_group(cluster, group, &mut findings);
+    }
+    findings.extend(cluster.groups.iter().filter_map(|group| check_hold_limits(cluster, group)));
+    findings.extend(cluster.takeovers.iter().map(takeover_finding));
+    findings
+}
+
+/// Builds the finding for a background worker that keeps failing.
+pub(super) fn failing_worker_finding(node: &NodeStatusBody, worker: &WorkerId) -> HealthFinding {
+    let named = [("id", node.id.as_str()), ("name", &node.name), ("worker", &worker.to_string())];
+    let finding = new_finding("worker-failing", "finding-worker-failing", &named).with_node(&node.id);
+    HealthFinding { group: worker.group.map(|group| group.to_string()), ..finding }
+}
+
+/// Reports a group whose hold limits differ from the first group's.
+fn check_hold_limits(cluster: &ClusterStatusBody, group: &GroupStatusBody) -> Option<HealthFinding> {
+    let usual = cluster.groups.iter().find_map(|first| Some((&first.id, first.limits?)));
+    let ((first, usual), limits) = usual.zip(group.limits)?;
+    (limits != usual).then(|| {
+        let named = [("group", group.id.as_str()), ("first", first)];
+        new_finding("limits-differ", "finding-limits-differ", &named).with_group(&group.id)
+    })
+}
+
+/// Builds a finding from a translation key and its arguments. API clients get the English text.
+fn new_finding(code: &str, key: &'static str, named: &[(&'static str, &str)]) -> HealthFinding {
+    let arguments = named.iter().map(|(name, value)| (*name, (*value).to_owned())).collect();
+    let mut finding = HealthFinding {
+        code: code.to_owned(),
+        sentence: TranslatableMessage { key, arguments },
+        ..HealthFinding::default()
+    };
+    finding.words = finding.localized_text(Texts::for_language(Language::English));
+    finding
+}
+
+impl HealthFinding {
+    fn with_node(self, node: &str) -> Self {
+        Self { node: Some(node.to_owned()), ..self }
+    }
+
+    fn with_group(self, group: &str) -> Self {
+        Self { group: Some(group.to_owned()), ..self }
+    }
+}
+
+fn check_node_liveness(node: &NodeStatusBody) -> Option<HealthFinding> {
+    let NodeStatusBody { id, name, .. } = node;
+    let key = match node.liveness.as_str() {
+        "down" => "finding-node-down",
+        "left" => "finding-node-left",
+        "unknown" => "finding-node-unknown",
+        _alive => return None,
+    };
+    Some(new_finding("node-down", key, &[("id", id), ("name", name)]).with_node(id))
+}
+
+fn check_node_clock(node: &NodeStatusBody) -> Option<HealthFinding> {
+    let NodeStatusBody { id, name, clock_ahead_seconds, .. } = node;
+    let (ahead, key) = match *clock_ahead_seconds {
+        Some(ahead @ 1..) => (ahead, "finding-clock-ahead"),
+        Some(behind) => (-behind, "finding-clock-behind"),
+        None => return None,
+    };
+    let named = [("id", id.as_str()), ("name", name), ("minutes", &format_minutes(ahead.unsigned_abs()))];
+    Some(new_finding("clock-wrong", key, &named).with_node(id))
+}
+
+/// Reports a group whose log time is ahead of the system clock.
+fn check_group_time(group: &GroupStatusBody) -> Option<HealthFinding> {
+    let GroupStatusBody { id, time_ahead_ms, .. } = group;
+    let named = [("group", id.as_str()), ("minutes", &format_minutes(time_ahead_ms / 1_000))];
+    (*time_ahead_ms > 0).then(|| new_finding("time-ahead", "finding-time-ahead", &named).with_group(id))
+}
+
+/// Rounds seconds up to minutes, with a minimum of one.
+fn format_minutes(seconds: u64) -> String {
+    seconds.div_ceil(60).max(1).to_string()
+}
+
+fn takeover_finding(takeover: &TakeoverBody) -> HealthFinding {
+    let TakeoverBody { name, from, to, base_at, state, open, .. } = takeover;
+    let venue = takeover.venue.to_string();
+    let taken = [("name", name.as_str()), ("venue", &venue), ("from", from)];
+    let [called, numbered, lost_by] = taken;
+    let finding = match (state.as_str(), open) {
+        ("under-way", _) => {
+            new_finding("takeover", "finding-takeover-under-way", &[called, numbered, lost_by, ("to", to)])
+        }
+        (_, None) => match base_at {
+            Some(since) => {
+                let named = [called, numbered, lost_by, ("since", since)];
+                new_finding("loss-unknown", "finding-loss-unknown", &named)
+            }
+            None => new_finding("loss-unknown", "finding-loss-unknown-time", &taken),
+        },
+        (_, Some(0)) => new_finding("takeover", "finding-taken-over", &taken),
+        (_, Some(open)) => {
+            let open = open.to_string();
+            new_finding("conflicts", "finding-conflicts", &[called, numbered, lost_by, ("open", &open)])
+        }
+    };
+    finding.with_group(from)
+}
+
+fn check_certificate_expiry(node: &NodeStatusBody, now_ms: u64) -> Option<HealthFinding> {
+    let until: jiff::Timestamp = node.certificate_until.as_ref()?.parse().ok()?;
+    let left = u64::try_from(until.as_millisecond()).unwrap_or(0).saturating_sub(now_ms);
+    let NodeStatusBody { id, name, certificate_until, .. } = node;
+    let until = certificate_until.as_deref().unwrap_or_default();
+    (left < CERTIFICATE_VALIDITY_MS_MIN).then(|| {
+        let named = [("id", id.as_str()), ("name", name), ("until", until)];
+        new_finding("certificate-ends", "finding-certificate-ends", &named).with_node(id)
+    })
+}
+
+fn check_group(cluster: &ClusterStatusBody, group: &GroupStatusBody, findings: &mut Vec<HealthFinding>) {
+    let id = group.id.as_str();
+    let named = ("group", id);
+    let mut add = |finding: HealthFinding| findings.push(finding.with_group(id));
+    let is_alive = |node: &str| {
+        let known = cluster.nodes.iter().find(|known| known.id == node);
+        known.is_some_and(|node| matches!(node.liveness.as_str(), "alive" | "suspect"))
+    };
+    match &group.home {
+        None => add(new_finding("no-home", "finding-no-home", &[named])),
+        Some(home) if group.told_by != "home" => {
+            add(new_finding("home-silent", "finding-home-silent", &[named, ("node", home)]).with_node(home));
+        }
+        Some(_home) => {}
+    }
+    let is_solo = group.kind == "solo";
+    if is_solo && group.venues > 0 && !is_alive(&group.preferred) {
+        let home = &group.preferred;
+        add(new_finding("solo-away", "finding-solo-away", &[named, ("node", home)]).with_node(home));
+    }
+    let voters: Vec<_> = group.replicas.iter().filter(|replica| replica.role == "voter").collect();
+    let there = voters.iter().filter(|replica| is_alive(&replica.node)).count();
+    let of = voters.len();
+    let counted = |code: &str, key: &'static str, there: usize, all: usize| {
+        new_finding(code, key, &[named, ("there", &there.to_string()), ("all", &all.to_string())])
+    };
+    // A box office's (solo) group has a single voter, so its other replicas do not affect the quorum.
+    if !is_solo && of > 0 && there <= of / 2 {
+        add(counted("no-quorum", "finding-no-quorum", there, of));
+    } else if !is_solo && there < of && there - 1 <= of / 2 {
+        add(counted("one-loss-away", "finding-one-loss-away", there, of));
+    }
+    let replicas = group.replicas.iter().filter(|replica| replica.role != "leaving").count();
+    let nodes = cluster.nodes.iter().filter(|node| !node.confined || node.id == group.preferred);
+    let nodes = nodes.filter(|node| node.status == "active" && is_alive(&node.id)).count();
+    let possible = round_down_to_odd(cluster.replicas_wanted.min(nodes));
+    if replicas < possible {
+        add(counted("too-few-replicas", "finding-too-few-replicas", replicas, possible));
+    }
+    for replica in &group.replicas {
+        if let Some(lag) = replica.lag.filter(|lag| *lag > REPLICA_LAG_MAX && is_alive(&replica.node)) {
+            let (node, lag) = (&replica.node, lag.to_string());
+            let named = [named, ("node", node), ("lag", &lag)];
+            add(new_finding("replica-lags", "finding-replica-lags", &named).with_node(node));
+        }
+    }
+    for replica in &group.replicas {
+        let told = [
+            (replica.parted_since, "replica-parted", "finding-replica-parted"),
+            (replica.split_since, "replicas-differ", "finding-replicas-differ"),
+        ];
+        for (since, code, key) in told {
+            if let Some(since) = since.map(|since| since.to_string()) {
+                let named = [named, ("node", &replica.node), ("since", &since)];
+                add(new_finding(code, key, &named).with_node(&replica.node));
+            }
+        }
+    }
+    check_change_feed(cluster, group).into_iter().for_each(add);
+}
+
+fn check_change_feed(cluster: &ClusterStatusBody, group: &GroupStatusBody) -> Option<HealthFinding> {
+    let is_own = group.home.as_deref() == Some(cluster.answered_by.as_str());
+    let tells = group.venues > 0 || group.id == "g1";
+    let news = group.feed.as_ref().filter(|_feed| tells && !is_own)?;
+    let named = [("group", group.id.as_str()), ("node", &cluster.answered_by)];
+    let [of_group, of_node] = named;
+    match news.silent_ms {
+        Some(silent_ms) if silent_ms > FEED_SILENCE_MS_MAX => {
+            let seconds = (silent_ms / 1_000).to_string();
+            Some(new_finding("news-old", "finding-news-old", &[of_group, of_node, ("seconds", &seconds)]))
+        }
+        None => Some(new_finding("news-old", "finding-news-unheard", &named)),
+        Some(_fresh) => None,
+    }
+}
+
+/// Rounds down to an odd number, because 2n voters tolerate only as many failures as 2n - 1.
+const fn round_down_to_odd(number: usize) -> usize {
+    if number > 0 && number.is_multiple_of(2) { number - 1 } else { number }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::status_types::{FeedPositionBody, HoldLimitsBody, ReplicaStatusBody};
+    use super::*;
+
+    /// Returns a healthy cluster of three nodes with one group replicated on all of them.
+    fn healthy_cluster() -> ClusterStatusBody {
+        let node = |id: &str| NodeStatusBody {
+            id: id.to_owned(),
+            name: format!("node-{id}"),
+            status: "active".to_owned(),
+            liveness: "alive".to_owned(),
+            ..NodeStatusBody::default()
+        };
+        let replica = |node: &str| ReplicaStatusBody {
+            node: node.to_owned(),
+            role: "voter".to_owned(),
+            lag: Some(0),
+            ..ReplicaStatusBody::default()
+        };
+        let group = GroupStatusBody {
+            id: "g2".to_owned(),
+            home: Some("n2".to_owned()),
+            told_by: "home".to_owned(),
+            replicas: ["n1", "n2", "n3"].map(replica).into(),
+            venues: 4,
+            feed: Some(FeedPositionBody { epoch: 0, index: 9, silent_ms: Some(300) }),
+            ..GroupStatusBody::default()
+        };
+        ClusterStatusBody {
+            answered_by: "n1".to_owned(),
+            replicas_wanted: 3,
+            nodes: ["n1", "n2", "n3"].map(node).into(),
+            groups: vec![group],
+            ..ClusterStatusBody::default()
+        }
+    }
+
+    /// Applies `change` to the healthy cluster and asserts the codes of the findings.
+    #[track_caller]
+    fn assert_findings(change: impl FnOnce(&mut ClusterStatusBody), expected: &[&str]) {
+        let mut cluster = healthy_cluster();
+        change(&mut cluster);
+        let findings = run_health_checks(&cluster, 1_000_000);
+        let codes: Vec<_> = findings.iter().map(|finding| finding.code.as_str()).collect();
+        assert_eq!(codes, expected, "{findings:?}");
+        for finding in &findings {
+            let told = Language::ALL.map(|language| finding.localized_text(Texts::for_language(language)));
+            assert!(told[0] == finding.words && told[1] != told[0] && told[2] != told[0], "{told:?}");
+            for words in &told {
+                assert!(words.ends_with('.') && !words.contains(['{', '$']), "{words}");
+                for (_name, value) in &finding.sentence.arguments {
+                    assert!(words.contains(value), "{words} does not contain {value}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn healthy_cluster_has_no_findings() {
+        assert_findings(|_cluster| {}, &[]);
+        assert_findings(|cluster| cluster.nodes[1].liveness = "suspect".to_owned(), &[]);
+        assert_findings(|cluster| cluster.nodes[2].status = "draining".to_owned(), &[]);
+        assert_findings(
+            |cluster| cluster.nodes[0].certificate_until = Some("2030-01-01T00:00:00Z".to_owned()),
+            &[],
+        );
+        assert_findings(|cluster| cluster.groups[0].replicas[0].lag = Some(REPLICA_LAG_MAX), &[]);
+    }
+
+    #[test]
+    fn each_problem_is_reported_with_its_code() {
+        assert_findings(
+            |cluster| cluster.nodes[2].liveness = "down".to_owned(),
+            &["node-down", "one-loss-away"],
+        );
+        assert_findings(
+            |cluster| cluster.nodes[1..].iter_mut().for_each(|node| node.liveness = "left".to_owned()),
+            &["node-down", "node-down", "no-quorum"],
+        );
+        assert_findings(|cluster| cluster.groups[0].home = None, &["no-home"]);
+        assert_findings(|cluster| cluster.groups[0].told_by = "nobody".to_owned(), &["home-silent"]);
+        assert_findings(
+            |cluster| cluster.groups[0].replicas[2].lag = Some(REPLICA_LAG_MAX + 1),
+            &["replica-lags"],
+        );
+        assert_findings(|cluster| _ = cluster.groups[0].replicas.pop(), &["too-few-replicas"]);
+        assert_findings(
+            |cluster| {
+                cluster.groups[0].feed =
+                    Some(FeedPositionBody { silent_ms: Some(5_001), ..FeedPositionBody::default() })
+            },
+            &["news-old"],
+        );
+        assert_findings(|cluster| cluster.groups[0].feed = Some(FeedPositionBody::default()), &["news-old"]);
+        assert_findings(
+            |cluster| cluster.nodes[0].certificate_until = Some("1970-01-01T00:20:00Z".to_owned()),
+            &["certificate-ends"],
+        );
+    }
+
+    #[test]
+    fn diverged_replicas_are_reported() {
+        assert_findings(|cluster| cluster.groups[0].replicas[1].parted_since = Some(9), &["replica-parted"]);
+        assert_findings(|cluster| cluster.groups[0].replicas[0].split_since = Some(9), &["replicas-differ"]);
+    }
+
+    #[test]
+    fn groups_with_different_limits_are_reported() {
+        let limits = |places_per_hold| Some(HoldLimitsBody { places_per_hold, holds_per_buyer: 5 });
+        let with = |second: Option<HoldLimitsBody>| {
+            move |cluster: &mut ClusterStatusBody| {
+                let mut group = cluster.groups[0].clone();
+                cluster.groups[0].limits = limits(50);
+                (group.id, group.limits) = ("g3".to_owned(), second);
+                cluster.groups.push(group);
+            }
+        };
+        assert_findings(with(limits(5)), &["limits-differ"]);
+        assert_findings(with(limits(50)), &[]);
+        assert_findings(with(None), &[]);
+    }
+
+    #[test]
+    fn offline_box_office_is_reported_as_solo_away() {
+        let solo = |cluster: &mut ClusterStatusBody| {
+            let group = &mut cluster.groups[0];
+            group.kind = "solo".to_owned();
+            group.preferred = "n2".to_owned();
+            group.replicas[0].role = "learner".to_owned();
+            group.replicas[2].role = "learner".to_owned();
+        };
+        assert_findings(solo, &[]);
+        assert_findings(
+            |cluster| {
+                solo(cluster);
+                cluster.nodes[1].liveness = "down".to_owned();
+            },
+            &["node-down", "solo-away"],
+        );
+    }
+
+    #[test]
+    fn takeover_is_reported_until_resolved() {
+        let taken = |state: &str, open: Option<u64>| {
+            let takeover = TakeoverBody { state: state.to_owned(), open, ..TakeoverBody::default() };
+            move |cluster: &mut ClusterStatusBody| cluster.takeovers.push(takeover)
+        };
+        assert_findings(taken("under-way", None), &["takeover"]);
+        assert_findings(taken("unheard", None), &["loss-unknown"]);
+        assert_findings(taken("listed", Some(2)), &["conflicts"]);
+        assert_findings(taken("listed", Some(0)), &["takeover"]);
+    }
+
+    #[test]
+    fn feed_is_never_stale_on_the_leader() {
+        assert_findings(
+            |cluster| {
+                cluster.groups[0].home = Some("n1".to_owned());
+                cluster.groups[0].feed = Some(FeedPositionBody::default());
+            },
+            &[],
+        );
+    }
+}

@@ -1,0 +1,380 @@
+//! Collects the cluster status from this node and from the group leaders.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, SystemTime};
+
+use futures_util::{StreamExt, stream};
+use marquee_cluster::divergence_repair;
+use marquee_cluster::net::ClusterNetwork;
+use marquee_cluster::rpc::GroupStatus;
+use marquee_cluster::workers::{self, WorkerId};
+use marquee_replication::membership::Liveness;
+use marquee_replication::{GroupId, NodeId};
+use marquee_state::directory::{
+    DIRECTORY_GROUP, DirectoryView, GroupKind, GroupRecord, NodeRecord, NodeStatus, Placement, SHARD_COUNT,
+};
+
+use super::status_types::{
+    ClusterStatusBody, FeedPositionBody, GroupStatusBody, NetworkCounters, NodeStatusBody, ReplicaStatusBody,
+    TakeoverBody, VenuePlacementBody,
+};
+use super::{CLOCK_OFFSET_GOSSIP_KEY, health_checks};
+use crate::App;
+use crate::api::timestamps::format_timestamp;
+
+/// Timeout for a leader's status report.
+pub(super) const LEADER_TIMEOUT: Duration = Duration::from_millis(800);
+/// Number of unresolved takeover conflicts, by the box office's group and then by venue number.
+type ConflictCounts = BTreeMap<GroupId, BTreeMap<u32, u64>>;
+
+/// Maximum number of leaders queried concurrently.
+const MAX_CONCURRENT_QUERIES: usize = 64;
+
+/// Returns the cluster status as this node sees it, with at most `venues_max` venues.
+pub async fn collect_cluster_status(app: &App, venues_max: usize) -> ClusterStatusBody {
+    let context = app.replica.context();
+    let view = context.views.current();
+    let own = app.geo.local_node_id();
+    let (mut groups, conflicts) = collect_groups(app, &view).await;
+    let (venues_total, venues) = collect_venues(app, &view, &mut groups, venues_max);
+    let nodes = match view.nodes().is_empty() {
+        true => vec![standalone_node_status(app, own)],
+        false => view.members().map(|node| member_status(app, node)).collect(),
+    };
+    let mut cluster = ClusterStatusBody {
+        cluster: app.net.as_ref().map(|net| net.belonging.cluster_name().to_owned()),
+        answered_by: own.to_string(),
+        at: format_timestamp(app.now_ms()),
+        replicas_wanted: usize::from(app.settings.cluster.replication.replicas),
+        nodes,
+        groups,
+        venues_total,
+        venues,
+        takeovers: collect_takeovers(app, &view, &conflicts),
+        counters: app.net.as_ref().map(|net| collect_counters(net)).unwrap_or_default(),
+        ..ClusterStatusBody::default()
+    };
+    if let Some(net) = &app.net {
+        mark_diverged_replicas(&mut cluster.groups, &net.gossip.watch_values().borrow());
+    }
+    for node in &mut cluster.nodes {
+        let is_home = |group: &&GroupStatusBody| group.home.as_ref() == Some(&node.id);
+        node.homes = cluster.groups.iter().filter(is_home).map(|group| group.id.clone()).collect();
+        let has = |group: &&GroupStatusBody| group.replicas.iter().any(|replica| replica.node == node.id);
+        node.replicas = cluster.groups.iter().filter(has).count();
+    }
+    cluster.findings = health_checks::run_health_checks(&cluster, app.now_ms());
+    for (id, failing) in failing_workers(app) {
+        let Some(node) = cluster.nodes.iter().find(|node| node.id == id.to_string()) else { continue };
+        cluster
+            .findings
+            .extend(failing.iter().map(|worker| health_checks::failing_worker_finding(node, worker)));
+    }
+    cluster.healthy = cluster.findings.is_empty();
+    cluster
+}
+
+/// Returns the failing background workers of each node. Those of other nodes are learned through gossip.
+fn failing_workers(app: &App) -> BTreeMap<NodeId, Vec<WorkerId>> {
+    let mut failing = BTreeMap::new();
+    if let Some(net) = &app.net {
+        let gossip = net.gossip.watch_values().borrow().clone();
+        failing.extend(gossip.iter().map(|(node, values)| (*node, workers::failing_in_gossip(values))));
+    }
+    failing.insert(app.geo.local_node_id(), app.replica.context().workers.failing());
+    failing
+}
+
+/// Marks the replicas that report divergence through gossip.
+fn mark_diverged_replicas(groups: &mut [GroupStatusBody], told: &BTreeMap<NodeId, BTreeMap<String, String>>) {
+    for group in groups {
+        let Some(id) = group.id.strip_prefix('g').and_then(|id| id.parse().ok()).map(GroupId) else {
+            continue;
+        };
+        for replica in &mut group.replicas {
+            let node = replica.node.strip_prefix('n').and_then(|node| node.parse().ok()).map(NodeId);
+            let said = node.and_then(|node| told.get(&node));
+            let index = |key: String| said?.get(&key)?.parse().ok();
+            replica.parted_since = index(divergence_repair::diverged_gossip_key(id));
+            replica.split_since = index(divergence_repair::no_majority_gossip_key(id));
+        }
+    }
+}
+
+fn standalone_node_status(app: &App, own: NodeId) -> NodeStatusBody {
+    let all = app.geo.all_nodes();
+    let candidate = all.iter().find(|candidate| candidate.node == own);
+    let settings = &app.settings.node;
+    NodeStatusBody {
+        id: own.to_string(),
+        name: settings.name.to_string(),
+        region: settings.region.to_string(),
+        zone: settings.zone.to_string(),
+        http: candidate.map(|candidate| candidate.url.clone()).unwrap_or_default(),
+        status: NodeStatus::Active.name().to_owned(),
+        liveness: liveness_name(Some(Liveness::Alive)).to_owned(),
+        version: Some(env!("CARGO_PKG_VERSION").to_owned()),
+        ..NodeStatusBody::default()
+    }
+}
+
+fn member_status(app: &App, node: &NodeRecord) -> NodeStatusBody {
+    let net = app.net.as_ref();
+    let is_own = node.id == app.geo.local_node_id();
+    let told = net.map(|net| net.gossip.watch_values());
+    let said = |key: &str| told.as_ref().and_then(|told| told.borrow().get(&node.id)?.get(key).cloned());
+    let round_trip = net.filter(|_net| !is_own).and_then(|net| net.transport.round_trip(node.id));
+    let until = net.filter(|_net| is_own).map(|net| net.identity.expires_at());
+    NodeStatusBody {
+        id: node.id.to_string(),
+        name: node.facts.name.clone(),
+        region: node.facts.region.clone(),
+        zone: node.facts.zone.clone(),
+        http: node.facts.http.clone(),
+        quic: Some(node.facts.quic.to_string()),
+        status: node.status.name().to_owned(),
+        liveness: liveness_name(net.and_then(|net| net.liveness(node.id))).to_owned(),
+        round_trip_ms: round_trip.map(|trip| (trip.as_secs_f64() * 10_000.0).round() / 10.0),
+        load_permille: said("load").and_then(|load| load.parse().ok()),
+        confined: app.replica.context().views.current().offices().contains_key(&node.id),
+        version: said("version"),
+        joined_at: Some(format_timestamp(node.joined_ms)),
+        clock_ahead_seconds: said(CLOCK_OFFSET_GOSSIP_KEY).and_then(|ahead| ahead.parse().ok()),
+        certificate_until: until.map(|until| {
+            let since = until.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+            format_timestamp(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
+        }),
+        ..NodeStatusBody::default()
+    }
+}
+
+const fn liveness_name(state: Option<Liveness>) -> &'static str {
+    match state {
+        Some(Liveness::Alive) => "alive",
+        Some(Liveness::Suspect) => "suspect",
+        Some(Liveness::Down) => "down",
+        Some(Liveness::Left) => "left",
+        None => "unknown",
+    }
+}
+
+/// Returns the status of every group. A standalone node's group is not in the directory, so it is added here.
+async fn collect_groups(app: &App, view: &DirectoryView) -> (Vec<GroupStatusBody>, ConflictCounts) {
+    let own = app.geo.local_node_id();
+    let records: Vec<GroupRecord> = match view.groups().is_empty() {
+        true => {
+            vec![GroupRecord {
+                id: DIRECTORY_GROUP,
+                kind: GroupKind::Shared,
+                preferred: own,
+                replicas: vec![own],
+            }]
+        }
+        false => view.groups().values().map(|group| GroupRecord::clone(group)).collect(),
+    };
+    let context = app.replica.context();
+    let feed_heads = context.spread.feed().map(|feed| feed.heads());
+    let told = stream::iter(records).map(|record| async move {
+        let status = context.group_status(record.id, LEADER_TIMEOUT).await;
+        let hint = context.home_client.leader_of(record.id);
+        // Only the leader's conflict counts are reliable.
+        let conflicts = status.as_ref().filter(|(_status, by_home)| *by_home);
+        let conflicts = conflicts.map(|(status, _by_home)| status.conflicts.clone());
+        (describe_group(&record, status, hint), conflicts)
+    });
+    let told: Vec<_> = told.buffered(MAX_CONCURRENT_QUERIES).collect().await;
+    let mut conflicts = ConflictCounts::new();
+    let mut groups = Vec::with_capacity(told.len());
+    for ((id, group), told) in told {
+        conflicts.extend(told.map(|told| (id, told)));
+        groups.push((id, group));
+    }
+    for (id, group) in &mut groups {
+        group.account_shards = (0..SHARD_COUNT).filter(|shard| view.group_of_shard(*shard) == *id).collect();
+        group.feed = feed_heads.as_ref().map(|heads| {
+            let head = heads.get(id).copied().unwrap_or_default();
+            let silent = context.spread.feed().and_then(|feed| feed.staleness(*id));
+            let silent_ms = silent.map(|silent| u64::try_from(silent.as_millis()).unwrap_or(u64::MAX));
+            FeedPositionBody { epoch: head.epoch, index: head.index, silent_ms }
+        });
+    }
+    (groups.into_iter().map(|(_id, group)| group).collect(), conflicts)
+}
+
+/// Returns the takeovers that are in progress or have unresolved conflicts.
+fn collect_takeovers(app: &App, view: &DirectoryView, conflicts: &ConflictCounts) -> Vec<TakeoverBody> {
+    let seized: BTreeSet<u32> = view.takeovers().map(|placement| placement.venue).collect();
+    if seized.is_empty() {
+        return Vec::new();
+    }
+    let index = app.replica.catalog_cache().read();
+    let venues = index.venues_all().filter(|venue| seized.contains(&venue.id.partition()));
+    let names: BTreeMap<u32, &str> =
+        venues.map(|venue| (venue.id.partition(), venue.facts.name.as_str())).collect();
+    let takeovers = view.takeovers().filter_map(|placement| {
+        let told = conflicts.get(&placement.seizure?.from);
+        let open = told.and_then(|told| told.get(&placement.venue)).copied();
+        describe_takeover(*placement, names.get(&placement.venue).copied().unwrap_or_default(), open)
+    });
+    takeovers.collect()
+}
+
+/// Describes a venue's takeover, if it has one. `open` is the number of conflicts that the box office has
+/// reported.
+pub(super) fn describe_takeover(placement: Placement, name: &str, open: Option<u64>) -> Option<TakeoverBody> {
+    let seizure = placement.seizure?;
+    let state = match (placement.takeover_in_progress(), open) {
+        (Some(_), _) => "under-way",
+        (None, None) => "unheard",
+        (None, Some(_)) => "listed",
+    };
+    let to =
+        if placement.takeover_in_progress().is_some() { placement.moving_to } else { Some(placement.group) };
+    Some(TakeoverBody {
+        venue: placement.venue,
+        name: name.to_owned(),
+        from: seizure.from.to_string(),
+        to: to.map(|to| to.to_string()).unwrap_or_default(),
+        by: seizure.by.to_string(),
+        base_index: seizure.base.map(|base| base.link.index),
+        base_at: seizure.base.map(|base| format_timestamp(base.link.now_ms)),
+        state: state.to_owned(),
+        open,
+    })
+}
+
+fn describe_group(
+    record: &GroupRecord,
+    status: Option<(GroupStatus, bool)>,
+    hint: Option<(NodeId, u64)>,
+) -> (GroupId, GroupStatusBody) {
+    let told_by = match &status {
+        Some((_, true)) => "home",
+        Some((_, false)) => "replica",
+        None => "nobody",
+    };
+    let status = status.map(|(status, _by_home)| status).unwrap_or_default();
+    // Prefer the leader that this node last learned of, if its Raft term is later than the status report's.
+    let hint = hint.filter(|(_home, term)| *term > status.term);
+    let (home, term) = hint.map_or((status.home, status.term), |(home, term)| (Some(home), term));
+    let body = GroupStatusBody {
+        id: record.id.to_string(),
+        kind: record.kind.name().to_owned(),
+        preferred: record.preferred.to_string(),
+        home: home.map(|home| home.to_string()),
+        term,
+        told_by: told_by.to_owned(),
+        replicas: describe_replicas(record, &status),
+        log_index: status.log_index,
+        applied_index: status.applied_index,
+        durable_index: status.durable_index,
+        commands_waiting: status.commands_waiting,
+        commands: status.commands,
+        quorum_silent_ms: status.quorum_silent_ms,
+        time_ahead_ms: status.time_ahead_ms,
+        level: status.level.0,
+        limits: status.limits.map(Into::into),
+        ..GroupStatusBody::default()
+    };
+    (record.id, body)
+}
+
+/// Lists the replicas that the cluster directory assigns to the group, followed by Raft members that are
+/// being removed.
+fn describe_replicas(record: &GroupRecord, status: &GroupStatus) -> Vec<ReplicaStatusBody> {
+    let role = |node: &NodeId| match (status.voters.contains(node), status.learners.contains(node)) {
+        (true, _) => "voter",
+        (false, true) => "learner",
+        (false, false) => "joining",
+    };
+    let named = record.replicas.iter().map(|node| (*node, role(node)));
+    let others = status.voters.iter().chain(&status.learners).filter(|node| !record.replicas.contains(node));
+    let all = named.chain(others.map(|node| (*node, "leaving")));
+    let body = |(node, role): (NodeId, &str)| {
+        let lag = if status.home == Some(node) { Some(0) } else { status.lags.get(&node).copied() };
+        ReplicaStatusBody {
+            node: node.to_string(),
+            role: role.to_owned(),
+            lag,
+            ..ReplicaStatusBody::default()
+        }
+    };
+    all.map(body).collect()
+}
+
+/// Counts the venues of each group, and returns the total and the first `max` venues.
+fn collect_venues(
+    app: &App,
+    view: &DirectoryView,
+    groups: &mut [GroupStatusBody],
+    max: usize,
+) -> (usize, Vec<VenuePlacementBody>) {
+    let index = app.replica.catalog_cache().read();
+    let mut counts = BTreeMap::<String, usize>::new();
+    let mut venues = Vec::new();
+    let mut total = 0;
+    for venue in index.venues_all() {
+        let owner = venue.id.partition();
+        let group = view.group_of_venue(owner).to_string();
+        *counts.entry(group.clone()).or_default() += 1;
+        total += 1;
+        if venues.len() < max {
+            let placement = view.placements().get(&owner);
+            venues.push(VenuePlacementBody {
+                id: venue.id.to_string(),
+                name: venue.facts.name.clone(),
+                city: venue.facts.city.clone(),
+                group,
+                epoch: view.epoch_of_venue(owner),
+                moving_to: placement.and_then(|placement| placement.moving_to).map(|to| to.to_string()),
+            });
+        }
+    }
+    for group in groups {
+        group.venues = counts.get(&group.id).copied().unwrap_or_default();
+    }
+    (total, venues)
+}
+
+fn collect_counters(net: &ClusterNetwork) -> NetworkCounters {
+    let named =
+        |counts: &[(&str, u64)]| counts.iter().map(|(name, count)| ((*name).to_owned(), *count)).collect();
+    let (quic, membership) = (net.quic.metrics(), net.membership.metrics());
+    let (gossip, feed) = (net.gossip.metrics(), net.feed.metrics());
+    let refused = quic.refused.iter().map(|(reason, count)| (reason.name().to_owned(), *count));
+    let others = [
+        ("errands-to-nobody".to_owned(), net.switch.unhandled_count()),
+        ("consensus".to_owned(), net.network.metrics().refused),
+    ];
+    NetworkCounters {
+        transport: named(&[
+            ("connections", quic.connections as u64),
+            ("dials", quic.dials),
+            ("dials-failed", quic.dials_failed),
+            ("accepted", quic.accepted),
+            ("lost", quic.lost),
+            ("datagrams-dropped", quic.datagrams_dropped),
+        ]),
+        refused: refused.chain(others).collect(),
+        membership: named(&[
+            ("refused", membership.refused),
+            ("dropped", membership.dropped),
+            ("rejoined", membership.rejoined),
+        ]),
+        gossip: named(&[
+            ("refused", gossip.refused),
+            ("dropped", gossip.dropped),
+            ("unsent", gossip.unsent),
+            ("restarts", gossip.restarts),
+        ]),
+        feed: named(&[
+            ("refused", feed.refused),
+            ("dropped", feed.dropped),
+            ("broadcasts", feed.broadcasts),
+            ("pulls", feed.pulls),
+            ("pulls-failed", feed.pulls_failed),
+            ("snapshots", feed.snapshots),
+            ("rebuilds", feed.rebuilds),
+        ]),
+    }
+}

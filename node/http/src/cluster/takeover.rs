@@ -1,0 +1,147 @@
+//! Takeover of venues from a box office that is lost or offline.
+
+use std::collections::BTreeMap;
+
+use axum::extract::State;
+use marquee_cluster::planning::{Plan, PlanWarning, ReplicaPosition, ReplicaPositions, TakeoverTarget};
+use marquee_cluster::queries::{Found, Query as Question};
+use marquee_cluster::rpc::{Reply, RpcRequest};
+use marquee_replication::{GroupId, NodeId};
+use marquee_state::directory::Command;
+use serde::Deserialize;
+use tokio::time::Instant;
+use utoipa::ToSchema;
+
+use super::status_collection::LEADER_TIMEOUT;
+use super::status_types::ChangePlanBody;
+use super::venue_moves::resolve_venue_number;
+use super::{OperatorContext, PathName, PlanOnlyQuery};
+use crate::extract::{Caller, Json, Query};
+use crate::problem::Problem;
+use crate::{App, kinds, routes};
+
+/// Options for a takeover.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = PromotionForm)]
+pub(super) struct TakeoverForm {
+    /// Number or name of the node that takes over. Defaults to the node with the most recent replica.
+    #[schema(example = "london-1")]
+    to: Option<String>,
+    /// Confirms that changes that the box office has not replicated yet may be lost.
+    #[serde(default)]
+    accept_loss: bool,
+}
+
+/// Take over a venue from a box office
+///
+/// Use this when the box office node is lost or has been offline for too long. Another node resumes sales
+/// from its copy. The box office stops selling the venue as soon as it learns of the takeover, and
+/// `GET /v1/cluster/venues/{id}/conflicts` then lists its sales in between. If the box office is reachable,
+/// move the venue instead.
+#[utoipa::path(
+    post, operation_id = "promote_venue", path = routes::VENUE_PROMOTION.path, tag = "cluster", request_body = TakeoverForm,
+    params(("id" = String, Path, description = "The venue's number, id or unique name"), PlanOnlyQuery),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangePlanBody)),
+)]
+pub(super) async fn take_over_venue(
+    State(app): State<App>,
+    PathName(name): PathName,
+    caller: Caller,
+    Query(query): Query<PlanOnlyQuery>,
+    Json(form): Json<TakeoverForm>,
+) -> Result<axum::Json<ChangePlanBody>, Problem> {
+    let office = OperatorContext::authorize(&app, &caller)?;
+    let venue = resolve_venue_number(&app, &name)?;
+    office.take_over_venues(&[venue], &form, query.plan).await
+}
+
+/// Take over all venues of a box office
+///
+/// Runs a takeover for every venue in the box office's group.
+#[utoipa::path(
+    post, operation_id = "promote_node", path = routes::NODE_PROMOTION.path, tag = "cluster", request_body = TakeoverForm,
+    params(("id" = String, Path, description = "The box office's number or name"), PlanOnlyQuery),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangePlanBody)),
+)]
+pub(super) async fn take_over_node(
+    State(app): State<App>,
+    PathName(name): PathName,
+    caller: Caller,
+    Query(query): Query<PlanOnlyQuery>,
+    Json(form): Json<TakeoverForm>,
+) -> Result<axum::Json<ChangePlanBody>, Problem> {
+    let office = OperatorContext::authorize(&app, &caller)?;
+    let group = GroupId(office.resolve_node(&name)?.0);
+    let placements = office.view.placements().values();
+    let venues: Vec<_> =
+        placements.filter(|placement| placement.group == group).map(|placement| placement.venue).collect();
+    office.take_over_venues(&venues, &form, query.plan).await
+}
+
+impl OperatorContext<'_> {
+    async fn take_over_venues(
+        &self,
+        venues: &[u32],
+        form: &TakeoverForm,
+        is_plan: bool,
+    ) -> Result<axum::Json<ChangePlanBody>, Problem> {
+        let place = |problem: Problem| {
+            problem.with_field_error("/to", format!("there is no node {:?}", form.to.as_deref()))
+        };
+        let wanted = form.to.as_deref().map(|called| self.resolve_node(called).map_err(place)).transpose()?;
+        let mut copies = BTreeMap::<GroupId, ReplicaPositions>::new();
+        let mut plan = Plan::default();
+        let mut decided: Vec<(u32, TakeoverTarget)> = Vec::new();
+        for venue in venues {
+            let group = self.view.group_of_venue(*venue);
+            if let std::collections::btree_map::Entry::Vacant(unknown) = copies.entry(group) {
+                unknown.insert(self.query_copy_positions(group).await);
+            }
+            let (of_venue, succession) =
+                self.with_cluster_state(|situation| situation.promote(*venue, wanted, &copies[&group]))?;
+            plan.steps.extend(of_venue.steps);
+            for warning in of_venue.warnings {
+                if !plan.warnings.contains(&warning) {
+                    plan.warnings.push(warning);
+                }
+            }
+            decided.extend(succession.map(|succession| (*venue, succession)));
+        }
+        if venues.is_empty() {
+            plan.warnings.push(PlanWarning::AlreadySo);
+        }
+        if is_plan {
+            return Ok(axum::Json(ChangePlanBody::new(&plan, &self.view, false)));
+        }
+        if !form.accept_loss && !decided.is_empty() {
+            let losses = plan.warnings.iter().filter(|warning| matches!(warning, PlanWarning::Loss { .. }));
+            let words: Vec<_> = losses.map(|warning| warning.describe(&self.view)).collect();
+            return Err(Problem::new(kinds::LOSS_NOT_ACCEPTED).detail(words.join(" ")));
+        }
+        // Each command is idempotent, so an interrupted request can be repeated.
+        for (venue, TakeoverTarget { to, by }) in decided {
+            self.app.replica.submit_directory(None, Command::Seize { venue, to, by }).await??;
+            tracing::warn!(account = %self.by.account, venue, %to, %by, "operator started a venue takeover");
+        }
+        Ok(axum::Json(ChangePlanBody::new(&plan, &self.view, true)))
+    }
+
+    /// Returns the log position of the group's replica on each reachable node.
+    pub(super) async fn query_copy_positions(&self, group: GroupId) -> ReplicaPositions {
+        let context = self.app.replica.context();
+        let asked = self.view.replicas(group).iter().map(|node| async move {
+            let (request, deadline) =
+                (RpcRequest::Query(Question::CopyStatus), Instant::now() + LEADER_TIMEOUT);
+            let asked = context.home_client.send_to_node(*node, group, &request, deadline);
+            let reply = tokio::time::timeout(LEADER_TIMEOUT, asked).await.ok().flatten()?;
+            parse_copy_status(*node, &reply)
+        });
+        futures_util::future::join_all(asked).await.into_iter().flatten().collect()
+    }
+}
+
+fn parse_copy_status(node: NodeId, reply: &Reply) -> Option<(NodeId, ReplicaPosition)> {
+    let Reply::Found(Found::CopyStatus { index, at_ms }) = reply else { return None };
+    Some((node, ReplicaPosition { index: *index, at_ms: *at_ms }))
+}

@@ -1,0 +1,127 @@
+//! Moving venues between groups.
+
+use axum::extract::State;
+use marquee_cluster::queries::venues::MoveProgressQuery;
+use marquee_ledger::VenueId;
+use marquee_replication::GroupId;
+use marquee_state::directory::Command;
+use marquee_state::quoted::QuotedText;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use super::status_collection::LEADER_TIMEOUT;
+use super::status_types::{ChangePlanBody, VenueMoveBody};
+use super::{OperatorContext, PathName, PlanOnlyQuery};
+use crate::extract::{Caller, IdempotencyKey, Json, Query};
+use crate::problem::Problem;
+use crate::{App, kinds, routes};
+
+/// The destination of a venue move.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = MoveForm)]
+pub(super) struct VenueMoveForm {
+    /// A group number such as `g2`, or the number or name of the node that founded the group.
+    #[schema(example = "london-1")]
+    to: String,
+}
+
+/// Move a venue to another group
+///
+/// Sales continue during the move, apart from a pause of less than a second for the final handover. The move
+/// resumes automatically after a failure.
+#[utoipa::path(
+    post, path = routes::VENUE_MOVE_POST.path, tag = "cluster", request_body = VenueMoveForm,
+    params(("id" = String, Path, description = "The venue's number, id or unique name"), PlanOnlyQuery),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangePlanBody)),
+)]
+pub(super) async fn move_venue(
+    State(app): State<App>,
+    PathName(name): PathName,
+    caller: Caller,
+    key: IdempotencyKey,
+    Query(query): Query<PlanOnlyQuery>,
+    Json(form): Json<VenueMoveForm>,
+) -> Result<axum::Json<ChangePlanBody>, Problem> {
+    let office = OperatorContext::authorize(&app, &caller)?;
+    let venue = resolve_venue_number(&app, &name)?;
+    let to = office.resolve_group(&form.to)?;
+    let plan = office.make_plan(|situation| situation.move_venue(venue, to))?;
+    if plan.steps.is_empty() {
+        return Ok(axum::Json(ChangePlanBody::new(&plan, &office.view, !query.plan)));
+    }
+    let command = Command::BeginMove { venue, to };
+    office.submit_change(&plan, query.plan, &key, command, "operator started a venue move").await
+}
+
+/// Get the progress of a venue move
+///
+/// Progress comes from the leader that runs the move, and is lost if that leader fails.
+#[utoipa::path(
+    get, operation_id = "read_move", path = routes::VENUE_MOVE.path, tag = "cluster",
+    params(("id" = String, Path, description = "The venue's number, id or unique name")),
+    responses((status = 200, description = "The progress of the move", body = VenueMoveBody)),
+)]
+pub(super) async fn read_move_progress(
+    State(app): State<App>,
+    PathName(name): PathName,
+    caller: Caller,
+) -> Result<axum::Json<VenueMoveBody>, Problem> {
+    let office = OperatorContext::authorize(&app, &caller)?;
+    let venue = resolve_venue_number(&app, &name)?;
+    let placement = office.view.placements().get(&venue);
+    let placement = *placement.ok_or_else(|| Problem::new(kinds::UNKNOWN_VENUE))?;
+    let context = app.replica.context();
+    // The source group has the progress. After the move the directory no longer records that group, so query
+    // every group.
+    let groups: Vec<GroupId> = match placement.moving_to {
+        // A takeover runs in the destination group.
+        Some(to) if placement.takeover_in_progress().is_some() => vec![to],
+        Some(_) => vec![placement.group],
+        None => office.view.groups().keys().copied().collect(),
+    };
+    let asked = groups.into_iter().map(|group| async move {
+        tokio::time::timeout(LEADER_TIMEOUT, context.query(group, MoveProgressQuery(venue)))
+            .await
+            .ok()?
+            .ok()?
+    });
+    let told = futures_util::future::join_all(asked).await;
+    let progress = told.into_iter().flatten().max_by_key(|progress| progress.epoch);
+    Ok(axum::Json(VenueMoveBody::new(placement, progress)))
+}
+
+/// Resolves a venue's number, id or unique name to its number.
+pub(super) fn resolve_venue_number(app: &App, called: &str) -> Result<u32, Problem> {
+    if let Ok(id) = called.parse::<VenueId>() {
+        return Ok(id.partition());
+    }
+    if let Ok(number) = called.parse::<u32>() {
+        return Ok(number);
+    }
+    let index = app.replica.catalog_cache().read();
+    let mut named = index.venues_all().filter(|venue| venue.facts.name == called);
+    match (named.next(), named.next()) {
+        (Some(venue), None) => Ok(venue.id.partition()),
+        (Some(_), Some(_)) => Err(Problem::new(kinds::UNKNOWN_VENUE).detail(format!(
+            "Several venues are called {}. Use the venue's number or id.",
+            QuotedText(called)
+        ))),
+        (None, _) => Err(Problem::new(kinds::UNKNOWN_VENUE)),
+    }
+}
+
+impl OperatorContext<'_> {
+    /// Resolves a group given as `g2`, or as the number or name of the node that founded it.
+    fn resolve_group(&self, called: &str) -> Result<GroupId, Problem> {
+        if let Some(group) = called.strip_prefix('g').and_then(|number| number.parse().ok().map(GroupId))
+            && self.view.groups().contains_key(&group)
+        {
+            return Ok(group);
+        }
+        let node = self.resolve_node(called).map_err(|problem| {
+            problem.with_field_error("/to", format!("there is no node or group {called:?}"))
+        })?;
+        Ok(GroupId(node.0))
+    }
+}

@@ -1,0 +1,58 @@
+//! Lets public routes return a draft to its owner and to operators only.
+
+use std::convert::Infallible;
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, header};
+use axum::response::Response;
+use marquee_ledger::{AccountId, EventId, PerformanceId};
+
+use super::Caller;
+use crate::catalog::organizer_access::catalog_writer;
+use crate::{App, routing};
+
+/// Whether the path's `{id}` names a draft event, or a performance of one, that the caller may edit. The
+/// caller is authenticated only if the id belongs to a draft.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct DraftAccess(pub(crate) bool);
+
+impl DraftAccess {
+    pub(crate) const CACHE_CONTROL: &str = "private, no-store";
+
+    /// Prevents caching of a response that contains a draft.
+    pub(crate) fn prevent_caching(self, mut response: Response) -> Response {
+        if self.0 {
+            response
+                .headers_mut()
+                .insert(header::CACHE_CONTROL, HeaderValue::from_static(Self::CACHE_CONTROL));
+        }
+        response
+    }
+
+    /// Returns whether the performance is visible to the caller.
+    pub(crate) fn can_see_performance(self, app: &App, id: PerformanceId) -> bool {
+        self.0 || app.selling.performance(id).is_some()
+    }
+}
+
+impl FromRequestParts<App> for DraftAccess {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Infallible> {
+        let Some(owner) = draft_owner(parts, app) else { return Ok(Self(false)) };
+        let by = Caller::authenticate(parts, app)
+            .and_then(|caller| catalog_writer(app, &caller))
+            .map(|writer| writer.actor());
+        Ok(Self(by.is_ok_and(|by| by.operator || by.account == owner)))
+    }
+}
+
+fn draft_owner(parts: &Parts, app: &App) -> Option<AccountId> {
+    parts.headers.get(header::AUTHORIZATION).or_else(|| parts.headers.get(header::COOKIE))?;
+    let id = routing::find_route(&parts.method, parts.uri.path())?.id?;
+    let catalog = app.replica.catalog_cache().read();
+    let of_performance = || Some(catalog.performance_or_draft(id.parse().ok()?)?.event);
+    let event = id.parse::<EventId>().ok().or_else(of_performance)?;
+    Some(catalog.draft(event)?.stamp.owner)
+}

@@ -1,0 +1,225 @@
+//! Renders notifications as localized text.
+
+use marquee_ledger::change::{OrderNotice, TicketNotice};
+use marquee_ledger::order::GatewayRefundState;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{OrderId, PerformanceId};
+use marquee_services::selling::PerformanceDetails;
+use marquee_state::accounts::UserAgent;
+use marquee_state::messages::{MessageSubject, NotificationContent};
+use marquee_texts::Texts;
+
+use crate::App;
+use crate::api::display_text::format_venue;
+use crate::messaging::notifications::ticket_page_path;
+
+/// A rendered notification.
+pub struct RenderedNotification {
+    /// Machine-readable notification type.
+    pub kind: &'static str,
+    /// Localized title.
+    pub title: String,
+    /// Lines of the body.
+    pub lines: Vec<NotificationLine>,
+    /// Path of the page with more details.
+    pub path: Option<String>,
+}
+
+/// A line of a notification.
+pub struct NotificationLine {
+    /// Localized text.
+    pub words: String,
+    /// Path of the page that the line links to.
+    pub path: Option<String>,
+}
+
+impl From<String> for NotificationLine {
+    fn from(words: String) -> Self {
+        Self { words, path: None }
+    }
+}
+
+/// Renders a notification. An event that is no longer in the catalog gets a placeholder title.
+#[must_use]
+pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent) -> RenderedNotification {
+    let showing = noted.performance.and_then(|performance| app.selling.performance_details(performance));
+    let title = match &showing {
+        Some(showing) => showing.event.facts.title.clone(),
+        None => texts.t("notification-gone").into_owned(),
+    };
+    let says = |key: &str| vec![NotificationLine::from(texts.t(key).into_owned())];
+    let place = || {
+        showing
+            .iter()
+            .map(|showing| format_time_and_venue(app, texts, showing).into())
+            .collect::<Vec<NotificationLine>>()
+    };
+    let of = |kind, key: &str, lines, path: String| RenderedNotification {
+        kind,
+        title: texts.with(key, "title", &title),
+        lines,
+        path: Some(path),
+    };
+    match &noted.about {
+        MessageSubject::Order { order, notice } => {
+            let (kind, key) = kind_and_title_key(*notice, showing.as_ref());
+            let path = match notice {
+                OrderNotice::Ticket { ticket, .. } => format!("/tickets/{}", order.ticket(*ticket)),
+                OrderNotice::Booked
+                | OrderNotice::Unfulfilled
+                | OrderNotice::Cancelled { .. }
+                | OrderNotice::Refunded { .. }
+                | OrderNotice::Moved { .. }
+                | OrderNotice::Declined => booking_page_path(*order),
+            };
+            let lines = match notice {
+                OrderNotice::Booked => place(),
+                OrderNotice::Unfulfilled => says("letter-unfulfilled-words"),
+                OrderNotice::Declined => says("letter-unpaid-words"),
+                OrderNotice::Cancelled { .. } | OrderNotice::Refunded { .. } => Vec::new(),
+                OrderNotice::Ticket { what: TicketNotice::Cancelled, .. } => says("given-ticket-cancelled"),
+                OrderNotice::Ticket { what: TicketNotice::Offered | TicketNotice::Accepted, .. } => place(),
+                OrderNotice::Moved { from_ms }
+                | OrderNotice::Ticket { what: TicketNotice::Moved { from_ms }, .. } => {
+                    let moved = showing.iter().map(|showing| {
+                        let before = texts.format_time(*from_ms, &showing.zone, app.now_ms()).text;
+                        NotificationLine::from(texts.with("letter-moved-words", "before", before))
+                    });
+                    place().into_iter().chain(moved).collect()
+                }
+            };
+            of(kind, key, lines, path)
+        }
+        MessageSubject::Reminder(held) => {
+            of("reminder", "notification-reminder", place(), ticket_page_path(held))
+        }
+        MessageSubject::Announcement { held, text, .. } => {
+            let lines = text.lines().filter(|line| !line.is_empty()).map(|line| line.to_owned().into());
+            of("announcement", "letter-announcement", lines.collect(), ticket_page_path(held))
+        }
+        MessageSubject::News { performances } => RenderedNotification {
+            kind: "news",
+            title: texts.t("letter-news").into_owned(),
+            lines: performances
+                .iter()
+                .filter_map(|date| render_performance_line(app, texts, *date))
+                .collect(),
+            path: None,
+        },
+        MessageSubject::Returned => RenderedNotification {
+            kind: "returned",
+            title: texts.with("letter-returned", "title", &title),
+            lines: place(),
+            path: noted.performance.map(|performance| format!("/performances/{performance}")),
+        },
+        MessageSubject::Conversation { conversation, line } => {
+            let key = if *line == 1 { "notification-asked" } else { "notification-answered" };
+            RenderedNotification {
+                kind: "conversation",
+                title: texts.t(key).into_owned(),
+                lines: Vec::new(),
+                path: Some(format!("/conversations/{conversation}")),
+            }
+        }
+        MessageSubject::Dispute { order, act, .. } => {
+            let key = match act {
+                GatewayRefundState::DisputeWon => "letter-dispute-won",
+                GatewayRefundState::DisputeLost => "letter-dispute-lost",
+                GatewayRefundState::Disputed
+                | GatewayRefundState::Refunded
+                | GatewayRefundState::RefundFailed => "letter-disputed",
+            };
+            of("dispute", key, place(), format!("/organizer/orders/{order}"))
+        }
+        MessageSubject::Question { conversation, .. } => RenderedNotification {
+            kind: "question",
+            title: texts.t("letter-question").into_owned(),
+            lines: Vec::new(),
+            path: Some(format!("/support/{conversation}")),
+        },
+        MessageSubject::Password { .. } => RenderedNotification {
+            kind: "password",
+            title: texts.t("letter-password").into_owned(),
+            lines: says("letter-password-foot"),
+            path: None,
+        },
+        MessageSubject::Bookings => RenderedNotification {
+            kind: "bookings",
+            title: texts.t("letter-bookings").into_owned(),
+            lines: Vec::new(),
+            path: Some("/bookings".to_owned()),
+        },
+        MessageSubject::Address { .. } => RenderedNotification {
+            kind: "address",
+            title: texts.t("letter-address").into_owned(),
+            lines: says("letter-address-sent"),
+            path: Some("/account#address".to_owned()),
+        },
+        MessageSubject::AddressChange { .. } => RenderedNotification {
+            kind: "address_change",
+            title: texts.t("letter-address-change").into_owned(),
+            lines: Vec::new(),
+            path: Some("/account#address".to_owned()),
+        },
+        MessageSubject::SignIn { agent } => RenderedNotification {
+            kind: "sign_in",
+            title: texts.t("letter-sign-in").into_owned(),
+            lines: vec![describe_device(texts, agent).into()],
+            path: Some("/account#sessions".to_owned()),
+        },
+    }
+}
+
+/// Describes the browser and operating system of a sign-in: `Firefox, Linux`.
+#[must_use]
+pub fn describe_device(texts: Texts, agent: &UserAgent) -> String {
+    let known =
+        [agent.client_name(), agent.operating_system()].into_iter().flatten().collect::<Vec<_>>().join(", ");
+    if known.is_empty() { texts.t("session-unknown").into_owned() } else { known }
+}
+
+fn kind_and_title_key(
+    notice: OrderNotice,
+    showing: Option<&PerformanceDetails>,
+) -> (&'static str, &'static str) {
+    let is_off = showing.is_some_and(|showing| showing.performance.status == PerformanceStatus::Cancelled);
+    match notice {
+        OrderNotice::Booked => ("booked", "letter-booked"),
+        OrderNotice::Unfulfilled => ("unfulfilled", "letter-unfulfilled"),
+        OrderNotice::Cancelled { .. } if is_off => ("cancelled", "letter-off"),
+        OrderNotice::Cancelled { .. } => ("cancelled", "letter-cancelled"),
+        OrderNotice::Refunded { .. } => ("refunded", "letter-refunded"),
+        OrderNotice::Moved { .. } => ("moved", "letter-moved"),
+        OrderNotice::Declined => ("unpaid", "letter-unpaid"),
+        OrderNotice::Ticket { what, .. } => match what {
+            TicketNotice::Offered => ("offered", "letter-offered"),
+            TicketNotice::Accepted => ("given", "letter-given"),
+            TicketNotice::Cancelled if is_off => ("cancelled", "letter-off"),
+            TicketNotice::Cancelled => ("cancelled", "letter-cancelled"),
+            TicketNotice::Moved { .. } => ("moved", "letter-moved"),
+        },
+    }
+}
+
+fn booking_page_path(order: OrderId) -> String {
+    format!("/bookings/{order}")
+}
+
+/// Formats the time and venue: `Sat, Dec 5, 7:30 PM EST, Music Hall, Cleveland`.
+fn format_time_and_venue(app: &App, texts: Texts, showing: &PerformanceDetails) -> String {
+    let when = texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, app.now_ms());
+    format!("{}, {}", when.text, format_venue(showing))
+}
+
+/// Renders one performance for a follower notification. Returns `None` if it is cancelled or unknown.
+#[must_use]
+pub fn render_performance_line(
+    app: &App,
+    texts: Texts,
+    performance: PerformanceId,
+) -> Option<NotificationLine> {
+    let showing = app.selling.performance_details(performance)?;
+    let takes_place = showing.performance.status == PerformanceStatus::Scheduled;
+    let words = format!("{}, {}", showing.event.facts.title, format_time_and_venue(app, texts, &showing));
+    takes_place.then(|| NotificationLine { words, path: Some(format!("/events/{}", showing.event.id)) })
+}

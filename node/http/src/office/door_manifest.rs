@@ -1,0 +1,359 @@
+//! Data that scanners download to work offline, and attendance reports for the venue.
+
+use std::collections::BTreeMap;
+
+use axum::extract::State;
+use data_encoding::BASE64URL_NOPAD;
+use marquee_ledger::office::door::{Denial, GatePassage, ScanProperty};
+use marquee_ledger::order::TicketStatus;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{PerformanceId, Refusal, TicketId};
+use marquee_services::office::{door, read_ledger};
+use marquee_services::selling::codes::TicketClaims;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::checkins::{AttendanceBody, ScannedTicket, TicketHolderInfo, denial_name};
+use super::fields::RequestLanguage;
+use super::staff::{StaffCredentials, StaffPermission};
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Id, PagedList, Pagination, Query};
+use crate::routing::Routes;
+use crate::selling::selection::SeatResolver;
+use crate::{App, Problem, routes};
+
+/// Number of orders read per batch.
+const ORDER_BATCH_SIZE: usize = 500;
+
+pub(super) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::DOOR, routes!(read_door_manifest))
+        .api_route(&routes::DOOR_NAMES, routes!(list_encrypted_holders))
+        .api_route(&routes::DOOR_COUNT, routes!(read_attendance))
+        .api_route(&routes::DOOR_OBJECTIONS, routes!(list_scan_conflicts))
+}
+
+/// Everything a scanner needs to validate a performance's tickets offline. It contains no names.
+#[derive(Debug, Serialize, ToSchema)]
+struct DoorManifest {
+    /// The ledger's time in Unix milliseconds. A scanner uses this instead of its own clock.
+    now_ms: u64,
+    /// Whether the performance is cancelled, in which case nobody is admitted.
+    is_cancelled: bool,
+    /// Ed25519 public keys in base64url, by the key number in ticket codes.
+    keys: BTreeMap<String, String>,
+    /// Denial rules of the gate, in order. The first rule whose `fact` is known and in range denies entry.
+    bars: Vec<DenialRule>,
+    /// Tickets with revoked codes. Check these before `bars`.
+    revoked: Vec<RevokedTicket>,
+    /// Tickets that have already been used to enter.
+    used: Vec<UsedTicket>,
+}
+
+/// A rule that denies entry when a value is within a range.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = DoorBar)]
+struct DenialRule {
+    /// The value to test: `time` (Unix milliseconds), `category`, `entries` or `entries_less_exits`.
+    fact: &'static str,
+    /// Start of the range, inclusive.
+    from: u64,
+    /// End of the range, inclusive.
+    to: u64,
+    /// `used`, or the reason for the refusal.
+    reason: &'static str,
+}
+
+/// A ticket with revoked codes.
+#[derive(Debug, Serialize, ToSchema)]
+struct RevokedTicket {
+    #[schema(value_type = String)]
+    id: TicketId,
+    /// The ticket's codes with a serial number below this are revoked. If null, all its codes are.
+    below_serial: Option<u32>,
+    reason: &'static str,
+}
+
+/// A ticket that has been used to enter.
+#[derive(Debug, Serialize, ToSchema)]
+struct UsedTicket {
+    #[schema(value_type = String)]
+    id: TicketId,
+    entries: u32,
+    exits: u32,
+    first_at: String,
+    first_gate: String,
+}
+
+/// A ticket holder's details, encrypted so that only the ticket's code can decrypt them.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = SealedBearer)]
+struct EncryptedTicketHolder {
+    /// Lookup tag: the first 16 bytes of the SHA-256 of `tag:` and the code, in base64url.
+    tag: String,
+    /// A 12-byte nonce followed by the AES-256-GCM ciphertext, in base64url.
+    /// The plaintext is JSON with `name`, `place`, `kind`, `category` and `note`. The key is the SHA-256 of
+    /// `key:` and the code.
+    sealed: String,
+}
+
+/// Attendance counts and the number of tickets sold.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = DoorTally)]
+struct AttendanceTotals {
+    #[serde(flatten)]
+    count: AttendanceBody,
+    /// Number of valid tickets.
+    sold: u32,
+}
+
+/// An offline scan conflict: a scanner admitted a ticket that the ledger would have refused.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = DoorObjection)]
+struct OfflineScanConflict {
+    ticket: Option<ScannedTicket>,
+    /// The ticket's entries and exits, in chronological order.
+    passages: Vec<GateScan>,
+}
+
+/// An entry or exit at a gate.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = DoorPassage)]
+struct GateScan {
+    at: String,
+    gate: String,
+    is_exit: bool,
+    /// `used`, or the reason why the ledger would have refused it.
+    objection: Option<&'static str>,
+}
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct ManifestQuery {
+    /// The gate whose rules to return. A scanner always gets those of its assigned gate.
+    gate: Option<String>,
+    /// List only the tickets used since this time, in Unix milliseconds.
+    since_ms: Option<u64>,
+}
+
+/// Get the manifest for offline scanning
+#[utoipa::path(
+    get, operation_id = "door_manifest", path = routes::DOOR.path, tag = "box office",
+    params(("id" = String, Path, description = "The performance's id"), ManifestQuery),
+    responses((status = 200, description = "Keys, rules, revocations and used tickets", body = DoorManifest)),
+)]
+async fn read_door_manifest(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    who: StaffCredentials,
+    Query(query): Query<ManifestQuery>,
+) -> Result<axum::Json<DoorManifest>, Problem> {
+    let gate =
+        who.authorize(&app, id.office(), StaffPermission::Scanning)?.resolve_gate(query.gate.as_deref())?;
+    run_blocking_read(move || build_manifest(&app, id, &gate, query.since_ms.unwrap_or(0))).await
+}
+
+fn build_manifest(app: &App, id: PerformanceId, gate: &str, since_ms: u64) -> Result<DoorManifest, Problem> {
+    let (shop, now_ms) = (SeatResolver::for_published_or_draft(app, id)?, app.replica.now_ms());
+    let (rules, revoked, used) = read_ledger(&app.replica, |ledger| {
+        Ok((ledger.door_rules(id.office(), Some(id))?, revoked_tickets(ledger, id)?, ledger.attendances(id)?))
+    })?;
+    let categories: Vec<String> =
+        shop.map.map.categories.iter().map(|category| category.key.clone()).collect();
+    let bars = rules
+        .deny_conditions(gate, shop.performance.schedule.starts_at_ms, &categories)
+        .into_iter()
+        .map(|bar| {
+            let fact = match bar.fact {
+                ScanProperty::Time => "time",
+                ScanProperty::Category => "category",
+                ScanProperty::Entries => "entries",
+                ScanProperty::EntriesLessExits => "entries_less_exits",
+            };
+            DenialRule { fact, from: bar.from, to: bar.to, reason: denial_name(bar.denial) }
+        });
+    let used =
+        used.into_iter().filter(|(_id, used)| used.changed_at_ms >= since_ms).filter_map(|(id, used)| {
+            let first = used
+                .passages
+                .into_iter()
+                .filter(|passage| !passage.is_exit)
+                .min_by_key(|passage| passage.at_ms)?;
+            Some(UsedTicket {
+                id,
+                entries: used.entries,
+                exits: used.exits,
+                first_at: format_timestamp(first.at_ms),
+                first_gate: first.gate,
+            })
+        });
+    Ok(DoorManifest {
+        now_ms,
+        is_cancelled: shop.performance.status == PerformanceStatus::Cancelled,
+        keys: app
+            .selling
+            .ticket_keys()
+            .public_keys_for_venue(id.partition())
+            .into_iter()
+            .map(|(number, key)| (number.to_string(), BASE64URL_NOPAD.encode(&key)))
+            .collect(),
+        bars: bars.collect(),
+        revoked,
+        used: used.collect(),
+    })
+}
+
+fn revoked_tickets(
+    ledger: &marquee_ledger::read::Reader<'_>,
+    id: PerformanceId,
+) -> Result<Vec<RevokedTicket>, marquee_ledger::FatalError> {
+    let (mut revoked, mut after) = (Vec::new(), None);
+    loop {
+        let orders = ledger.performance_orders(id, after, ORDER_BATCH_SIZE)?;
+        let Some(last) = orders.last() else { return Ok(revoked) };
+        after = Some(last.id);
+        for order in &orders {
+            let blocked = ledger.door_note(order)?.is_blocked.then_some(Denial::Blocked);
+            // Unpaid tickets never had a code.
+            for (index, ticket) in
+                (0..).zip(&order.tickets).filter(|(_index, ticket)| ticket.status != TicketStatus::Pending)
+            {
+                let for_all = order
+                    .denial_reason(index, ticket.serial)
+                    .filter(|denial| *denial != Denial::GivenAway)
+                    .or(blocked);
+                if for_all.is_some() || ticket.serial > 0 {
+                    let below_serial = for_all.is_none().then_some(ticket.serial);
+                    revoked.push(RevokedTicket {
+                        id: order.id.ticket(index),
+                        below_serial,
+                        reason: denial_name(for_all.unwrap_or(Denial::GivenAway)),
+                    });
+                }
+            }
+        }
+    }
+}
+
+/// Get encrypted ticket holder names for offline scanning
+///
+/// `limit` counts bookings. Some codes may be missing, for example after a performance was rescheduled twice.
+/// They still admit, but without a name.
+#[utoipa::path(
+    get, operation_id = "door_names", path = routes::DOOR_NAMES.path, tag = "box office",
+    params(("id" = String, Path, description = "The performance's id"), Pagination),
+    responses((status = 200, description = "Encrypted entries, in booking order", body = PagedList<EncryptedTicketHolder>)),
+)]
+async fn list_encrypted_holders(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<EncryptedTicketHolder>>, Problem> {
+    who.authorize(&app, id.office(), StaffPermission::Scanning)?;
+    run_blocking_read(move || {
+        let (shop, after) = (SeatResolver::for_published_or_draft(&app, id)?, page.decode_cursor()?);
+        let orders = read_ledger(&app.replica, |ledger| ledger.performance_orders(id, after, page.limit))?;
+        let starts = [Some(shop.performance.schedule.starts_at_ms), shop.performance.moved_from_ms];
+        let mut items = Vec::new();
+        for order in &orders {
+            let note = read_ledger(&app.replica, |ledger| ledger.door_note(order))?;
+            for (index, ticket) in order.valid_tickets() {
+                // The cast is safe, because an order has at most 200 tickets.
+                let index = index as u8;
+                let content = serde_json::to_vec(&TicketHolderInfo::new(&shop, order, index, &note, texts))
+                    .map_err(|error| Problem::internal(&error))?;
+                let claims = |starts_at_ms| TicketClaims {
+                    ticket: order.id.ticket(index),
+                    performance: id,
+                    serial: ticket.serial,
+                    starts_at_ms,
+                };
+                let codes = starts
+                    .into_iter()
+                    .flatten()
+                    .flat_map(|start| app.selling.ticket_keys().all_possible_codes(&claims(start)));
+                items.extend(
+                    codes
+                        .filter_map(|code| door::encrypt_for_ticket(&code, content.clone()))
+                        .map(|(tag, sealed)| EncryptedTicketHolder { tag, sealed }),
+                );
+            }
+        }
+        Ok(PagedList::new(
+            items,
+            orders.last().filter(|_last| orders.len() == page.limit).map(|last| last.id),
+        ))
+    })
+    .await
+}
+
+/// Get a performance's attendance
+#[utoipa::path(
+    get, operation_id = "door_count", path = routes::DOOR_COUNT.path, tag = "box office",
+    params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 200, description = "Totals across all gates", body = AttendanceTotals)),
+)]
+async fn read_attendance(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    who: StaffCredentials,
+) -> Result<axum::Json<AttendanceTotals>, Problem> {
+    who.authorize(&app, id.office(), StaffPermission::Scanning)?;
+    let (count, sold) =
+        read_ledger(&app.replica, |ledger| Ok((ledger.visitors(id)?, ledger.performance(id)?)))?;
+    let sold = sold.ok_or(Refusal::UnknownPerformance)?;
+    Ok(axum::Json(AttendanceTotals {
+        count: count.into(),
+        sold: sold.seats.booked + sold.areas.iter().map(|area| area.booked).sum::<u32>(),
+    }))
+}
+
+/// List offline scan conflicts
+///
+/// Lists duplicate and cancelled tickets that a scanner admitted while it was offline.
+#[utoipa::path(
+    get, operation_id = "door_objections", path = routes::DOOR_OBJECTIONS.path, tag = "box office",
+    params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 200, description = "The conflicts, each with all of the ticket's scans", body = PagedList<OfflineScanConflict>)),
+)]
+async fn list_scan_conflicts(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
+) -> Result<axum::Json<PagedList<OfflineScanConflict>>, Problem> {
+    who.authorize(&app, id.office(), StaffPermission::Searching)?;
+    run_blocking_read(move || {
+        let told = |passage: GatePassage| GateScan {
+            at: format_timestamp(passage.at_ms),
+            gate: passage.gate,
+            is_exit: passage.is_exit,
+            objection: passage.objection.map(denial_name),
+        };
+        let mut items = Vec::new();
+        for (ticket, mut used) in read_ledger(&app.replica, |ledger| ledger.attendances(id))? {
+            if used.passages.iter().any(|passage| passage.objection.is_some()) {
+                used.passages.sort_by_key(|passage| passage.at_ms);
+                items.push(OfflineScanConflict {
+                    ticket: ScannedTicket::load(&app, ticket, id, texts)?,
+                    passages: used.passages.into_iter().map(told).collect(),
+                });
+            }
+        }
+        Ok(PagedList::new(items, None::<()>))
+    })
+    .await
+}
+
+/// Runs a read of a whole performance on the blocking pool, one at a time, so that it does not delay scans.
+async fn run_blocking_read<T: Send + 'static>(
+    reading: impl FnOnce() -> Result<T, Problem> + Send + 'static,
+) -> Result<axum::Json<T>, Problem> {
+    static TURN: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+    let turn = TURN.lock().await;
+    let done = tokio::task::spawn_blocking(move || (reading(), turn).0).await;
+    done.map_err(|panicked| Problem::internal(&panicked))?.map(axum::Json)
+}

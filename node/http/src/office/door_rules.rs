@@ -1,0 +1,144 @@
+//! Door rules: admission times, re-entry and gate restrictions.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use marquee_ledger::office::OfficeCommand;
+use marquee_ledger::office::door::{AdmissionRules, DoorCommand};
+use marquee_ledger::{PerformanceId, Refusal};
+use marquee_services::office::{read_ledger, submit_action};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::fields::{MINUTE_MS, NAME_CHARS_MAX, minutes_to_ms, validate_required_line};
+use super::staff::{OfficePathId, StaffCredentials, StaffPermission, require_manager};
+use crate::extract::{Caller, Id, Json, Query};
+use crate::routing::Routes;
+use crate::{App, Problem, routes};
+
+/// Maximum number of gate rules, and of price categories per gate.
+pub(crate) const GATES_MAX: usize = 256;
+
+pub(super) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::DOOR_RULES, routes!(read_door_rules))
+        .api_route(&routes::DOOR_RULES_PUT, routes!(put_door_rules))
+}
+
+/// The admission rules of a venue.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+struct DoorRules {
+    /// Minutes before the start at which admission opens. Omit it to admit at any earlier time.
+    opens_minutes_before: Option<u32>,
+    /// Minutes after the start at which admission closes.
+    closes_minutes_after: u32,
+    /// Number of entries allowed per ticket.
+    entries: u16,
+    /// Whether a scanned exit allows another entry.
+    has_reentry: bool,
+    /// Gates that admit only certain price categories. Other gates admit all categories.
+    gates: Vec<GateRule>,
+}
+
+/// A gate that admits only certain price categories.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct GateRule {
+    name: String,
+    /// Keys of the admitted price categories.
+    price_categories: Vec<String>,
+}
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct DoorRulesQuery {
+    /// The performance whose rules to use. Omit it for the venue's default rules.
+    #[param(value_type = Option<String>)]
+    performance_id: Option<PerformanceId>,
+}
+
+impl Default for DoorRules {
+    fn default() -> Self {
+        AdmissionRules::default().into()
+    }
+}
+
+impl From<AdmissionRules> for DoorRules {
+    fn from(rules: AdmissionRules) -> Self {
+        Self {
+            opens_minutes_before: rules.opens_ms_before.map(|ms| (ms / MINUTE_MS) as u32),
+            closes_minutes_after: (rules.closes_ms_after / MINUTE_MS) as u32,
+            entries: rules.entries,
+            has_reentry: rules.has_reentry,
+            gates: rules
+                .gates
+                .into_iter()
+                .map(|(name, price_categories)| GateRule { name, price_categories })
+                .collect(),
+        }
+    }
+}
+
+/// Get the door rules
+#[utoipa::path(
+    get, operation_id = "door_rules", path = routes::DOOR_RULES.path, tag = "box office",
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), DoorRulesQuery),
+    responses((status = 200, description = "The rules in effect", body = DoorRules)),
+)]
+async fn read_door_rules(
+    State(app): State<App>,
+    Id(OfficePathId(id)): Id<OfficePathId>,
+    who: StaffCredentials,
+    Query(of): Query<DoorRulesQuery>,
+) -> Result<axum::Json<DoorRules>, Problem> {
+    who.authorize(&app, id, StaffPermission::Scanning)?;
+    if of.performance_id.is_some_and(|performance| performance.office() != id) {
+        return Err(Refusal::UnknownPerformance.into());
+    }
+    Ok(axum::Json(read_ledger(&app.replica, |ledger| ledger.door_rules(id, of.performance_id))?.into()))
+}
+
+/// Set the door rules
+#[utoipa::path(
+    put, path = routes::DOOR_RULES_PUT.path, tag = "box office", request_body = DoorRules,
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), DoorRulesQuery),
+    responses((status = 204, description = "The rules apply from the next scan")),
+)]
+async fn put_door_rules(
+    State(app): State<App>,
+    Id(OfficePathId(id)): Id<OfficePathId>,
+    caller: Caller,
+    Query(of): Query<DoorRulesQuery>,
+    Json(form): Json<DoorRules>,
+) -> Result<StatusCode, Problem> {
+    require_manager(&app, &caller, id)?;
+    if form.gates.len() > GATES_MAX || form.gates.iter().any(|gate| gate.price_categories.len() > GATES_MAX) {
+        return Err(Problem::invalid(
+            "/gates",
+            &format!("at most {GATES_MAX} gates, and the same number of price categories per gate"),
+        ));
+    }
+    let gates = form.gates.into_iter().enumerate().map(|(nth, gate)| {
+        validate_required_line(&gate.name, &format!("/gates/{nth}/name"), NAME_CHARS_MAX)
+            .map(|name| (name, gate.price_categories))
+    });
+    let rules = AdmissionRules {
+        opens_ms_before: form
+            .opens_minutes_before
+            .map(|minutes| minutes_to_ms(minutes, "/opens_minutes_before"))
+            .transpose()?,
+        closes_ms_after: minutes_to_ms(form.closes_minutes_after, "/closes_minutes_after")?,
+        entries: form.entries,
+        has_reentry: form.has_reentry,
+        gates: gates.collect::<Result<_, _>>()?,
+    };
+    submit_action(
+        &app.replica,
+        None,
+        id,
+        OfficeCommand::Door(DoorCommand::SetRules(of.performance_id, rules)),
+    )
+    .await?;
+    Ok(StatusCode::NO_CONTENT)
+}

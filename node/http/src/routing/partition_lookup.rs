@@ -1,0 +1,156 @@
+//! Finds the partition that owns a request, from its path, body or session.
+//!
+//! Ids contain their partition, so the path is usually enough. This module does no authorization: a request
+//! with forged routing data is rejected by the node that handles it.
+
+use axum::http::{HeaderMap, header};
+use marquee_ledger::{
+    AccountId, AllotmentId, EventId, HallId, HoldId, OfficeId, OrderId, PerformanceId, TicketId, TillId,
+    VenueId,
+};
+use marquee_services::accounts::signed_links::AccountLink;
+use marquee_services::selling::codes::TicketClaims;
+use marquee_state::accounts::{AccessTokens, EmailAddress, RefreshToken, shard_of};
+use marquee_state::partition::Partition;
+use serde_json::Value;
+
+use super::{RouteMatch, RoutingRule};
+use crate::office::staff::parse_member_key;
+use crate::{routes, web::cookies};
+
+/// The parts of a request that determine its partition.
+pub(crate) struct RoutingInput<'r> {
+    pub(crate) found: RouteMatch<'r>,
+    pub(crate) headers: &'r HeaderMap,
+    pub(crate) body: &'r [u8],
+    pub(crate) tokens: &'r AccessTokens,
+}
+
+impl RoutingRule {
+    /// Returns whether the receiving node handles the route itself, whatever the request contains.
+    pub(crate) const fn is_handled_locally(self, is_confined: bool) -> bool {
+        matches!(self, Self::Copy | Self::Anywhere) || (matches!(self, Self::FullNode) && !is_confined)
+    }
+}
+
+impl RoutingInput<'_> {
+    /// Returns the partition that owns the request, or `None` if any node can handle it.
+    pub(crate) fn partition(&self) -> Option<Partition> {
+        match self.found.route.decider {
+            RoutingRule::Copy | RoutingRule::Anywhere => None,
+            RoutingRule::Id => match self.found.id? {
+                "me" => self.account_shard(),
+                id => partition_of_id(id),
+            },
+            RoutingRule::Session => self.account_shard(),
+            RoutingRule::FullNode => Some(Partition::Directory),
+            RoutingRule::Events => Some(Partition::Venue(0)),
+            RoutingRule::Email => {
+                Some(Partition::Shard(shard_of(&self.body_field("email")?.parse::<EmailAddress>().ok()?)))
+            }
+            RoutingRule::RefreshToken => {
+                let token = self.body_field("refresh_token")?.parse::<RefreshToken>().ok()?;
+                Some(Partition::Shard(token.account.partition()))
+            }
+            RoutingRule::AccountLink => {
+                let account = AccountLink::unverified_account_id(&self.body_field("token")?)?;
+                Some(Partition::Shard(account.partition()))
+            }
+            RoutingRule::Door => match parse_member_key(self.headers) {
+                Some(key) => Some(Partition::Venue(key.office.partition())),
+                None => self.first_scanned_ticket().map(|ticket| Partition::Venue(ticket.partition())),
+            },
+            RoutingRule::HoldId => partition_of_id(&self.body_field("hold_id")?),
+            RoutingRule::HallId => partition_of_id(&self.body_field("hall_id")?),
+            RoutingRule::PerformanceId => partition_of_id(&self.body_field("performance_id")?),
+        }
+    }
+
+    /// Returns the spellings of the e-mail address in a sign-in or password reset request. Empty for other
+    /// requests.
+    pub(crate) fn sign_in_email_variants(&self) -> Vec<EmailAddress> {
+        let signs_in = [&routes::SESSIONS_POST, &routes::PAGE_SIGN_IN_POST, &routes::PAGE_FORGOTTEN_POST];
+        let signs_in = signs_in.into_iter().any(|route| self.found.is(route));
+        let email = if signs_in { self.body_field("email") } else { None };
+        email.and_then(|email| EmailAddress::lookup_forms(&email).ok()).unwrap_or_default()
+    }
+
+    /// Returns the shard of the account in the request's token or cookies, even if they have expired.
+    fn account_shard(&self) -> Option<Partition> {
+        let bearer = self.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+        let bearer = bearer.and_then(|value| value.split_once(' ')).map(|(_scheme, token)| token.trim());
+        let token = bearer.or_else(|| cookies::get(self.headers, cookies::ACCESS_TOKEN_COOKIE));
+        let account = token.and_then(|token| self.tokens.unverified_account(token)).or_else(|| {
+            let refresh = cookies::get(self.headers, cookies::REFRESH_TOKEN_COOKIE)?;
+            Some(refresh.parse::<RefreshToken>().ok()?.account)
+        });
+        account.map(|account| Partition::Shard(account.partition()))
+    }
+
+    /// Returns the first ticket in a scan or a batch of scans.
+    fn first_scanned_ticket(&self) -> Option<TicketId> {
+        let body: Value = serde_json::from_slice(self.body).ok()?;
+        let scans = body["scans"].as_array().map_or(std::slice::from_ref(&body), Vec::as_slice);
+        scans.iter().find_map(|scan| match scan["code"].as_str() {
+            Some(code) => Some(TicketClaims::parse_unverified(code.trim())?.ticket),
+            None => scan["ticket_id"].as_str()?.parse().ok(),
+        })
+    }
+
+    /// Returns a field of a JSON or form body.
+    fn body_field(&self, name: &str) -> Option<String> {
+        if self.found.route.path.starts_with("/v1/") {
+            let body: Value = serde_json::from_slice(self.body).ok()?;
+            return Some(body.get(name)?.as_str()?.to_owned());
+        }
+        let mut fields = form_urlencoded::parse(self.body);
+        fields.find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
+    }
+}
+
+/// Returns the partition in an id, or `None` if the text is not an id.
+fn partition_of_id(id: &str) -> Option<Partition> {
+    let (kind, _digits) = id.split_at_checked(VenueId::PREFIX.len())?;
+    let venue = match kind {
+        VenueId::PREFIX => id.parse().map(VenueId::partition),
+        HallId::PREFIX => id.parse().map(HallId::partition),
+        PerformanceId::PREFIX => id.parse().map(PerformanceId::partition),
+        HoldId::PREFIX => id.parse().map(HoldId::partition),
+        OrderId::PREFIX => id.parse().map(OrderId::partition),
+        TicketId::PREFIX => id.parse().map(TicketId::partition),
+        OfficeId::PREFIX => id.parse().map(OfficeId::partition),
+        TillId::PREFIX => id.parse().map(TillId::partition),
+        AllotmentId::PREFIX => id.parse().map(AllotmentId::partition),
+        EventId::PREFIX => id.parse().map(|_event: EventId| 0),
+        AccountId::PREFIX => return id.parse().ok().map(|id: AccountId| Partition::Shard(id.partition())),
+        _others => return None,
+    };
+    venue.ok().map(Partition::Venue)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ids_determine_their_partition() {
+        let (venue, shard) = (Some(Partition::Venue(7)), Some(Partition::Shard(7)));
+        let id = |kind: &str| VenueId::from_parts(1, 7, 3).to_string().replacen(VenueId::PREFIX, kind, 1);
+        for (id, owner) in [
+            (id(VenueId::PREFIX), venue),
+            (id(HallId::PREFIX), venue),
+            (id(PerformanceId::PREFIX), venue),
+            (id(HoldId::PREFIX), venue),
+            (id(OrderId::PREFIX), venue),
+            (id(TicketId::PREFIX), venue),
+            (id(AccountId::PREFIX), shard),
+            (id(EventId::PREFIX), Some(Partition::Venue(0))),
+            (id("xyz_"), None),
+            ("new".to_owned(), None),
+            ("ven_".to_owned(), None),
+            ("vén".to_owned(), None),
+        ] {
+            assert_eq!(partition_of_id(&id), owner, "{id}");
+        }
+    }
+}

@@ -1,0 +1,348 @@
+//! Parses search parameters from the query string.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use jiff::tz::TimeZone;
+use jiff::{Span, Timestamp};
+use marquee_cluster::geo::{IpPrefix, LocationSource};
+use marquee_formats::datetime::{self, ParseDateTimeError};
+use marquee_formats::forms::amount::parse_amount_with_code;
+use marquee_ledger::AccountId;
+use marquee_search::document::{Accessibility, Currency, Kind};
+use marquee_search::places::{
+    Country, LocalitySource, PlaceResolver, Point, ResolvedPlace, VenueLocations as _,
+    resolve_account_postal_code,
+};
+use marquee_search::query::{
+    ExtractedPlace, LocationConstraint, Money, PAGE_SIZE_MAX, Query, RADIUS_KM_DEFAULT, Sort, parse_amount,
+};
+use marquee_services::search::documents::accessibility_flag_for;
+use marquee_state::accounts::Account;
+use marquee_state::catalog::entity::Aid;
+use serde::Deserialize;
+
+use crate::App;
+use crate::catalog::venues::{invalid_param, non_empty_param};
+use crate::cluster::nearest::parse_point;
+use crate::problem::Problem;
+use crate::search::locations;
+
+/// Default number of results per page.
+const DEFAULT_PAGE_SIZE: usize = 20;
+/// Timeout for looking up the account's postal code.
+const ACCOUNT_LOOKUP_TIMEOUT: Duration = Duration::from_millis(250);
+
+/// Search parameters.
+#[derive(Debug, Default, Clone, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct SearchParams {
+    /// Search text, at most 16 words.
+    #[param(example = "jazz near 60601 this weekend")]
+    pub q: Option<String>,
+    /// Only results near this city or postal code: `Londres`, `SW7 2AP`, `10115 Berlin`.
+    pub place: Option<String>,
+    /// Only results near this postal code. Add the country if it is ambiguous: `60601`, `10115 DE`.
+    pub zip: Option<String>,
+    /// Only results in this city: `Portland`, `Portland, ME`.
+    pub city: Option<String>,
+    /// Only results near these coordinates, such as `40.7,-74.0`.
+    pub near: Option<String>,
+    /// Radius around `place`, `zip` or `near`, in kilometers. Defaults to 40.
+    pub radius_km: Option<String>,
+    /// Comma-separated kinds to include: `concert,opera`, `venue`, `person`, `help`.
+    pub kind: Option<String>,
+    /// Comma-separated genres to include.
+    pub genre: Option<String>,
+    /// Earliest start, as a date or a timestamp.
+    pub from: Option<String>,
+    /// Latest start, as a date (inclusive) or a timestamp.
+    pub to: Option<String>,
+    /// Maximum price of the cheapest ticket, such as `50` or `49.50`. Use 0 for free events.
+    pub price_max: Option<String>,
+    /// Currency of `price_max`. Defaults to the currency of `place`, or else USD.
+    pub currency: Option<String>,
+    /// Only results in this language, given as a BCP 47 tag.
+    pub language: Option<String>,
+    /// `true` to include only results with available tickets.
+    pub available: Option<String>,
+    /// Comma-separated features that results must all have: `wheelchair` (wheelchair spaces), `captions`,
+    /// `audio_description`, `sign_language`, `hearing`, `relaxed`.
+    pub accessibility: Option<String>,
+    /// `relevance`, `date`, `distance`, `price` or `rating`.
+    pub sort: Option<String>,
+    /// `true` to count all results by kind, genre, city, language and price.
+    pub facets: Option<String>,
+    /// Maximum number of results. Defaults to 20.
+    pub limit: Option<String>,
+    /// The `next` value of the previous page.
+    pub cursor: Option<String>,
+}
+
+/// The caller's inferred location, and whether it is specific to this caller.
+#[derive(Debug, Clone, Copy)]
+pub struct CallerLocation {
+    point: Option<Point>,
+    is_own: bool,
+    country: Option<Country>,
+}
+
+impl CallerLocation {
+    /// Infers the location from the account's postal code, else from the IP address, else from the node's own
+    /// location. The account is ignored if its leader does not respond quickly, so that search never depends
+    /// on another node.
+    pub async fn infer(app: &App, account: Option<AccountId>, address: IpAddr) -> Self {
+        if let Some(account) = account {
+            let replica = &app.replica;
+            let asked = tokio::time::timeout(
+                ACCOUNT_LOOKUP_TIMEOUT,
+                replica.context().account(replica.id(), account),
+            );
+            let known = asked.await.ok().and_then(Result::ok).flatten();
+            if let Some(point) = known.as_ref().and_then(|known| account_location(app, known)) {
+                return Self { point: Some(point), is_own: true, country: None };
+            }
+        }
+        let origin = app.geo.geography().locate_ip(IpPrefix::from_ip(address));
+        Self { point: origin.point, is_own: origin.kind == LocationSource::AddressRange, country: None }
+    }
+
+    /// Adds the browser's country. Use it only for responses that are not shared between callers.
+    #[must_use]
+    pub const fn with_country(self, country: Option<Country>) -> Self {
+        Self { country, ..self }
+    }
+}
+
+/// Returns the center of the account's postal code.
+pub(crate) fn account_location(app: &App, account: &Account) -> Option<Point> {
+    let code = account.zip.as_ref()?.as_str();
+    resolve_account_postal_code(code)
+        .or_else(|| Some(locations::resolve_zip(code, app.finder.index()).ok()?.place))?
+        .point
+}
+
+/// A parsed and validated search request.
+#[derive(Debug)]
+pub struct SearchRequest {
+    pub(crate) query: Query,
+    /// The location that `place` or `zip` resolved to.
+    pub(crate) place: Option<ExtractedPlace>,
+    /// Whether to include only results with available tickets.
+    pub(crate) wants_free: bool,
+    /// Whether the results are the same for every caller, and can be cached.
+    pub(crate) is_shared: bool,
+}
+
+impl SearchRequest {
+    /// Parses the parameters. Without a location parameter, the caller's inferred location is used.
+    ///
+    /// # Errors
+    /// `invalid-query` with the parameter's name.
+    pub fn from_params(app: &App, asked: &SearchParams, asker: &CallerLocation) -> Result<Self, Problem> {
+        let now = Timestamp::now();
+        let mut query = Query::new(non_empty_param(&asked.q).unwrap_or_default(), now);
+        query.country = asker.country;
+        query.limit = parse_limit(asked)?;
+        query.sort = parse_sort(asked)?;
+        query.facets = parse_bool("facets", &asked.facets)?;
+        query.cursor = non_empty_param(&asked.cursor).map(str::to_owned);
+
+        let radius_km = non_empty_param(&asked.radius_km).map(str::parse::<f64>).transpose();
+        let radius_km = radius_km
+            .map_err(|_no_number| invalid_param("radius_km", "enter a distance in kilometers, such as 40"))?;
+        let (place, located) = resolve_location(app, asked, asker, radius_km)?;
+        let country = match located.as_ref().filter(|_| non_empty_param(&asked.place).is_some()) {
+            Some(located) => Some(located.place.country),
+            None => asker.country.filter(|country| app.finder.index().countries().contains(country)),
+        };
+        query.currency = parse_currency(asked, country)?;
+        query.currency_by_place = non_empty_param(&asked.currency).is_none();
+        query.radius_km = radius_km;
+        let filters = &mut query.filters;
+        filters.place.clone_from(&place);
+        for word in split_comma_list(&asked.kind) {
+            let kind = Kind::from_word(word);
+            let words: Vec<_> = Kind::ALL.iter().map(|kind| kind.word()).collect();
+            let kind =
+                kind.ok_or_else(|| invalid_param("kind", &format!("use one of: {}", words.join(" "))))?;
+            filters.kinds.insert(kind);
+        }
+        filters.genres = split_comma_list(&asked.genre).map(str::to_owned).collect();
+        filters.language = non_empty_param(&asked.language).map(str::to_owned);
+        filters.price_max = parse_max_price(asked, query.currency)?;
+        for word in split_comma_list(&asked.accessibility) {
+            filters.accessibility = filters.accessibility.with(parse_accessibility(word)?);
+        }
+
+        let middle = parse_near(&asked.near)?.or_else(|| located.as_ref()?.place.point);
+        // With an explicit location the response is shared between callers, so ignore the caller's own
+        // location.
+        query.near = if place.is_some() { middle } else { asker.point };
+        let middle = middle.or(query.near);
+        let zone = located.as_ref().and_then(|located| TimeZone::get(located.place.zone.as_ref()?).ok());
+        query.zone = zone.unwrap_or_else(|| app.finder.time_zone_near(middle));
+        query.filters.from = parse_time_bound("from", &asked.from, &query.zone, false)?;
+        query.filters.to = parse_time_bound("to", &asked.to, &query.zone, true)?;
+        let around = located.filter(|_| matches!(place, Some(LocationConstraint::Point { .. })));
+        Ok(Self {
+            query,
+            place: around
+                .and_then(|located| ExtractedPlace::new(&located, radius_km.unwrap_or(RADIUS_KM_DEFAULT))),
+            wants_free: parse_bool("available", &asked.available)?,
+            is_shared: place.is_some() || !asker.is_own,
+        })
+    }
+
+    /// Sets the maximum price from user input such as `19,50` or `£20`.
+    ///
+    /// # Errors
+    /// `invalid-query` if the text is not an amount.
+    pub fn with_max_price(mut self, typed: &str) -> Result<Self, Problem> {
+        if !typed.trim().is_empty() {
+            let most = parse_amount(typed, self.query.currency);
+            self.query.filters.price_max =
+                Some(most.ok_or_else(|| invalid_param("price_max", "enter an amount such as 50 or 49.50"))?);
+        }
+        Ok(self)
+    }
+}
+
+/// Returns the search's location filter. If the request gave a place name or postal code, also returns the
+/// location that it resolved to.
+fn resolve_location(
+    app: &App,
+    asked: &SearchParams,
+    asker: &CallerLocation,
+    radius_km: Option<f64>,
+) -> Result<(Option<LocationConstraint>, Option<ResolvedPlace>), Problem> {
+    let (reader, listed) = (PlaceResolver { country: asker.country, near: None }, app.finder.index());
+    let (parameter, located) = match (
+        non_empty_param(&asked.place),
+        non_empty_param(&asked.zip),
+        non_empty_param(&asked.city),
+        parse_near(&asked.near)?,
+    ) {
+        (None, None, None, point) => {
+            return Ok((point.map(|point| LocationConstraint::Point { point, radius_km }), None));
+        }
+        (None, None, Some(city), None) => {
+            return Ok((Some(LocationConstraint::City(city.to_owned())), reader.resolve_city(city, listed)));
+        }
+        (None, Some(zip), None, None) if !zip.contains(char::is_numeric) => {
+            return Err(invalid_param("zip", "enter a postal code, such as 94612 or SW7 2AP"));
+        }
+        (None, Some(zip), None, None) => ("zip", reader.resolve_postal_code(zip, listed)),
+        (Some(place), None, None, None) => ("place", reader.resolve(place, listed)),
+        _several => {
+            return Err(invalid_param("near", "use only one of place, zip, city and near"));
+        }
+    };
+    let located = located.map_err(|unknown| locations::unknown_location_problem(&unknown))?;
+    let found = &located.place;
+    let place = match found.point {
+        Some(point) => LocationConstraint::Point { point, radius_km },
+        None if found.source == LocalitySource::Venues => {
+            LocationConstraint::City(format!("{}, {}", found.city, found.country))
+        }
+        None => {
+            return Err(invalid_param(
+                parameter,
+                &format!("the postal code {} has no known location", found.code),
+            ));
+        }
+    };
+    Ok((Some(place), Some(located)))
+}
+
+/// Parses the coordinates in the `near` parameter.
+///
+/// # Errors
+/// `invalid-query` if they are malformed.
+pub(crate) fn parse_near(text: &Option<String>) -> Result<Option<Point>, Problem> {
+    non_empty_param(text).map(|text| parse_point("near", text)).transpose()
+}
+
+fn split_comma_list(text: &Option<String>) -> impl Iterator<Item = &str> {
+    non_empty_param(text).unwrap_or_default().split(',').map(str::trim).filter(|word| !word.is_empty())
+}
+
+fn parse_accessibility(word: &str) -> Result<Accessibility, Problem> {
+    if word == "wheelchair" {
+        return Ok(Accessibility::WHEELCHAIR);
+    }
+    let words = Aid::ALL.iter().map(|aid| aid.word()).collect::<Vec<_>>().join(" ");
+    let aid = word.parse().map_err(|_unknown| {
+        invalid_param("accessibility", &format!("use a comma-separated list of: wheelchair {words}"))
+    })?;
+    Ok(accessibility_flag_for(aid))
+}
+
+fn parse_bool(parameter: &str, text: &Option<String>) -> Result<bool, Problem> {
+    match non_empty_param(text) {
+        None | Some("false" | "0") => Ok(false),
+        Some("true" | "1" | "on") => Ok(true),
+        Some(_other) => Err(invalid_param(parameter, "use true or false")),
+    }
+}
+
+fn parse_limit(asked: &SearchParams) -> Result<usize, Problem> {
+    let Some(text) = non_empty_param(&asked.limit) else { return Ok(DEFAULT_PAGE_SIZE) };
+    let limit = text.parse().ok().filter(|limit| (1..=PAGE_SIZE_MAX).contains(limit));
+    limit.ok_or_else(|| invalid_param("limit", &format!("enter a number from 1 to {PAGE_SIZE_MAX}")))
+}
+
+fn parse_sort(asked: &SearchParams) -> Result<Sort, Problem> {
+    Ok(match non_empty_param(&asked.sort) {
+        None | Some("relevance") => Sort::Relevance,
+        Some("date") => Sort::Date,
+        Some("distance") => Sort::Distance,
+        Some("price") => Sort::Price,
+        Some("rating") => Sort::Rating,
+        Some(_other) => return Err(invalid_param("sort", "use relevance, date, distance, price or rating")),
+    })
+}
+
+fn parse_currency(asked: &SearchParams, country: Option<Country>) -> Result<Currency, Problem> {
+    let Some(code) = non_empty_param(&asked.currency) else {
+        return Ok(country.and_then(Country::currency).unwrap_or(Currency::USD));
+    };
+    Currency::new(code)
+        .ok_or_else(|| invalid_param("currency", "enter a three-letter currency code, such as USD"))
+}
+
+/// Parses `price_max`, an amount in major units such as `50`, `49.50`, `19,50` or `$25`.
+fn parse_max_price(asked: &SearchParams, currency: Currency) -> Result<Option<Money>, Problem> {
+    let Some(text) = non_empty_param(&asked.price_max) else { return Ok(None) };
+    let minor = parse_amount_with_code(text, currency.code())
+        .map_err(|wrong| invalid_param("price_max", &wrong.to_string()))?;
+    Ok(Some(Money { currency, minor: minor.unsigned_abs() }))
+}
+
+/// Parses a timestamp or a date. A date means the start of that day or, with `is_end`, of the next day.
+fn parse_time_bound(
+    parameter: &str,
+    text: &Option<String>,
+    zone: &TimeZone,
+    is_end: bool,
+) -> Result<Option<Timestamp>, Problem> {
+    let Some(text) = non_empty_param(text) else { return Ok(None) };
+    if let Ok(at) = text.parse::<Timestamp>() {
+        return Ok(Some(at));
+    }
+    let wrong = || {
+        invalid_param(
+            parameter,
+            "enter a date such as 2026-12-01, or a timestamp such as 2026-12-01T19:30:00Z",
+        )
+    };
+    let day = match datetime::parse_date(text, None) {
+        Ok(day) => day,
+        // This includes a timestamp without an offset.
+        Err(ParseDateTimeError::NoDay(_)) => return Err(wrong()),
+        Err(unclear) => return Err(invalid_param(parameter, &unclear.to_string())),
+    };
+    let day = if is_end { day.saturating_add(Span::new().days(1)) } else { day };
+    // The end of the last representable day saturates to the maximum timestamp.
+    Ok(Some(zone.to_timestamp(day.at(0, 0, 0, 0)).unwrap_or(Timestamp::MAX)))
+}

@@ -1,0 +1,279 @@
+//! The recommendation feed: upcoming nearby events that the caller may like.
+
+use std::ops::RangeInclusive;
+
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::Response;
+use jiff::Timestamp;
+use marquee_cluster::geo::IpPrefix;
+use marquee_ledger::{AccountId, EventId, PerformanceId};
+use marquee_search::places::Point;
+use marquee_services::search::SearchError;
+use marquee_services::search::recommendations::{
+    Recommendation, RecommendationReason, SearchArea, TasteProfile,
+};
+use marquee_state::accounts::FollowTarget;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::body::{AvailabilityLookup, MatchingPerformance, PriceRangeBody};
+use super::params::{account_location, parse_near};
+use super::shutting_down_problem;
+use crate::api::references::VenueReference;
+use crate::catalog::reviews::RatingBody;
+use crate::catalog::venues::{invalid_param, non_empty_param};
+use crate::cluster::nearest::locate_zip;
+use crate::extract::{Caller, ClientIp, Query};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::web::shared_cache::private_response;
+use crate::{App, routes};
+
+/// Default number of feed items.
+const DEFAULT_FEED_SIZE: usize = 20;
+pub(crate) const FEED_SIZE_RANGE: RangeInclusive<usize> = 1..=100;
+/// Default radius, in kilometers.
+const DEFAULT_RADIUS_KM: f64 = 100.0;
+/// Allowed radius, in kilometers.
+pub(crate) const FEED_RADIUS_KM_RANGE: RangeInclusive<f64> = 1.0..=20_000.0;
+/// Number of recent bookings used to infer the caller's taste.
+const RECENT_BOOKINGS_LIMIT: usize = 30;
+
+pub(super) fn router(app: &App) -> Routes {
+    Routes::new(app).api_route(&routes::WHATS_NEXT, routes!(read_feed))
+}
+
+/// Location and size of a feed.
+#[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct FeedRequest {
+    /// Center the feed on this postal code.
+    pub zip: Option<String>,
+    /// Center the feed on these coordinates, such as `40.7,-74.0`.
+    pub near: Option<String>,
+    /// Radius in kilometers. Defaults to 100.
+    pub radius_km: Option<String>,
+    /// Maximum number of items. Defaults to 20.
+    pub limit: Option<String>,
+}
+
+/// A recommendation feed.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Feed)]
+pub(crate) struct FeedBody {
+    /// The recommendations, best first.
+    items: Vec<FeedItem>,
+    /// The location that the feed is centered on.
+    near: Option<FeedLocation>,
+    /// Whether the feed is based on the caller's follows and bookings.
+    personal: bool,
+}
+
+/// The location of a feed.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = FeedPlace)]
+pub(crate) struct FeedLocation {
+    /// Latitude in degrees.
+    lat: f64,
+    /// Longitude in degrees.
+    lon: f64,
+    /// Source of the location: `point`, `zip`, `account`, `address` (the IP address) or `region`.
+    by: &'static str,
+}
+
+/// A recommended event.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct FeedItem {
+    /// The event's id.
+    id: String,
+    /// Path of the event's page.
+    path: String,
+    /// Kind of event, such as `concert`.
+    kind: &'static str,
+    /// Title of the event.
+    title: String,
+    /// Names of the performers.
+    performers: Vec<String>,
+    /// The next matching performance.
+    performance: MatchingPerformance,
+    /// The venue.
+    venue: Option<VenueReference>,
+    /// Distance to the venue, in kilometers.
+    distance_km: Option<f64>,
+    /// Price range.
+    prices: Option<PriceRangeBody>,
+    /// Aggregate rating.
+    rating: Option<RatingBody>,
+    /// The reason for the recommendation.
+    because: RecommendationReasonBody,
+}
+
+/// The reason for a recommendation.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = BecauseBody)]
+struct RecommendationReasonBody {
+    /// `followed`, `like_booked`, `near` or `popular`.
+    #[schema(example = "followed")]
+    reason: &'static str,
+    /// Name of the followed item or the booked event.
+    name: Option<String>,
+}
+
+/// A computed feed, with the location that it is based on.
+pub struct Recommendations {
+    pub picked: Vec<Recommendation>,
+    pub near: Option<(Point, &'static str)>,
+    pub personal: bool,
+}
+
+/// Get recommended events
+///
+/// Followed events, venues and performers come first, at any distance. Next is a varied mix of events that
+/// resemble your bookings, are well rated, start soon or are nearby. Guests get popular events near them.
+#[utoipa::path(
+    get, operation_id = "feed", path = routes::WHATS_NEXT.path, tag = "catalog", params(FeedRequest),
+    responses((status = 200, description = "The feed", body = FeedBody)),
+)]
+async fn read_feed(
+    State(app): State<App>,
+    caller: Caller,
+    ClientIp(address): ClientIp,
+    _headers: HeaderMap,
+    Query(request): Query<FeedRequest>,
+) -> Result<Response, Problem> {
+    let made = build_feed(&app, caller.account_id(), IpPrefix::from_ip(address), &request).await?;
+    let catalog = app.replica.catalog_cache().read();
+    let spread = &app.replica.context().spread;
+    let item = |picked: Recommendation| {
+        let Recommendation { event, performance, distance_km, because } = picked;
+        let (reason, name) = match because {
+            RecommendationReason::Followed(name) => ("followed", Some(name)),
+            RecommendationReason::LikeBooked(title) => ("like_booked", Some(title)),
+            RecommendationReason::Near => ("near", None),
+            RecommendationReason::Popular => ("popular", None),
+        };
+        let amounts = performance.sale.prices.iter().map(|price| price.amount);
+        let prices = amounts.clone().min().zip(amounts.max()).map(|(min, max)| PriceRangeBody {
+            min: u64::try_from(min).unwrap_or(0),
+            max: u64::try_from(max).unwrap_or(0),
+            currency: performance.sale.currency.code().to_owned(),
+        });
+        FeedItem {
+            id: event.id.to_string(),
+            path: format!("/events/{}", event.id),
+            kind: event.facts.kind.word(),
+            title: event.facts.title.clone(),
+            performers: event.facts.performers.clone(),
+            venue: catalog.venue(performance.venue).map(|venue| VenueReference::new(venue)),
+            distance_km: distance_km.map(|km| (km * 10.0).round() / 10.0),
+            prices,
+            rating: Some(RatingBody::for_event(&catalog, event.id)).filter(|rating| rating.count > 0),
+            performance: MatchingPerformance::new(
+                &catalog,
+                &performance,
+                spread.availability(performance.id),
+            ),
+            because: RecommendationReasonBody { reason, name },
+        }
+    };
+    let near = made.near.map(|(point, by)| FeedLocation { lat: point.lat_deg(), lon: point.lon_deg(), by });
+    let items = made.picked.into_iter().map(item).collect();
+    private_response(&FeedBody { items, near, personal: made.personal })
+}
+
+/// Computes a feed. If the account's leader is unavailable, the feed is based on location only.
+///
+/// # Errors
+/// `invalid-query` or `unknown-zip` for invalid parameters.
+pub async fn build_feed(
+    app: &App,
+    account: Option<AccountId>,
+    sight: IpPrefix,
+    request: &FeedRequest,
+) -> Result<Recommendations, Problem> {
+    let limit = match non_empty_param(&request.limit) {
+        None => DEFAULT_FEED_SIZE,
+        Some(text) => text.parse().ok().filter(|limit| FEED_SIZE_RANGE.contains(limit)).ok_or_else(|| {
+            invalid_param("limit", &format!("enter a number from 1 to {}", FEED_SIZE_RANGE.end()))
+        })?,
+    };
+    let radius_km = match non_empty_param(&request.radius_km) {
+        None => DEFAULT_RADIUS_KM,
+        Some(text) => {
+            text.parse().ok().filter(|radius| FEED_RADIUS_KM_RANGE.contains(radius)).ok_or_else(|| {
+                invalid_param(
+                    "radius_km",
+                    &format!("enter a distance from 1 to {} kilometers", FEED_RADIUS_KM_RANGE.end()),
+                )
+            })?
+        }
+    };
+    let near = match (parse_near(&request.near)?, non_empty_param(&request.zip)) {
+        (Some(point), _) => Some((point, "point")),
+        // Military postal codes have no location, so fall back to the IP address.
+        (None, Some(zip)) => locate_zip(app, zip)?.map(|point| (point, "zip")),
+        (None, None) => None,
+    };
+    let replica = &app.replica;
+    let (mut follows, mut booked, mut own_place) = (Vec::new(), Vec::new(), None);
+    if let Some(account) = account {
+        let context = replica.context();
+        let (known, followed, orders) = tokio::join!(
+            context.account(replica.id(), account),
+            context.account_follows(replica.id(), account),
+            context.account_orders(replica.id(), account, None, RECENT_BOOKINGS_LIMIT),
+        );
+        own_place = known.ok().flatten().as_ref().and_then(|known| account_location(app, known));
+        follows =
+            followed.unwrap_or_default().into_iter().map(|follow| follow.what).collect::<Vec<FollowTarget>>();
+        booked =
+            orders.unwrap_or_default().iter().map(|(order, _)| (order.event, order.performance)).collect();
+    }
+    let near = near.or_else(|| Some((own_place?, "account"))).or_else(|| {
+        let origin = app.geo.geography().locate_ip(sight);
+        Some((origin.point?, origin.kind.as_str()))
+    });
+    let personal = !follows.is_empty() || !booked.is_empty();
+    let picked =
+        pick_recommendations(app, &follows, &booked, near.map(|(point, _by)| point), radius_km, limit)
+            .await?;
+    Ok(Recommendations { picked, near, personal })
+}
+
+async fn pick_recommendations(
+    app: &App,
+    follows: &[FollowTarget],
+    booked: &[(EventId, PerformanceId)],
+    near: Option<Point>,
+    radius_km: f64,
+    limit: usize,
+) -> Result<Vec<Recommendation>, Problem> {
+    let taste = TasteProfile::new(&app.replica.catalog_cache().read(), follows, booked);
+    // If nothing is nearby, retry without a radius. Distance then affects only the ranking.
+    for radius_km in [radius_km, 0.0] {
+        let from = SearchArea { point: near, radius_km };
+        let interests = taste.interests(from, Timestamp::now(), limit);
+        let candidates = app.finder.feed_candidates(interests).await.map_err(|unfound| match &*unfound {
+            SearchError::Stopping => shutting_down_problem(),
+            SearchError::Index(failed) => Problem::internal(failed),
+        })?;
+        let availability = AvailabilityLookup::new(app);
+        let catalog = app.replica.catalog_cache().read();
+        let candidates = taste.with_followed(
+            &catalog,
+            &candidates,
+            near,
+            |id| availability.has_available_seats(id),
+            app.now_ms(),
+        );
+        let picked =
+            taste.recommend(&catalog, &candidates, from, |id| availability.has_available_seats(id), limit);
+        let is_near = |one: &Recommendation| one.distance_km.is_none_or(|km| km <= radius_km);
+        if picked.iter().any(is_near) || radius_km == 0.0 {
+            return Ok(picked);
+        }
+    }
+    Ok(Vec::new())
+}

@@ -1,0 +1,291 @@
+//! Sales analytics for organizers.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use jiff::civil::Date;
+use marquee_cluster::reports::sales::DayRange;
+use marquee_formats::datetime::{self, ParseDateTimeError};
+use marquee_ledger::sales_totals::{Day, DaySales};
+use marquee_ledger::{AccountId, Currency, EventId};
+use marquee_services::selling::reports::analysis::{
+    SalesAnalysis, add_daily_sales, date_to_day, day_to_date,
+};
+use marquee_state::accounts::Role;
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::entity::Performance;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::catalog::venues::{invalid_param, non_empty_param};
+use crate::extract::{Caller, Query};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::{App, kinds, routes};
+
+/// Maximum number of events reported, best-selling first.
+const EVENTS_MAX: usize = 200;
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app).api_route(&routes::ANALYTICS, routes!(read_analytics))
+}
+
+/// Sales figures. Amounts are in minor units, such as cents; days are in the venue's time zone.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Analytics)]
+struct AnalyticsBody {
+    /// First day of the requested period.
+    from: Option<String>,
+    /// Last day of the requested period.
+    to: Option<String>,
+    /// Sales by currency.
+    currencies: Vec<CurrencySalesBody>,
+    /// Conversion counts for all time, regardless of the period.
+    conversion: ConversionBody,
+    /// Number of performances missing from these figures.
+    /// Their sales are still being counted after an upgrade, or their venue is unreachable.
+    uncounted_performances: u64,
+}
+
+/// Sales in one currency.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = CurrencyAnalytics)]
+struct CurrencySalesBody {
+    /// ISO 4217 code.
+    #[schema(value_type = String, example = "USD")]
+    currency: Currency,
+    /// Totals for the whole period.
+    #[serde(flatten)]
+    total: SalesBody,
+    /// Days with at least one sale or refund.
+    days: Vec<DaySalesBody>,
+    /// Sales of the 200 best-selling events.
+    events: Vec<EventSalesBody>,
+    /// Currently valid tickets by price category and concession, regardless of the period.
+    types: Vec<TicketTypeSalesBody>,
+}
+
+/// Ticket counts and revenue.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = SalesFigures)]
+struct SalesBody {
+    /// Number of tickets sold.
+    tickets: i64,
+    /// Number of the sold tickets that were later cancelled, even after the period.
+    tickets_cancelled: i64,
+    /// Amount paid.
+    sold: i64,
+    /// Amount refunded, regardless of when the tickets were sold.
+    refunded: i64,
+    /// Amount paid minus amount refunded.
+    net: i64,
+}
+
+/// Sales on one day.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = DaySales)]
+struct DaySalesBody {
+    /// The day.
+    #[schema(example = "2026-12-05")]
+    date: String,
+    #[serde(flatten)]
+    sales: SalesBody,
+}
+
+/// Sales of one event.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = EventSales)]
+struct EventSalesBody {
+    /// The event's id.
+    id: String,
+    /// Title of the event.
+    title: String,
+    #[serde(flatten)]
+    sales: SalesBody,
+}
+
+/// Valid tickets of one price category and concession.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = TicketTypeSales)]
+struct TicketTypeSalesBody {
+    /// The price category's name.
+    category: String,
+    /// The concession's key.
+    #[schema(example = "adult")]
+    concession: String,
+    /// Number of tickets.
+    tickets: i64,
+    /// Sum of the tickets' prices, in minor units.
+    amount: i64,
+}
+
+/// The conversion funnel from views to holds to purchases, for all time.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Conversion)]
+struct ConversionBody {
+    /// Number of seat map page views recorded.
+    views: u64,
+    /// Number of holds recorded.
+    holds: u64,
+    /// Number of holds that became purchases.
+    bought: u64,
+}
+
+/// Filters for the sales figures.
+#[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct AnalyticsQuery {
+    /// Only this event.
+    event: Option<String>,
+    /// First day, such as `2026-12-01`.
+    from: Option<String>,
+    /// Last day, inclusive.
+    to: Option<String>,
+    /// Only this currency.
+    currency: Option<String>,
+    /// For operators: only the events of this account. Defaults to all organizers.
+    organizer: Option<String>,
+}
+
+/// The organizers whose sales are included.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OrganizerScope {
+    /// All organizers.
+    All,
+    /// Only the events owned by this account.
+    Of(AccountId),
+}
+
+impl OrganizerScope {
+    /// Returns the performances in scope, ordered by event, optionally for one event only.
+    #[must_use]
+    pub fn performances(self, catalog: &CatalogIndex, event: Option<EventId>) -> Vec<Arc<Performance>> {
+        let is_theirs = |owner| self == Self::All || self == Self::Of(owner);
+        if let Some(event) = event {
+            let known = catalog.event_or_draft(event).is_some_and(|event| is_theirs(event.stamp.owner));
+            return if known { catalog.performances_of(event).cloned().collect() } else { Vec::new() };
+        }
+        let events = catalog.events_all().filter(|event| is_theirs(event.stamp.owner));
+        events.flat_map(|event| catalog.performances_of(event.id)).cloned().collect()
+    }
+}
+
+/// Get sales analytics
+///
+/// For organizers, covering their own events. Returns totals by currency, day, event and ticket type,
+/// including the most recent sales.
+#[utoipa::path(
+    operation_id = "read_analytics",
+    get, path = routes::ANALYTICS.path, tag = "organizing", params(AnalyticsQuery),
+    responses((status = 200, description = "The sales figures", body = AnalyticsBody)),
+)]
+async fn read_analytics(
+    State(app): State<App>,
+    caller: Caller,
+    Query(query): Query<AnalyticsQuery>,
+) -> Result<axum::Json<AnalyticsBody>, Problem> {
+    let signed = caller.require(Role::Organizer)?;
+    let is_operator = signed.roles.contains(Role::Operator);
+    let whose = match non_empty_param(&query.organizer) {
+        Some(text) => {
+            let named: AccountId =
+                text.parse().map_err(|wrong| invalid_param("organizer", &format!("{wrong}")))?;
+            if !is_operator && named != signed.account {
+                return Err(Problem::forbidden("only operators can view the sales of other organizers"));
+            }
+            OrganizerScope::Of(named)
+        }
+        None if is_operator => OrganizerScope::All,
+        None => OrganizerScope::Of(signed.account),
+    };
+    let event = non_empty_param(&query.event).map(str::parse::<EventId>).transpose();
+    let event = event.map_err(|wrong| invalid_param("event", &format!("{wrong}")))?;
+    let (from, to) = (parse_date_param("from", &query.from)?, parse_date_param("to", &query.to)?);
+    let period = DayRange { from: from.map_or(0, date_to_day), until: to.map_or(Day::MAX, date_to_day) };
+    if period.from > period.until {
+        return Err(invalid_param("to", "the last day is before the first day"));
+    }
+    let currency =
+        non_empty_param(&query.currency).map(|code| code.to_uppercase().parse::<Currency>()).transpose();
+    let currency = currency.map_err(|wrong| invalid_param("currency", &format!("{wrong}")))?;
+    let performances = {
+        let catalog = app.replica.catalog_cache().read();
+        if let Some(event) = event {
+            let known = catalog.event_or_draft(event).ok_or_else(|| Problem::new(kinds::UNKNOWN_EVENT))?;
+            if whose != OrganizerScope::All && whose != OrganizerScope::Of(known.stamp.owner) {
+                return Err(Problem::forbidden("this event belongs to another organizer"));
+            }
+        }
+        whose.performances(&catalog, event)
+    };
+    let analysis = app.selling.analyze_sales(&performances, period).await?;
+    let wanted = |known: &Currency| currency.is_none_or(|wanted| wanted == *known);
+    let currencies = analysis.total.sales.keys().copied().filter(wanted);
+    Ok(axum::Json(AnalyticsBody {
+        currencies: currencies.map(|currency| CurrencySalesBody::new(&app, &analysis, currency)).collect(),
+        from: from.map(|day| day.to_string()),
+        to: to.map(|day| day.to_string()),
+        conversion: ConversionBody {
+            views: analysis.total.views,
+            holds: analysis.total.holds,
+            bought: analysis.total.holds_bought,
+        },
+        uncounted_performances: analysis.total.uncounted,
+    }))
+}
+
+fn parse_date_param(parameter: &str, text: &Option<String>) -> Result<Option<Date>, Problem> {
+    let Some(text) = non_empty_param(text) else { return Ok(None) };
+    match datetime::parse_date(text, None) {
+        Ok(day) => Ok(Some(day)),
+        Err(ParseDateTimeError::NoDay(_)) => Err(invalid_param(parameter, "enter a date such as 2026-12-01")),
+        Err(unclear) => Err(invalid_param(parameter, &unclear.to_string())),
+    }
+}
+
+impl CurrencySalesBody {
+    fn new(app: &App, analysis: &SalesAnalysis, currency: Currency) -> Self {
+        let days = analysis.total.sales.get(&currency).map(|sales| &sales.days);
+        let mut total = DaySales::default();
+        add_daily_sales(&mut total, days.into_iter().flatten().map(|(_day, sold)| sold));
+        let catalog = app.replica.catalog_cache().read();
+        let title =
+            |event| catalog.event_or_draft(event).map(|event| event.facts.title.clone()).unwrap_or_default();
+        let events = analysis.events.get(&currency).into_iter().flatten().take(EVENTS_MAX);
+        let types = analysis.types.get(&currency).into_iter().flatten();
+        Self {
+            currency,
+            total: total.into(),
+            days: days
+                .into_iter()
+                .flatten()
+                .map(|(day, sold)| DaySalesBody {
+                    date: day_to_date(*day).to_string(),
+                    sales: (*sold).into(),
+                })
+                .collect(),
+            events: events
+                .map(|(event, sold)| EventSalesBody {
+                    id: event.to_string(),
+                    title: title(*event),
+                    sales: (*sold).into(),
+                })
+                .collect(),
+            types: types
+                .map(|(kind, sold)| TicketTypeSalesBody {
+                    category: kind.category.clone(),
+                    concession: kind.concession.clone(),
+                    tickets: sold.tickets,
+                    amount: sold.amount,
+                })
+                .collect(),
+        }
+    }
+}
+
+impl From<DaySales> for SalesBody {
+    fn from(DaySales { tickets, cancelled, sold, refunded }: DaySales) -> Self {
+        Self { tickets, tickets_cancelled: cancelled, sold, refunded, net: sold - refunded }
+    }
+}

@@ -1,0 +1,443 @@
+//! JSON representations of orders and tickets.
+
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::order::{
+    GatewayRefundState, Order, OrderAction, OrderStatus, PaymentStatus, RefundStatus, Ticket, TicketStatus,
+};
+use marquee_ledger::terms::RefundPolicy;
+use marquee_ledger::{AccountId, BookingNumber, EventId, OrderId, PerformanceId, TicketId};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::orders::{OrderWithReceipt, refund_if_cancelled};
+use marquee_services::selling::permissions::{CallerCredentials, OrderRole, TicketRole, transfer_token};
+use serde::Serialize;
+use serde_json::Number;
+use utoipa::ToSchema;
+
+use crate::App;
+use crate::api::references::{MoneyBody, format_local_time};
+use crate::api::timestamps::format_timestamp;
+use crate::problem::Problem;
+use crate::selling::guest_tokens;
+
+/// An order.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Order)]
+pub(crate) struct OrderBody {
+    /// Unique id of the order.
+    #[schema(value_type = String, example = "ord_01kc0000000000000000000000")]
+    id: OrderId,
+    /// Booking number, short enough to read aloud. It does not grant access to the order.
+    #[schema(example = "7-4K2PQ")]
+    number: String,
+    /// A guest's access token for the order. Returned only when the order is created.
+    token: Option<String>,
+    /// `awaiting_payment`, `lapsed`, `booked`, `declined`, `unfulfilled` or `cancelled`.
+    #[schema(example = "booked")]
+    status: &'static str,
+    /// The performance.
+    #[schema(value_type = String)]
+    performance_id: PerformanceId,
+    /// The event.
+    #[schema(value_type = String)]
+    event_id: EventId,
+    /// Title of the event.
+    event_title: String,
+    /// The venue's name.
+    venue_name: String,
+    /// Start time of the performance.
+    starts_at: String,
+    /// Start time in the venue's time zone.
+    local_starts_at: String,
+    /// Time at which the order was placed.
+    placed_at: String,
+    /// Total price.
+    total: MoneyBody,
+    /// Name of the seller.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seller: Option<String>,
+    /// Status of the payment.
+    payment: PaymentBody,
+    /// The order's tickets.
+    tickets: Vec<TicketBody>,
+    /// The order's refunds.
+    refunds: Vec<RefundBody>,
+    /// History of changes that involved no payment or refund. Visible to the event's organizer and support.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    remarks: Vec<OrderRemarkBody>,
+    /// The refund policy agreed at purchase.
+    refund_policy: RefundPolicyBody,
+    /// Deadline for cancellation by the buyer.
+    cancel_until: String,
+    /// Amount refunded if the buyer cancels all tickets now.
+    refund_if_cancelled_now: MoneyBody,
+    /// Position and hash of the entry in the hash-chained journal that records the order's current state.
+    receipt: Option<JournalReceiptBody>,
+}
+
+/// The status of a payment.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Payment)]
+struct PaymentBody {
+    /// `free`, `pending`, `action_required`, `captured` or `declined`.
+    #[schema(example = "captured")]
+    status: &'static str,
+    /// URL at which the buyer must complete the payment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    url: Option<String>,
+    /// Machine-readable reason for a declined payment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    code: Option<String>,
+    /// Reason for a declined payment, to show to the buyer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    message: Option<String>,
+}
+
+/// A ticket of an order.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Ticket)]
+pub struct TicketBody {
+    /// Unique id of the ticket.
+    #[schema(value_type = String, example = "tkt_01kc0000000000000000000001")]
+    id: TicketId,
+    /// `pending`, `valid`, `cancelled`, or `blocked` if the buyer disputes the payment.
+    #[schema(example = "valid")]
+    status: &'static str,
+    /// The section's name.
+    section: String,
+    /// The row; null in an area.
+    row: Option<String>,
+    /// The seat's number; null in an area.
+    number: Option<String>,
+    /// The area's name; null for a seat.
+    area: Option<String>,
+    /// The price category's key.
+    price_category: String,
+    /// The concession's key.
+    concession: String,
+    /// Price of the ticket.
+    price: MoneyBody,
+    /// The code scanned at the door. Null unless the ticket is valid and the caller holds it.
+    /// Also null during a pending transfer. After a transfer, only the new holder sees the code.
+    code: Option<String>,
+    /// The ticket holder, if not the buyer.
+    holder: Option<TicketHolderBody>,
+    /// Name of the person who transferred the ticket to its holder.
+    given_by: Option<String>,
+    /// The pending transfer. Visible to its sender, its recipient, the seller and support.
+    offer: Option<PendingTransferBody>,
+}
+
+/// The holder of a transferred ticket.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = TicketHolder)]
+struct TicketHolderBody {
+    /// The holder's name.
+    name: String,
+    /// The holder's e-mail address. Visible only to the holder, the seller and support.
+    email: Option<String>,
+}
+
+/// A pending ticket transfer. The ticket admits nobody until it is accepted or cancelled.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = TicketOffer)]
+struct PendingTransferBody {
+    /// The recipient's name.
+    name: String,
+    /// The recipient's e-mail address. Null if the caller uses the transfer link.
+    email: Option<String>,
+    /// Token that accepts the transfer; send it to the recipient. Visible only to the sender.
+    token: Option<String>,
+    /// Path of the page that accepts the transfer. Visible only to the sender.
+    #[schema(example = "/tickets/tkt_01kc0000000000000000000001?key=3q2-7wAAAAAAAAAAAAAAAA")]
+    link: Option<String>,
+}
+
+/// A refund.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Refund)]
+struct RefundBody {
+    /// Number of the refund within its order.
+    id: u16,
+    /// The refunded amount.
+    amount: MoneyBody,
+    /// The reason shown to the buyer.
+    reason: String,
+    /// `requested`, `settled` or `failed`; for chargebacks `disputed`, `dispute_won` or `dispute_lost`.
+    #[schema(example = "settled")]
+    status: &'static str,
+    /// Time at which the refund was requested.
+    requested_at: String,
+    /// Account that issued the refund, if not the buyer. Visible to the event's organizer and support.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    by: Option<AccountId>,
+}
+
+/// A change to an order that involved no payment or refund.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = OrderRemark)]
+struct OrderRemarkBody {
+    /// `cancelled` (tickets cancelled without a refund) or `buyer_changed` (new name or e-mail address).
+    #[schema(example = "buyer_changed")]
+    what: &'static str,
+    /// The reason that was given.
+    reason: String,
+    /// Time of the change.
+    at: String,
+    /// Account that made the change, if not the buyer.
+    #[schema(value_type = Option<String>)]
+    by: Option<AccountId>,
+}
+
+/// The cancellation deadline and refund share for a buyer.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = OrderRefundPolicy)]
+struct RefundPolicyBody {
+    /// Cancellation deadline, in hours before the start.
+    #[schema(value_type = f64, example = 48)]
+    until_hours_before: Number,
+    /// Percentage of the price that is refunded.
+    #[schema(value_type = f64, example = 100)]
+    share_percent: Number,
+}
+
+/// The entry in the hash-chained journal that records the order's current state.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Receipt)]
+struct JournalReceiptBody {
+    /// Index of the journal entry.
+    index: u64,
+    /// Hash of the journal up to this entry, in hexadecimal.
+    chain: String,
+}
+
+/// The performance, venue and seat map needed to render an order.
+pub struct OrderRenderer<'a> {
+    app: &'a App,
+    showing: PerformanceDetails,
+    map: std::sync::Arc<HallMap>,
+}
+
+impl<'a> OrderRenderer<'a> {
+    pub(crate) fn for_performance(app: &'a App, performance: PerformanceId) -> Result<Self, Problem> {
+        // A performance that has orders is never removed from the catalog.
+        let showing = app
+            .selling
+            .performance_details_or_draft(performance)
+            .ok_or_else(|| Problem::not_found("performance"))?;
+        let map = app.selling.seat_map(&showing.performance)?;
+        Ok(Self { app, showing, map })
+    }
+
+    /// Renders the order for the caller. Set `with_token` only for the guest who has just placed it.
+    pub(crate) fn render_order(
+        &self,
+        proved: &OrderWithReceipt,
+        asker: &CallerCredentials,
+        with_token: bool,
+    ) -> OrderBody {
+        let OrderWithReceipt { order, receipt } = proved;
+        let money = |amount| MoneyBody::new(amount, order.currency);
+        let PerformanceDetails { performance, event, venue, zone, .. } = &self.showing;
+        let starts_at_ms = performance.schedule.starts_at_ms;
+        let standing = self.app.selling.order_role(order, asker);
+        let is_for_seller = standing.is_some_and(OrderRole::may_act_for_seller);
+        // The index fits in a `u8`, because an order has at most 200 tickets.
+        let tickets =
+            (0..).zip(&order.tickets).map(|(index, ticket)| self.render_ticket(order, index, ticket, asker));
+        OrderBody {
+            id: order.id,
+            number: BookingNumber::from(order.id).to_string(),
+            token: with_token.then(|| guest_tokens::encode(order.secret)),
+            status: order_status_name(order.status),
+            performance_id: order.performance,
+            event_id: order.event,
+            event_title: event.facts.title.clone(),
+            venue_name: venue.facts.name.clone(),
+            starts_at: format_timestamp(starts_at_ms),
+            local_starts_at: format_local_time(starts_at_ms, zone),
+            placed_at: format_timestamp(order.placed_at_ms),
+            total: money(order.total),
+            seller: Some(order.choice.seller.clone()).filter(|seller| !seller.is_empty()),
+            payment: render_payment(&order.payment),
+            tickets: tickets.collect(),
+            refunds: render_refunds(order, is_for_seller),
+            remarks: if is_for_seller { render_remarks(order) } else { Vec::new() },
+            refund_policy: render_refund_policy(order.refund_policy),
+            cancel_until: format_timestamp(order.cancel_until_ms),
+            refund_if_cancelled_now: money(refund_if_cancelled(order, self.app.now_ms())),
+            receipt: receipt.as_ref().map(|link| JournalReceiptBody {
+                index: link.index,
+                chain: data_encoding::HEXLOWER.encode(&link.hash),
+            }),
+        }
+    }
+
+    /// Renders one ticket for the caller.
+    pub(crate) fn render_ticket(
+        &self,
+        order: &Order,
+        index: u8,
+        ticket: &Ticket,
+        asker: &CallerCredentials,
+    ) -> TicketBody {
+        let place = &ticket.place;
+        let performance = &self.showing.performance;
+        let (mut section, mut row, mut number, mut area) = (String::new(), None, None, None);
+        match place.place {
+            SeatOrArea::Seat(seat) => {
+                if let Some(label) = self.map.seat(seat) {
+                    label.section.clone_into(&mut section);
+                    row = Some(label.row.to_owned());
+                    number = Some(label.number.to_owned());
+                }
+            }
+            SeatOrArea::Area(index) => {
+                if let Some((known, of_section)) = self.map.area(index) {
+                    of_section.clone_into(&mut section);
+                    area = Some(known.name.clone());
+                }
+            }
+        }
+        let concession = performance.sale.concessions.get(usize::from(place.concession));
+        let hand = self.app.selling.ticket_role(order, index, asker);
+        TicketBody {
+            id: order.id.ticket(index),
+            status: if ticket.status == TicketStatus::Valid && order.is_blocked() {
+                "blocked"
+            } else {
+                ticket_status_name(ticket.status)
+            },
+            section,
+            row,
+            number,
+            area,
+            price_category: self.map.category(place.category).to_owned(),
+            concession: concession.cloned().unwrap_or_default(),
+            price: MoneyBody::new(place.price, order.currency),
+            code: self.app.selling.ticket_code(order, index, performance, asker),
+            given_by: ticket.gift.as_ref().map(|gift| gift.from.name.clone()),
+            holder: ticket.gift.as_ref().map(|gift| TicketHolderBody {
+                name: gift.holder.name.clone(),
+                email: hand
+                    .is_some_and(TicketRole::may_see_email_addresses)
+                    .then(|| gift.holder.email.clone()),
+            }),
+            offer: hand.and_then(|hand| render_pending_transfer(order, index, ticket, hand)),
+        }
+    }
+
+    pub(crate) const fn showing(&self) -> &PerformanceDetails {
+        &self.showing
+    }
+}
+
+/// Renders the parts of a pending transfer that the caller may see. Once the buyer has transferred a ticket,
+/// the buyer cannot see transfers by its new holder.
+fn render_pending_transfer(
+    order: &Order,
+    index: u8,
+    ticket: &Ticket,
+    hand: TicketRole,
+) -> Option<PendingTransferBody> {
+    let to = ticket.offered.as_ref().filter(|_to| hand != TicketRole::Of(OrderRole::Buyer))?;
+    let token =
+        transfer_token(order, index).filter(|_token| hand == TicketRole::Holder).map(guest_tokens::encode);
+    Some(PendingTransferBody {
+        name: to.name.clone(),
+        email: hand.may_see_email_addresses().then(|| to.email.clone()),
+        link: token.as_ref().map(|token| ticket_link(order.id.ticket(index), token)),
+        token,
+    })
+}
+
+/// Returns the path of a ticket's page, including its access token.
+pub fn ticket_link(id: TicketId, token: &str) -> String {
+    format!("/tickets/{id}?key={token}")
+}
+
+/// Returns the API name of an order status.
+pub const fn order_status_name(status: OrderStatus) -> &'static str {
+    match status {
+        OrderStatus::AwaitingPayment => "awaiting_payment",
+        OrderStatus::Lapsed => "lapsed",
+        OrderStatus::Booked => "booked",
+        OrderStatus::Declined => "declined",
+        OrderStatus::Unfulfilled => "unfulfilled",
+        OrderStatus::Cancelled => "cancelled",
+    }
+}
+
+/// Returns the API name of a ticket status.
+pub const fn ticket_status_name(status: TicketStatus) -> &'static str {
+    match status {
+        TicketStatus::Pending => "pending",
+        TicketStatus::Valid => "valid",
+        TicketStatus::Cancelled => "cancelled",
+    }
+}
+
+fn render_payment(status: &PaymentStatus) -> PaymentBody {
+    let simple = |status| PaymentBody { status, url: None, code: None, message: None };
+    match status {
+        PaymentStatus::Free => simple("free"),
+        PaymentStatus::Pending => simple("pending"),
+        PaymentStatus::ActionRequired { url } => {
+            PaymentBody { url: Some(url.clone()), ..simple("action_required") }
+        }
+        PaymentStatus::Captured { .. } => simple("captured"),
+        PaymentStatus::Declined { code, message } => {
+            PaymentBody { code: Some(code.clone()), message: Some(message.clone()), ..simple("declined") }
+        }
+    }
+}
+
+fn render_refunds(order: &Order, is_for_seller: bool) -> Vec<RefundBody> {
+    let refunds = (0..).zip(&order.refunds).map(|(id, refund)| RefundBody {
+        id,
+        amount: MoneyBody::new(refund.amount, order.currency),
+        reason: refund.reason.clone(),
+        status: match refund.status {
+            RefundStatus::Requested => "requested",
+            RefundStatus::Settled => "settled",
+            RefundStatus::Failed { .. } => "failed",
+            RefundStatus::AtGateway { act, .. } => match act {
+                GatewayRefundState::Refunded => "settled",
+                GatewayRefundState::RefundFailed => "failed",
+                GatewayRefundState::Disputed => "disputed",
+                GatewayRefundState::DisputeWon => "dispute_won",
+                GatewayRefundState::DisputeLost => "dispute_lost",
+            },
+        },
+        requested_at: format_timestamp(refund.requested_at_ms),
+        by: refund.by.filter(|_by| is_for_seller),
+    });
+    refunds.collect()
+}
+
+fn render_remarks(order: &Order) -> Vec<OrderRemarkBody> {
+    let remarks = order.remarks().map(|(at_ms, remark)| OrderRemarkBody {
+        what: match remark.deed {
+            OrderAction::Cancelled { .. } => "cancelled",
+            OrderAction::BuyerChanged { .. } => "buyer_changed",
+        },
+        reason: remark.reason.clone(),
+        at: format_timestamp(at_ms),
+        by: remark.by,
+    });
+    remarks.collect()
+}
+
+fn render_refund_policy(policy: RefundPolicy) -> RefundPolicyBody {
+    RefundPolicyBody {
+        until_hours_before: divide_to_json_number(policy.until_ms_before, 3_600_000),
+        share_percent: divide_to_json_number(u64::from(policy.share_basis_points), 100),
+    }
+}
+
+/// Divides, returning an integer if the result is exact.
+fn divide_to_json_number(number: u64, by: u64) -> Number {
+    let exact = || number.is_multiple_of(by).then(|| Number::from(number / by));
+    exact().or_else(|| Number::from_f64(number as f64 / by as f64)).unwrap_or_else(|| Number::from(0))
+}

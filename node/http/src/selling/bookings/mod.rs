@@ -1,0 +1,485 @@
+//! Booking routes: orders, payment, cancellation and refunds.
+
+pub mod body;
+pub mod buyer_change;
+
+use std::time::Duration;
+
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use body::OrderBody;
+pub use body::{OrderRenderer, TicketBody, ticket_link};
+use marquee_ledger::command::{CancellingParty, HoldRequest, OrderRequest, PaymentChoice};
+use marquee_ledger::order::Buyer;
+use marquee_ledger::{EventId, HoldId, OrderId, PerformanceId, TicketId};
+use marquee_services::selling::orders::OrderWithReceipt;
+use marquee_services::selling::permissions::{CallerCredentials, OrderRole};
+use marquee_state::accounts::EmailAddress;
+use marquee_state::accounts::email::NotAnEmailAddress;
+use marquee_state::sanitize::strip_invisible;
+use marquee_texts::{Language, Texts};
+use serde::Deserialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::extract::{
+    Caller, ClientIp, Id, IdempotencyKey, Json, PagedList, Pagination, PreferHeader, Query, StorefrontUrl,
+};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::selling::selection::{
+    AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
+};
+use crate::selling::ticket_pdf::{self, PaperSizeQuery};
+use crate::{App, kinds, routes, selling::guest_tokens};
+
+/// Default time that a response waits for the payment. The `PreferHeader` header overrides it.
+const DEFAULT_PAYMENT_WAIT: Duration = Duration::from_secs(5);
+const MAX_PAYMENT_WAIT: Duration = Duration::from_secs(30);
+/// Maximum length of a payment method token.
+pub const PAYMENT_METHOD_BYTES_MAX: usize = 200;
+/// Maximum length of the name on a ticket.
+pub(crate) const NAME_CHARS_MAX: usize = 200;
+/// Maximum length of a reason shown to the buyer.
+pub(crate) const REASON_CHARS_MAX: usize = 500;
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::BOOKINGS, routes!(book_hold))
+        .api_route(&routes::EVENT_BOOKINGS, routes!(hold_and_book))
+        .api_route(&routes::MY_BOOKINGS, routes!(list_my_bookings))
+        .api_route(&routes::BOOKING, routes!(read_booking))
+        .api_route(&routes::BOOKING_PATCH, routes!(buyer_change::patch_buyer))
+        .api_route(&routes::BOOKING_TICKETS, routes!(download_tickets_pdf))
+        .api_route(&routes::BOOKING_CANCELLATION, routes!(cancel_booking))
+        .api_route(&routes::BOOKING_REFUNDS, routes!(refund_booking))
+}
+
+/// A hold to book, with payment details.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = Booking)]
+struct BookHoldForm {
+    /// The hold.
+    #[schema(value_type = String, example = "hld_01kc0000000000000000000000")]
+    hold_id: HoldId,
+    /// The hold's token. Omit it if you send `X-Hold-Token` or your account placed the hold.
+    hold_token: Option<String>,
+    /// The payment method.
+    payment: PaymentMethodForm,
+    /// E-mail address for the tickets. Required for guests; defaults to the account's.
+    #[schema(example = "ada@example.com")]
+    email: Option<String>,
+    /// The name on the tickets.
+    name: Option<String>,
+}
+
+/// Seats to buy in one step, with payment details.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = Purchase)]
+struct DirectPurchaseForm {
+    /// A performance of the event.
+    #[schema(value_type = String)]
+    performance_id: PerformanceId,
+    /// Specific seats, all or none.
+    #[schema(value_type = Option<Vec<SeatRequestSchema>>)]
+    seats: Option<Vec<SeatRequest>>,
+    /// Alternatively, the best available adjacent seats.
+    best_available: Option<BestAvailableRequest>,
+    /// Alternatively, general-admission tickets.
+    areas: Option<Vec<AreaTicketsRequest>>,
+    /// The payment method.
+    payment: PaymentMethodForm,
+    /// E-mail address for the tickets. Required for guests; defaults to the account's.
+    email: Option<String>,
+    /// The name on the tickets.
+    name: Option<String>,
+}
+
+/// The payment method of an order.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = PaymentWish)]
+struct PaymentMethodForm {
+    /// The gateway's payment method token, never card data.
+    /// The sandbox accepts test tokens such as `card_ok`. With `hosted`, the buyer pays on the gateway's
+    /// page, whose `url` is returned with the order.
+    #[schema(example = "card_ok")]
+    method: String,
+    /// Name of the gateway. If given, it must be the node's configured gateway.
+    gateway: Option<String>,
+}
+
+/// Tickets to cancel.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = Cancellation)]
+struct CancelTicketsForm {
+    /// Ticket ids. Defaults to all valid tickets.
+    #[schema(value_type = Option<Vec<String>>)]
+    tickets: Option<Vec<TicketId>>,
+    /// The reason shown to the buyer.
+    reason: Option<String>,
+}
+
+/// A refund to issue.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = RefundWish)]
+struct RefundForm {
+    /// Amount in minor units. Defaults to the whole refundable amount.
+    amount: Option<i64>,
+    /// The reason shown to the buyer.
+    reason: String,
+}
+
+/// Book a hold
+///
+/// Places an order for the held seats and waits for the payment: five seconds by default, or up to thirty
+/// with `Prefer: wait=SECONDS`. Returns the order in its current state; poll it while the payment is pending.
+/// If the payment is `action_required`, redirect the buyer to its `url`. After a declined payment the hold is
+/// unchanged and can be booked again.
+#[utoipa::path(
+    post, operation_id = "order", path = routes::BOOKINGS.path, tag = "selling",
+    params(
+        ("x-hold-token" = Option<String>, Header, description = "The hold's token"),
+        ("prefer" = Option<String>, Header, description = "`wait=SECONDS`: how long to wait for the payment"),
+    ),
+    request_body = BookHoldForm,
+    responses((status = 201, description = "The order", body = OrderBody)),
+)]
+async fn book_hold(
+    State(app): State<App>,
+    caller: Caller,
+    prefer: PreferHeader,
+    headers: HeaderMap,
+    storefront: StorefrontUrl,
+    idempotency: IdempotencyKey,
+    Json(body): Json<BookHoldForm>,
+) -> Result<Response, Problem> {
+    let token = match &body.hold_token {
+        // A malformed token is treated like a token that matches no hold.
+        Some(text) => Some(guest_tokens::decode(text).ok_or_else(Problem::hold_expired)?),
+        None => guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN),
+    };
+    let payment = validate_payment_method(&app, body.payment, &storefront)?;
+    let language = buyer_language(&app, &headers);
+    let buyer = Buyer { language, ..resolve_buyer(&app, &caller, body.email.as_deref(), body.name).await? };
+    let secret = crate::selling::holds::resolve_hold_secret(&app, body.hold_id, &caller, token)?;
+    let request = OrderRequest { hold: body.hold_id, secret, buyer, payment };
+    let id = app.selling.place_order(idempotency.key(), request).await?;
+    await_payment_and_respond(&app, id, &caller, prefer).await
+}
+
+/// Hold and book in one step
+///
+/// Equivalent to placing a hold and booking it. If either step is rejected, nothing changes.
+#[utoipa::path(
+    post, operation_id = "buy", path = routes::EVENT_BOOKINGS.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The event"),
+        ("prefer" = Option<String>, Header, description = "`wait=SECONDS`: how long to wait for the payment"),
+    ),
+    request_body = DirectPurchaseForm,
+    responses((status = 201, description = "The order", body = OrderBody)),
+)]
+async fn hold_and_book(
+    State(app): State<App>,
+    Id(event): Id<EventId>,
+    (caller, ClientIp(address), headers): (Caller, ClientIp, HeaderMap),
+    prefer: PreferHeader,
+    storefront: StorefrontUrl,
+    idempotency: IdempotencyKey,
+    Json(body): Json<DirectPurchaseForm>,
+) -> Result<Response, Problem> {
+    let shop = SeatResolver::for_published(&app, body.performance_id)?;
+    if shop.performance.event != event {
+        return Err(Problem::not_found("performance"));
+    }
+    let DirectPurchaseForm { seats, best_available, areas, payment, email, name, .. } = body;
+    let payment = validate_payment_method(&app, payment, &storefront)?;
+    let language = buyer_language(&app, &headers);
+    let buyer = Buyer { language, ..resolve_buyer(&app, &caller, email.as_deref(), name).await? };
+    let secret = guest_tokens::new_secret(&idempotency);
+    let hold = HoldRequest {
+        performance: shop.performance.id,
+        holder: caller.hold_owner(secret),
+        selection: shop.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?,
+        secret,
+    };
+    let from = app.limits.buyer_network(&caller, address);
+    let bought = app.selling.buy(from, idempotency.key(), hold, buyer, payment).await;
+    let id = bought.map_err(|not_done| shop.error_to_problem(not_done))?;
+    await_payment_and_respond(&app, id, &caller, prefer).await
+}
+
+/// Get a booking
+///
+/// For the buyer (signed in, or with a guest's `X-Order-Token`), the event's organizer and support.
+#[utoipa::path(
+    operation_id = "read_booking",
+    get, path = routes::BOOKING.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The order"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+    ),
+    responses((status = 200, description = "The order", body = OrderBody)),
+)]
+async fn read_booking(
+    State(app): State<App>,
+    Id(id): Id<OrderId>,
+    caller: Caller,
+    headers: HeaderMap,
+) -> Result<axum::Json<OrderBody>, Problem> {
+    let asker = guest_tokens::caller_credentials(&caller, &headers);
+    let (proved, _standing) = load_authorized_order(&app, id, &asker)?;
+    Ok(axum::Json(
+        OrderRenderer::for_performance(&app, proved.order.performance)?.render_order(&proved, &asker, false),
+    ))
+}
+
+/// List your bookings
+///
+/// Returns the orders that your account placed, newest first. For tickets transferred to you, see
+/// `GET /v1/accounts/me/tickets`.
+#[utoipa::path(
+    get, operation_id = "list_mine", path = routes::MY_BOOKINGS.path, tag = "selling",
+    params(
+        ("limit" = Option<usize>, Query, description = "Maximum number of items. Defaults to 50"),
+        ("cursor" = Option<String>, Query, description = "The `next` value of the previous page"),
+    ),
+    responses((status = 200, description = "A page of orders", body = PagedList<OrderBody>)),
+)]
+async fn list_my_bookings(
+    State(app): State<App>,
+    caller: Caller,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<OrderBody>>, Problem> {
+    let signed = caller.account()?;
+    let asker = CallerCredentials::from_claims(signed);
+    let before = page.decode_cursor::<OrderId>()?;
+    // Fetch one extra item to find out whether there is another page.
+    let mut orders = app.selling.orders_bought_by(signed.account, before, page.limit + 1).await?;
+    let has_more = orders.len() > page.limit;
+    orders.truncate(page.limit);
+    let last = orders.last().map(|proved| proved.order.id).filter(|_last| has_more);
+    let show = |proved: &OrderWithReceipt| {
+        Ok(OrderRenderer::for_performance(&app, proved.order.performance)?
+            .render_order(proved, &asker, false))
+    };
+    let items = orders.iter().map(show).collect::<Result<_, Problem>>()?;
+    Ok(axum::Json(PagedList::new(items, last)))
+}
+
+/// Cancel tickets
+///
+/// Cancels the listed tickets, or all valid ones. A buyer can cancel until `cancel_until` and is refunded
+/// under the policy agreed at purchase. The event's organizer and support can cancel at any time, with a full
+/// refund.
+#[utoipa::path(
+    operation_id = "cancel_booking",
+    post, path = routes::BOOKING_CANCELLATION.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The order"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+    ),
+    request_body = CancelTicketsForm,
+    responses((status = 200, description = "The updated order", body = OrderBody)),
+)]
+async fn cancel_booking(
+    State(app): State<App>,
+    Id(id): Id<OrderId>,
+    caller: Caller,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
+    Json(body): Json<CancelTicketsForm>,
+) -> Result<axum::Json<OrderBody>, Problem> {
+    let asker = guest_tokens::caller_credentials(&caller, &headers);
+    let (_order, standing) = load_authorized_order(&app, id, &asker)?;
+    let tickets = match body.tickets {
+        // The ledger treats an empty list as all tickets.
+        Some(none) if none.is_empty() => {
+            return Err(Problem::new(kinds::EMPTY_SELECTION)
+                .with_field_error("/tickets", "select at least one ticket"));
+        }
+        named => named.unwrap_or_default(),
+    };
+    let ground = if standing.may_act_for_seller() { CancellingParty::Seller } else { CancellingParty::Buyer };
+    let reason = validate_line(&body.reason.unwrap_or_default(), "/reason", REASON_CHARS_MAX)?;
+    let by = caller.account_id().filter(|_by| standing.may_act_for_seller());
+    app.selling.cancel_tickets(idempotency.key(), id, tickets, ground, reason, by).await?;
+    order_response(&app, id, &asker)
+}
+
+/// Refund a booking
+///
+/// For the event's organizer and support. The tickets stay valid.
+#[utoipa::path(
+    post, operation_id = "refund", path = routes::BOOKING_REFUNDS.path, tag = "organizing",
+    params(("id" = String, Path, description = "The order")),
+    request_body = RefundForm,
+    responses((status = 200, description = "The updated order", body = OrderBody)),
+)]
+async fn refund_booking(
+    State(app): State<App>,
+    Id(id): Id<OrderId>,
+    caller: Caller,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
+    Json(body): Json<RefundForm>,
+) -> Result<axum::Json<OrderBody>, Problem> {
+    let asker = guest_tokens::caller_credentials(&caller, &headers);
+    let (_order, standing) = load_authorized_order(&app, id, &asker)?;
+    if !standing.may_act_for_seller() {
+        tracing::info!(order = %id, account = ?caller.account_id(), "refund rejected: the caller is not the organizer or support");
+        return Err(Problem::forbidden("only the event's organizer and support can issue refunds"));
+    }
+    let reason = validate_line(&body.reason, "/reason", REASON_CHARS_MAX)?;
+    app.selling.refund(idempotency.key(), id, body.amount, reason, caller.account_id()).await?;
+    order_response(&app, id, &asker)
+}
+
+/// Download a booking's tickets as PDF
+///
+/// Available to everyone who can read the booking. The PDF contains only valid tickets that the caller holds,
+/// so transferred tickets and pending transfers are left out. It uses the first supported language in
+/// `Accept-Language`.
+#[utoipa::path(
+    get, operation_id = "tickets_pdf", path = routes::BOOKING_TICKETS.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The order"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        PaperSizeQuery,
+    ),
+    responses((status = 200, description = "The tickets", content_type = "application/pdf")),
+)]
+async fn download_tickets_pdf(
+    State(app): State<App>,
+    Id(id): Id<OrderId>,
+    caller: Caller,
+    headers: HeaderMap,
+    Query(query): Query<PaperSizeQuery>,
+) -> Result<Response, Problem> {
+    let asker = guest_tokens::caller_credentials(&caller, &headers);
+    let (proved, _standing) = load_authorized_order(&app, id, &asker)?;
+    let texts = Texts::for_language(Language::negotiate(&headers, None));
+    ticket_pdf::tickets_pdf_response(&app, &proved.order, None, &asker, &query, texts).await
+}
+
+/// Loads an order and the caller's role in it, such as buyer or seller. An order that the caller may not read
+/// is reported as not found.
+pub(crate) fn load_authorized_order(
+    app: &App,
+    id: OrderId,
+    asker: &CallerCredentials,
+) -> Result<(OrderWithReceipt, OrderRole), Problem> {
+    let unknown = || Problem::not_found("order");
+    let proved = app.selling.order_with_receipt(id)?.ok_or_else(unknown)?;
+    let Some(standing) = app.selling.order_role(&proved.order, asker) else {
+        tracing::info!(order = %id, account = ?asker.account.map(|known| known.0), "order access denied: the order does not belong to the caller");
+        return Err(unknown());
+    };
+    Ok((proved, standing))
+}
+
+/// Validates a single-line text, such as a name or a reason, and removes invisible characters.
+pub(crate) fn validate_line(text: &str, pointer: &str, chars_max: usize) -> Result<String, Problem> {
+    let text = strip_invisible(text);
+    let is_fit = text.chars().take(chars_max + 1).count() <= chars_max && !text.contains('\n');
+    let words = || format!("at most {chars_max} characters, in one line");
+    if is_fit { Ok(text) } else { Err(Problem::invalid(pointer, &words())) }
+}
+
+/// Validates the e-mail address and name of a ticket holder.
+pub(crate) fn validate_contact(email: &str, name: Option<String>) -> Result<Buyer, Problem> {
+    let email: EmailAddress =
+        email.parse().map_err(|wrong: NotAnEmailAddress| Problem::invalid("/email", &wrong.to_string()))?;
+    let name = validate_line(&name.unwrap_or_default(), "/name", NAME_CHARS_MAX)?;
+    Ok(Buyer {
+        account: None,
+        email: email.as_str().to_owned(),
+        name: name.trim().to_owned(),
+        language: String::new(),
+    })
+}
+
+/// Waits for the payment to settle or the wait to time out, then returns the 201 response for the order.
+async fn await_payment_and_respond(
+    app: &App,
+    id: OrderId,
+    caller: &Caller,
+    prefer: PreferHeader,
+) -> Result<Response, Problem> {
+    let longest = MAX_PAYMENT_WAIT.min(app.settings.limits.request_timeout / 2);
+    let settled = app.selling.await_payment(id, prefer.wait_duration(DEFAULT_PAYMENT_WAIT, longest)).await?;
+    let proved = settled.ok_or_else(|| Problem::not_found("order"))?;
+    let is_guest = caller.account_id().is_none();
+    let asker = match caller {
+        Caller::Account(signed) => CallerCredentials::from_claims(signed),
+        Caller::Guest(_) => {
+            CallerCredentials { account: None, token: Some(proved.order.secret), ticket_token: None }
+        }
+    };
+    let body = OrderRenderer::for_performance(app, proved.order.performance)?
+        .render_order(&proved, &asker, is_guest);
+    let location = format!("/v1/bookings/{id}");
+    Ok((StatusCode::CREATED, [(header::LOCATION, location)], axum::Json(body)).into_response())
+}
+
+fn order_response(
+    app: &App,
+    id: OrderId,
+    asker: &CallerCredentials,
+) -> Result<axum::Json<OrderBody>, Problem> {
+    let proved = app.selling.order_with_receipt(id)?.ok_or_else(|| Problem::not_found("order"))?;
+    Ok(axum::Json(
+        OrderRenderer::for_performance(app, proved.order.performance)?.render_order(&proved, asker, false),
+    ))
+}
+
+fn validate_payment_method(
+    app: &App,
+    wish: PaymentMethodForm,
+    at: &StorefrontUrl,
+) -> Result<PaymentChoice, Problem> {
+    let gateway = app.selling.gateway_name();
+    if wish.gateway.is_some_and(|wanted| wanted != gateway) {
+        return Err(Problem::new(kinds::PAYMENT_METHOD_UNKNOWN)
+            .with_field_error("/payment/gateway", format!("this node uses the payment gateway {gateway}"))
+            .with_extension("gateways", vec![gateway]));
+    }
+    let is_plain = wish.method.bytes().all(|byte| byte.is_ascii_graphic());
+    if wish.method.is_empty() || wish.method.len() > PAYMENT_METHOD_BYTES_MAX || !is_plain {
+        return Err(Problem::invalid(
+            "/payment/method",
+            &format!(
+                "must be the gateway's payment method token: up to {PAYMENT_METHOD_BYTES_MAX} visible ASCII characters"
+            ),
+        ));
+    }
+    let (gateway, seller) = (gateway.to_owned(), app.selling.seller_name());
+    Ok(PaymentChoice { gateway, method: wish.method, return_url: at.bookings_url(), seller })
+}
+
+/// Returns the language for the buyer's e-mails.
+pub(crate) fn buyer_language(app: &App, headers: &HeaderMap) -> String {
+    app.selling.order_language(Language::negotiate(headers, None).tag())
+}
+
+/// Returns the name and e-mail address of the person who buys or accepts a ticket, from the request or else
+/// from the caller's account.
+pub(crate) async fn resolve_buyer(
+    app: &App,
+    caller: &Caller,
+    email: Option<&str>,
+    name: Option<String>,
+) -> Result<Buyer, Problem> {
+    let name = name.map(|name| validate_line(&name, "/name", NAME_CHARS_MAX)).transpose()?;
+    match (email, caller.account_id()) {
+        (Some(email), account) => Ok(Buyer { account, ..validate_contact(email, name)? }),
+        (None, Some(account)) => Ok(app.selling.default_buyer(account, name).await?),
+        (None, None) => Err(Problem::invalid("/email", "guests need an e-mail address for their tickets")),
+    }
+}

@@ -1,0 +1,315 @@
+//! Holds: seats reserved for a limited time while a buyer checks out.
+
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::IntoResponse;
+use marquee_ledger::command::{HoldRequest, PlacedHold, PricedSeat, SeatOrArea, Secret};
+use marquee_ledger::{Currency, Hold, HoldId, OrderId, PerformanceId};
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::api::references::MoneyBody;
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::selling::selection::{SeatResolver, SeatSelectionBody};
+use crate::{App, kinds, routes, selling::guest_tokens};
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::PERFORMANCE_HOLDS, routes!(create_hold))
+        .api_route(&routes::HOLD, routes!(read_hold))
+        .api_route(&routes::HOLD_DELETE, routes!(release_hold))
+        .api_route(&routes::HOLD_EXTENSION, routes!(extend_hold))
+}
+
+/// A hold.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Hold)]
+struct HoldBody<'a> {
+    /// Unique id of the hold.
+    #[schema(value_type = String, example = "hld_01kc0000000000000000000000")]
+    id: HoldId,
+    /// Access token for the hold. Store it for later requests.
+    token: String,
+    /// The performance.
+    #[schema(value_type = String)]
+    performance_id: PerformanceId,
+    /// The held numbered seats.
+    seats: Vec<HeldSeatBody<'a>>,
+    /// The held general-admission tickets, one entry each.
+    areas: Vec<HeldAreaBody<'a>>,
+    /// Expiry time.
+    expires_at: String,
+    /// Total price.
+    total: MoneyBody,
+    /// The order placed for this hold, while its payment is pending.
+    #[schema(value_type = Option<String>)]
+    order_id: Option<OrderId>,
+}
+
+/// A held seat.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = HeldSeat)]
+struct HeldSeatBody<'a> {
+    /// The seat.
+    id: String,
+    /// The section's name.
+    section: &'a str,
+    /// The row.
+    row: &'a str,
+    /// The seat's number.
+    number: &'a str,
+    /// The price category's key.
+    price_category: &'a str,
+    /// The concession's key.
+    concession: &'a str,
+    /// Price of the seat.
+    price: MoneyBody,
+}
+
+/// A held general-admission ticket.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = HeldArea)]
+struct HeldAreaBody<'a> {
+    /// The area.
+    area: String,
+    /// The area's name.
+    name: &'a str,
+    /// The concession's key.
+    concession: &'a str,
+    /// Price of the ticket.
+    price: MoneyBody,
+}
+
+/// The result of extending a hold.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = HoldExtension)]
+struct HoldExtensionBody {
+    /// The new expiry time.
+    expires_at: String,
+}
+
+/// Hold seats
+///
+/// Reserves seats or general-admission tickets for a few minutes, all or none. Use the returned token, or the
+/// account that placed the hold, to book, extend or release it. One IP address can hold only part of a hall
+/// without paying.
+#[utoipa::path(
+    post, operation_id = "hold", path = routes::PERFORMANCE_HOLDS.path, tag = "selling",
+    params(("id" = String, Path, description = "The performance")),
+    request_body = SeatSelectionBody,
+    responses((status = 201, description = "The seats are held", body = HoldBody<'_>)),
+)]
+async fn create_hold(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    caller: Caller,
+    ClientIp(address): ClientIp,
+    idempotency: IdempotencyKey,
+    Json(body): Json<SeatSelectionBody>,
+) -> Result<impl IntoResponse, Problem> {
+    let shop = SeatResolver::for_published(&app, id)?;
+    let secret = guest_tokens::new_secret(&idempotency);
+    let request = HoldRequest {
+        performance: id,
+        holder: caller.hold_owner(secret),
+        selection: shop.resolve_selection(&body)?,
+        secret,
+    };
+    let from = app.limits.buyer_network(&caller, address);
+    let held = app.selling.place_hold(from, idempotency.key(), request).await;
+    let held = held.map_err(|not_done| shop.error_to_problem(not_done))?;
+    let location = format!("/v1/holds/{}", held.hold);
+    let body = shop.render_new_hold(&held, secret);
+    // Serialize here, because the body borrows the seat labels.
+    Ok((StatusCode::CREATED, [(header::LOCATION, location)], axum::Json(body).into_response()))
+}
+
+/// Get a hold
+///
+/// Requires the hold's token in the `X-Hold-Token` header, or the account that placed the hold.
+#[utoipa::path(
+    operation_id = "read_hold",
+    get, path = routes::HOLD.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The hold"),
+        ("x-hold-token" = Option<String>, Header, description = "The hold's token"),
+    ),
+    responses((status = 200, description = "The hold", body = HoldBody<'_>)),
+)]
+async fn read_hold(
+    State(app): State<App>,
+    Id(id): Id<HoldId>,
+    caller: Caller,
+    headers: HeaderMap,
+) -> Result<impl IntoResponse, Problem> {
+    let hold = load_authorized_hold(
+        &app,
+        id,
+        &caller,
+        guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN),
+    )?;
+    let shop = SeatResolver::for_published(&app, hold.performance)?;
+    Ok(axum::Json(shop.render_hold(id, &hold)).into_response())
+}
+
+/// Release a hold
+///
+/// The seats become available immediately. Requires the hold's token in the `X-Hold-Token` header, or the
+/// account that placed the hold.
+#[utoipa::path(
+    delete, operation_id = "release", path = routes::HOLD_DELETE.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The hold"),
+        ("x-hold-token" = Option<String>, Header, description = "The hold's token"),
+    ),
+    responses((status = 204, description = "The hold was released")),
+)]
+async fn release_hold(
+    State(app): State<App>,
+    Id(id): Id<HoldId>,
+    caller: Caller,
+    idempotency: IdempotencyKey,
+    headers: HeaderMap,
+) -> Result<StatusCode, Problem> {
+    let secret = resolve_hold_secret(
+        &app,
+        id,
+        &caller,
+        guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN),
+    )?;
+    app.selling.release_hold(idempotency.key(), id, secret).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Extend a hold
+///
+/// A hold can be extended once, and only before it is booked. Requires the hold's token in the `X-Hold-Token`
+/// header, or the account that placed the hold.
+#[utoipa::path(
+    post, operation_id = "extend", path = routes::HOLD_EXTENSION.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The hold"),
+        ("x-hold-token" = Option<String>, Header, description = "The hold's token"),
+    ),
+    responses((status = 200, description = "The hold was extended", body = HoldExtensionBody)),
+)]
+async fn extend_hold(
+    State(app): State<App>,
+    Id(id): Id<HoldId>,
+    caller: Caller,
+    idempotency: IdempotencyKey,
+    headers: HeaderMap,
+) -> Result<axum::Json<HoldExtensionBody>, Problem> {
+    let secret = resolve_hold_secret(
+        &app,
+        id,
+        &caller,
+        guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN),
+    )?;
+    let expires_at_ms = app.selling.extend_hold(idempotency.key(), id, secret).await?;
+    Ok(axum::Json(HoldExtensionBody { expires_at: format_timestamp(expires_at_ms) }))
+}
+
+/// Loads a hold if the caller has its token or placed it.
+fn load_authorized_hold(
+    app: &App,
+    id: HoldId,
+    caller: &Caller,
+    token: Option<Secret>,
+) -> Result<Hold, Problem> {
+    let account = caller.account_id();
+    if token.is_none() && account.is_none() {
+        return Err(Problem::new(kinds::HOLD_TOKEN_NEEDED));
+    }
+    Ok(app.selling.authorized_hold(id, token, account, app.now_ms())?)
+}
+
+/// Returns the secret that authorizes a command on the hold: the token that the caller sent, which the ledger
+/// verifies, or else the stored secret if the caller's account placed the hold.
+pub(crate) fn resolve_hold_secret(
+    app: &App,
+    id: HoldId,
+    caller: &Caller,
+    token: Option<Secret>,
+) -> Result<Secret, Problem> {
+    if let Some(secret) = token {
+        return Ok(secret);
+    }
+    let Some(account) = caller.account_id() else { return Err(Problem::new(kinds::HOLD_TOKEN_NEEDED)) };
+    // If this request is a retry, the hold may no longer exist. Send a random secret in that case: the ledger
+    // recognizes a retry by its idempotency key, and rejects any other request.
+    Ok(app.selling.hold_secret(id, account)?.unwrap_or_else(|| Secret(app.random())))
+}
+
+impl SeatResolver {
+    fn render_new_hold(&self, held: &PlacedHold, secret: Secret) -> HoldBody<'_> {
+        let (seats, areas) = self.render_held_seats(&held.places, held.total.currency);
+        HoldBody {
+            id: held.hold,
+            token: guest_tokens::encode(secret),
+            performance_id: self.performance.id,
+            seats,
+            areas,
+            expires_at: format_timestamp(held.expires_at_ms),
+            total: MoneyBody::new(held.total.amount, held.total.currency),
+            order_id: None,
+        }
+    }
+
+    fn render_hold(&self, id: HoldId, hold: &Hold) -> HoldBody<'_> {
+        let currency = self.performance.sale.currency;
+        let (seats, areas) = self.render_held_seats(&hold.places, currency);
+        HoldBody {
+            id,
+            token: guest_tokens::encode(hold.secret),
+            performance_id: hold.performance,
+            seats,
+            areas,
+            expires_at: format_timestamp(hold.expires_at_ms),
+            total: MoneyBody::new(hold.total(), currency),
+            order_id: hold.order,
+        }
+    }
+
+    fn render_held_seats(
+        &self,
+        places: &[PricedSeat],
+        currency: Currency,
+    ) -> (Vec<HeldSeatBody<'_>>, Vec<HeldAreaBody<'_>>) {
+        let (mut seats, mut areas) = (Vec::with_capacity(places.len()), Vec::new());
+        let tag = self.map.id_prefix();
+        for priced in places {
+            let price = MoneyBody::new(priced.price, currency);
+            let concession = self.concession_key(priced.concession);
+            match priced.place {
+                SeatOrArea::Seat(index) => {
+                    let label = self.map.seat(index);
+                    seats.push(HeldSeatBody {
+                        id: tag.seat_id(index).to_string(),
+                        section: label.map_or("", |label| label.section),
+                        row: label.map_or("", |label| label.row),
+                        number: label.map_or("", |label| label.number),
+                        price_category: self.map.category(priced.category),
+                        concession,
+                        price,
+                    });
+                }
+                SeatOrArea::Area(index) => areas.push(HeldAreaBody {
+                    area: tag.area_id(index).to_string(),
+                    name: self.map.area(index).map_or("", |(area, _section)| &area.name),
+                    concession,
+                    price,
+                }),
+            }
+        }
+        (seats, areas)
+    }
+
+    fn concession_key(&self, index: u8) -> &str {
+        self.performance.sale.concessions.get(usize::from(index)).map_or("", String::as_str)
+    }
+}

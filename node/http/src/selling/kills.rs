@@ -1,0 +1,157 @@
+//! Kills: taking seats off sale and putting them back on sale.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use marquee_cluster::replica::Failure;
+use marquee_ledger::layout::SeatIndex;
+use marquee_ledger::{Command, PerformanceId, Request};
+use marquee_services::catalog::REASON_CHARS_MAX;
+use marquee_services::selling::hall::SeatIdPrefix;
+use marquee_state::catalog::entity::Performance;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::api::timestamps::format_timestamp;
+use crate::catalog::organizer_access::catalog_writer;
+use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::{App, kinds, routes};
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::PERFORMANCE_KILLS, routes!(list_killed_seats))
+        .api_route(&routes::PERFORMANCE_KILLS_POST, routes!(kill_seats))
+        .api_route(&routes::PERFORMANCE_KILLS_DELETE, routes!(revive_seats))
+}
+
+/// Seats to take off sale.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = KillForm)]
+pub(crate) struct KillSeatsForm {
+    /// Seat ids from `GET /v1/performances/{id}/seats`.
+    #[schema(example = json!(["k3v9-14"]))]
+    seats: Vec<String>,
+    /// Internal reason; customers do not see it.
+    #[schema(example = "Behind the sound desk.")]
+    reason: String,
+}
+
+/// Seats to put back on sale.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = ReviveForm)]
+pub(crate) struct ReviveSeatsForm {
+    /// Seat ids from `GET /v1/performances/{id}/seats`.
+    seats: Vec<String>,
+}
+
+/// Seats that were taken off sale together.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct KilledSeats {
+    /// Ids of the seats that are still off sale.
+    seats: Vec<String>,
+    /// The organizer's internal reason.
+    reason: String,
+    /// Time at which the seats were taken off sale.
+    at: String,
+}
+
+/// List seats that are off sale
+///
+/// Only the performance's organizer and operators can call this.
+#[utoipa::path(
+    operation_id = "list_kills",
+    get, path = routes::PERFORMANCE_KILLS.path, tag = "organizing",
+    params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 200, description = "All seats that are off sale", body = PagedList<KilledSeats>)),
+)]
+async fn list_killed_seats(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    caller: Caller,
+) -> Result<axum::Json<PagedList<KilledSeats>>, Problem> {
+    let tag = require_performance_owner(&app, &caller, id)?;
+    let snapshot = app.replica.snapshot()?;
+    let killed = snapshot.ledger()?.killed_seats(id).map_err(Failure::from)?;
+    let items = killed.into_iter().map(|killed| KilledSeats {
+        seats: killed.seats.iter().map(|seat| tag.seat_id(*seat).to_string()).collect(),
+        reason: killed.reason,
+        at: format_timestamp(killed.at_ms),
+    });
+    Ok(axum::Json(PagedList::new(items.collect(), None::<()>)))
+}
+
+/// Take seats off sale
+///
+/// The request is atomic: it fails if any of the seats is held or booked.
+#[utoipa::path(
+    post, operation_id = "kill", path = routes::PERFORMANCE_KILLS_POST.path, tag = "organizing", request_body = KillSeatsForm,
+    params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 204, description = "The seats are off sale")),
+)]
+async fn kill_seats(
+    State(app): State<App>,
+    Id(performance): Id<PerformanceId>,
+    caller: Caller,
+    key: IdempotencyKey,
+    Json(form): Json<KillSeatsForm>,
+) -> Result<StatusCode, Problem> {
+    let tag = require_performance_owner(&app, &caller, performance)?;
+    if form.reason.trim().is_empty() || form.reason.chars().count() > REASON_CHARS_MAX {
+        return Err(Problem::invalid("/reason", &format!("must have 1 to {REASON_CHARS_MAX} characters")));
+    }
+    let command =
+        Command::Kill { performance, seats: parse_seat_ids(tag, &form.seats)?, reason: form.reason };
+    submit_command(&app, &key, command).await
+}
+
+/// Put seats back on sale
+#[utoipa::path(
+    delete, operation_id = "revive", path = routes::PERFORMANCE_KILLS_DELETE.path, tag = "organizing", request_body = ReviveSeatsForm,
+    params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 204, description = "The seats are on sale")),
+)]
+async fn revive_seats(
+    State(app): State<App>,
+    Id(performance): Id<PerformanceId>,
+    caller: Caller,
+    key: IdempotencyKey,
+    Json(form): Json<ReviveSeatsForm>,
+) -> Result<StatusCode, Problem> {
+    let tag = require_performance_owner(&app, &caller, performance)?;
+    let command = Command::Revive { performance, seats: parse_seat_ids(tag, &form.seats)? };
+    submit_command(&app, &key, command).await
+}
+
+async fn submit_command(app: &App, key: &IdempotencyKey, command: Command) -> Result<StatusCode, Problem> {
+    app.replica.submit_ledger(Request { key: key.key(), command }).await?.result?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Checks that the caller owns the performance or is an operator, and returns the prefix of its seat ids.
+fn require_performance_owner(app: &App, caller: &Caller, id: PerformanceId) -> Result<SeatIdPrefix, Problem> {
+    let by = catalog_writer(app, caller)?.actor();
+    let index = app.replica.catalog_cache().read();
+    let performance: &Performance =
+        index.performance_or_draft(id).ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))?;
+    if performance.stamp.owner != by.account && !by.operator {
+        return Err(marquee_state::catalog::Refusal::NotYours.into());
+    }
+    Ok(SeatIdPrefix::new(performance.hall, performance.seat_map_version))
+}
+
+/// Parses seat ids into indexes. The ledger checks that the indexes exist in the hall.
+pub(crate) fn parse_seat_ids(tag: SeatIdPrefix, ids: &[String]) -> Result<Vec<SeatIndex>, Problem> {
+    let seat = |(nth, id): (usize, &String)| {
+        let index = id.rsplit_once('-').and_then(|(_tag, index)| index.parse().ok());
+        // Re-encode the index and compare, which rejects ids of another hall or seat map version.
+        index.filter(|index| tag.seat_id(*index).to_string() == *id).ok_or_else(|| {
+            Problem::new(kinds::UNKNOWN_SEAT)
+                .with_field_error(format!("/seats/{nth}"), format!("seat {id} does not exist"))
+        })
+    };
+    ids.iter().enumerate().map(seat).collect()
+}

@@ -1,0 +1,15 @@
+//! Routes for seats, holds, bookings, payments and tickets.
+
+pub mod analytics;
+pub mod bookings;
+pub mod guest_tokens;
+pub(crate) mod holds;
+pub(crate) mod kills;
+pub mod payments;
+pub mod remote_seat_maps;
+pub mod seats;
+pub(crate) mod selection;
+pub mod ticket_pdf;
+pub mod tickets;
+pub mod waitlist;
+pub mod wallets;

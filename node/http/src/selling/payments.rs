@@ -1,0 +1,441 @@
+//! Operator routes for payments: pending payments, reconciliation with the gateway, and wallet domain
+//! registration.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use axum::extract::State;
+use axum::http::{HeaderValue, Uri, header};
+use axum::response::{IntoResponse, Response};
+use futures_util::future::join_all;
+use jiff::{SignedDuration, Timestamp};
+use marquee_cluster::queries::payments::{GatewayCallsQuery, PendingPayment, PendingPaymentsQuery};
+use marquee_ledger::OrderId;
+use marquee_ledger::gateway_calls::GatewayCall;
+use marquee_payments::{EventId, GatewayError};
+use marquee_replication::GroupId;
+use marquee_services::outbox::DiscrepancyKind;
+use marquee_state::accounts::Role;
+use marquee_state::partition::Partition;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::api::references::MoneyBody;
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Caller, IdempotencyKey, Json, Query};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::{App, kinds, routes};
+
+/// Maximum number of payments listed.
+const LISTED_PAYMENTS_MAX: usize = 1_000;
+/// Default minimum age of listed payments.
+const DEFAULT_MIN_AGE_MINUTES: u64 = 0;
+/// Allowed reconciliation period, in days.
+pub(crate) const RECONCILE_DAYS_RANGE: RangeInclusive<usize> = 1..=30;
+const DEFAULT_RECONCILE_DAYS: usize = 7;
+/// Maximum number of domains registered per request.
+const DOMAINS_MAX: usize = 100;
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::PAYMENTS, routes!(list_pending_payments))
+        .api_route(&routes::PAYMENTS_RECONCILIATION, routes!(reconcile_payments))
+        .api_route(&routes::PAYMENTS_DOMAINS, routes!(register_wallet_domains))
+        .route(&routes::APPLE_PAY, serve_apple_pay_file)
+}
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct PendingPaymentsParams {
+    /// Only payments that have been pending for at least this many minutes.
+    minutes: Option<u64>,
+    /// Only this order's payments, together with all its gateway responses.
+    #[param(value_type = Option<String>)]
+    order_id: Option<OrderId>,
+}
+
+/// Payments and refunds that are pending at the gateway.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = OpenPaymentsBody)]
+pub struct PendingPaymentsBody {
+    /// The pending items, oldest first; at most 1,000.
+    pub items: Vec<PendingPaymentBody>,
+    /// Groups whose leader did not respond. Their pending items are not listed.
+    pub unheard: Vec<String>,
+    /// Gateway responses for the requested order, oldest first.
+    /// A payment or refund that succeeded on the first call has no entry.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub calls: Vec<GatewayCallBody>,
+}
+
+/// A gateway's response to a call, or one of its webhook events.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[schema(as = CallBody)]
+pub struct GatewayCallBody {
+    /// Number of the order's refund; null for the payment.
+    pub refund: Option<u16>,
+    /// The gateway's webhook event id; null for a response to a call.
+    #[schema(example = "evt_1")]
+    pub event: Option<String>,
+    /// Time of the first attempt.
+    pub since: String,
+    /// Time of this response.
+    pub at: String,
+    /// Number of attempts up to this response.
+    pub tries: u32,
+    /// Time of the next attempt; null if none is scheduled.
+    pub next_try: Option<String>,
+    /// The gateway's response, or the reason why there was none.
+    #[schema(example = "succeeded")]
+    pub said: String,
+}
+
+/// A payment or refund that is pending at the gateway.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = OpenPaymentBody)]
+pub struct PendingPaymentBody {
+    /// The order.
+    #[schema(value_type = String)]
+    pub order_id: OrderId,
+    /// `payment` or `refund`.
+    #[schema(example = "refund")]
+    pub kind: String,
+    /// Amount of the payment or refund.
+    pub amount: MoneyBody,
+    /// The gateway.
+    pub gateway: String,
+    /// The gateway's payment id, once known.
+    pub intent: Option<String>,
+    /// Time since which the payment or refund has been pending.
+    pub since: String,
+    /// The gateway's latest response. Omitted until the call has been attempted eight times.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last: Option<GatewayCallBody>,
+}
+
+/// List pending payments
+///
+/// Lists payments and refunds that the gateway has not completed. They are retried automatically. If one is
+/// pending for an hour, check it at the gateway.
+#[utoipa::path(
+    operation_id = "list_pending_payments",
+    get, path = routes::PAYMENTS.path, tag = "cluster", params(PendingPaymentsParams),
+    responses((status = 200, description = "The pending payments and refunds", body = PendingPaymentsBody)),
+)]
+async fn list_pending_payments(
+    State(app): State<App>,
+    caller: Caller,
+    Query(query): Query<PendingPaymentsParams>,
+) -> Result<axum::Json<PendingPaymentsBody>, Problem> {
+    caller.require(Role::Operator)?;
+    let minutes = query.minutes.unwrap_or(DEFAULT_MIN_AGE_MINUTES);
+    // Look one minute ahead, so that a payment that has just started is listed despite clock skew.
+    let now_ms = app.now_ms().saturating_add(60_000 * u64::from(minutes == 0));
+    let before_ms = now_ms.saturating_sub(minutes.saturating_mul(60_000));
+    let context = app.replica.context();
+    let view = context.views.current();
+    let groups: Vec<GroupId> = match view.groups().is_empty() {
+        true => vec![app.replica.id()],
+        false => view.groups().keys().copied().collect(),
+    };
+    let groups = match query.order_id {
+        Some(order) => vec![context.owning_group(Partition::Venue(order.partition()), app.replica.id())],
+        None => groups,
+    };
+    let asked = groups.into_iter().map(|group| async move {
+        let open = context.query(group, PendingPaymentsQuery { before_ms, limit: LISTED_PAYMENTS_MAX }).await;
+        let orders = match (query.order_id, &open) {
+            (Some(order), _) => vec![order],
+            (None, Ok(open)) => open.iter().map(|payment| payment.order).collect(),
+            (None, Err(_silent)) => Vec::new(),
+        };
+        // Older versions do not record gateway calls.
+        let said = context.query(group, GatewayCallsQuery(orders)).await.unwrap_or_default();
+        (group, open, said)
+    });
+    let (mut open, mut unheard) = (Vec::<PendingPayment>::new(), Vec::new());
+    let mut said: BTreeMap<OrderId, Vec<GatewayCall>> = BTreeMap::new();
+    for (group, told, calls) in join_all(asked).await {
+        match told {
+            Ok(told) => open.extend(told),
+            Err(_silent) => unheard.push(group.to_string()),
+        }
+        said.extend(calls);
+    }
+    open.retain(|payment| query.order_id.is_none_or(|order| payment.order == order));
+    open.sort_by_key(|payment| (payment.since_ms, payment.order));
+    open.truncate(LISTED_PAYMENTS_MAX);
+    let items = open.into_iter().map(|payment| PendingPaymentBody {
+        last: last_gateway_response(&said, &payment),
+        order_id: payment.order,
+        kind: if payment.refund.is_some() { "refund" } else { "payment" }.to_owned(),
+        amount: MoneyBody::new(payment.amount.amount, payment.amount.currency),
+        gateway: payment.gateway,
+        intent: payment.intent,
+        since: format_timestamp(payment.since_ms),
+    });
+    let items = items.collect();
+    let calls =
+        query.order_id.and_then(|order| said.get(&order)).into_iter().flatten().map(GatewayCallBody::new);
+    Ok(axum::Json(PendingPaymentsBody { items, unheard, calls: calls.collect() }))
+}
+
+/// Returns the gateway's latest response for a pending payment or refund.
+fn last_gateway_response(
+    said: &BTreeMap<OrderId, Vec<GatewayCall>>,
+    payment: &PendingPayment,
+) -> Option<GatewayCallBody> {
+    let calls = said.get(&payment.order)?.iter().rev();
+    calls.into_iter().find(|call| call.refund == payment.refund).map(GatewayCallBody::new)
+}
+
+impl GatewayCallBody {
+    fn new(call: &GatewayCall) -> Self {
+        Self {
+            refund: call.refund.map(|refund| refund.0),
+            event: (!call.event.is_empty()).then(|| call.event.clone()),
+            since: format_timestamp(call.from_ms),
+            at: format_timestamp(call.at_ms),
+            tries: call.tries,
+            next_try: (call.next_ms > 0).then(|| format_timestamp(call.next_ms)),
+            said: call.said.clone(),
+        }
+    }
+}
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct ReconcileQuery {
+    /// Number of days to look back. Defaults to 7; at most 30.
+    days: Option<usize>,
+    /// The `next` value of the previous response.
+    after: Option<String>,
+    /// Report the differences without repairing them.
+    #[serde(default)]
+    plan: bool,
+}
+
+/// One batch of the reconciliation between the gateway and the ledger.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct ReconciliationBody {
+    /// Number of gateway events compared.
+    pub events: usize,
+    /// Number of paid orders that were looked up at the gateway.
+    #[serde(default)]
+    pub orders: usize,
+    /// Differences between the gateway and the ledger.
+    pub differences: Vec<DiscrepancyBody>,
+    /// Number of events skipped because the gateway or an order's leader did not respond. Retry if not 0.
+    pub unread: usize,
+    /// Value to send as `after` for the next batch; null after the last batch.
+    pub next: Option<String>,
+}
+
+/// A record that was at the gateway but not in the ledger, or the reverse.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = DifferenceBody)]
+pub struct DiscrepancyBody {
+    /// The order.
+    #[schema(value_type = String)]
+    pub order_id: OrderId,
+    /// The gateway's payment id.
+    pub intent: String,
+    /// The kind of difference.
+    /// Missing from the ledger: `paid`, `refunded`, `refund_failed` or `disputed`. Not confirmed by the
+    /// gateway: `not_paid`, `other_amount` or `not_refunded`.
+    #[schema(example = "refunded")]
+    pub what: String,
+    /// Whether the ledger has been repaired. If not, the difference needs manual review.
+    pub mended: bool,
+}
+
+/// Reconcile payments with the gateway
+///
+/// Fetches the gateway's events again and repairs the ledger where a webhook was lost. Then verifies the
+/// ledger's paid orders at the gateway. Each request processes one batch; continue with `next`.
+#[utoipa::path(
+    operation_id = "reconcile_payments",
+    post, path = routes::PAYMENTS_RECONCILIATION.path, tag = "cluster", params(ReconcileQuery),
+    responses((status = 200, description = "The differences found", body = ReconciliationBody)),
+)]
+async fn reconcile_payments(
+    State(app): State<App>,
+    caller: Caller,
+    // Repairs are idempotent, with or without a key.
+    _idempotency: IdempotencyKey,
+    Query(query): Query<ReconcileQuery>,
+) -> Result<axum::Json<ReconciliationBody>, Problem> {
+    let by = *caller.require(Role::Operator)?;
+    let days = query.days.unwrap_or(DEFAULT_RECONCILE_DAYS);
+    if !RECONCILE_DAYS_RANGE.contains(&days) {
+        return Err(Problem::new(kinds::INVALID_QUERY).detail(format!(
+            "days: {days} is not a number from {} to {}",
+            RECONCILE_DAYS_RANGE.start(),
+            RECONCILE_DAYS_RANGE.end()
+        )));
+    }
+    let is_name = |after: &String| after.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+    if query.after.as_ref().is_some_and(|after| after.is_empty() || !is_name(after)) {
+        return Err(Problem::new(kinds::INVALID_CURSOR));
+    }
+    // The cast is safe, because `days` is at most 30.
+    let since = Timestamp::now() - SignedDuration::from_hours(24 * days as i64);
+    let after = query.after.map(EventId::new);
+    let compared = app.outbox.reconcile(app.selling.gateway_name(), since, after, !query.plan).await?;
+    tracing::info!(account = %by.account, events = compared.events, differences = compared.differences.len(), "operator ran a payment reconciliation");
+    let differences = compared.differences.into_iter().map(|difference| DiscrepancyBody {
+        order_id: difference.order,
+        intent: difference.intent.to_string(),
+        what: match difference.told {
+            DiscrepancyKind::Paid => "paid",
+            DiscrepancyKind::Refunded => "refunded",
+            DiscrepancyKind::RefundFailed => "refund_failed",
+            DiscrepancyKind::Disputed => "disputed",
+            DiscrepancyKind::NotPaid => "not_paid",
+            DiscrepancyKind::OtherAmount => "other_amount",
+            DiscrepancyKind::NotRefunded => "not_refunded",
+        }
+        .to_owned(),
+        mended: difference.is_mended,
+    });
+    Ok(axum::Json(ReconciliationBody {
+        events: compared.events,
+        orders: compared.orders,
+        differences: differences.collect(),
+        unread: compared.unread,
+        next: compared.next.map(|next| next.to_string()),
+    }))
+}
+
+/// Domains on which to enable wallet payments.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = DomainsForm)]
+struct WalletDomainsForm {
+    /// Domain names. Defaults to the domains of all nodes that use HTTPS.
+    #[schema(example = json!(["tickets.example.com"]))]
+    domains: Option<Vec<String>>,
+}
+
+/// A domain and the status of its wallets.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = DomainBody)]
+pub struct WalletDomainBody {
+    /// The domain.
+    pub domain: String,
+    /// Status of each wallet; empty if the gateway rejected the domain.
+    pub wallets: Vec<WalletStatusBody>,
+    /// Reason why the gateway rejected the domain.
+    pub refused: Option<String>,
+}
+
+/// The status of a wallet on a domain.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = WalletBody)]
+pub struct WalletStatusBody {
+    /// Name of the wallet.
+    #[schema(example = "Apple Pay")]
+    pub name: String,
+    /// Whether the wallet is available.
+    pub offered: bool,
+    /// Reason why the wallet is unavailable, if it is.
+    pub missing: Option<String>,
+}
+
+/// Register domains for wallet payments
+///
+/// Registers the domains with the gateway, which offers Apple Pay, Google Pay and Link only on registered
+/// domains.
+#[utoipa::path(
+    post, operation_id = "register", path = routes::PAYMENTS_DOMAINS.path, tag = "cluster", request_body = WalletDomainsForm,
+    responses((status = 200, description = "The status of each domain", body = Vec<WalletDomainBody>)),
+)]
+async fn register_wallet_domains(
+    State(app): State<App>,
+    caller: Caller,
+    _idempotency: IdempotencyKey,
+    Json(form): Json<WalletDomainsForm>,
+) -> Result<axum::Json<Vec<WalletDomainBody>>, Problem> {
+    let by = *caller.require(Role::Operator)?;
+    let domains: BTreeSet<String> = match form.domains {
+        Some(domains) => domains.into_iter().collect(),
+        None => app.geo.all_nodes().iter().filter_map(|node| https_host(&node.url)).collect(),
+    };
+    if domains.len() > DOMAINS_MAX {
+        return Err(Problem::invalid("/domains", &format!("at most {DOMAINS_MAX} domains per request")));
+    }
+    tracing::info!(account = %by.account, ?domains, "operator is registering domains with the payment gateway");
+    let gateway = app.selling.gateway_name();
+    let registered = domains.into_iter().map(|domain| {
+        let outbox = app.outbox.clone();
+        async move {
+            match outbox.register_domain(gateway, domain.clone()).await {
+                Ok(status) => {
+                    let wallet = |(name, stands): (&str, Result<(), String>)| WalletStatusBody {
+                        name: name.to_owned(),
+                        offered: stands.is_ok(),
+                        missing: stands.err(),
+                    };
+                    let wallets = status.wallets.into_iter().map(wallet).collect();
+                    WalletDomainBody { domain: status.domain, wallets, refused: None }
+                }
+                Err(error) => {
+                    WalletDomainBody { domain, wallets: Vec::new(), refused: Some(error.to_string()) }
+                }
+            }
+        }
+    });
+    Ok(axum::Json(join_all(registered).await))
+}
+
+/// Returns the host of an HTTPS URL, or `None` for other schemes.
+fn https_host(url: &str) -> Option<String> {
+    let uri: Uri = url.parse().ok()?;
+    (uri.scheme_str() == Some("https")).then(|| uri.host().map(str::to_owned)).flatten()
+}
+
+/// Serves the Apple Pay domain verification file.
+async fn serve_apple_pay_file(State(app): State<App>) -> Result<Response, Problem> {
+    let path = app.settings.cluster.payments.apple_pay_file.as_ref();
+    let path = path.ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
+    let file = tokio::fs::read(path).await.map_err(|error| {
+        tracing::error!(path = %path.display(), %error, "failed to read the Apple Pay domain verification file; returning 404");
+        Problem::new(kinds::NOT_FOUND)
+    })?;
+    Ok(([(header::CONTENT_TYPE, HeaderValue::from_static("text/plain"))], file).into_response())
+}
+
+impl From<GatewayError> for Problem {
+    fn from(error: GatewayError) -> Self {
+        let problem = Self::new(kinds::GATEWAY_FAILED).detail(error.to_string());
+        match error {
+            GatewayError::Busy { retry_after } => {
+                problem.retry_after(retry_after.unwrap_or(Duration::from_secs(1)))
+            }
+            GatewayError::Unknown { .. }
+            | GatewayError::Unreachable { .. }
+            | GatewayError::Unauthorized { .. }
+            | GatewayError::Refused { .. } => problem,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_https_urls_give_a_wallet_domain() {
+        for (url, expected) in [
+            ("https://tickets.example.com", Some("tickets.example.com")),
+            ("https://tickets.example.com:8443", Some("tickets.example.com")),
+            ("http://tickets.example.com", None),
+            ("", None),
+        ] {
+            assert_eq!(https_host(url).as_deref(), expected, "{url}");
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! Cache of encoded seat maps.
+//!
+//! A map is encoded and compressed once per seat state, for any number of clients. Encoding a large hall
+//! takes tens of milliseconds, while during an on-sale its seats change every few milliseconds. A large map
+//! is therefore re-encoded at most once per [`LARGE_HALL_TTL`]. Its sequence number shows how current it is, and
+//! the event stream continues from there.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use marquee_ledger::{HallId, PerformanceId};
+use marquee_services::selling::SalesService;
+use marquee_services::selling::hall::HallMap;
+use moka::sync::Cache;
+
+use super::json::SeatMapTemplate;
+use crate::extract::ETag;
+use crate::problem::Problem;
+use crate::web::precompressed::CachedJson;
+
+/// Minimum number of seats of a large hall.
+const LARGE_HALL_SEATS_MIN: usize = 5_000;
+/// Maximum age of a large hall's cached map.
+const LARGE_HALL_TTL: Duration = Duration::from_millis(500);
+const TEMPLATE_BYTES_MAX: u64 = 64 << 20;
+/// Maximum total size of the encoded maps, including compressed copies.
+const ENCODED_BYTES_MAX: u64 = 128 << 20;
+
+/// Cache of encoded seat maps.
+pub struct SeatMapCache {
+    templates: Cache<(HallId, u32), Arc<SeatMapTemplate>>,
+    latest: Cache<PerformanceId, Arc<EncodedSeatMap>>,
+    // One lock per performance: one request encodes the map, and the others wait and reuse it.
+    turns: Cache<PerformanceId, Arc<tokio::sync::Mutex<()>>>,
+}
+
+/// An encoded snapshot of a seat map.
+pub(super) struct EncodedSeatMap {
+    pub(super) written: CachedJson,
+    seq: u64,
+    version: u64,
+    made: Instant,
+    is_large: bool,
+}
+
+impl Default for SeatMapCache {
+    fn default() -> Self {
+        let bytes = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
+        let of_template =
+            move |_key: &(HallId, u32), template: &Arc<SeatMapTemplate>| bytes(template.size_bytes());
+        let of_map = |_key: &PerformanceId, map: &Arc<EncodedSeatMap>| map.written.cache_weight();
+        Self {
+            templates: Cache::builder().weigher(of_template).max_capacity(TEMPLATE_BYTES_MAX).build(),
+            latest: Cache::builder().weigher(of_map).max_capacity(ENCODED_BYTES_MAX).build(),
+            turns: Cache::new(10_000),
+        }
+    }
+}
+
+impl SeatMapCache {
+    /// Returns a performance's encoded map, or `None` if the ledger does not have the performance.
+    pub(super) async fn get(
+        &self,
+        selling: &SalesService,
+        id: PerformanceId,
+    ) -> Result<Option<Arc<EncodedSeatMap>>, Problem> {
+        if let Some(known) = self.get_if_fresh(selling, id)? {
+            return Ok(Some(known));
+        }
+        let turn = self.turns.get_with(id, Arc::default);
+        let _turn = turn.lock().await;
+        if let Some(known) = self.get_if_fresh(selling, id)? {
+            return Ok(Some(known));
+        }
+        // Read the performance's version before its seats, so that the `ETag` never claims a newer version
+        // than the seats reflect.
+        let Some(version) = performance_version(selling, id) else { return Ok(None) };
+        let reading = selling.clone();
+        let templates = self.templates.clone();
+        let encode = move || {
+            let Some(now) = reading.current_seats(id)? else { return Ok(None) };
+            let template = cached_template(&templates, &now.map);
+            let json = template.render(id, &now.performance.terms, &now.availability);
+            let seq = now.availability.seq;
+            let tag = ETag::from_parts(&[&id.0.to_be_bytes(), &version.to_be_bytes(), &seq.to_be_bytes()]);
+            Ok::<_, Problem>(Some(EncodedSeatMap {
+                written: CachedJson::new(tag, json),
+                seq,
+                version,
+                made: Instant::now(),
+                is_large: now.availability.statuses.len() >= LARGE_HALL_SEATS_MIN,
+            }))
+        };
+        let encoded = tokio::task::spawn_blocking(encode).await;
+        let Some(encoded) = encoded.map_err(|error| Problem::internal(&error))?? else { return Ok(None) };
+        let encoded = Arc::new(encoded);
+        self.latest.insert(id, Arc::clone(&encoded));
+        Ok(Some(encoded))
+    }
+
+    /// Returns the cached map if it is recent enough.
+    fn get_if_fresh(
+        &self,
+        selling: &SalesService,
+        id: PerformanceId,
+    ) -> Result<Option<Arc<EncodedSeatMap>>, Problem> {
+        let Some(known) = self.latest.get(&id) else { return Ok(None) };
+        if performance_version(selling, id) != Some(known.version) {
+            return Ok(None);
+        }
+        if known.is_large && known.made.elapsed() < LARGE_HALL_TTL {
+            return Ok(Some(known));
+        }
+        let seq = selling.ledger_performance(id)?.map(|sold| sold.seq);
+        Ok(Some(known).filter(|known| seq == Some(known.seq)))
+    }
+}
+
+fn performance_version(selling: &SalesService, id: PerformanceId) -> Option<u64> {
+    selling.performance_or_draft(id).map(|performance| performance.stamp.version)
+}
+
+fn cached_template(
+    templates: &Cache<(HallId, u32), Arc<SeatMapTemplate>>,
+    map: &HallMap,
+) -> Arc<SeatMapTemplate> {
+    templates.get_with((map.hall, map.version), || Arc::new(SeatMapTemplate::new(map)))
+}

@@ -1,0 +1,227 @@
+//! Printable PDF tickets.
+
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use marquee_formats::calendar;
+use marquee_ledger::BookingNumber;
+use marquee_ledger::Order;
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::order::Ticket;
+use marquee_print::PrintError;
+use marquee_print::ticket::{self, PaperFormat, PrintableBooking};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::permissions::CallerCredentials;
+use marquee_texts::Texts;
+use serde::Deserialize;
+use tokio::sync::Semaphore;
+
+use crate::api::display_text::{
+    distinct_hall_name, format_door_time, format_line_item, format_order_refund_terms, format_venue,
+    seat_label_parts,
+};
+use crate::{App, Problem, kinds};
+
+/// Maximum number of PDFs rendered concurrently.
+const MAX_CONCURRENT_RENDERS: usize = 4;
+static RENDER_PERMITS: Semaphore = Semaphore::const_new(MAX_CONCURRENT_RENDERS);
+
+/// Paper format of a PDF ticket.
+#[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct PaperSizeQuery {
+    /// `a4`: two tickets per page; `home`: one ticket per page, to be folded twice; `receipt`: an 80 mm roll.
+    #[serde(default)]
+    #[param(example = "a4")]
+    size: String,
+}
+
+impl PaperSizeQuery {
+    fn parse_size(&self) -> Result<PaperFormat, Problem> {
+        match self.size.as_str() {
+            "" => Ok(PaperFormat::default()),
+            word => word.parse().map_err(|error: ticket::UnknownPaperFormat| {
+                Problem::new(kinds::INVALID_QUERY).with_field_error("size", error.to_string())
+            }),
+        }
+    }
+}
+
+/// Returns a PDF response with the order's valid tickets that the caller holds. If `only` is set, includes
+/// just the ticket with that index.
+///
+/// # Errors
+/// `unknown-ticket` if there is no such ticket; `invalid-query` for an unknown paper format.
+pub async fn tickets_pdf_response(
+    app: &App,
+    order: &Order,
+    only: Option<u8>,
+    asker: &CallerCredentials,
+    query: &PaperSizeQuery,
+    texts: Texts,
+) -> Result<Response, Problem> {
+    let printed = render_tickets_pdf(app, order, only, asker, query.parse_size()?, texts).await?;
+    let bytes = printed.ok_or_else(|| {
+        let words = "the order has no valid ticket that you hold";
+        Problem::not_found("ticket").detail(words)
+    })?;
+    Ok(pdf_response(bytes))
+}
+
+pub(crate) fn pdf_response(bytes: Vec<u8>) -> Response {
+    let headers = [
+        (header::CONTENT_TYPE, "application/pdf"),
+        (header::CONTENT_DISPOSITION, "inline; filename=\"marquee-tickets.pdf\""),
+        (header::CACHE_CONTROL, "private, no-store"),
+    ];
+    (headers, bytes).into_response()
+}
+
+/// Like [`tickets_pdf_response`], but returns the PDF's bytes, or `None` if there is no such ticket.
+///
+/// # Errors
+/// If rendering fails.
+pub async fn render_tickets_pdf(
+    app: &App,
+    order: &Order,
+    only: Option<u8>,
+    asker: &CallerCredentials,
+    paper: PaperFormat,
+    texts: Texts,
+) -> Result<Option<Vec<u8>>, Problem> {
+    let sheet = build_ticket_sheet(app, order, only, asker, texts)?;
+    if sheet.tickets.is_empty() {
+        return Ok(None);
+    }
+    run_render_job(move || ticket::render_pdf(&sheet, paper)).await.map(Some)
+}
+
+/// Runs a rendering job on the blocking pool, with limited concurrency, because rendering is slow.
+pub(crate) async fn run_render_job(
+    set: impl FnOnce() -> Result<Vec<u8>, PrintError> + Send + 'static,
+) -> Result<Vec<u8>, Problem> {
+    let _permit = RENDER_PERMITS.acquire().await.map_err(|closed| Problem::internal(&closed))?;
+    let printed = tokio::task::spawn_blocking(set).await;
+    let bytes = printed.map_err(|panicked| Problem::internal(&panicked))?;
+    bytes.map_err(|error| Problem::internal(&error))
+}
+
+pub(crate) fn build_ticket_sheet(
+    app: &App,
+    order: &Order,
+    only: Option<u8>,
+    asker: &CallerCredentials,
+    texts: Texts,
+) -> Result<PrintableBooking, Problem> {
+    let showing = app
+        .selling
+        .performance_details_or_draft(order.performance)
+        .ok_or_else(|| Problem::not_found("order"))?;
+    let hall = app.selling.seat_map(&showing.performance)?;
+    let schedule = &showing.performance.schedule;
+    // A printed ticket may be read in a later year, so always include the year.
+    let when = |at_ms| texts.format_time(at_ms, &showing.zone, 0);
+    let start = when(schedule.starts_at_ms);
+    let doors = format_door_time(texts, &showing);
+    let zone = Some(texts.with("local-time", "city", &showing.venue.facts.city));
+    let (hall_name, venue) = (distinct_hall_name(&showing), format_venue(&showing));
+    let title = &showing.event.facts.title;
+    let refund = format_order_refund_terms(texts, order, when, app.now_ms());
+    let printed = (0..).zip(&order.tickets).filter_map(|(index, ticket)| {
+        let code = app.selling.ticket_code(order, index, &showing.performance, asker)?;
+        Some((index, ticket, code)).filter(|_printed| only.is_none_or(|only| only == index))
+    });
+    let printed: Vec<(u8, &Ticket, String)> = printed.collect();
+    let giver = printed.iter().find_map(|(_index, ticket, _code)| ticket.gift.as_ref());
+    let refund = match giver.filter(|_gift| only.is_some()) {
+        // Only the buyer can cancel, so a transferred ticket shows no refund policy.
+        Some(gift) if gift.from.name.is_empty() => texts.t("printed-given").into_owned(),
+        Some(gift) => texts.with("printed-given-by", "name", &gift.from.name),
+        None => refund,
+    };
+    let count = printed.len();
+    let tickets = printed.into_iter().zip(1..).map(|((index, ticket, code), nth)| {
+        let counted = texts.with2("ticket-counted", "nth", nth, "count", count);
+        TicketPrintContext { order, showing: &showing, hall: &hall, texts }.build_ticket(
+            (index, code),
+            ticket,
+            counted,
+        )
+    });
+    Ok(PrintableBooking {
+        title: texts.with("printed-title", "title", title),
+        language: texts.language().tag().to_owned(),
+        event: crate::api::display_text::title_with_formats(texts, &showing),
+        when: format!("{}, {} {}", start.date, start.time, start.zone),
+        when_more: [doors, zone].into_iter().flatten().collect::<Vec<_>>().join(" "),
+        place: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
+        address: calendar::format_street_address(&showing.venue.facts),
+        terms_heading: texts.t("printed-terms").into_owned(),
+        terms: vec![
+            texts.t("printed-admits").into_owned(),
+            refund,
+            texts.t("printed-changes").into_owned(),
+            texts.t("printed-fold-hint").into_owned(),
+        ],
+        fold: texts.t("printed-fold").into_owned(),
+        tickets: tickets.collect(),
+    })
+}
+
+/// Data shared by all printed tickets of an order.
+struct TicketPrintContext<'b> {
+    order: &'b Order,
+    showing: &'b PerformanceDetails,
+    hall: &'b HallMap,
+    texts: Texts,
+}
+
+impl TicketPrintContext<'_> {
+    /// Builds one printed ticket with its code.
+    fn build_ticket(
+        &self,
+        (index, code): (u8, String),
+        ticket: &Ticket,
+        counted: String,
+    ) -> ticket::PrintableTicket {
+        let Self { order, texts, .. } = self;
+        let words = format_line_item(*texts, self.hall, &self.showing.performance.sale, &ticket.place);
+        let holder = order.holder(ticket);
+        // The booking number lets someone collect the whole booking at a till, so omit it from transferred
+        // tickets.
+        let number = ticket.gift.is_none().then(|| BookingNumber::from(order.id).to_string());
+        let facts = [
+            self.labeled_field("printed-kind", &words.kind),
+            self.labeled_field("printed-price", &texts.money(ticket.place.price, order.currency)),
+            self.labeled_field("printed-name", &holder.name),
+            self.labeled_field("printed-booking", &number.unwrap_or_default()),
+        ];
+        ticket::PrintableTicket {
+            counted,
+            place: self.seat_fields(ticket.place.place),
+            facts: facts.into_iter().filter(|(_word, value)| !value.is_empty()).collect(),
+            code_alt: texts.with("printed-code", "place", &words.place),
+            code,
+            id: order.id.ticket(index).to_string(),
+        }
+    }
+
+    fn seat_fields(&self, place: SeatOrArea) -> Vec<(String, String)> {
+        match place {
+            SeatOrArea::Seat(seat) => self.hall.seat(seat).map_or_else(Vec::new, |seat| {
+                seat_label_parts(seat).map(|(key, value)| self.labeled_field(key, value)).into()
+            }),
+            SeatOrArea::Area(area) => self.hall.area(area).map_or_else(Vec::new, |(area, _section)| {
+                let choice = self.texts.t("printed-free-choice");
+                vec![
+                    self.labeled_field("printed-area", &area.name),
+                    self.labeled_field("printed-seat", &choice),
+                ]
+            }),
+        }
+    }
+
+    fn labeled_field(&self, key: &str, value: &str) -> (String, String) {
+        (self.texts.t(key).into_owned(), value.to_owned())
+    }
+}

@@ -1,0 +1,469 @@
+//! Ticket routes: details, QR code, PDF and transfers, and the public keys that doors use to verify codes.
+
+use axum::extract::State;
+use axum::http::{HeaderMap, HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use data_encoding::BASE64URL_NOPAD;
+use marquee_ledger::command::Secret;
+use marquee_ledger::order::{Buyer, Order};
+use marquee_ledger::{EventId, OrderId, PerformanceId, RequestKey, TicketId};
+use marquee_services::selling::permissions::{CallerCredentials, TicketRole, transfer_token};
+use marquee_services::selling::tickets::tickets_transferred_to;
+use marquee_state::directory::ConfinedOffice;
+use marquee_texts::{Language, Texts};
+use qrcode::render::svg;
+use qrcode::{EcLevel, QrCode};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::api::references::format_local_time;
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{
+    Caller, ETag, Id, IdempotencyKey, IfNoneMatch, Json, PagedList, Pagination, Query, VerifiedClaims,
+};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::selling::bookings::{OrderRenderer, TicketBody, buyer_language, resolve_buyer, validate_contact};
+use crate::selling::ticket_pdf::{self, PaperSizeQuery};
+use crate::{App, routes, selling::guest_tokens};
+
+/// QR error correction level; a quarter of the code may be damaged.
+const QR_ERROR_CORRECTION: EcLevel = EcLevel::Q;
+const QR_PIXELS_MIN: u32 = 256;
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::TICKET_KEYS, routes!(list_verification_keys))
+        .api_route(&routes::TICKET, routes!(read_ticket))
+        .api_route(&routes::TICKET_QR, routes!(read_qr_code))
+        .api_route(&routes::TICKET_PDF, routes!(download_ticket_pdf))
+        .api_route(&routes::TICKET_TRANSFER_POST, routes!(transfer_ticket))
+        .api_route(&routes::TICKET_TRANSFER_DELETE, routes!(cancel_transfer))
+        .api_route(&routes::TICKET_ACCEPTANCE, routes!(accept_transfer))
+        .api_route(&routes::MY_TICKETS, routes!(list_received_tickets))
+}
+
+/// A single ticket with its performance.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = LoneTicket)]
+pub(crate) struct TicketDetailsBody {
+    /// A guest's access token for the ticket. Returned only when a guest accepts a transfer.
+    token: Option<String>,
+    /// The ticket's order.
+    #[schema(value_type = String)]
+    order_id: OrderId,
+    /// The performance.
+    #[schema(value_type = String)]
+    performance_id: PerformanceId,
+    /// The event.
+    #[schema(value_type = String)]
+    event_id: EventId,
+    /// Title of the event.
+    event_title: String,
+    /// The venue's name.
+    venue_name: String,
+    /// The hall's name.
+    hall_name: String,
+    /// Start time of the performance.
+    starts_at: String,
+    /// Start time in the venue's time zone.
+    local_starts_at: String,
+    #[serde(flatten)]
+    ticket: TicketBody,
+}
+
+/// The recipient of a ticket transfer.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = Transfer)]
+struct TransferForm {
+    /// The recipient's e-mail address.
+    #[schema(example = "grace@example.com")]
+    email: String,
+    /// The name on the ticket.
+    name: String,
+}
+
+/// Details for accepting a ticket transfer.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = Acceptance)]
+struct AcceptTransferForm {
+    /// The transfer's token.
+    #[schema(example = "3q2-7wAAAAAAAAAAAAAAAA")]
+    token: String,
+    /// Your e-mail address. Required for guests; defaults to the account's.
+    email: Option<String>,
+    /// The name on the ticket.
+    name: Option<String>,
+}
+
+/// The public keys that verify ticket codes.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = TicketKeys)]
+struct VerificationKeys {
+    /// All currently valid keys.
+    keys: Vec<VerificationKey>,
+}
+
+/// A public key.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = TicketKey)]
+struct VerificationKey {
+    /// Key number, as contained in ticket codes.
+    #[schema(format = Int64)]
+    number: u32,
+    /// `Ed25519`.
+    algorithm: &'static str,
+    /// 32 bytes in base64url.
+    public_key: String,
+    /// For a box office's key, the venues for which it is valid. Omitted if it is valid for all venues.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    venues: Option<Vec<String>>,
+}
+
+/// Get the ticket verification keys
+///
+/// With these keys, a door can verify ticket codes offline. A code is `MQ1.` followed by these big-endian
+/// fields in unpadded base64url: version (1 byte, value 1), key number (4), ticket id (16), performance id
+/// (16), serial (4), start time in Unix milliseconds (6), and an Ed25519 signature (64). The signature covers
+/// `marquee ticket v1`, a zero byte and the preceding fields.
+#[utoipa::path(
+    get, operation_id = "keys", path = routes::TICKET_KEYS.path, tag = "selling",
+    responses((status = 200, description = "The public keys", body = VerificationKeys)),
+)]
+async fn list_verification_keys(State(app): State<App>, has: IfNoneMatch) -> impl IntoResponse {
+    let view = app.replica.context().views.current();
+    let venues = |number| {
+        let office = view
+            .offices()
+            .values()
+            .find(|office| ConfinedOffice::partition_for_node(office.node) == number)?;
+        let catalog = app.replica.catalog_cache().read();
+        let own = catalog.venues_all().filter(|venue| office.covers_partition(venue.id.partition()));
+        Some(own.map(|venue| venue.id.to_string()).collect())
+    };
+    let keys = app.selling.ticket_keys().public_keys().map(|(number, key)| VerificationKey {
+        number,
+        algorithm: "Ed25519",
+        public_key: BASE64URL_NOPAD.encode(&key),
+        venues: venues(number),
+    });
+    let keys: Vec<_> = keys.collect();
+    let parts = keys.iter().flat_map(|key| key.venues.iter().flatten().chain([&key.public_key]));
+    let parts: Vec<&[u8]> = parts.map(String::as_bytes).collect();
+    let tag = ETag::from_parts(&parts);
+    let mut response = has.respond(&tag, || axum::Json(VerificationKeys { keys }));
+    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("public, max-age=300"));
+    response
+}
+
+/// Get a ticket
+///
+/// For the ticket's holder or the sender of its transfer (signed in, or with a guest's token), the transfer's
+/// recipient (with the transfer's token), the order's buyer, the event's organizer and support. Only the
+/// holder sees the code.
+#[utoipa::path(
+    operation_id = "read_ticket",
+    get, path = routes::TICKET.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The ticket"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-ticket-token" = Option<String>, Header, description = "A guest's ticket token, or a transfer's token"),
+    ),
+    responses((status = 200, description = "The ticket", body = TicketDetailsBody)),
+)]
+async fn read_ticket(
+    State(app): State<App>,
+    Id(id): Id<TicketId>,
+    caller: Caller,
+    headers: HeaderMap,
+) -> Result<axum::Json<TicketDetailsBody>, Problem> {
+    let asker = guest_tokens::caller_credentials(&caller, &headers);
+    let (order, index, _hand) = load_authorized_ticket(&app, id, &asker)?;
+    Ok(axum::Json(render_ticket(&app, &order, index, &asker)?))
+}
+
+/// Get a ticket's QR code
+///
+/// Returns the code of a valid ticket as an SVG image. For the ticket's holder.
+#[utoipa::path(
+    get, operation_id = "picture", path = routes::TICKET_QR.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The ticket"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-ticket-token" = Option<String>, Header, description = "A guest's ticket token"),
+    ),
+    responses((status = 200, description = "The QR code", content_type = "image/svg+xml", body = String)),
+)]
+async fn read_qr_code(
+    State(app): State<App>,
+    Id(id): Id<TicketId>,
+    caller: Caller,
+    headers: HeaderMap,
+) -> Result<impl IntoResponse, Problem> {
+    let asker = guest_tokens::caller_credentials(&caller, &headers);
+    let (order, index, _hand) = load_authorized_ticket(&app, id, &asker)?;
+    let unknown = || Problem::not_found("ticket");
+    let performance = app.selling.performance(order.performance).ok_or_else(unknown)?;
+    let code = app.selling.ticket_code(&order, index, &performance, &asker).ok_or_else(unknown)?;
+    Ok(([(header::CONTENT_TYPE, "image/svg+xml")], render_qr_svg(&code)?))
+}
+
+/// Download a ticket as PDF
+///
+/// For the ticket's holder. Uses the first supported language in `Accept-Language`.
+#[utoipa::path(
+    get, operation_id = "ticket_pdf", path = routes::TICKET_PDF.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The ticket"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-ticket-token" = Option<String>, Header, description = "A guest's ticket token"),
+        PaperSizeQuery,
+    ),
+    responses((status = 200, description = "The ticket", content_type = "application/pdf")),
+)]
+async fn download_ticket_pdf(
+    State(app): State<App>,
+    Id(id): Id<TicketId>,
+    caller: Caller,
+    headers: HeaderMap,
+    Query(query): Query<PaperSizeQuery>,
+) -> Result<Response, Problem> {
+    let asker = guest_tokens::caller_credentials(&caller, &headers);
+    let (order, index, _hand) = load_authorized_ticket(&app, id, &asker)?;
+    let texts = Texts::for_language(Language::negotiate(&headers, None));
+    ticket_pdf::tickets_pdf_response(&app, &order, Some(index), &asker, &query, texts).await
+}
+
+/// Transfer a ticket
+///
+/// Starts a transfer. Send the recipient `offer.link`, or the token for `POST /v1/tickets/{id}/acceptance`.
+/// The ticket's code stops working immediately, and no new code is issued until the transfer is accepted or
+/// cancelled. A new transfer replaces a pending one. For the ticket's holder (signed in, or with a guest's
+/// token) and support.
+#[utoipa::path(
+    post, operation_id = "transfer", path = routes::TICKET_TRANSFER_POST.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The ticket"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-ticket-token" = Option<String>, Header, description = "A guest's ticket token"),
+    ),
+    request_body = TransferForm,
+    responses((status = 200, description = "The updated ticket", body = TicketDetailsBody)),
+)]
+async fn transfer_ticket(
+    State(app): State<App>,
+    Id(id): Id<TicketId>,
+    caller: Caller,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
+    Json(to): Json<TransferForm>,
+) -> Result<axum::Json<TicketDetailsBody>, Problem> {
+    let asker = guest_tokens::caller_credentials(&caller, &headers);
+    authorize_transfer(&app, id, &asker)?;
+    // Use the sender's language until the recipient accepts.
+    let to =
+        Buyer { language: buyer_language(&app, &headers), ..validate_contact(&to.email, Some(to.name))? };
+    app.selling.transfer_ticket(idempotency.key(), id, to).await?;
+    ticket_response(&app, id, &asker)
+}
+
+/// Cancel a ticket transfer
+///
+/// The sender gets the ticket back with a new code, and the transfer's token stops working. For the sender
+/// and support.
+#[utoipa::path(
+    delete, operation_id = "call_back", path = routes::TICKET_TRANSFER_DELETE.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The ticket"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-ticket-token" = Option<String>, Header, description = "A guest's ticket token"),
+    ),
+    responses((status = 200, description = "The updated ticket", body = TicketDetailsBody)),
+)]
+async fn cancel_transfer(
+    State(app): State<App>,
+    Id(id): Id<TicketId>,
+    caller: Caller,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
+) -> Result<axum::Json<TicketDetailsBody>, Problem> {
+    let asker = guest_tokens::caller_credentials(&caller, &headers);
+    authorize_transfer(&app, id, &asker)?;
+    app.selling.cancel_transfer(idempotency.key(), id).await?;
+    ticket_response(&app, id, &asker)
+}
+
+/// Accept a ticket transfer
+///
+/// Uses up the transfer's token and makes you the holder, with a new ticket code. If you are signed in, the
+/// ticket is added to your account. A guest provides an e-mail address and gets a ticket token in the
+/// response.
+#[utoipa::path(
+    post, operation_id = "accept", path = routes::TICKET_ACCEPTANCE.path, tag = "selling",
+    params(("id" = String, Path, description = "The ticket")),
+    request_body = AcceptTransferForm,
+    responses((status = 200, description = "The updated ticket", body = TicketDetailsBody)),
+)]
+async fn accept_transfer(
+    State(app): State<App>,
+    Id(id): Id<TicketId>,
+    caller: Caller,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
+    Json(wish): Json<AcceptTransferForm>,
+) -> Result<axum::Json<TicketDetailsBody>, Problem> {
+    let holder = resolve_buyer(&app, &caller, wish.email.as_deref(), wish.name).await?;
+    let holder = Buyer { language: buyer_language(&app, &headers), ..holder };
+    let secret = guest_tokens::new_secret(&idempotency);
+    let is_guest = holder.account.is_none();
+    complete_transfer(&app, id, guest_tokens::decode(&wish.token), idempotency.key(), holder, secret).await?;
+    let account = caller.account().ok().map(|signed| (signed.account, signed.roles));
+    let asker = CallerCredentials { account, token: None, ticket_token: Some(secret) };
+    let axum::Json(mut body) = ticket_response(&app, id, &asker)?;
+    body.token = is_guest.then(|| guest_tokens::encode(secret));
+    Ok(axum::Json(body))
+}
+
+/// List tickets transferred to you
+///
+/// Lists the tickets that your account has accepted, newest order first.
+#[utoipa::path(
+    get, operation_id = "list_given", path = routes::MY_TICKETS.path, tag = "selling",
+    params(
+        ("limit" = Option<usize>, Query, description = "Maximum number of orders. Defaults to 50"),
+        ("cursor" = Option<String>, Query, description = "The `next` value of the previous page"),
+    ),
+    responses((status = 200, description = "A page of tickets", body = PagedList<TicketDetailsBody>)),
+)]
+async fn list_received_tickets(
+    State(app): State<App>,
+    caller: Caller,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<TicketDetailsBody>>, Problem> {
+    let signed = caller.account()?;
+    let before = page.decode_cursor::<OrderId>()?;
+    // Fetch one extra item to find out whether there is another page.
+    let mut orders = app.selling.orders_transferred_to(signed.account, before, page.limit + 1).await?;
+    let has_more = orders.len() > page.limit;
+    orders.truncate(page.limit);
+    let last = orders.last().map(|proved| proved.order.id).filter(|_last| has_more);
+    let mut items = Vec::new();
+    for proved in &orders {
+        items.extend(render_received_tickets(&app, &proved.order, signed)?);
+    }
+    Ok(axum::Json(PagedList::new(items, last)))
+}
+
+/// Renders the tickets of an order that were transferred to the caller.
+pub(crate) fn render_received_tickets(
+    app: &App,
+    order: &Order,
+    by: &VerifiedClaims,
+) -> Result<Vec<TicketDetailsBody>, Problem> {
+    let asker = CallerCredentials::from_claims(by);
+    tickets_transferred_to(order, by.account).map(|index| render_ticket(app, order, index, &asker)).collect()
+}
+
+/// Accepts a transfer, making `holder` the ticket's holder. A retry with the same idempotency key succeeds
+/// without a change.
+///
+/// # Errors
+/// `unknown-ticket` if the token does not match a pending transfer.
+pub async fn complete_transfer(
+    app: &App,
+    id: TicketId,
+    token: Option<Secret>,
+    key: Option<RequestKey>,
+    holder: Buyer,
+    secret: Secret,
+) -> Result<(), Problem> {
+    let unknown = || Problem::not_found("ticket");
+    let order = app.selling.order_with_receipt(id.order())?.ok_or_else(unknown)?.order;
+    let index = id.index().ok_or_else(unknown)?;
+    let ticket = order.tickets.get(usize::from(index)).ok_or_else(unknown)?;
+    if ticket.gift.as_ref().is_some_and(|gift| gift.secret == secret) {
+        return Ok(());
+    }
+    if token.is_none() || token != transfer_token(&order, index) {
+        tracing::info!(ticket = %id, account = ?holder.account, "ticket acceptance rejected: the token matches no pending transfer");
+        return Err(unknown().detail("the transfer was already accepted, cancelled or replaced"));
+    }
+    Ok(app.selling.accept_transfer(key, (id, ticket.serial), holder, secret).await?)
+}
+
+/// Renders a ticket code as an SVG QR code.
+pub(crate) fn render_qr_svg(code: &str) -> Result<String, Problem> {
+    // Ticket codes are far below the capacity of a QR code.
+    let code = QrCode::with_error_correction_level(code, QR_ERROR_CORRECTION)
+        .map_err(|error| Problem::internal(&error))?;
+    Ok(code.render::<svg::Color<'_>>().min_dimensions(QR_PIXELS_MIN, QR_PIXELS_MIN).build())
+}
+
+/// Loads a ticket's order, the ticket's index in it, and the caller's relation to the ticket.
+pub fn load_authorized_ticket(
+    app: &App,
+    id: TicketId,
+    asker: &CallerCredentials,
+) -> Result<(Order, u8, TicketRole), Problem> {
+    let unknown = || Problem::not_found("ticket");
+    let index = id.index().ok_or_else(unknown)?;
+    let order = app.selling.order_with_receipt(id.order())?.ok_or_else(unknown)?.order;
+    if usize::from(index) >= order.tickets.len() {
+        return Err(unknown());
+    }
+    let Some(hand) = app.selling.ticket_role(&order, index, asker) else {
+        tracing::info!(ticket = %id, account = ?asker.account.map(|known| known.0), "ticket access denied: the ticket does not belong to the caller");
+        return Err(unknown());
+    };
+    Ok((order, index, hand))
+}
+
+/// Checks that the caller may transfer the ticket.
+///
+/// # Errors
+/// `unknown-ticket` or `forbidden`.
+pub fn authorize_transfer(app: &App, id: TicketId, asker: &CallerCredentials) -> Result<(), Problem> {
+    let (_order, _index, hand) = load_authorized_ticket(app, id, asker)?;
+    if hand.may_transfer() {
+        return Ok(());
+    }
+    tracing::info!(ticket = %id, account = ?asker.account.map(|known| known.0), "ticket transfer rejected: the caller is not the holder or support");
+    Err(Problem::forbidden("only the ticket's holder and support can transfer it"))
+}
+
+fn ticket_response(
+    app: &App,
+    id: TicketId,
+    asker: &CallerCredentials,
+) -> Result<axum::Json<TicketDetailsBody>, Problem> {
+    let (order, index, _hand) = load_authorized_ticket(app, id, asker)?;
+    Ok(axum::Json(render_ticket(app, &order, index, asker)?))
+}
+
+fn render_ticket(
+    app: &App,
+    order: &Order,
+    index: u8,
+    asker: &CallerCredentials,
+) -> Result<TicketDetailsBody, Problem> {
+    let frame = OrderRenderer::for_performance(app, order.performance)?;
+    let ticket = order.tickets.get(usize::from(index)).ok_or_else(|| Problem::not_found("ticket"))?;
+    let ticket = frame.render_ticket(order, index, ticket, asker);
+    let showing = frame.showing();
+    let starts_at_ms = showing.performance.schedule.starts_at_ms;
+    Ok(TicketDetailsBody {
+        token: None,
+        order_id: order.id,
+        performance_id: order.performance,
+        event_id: order.event,
+        event_title: showing.event.facts.title.clone(),
+        venue_name: showing.venue.facts.name.clone(),
+        hall_name: showing.hall.name.clone(),
+        starts_at: format_timestamp(starts_at_ms),
+        local_starts_at: format_local_time(starts_at_ms, &showing.zone),
+        ticket,
+    })
+}

@@ -1,0 +1,100 @@
+//! Builds the text of a wallet pass. A pass contains no name or price, because after a ticket transfer the
+//! previous holder's phone still receives updates to the voided pass.
+
+use marquee_cluster::replica::Failure;
+use marquee_formats::calendar;
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::order::TicketStatus;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{BookingNumber, Order};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::codes::code_expiry_ms;
+use marquee_services::selling::wallets::{self, PassComposer, timestamp_from_ms};
+use marquee_state::wallets::PassId;
+use marquee_texts::{Language, Texts};
+use marquee_wallets::{Pass, PassField, PassPerformance};
+
+use crate::App;
+use crate::api::display_text::{
+    distinct_hall_name, format_door_time, format_line_item, format_venue, presentation_formats_text,
+    seat_label_parts,
+};
+
+impl PassComposer for App {
+    fn pass(&self, order: &Order, id: &PassId) -> Result<Option<Pass>, Failure> {
+        let ticket = id.ticket.index().and_then(|index| order.tickets.get(usize::from(index)));
+        let Some((ticket, showing)) =
+            ticket.zip(self.selling.performance_details_or_draft(order.performance))
+        else {
+            return Ok(None);
+        };
+        let performance = &showing.performance;
+        let hall = self.selling.seat_map(performance)?;
+        let texts = Texts::for_language(Language::by_tag(&id.language).unwrap_or(Language::English));
+        let field =
+            |key, value: &str| PassField { label: texts.t(key).into_owned(), value: value.to_owned() };
+        let code = wallets::pass_ticket_code(&self.selling, order, performance, id);
+        let status = match code {
+            Some(_) => texts.t("ticket-valid"),
+            None if ticket.serial != id.serial => texts.t("wallet-void"),
+            None if performance.status == PerformanceStatus::Cancelled => texts.t("wallet-called-off"),
+            None if ticket.status == TicketStatus::Cancelled => texts.t("ticket-cancelled"),
+            None => texts.t("wallet-void"),
+        };
+        let place = match ticket.place.place {
+            SeatOrArea::Seat(seat) => hall.seat(seat).map(|seat| {
+                seat_label_parts(seat).map(|(key, value)| (!value.is_empty()).then(|| field(key, value)))
+            }),
+            SeatOrArea::Area(area) => {
+                hall.area(area).map(|(area, _section)| [Some(field("printed-area", &area.name)), None, None])
+            }
+        };
+        let [section, row, seat] = place.unwrap_or_default();
+        let mut notes = vec![
+            field("printed-kind", &format_line_item(texts, &hall, &performance.sale, &ticket.place).kind),
+            // The booking number lets someone collect the whole booking at a till, so omit it from
+            // transferred tickets.
+            match ticket.gift {
+                Some(_) => field("ticket-number", &id.ticket.to_string()),
+                None => field("booking-number", &BookingNumber::from(order.id).to_string()),
+            },
+        ];
+        if !performance.formats.is_empty() {
+            notes.push(field("org-formats", &presentation_formats_text(texts, performance)));
+        }
+        if code.is_some() {
+            notes.extend(format_door_time(texts, &showing).map(|doors| field("wallet-start", &doors)));
+            notes.push(field("printed-terms", &texts.t("printed-admits")));
+        }
+        Ok(Some(Pass {
+            id: id.to_string(),
+            language: id.language.clone(),
+            occasion: pass_event_details(&showing, &self.settings.cluster.seller.name),
+            code,
+            status: field("wallet-status", &status),
+            section,
+            row,
+            seat,
+            notes,
+            start_label: texts.t("wallet-start").into_owned(),
+            venue_label: texts.t("wallet-venue").into_owned(),
+            moved: texts.with("wallet-moved", "time", "%@"),
+        }))
+    }
+}
+
+fn pass_event_details(showing: &PerformanceDetails, seller: &str) -> PassPerformance {
+    let (hall, venue, schedule) =
+        (distinct_hall_name(showing), format_venue(showing), &showing.performance.schedule);
+    let local = |at_ms| timestamp_from_ms(at_ms).to_zoned_datetime(showing.zone.clone());
+    PassPerformance {
+        id: showing.performance.id.to_string(),
+        seller: if seller.is_empty() { showing.venue.facts.name.clone() } else { seller.to_owned() },
+        title: showing.event.facts.title.clone(),
+        venue: if hall.is_empty() { venue } else { format!("{hall}, {venue}") },
+        address: calendar::format_street_address(&showing.venue.facts),
+        starts_at: local(schedule.starts_at_ms),
+        doors_at: schedule.doors_at_ms.map(local),
+        expires_at: local(code_expiry_ms(schedule.starts_at_ms)),
+    }
+}

@@ -1,0 +1,165 @@
+//! Cookies used by the web pages: session tokens, guest identity and language.
+
+use axum::http::{HeaderMap, HeaderValue, header};
+use data_encoding::BASE64URL_NOPAD;
+use marquee_services::accounts::SessionTokens;
+
+use crate::App;
+
+/// Cookie that identifies a browser, signed in or not. A guest's holds belong to this identity.
+pub(crate) const GUEST_COOKIE: &str = "marquee_guest";
+/// The cookie with the access token.
+pub(crate) const ACCESS_TOKEN_COOKIE: &str = "marquee_access";
+/// The cookie with the refresh token.
+pub(crate) const REFRESH_TOKEN_COOKIE: &str = "marquee_refresh";
+
+/// The cookie with the visitor's chosen language.
+pub const LANGUAGE: &str = "marquee_lang";
+
+/// Cookie that lists hashes of the accounts that most recently signed in with this browser.
+const KNOWN_BROWSER_COOKIE: &str = "marquee_known";
+/// Maximum number of accounts that one browser is remembered for.
+const KNOWN_ACCOUNTS_MAX: usize = 4;
+/// Length of one account hash in the known-browser cookie, in characters.
+const ACCOUNT_HASH_LEN: usize = 22;
+
+/// Lifetime of the guest, language and known-browser cookies: one year.
+const COOKIE_LIFETIME_SECONDS: u64 = 365 * 24 * 60 * 60;
+
+/// The identity of a guest's browser: a hash of its cookie.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct VisitorId(pub u128);
+
+impl VisitorId {
+    fn from_cookie(cookie: &str) -> Self {
+        let hash = blake3::derive_key("marquee 2026 visitor", cookie.as_bytes());
+        let mut half = [0; 16];
+        half.copy_from_slice(&hash[..16]);
+        Self(u128::from_be_bytes(half))
+    }
+
+    /// Creates an identity for a first-time visitor, and the `Set-Cookie` header that stores it.
+    pub(crate) fn generate(app: &App) -> (Self, Option<HeaderValue>) {
+        let cookie = BASE64URL_NOPAD.encode(&marquee_state::keys::random_bytes::<16>());
+        (Self::from_cookie(&cookie), set_cookie_header(app, GUEST_COOKIE, &cookie, COOKIE_LIFETIME_SECONDS))
+    }
+}
+
+/// Returns the value of a request cookie.
+pub fn get<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
+    let lists = headers.get_all(header::COOKIE).iter().filter_map(|list| list.to_str().ok());
+    let mut cookies =
+        lists.flat_map(|list| list.split(';')).filter_map(|cookie| cookie.trim().split_once('='));
+    cookies.find(|cookie| cookie.0 == name).map(|cookie| cookie.1)
+}
+
+/// Returns the guest's identity, if the request has the guest cookie.
+pub fn visitor_id(headers: &HeaderMap) -> Option<VisitorId> {
+    get(headers, GUEST_COOKIE).filter(|cookie| !cookie.is_empty()).map(VisitorId::from_cookie)
+}
+
+/// Returns the `Set-Cookie` headers for a sign-in or a token refresh.
+pub fn sign_in_cookies(app: &App, signed_in: &SessionTokens) -> [Option<HeaderValue>; 2] {
+    // Both cookies live as long as the refresh token, because an expired access token triggers a refresh.
+    let seconds = signed_in.refresh_until_ms.saturating_sub(app.now_ms()) / 1_000;
+    [
+        set_cookie_header(app, ACCESS_TOKEN_COOKIE, &signed_in.access_token, seconds),
+        set_cookie_header(app, REFRESH_TOKEN_COOKIE, &signed_in.refresh_token, seconds),
+    ]
+}
+
+/// Returns the `Set-Cookie` headers for a sign-out.
+pub fn sign_out_cookies(app: &App) -> [Option<HeaderValue>; 2] {
+    [set_cookie_header(app, ACCESS_TOKEN_COOKIE, "", 0), set_cookie_header(app, REFRESH_TOKEN_COOKIE, "", 0)]
+}
+
+/// Returns whether the account with this normalized e-mail address has signed in with this browser before.
+pub fn is_known_browser(app: &App, headers: &HeaderMap, folded_email: &str) -> bool {
+    let mark = account_hash(&app.request_secret, folded_email);
+    get(headers, KNOWN_BROWSER_COOKIE).is_some_and(|marks| marks.split('.').any(|known| known == mark))
+}
+
+/// Returns the `Set-Cookie` header that marks this browser as known for the account.
+pub fn known_browser_cookie(app: &App, headers: &HeaderMap, folded_email: &str) -> Option<HeaderValue> {
+    let mark = account_hash(&app.request_secret, folded_email);
+    let others = get(headers, KNOWN_BROWSER_COOKIE).unwrap_or_default().split('.');
+    let others = others.filter(|known| known.len() == ACCOUNT_HASH_LEN && *known != mark);
+    let marks: Vec<_> = std::iter::once(mark.as_str()).chain(others).take(KNOWN_ACCOUNTS_MAX).collect();
+    set_cookie_header(app, KNOWN_BROWSER_COOKIE, &marks.join("."), COOKIE_LIFETIME_SECONDS)
+}
+
+/// Returns a keyed hash of the e-mail address. It cannot be forged without the cluster secret, and does not
+/// reveal the e-mail address.
+fn account_hash(secret: &[u8; 32], folded_email: &str) -> String {
+    let mut hasher = blake3::Hasher::new_keyed(secret);
+    hasher.update(b"known browser\0").update(folded_email.as_bytes());
+    BASE64URL_NOPAD.encode(&hasher.finalize().as_bytes()[..16])
+}
+
+/// Returns the `Set-Cookie` header that stores the chosen language.
+pub fn language_cookie(app: &App, tag: &str) -> Option<HeaderValue> {
+    set_cookie_header(app, LANGUAGE, tag, COOKIE_LIFETIME_SECONDS)
+}
+
+/// Returns the name of the cookie that a `Set-Cookie` header sets.
+pub(crate) fn cookie_name(header: &HeaderValue) -> Option<&str> {
+    header.to_str().ok()?.split_once('=').map(|(name, _value)| name)
+}
+
+/// Builds a `Set-Cookie` header. The cookie is hidden from scripts and is not sent with cross-site form
+/// posts.
+fn set_cookie_header(app: &App, name: &str, value: &str, max_age_s: u64) -> Option<HeaderValue> {
+    // With a shared cookie domain, the browser sends the cookie to every node, so the session survives a node
+    // failure.
+    let domain = app.settings.cluster.accounts.cookie_domain.as_ref();
+    let domain = domain.map(|domain| format!("; Domain={domain}")).unwrap_or_default();
+    let secure = if app.settings.http.is_https() { "; Secure" } else { "" };
+    HeaderValue::try_from(format!(
+        "{name}={value}; Path=/; HttpOnly; SameSite=Lax; Max-Age={max_age_s}{domain}{secure}"
+    ))
+    .ok()
+}
+
+/// Removes a cookie from a request.
+pub(crate) fn remove(headers: &mut HeaderMap, name: &str) {
+    let lists = headers.get_all(header::COOKIE).iter().filter_map(|list| list.to_str().ok());
+    let cookies = lists.flat_map(|list| list.split(';')).map(str::trim);
+    let others: Vec<_> = cookies.filter(|cookie| cookie.split('=').next() != Some(name)).collect();
+    match HeaderValue::try_from(others.join("; ")) {
+        Ok(others) if !others.is_empty() => headers.insert(header::COOKIE, others),
+        Ok(_) | Err(_) => headers.remove(header::COOKIE),
+    };
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cookies_are_found_among_others() {
+        let mut headers = HeaderMap::new();
+        headers.append(header::COOKIE, HeaderValue::from_static("a=1; marquee_guest=x=y;marquee_access=z"));
+        headers.append(header::COOKIE, HeaderValue::from_static("b=2"));
+        assert_eq!(get(&headers, GUEST_COOKIE), Some("x=y"));
+        assert_eq!(get(&headers, ACCESS_TOKEN_COOKIE), Some("z"));
+        assert_eq!(get(&headers, "b"), Some("2"));
+        assert_eq!(get(&headers, "guest"), None);
+        assert_eq!(visitor_id(&headers), Some(VisitorId::from_cookie("x=y")));
+    }
+
+    #[test]
+    fn cookie_is_removed_from_every_header_line() {
+        let mut headers = HeaderMap::new();
+        headers.append(header::COOKIE, HeaderValue::from_static("a=1;marquee_refresh=x"));
+        headers.append(header::COOKIE, HeaderValue::from_static("marquee_refresh=y; b=2"));
+        remove(&mut headers, REFRESH_TOKEN_COOKIE);
+        assert!(headers.get_all(header::COOKIE).iter().eq(["a=1; b=2"]));
+    }
+
+    #[test]
+    fn empty_guest_cookie_is_ignored() {
+        let mut headers = HeaderMap::new();
+        headers.append(header::COOKIE, HeaderValue::from_static("marquee_guest="));
+        assert_eq!(visitor_id(&headers), None);
+    }
+}

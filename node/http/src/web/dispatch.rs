@@ -1,0 +1,382 @@
+//! Sends a request to a local handler, or forwards it to the leader on another node.
+//!
+//! A forwarded `POST` or `DELETE` carries an idempotency key, either the client's or a generated one. It can
+//! therefore be resent to a new leader after a failure and is still applied only once. If no leader is
+//! reachable, a read is served from the local replica, if there is one, and marked as stale.
+//!
+//! A handler's response reports whether its command was applied ([`CommandDisposition`]). A response from a node that is
+//! not, or no longer, the leader is discarded, and the request is resent to the next leader. A request for a
+//! venue that is being moved is retried until the venue is on sale again.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::extract::Request;
+use axum::http::request::Parts;
+use axum::http::{HeaderName, HeaderValue, Method, header};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use marquee_cluster::leader_client::{RpcError, RpcResponse};
+use marquee_cluster::move_retry::{self, AttemptOutcome, retry_while_moving};
+use marquee_cluster::replica::Failure;
+use marquee_cluster::rpc::{HttpRequest, Reply, RpcRequest};
+use marquee_replication::GroupId;
+use marquee_state::accounts::EmailAddress;
+use marquee_state::partition::Partition;
+use tokio::time::Instant;
+use tower::ServiceExt;
+
+use crate::kinds;
+use crate::problem::{CommandDisposition, Problem};
+use crate::routing::{self, RouteMatch};
+use crate::web::group_servers::{GroupServer, GroupServers, decode_response, handle_as_leader};
+use crate::web::request_pipeline::PeerIp;
+use crate::{extract, routes, web::cookies, web::page_session};
+
+const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
+/// RFC 9111 made this header obsolete, but its code 110 is still the simplest way to flag a stale response.
+pub(crate) const WARNING_HEADER: HeaderName = HeaderName::from_static("warning");
+pub(crate) const STALE_WARNING: HeaderValue = HeaderValue::from_static("110 - \"Response is Stale\"");
+/// Time reserved before the deadline for sending an error response.
+const DEADLINE_MARGIN: Duration = Duration::from_millis(500);
+/// How long a request keeps trying one Raft group before it looks up the owning group again, in case the
+/// venue or account shard has moved.
+const GROUP_LOOKUP_INTERVAL: Duration = Duration::from_secs(2);
+/// How long a request waits for a leader with a quorum. Failover takes much less time. A group that still has
+/// no leader probably cannot elect one, so the client should not wait for the full request timeout.
+const MAX_LEADER_WAIT: Duration = Duration::from_secs(6);
+/// How long a read waits for a leader before it is served from the local replica.
+const STALE_READ_DELAY: Duration = Duration::from_secs(2);
+
+tokio::task_local! {
+    static IS_STALE: ();
+}
+
+/// Returns whether the current request is served from a replica that may be behind.
+pub(crate) fn is_stale() -> bool {
+    IS_STALE.try_with(|&()| ()).is_ok()
+}
+
+/// Handles a request received by this node, locally or by forwarding it.
+pub(crate) async fn dispatch(front: &GroupServer, servers: &Arc<GroupServers>, request: Request) -> Response {
+    if front.app.replica.context().home_client.is_standalone() {
+        return handle_locally(front, request).await;
+    }
+    let (mut parts, body) = request.into_parts();
+    let address = parts.uri.clone();
+    let found = routing::find_route(&parts.method, address.path())
+        .filter(|found| !found.route.decider.is_handled_locally(front.app.is_confined_box_office()));
+    let Some(found) = found else { return handle_locally(front, Request::from_parts(parts, body)).await };
+    if found.route.body == routing::BodyLimit::Large
+        && let Err(problem) = routing::authorize(&front.app, found.route, &mut parts).await
+    {
+        return problem.into_response();
+    }
+    let body =
+        match extract::read_body(&parts.headers, body, found.route.body, &front.app.settings.limits).await {
+            Ok(body) => body,
+            Err(problem) => return problem.into_response(),
+        };
+    let asked =
+        routing::RoutingInput { found, headers: &parts.headers, body: &body, tokens: &front.app.tokens };
+    let forms = asked.sign_in_email_variants();
+    match asked.partition() {
+        None => handle_locally(front, Request::from_parts(parts, Body::from(body))).await,
+        Some(owner) => {
+            let known = if forms.is_empty() || front.app.is_confined_box_office() {
+                None
+            } else {
+                find_account_shard(front, &forms).await
+            };
+            let (app, owner) = (&front.app, known.unwrap_or(owner));
+            let is_page = !found.route.path.starts_with("/v1/");
+            let mut changed = Vec::new();
+            if is_page
+                && app.is_remote_box_office(app.replica.context().owning_group(owner, app.replica.id()))
+            {
+                match Box::pin(page_session::refresh_before_forwarding(app, &mut parts.headers)).await {
+                    Ok(cookies) => changed = cookies,
+                    Err(problem) => return problem.into_response(),
+                }
+            }
+            let mut response = route_to_leader(front, servers, found, owner, parts, body).await;
+            for cookie in changed {
+                response.headers_mut().append(header::SET_COOKIE, cookie);
+            }
+            response
+        }
+    }
+}
+
+/// Finds the shard of the account registered under one of these spellings of an e-mail address. Hashing the
+/// e-mail address is not enough: an account stays in its shard when its e-mail address changes, and each
+/// spelling hashes differently.
+async fn find_account_shard(front: &GroupServer, forms: &[EmailAddress]) -> Option<Partition> {
+    let here = &front.app.replica;
+    let account = here.context().account_by_any_email(here.id(), forms).await.ok()??;
+    Some(Partition::Shard(account.id.partition()))
+}
+
+/// Handles a request that belongs to the leader of `owner`. Seat streams are always served locally, and
+/// concurrent requests for a remote seat map are coalesced.
+async fn route_to_leader(
+    front: &GroupServer,
+    servers: &Arc<GroupServers>,
+    found: RouteMatch<'_>,
+    owner: Partition,
+    parts: Parts,
+    body: Bytes,
+) -> Response {
+    if found.is(&routes::PERFORMANCE_SEATS_STREAM) {
+        let server = local_server_for(front, servers, owner).await;
+        return handle_locally(
+            server.as_ref().unwrap_or(front),
+            Request::from_parts(parts, Body::from(body)),
+        )
+        .await;
+    }
+    if found.is(&routes::PAGE_PERFORMANCE) && front.app.is_box_office_only(owner.venue()) {
+        return serve_stale(front, Request::from_parts(parts, Body::from(body))).await;
+    }
+    let context = front.app.replica.context();
+    if found.is(&routes::PERFORMANCE_SEATS)
+        && parts.method == Method::GET
+        && let Some(Ok(performance)) = found.id.map(str::parse)
+        && !context.home_client.is_leader(context.owning_group(owner, front.app.replica.id()))
+    {
+        let client = parts.headers.clone();
+        let mut parts = parts;
+        let ask = |headers| {
+            parts.headers = headers;
+            forward_to_leader(front, servers, owner, parts, body)
+        };
+        return front.app.distant_maps.get(performance, &client, ask).await;
+    }
+    forward_to_leader(front, servers, owner, parts, body).await
+}
+
+/// Returns the local server of the group that owns the partition, if this node has a replica of it. If the
+/// venue has just moved, waits until this node's copy of the cluster directory shows its new group.
+async fn local_server_for(
+    front: &GroupServer,
+    servers: &Arc<GroupServers>,
+    owner: Partition,
+) -> Option<GroupServer> {
+    let context = front.app.replica.context();
+    let venue = owner.venue();
+    let look = || async {
+        let server = servers.server(context.owning_group(owner, front.app.replica.id()));
+        let is_moved = venue != 0
+            && server
+                .as_ref()
+                .is_some_and(|server| server.app.replica.sells_venue(venue).is_ok_and(|sells| !sells));
+        if is_moved { AttemptOutcome::Moved(server) } else { AttemptOutcome::Answered(server) }
+    };
+    retry_while_moving(&context.views, move_retry::default_deadline(), look).await
+}
+
+async fn handle_locally(server: &GroupServer, request: Request) -> Response {
+    match server.router.clone().oneshot(request).await {
+        Ok(response) => response,
+        Err(never) => match never {},
+    }
+}
+
+/// Delivers a request to the leader of `owner`, following leader changes and venue moves.
+async fn forward_to_leader(
+    front: &GroupServer,
+    servers: &Arc<GroupServers>,
+    owner: Partition,
+    mut parts: Parts,
+    body: Bytes,
+) -> Response {
+    let reads = parts.method.is_safe();
+    let again = make_retryable(&mut parts, reads);
+    let started = Instant::now();
+    let deadline = started + front.app.settings.limits.request_timeout.saturating_sub(DEADLINE_MARGIN);
+    let trip = ForwardedRequest {
+        front,
+        servers,
+        owner,
+        parts,
+        body,
+        reads,
+        again,
+        started,
+        deadline,
+        in_doubt: AtomicBool::new(false),
+    };
+    retry_while_moving(&front.app.replica.context().views, deadline, || trip.try_once()).await
+}
+
+/// A request being delivered to the leader of its partition.
+struct ForwardedRequest<'s> {
+    front: &'s GroupServer,
+    servers: &'s Arc<GroupServers>,
+    owner: Partition,
+    parts: Parts,
+    body: Bytes,
+    reads: bool,
+    /// Whether the request is safe to send more than once.
+    again: bool,
+    started: Instant,
+    deadline: Instant,
+    /// Whether an earlier attempt may have been applied.
+    in_doubt: AtomicBool,
+}
+
+impl ForwardedRequest<'_> {
+    /// Makes one attempt, at the currently known leader of the partition's group.
+    async fn try_once(&self) -> AttemptOutcome<Response> {
+        let here = &self.front.app.replica;
+        let group = here.context().owning_group(self.owner, here.id());
+        if here.context().home_client.is_leader(group)
+            && let Some(server) = self.servers.server(group)
+        {
+            match handle_as_leader(&server, self.owner.venue(), self.to_request()).await {
+                Ok(response) => return AttemptOutcome::Answered(response),
+                Err(CommandDisposition::Moved) => return AttemptOutcome::Moved(venue_moving_response(group)),
+                Err(CommandDisposition::Unknown) if !self.again => {
+                    return AttemptOutcome::Answered(outcome_unknown_response());
+                }
+                Err(CommandDisposition::Unknown) => self.in_doubt.store(true, Ordering::Relaxed),
+                Err(_on_the_way) => {}
+            }
+        }
+        let request = RpcRequest::Http(if self.front.app.is_remote_box_office(group) {
+            // Do not forward the refresh token: a thief who stole the box office machine could use it for
+            // weeks.
+            let mut parts = self.parts.clone();
+            cookies::remove(&mut parts.headers, cookies::REFRESH_TOKEN_COOKIE);
+            to_rpc_request(&parts, &self.body)
+        } else {
+            to_rpc_request(&self.parts, &self.body)
+        });
+        let until = self.deadline.min(Instant::now() + GROUP_LOOKUP_INTERVAL);
+        match here.context().home_client.send(group, &request, until, self.again).await {
+            Ok(response) => reply_to_response(group, response),
+            Err(RpcError::Unknown | RpcError::Undecided(_)) if !self.again => {
+                AttemptOutcome::Answered(outcome_unknown_response())
+            }
+            Err(lost) => {
+                if self.reads
+                    && self.started.elapsed() >= STALE_READ_DELAY
+                    && let Some(server) = self.servers.server(group)
+                {
+                    return AttemptOutcome::Answered(serve_stale(&server, self.to_request()).await);
+                }
+                self.in_doubt.fetch_or(!matches!(lost, RpcError::NobodyHome(_)), Ordering::Relaxed);
+                let is_slow = lost == RpcError::Unknown && self.is_group_alive(group);
+                let is_homeless = !is_slow && self.started.elapsed() >= MAX_LEADER_WAIT;
+                if Instant::now() < self.deadline && !is_homeless {
+                    return AttemptOutcome::Again;
+                }
+                // A command sent by an earlier attempt may still commit, even if the last attempt found no
+                // leader.
+                AttemptOutcome::Answered(match self.in_doubt.load(Ordering::Relaxed) {
+                    true => outcome_unknown_response(),
+                    false => Problem::from(Failure::from(lost)).into_response(),
+                })
+            }
+        }
+    }
+
+    /// Returns whether the group may still respond. This distinguishes a slow group, which is worth waiting
+    /// for, from one that has lost its nodes.
+    fn is_group_alive(&self, group: GroupId) -> bool {
+        let app = &self.front.app;
+        match self.servers.server(group) {
+            Some(server) => app.has_live_quorum(&server.app.replica),
+            None => app
+                .replica
+                .context()
+                .home_client
+                .leader_of(group)
+                .is_some_and(|(home, _term)| app.is_peer_alive(home)),
+        }
+    }
+
+    fn to_request(&self) -> Request {
+        let mut request = Request::new(Body::from(self.body.clone()));
+        *request.method_mut() = self.parts.method.clone();
+        *request.uri_mut() = self.parts.uri.clone();
+        *request.headers_mut() = self.parts.headers.clone();
+        if let Some(peer) = self.parts.extensions.get::<PeerIp>() {
+            request.extensions_mut().insert(*peer);
+        }
+        request
+    }
+}
+
+/// Converts a leader's reply into an HTTP response.
+fn reply_to_response(group: GroupId, response: RpcResponse) -> AttemptOutcome<Response> {
+    AttemptOutcome::Answered(match response.reply {
+        Reply::Http(reply) => decode_response(reply, response.rest),
+        Reply::Overloaded => Problem::from(Failure::Overloaded).into_response(),
+        Reply::Moved => return AttemptOutcome::Moved(venue_moving_response(group)),
+        Reply::Failed(why) => {
+            tracing::error!(%group, why, "forwarded request failed on the group's leader");
+            Problem::new(kinds::INTERNAL).into_response()
+        }
+        Reply::Answer(_)
+        | Reply::Found(_)
+        | Reply::NotHome { .. }
+        | Reply::Unknown
+        | Reply::TooLarge
+        | Reply::Seats
+        | Reply::Nothing => Problem::new(kinds::INTERNAL).into_response(),
+    })
+}
+
+/// Returns the response for a venue move that outlasts the request's deadline.
+fn venue_moving_response(group: GroupId) -> Response {
+    Problem::from(Failure::Moved { group }).into_response()
+}
+
+fn outcome_unknown_response() -> Response {
+    Problem::new(kinds::OUTCOME_UNKNOWN).into_response()
+}
+
+/// Returns whether the request may be sent more than once, and adds an idempotency key to a `POST` or
+/// `DELETE` that has none. `PUT` and `PATCH` are never resent, because a second attempt could get a different
+/// response.
+fn make_retryable(parts: &mut Parts, reads: bool) -> bool {
+    if reads {
+        return true;
+    }
+    if !matches!(parts.method, Method::POST | Method::DELETE) {
+        return false;
+    }
+    if !parts.headers.contains_key(&IDEMPOTENCY_KEY) {
+        let key = u128::from_be_bytes(marquee_state::keys::random_bytes());
+        // Alphanumeric text is always a valid header value.
+        if let Ok(key) = HeaderValue::try_from(format!("node-{key:032x}")) {
+            parts.headers.insert(IDEMPOTENCY_KEY, key);
+        }
+    }
+    true
+}
+
+/// Serves a read from a replica that may be behind, and marks the response as stale.
+async fn serve_stale(server: &GroupServer, request: Request) -> Response {
+    let mut response = IS_STALE.scope((), handle_locally(server, request)).await;
+    response.headers_mut().insert(WARNING_HEADER, STALE_WARNING);
+    response
+}
+
+fn to_rpc_request(parts: &Parts, body: &Bytes) -> HttpRequest {
+    let headers = parts
+        .headers
+        .iter()
+        .map(|(name, value)| (name.as_str().to_owned(), Bytes::copy_from_slice(value.as_bytes())));
+    HttpRequest {
+        method: parts.method.as_str().to_owned(),
+        target: parts.uri.path_and_query().map_or("/", |target| target.as_str()).to_owned(),
+        headers: headers.collect(),
+        body: body.clone(),
+        client: parts.extensions.get::<PeerIp>().map_or(IpAddr::from([0, 0, 0, 0]), |peer| peer.0),
+    }
+}

@@ -1,0 +1,18 @@
+//! The HTTP listener, and the processing that every request and response goes through.
+
+pub(crate) mod concurrency_limits;
+pub mod content_encoding;
+pub mod cookies;
+pub mod csrf;
+pub(crate) mod dispatch;
+pub mod group_servers;
+pub mod page_session;
+pub(crate) mod precompressed;
+pub mod rate_limits;
+pub(crate) mod request_pipeline;
+pub mod server;
+pub(crate) mod shared_cache;
+pub mod siblings;
+pub mod staleness;
+pub mod streaming;
+pub mod tls;

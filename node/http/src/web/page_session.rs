@@ -1,0 +1,115 @@
+//! Cookie session middleware for the web pages.
+//!
+//! Every page runs behind [`session_middleware`]. It reads the cookies, refreshes an expired access token, gives a
+//! first-time visitor a guest cookie, and sets changed cookies on every response, including errors. Handlers
+//! get the result as a [`PageCaller`].
+
+use std::net::IpAddr;
+
+use axum::extract::{Request, State};
+use axum::http::{HeaderMap, HeaderValue, header};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use marquee_services::accounts::Error;
+use marquee_state::accounts::{Claims, RefreshToken};
+
+use crate::App;
+use crate::extract::{Caller, PageCaller};
+use crate::problem::Problem;
+use crate::web::cookies::{self, VisitorId};
+use crate::web::request_pipeline::PeerIp;
+
+/// The session middleware. Install it with `axum::middleware::from_fn_with_state(app, page_session::keep)`.
+pub async fn session_middleware(State(app): State<App>, mut request: Request, next: Next) -> Response {
+    let address = request.extensions().get::<PeerIp>().map_or(IpAddr::from([0, 0, 0, 0]), |peer| peer.0);
+    let visit = match load_session(&app, request.headers(), address).await {
+        Ok(visit) => visit,
+        Err(problem) => return problem.into_response(),
+    };
+    request.extensions_mut().insert(PageCaller::new(visit.caller));
+    let mut response = next.run(request).await;
+    let headers = response.headers_mut();
+    for cookie in visit.cookies {
+        // A cookie set by the handler, on sign-in or sign-out, takes precedence.
+        let is_set = headers
+            .get_all(header::SET_COOKIE)
+            .iter()
+            .any(|set| cookies::cookie_name(set) == cookies::cookie_name(&cookie));
+        if !is_set {
+            headers.append(header::SET_COOKIE, cookie);
+        }
+    }
+    response
+}
+
+/// Refreshes an expired access token before a page request is forwarded to a confined box office, which has
+/// no key to issue tokens. Returns the `Set-Cookie` headers for the response.
+pub(crate) async fn refresh_before_forwarding(
+    app: &App,
+    headers: &mut HeaderMap,
+) -> Result<Vec<HeaderValue>, Problem> {
+    let mut changed = Vec::new();
+    if let Some(claims) = authenticate_cookies(app, headers, &mut changed).await?
+        && !changed.is_empty()
+        && let Ok(cookie) =
+            HeaderValue::try_from(format!("{}={}", cookies::ACCESS_TOKEN_COOKIE, app.tokens.sign(&claims)))
+    {
+        cookies::remove(headers, cookies::ACCESS_TOKEN_COOKIE);
+        headers.append(header::COOKIE, cookie);
+    }
+    Ok(changed)
+}
+
+struct PageSession {
+    caller: Caller,
+    cookies: Vec<HeaderValue>,
+}
+
+async fn load_session(app: &App, headers: &HeaderMap, address: IpAddr) -> Result<PageSession, Problem> {
+    let mut changed: Vec<HeaderValue> = Vec::new();
+    if let Some(signed) = authenticate_cookies(app, headers, &mut changed).await? {
+        app.limits.count_account_request(signed.account.0, address)?;
+        return Ok(PageSession { caller: Caller::Account(signed), cookies: changed });
+    }
+    let visitor = cookies::visitor_id(headers).unwrap_or_else(|| {
+        let (visitor, cookie) = VisitorId::generate(app);
+        changed.extend(cookie);
+        visitor
+    });
+    Ok(PageSession { caller: Caller::Guest(Some(visitor)), cookies: changed })
+}
+
+/// Returns the claims of the session cookies, refreshing the tokens first if necessary.
+async fn authenticate_cookies(
+    app: &App,
+    headers: &HeaderMap,
+    changed: &mut Vec<HeaderValue>,
+) -> Result<Option<Claims>, Problem> {
+    let (access, refresh) = (
+        cookies::get(headers, cookies::ACCESS_TOKEN_COOKIE),
+        cookies::get(headers, cookies::REFRESH_TOKEN_COOKIE),
+    );
+    if access.is_none() && refresh.is_none() {
+        return Ok(None);
+    }
+    if let Some(Ok(claims)) = access.map(|token| app.tokens.check(token, app.now_ms())) {
+        return Ok(Some(claims));
+    }
+    // A confined box office cannot issue tokens. Treat the visitor as a guest, but keep the cookies so that
+    // another node can refresh them.
+    if app.is_confined_box_office() {
+        return Ok(None);
+    }
+    if let Some(Ok(token)) = refresh.map(str::parse::<RefreshToken>) {
+        match app.accounts().refresh(None, &token).await {
+            Ok(signed_in) => {
+                changed.extend(cookies::sign_in_cookies(app, &signed_in).into_iter().flatten());
+                return Ok(Some(signed_in.claims));
+            }
+            Err(Error::RefreshInvalid) => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+    changed.extend(cookies::sign_out_cookies(app).into_iter().flatten());
+    Ok(None)
+}

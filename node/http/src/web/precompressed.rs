@@ -1,0 +1,78 @@
+//! Large responses that are serialized once and compressed once for all clients.
+
+use std::io::Write;
+
+use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use tokio::sync::OnceCell;
+
+use crate::extract::{ETag, IfNoneMatch};
+use crate::problem::Problem;
+use crate::web::content_encoding::accepts_encoding;
+
+/// A serialized JSON document with its `ETag` and a lazily compressed copy.
+pub(crate) struct CachedJson {
+    tag: ETag,
+    json: Bytes,
+    gzip: OnceCell<Bytes>,
+    said: Option<(HeaderName, HeaderValue)>,
+}
+
+impl CachedJson {
+    pub(crate) const fn new(tag: ETag, json: Bytes) -> Self {
+        Self { tag, json, gzip: OnceCell::const_new(), said: None }
+    }
+
+    /// Sets an additional response header.
+    pub(crate) fn with_header(self, said: Option<(HeaderName, HeaderValue)>) -> Self {
+        Self { said, ..self }
+    }
+
+    /// Returns the cache weight in bytes, with an allowance for the compressed copy (about a tenth of the
+    /// size).
+    pub(crate) fn cache_weight(&self) -> u32 {
+        u32::try_from(self.json.len() * 5 / 4).unwrap_or(u32::MAX)
+    }
+
+    /// Returns the document, or 304 if the client already has it.
+    pub(crate) async fn respond(
+        &self,
+        has: &IfNoneMatch,
+        client: &HeaderMap,
+        kept: HeaderValue,
+    ) -> Result<Response, Problem> {
+        let is_gzip = accepts_encoding(client, "gzip") && !has.matches(&self.tag);
+        let body = if is_gzip { self.gzipped().await? } else { self.json.clone() };
+        let mut response =
+            has.respond(&self.tag, || ([(header::CONTENT_TYPE, "application/json")], body).into_response());
+        let headers = response.headers_mut();
+        headers.insert(header::CACHE_CONTROL, kept);
+        headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
+        if let Some((name, value)) = &self.said {
+            headers.insert(name.clone(), value.clone());
+        }
+        if is_gzip {
+            headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+        }
+        Ok(response)
+    }
+
+    /// Returns the gzipped document, compressing it on first use.
+    async fn gzipped(&self) -> Result<Bytes, Problem> {
+        let compress = || async {
+            let json = self.json.clone();
+            let compressed = tokio::task::spawn_blocking(move || compress(&json)).await;
+            compressed.map_err(|error| Problem::internal(&error))?.map_err(|error| Problem::internal(&error))
+        };
+        self.gzip.get_or_try_init(compress).await.cloned()
+    }
+}
+
+fn compress(json: &[u8]) -> std::io::Result<Bytes> {
+    let mut encoder = GzEncoder::new(Vec::with_capacity(json.len() / 8), Compression::fast());
+    encoder.write_all(json)?;
+    Ok(encoder.finish()?.into())
+}

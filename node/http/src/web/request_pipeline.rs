@@ -1,0 +1,241 @@
+//! Processing common to every request: request ids, rate limits, the deadline, security headers and
+//! compression.
+//!
+//! These are plain steps in one future rather than a stack of tower layers. The hot path therefore costs one
+//! boxed future (the router's), one extension map and one request id.
+
+use std::any::Any;
+use std::convert::Infallible;
+use std::net::IpAddr;
+use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
+
+use axum::body::Body;
+use axum::extract::Request;
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use futures_util::FutureExt;
+use marquee_config::Settings;
+use tower::Service;
+use tower_http::CompressionLevel;
+use tower_http::compression::predicate::{NotForContentType, Predicate, SizeAbove};
+use tower_http::compression::{Compression, CompressionBody};
+use tracing::Instrument;
+
+use crate::office::staff::parse_member_key;
+use crate::problem::Problem;
+use crate::routing::{self, AccessRule};
+use crate::web::dispatch::dispatch;
+use crate::web::group_servers::{GroupServer, GroupServers};
+use crate::{App, catalog::images, kinds, web::siblings};
+
+/// Smaller bodies are not compressed, because they fit in one packet anyway.
+const COMPRESS_BYTES_MIN: u64 = 1_024;
+/// Compression level. Pages inline their CSS; at this level most of them still fit in the initial TCP
+/// congestion window, and compression takes a few tenths of a millisecond.
+const COMPRESSION_LEVEL: CompressionLevel = CompressionLevel::Precise(6);
+/// Maximum length of a client-supplied request id.
+const REQUEST_ID_BYTES_MAX: usize = 64;
+
+const X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
+const OPENER_POLICY_HEADER: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
+const RATE_LIMIT_HEADER: HeaderName = HeaderName::from_static("ratelimit");
+const RATE_LIMIT_POLICY_HEADER: HeaderName = HeaderName::from_static("ratelimit-policy");
+
+/// Content security policy for non-HTML responses, in case a browser renders one as a page.
+const NON_HTML_CSP: HeaderValue = HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'");
+
+/// Request extension with the client's IP address, which rate limits are counted against.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PeerIp(pub(crate) IpAddr);
+
+/// The response body type.
+pub(crate) type ResponseBody = CompressionBody<Body>;
+
+/// The complete HTTP service: common processing followed by the router.
+pub(crate) trait HttpService:
+    Service<Request, Response = Response<ResponseBody>, Error = Infallible, Future: Send + 'static>
+    + Clone
+    + Send
+    + 'static
+{
+}
+
+impl<S> HttpService for S where
+    S: Service<Request, Response = Response<ResponseBody>, Error = Infallible, Future: Send + 'static>
+        + Clone
+        + Send
+        + 'static
+{
+}
+
+/// Builds the HTTP service. The request's [`PeerIp`] must be the TCP peer; it is replaced by the forwarded
+/// client IP address if the peer is a trusted proxy.
+pub(crate) fn build_service(front: GroupServer, servers: Arc<GroupServers>) -> impl HttpService {
+    let worth_it =
+        SizeAbove::new(COMPRESS_BYTES_MIN).and(NotForContentType::SSE).and(NotForContentType::IMAGES);
+    let answer = tower::service_fn(move |request| {
+        let (front, servers) = (front.clone(), Arc::clone(&servers));
+        async move { Ok(handle_request(&front, &servers, request).await) }
+    });
+    Compression::new(answer).quality(COMPRESSION_LEVEL).compress_when(worth_it)
+}
+
+async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut request: Request) -> Response {
+    let app = &front.app;
+    let id = request_id(request.headers());
+    let peer = request.extensions().get::<PeerIp>().map_or(IpAddr::from([0, 0, 0, 0]), |peer| peer.0);
+    let client = app.limits.client_ip(peer, request.headers());
+    if client != peer {
+        request.extensions_mut().insert(PeerIp(client));
+    }
+    let is_picture = images::is_image_path(request.uri().path());
+    let origin = app.siblings.allowed_origin(&app.geo, request.headers()).filter(|_origin| !is_picture);
+    let started = Instant::now();
+    let span = tracing::debug_span!(
+        "request",
+        id = id.to_str().unwrap_or_default(),
+        method = %request.method(),
+        path = request.uri().path(),
+        %client,
+    );
+    let answered = async {
+        let counted = if is_picture {
+            app.limits.count_image_request(client).map(|()| None)
+        } else {
+            app.limits.count_request(client)
+        };
+        let standing = match counted {
+            Ok(standing) => standing,
+            Err(problem) => return problem.into_response(),
+        };
+        let preflight = origin
+            .as_ref()
+            .and_then(|_origin| siblings::preflight_response(request.method(), request.headers()));
+        let is_members = parse_member_key(request.headers()).is_some()
+            && routing::find_route(request.method(), request.uri().path())
+                .is_some_and(|found| found.route.who == AccessRule::Staff);
+        let mut response = match preflight {
+            Some(response) => response,
+            None => run_handler(front, servers, request).await,
+        };
+        if is_members && response.status().is_success() {
+            app.limits.uncount_request(client);
+        }
+        if let Some((policy, standing)) = standing.and_then(|standing| standing.headers()) {
+            response.headers_mut().insert(RATE_LIMIT_POLICY_HEADER, policy);
+            response.headers_mut().insert(RATE_LIMIT_HEADER, standing);
+        }
+        tracing::debug!(status = response.status().as_u16(), elapsed = ?started.elapsed(), "answered");
+        response
+    };
+    let mut response = answered.instrument(span).await;
+    app.answered.record(&response);
+    let is_kept = response.status() == StatusCode::NOT_MODIFIED;
+    add_common_headers(app, response.headers_mut(), is_kept, id);
+    if !is_picture && app.siblings.has_peers(&app.geo) {
+        // A shared cache must not serve one origin's CORS response to another origin.
+        response.headers_mut().append(header::VARY, HeaderValue::from_static("origin"));
+    }
+    if let Some(origin) = origin {
+        siblings::add_cors_headers(response.headers_mut(), origin);
+    }
+    response
+}
+
+/// Runs the handler, turning a timeout or a panic into a problem response.
+async fn run_handler(front: &GroupServer, servers: &Arc<GroupServers>, request: Request) -> Response {
+    // Unwinding is safe: the locks do not poison, and writes are atomic commands.
+    let handler = AssertUnwindSafe(dispatch(front, servers, request)).catch_unwind();
+    match tokio::time::timeout(front.app.settings.limits.request_timeout, handler).await {
+        Ok(Ok(response)) => response,
+        Ok(Err(panic)) => {
+            tracing::error!(panic = panic_message(&*panic), "request handler panicked; returning 500");
+            Problem::new(kinds::INTERNAL).into_response()
+        }
+        Err(_elapsed) => Problem::new(kinds::TIMED_OUT).into_response(),
+    }
+}
+
+fn panic_message(panic: &(dyn Any + Send)) -> &str {
+    let text = panic.downcast_ref::<&str>().copied();
+    text.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("no panic message")
+}
+
+/// Adds the request id, the security headers and the default `Cache-Control`.
+fn add_common_headers(app: &App, headers: &mut HeaderMap, is_kept: bool, id: HeaderValue) {
+    headers.insert(X_REQUEST_ID, id);
+    headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    if is_kept {
+        // The headers of a 304 replace those of the cached response, which already has the right policy.
+        return;
+    }
+    let content = headers.get(header::CONTENT_TYPE).map_or(&b""[..], HeaderValue::as_bytes);
+    if content.starts_with(b"text/html") {
+        let policy = app.siblings.page_csp(&app.geo).unwrap_or(NON_HTML_CSP);
+        let policy = headers.entry(header::CONTENT_SECURITY_POLICY).or_insert(policy);
+        let is_embedded = policy.as_bytes().ends_with(b"frame-ancestors *");
+        headers.entry(header::REFERRER_POLICY).or_insert(HeaderValue::from_static("same-origin"));
+        if !is_embedded {
+            headers.insert(header::X_FRAME_OPTIONS, HeaderValue::from_static("DENY"));
+        }
+        headers.entry(OPENER_POLICY_HEADER).or_insert(HeaderValue::from_static("same-origin"));
+        headers
+            .entry("permissions-policy")
+            .or_insert(HeaderValue::from_static("camera=(), geolocation=(), microphone=()"));
+    } else {
+        headers.entry(header::CONTENT_SECURITY_POLICY).or_insert(NON_HTML_CSP);
+    }
+    // Treat a response as private unless its handler allows caching.
+    headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
+    if app.settings.http.is_https() {
+        headers.insert(header::STRICT_TRANSPORT_SECURITY, hsts_header(&app.settings));
+    }
+}
+
+/// Returns the two-year HSTS header. It includes subdomains only if the cluster serves the whole DNS zone,
+/// because otherwise a subdomain may belong to a service without HTTPS.
+fn hsts_header(settings: &Settings) -> HeaderValue {
+    let zone = settings.dns.zone.as_ref().zip(settings.http.public_url.as_ref());
+    HeaderValue::from_static(match zone.is_some_and(|(zone, url)| zone.contains_host(url.host())) {
+        true => "max-age=63072000; includeSubDomains",
+        false => "max-age=63072000",
+    })
+}
+
+/// Returns the client's request id if it is safe to log. Otherwise generates one from a counter with a random
+/// start.
+fn request_id(headers: &HeaderMap) -> HeaderValue {
+    static NEXT: AtomicU64 = AtomicU64::new(0);
+    static START: std::sync::LazyLock<u64> =
+        std::sync::LazyLock::new(|| u64::from_be_bytes(marquee_state::keys::random_bytes()));
+    if let Some(id) = headers.get(X_REQUEST_ID) {
+        let fit = |byte: &u8| byte.is_ascii_alphanumeric() || b"-_.:".contains(byte);
+        if (1..=REQUEST_ID_BYTES_MAX).contains(&id.len()) && id.as_bytes().iter().all(fit) {
+            return id.clone();
+        }
+    }
+    let number = START.wrapping_add(NEXT.fetch_add(1, Ordering::Relaxed));
+    // Hexadecimal digits are always a valid header value.
+    HeaderValue::try_from(format!("{number:016x}")).unwrap_or(HeaderValue::from_static("0"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn hsts_includes_subdomains_only_within_the_own_dns_zone() {
+        for (more, bound) in [
+            ("", false),
+            ("dns.zone = \"tickets.example.com\"", true),
+            ("dns.zone = \"other.example.com\"", false),
+        ] {
+            let text = format!("http.public_url = \"https://tickets.example.com\"\n{more}");
+            let header = hsts_header(&Settings::parse(&text, "x.toml").unwrap());
+            assert_eq!(header.to_str().unwrap().contains("includeSubDomains"), bound, "{more}");
+        }
+    }
+}

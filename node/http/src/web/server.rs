@@ -1,0 +1,189 @@
+//! The HTTP listener: accepts connections, serves HTTP/1.1 and HTTP/2, and shuts down gracefully.
+
+use std::io::{self, Write};
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use axum::body::Body;
+use hyper::body::Incoming;
+use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::server::conn::auto;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Semaphore;
+use tokio::task::JoinSet;
+use tokio_rustls::TlsAcceptor;
+use tokio_util::sync::CancellationToken;
+
+use crate::web::group_servers::{GroupServer, GroupServers};
+use crate::web::request_pipeline::{self, HttpService, PeerIp};
+
+/// Timeout for the TLS handshake.
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum number of concurrent requests on one HTTP/2 connection.
+const HTTP2_STREAMS_MAX: u32 = 200;
+
+/// Serves until the app's `stopping` token is cancelled. Then returns when all requests in flight have
+/// finished, or after `limits.shutdown_timeout`. At most `limits.connections` connections are open; further
+/// ones wait in the listen backlog.
+pub async fn serve(
+    listener: TcpListener,
+    tls: Option<Arc<rustls::ServerConfig>>,
+    front: GroupServer,
+    servers: Arc<GroupServers>,
+) {
+    let stopping = front.app.stopping.clone();
+    let limits = front.app.settings.limits.clone();
+    let app = front.app.clone();
+    let service = request_pipeline::build_service(front, servers);
+    let acceptor = tls.map(TlsAcceptor::from);
+    let permits = Arc::new(Semaphore::new(limits.connections as usize));
+    let mut connections = JoinSet::new();
+    loop {
+        let permit = tokio::select! {
+            permit = Arc::clone(&permits).acquire_owned() => permit,
+            () = stopping.cancelled() => break,
+        };
+        let Some((stream, peer)) = accept(&listener, &stopping, &mut connections).await else { break };
+        let share = match app.limits.acquire_connection_slot(peer.ip()) {
+            Ok(share) => share,
+            Err(_problem) => {
+                tracing::debug!(%peer, "connection rejected: too many connections from its network");
+                reject_connection(stream, acceptor.is_some());
+                continue;
+            }
+        };
+        let (service, acceptor) = (service.clone(), acceptor.clone());
+        let (head_timeout, stopping) = (limits.header_timeout, stopping.clone());
+        connections.spawn(async move {
+            handle_connection(stream, peer, acceptor, service, head_timeout, &stopping).await;
+            drop((permit, share));
+        });
+    }
+    drop(listener);
+    let finished = async { while connections.join_next().await.is_some() {} };
+    if tokio::time::timeout(limits.shutdown_timeout, finished).await.is_err() {
+        tracing::warn!(
+            connections = connections.len(),
+            "shutdown timeout reached; dropping requests in flight"
+        );
+    }
+}
+
+/// Closes a connection immediately. A plain HTTP client gets a best-effort 429. A TLS client gets nothing,
+/// because the handshake would cost the resources that the limit protects.
+fn reject_connection(stream: TcpStream, is_tls: bool) {
+    const ANSWER: &[u8] = b"HTTP/1.1 429 Too Many Requests\r\ncontent-type: text/plain\r\nretry-after: 5\r\n\
+        connection: close\r\n\r\nYour network has too many connections open. Close some, or wait until they end.\n";
+    if !is_tls && let Ok(mut stream) = stream.into_std() {
+        // The socket is non-blocking and its send buffer is empty.
+        _ = stream.write(ANSWER);
+    }
+}
+
+/// Accepts the next connection. Returns `None` on shutdown.
+async fn accept(
+    listener: &TcpListener,
+    stopping: &CancellationToken,
+    connections: &mut JoinSet<()>,
+) -> Option<(TcpStream, SocketAddr)> {
+    loop {
+        let accepted = tokio::select! {
+            accepted = listener.accept() => accepted,
+            Some(_ended) = connections.join_next() => continue,
+            () = stopping.cancelled() => return None,
+        };
+        match accepted {
+            Ok(accepted) => return Some(accepted),
+            Err(error) => {
+                // A client that has already disconnected is not worth logging. If file descriptors ran out,
+                // the only remedy is to wait for connections to close.
+                if !matches!(error.kind(), io::ErrorKind::ConnectionAborted | io::ErrorKind::ConnectionReset)
+                {
+                    tracing::warn!(%error, "failed to accept a connection; will retry");
+                    tokio::time::sleep(Duration::from_millis(100)).await;
+                }
+            }
+        }
+    }
+}
+
+async fn handle_connection<S>(
+    stream: TcpStream,
+    peer: SocketAddr,
+    acceptor: Option<TlsAcceptor>,
+    service: S,
+    head_timeout: Duration,
+    stopping: &CancellationToken,
+) where
+    S: HttpService,
+{
+    // Otherwise Nagle's algorithm delays a small response until the previous one is acknowledged.
+    if let Err(error) = stream.set_nodelay(true) {
+        tracing::debug!(%error, "failed to set TCP_NODELAY");
+    }
+    let Some(acceptor) = acceptor else {
+        return serve_requests(stream, peer.ip(), service, head_timeout, stopping).await;
+    };
+    match tokio::time::timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
+        Ok(Ok(stream)) => serve_requests(stream, peer.ip(), service, head_timeout, stopping).await,
+        Ok(Err(error)) => tracing::debug!(%error, %peer, "the TLS handshake failed"),
+        Err(_elapsed) => tracing::debug!(%peer, "the TLS handshake timed out"),
+    }
+}
+
+/// Serves the requests of one connection until it closes.
+async fn serve_requests<I, S>(
+    stream: I,
+    peer: IpAddr,
+    service: S,
+    head_timeout: Duration,
+    stopping: &CancellationToken,
+) where
+    I: AsyncRead + AsyncWrite + Unpin + 'static,
+    S: HttpService,
+{
+    let asked = Arc::new(AtomicBool::new(false));
+    let handler = {
+        let asked = Arc::clone(&asked);
+        hyper::service::service_fn(move |request: hyper::Request<Incoming>| {
+            asked.store(true, Ordering::Relaxed);
+            let mut request = request.map(Body::new);
+            request.extensions_mut().insert(PeerIp(peer));
+            service.clone().call(request)
+        })
+    };
+    let mut builder = auto::Builder::new(TokioExecutor::new());
+    builder.http1().timer(TokioTimer::new()).header_read_timeout(head_timeout);
+    builder
+        .http2()
+        .timer(TokioTimer::new())
+        .max_concurrent_streams(HTTP2_STREAMS_MAX)
+        .keep_alive_interval(head_timeout)
+        .keep_alive_timeout(head_timeout);
+    let mut connection = std::pin::pin!(builder.serve_connection(TokioIo::new(stream), handler));
+    // hyper has no timeout until it has read enough to distinguish HTTP/1.1 from HTTP/2.
+    let mut silence = std::pin::pin!(tokio::time::sleep(head_timeout));
+    let (mut is_silent, mut is_stopping) = (true, false);
+    let ended = loop {
+        tokio::select! {
+            ended = connection.as_mut() => break ended,
+            () = silence.as_mut(), if is_silent => {
+                if !asked.load(Ordering::Relaxed) {
+                    return;
+                }
+                is_silent = false;
+            }
+            () = stopping.cancelled(), if !is_stopping => {
+                connection.as_mut().graceful_shutdown();
+                is_stopping = true;
+            }
+        }
+    };
+    if let Err(error) = ended {
+        // Clients disconnect in many ways, and none of them is a server fault.
+        tracing::debug!(%error, "connection closed with an error");
+    }
+}

@@ -1,0 +1,114 @@
+//! Public responses that shared caches may store briefly.
+//!
+//! Each response has an `ETag`. Encoded catalog lists are also cached here until the catalog changes, but
+//! only for a few seconds, because the next performance depends on the current time.
+
+use axum::http::{HeaderValue, Uri, header};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use moka::sync::Cache;
+use serde::Serialize;
+
+use crate::App;
+use crate::extract::{ETag, IfNoneMatch};
+use crate::problem::Problem;
+
+/// Maximum total size of the cached lists.
+const CACHE_BYTES_MAX: u64 = 32 << 20;
+/// Maximum time that a list is cached while the catalog is unchanged.
+const LIST_TTL_MS: u64 = 5_000;
+
+/// Fresh for five seconds; a cache may then serve it for 30 more seconds while it revalidates.
+pub(crate) const SHORT_CACHE_CONTROL: HeaderValue =
+    HeaderValue::from_static("public, max-age=5, stale-while-revalidate=30");
+
+/// Builds a cacheable response for a versioned resource.
+pub(crate) fn versioned_response<T: Serialize>(
+    has: &IfNoneMatch,
+    version: u64,
+    body: &T,
+) -> Result<Response, Problem> {
+    let bytes = encode_json(body)?;
+    let tag = ETag::from_version_and_body(version, &bytes);
+    Ok(public_response(has, &tag, bytes))
+}
+
+/// Builds a cacheable response for unversioned data.
+pub(crate) fn unversioned_response<T: Serialize>(has: &IfNoneMatch, body: &T) -> Result<Response, Problem> {
+    let bytes = encode_json(body)?;
+    let tag = ETag::from_parts(&[&bytes]);
+    Ok(public_response(has, &tag, bytes))
+}
+
+/// Cache of encoded lists, keyed by URL, catalog generation and time slot.
+#[derive(Clone)]
+pub(crate) struct ListCache(Cache<(String, u64, u64), (ETag, Bytes)>);
+
+impl ListCache {
+    pub(crate) fn new() -> Self {
+        let weigh = |key: &(String, u64, u64), kept: &(ETag, Bytes)| {
+            u32::try_from(key.0.len() + kept.1.len() + 128).unwrap_or(u32::MAX)
+        };
+        Self(Cache::builder().weigher(weigh).max_capacity(CACHE_BYTES_MAX).build())
+    }
+
+    /// Returns the cached list for this URL, calling `make` on a miss.
+    pub(crate) fn get_or_build<T: Serialize>(
+        &self,
+        app: &App,
+        uri: &Uri,
+        has: &IfNoneMatch,
+        make: impl FnOnce() -> Result<T, Problem>,
+    ) -> Result<Response, Problem> {
+        let generation = app.replica.catalog_cache().read().generation();
+        let address = uri.path_and_query().map_or_else(String::new, ToString::to_string);
+        let key = (address, generation, app.now_ms() / LIST_TTL_MS);
+        if let Some((tag, bytes)) = self.0.get(&key) {
+            return Ok(public_response(has, &tag, bytes));
+        }
+        let bytes = encode_json(&make()?)?;
+        let tag = ETag::from_parts(&[&bytes]);
+        self.0.insert(key, (tag.clone(), bytes.clone()));
+        Ok(public_response(has, &tag, bytes))
+    }
+}
+
+impl ListCache {
+    /// Like `answer`, for a list that is built asynchronously. `generation` must increase whenever the result
+    /// may change.
+    pub(crate) async fn get_or_build_async<T: Serialize>(
+        &self,
+        app: &App,
+        generation: u64,
+        uri: &Uri,
+        has: &IfNoneMatch,
+        make: impl Future<Output = Result<T, Problem>>,
+    ) -> Result<Response, Problem> {
+        let address = uri.path_and_query().map_or_else(String::new, ToString::to_string);
+        let key = (address, generation, app.now_ms() / LIST_TTL_MS);
+        if let Some((tag, bytes)) = self.0.get(&key) {
+            return Ok(public_response(has, &tag, bytes));
+        }
+        let bytes = encode_json(&make.await?)?;
+        let tag = ETag::from_parts(&[&bytes]);
+        self.0.insert(key, (tag.clone(), bytes.clone()));
+        Ok(public_response(has, &tag, bytes))
+    }
+}
+
+/// Builds a private response that must not be cached.
+pub(crate) fn private_response<T: Serialize>(body: &T) -> Result<Response, Problem> {
+    let headers = [(header::CONTENT_TYPE, "application/json"), (header::CACHE_CONTROL, "private, no-store")];
+    Ok((headers, encode_json(body)?).into_response())
+}
+
+fn encode_json<T: Serialize>(body: &T) -> Result<Bytes, Problem> {
+    serde_json::to_vec(body).map(Bytes::from).map_err(|error| Problem::internal(&error))
+}
+
+fn public_response(has: &IfNoneMatch, tag: &ETag, bytes: Bytes) -> Response {
+    let mut response =
+        has.respond(tag, || ([(header::CONTENT_TYPE, "application/json")], bytes).into_response());
+    response.headers_mut().insert(header::CACHE_CONTROL, SHORT_CACHE_CONTROL);
+    response
+}

@@ -1,0 +1,462 @@
+//! Organizers' webhook endpoints. They are stored with the organizer's account, so the leader of the
+//! account's Raft group handles these requests.
+
+use axum::extract::{Path, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use jiff::Timestamp;
+use marquee_config::AllowedEndpoints;
+use marquee_services::webhooks::{EndpointPatch, Error, WebhookEndpoints};
+use marquee_state::accounts::Role;
+use marquee_state::sanitize::strip_invisible;
+use marquee_state::webhooks::command::URL_BYTES_MAX;
+use marquee_state::webhooks::{
+    Attempt, Delivery, DeliveryCursor, DeliveryId, DeliveryStatus as Fate, Endpoint, EndpointId,
+    EndpointStatus, Refusal, Secret, WebhookEventType, WebhookEventTypes,
+};
+use marquee_webhooks::{DestinationPolicy, format_secret};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::{App, kinds, routes};
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::WEBHOOK_ENDPOINTS, routes!(list_endpoints))
+        .api_route(&routes::WEBHOOK_ENDPOINTS_POST, routes!(create_endpoint))
+        .api_route(&routes::WEBHOOK_ENDPOINT, routes!(read_endpoint))
+        .api_route(&routes::WEBHOOK_ENDPOINT_PATCH, routes!(update_endpoint))
+        .api_route(&routes::WEBHOOK_ENDPOINT_DELETE, routes!(delete_endpoint))
+        .api_route(&routes::WEBHOOK_SECRET, routes!(rotate_secret))
+        .api_route(&routes::WEBHOOK_TEST, routes!(send_test_event))
+        .api_route(&routes::WEBHOOK_DELIVERIES, routes!(list_deliveries))
+        .api_route(&routes::WEBHOOK_DELIVERY_REPLAY, routes!(replay_delivery))
+        .api_route(&routes::WEBHOOK_REPLAY, routes!(replay_deliveries_since))
+}
+
+/// Details of a new webhook endpoint.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = WebhookEndpointForm)]
+struct EndpointForm {
+    /// A public URL that begins with `https://`.
+    #[schema(example = "https://example.com/webhooks")]
+    url: String,
+    /// Event types to send. Defaults to all.
+    kinds: Option<Vec<String>>,
+}
+
+/// Webhook endpoint fields to update.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = WebhookEndpointPatch)]
+struct EndpointPatchBody {
+    /// URL of the endpoint.
+    #[schema(example = "https://example.com/webhooks")]
+    url: Option<String>,
+    /// Event types to send.
+    kinds: Option<Vec<String>>,
+    /// Whether deliveries are sent. Events that occur while it is disabled are sent once it is enabled.
+    enabled: Option<bool>,
+}
+
+/// The start of the period to replay.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = WebhookReplayForm)]
+struct ReplayForm {
+    /// An RFC 3339 timestamp.
+    #[schema(example = "2026-12-05T19:30:00Z")]
+    since: String,
+}
+
+/// A webhook endpoint.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = WebhookEndpoint)]
+pub(crate) struct EndpointBody {
+    /// Unique id of the endpoint.
+    #[schema(example = "whe_0197f3a0b2c44d5e8f90a1b2c3d4e5f6")]
+    id: String,
+    /// URL of the endpoint.
+    url: String,
+    /// Event types sent to the endpoint.
+    kinds: Vec<&'static str>,
+    /// `on`, `off`, or `gone` if the endpoint responded with 410.
+    status: &'static str,
+    /// Creation time.
+    added_at: String,
+    /// The signing secret. Returned only when it is created or rotated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    secret: Option<String>,
+}
+
+/// A webhook delivery, sent or pending.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = WebhookDelivery)]
+struct DeliveryBody {
+    /// Unique id of the delivery, sent in the `webhook-id` header.
+    #[schema(example = "whd_0197f3a0b2c44d5e8f90a1b2c3d4e5f6")]
+    id: String,
+    /// The event type.
+    r#type: &'static str,
+    /// Time at which the delivery was queued.
+    at: String,
+    /// `waiting`, `delivered` or `given_up`.
+    status: &'static str,
+    /// Time of the next attempt, while the delivery is waiting.
+    next_at: Option<String>,
+    /// The most recent attempts, oldest first.
+    attempts: Vec<DeliveryAttemptBody>,
+}
+
+/// One attempt to deliver a webhook.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = WebhookAttempt)]
+struct DeliveryAttemptBody {
+    /// Time of the attempt.
+    at: String,
+    /// Duration in milliseconds.
+    took_ms: u32,
+    /// HTTP status of the response; null if there was no response.
+    status: Option<u16>,
+    /// The start of the response body, or the reason why there was no response.
+    answer: String,
+}
+
+/// The result of a replay request.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = WebhookReplay)]
+struct ReplayResultBody {
+    /// Number of deliveries queued again.
+    count: u32,
+}
+
+impl From<Endpoint> for EndpointBody {
+    fn from(endpoint: Endpoint) -> Self {
+        Self {
+            id: endpoint.id.to_string(),
+            kinds: endpoint.kinds.iter().map(WebhookEventType::as_str).collect(),
+            status: match endpoint.standing {
+                EndpointStatus::On => "on",
+                EndpointStatus::Off => "off",
+                EndpointStatus::Gone(_) => "gone",
+            },
+            added_at: format_timestamp(endpoint.added_ms),
+            url: endpoint.url,
+            secret: None,
+        }
+    }
+}
+
+impl EndpointBody {
+    fn with_secret(endpoint: Endpoint) -> Self {
+        let secret = Some(format_secret(&endpoint.secret.0));
+        Self { secret, ..endpoint.into() }
+    }
+}
+
+impl From<Delivery> for DeliveryBody {
+    fn from(delivery: Delivery) -> Self {
+        let attempt = |attempt: Attempt| DeliveryAttemptBody {
+            at: format_timestamp(attempt.at_ms),
+            took_ms: attempt.took_ms,
+            status: attempt.status,
+            answer: attempt.said,
+        };
+        let (status, next_at) = match delivery.state {
+            Fate::Waiting(next_ms) => ("waiting", Some(format_timestamp(next_ms))),
+            Fate::Delivered => ("delivered", None),
+            Fate::GivenUp => ("given_up", None),
+        };
+        Self {
+            id: delivery.id.to_string(),
+            r#type: delivery.happening.kind.as_str(),
+            at: format_timestamp(delivery.told_ms),
+            status,
+            next_at,
+            attempts: delivery.attempts.into_iter().map(attempt).collect(),
+        }
+    }
+}
+
+impl From<Error> for Problem {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Refused(refusal @ (Refusal::UnknownEndpoint | Refusal::UnknownDelivery)) => {
+                Self::new(kinds::NOT_FOUND).detail(refusal.to_string())
+            }
+            Error::Refused(refusal @ (Refusal::TooManyEndpoints | Refusal::TooMuch)) => {
+                Self::new(kinds::INVALID).detail(refusal.to_string())
+            }
+            Error::Replica(failure) => failure.into(),
+        }
+    }
+}
+
+/// Returns the network destinations that the configuration allows, or `None` if webhooks are disabled.
+#[must_use]
+pub const fn allowed_destinations(receivers: AllowedEndpoints) -> Option<DestinationPolicy> {
+    match receivers {
+        AllowedEndpoints::Public => Some(DestinationPolicy::Public),
+        AllowedEndpoints::Any => Some(DestinationPolicy::Any),
+        AllowedEndpoints::None => None,
+    }
+}
+
+/// Returns the webhook service for the caller, who must be an organizer.
+///
+/// # Errors
+/// `forbidden` without the organizer role; `not-found` if webhooks are disabled.
+pub fn organizer_webhooks<'a>(app: &'a App, caller: &Caller) -> Result<WebhookEndpoints<'a>, Problem> {
+    let by = caller.require(Role::Organizer)?;
+    if allowed_destinations(app.settings.cluster.webhooks.receivers).is_none() {
+        return Err(Problem::new(kinds::NOT_FOUND).detail("webhooks are disabled in the configuration"));
+    }
+    Ok(WebhookEndpoints::for_account(&app.replica, by.account))
+}
+
+/// Validates and normalizes an endpoint URL.
+///
+/// # Errors
+/// `invalid` if the URL is malformed or not allowed.
+pub fn validate_url(app: &App, url: &str) -> Result<String, Problem> {
+    let url = strip_invisible(url).trim().to_owned();
+    if url.len() > URL_BYTES_MAX {
+        return Err(Problem::invalid("/url", &format!("must have at most {URL_BYTES_MAX} characters")));
+    }
+    let reach =
+        allowed_destinations(app.settings.cluster.webhooks.receivers).unwrap_or(DestinationPolicy::Public);
+    marquee_webhooks::check_url(&url, reach).map_err(|unfit| Problem::invalid("/url", &unfit.to_string()))?;
+    Ok(url)
+}
+
+/// Parses a list of event type names.
+///
+/// # Errors
+/// `invalid` if the list is empty or contains an unknown name.
+pub fn parse_event_types(words: &[String]) -> Result<WebhookEventTypes, Problem> {
+    let known = WebhookEventType::ALL.map(WebhookEventType::as_str).join(", ");
+    let kinds: Option<WebhookEventTypes> =
+        words.iter().map(|word| WebhookEventType::from_name(word)).collect();
+    let kinds = kinds.filter(|kinds| !kinds.is_empty() && words.len() <= WebhookEventType::ALL.len());
+    kinds.ok_or_else(|| Problem::invalid("/kinds", &format!("must list one or more of: {known}")))
+}
+
+/// List webhook endpoints
+#[utoipa::path(
+    operation_id = "list_webhook_endpoints",
+    get, path = routes::WEBHOOK_ENDPOINTS.path, tag = "organizing",
+    responses((status = 200, description = "The endpoints, oldest first", body = PagedList<EndpointBody>)),
+)]
+async fn list_endpoints(
+    State(app): State<App>,
+    caller: Caller,
+) -> Result<axum::Json<PagedList<EndpointBody>>, Problem> {
+    let items = organizer_webhooks(&app, &caller)?.list()?.into_iter().map(EndpointBody::from).collect();
+    Ok(axum::Json(PagedList::new(items, None::<()>)))
+}
+
+/// Create a webhook endpoint
+///
+/// The endpoint receives changes to the bookings and performances of your events, signed according to
+/// Standard Webhooks. The response contains the signing secret, which is not shown again. An account can have
+/// up to ten endpoints.
+#[utoipa::path(
+    post, operation_id = "add", path = routes::WEBHOOK_ENDPOINTS_POST.path, tag = "organizing", request_body = EndpointForm,
+    responses((status = 201, description = "The endpoint with its secret", body = EndpointBody)),
+)]
+async fn create_endpoint(
+    State(app): State<App>,
+    caller: Caller,
+    idempotency: IdempotencyKey,
+    Json(form): Json<EndpointForm>,
+) -> Result<Response, Problem> {
+    let url = validate_url(&app, &form.url)?;
+    let wanted = form
+        .kinds
+        .as_deref()
+        .map_or_else(|| Ok(WebhookEventType::ALL.into_iter().collect()), parse_event_types)?;
+    let mut id = [0; 16];
+    id.copy_from_slice(&idempotency.derive_secret("endpoint")[..16]);
+    let secret = Secret(marquee_state::keys::random_bytes());
+    let added = organizer_webhooks(&app, &caller)?
+        .add(EndpointId(u128::from_be_bytes(id)), url, wanted, secret)
+        .await?;
+    let location = format!("{}/{}", routes::WEBHOOK_ENDPOINTS.path, added.id);
+    let body = axum::Json(EndpointBody::with_secret(added));
+    Ok((StatusCode::CREATED, [(header::LOCATION, location)], body).into_response())
+}
+
+/// Get a webhook endpoint
+#[utoipa::path(
+    operation_id = "read_webhook_endpoint",
+    get, path = routes::WEBHOOK_ENDPOINT.path, tag = "organizing",
+    params(("id" = String, Path, description = "The endpoint")),
+    responses((status = 200, description = "The endpoint", body = EndpointBody)),
+)]
+async fn read_endpoint(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    caller: Caller,
+) -> Result<axum::Json<EndpointBody>, Problem> {
+    Ok(axum::Json(organizer_webhooks(&app, &caller)?.find(parse_endpoint_id(&id)?)?.into()))
+}
+
+/// Update a webhook endpoint
+#[utoipa::path(
+    operation_id = "update_webhook_endpoint",
+    patch, path = routes::WEBHOOK_ENDPOINT_PATCH.path, tag = "organizing", request_body = EndpointPatchBody,
+    params(("id" = String, Path, description = "The endpoint")),
+    responses((status = 200, description = "The updated endpoint", body = EndpointBody)),
+)]
+async fn update_endpoint(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    caller: Caller,
+    Json(patch): Json<EndpointPatchBody>,
+) -> Result<axum::Json<EndpointBody>, Problem> {
+    let changes = EndpointPatch {
+        url: patch.url.map(|url| validate_url(&app, &url)).transpose()?,
+        kinds: patch.kinds.as_deref().map(parse_event_types).transpose()?,
+        is_on: patch.enabled,
+    };
+    Ok(axum::Json(organizer_webhooks(&app, &caller)?.change(parse_endpoint_id(&id)?, changes).await?.into()))
+}
+
+/// Delete a webhook endpoint
+///
+/// Also deletes its delivery log.
+#[utoipa::path(
+    operation_id = "delete_webhook_endpoint",
+    delete, path = routes::WEBHOOK_ENDPOINT_DELETE.path, tag = "organizing",
+    params(("id" = String, Path, description = "The endpoint")),
+    responses((status = 204, description = "The endpoint was deleted")),
+)]
+async fn delete_endpoint(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    organizer_webhooks(&app, &caller)?.remove(parse_endpoint_id(&id)?).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Rotate a webhook endpoint's secret
+///
+/// For one day, deliveries are signed with both the old and the new secret.
+#[utoipa::path(
+    post, operation_id = "roll", path = routes::WEBHOOK_SECRET.path, tag = "organizing",
+    params(("id" = String, Path, description = "The endpoint")),
+    responses((status = 200, description = "The endpoint with its new secret", body = EndpointBody)),
+)]
+async fn rotate_secret(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    caller: Caller,
+    idempotency: IdempotencyKey,
+) -> Result<axum::Json<EndpointBody>, Problem> {
+    let secret = Secret(idempotency.derive_secret("webhooks"));
+    let endpoint = organizer_webhooks(&app, &caller)?.rotate_secret(parse_endpoint_id(&id)?, secret).await?;
+    Ok(axum::Json(EndpointBody::with_secret(endpoint)))
+}
+
+/// Send a test webhook
+///
+/// Sends an event of type `test` without data. The delivery log shows the endpoint's response.
+#[utoipa::path(
+    post, operation_id = "test", path = routes::WEBHOOK_TEST.path, tag = "organizing",
+    params(("id" = String, Path, description = "The endpoint")),
+    responses((status = 202, description = "The test is queued")),
+)]
+async fn send_test_event(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    organizer_webhooks(&app, &caller)?.send_test_event(parse_endpoint_id(&id)?).await?;
+    Ok(StatusCode::ACCEPTED)
+}
+
+/// List a webhook endpoint's deliveries
+///
+/// Includes the responses to the latest attempts. The log is retained for 30 days, up to the latest 50,000
+/// deliveries.
+#[utoipa::path(
+    get, operation_id = "log", path = routes::WEBHOOK_DELIVERIES.path, tag = "organizing",
+    params(("id" = String, Path, description = "The endpoint"), Pagination),
+    responses((status = 200, description = "The deliveries, newest first", body = PagedList<DeliveryBody>)),
+)]
+async fn list_deliveries(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    caller: Caller,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<DeliveryBody>>, Problem> {
+    let webhooks = organizer_webhooks(&app, &caller)?;
+    let mut told = webhooks.delivery_log(
+        parse_endpoint_id(&id)?,
+        page.decode_cursor::<DeliveryCursor>()?,
+        page.limit + 1,
+    )?;
+    let has_more = told.len() > page.limit;
+    told.truncate(page.limit);
+    let next = told.last().filter(|_last| has_more).map(|last| (last.told_ms, last.id));
+    Ok(axum::Json(PagedList::new(told.into_iter().map(DeliveryBody::from).collect(), next)))
+}
+
+/// Replay a webhook delivery
+///
+/// Sends the delivery to its endpoint again, with the same id.
+#[utoipa::path(
+    post, operation_id = "replay", path = routes::WEBHOOK_DELIVERY_REPLAY.path, tag = "organizing",
+    params(
+        ("id" = String, Path, description = "The endpoint"),
+        ("delivery" = String, Path, description = "The delivery's id"),
+    ),
+    responses((status = 202, description = "The delivery is queued")),
+)]
+async fn replay_delivery(
+    State(app): State<App>,
+    Path((id, delivery)): Path<(String, String)>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    let unknown = |_no_id| Problem::from(Error::Refused(Refusal::UnknownDelivery));
+    let delivery: DeliveryId = delivery.parse().map_err(unknown)?;
+    organizer_webhooks(&app, &caller)?.replay(parse_endpoint_id(&id)?, delivery).await?;
+    Ok(StatusCode::ACCEPTED)
+}
+
+/// Replay all webhook deliveries since a given time
+///
+/// Each delivery is sent again with its original id.
+#[utoipa::path(
+    post, operation_id = "replay_since", path = routes::WEBHOOK_REPLAY.path, tag = "organizing", request_body = ReplayForm,
+    params(("id" = String, Path, description = "The endpoint")),
+    responses((status = 202, description = "The deliveries are queued", body = ReplayResultBody)),
+)]
+async fn replay_deliveries_since(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    caller: Caller,
+    Json(form): Json<ReplayForm>,
+) -> Result<(StatusCode, axum::Json<ReplayResultBody>), Problem> {
+    let since: Timestamp = form.since.parse().map_err(|_no_instant| {
+        Problem::invalid("/since", "must be a timestamp such as 2026-12-05T19:30:00Z")
+    })?;
+    let since_ms = u64::try_from(since.as_millisecond()).unwrap_or_default();
+    let count = organizer_webhooks(&app, &caller)?.replay_since(parse_endpoint_id(&id)?, since_ms).await?;
+    Ok((StatusCode::ACCEPTED, axum::Json(ReplayResultBody { count })))
+}
+
+/// Parses the endpoint id in a path.
+///
+/// # Errors
+/// `not-found` if the text is not an endpoint id.
+pub fn parse_endpoint_id(id: &str) -> Result<EndpointId, Problem> {
+    id.parse().map_err(|_no_id| Error::Refused(Refusal::UnknownEndpoint).into())
+}

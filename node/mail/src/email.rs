@@ -1,0 +1,97 @@
+//! An outgoing e-mail and its MIME encoding.
+
+use std::time::SystemTime;
+
+use lettre::Message;
+use lettre::message::header::{ContentType, HeaderName, HeaderValue};
+use lettre::message::{Attachment as Part, Mailbox, MultiPart, SinglePart};
+
+use super::mailer::SendError;
+
+/// Marks the e-mail as automated, which suppresses out-of-office replies (RFC 3834).
+const AUTO_SUBMITTED: HeaderName = HeaderName::new_from_ascii_str("Auto-Submitted");
+
+/// The unsubscribe URL, for which mail clients show a button (RFC 2369).
+const LIST_UNSUBSCRIBE: HeaderName = HeaderName::new_from_ascii_str("List-Unsubscribe");
+/// The body that a mail client posts to the unsubscribe URL for one-click unsubscribe (RFC 8058).
+const LIST_UNSUBSCRIBE_POST: HeaderName = HeaderName::new_from_ascii_str("List-Unsubscribe-Post");
+
+/// Repeats the bounce address in a header, because spam complaints often include only the headers.
+const BOUNCE_ADDRESS_HEADER: HeaderName = HeaderName::new_from_ascii_str("X-Returns-To");
+
+/// An outgoing e-mail.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Email {
+    /// The recipient's e-mail address.
+    pub to: String,
+    /// The local part of the `Message-ID`, in alphanumerics and punctuation. It stays the same on a retry, so
+    /// mail clients show the e-mail once.
+    pub id: String,
+    /// The subject. Line breaks are replaced with spaces.
+    pub subject: String,
+    /// The plain-text body.
+    pub text: String,
+    /// The HTML body.
+    pub html: String,
+    /// The attached files.
+    pub attachments: Vec<Attachment>,
+    /// The `Reply-To` address, if replies should not go to the sender.
+    pub reply_to: Option<String>,
+    /// The unsubscribe URL, if the recipient can opt out of this kind of e-mail.
+    pub unsubscribe: Option<String>,
+    /// The envelope sender, which receives bounces. Defaults to the `From` address.
+    pub returns_to: Option<String>,
+}
+
+/// A file attached to an e-mail.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Attachment {
+    /// The file name.
+    pub name: String,
+    /// The media type, such as `application/pdf`.
+    pub media_type: &'static str,
+    /// The file's contents.
+    pub content: Vec<u8>,
+}
+
+impl Email {
+    /// Builds the MIME message. No field value can inject additional headers.
+    pub(super) fn to_mime(&self, from: &Mailbox) -> Result<Message, SendError> {
+        let unfit = |error: &dyn std::error::Error| SendError::Never { because: error.to_string() };
+        let to = self.to.parse().map_err(|error: lettre::address::AddressError| unfit(&error))?;
+        let texts = MultiPart::alternative_plain_html(self.text.clone(), self.html.clone());
+        let mut content = MultiPart::mixed().multipart(texts);
+        for Attachment { name, media_type, content: file } in &self.attachments {
+            let media_type = ContentType::parse(media_type).map_err(|error| unfit(&error))?;
+            let part: SinglePart = Part::new(name.clone()).body(file.clone(), media_type);
+            content = content.singlepart(part);
+        }
+        let mut message = Message::builder();
+        if let Some(reply_to) = &self.reply_to {
+            let reply_to = reply_to.parse().map_err(|error: lettre::address::AddressError| unfit(&error))?;
+            message = message.reply_to(Mailbox::new(None, reply_to));
+        }
+        if let Some(address) = self.returns_to.as_deref().filter(|address| is_header_safe(address)) {
+            message = message.raw_header(HeaderValue::new(BOUNCE_ADDRESS_HEADER, address.to_owned()));
+        }
+        if let Some(address) = self.unsubscribe.as_deref().filter(|address| is_header_safe(address)) {
+            message = message
+                .raw_header(HeaderValue::new(LIST_UNSUBSCRIBE, format!("<{address}>")))
+                .raw_header(HeaderValue::new(LIST_UNSUBSCRIBE_POST, "List-Unsubscribe=One-Click".to_owned()));
+        }
+        message
+            .from(from.clone())
+            .to(Mailbox::new(None, to))
+            .subject(self.subject.replace(['\r', '\n'], " "))
+            .message_id(Some(format!("<{}@{}>", self.id, from.email.domain())))
+            .date(SystemTime::now())
+            .raw_header(HeaderValue::new(AUTO_SUBMITTED, "auto-generated".to_owned()))
+            .multipart(content)
+            .map_err(|error| unfit(&error))
+    }
+}
+
+/// Returns whether an e-mail address or URL can be put in a header without escaping.
+fn is_header_safe(address: &str) -> bool {
+    address.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'<' && byte != b'>')
+}

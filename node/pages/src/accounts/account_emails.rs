@@ -1,0 +1,71 @@
+//! Account security e-mails: e-mail address verification and changes, and sign-in alerts.
+
+use jiff::tz::TimeZone;
+use marquee_http::messaging::notification_text::describe_device;
+use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
+use marquee_state::accounts::UserAgent;
+use marquee_state::messages::{Message, MessageSubject};
+use marquee_texts::Texts;
+
+use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer};
+
+impl MessageComposer {
+    /// Composes an account e-mail. Returns `None` for other kinds of message, or if the link has expired.
+    pub(crate) fn compose_account_email(&self, texts: Texts, message: &Message) -> Option<EmailContent> {
+        let (account, right, path, [title, words, does, foot]) = match &message.draft.about {
+            MessageSubject::Address { account } => (
+                account,
+                LinkAction::ProveAddress,
+                "account/address/proof",
+                ["letter-address", "letter-address-words", "prove-address", "letter-address-foot"],
+            ),
+            MessageSubject::AddressChange { account } => (
+                account,
+                LinkAction::KeepAddress,
+                "keep-address",
+                [
+                    "letter-address-change",
+                    "letter-address-change-words",
+                    "keep-address",
+                    "letter-address-change-foot",
+                ],
+            ),
+            MessageSubject::SignIn { agent } => {
+                return Some(self.compose_sign_in_alert(texts, agent, message.written_ms));
+            }
+            MessageSubject::Order { .. }
+            | MessageSubject::Password { .. }
+            | MessageSubject::Bookings
+            | MessageSubject::Conversation { .. }
+            | MessageSubject::Reminder(_)
+            | MessageSubject::Announcement { .. }
+            | MessageSubject::News { .. }
+            | MessageSubject::Dispute { .. }
+            | MessageSubject::Returned
+            | MessageSubject::Question { .. } => return None,
+        };
+        let link = AccountLink::new(*account, right, &message.draft.to, message.written_ms);
+        let page = format!("{}/{path}?token={}", self.0.public_url, link.token(&self.0.request_secret));
+        (self.0.now_ms() < link.until_ms).then(|| EmailContent {
+            paragraphs: vec![texts.t(words).into_owned()],
+            action: Some((texts.t(does).into_owned(), page)),
+            foot: texts.t(foot).into_owned(),
+            ..EmailContent::with_title(texts, texts.t(title).into_owned())
+        })
+    }
+
+    /// Composes a sign-in alert with the time, the device, and links to end the session.
+    fn compose_sign_in_alert(&self, texts: Texts, agent: &UserAgent, at_ms: u64) -> EmailContent {
+        let when = texts.format_time(at_ms, &TimeZone::UTC, 0).text;
+        let page = |path: &str| Some(format!("{}/{path}", self.0.public_url));
+        let sessions =
+            EmailListItem { words: texts.t("sessions-heading").into_owned(), link: page("account#sessions") };
+        EmailContent {
+            paragraphs: vec![texts.t("letter-sign-in-words").into_owned()],
+            facts: vec![describe_device(texts, agent).into(), when.into(), sessions],
+            action: page("forgotten-password").map(|page| (texts.t("choose-password").into_owned(), page)),
+            foot: texts.t("letter-sign-in-foot").into_owned(),
+            ..EmailContent::with_title(texts, texts.t("letter-sign-in").into_owned())
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! Following events, venues and performers: the button on their pages, and `/account/following`.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_cluster::replica::Failure;
+use marquee_http::accounts::follows::follower_email_language;
+use marquee_http::accounts::lists::can_query_lists;
+use marquee_http::extract::Id;
+use marquee_http::search::performer_path;
+use marquee_http::{Problem, kinds};
+use marquee_ledger::EventId;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_state::accounts::{Command, FollowTarget};
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::query::ListedEvent;
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use crate::catalog::event_card::EventCard;
+use crate::catalog::images::ImageView;
+use crate::catalog::performer::find_portrait;
+use crate::web::visit::{
+    NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to, safe_redirect_path,
+};
+
+/// Maximum number of a performer's events or a venue's performances scanned to find the next one.
+const SCAN_LIMIT: usize = 50;
+
+/// View model of the `follow_button` macro.
+pub(crate) struct FollowButton {
+    /// `event`, `venue` or `performer`.
+    pub(crate) kind: &'static str,
+    /// The event or venue id, or the performer's name.
+    pub(crate) id: String,
+    pub(crate) name: String,
+    pub(crate) is_followed: bool,
+}
+
+#[derive(Template)]
+#[template(path = "following.html")]
+struct FollowingPage {
+    frame: PageLayout,
+    rows: Vec<FollowedItemRow>,
+}
+
+struct FollowedItemRow {
+    follow: FollowButton,
+    kind: String,
+    /// Link and image. `None` if the item has left the catalog.
+    page: Option<(String, ImageView)>,
+    next: Option<EventCard>,
+}
+
+/// Form that follows or unfollows an item.
+#[derive(Debug, Deserialize)]
+pub(crate) struct FollowForm {
+    kind: String,
+    id: String,
+    /// `on` or `off`.
+    follow: String,
+    /// The page to return to.
+    #[serde(default)]
+    back: String,
+}
+
+impl FollowButton {
+    pub(crate) fn new(what: &FollowTarget, name: &str, followed: &[FollowTarget]) -> Self {
+        let (kind, id) = match what {
+            FollowTarget::Event(id) => ("event", id.to_string()),
+            FollowTarget::Venue(id) => ("venue", id.to_string()),
+            FollowTarget::Performer(name) => ("performer", name.to_string()),
+        };
+        Self { kind, id, name: name.to_owned(), is_followed: followed.contains(what) }
+    }
+}
+
+/// Returns the items the visitor follows (none for a guest). Returns `None` if they are unavailable, which
+/// hides the button.
+pub(crate) async fn load_follows(visit: &PageContext) -> Option<Vec<FollowTarget>> {
+    let (replica, Some(signed)) = (&visit.app.replica, visit.caller.claims()) else {
+        return Some(Vec::new());
+    };
+    // Hide the button on a confined box office node, and while the account's leader runs an older version.
+    if !can_query_lists(&visit.app, signed.account) {
+        return None;
+    }
+    let follows = ok_within_timeout(replica.context().account_follows(replica.id(), signed.account)).await?;
+    Some(follows.into_iter().map(|follow| follow.what).collect())
+}
+
+/// Lists the followed items, each with its next performance.
+pub(crate) async fn list_follows(visit: PageContext) -> Result<Response, Problem> {
+    let (replica, now_ms) = (&visit.app.replica, visit.app.now_ms());
+    let account = visit.caller.caller().account()?.account;
+    let follows = replica.snapshot()?.accounts().follows(account).map_err(Failure::from)?;
+    let row = |what| FollowedItemRow::new(&replica.catalog_cache().read(), visit.texts(), what, now_ms);
+    let rows = follows.iter().map(|follow| row(&follow.what)).collect();
+    visit.render(&FollowingPage { frame: visit.layout(NavItem::Account), rows })
+}
+
+/// Like [`set_follow`], for forms that identify their event page by the URL path.
+pub(crate) async fn set_follow_from_event(
+    visit: PageContext,
+    Id(event): Id<EventId>,
+    mut posted: PostedForm<FollowForm>,
+) -> Result<Response, Problem> {
+    posted.form.back = format!("/events/{event}#follow");
+    set_follow(visit, posted).await
+}
+
+/// Follows or unfollows an item and redirects back to the page with the form.
+pub(crate) async fn set_follow(
+    visit: PageContext,
+    posted: PostedForm<FollowForm>,
+) -> Result<Response, Problem> {
+    let by = visit.caller.claims().ok_or_else(|| Problem::new(kinds::UNAUTHENTICATED))?.account;
+    let FollowForm { kind, id, follow, back } = posted.form;
+    let what = match kind.as_str() {
+        "event" => id.parse().ok().map(FollowTarget::Event),
+        "venue" => id.parse().ok().map(FollowTarget::Venue),
+        "performer" => id.parse().ok().map(FollowTarget::Performer),
+        _other => None,
+    };
+    let what = what.ok_or_else(|| Problem::new(kinds::INVALID))?;
+    let command = match follow.as_str() {
+        "off" => Command::Unfollow { account: by, what },
+        _on => {
+            let language = follower_email_language(&visit.app, visit.texts().language());
+            Command::Follow { account: by, what, language }
+        }
+    };
+    visit.app.replica.submit_accounts(None, command).await??;
+    Ok(redirect_to(safe_redirect_path(&back)))
+}
+
+impl FollowedItemRow {
+    fn new(catalog: &CatalogIndex, texts: Texts, what: &FollowTarget, now_ms: u64) -> Self {
+        let (known, next) = match what {
+            FollowTarget::Event(id) => {
+                let known = catalog.event(*id).map(|event| {
+                    (
+                        event.facts.title.clone(),
+                        event.facts.kind.word(),
+                        format!("/events/{id}"),
+                        ImageView::backdrop(event),
+                    )
+                });
+                (known, catalog.next_performance(*id, now_ms))
+            }
+            FollowTarget::Venue(id) => {
+                let known = catalog.venue(*id).map(|venue| {
+                    (
+                        venue.facts.name.clone(),
+                        "venue",
+                        format!("/venues/{id}"),
+                        ImageView::venue_backdrop(venue),
+                    )
+                });
+                let mut ahead = catalog.upcoming_at_venue(*id, now_ms).take(SCAN_LIMIT);
+                (
+                    known,
+                    ahead.find(|shown| {
+                        shown.status == PerformanceStatus::Scheduled && catalog.event(shown.event).is_some()
+                    }),
+                )
+            }
+            FollowTarget::Performer(name) => {
+                let (name, events) = (
+                    name.as_str(),
+                    catalog.events_by_performer(name.as_str()).take(SCAN_LIMIT).collect::<Vec<_>>(),
+                );
+                let portrait = find_portrait(&events, name);
+                let picture = portrait.or_else(|| Some(ImageView::backdrop(events.first()?)));
+                let dates = events.iter().filter_map(|event| catalog.next_performance(event.id, now_ms));
+                let known = picture.map(|picture| (name.to_owned(), "person", performer_path(name), picture));
+                (known, dates.min_by_key(|shown| shown.schedule.starts_at_ms))
+            }
+        };
+        let next = next.and_then(|next| {
+            Some(ListedEvent { event: catalog.event(next.event)?.clone(), next: Some(next.clone()) })
+        });
+        let (name, kind, page) = match (known, what) {
+            (Some((name, kind, href, picture)), _) => (name, kind, Some((href, picture))),
+            (None, FollowTarget::Performer(name)) => (name.to_string(), "person", None),
+            (None, _) => (texts.t("no-longer-listed").into_owned(), "other", None),
+        };
+        Self {
+            follow: FollowButton::new(what, &name, std::slice::from_ref(what)),
+            kind: texts.word("kind", kind),
+            page,
+            next: next.map(|listed| EventCard::new(catalog, texts, &listed, now_ms)),
+        }
+    }
+}

@@ -1,0 +1,160 @@
+//! The watchlist and other event lists: their buttons on the event page, `/account/lists`, and shared lists.
+
+use askama::Template;
+use axum::extract::Path;
+use axum::response::Response;
+use marquee_cluster::replica::Failure;
+use marquee_http::accounts::lists::{self, can_query_lists, new_share_edit, parse_event_id, shared_path};
+use marquee_http::extract::Query;
+use marquee_http::{Problem, selling::guest_tokens};
+use marquee_ledger::EventId;
+use marquee_state::accounts::event_lists::{EventList, ListEdit, WATCHLIST_NAME};
+use serde::Deserialize;
+
+use crate::catalog::event_card::EventCard;
+use crate::web::visit::{
+    NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to, safe_redirect_path,
+};
+
+/// Which of the visitor's lists contain an event.
+pub(crate) struct ListMembership {
+    pub(crate) is_watched: bool,
+    /// The name of each other list, and whether it contains the event.
+    pub(crate) others: Vec<(String, bool)>,
+}
+
+#[derive(Template)]
+#[template(path = "lists.html")]
+struct ListsPage {
+    frame: PageLayout,
+    /// Name and heading of each of the owner's lists. Empty when viewing a shared list.
+    tabs: Vec<(String, String)>,
+    is_own: bool,
+    name: String,
+    heading: String,
+    /// Newest first. An event that has left the catalog has no card, but can still be removed.
+    entries: Vec<(EventId, Option<EventCard>)>,
+    link: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct ListsPageQuery {
+    #[serde(default)]
+    list: String,
+}
+
+/// Query of a share link. The secret is in the query string because query strings are not logged.
+#[derive(Deserialize)]
+pub(crate) struct SharedListQuery {
+    #[serde(default)]
+    key: String,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct ListEditForm {
+    list: String,
+    edit: ListAction,
+    #[serde(default)]
+    event: String,
+    /// The page to return to.
+    back: String,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum ListAction {
+    Add,
+    Remove,
+    Share,
+    Unshare,
+    Delete,
+}
+
+impl ListMembership {
+    /// Returns `None` for a guest, or if the lists are unavailable.
+    pub(crate) async fn load(visit: &PageContext, event: EventId) -> Option<Self> {
+        let replica = &visit.app.replica;
+        let signed = visit.caller.claims().filter(|signed| can_query_lists(&visit.app, signed.account))?;
+        let lists = ok_within_timeout(replica.context().event_lists(replica.id(), signed.account)).await?;
+        let is_watched = lists.iter().any(|list| list.name == WATCHLIST_NAME && list.events.contains(&event));
+        let others = lists.into_iter().filter(|list| list.name != WATCHLIST_NAME);
+        Some(Self {
+            is_watched,
+            others: others.map(|list| (list.name, list.events.contains(&event))).collect(),
+        })
+    }
+}
+
+/// Shows one of the visitor's lists, with tabs for the others.
+pub(crate) async fn show_own_lists(
+    visit: PageContext,
+    Query(chosen): Query<ListsPageQuery>,
+) -> Result<Response, Problem> {
+    let account = visit.caller.caller().account()?.account;
+    let lists = visit.app.replica.snapshot()?.accounts().lists(account).map_err(Failure::from)?;
+    let none = EventList { name: WATCHLIST_NAME.to_owned(), events: Vec::new(), link: None };
+    let list = lists.iter().find(|list| list.name == chosen.list).or(lists.first()).unwrap_or(&none);
+    visit.render(&ListsPage {
+        tabs: lists.iter().map(|list| (list.name.clone(), list_heading(&visit, list))).collect(),
+        is_own: true,
+        link: shared_path(account, list).map(|path| visit.absolute_url(&path)),
+        ..build_page(&visit, NavItem::Account, list)
+    })
+}
+
+/// Shows a shared list to anyone who has its link.
+pub(crate) async fn show_shared_list(
+    visit: PageContext,
+    Path(account): Path<String>,
+    Query(SharedListQuery { key }): Query<SharedListQuery>,
+) -> Result<Response, Problem> {
+    let unknown = || Problem::not_found("list");
+    let (account, link) = account
+        .parse()
+        .ok()
+        .filter(|account| can_query_lists(&visit.app, *account))
+        .zip(guest_tokens::decode(&key))
+        .ok_or_else(unknown)?;
+    let replica = &visit.app.replica;
+    let lists = replica.context().event_lists(replica.id(), account).await?;
+    let list = lists.iter().find(|list| list.link == Some(link)).ok_or_else(unknown)?;
+    let mut page = build_page(&visit, NavItem::Elsewhere, list);
+    page.entries.retain(|(_event, card)| card.is_some());
+    visit.render(&page)
+}
+
+/// Edits a list and redirects back to the page with the form.
+pub(crate) async fn edit_list(
+    visit: PageContext,
+    PostedForm { form, .. }: PostedForm<ListEditForm>,
+) -> Result<Response, Problem> {
+    let edit = match form.edit {
+        ListAction::Add => ListEdit::Add(parse_event_id(&form.event)?),
+        ListAction::Remove => ListEdit::Remove(parse_event_id(&form.event)?),
+        ListAction::Share => new_share_edit(),
+        ListAction::Unshare => ListEdit::Unshare,
+        ListAction::Delete => ListEdit::Delete,
+    };
+    lists::edit_list(&visit.app, visit.caller.caller().account()?.account, &form.list, edit).await?;
+    Ok(redirect_to(safe_redirect_path(&form.back)))
+}
+
+fn build_page(visit: &PageContext, here: NavItem, list: &EventList) -> ListsPage {
+    let (frame, now_ms) = (visit.layout(here), visit.app.now_ms());
+    let catalog = visit.app.replica.catalog_cache().read();
+    let card =
+        |id| catalog.event(id).map(|event| EventCard::from_event(&catalog, visit.texts(), event, now_ms));
+    ListsPage {
+        frame,
+        tabs: Vec::new(),
+        is_own: false,
+        name: list.name.clone(),
+        heading: list_heading(visit, list),
+        entries: list.events.iter().rev().map(|id| (*id, card(*id))).collect(),
+        link: None,
+    }
+}
+
+fn list_heading(visit: &PageContext, list: &EventList) -> String {
+    if list.name == WATCHLIST_NAME { visit.texts().t("watchlist").into_owned() } else { list.name.clone() }
+}

@@ -1,0 +1,9 @@
+//! Pages and e-mails for signing in and managing an account.
+
+pub(crate) mod account_emails;
+pub(crate) mod email_change;
+pub(crate) mod follows;
+pub(crate) mod lists;
+pub(crate) mod profile;
+pub(crate) mod recovery;
+pub(crate) mod sessions;

@@ -1,0 +1,213 @@
+//! `/forgotten-password`, `/new-password` and `/find-bookings`: account and booking recovery by e-mail.
+
+use askama::Template;
+use axum::http::HeaderMap;
+use axum::response::Response;
+use marquee_http::accounts::deserialize_password;
+use marquee_http::accounts::sessions::email_variants;
+use marquee_http::extract::{ClientIp, Query};
+use marquee_http::{Problem, kinds};
+use marquee_services::accounts::recovery;
+use marquee_services::accounts::signed_links::AccountLink;
+use marquee_state::accounts::{EmailAddress, Password};
+use serde::Deserialize;
+
+use crate::accounts::sessions::sign_in_after_reset;
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm};
+
+#[derive(Template)]
+#[template(path = "by_mail.html")]
+struct RecoveryPage {
+    frame: PageLayout,
+    problem: Option<ProblemView>,
+    title: String,
+    words: String,
+    /// The form's action URL.
+    action: &'static str,
+    email: String,
+    is_sent: bool,
+}
+
+#[derive(Template)]
+#[template(path = "new_password.html")]
+struct NewPasswordPage {
+    frame: PageLayout,
+    problem: Option<ProblemView>,
+    token: String,
+    /// Whether the link is expired or invalid.
+    is_over: bool,
+}
+
+/// The kind of recovery e-mail requested.
+#[derive(Clone, Copy)]
+enum RecoveryKind {
+    Password,
+    Bookings,
+}
+
+impl RecoveryKind {
+    /// Builds the page with the form or its result.
+    fn build_page(
+        self,
+        visit: &PageContext,
+        email: String,
+        is_sent: bool,
+        problem: Option<&Problem>,
+    ) -> RecoveryPage {
+        let texts = visit.texts();
+        let (title, words, action) = match self {
+            Self::Password => ("forgotten-password", "forgotten-password-words", "/forgotten-password"),
+            Self::Bookings => ("find-bookings", "find-bookings-words", "/find-bookings"),
+        };
+        RecoveryPage {
+            frame: visit.layout(NavItem::SignIn),
+            problem: problem.map(ProblemView::new),
+            title: texts.t(title).into_owned(),
+            words: texts.t(words).into_owned(),
+            action,
+            email,
+            is_sent,
+        }
+    }
+
+    fn show_form(self, visit: &PageContext) -> Result<Response, Problem> {
+        require_email_enabled(visit)?;
+        visit.render(&self.build_page(visit, String::new(), false, None))
+    }
+
+    fn submit_form(self, visit: &PageContext, address: ClientIp, email: String) -> Result<Response, Problem> {
+        require_email_enabled(visit)?;
+        match self.queue_email(visit, address, &email) {
+            Ok(()) => visit.render(&self.build_page(visit, email, true, None)),
+            Err(problem) if problem.status().is_server_error() => Err(problem),
+            Err(problem) => visit
+                .render_with_status(problem.status(), &self.build_page(visit, email, false, Some(&problem))),
+        }
+    }
+
+    fn queue_email(
+        self,
+        visit: &PageContext,
+        ClientIp(address): ClientIp,
+        email: &str,
+    ) -> Result<(), Problem> {
+        let to: EmailAddress =
+            email.parse().map_err(|error| Problem::invalid("/email", &format!("{error}")))?;
+        visit.app.limits.count_sign_up(address)?;
+        let (replica, language) = (visit.app.replica.clone(), visit.texts().language().tag());
+        let forms = email_variants(email)?.0;
+        // Send in the background, so that the response time does not reveal whether the e-mail address is
+        // known.
+        tokio::spawn(async move {
+            let written = match self {
+                Self::Password => recovery::send_password_reset(&replica, &forms, language).await,
+                Self::Bookings => recovery::send_booking_list(&replica, to, language).await,
+            };
+            if let Err(failure) = written {
+                tracing::warn!(%failure, "failed to queue a recovery e-mail; the visitor must request it again");
+            }
+        });
+        Ok(())
+    }
+}
+
+/// Fails as not found if e-mail delivery is not configured.
+pub(crate) fn require_email_enabled(visit: &PageContext) -> Result<(), Problem> {
+    visit.app.settings.cluster.mail.is_enabled().then_some(()).ok_or_else(|| Problem::new(kinds::NOT_FOUND))
+}
+
+/// Form that requests a recovery e-mail.
+#[derive(Deserialize)]
+pub(crate) struct RecoveryForm {
+    #[serde(default)]
+    email: String,
+}
+
+/// Shows the forgotten password form.
+pub(crate) async fn show_forgot_password(visit: PageContext) -> Result<Response, Problem> {
+    RecoveryKind::Password.show_form(&visit)
+}
+
+/// Sends a password reset link.
+pub(crate) async fn send_password_reset(
+    visit: PageContext,
+    address: ClientIp,
+    posted: PostedForm<RecoveryForm>,
+) -> Result<Response, Problem> {
+    RecoveryKind::Password.submit_form(&visit, address, posted.form.email)
+}
+
+/// Shows the form for recovering booking links.
+pub(crate) async fn show_find_bookings(visit: PageContext) -> Result<Response, Problem> {
+    RecoveryKind::Bookings.show_form(&visit)
+}
+
+/// Sends the links to all bookings made with an e-mail address.
+pub(crate) async fn send_booking_links(
+    visit: PageContext,
+    address: ClientIp,
+    posted: PostedForm<RecoveryForm>,
+) -> Result<Response, Problem> {
+    RecoveryKind::Bookings.submit_form(&visit, address, posted.form.email)
+}
+
+/// The token of an e-mailed link.
+#[derive(Deserialize)]
+pub(crate) struct LinkTokenParams {
+    #[serde(default)]
+    pub(crate) token: String,
+}
+
+/// Shows the new password form.
+pub(crate) async fn show_new_password(
+    visit: PageContext,
+    Query(LinkTokenParams { token }): Query<LinkTokenParams>,
+) -> Result<Response, Problem> {
+    require_email_enabled(&visit)?;
+    let link = AccountLink::parse_reset_token(&token, &visit.app.request_secret, visit.app.now_ms());
+    let over = link.is_none().then(|| Problem::new(kinds::LINK_OVER));
+    let problem = over.as_ref().map(ProblemView::new);
+    let page =
+        NewPasswordPage { frame: visit.layout(NavItem::SignIn), problem, token, is_over: over.is_some() };
+    visit.render(&page)
+}
+
+/// Form that sets a new password.
+#[derive(Deserialize)]
+pub(crate) struct NewPasswordForm {
+    #[serde(default)]
+    pub(crate) token: String,
+    #[serde(deserialize_with = "deserialize_password")]
+    pub(crate) password: Password,
+}
+
+/// Sets the new password and signs in.
+pub(crate) async fn set_new_password(
+    visit: PageContext,
+    ClientIp(address): ClientIp,
+    headers: HeaderMap,
+    posted: PostedForm<NewPasswordForm>,
+) -> Result<Response, Problem> {
+    let secret = posted.derive_secret();
+    let NewPasswordForm { token, password } = posted.form;
+    let chosen = async {
+        visit.app.limits.count_sign_up(address)?;
+        let link = AccountLink::parse_reset_token(&token, &visit.app.request_secret, visit.app.now_ms());
+        let email = visit.app.accounts().reset_password(link, password.clone()).await?;
+        sign_in_after_reset(&visit, &headers, secret, email, password).await
+    };
+    match chosen.await {
+        Ok(signed_in) => Ok(signed_in),
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            let page = NewPasswordPage {
+                frame: visit.layout(NavItem::SignIn),
+                problem: Some(ProblemView::new(&problem)),
+                token,
+                is_over: problem.code() == kinds::LINK_OVER.code,
+            };
+            visit.render_with_status(problem.status(), &page)
+        }
+    }
+}

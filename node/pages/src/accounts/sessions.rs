@@ -1,0 +1,277 @@
+//! `/sign-in`, `/sign-up` and `/sign-out`.
+
+use askama::Template;
+use axum::extract::State;
+use axum::http::{HeaderMap, header};
+use axum::response::Response;
+use marquee_http::accounts::deserialize_password;
+use marquee_http::accounts::sessions::{email_variants, user_agent};
+use marquee_http::extract::{ClientIp, Query};
+use marquee_http::web::cookies;
+use marquee_http::{App, Problem, accounts::account_emails};
+use marquee_services::accounts::{NewAccount, SessionTokens};
+use marquee_state::accounts::{EmailAddress, Password, PersonName, ZipCode};
+use serde::Deserialize;
+
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{
+    EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to, safe_redirect_path,
+};
+
+#[derive(Template)]
+#[template(path = "sign_in.html")]
+struct SignInPage {
+    frame: PageLayout,
+    problem: Option<ProblemView>,
+    /// The page to redirect to afterwards.
+    then: String,
+    email: String,
+    /// Whether password reset by e-mail is available.
+    sends_mail: bool,
+}
+
+#[derive(Template)]
+#[template(path = "sign_up.html")]
+struct SignUpPage {
+    frame: PageLayout,
+    problem: Option<ProblemView>,
+    then: String,
+    name: String,
+    email: String,
+    zip: String,
+}
+
+/// Query with the page to redirect to afterwards.
+#[derive(Debug, Default, Deserialize)]
+pub(crate) struct RedirectQuery {
+    #[serde(default)]
+    then: String,
+}
+
+/// Shows the sign-in form.
+pub(crate) async fn show_sign_in(
+    visit: PageContext,
+    Query(RedirectQuery { then }): Query<RedirectQuery>,
+) -> Result<Response, Problem> {
+    if visit.caller.claims().is_some() {
+        return Ok(redirect_to(safe_redirect_path(&then)));
+    }
+    visit.render(&SignInPage {
+        frame: visit.layout(NavItem::SignIn),
+        problem: None,
+        then: safe_redirect_path(&then).to_owned(),
+        email: String::new(),
+        sends_mail: visit.app.settings.cluster.mail.is_enabled(),
+    })
+}
+
+/// Shows the sign-up form.
+pub(crate) async fn show_sign_up(
+    visit: PageContext,
+    Query(RedirectQuery { then }): Query<RedirectQuery>,
+) -> Result<Response, Problem> {
+    if visit.caller.claims().is_some() {
+        return Ok(redirect_to(safe_redirect_path(&then)));
+    }
+    let frame = visit.layout(NavItem::SignIn);
+    let [name, email, zip] = std::array::from_fn(|_field| String::new());
+    visit.render(&SignUpPage {
+        frame,
+        problem: None,
+        then: safe_redirect_path(&then).to_owned(),
+        name,
+        email,
+        zip,
+    })
+}
+
+/// The sign-in form.
+#[derive(Deserialize)]
+pub(crate) struct SignInForm {
+    email: String,
+    #[serde(deserialize_with = "deserialize_password")]
+    password: Password,
+    #[serde(default)]
+    then: String,
+}
+
+/// Signs in.
+pub(crate) async fn sign_in(
+    visit: PageContext,
+    ClientIp(address): ClientIp,
+    headers: HeaderMap,
+    posted: PostedForm<SignInForm>,
+) -> Result<Response, Problem> {
+    let secret = posted.derive_secret();
+    let SignInForm { email, password, then } = posted.form;
+    let signed_in = async {
+        let (forms, folded) = email_variants(&email)?;
+        let is_known = cookies::is_known_browser(&visit.app, &headers, &folded);
+        let attempt = visit.app.limits.start_auth_attempt(&folded, address, is_known)?;
+        let accounts = visit.app.accounts();
+        let signed_in = accounts.sign_in(None, secret, &forms, password, user_agent(&headers)).await;
+        let signed_in = attempt.record_result(signed_in)?;
+        if !is_known {
+            let by = (&headers, ClientIp(address));
+            account_emails::queue_sign_in_alert(&visit.app, &signed_in, by, visit.texts().language());
+        }
+        Ok::<_, Problem>((signed_in, folded))
+    };
+    match signed_in.await {
+        Ok((signed_in, folded)) => Ok(signed_in_redirect(&visit.app, &signed_in, (&headers, &folded), &then)),
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            let page = SignInPage {
+                frame: visit.layout(NavItem::SignIn),
+                problem: Some(ProblemView::new(&problem)),
+                then: safe_redirect_path(&then).to_owned(),
+                email,
+                sends_mail: visit.app.settings.cluster.mail.is_enabled(),
+            };
+            visit.render_with_status(problem.status(), &page)
+        }
+    }
+}
+
+/// The sign-up form.
+#[derive(Deserialize)]
+pub(crate) struct SignUpForm {
+    #[serde(default)]
+    name: String,
+    #[serde(default)]
+    email: String,
+    #[serde(deserialize_with = "deserialize_password")]
+    password: Password,
+    #[serde(default)]
+    zip: String,
+    #[serde(default)]
+    then: String,
+}
+
+impl SignUpForm {
+    fn page_with_error(&self, visit: &PageContext, problem: &Problem) -> SignUpPage {
+        SignUpPage {
+            frame: visit.layout(NavItem::SignIn),
+            problem: Some(ProblemView::new(problem)),
+            then: safe_redirect_path(&self.then).to_owned(),
+            name: self.name.clone(),
+            email: self.email.clone(),
+            zip: self.zip.clone(),
+        }
+    }
+
+    fn to_new_account(&self, visit: &PageContext) -> Result<NewAccount, Problem> {
+        Ok(NewAccount {
+            email: parse_email(&self.email)?,
+            name: parse_name(&self.name)?,
+            zip: parse_zip(visit, &self.zip, None)?,
+            password: self.password.clone(),
+        })
+    }
+}
+
+pub(crate) fn parse_email(text: &str) -> Result<EmailAddress, Problem> {
+    text.trim().parse().map_err(|error| Problem::invalid("/email", &format!("{error}")))
+}
+
+pub(crate) fn parse_name(text: &str) -> Result<PersonName, Problem> {
+    text.trim().parse().map_err(|error| Problem::invalid("/name", &format!("{error}")))
+}
+
+/// Parses a postal code. One that exists in several countries is stored with the visitor's likely country,
+/// unless it is unchanged from `before`.
+pub(crate) fn parse_zip(
+    visit: &PageContext,
+    text: &str,
+    before: Option<&ZipCode>,
+) -> Result<Option<ZipCode>, Problem> {
+    match text.trim() {
+        "" => Ok(None),
+        text if before.is_some_and(|before| before.as_str() == text) => Ok(before.cloned()),
+        text => {
+            let code = marquee_http::search::locations::location_parser(visit.texts())
+                .qualify_account_postal_code(text, visit.app.finder.index());
+            code.parse().map(Some).map_err(|error| Problem::invalid("/zip", &format!("{error}")))
+        }
+    }
+}
+
+/// Creates an account and signs in.
+pub(crate) async fn sign_up(
+    visit: PageContext,
+    ClientIp(address): ClientIp,
+    headers: HeaderMap,
+    posted: PostedForm<SignUpForm>,
+) -> Result<Response, Problem> {
+    let secret = posted.derive_secret();
+    let made = async {
+        let account = posted.form.to_new_account(&visit)?;
+        let (email, password) = (account.email.clone(), account.password.clone());
+        visit.app.limits.count_sign_up(address)?;
+        let accounts = visit.app.accounts();
+        let account = accounts.sign_up(None, account).await?;
+        account_emails::queue_confirmation_email(&visit.app, account, visit.texts().language());
+        let folded = email.folded();
+        let signed_in = accounts.sign_in(None, secret, &[email], password, user_agent(&headers)).await?;
+        Ok::<_, Problem>((signed_in, folded))
+    };
+    match made.await {
+        Ok((signed_in, folded)) => {
+            Ok(signed_in_redirect(&visit.app, &signed_in, (&headers, &folded), &posted.form.then))
+        }
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            visit.render_with_status(problem.status(), &posted.form.page_with_error(&visit, &problem))
+        }
+    }
+}
+
+/// Signs in after a password was set through an e-mailed link, and redirects to the account page.
+pub(crate) async fn sign_in_after_reset(
+    visit: &PageContext,
+    headers: &HeaderMap,
+    secret: [u8; 32],
+    email: EmailAddress,
+    password: Password,
+) -> Result<Response, Problem> {
+    let (folded, accounts) = (email.folded(), visit.app.accounts());
+    let signed_in = accounts.sign_in(None, secret, &[email], password, user_agent(headers)).await?;
+    Ok(signed_in_redirect(&visit.app, &signed_in, (headers, &folded), "/account"))
+}
+
+/// Redirects to `then`, setting the session cookies and the cookie that marks this browser as known to the
+/// account.
+fn signed_in_redirect(
+    app: &App,
+    signed_in: &SessionTokens,
+    browser: (&HeaderMap, &str),
+    then: &str,
+) -> Response {
+    let mut response = redirect_to(safe_redirect_path(then));
+    let known = cookies::known_browser_cookie(app, browser.0, browser.1);
+    for cookie in cookies::sign_in_cookies(app, signed_in).into_iter().chain([known]).flatten() {
+        response.headers_mut().append(header::SET_COOKIE, cookie);
+    }
+    response
+}
+
+/// Signs out.
+pub(crate) async fn sign_out(
+    State(app): State<App>,
+    visit: PageContext,
+    _posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    if let Some(signed) = visit.caller.claims() {
+        app.accounts().end_session(signed, signed.session).await?;
+    }
+    Ok(signed_out_redirect(&app))
+}
+
+/// Redirects to the home page and clears the session cookies.
+pub(crate) fn signed_out_redirect(app: &App) -> Response {
+    let mut response = redirect_to("/");
+    for cookie in cookies::sign_out_cookies(app).into_iter().flatten() {
+        response.headers_mut().append(header::SET_COOKIE, cookie);
+    }
+    response
+}

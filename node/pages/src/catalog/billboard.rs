@@ -1,0 +1,122 @@
+//! The top of the home page: one featured event, and themed shelves (rows of event cards, such as "Tonight").
+
+use std::borrow::Cow;
+use std::net::IpAddr;
+
+use marquee_cluster::geo::IpPrefix;
+use marquee_http::search::{FeedRequest, build_feed};
+use marquee_services::search::recommendations::{Recommendation, RecommendationReason};
+use marquee_services::search::themed_lists::MAX_EVENTS_PER_LIST;
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::query::ListedEvent;
+use marquee_texts::Texts;
+
+use crate::catalog::event::details::summarize_event;
+use crate::catalog::event_card::EventCard;
+use crate::catalog::images::ImageView;
+use crate::web::visit::PageContext;
+
+/// Number of recommended events to request. It is several shelves' worth, because events that the visitor
+/// follows come first and would otherwise crowd out nearby ones.
+const FEED_EVENT_COUNT: usize = 4 * MAX_EVENTS_PER_LIST;
+/// Maximum distance at which an event is labeled as nearby.
+const NEARBY_RADIUS_KM: f64 = 100.0;
+
+#[derive(Default)]
+pub(crate) struct HomeHighlights {
+    pub(crate) feature: Option<FeaturedEvent>,
+    pub(crate) shelves: Vec<EventShelf>,
+}
+
+pub(crate) struct FeaturedEvent {
+    pub(crate) card: EventCard,
+    pub(crate) backdrop: ImageView,
+    pub(crate) summary: String,
+}
+
+pub(crate) struct EventShelf {
+    /// Message key of the heading.
+    pub(crate) key: &'static str,
+    pub(crate) heading: Cow<'static, str>,
+    pub(crate) cards: Vec<EventCard>,
+}
+
+impl HomeHighlights {
+    /// Builds the featured event and the shelves. Recommendations are omitted if the search index fails.
+    pub(crate) async fn load(visit: &PageContext, address: IpAddr, now_ms: u64) -> Self {
+        let (app, texts) = (&visit.app, visit.texts());
+        let request = FeedRequest { limit: Some(FEED_EVENT_COUNT.to_string()), ..FeedRequest::default() };
+        let account = visit.caller.claims().map(|signed| signed.account);
+        let made = build_feed(app, account, IpPrefix::from_ip(address), &request).await;
+        let (picked, near) = made.map(|made| (made.picked, made.near)).unwrap_or_default();
+        let around = app.finder.themed_lists(near.map(|(point, _by)| point), now_ms).await;
+
+        let catalog = app.replica.catalog_cache().read();
+        let card = |listed: &ListedEvent| EventCard::new(&catalog, texts, listed, now_ms);
+        let cards = |listed: &[ListedEvent]| listed.iter().map(card).collect::<Vec<_>>();
+        let with_reasons = |picked: &[&Recommendation]| -> Vec<EventCard> {
+            let with_reason = |picked: &&Recommendation| EventCard {
+                note: recommendation_reason(&catalog, texts, picked),
+                ..card(&to_listed_event(picked))
+            };
+            picked.iter().take(MAX_EVENTS_PER_LIST).map(with_reason).collect()
+        };
+        let with_places = |listed: &ListedEvent| {
+            let free = app.replica.context().spread.availability(listed.next.as_ref()?.id)?.free;
+            (free > 0).then(|| EventCard { note: texts.count("places-left", free), ..card(listed) })
+        };
+        let (personal, mut others): (Vec<_>, Vec<_>) = picked.iter().partition(|picked| {
+            matches!(picked.because, RecommendationReason::Followed(_) | RecommendationReason::LikeBooked(_))
+        });
+        let is_near =
+            others.first().and_then(|first| first.distance_km).is_some_and(|km| km <= NEARBY_RADIUS_KM);
+        // If nothing is on tonight, show tomorrow instead, unless the weekend shelf starts with the same
+        // performance.
+        let first_date = |shelf: &[ListedEvent]| Some(shelf.first()?.next.as_ref()?.id);
+        let stands_in =
+            around.tonight.is_empty() && first_date(&around.tomorrow) != first_date(&around.weekend);
+        // Move events that already appear on a shelf above to the end.
+        let above =
+            || around.weekend.iter().chain(if stands_in { &around.tomorrow } else { &around.tonight });
+        others.sort_by_key(|picked| above().any(|listed| listed.event.id == picked.event.id));
+        let shelves = [
+            ("picks-personal", with_reasons(&personal)),
+            if stands_in {
+                ("shelf-tomorrow", cards(&around.tomorrow))
+            } else {
+                ("shelf-tonight", cards(&around.tonight))
+            },
+            ("shelf-weekend", cards(&around.weekend)),
+            (if is_near { "picks-near" } else { "picks-popular" }, with_reasons(&others)),
+            ("shelf-promoted", cards(around.promoted.get(1..).unwrap_or_default())),
+            ("shelf-last-seats", around.last_seats.iter().filter_map(with_places).collect()),
+            ("shelf-announced", cards(&around.announced)),
+        ];
+        let filled = shelves.into_iter().filter(|(_key, cards)| !cards.is_empty());
+        let featured = around.promoted.first().cloned().or_else(|| picked.first().map(to_listed_event));
+        Self {
+            feature: featured.map(|listed| FeaturedEvent {
+                card: card(&listed),
+                backdrop: ImageView::backdrop(&listed.event),
+                summary: summarize_event(texts, &listed.event),
+            }),
+            shelves: filled.map(|(key, cards)| EventShelf { key, heading: texts.t(key), cards }).collect(),
+        }
+    }
+}
+
+fn to_listed_event(picked: &Recommendation) -> ListedEvent {
+    ListedEvent { event: picked.event.clone(), next: Some(picked.performance.clone()) }
+}
+
+fn recommendation_reason(catalog: &CatalogIndex, texts: Texts, picked: &Recommendation) -> String {
+    match (&picked.because, picked.distance_km) {
+        (RecommendationReason::Followed(name), _) => texts.with("because-followed", "name", name),
+        (RecommendationReason::LikeBooked(title), _) => texts.with("because-like", "name", title),
+        (RecommendationReason::Near, Some(km)) => {
+            let country = catalog.venue(picked.performance.venue).map_or("", |venue| &venue.facts.country);
+            texts.with("because-near", "distance", texts.distance(km, country))
+        }
+        (RecommendationReason::Near | RecommendationReason::Popular, _) => String::new(),
+    }
+}

@@ -1,0 +1,217 @@
+//! `/events/{id}`: an event with its images, showtimes, performers, venues and reviews.
+
+pub(crate) mod details;
+mod showtimes;
+
+use askama::Template;
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use marquee_cluster::replica::Failure;
+use marquee_http::Problem;
+use marquee_http::extract::{Id, Pagination, Query, StorefrontUrl};
+use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_state::accounts::FollowTarget;
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::partition::Partition;
+use marquee_state::reviews::Review;
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use self::details::{LabeledValue, TextSpan};
+use self::showtimes::{PerformanceBatch, Showtimes};
+use crate::accounts::follows::{FollowButton, load_follows};
+use crate::accounts::lists::ListMembership;
+use crate::catalog::feeds::json_ld;
+use crate::catalog::images::ImageView;
+use crate::catalog::performer::PerformerView;
+use crate::catalog::reviews::{self, ReviewFormView};
+use crate::catalog::venue::VenueSummary;
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+/// Maximum number of reviews shown.
+const REVIEWS_SHOWN_MAX: usize = 10;
+/// Maximum number of performances in the structured data for search engines.
+const JSON_LD_PERFORMANCES_MAX: usize = 60;
+/// Maximum number of venues shown with directions.
+const VENUES_SHOWN_MAX: usize = 3;
+
+#[derive(Template)]
+#[template(path = "event.html")]
+pub(crate) struct EventPage {
+    frame: PageLayout,
+    id: EventId,
+    kind: String,
+    title: String,
+    poster: ImageView,
+    backdrop: ImageView,
+    gallery: Vec<ImageView>,
+    /// Age rating, running time and genres, shown below the title.
+    brief: Vec<String>,
+    trailer: String,
+    cast: Vec<PerformerView>,
+    description: Vec<TextSpan>,
+    /// Short description for search results and link previews.
+    summary: String,
+    facts: Vec<LabeledValue>,
+    showtimes: Showtimes,
+    /// The secret key of a draft preview, added to links so that they stay in the preview. Empty for a
+    /// published event.
+    preview_key: String,
+    houses: Vec<VenueSummary>,
+    address: String,
+    /// Image for link previews, if one was uploaded.
+    shared_picture: Option<String>,
+    structured: String,
+    rating: Option<RatingView>,
+    reviews: Vec<ReviewView>,
+    reviewing: ReviewFormView,
+    follow: Option<FollowButton>,
+    /// The page where visitors can ask to be notified when tickets are available.
+    remind: Option<String>,
+    listing: Option<ListMembership>,
+}
+
+/// Selects which performances of an event the page shows.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct ShowtimeFilter {
+    pub(crate) after: Option<(u64, PerformanceId)>,
+    pub(crate) venue: Option<VenueId>,
+    /// The performance whose day is initially selected.
+    pub(crate) date: Option<PerformanceId>,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct EventPageQuery {
+    /// A venue id.
+    #[serde(default)]
+    at: String,
+    /// A performance id.
+    #[serde(default)]
+    date: String,
+}
+
+/// The aggregate rating of an event.
+struct RatingView {
+    /// For example `4.3`.
+    mean: String,
+    /// For example `from 1 review` or `from 1,204 reviews`.
+    count: String,
+    /// Mean rating in tenths of a star: 0 to 50.
+    tenths: u64,
+}
+
+struct ReviewView {
+    author: String,
+    stars: u8,
+    date: String,
+    text: String,
+    answer: Option<String>,
+}
+
+/// Shows an event and its performances.
+pub(crate) async fn show_event(
+    visit: PageContext,
+    front: StorefrontUrl,
+    Id(id): Id<EventId>,
+    Query(EventPageQuery { at, date }): Query<EventPageQuery>,
+    page: Pagination,
+) -> Result<Response, Problem> {
+    let own = reviews::load_own_review(&visit, id).await;
+    let excerpt =
+        ShowtimeFilter { after: page.decode_cursor()?, venue: at.parse().ok(), date: date.parse().ok() };
+    visit.render(&build_event_page(&visit, &front, id, excerpt, ReviewFormView::from_review(own)).await?)
+}
+
+/// Builds the event page with the given state of the review form.
+pub(crate) async fn build_event_page(
+    visit: &PageContext,
+    front: &StorefrontUrl,
+    id: EventId,
+    excerpt: ShowtimeFilter,
+    reviewing: ReviewFormView,
+) -> Result<EventPage, Problem> {
+    let now_ms = visit.app.now_ms();
+    let texts = visit.texts();
+    let reviews = load_latest_reviews(visit, id, now_ms)?;
+    let (followed, listing) = tokio::join!(load_follows(visit), ListMembership::load(visit, id));
+    let copy = visit.app.replica.catalog_cache();
+    let dates = PerformanceBatch::select(&copy.read(), id, excerpt, now_ms);
+    let ids: Vec<_> = dates.shown.iter().map(|shown| shown.id).collect();
+    let free = visit.app.selling.availability(&ids)?;
+    let full = ids.iter().zip(&free).filter(|(_id, free)| free.is_some_and(|free| free.free == 0));
+    let full = full.map(|(id, _free)| *id).collect();
+    let described = &dates.shown[..dates.shown.len().min(JSON_LD_PERFORMANCES_MAX)];
+    let frame = visit.layout(NavItem::Events);
+
+    let catalog = copy.read();
+    let event =
+        catalog.event_or_preview(id, visit.preview_key()).ok_or_else(|| Problem::not_found("event"))?;
+    let (poster, backdrop) = (ImageView::poster(event), ImageView::backdrop(event));
+    let brought = [&backdrop, &poster].into_iter().find(|figure| !figure.srcset.is_empty());
+    let houses = dates.venues.iter().filter(|venue| dates.only.is_none_or(|only| only == **venue));
+    let showtimes = Showtimes::new(&catalog, texts, &dates, &free, now_ms);
+    let can_remind = visit.app.settings.cluster.mail.is_enabled() && !event.is_draft();
+    Ok(EventPage {
+        frame,
+        id,
+        kind: texts.word("kind", event.facts.kind.word()),
+        title: event.facts.title.clone(),
+        shared_picture: brought.map(|figure| visit.absolute_url(&figure.src)),
+        poster,
+        backdrop,
+        gallery: ImageView::gallery(&event.showcase.pictures),
+        brief: details::key_facts(texts, &event.facts),
+        trailer: event.facts.trailer.clone(),
+        cast: event
+            .facts
+            .performers
+            .iter()
+            .map(|name| PerformerView::new(name, ImageView::portrait(event, name)))
+            .collect(),
+        description: details::parse_description(&event.facts.description),
+        summary: details::summarize_event(texts, event),
+        facts: details::event_details(texts, &event.facts),
+        houses: houses
+            .filter_map(|venue| Some(VenueSummary::new(catalog.venue(*venue)?)))
+            .take(VENUES_SHOWN_MAX)
+            .collect(),
+        remind: showtimes.waitlist_href().filter(|_href| can_remind),
+        showtimes,
+        preview_key: visit.preview_key().to_owned(),
+        address: format!("{}/events/{id}", front.0),
+        structured: json_ld::event_json_ld(&catalog, event, described, &full, now_ms, &front.0),
+        rating: rating_view(&catalog, texts, id),
+        reviews,
+        reviewing,
+        follow: followed
+            .map(|followed| FollowButton::new(&FollowTarget::Event(id), &event.facts.title, &followed)),
+        listing,
+    })
+}
+
+fn rating_view(catalog: &CatalogIndex, texts: Texts, event: EventId) -> Option<RatingView> {
+    let rating = catalog.rating(event);
+    let mean = rating.mean()?;
+    Some(RatingView {
+        mean: texts.decimal(mean, 1),
+        count: texts.count("from-reviews", rating.count()),
+        tenths: (mean * 10.0).round() as u64,
+    })
+}
+
+/// Returns the latest reviews if this node has a replica of them. Review texts are stored in the same group
+/// as the events.
+fn load_latest_reviews(visit: &PageContext, event: EventId, now_ms: u64) -> Result<Vec<ReviewView>, Problem> {
+    let Some(replica) = visit.app.replica.replica_for(Partition::Venue(0)) else { return Ok(Vec::new()) };
+    let texts = visit.texts();
+    let found =
+        replica.snapshot()?.reviews().list(event, None, REVIEWS_SHOWN_MAX, false).map_err(Failure::from)?;
+    let shown = |review: Review| ReviewView {
+        author: review.author,
+        stars: review.stars.into(),
+        date: texts.format_time(review.updated_ms, &TimeZone::UTC, now_ms).date,
+        text: review.text,
+        answer: review.answer.map(|answer| answer.text),
+    };
+    Ok(found.into_iter().map(shown).collect())
+}

@@ -1,0 +1,246 @@
+//! An event's performances, grouped by day and then by venue. Each is a button that shows its availability.
+//!
+//! Days are in each venue's time zone. A run at a few venues gets a tab per day; a tour or a handful of
+//! performances is shown as a list.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use jiff::civil::Date;
+use marquee_cluster::public_cache::SeatAvailability;
+use marquee_http::extract::encode_cursor;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_services::search::themed_lists::is_nearly_sold_out;
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::entity::Performance;
+use marquee_texts::{FormattedTime, Texts};
+
+use super::ShowtimeFilter;
+use crate::catalog::event_card::{format_lowest_price, format_venue_and_city};
+
+/// Maximum days per page. `event.css` has a rule for each tab.
+const DAYS_MAX: usize = 14;
+/// Maximum performances per page.
+const PERFORMANCES_MAX: usize = 200;
+/// Limits for the venue filter: upcoming performances scanned, and venues offered.
+const PERFORMANCE_SCAN_LIMIT: usize = 2_000;
+const VENUES_MAX: usize = 200;
+/// With more performances per venue than this, the page shows one tab per day instead of a list.
+const DAY_TABS_THRESHOLD: usize = 4;
+
+/// The performances shown on one page of an event's showtimes.
+pub(super) struct PerformanceBatch {
+    pub(super) shown: Vec<Arc<Performance>>,
+    /// Venues with upcoming performances, ordered by their first one.
+    pub(super) venues: Vec<VenueId>,
+    pub(super) only: Option<VenueId>,
+    has_more: bool,
+    wanted: Option<PerformanceId>,
+}
+
+pub(super) struct Showtimes {
+    pub(super) days: Vec<DayShowtimes>,
+    pub(super) has_tabs: bool,
+    /// Index of the initially selected tab.
+    pub(super) open_day: usize,
+    /// Options of the venue filter. Empty if there is only one venue.
+    pub(super) venues: Vec<VenueOption>,
+    /// Query string of the next page.
+    pub(super) next: Option<String>,
+}
+
+pub(super) struct VenueOption {
+    pub(super) id: VenueId,
+    pub(super) name: String,
+    pub(super) is_chosen: bool,
+}
+
+pub(super) struct DayShowtimes {
+    pub(super) when: FormattedTime,
+    pub(super) stages: Vec<VenueShowtimes>,
+}
+
+pub(super) struct VenueShowtimes {
+    venue: VenueId,
+    pub(super) place: String,
+    pub(super) zone: String,
+    pub(super) showings: Vec<ShowtimeButton>,
+}
+
+pub(super) struct ShowtimeButton {
+    /// `None` if the performance is cancelled or its sales have ended.
+    pub(super) href: Option<String>,
+    pub(super) when: FormattedTime,
+    /// Empty if the venue has only one hall.
+    pub(super) hall: String,
+    pub(super) from: Option<String>,
+    /// `open`, `few`, `full`, `soon` or `over`.
+    pub(super) state: &'static str,
+    /// Label of the state. Empty for `open`.
+    pub(super) note: String,
+    /// Share of the seats that are taken, from 0 to 10. `None` if unknown or not on sale.
+    pub(super) taken: Option<u64>,
+    pub(super) formats: Vec<String>,
+    /// Accessibility features.
+    pub(super) aids: Vec<String>,
+}
+
+impl PerformanceBatch {
+    pub(super) fn select(
+        catalog: &CatalogIndex,
+        event: EventId,
+        excerpt: ShowtimeFilter,
+        now_ms: u64,
+    ) -> Self {
+        let plays_at =
+            |venue: &VenueId| catalog.upcoming_at_venue(*venue, now_ms).any(|shown| shown.event == event);
+        let excerpt = ShowtimeFilter { venue: excerpt.venue.filter(plays_at), ..excerpt };
+        let mut seen = BTreeSet::new();
+        let venues =
+            catalog.upcoming_for_event(event, now_ms).take(PERFORMANCE_SCAN_LIMIT).map(|shown| shown.venue);
+        let venues = excerpt
+            .venue
+            .into_iter()
+            .chain(venues)
+            .filter(|venue| seen.insert(*venue))
+            .take(VENUES_MAX)
+            .collect();
+        let from_ms = excerpt.after.map_or(now_ms, |(start_ms, _id)| start_ms.max(now_ms));
+        let mut ahead = catalog
+            .upcoming_for_event(event, from_ms)
+            .filter(|shown| Some((shown.schedule.starts_at_ms, shown.id)) > excerpt.after)
+            .filter(|shown| excerpt.venue.is_none_or(|only| shown.venue == only))
+            .peekable();
+        let mut days = BTreeSet::new();
+        let mut has_room = |shown: &&Arc<Performance>| {
+            days.insert(local_start_date(catalog, shown));
+            days.len() <= DAYS_MAX
+        };
+        let mut shown: Vec<_> =
+            std::iter::from_fn(|| ahead.next_if(&mut has_room)).take(PERFORMANCES_MAX).cloned().collect();
+        // Move a partial day to the next page, unless it is the only day.
+        if let Some(cut) = ahead.peek().map(|next| local_start_date(catalog, next))
+            && let Some(begin @ 1..) = shown.iter().position(|shown| local_start_date(catalog, shown) == cut)
+        {
+            shown.truncate(begin);
+        }
+        Self { shown, venues, wanted: excerpt.date, only: excerpt.venue, has_more: ahead.peek().is_some() }
+    }
+}
+
+impl Showtimes {
+    /// `free` must have one entry per performance in `dates`.
+    pub(super) fn new(
+        catalog: &CatalogIndex,
+        texts: Texts,
+        dates: &PerformanceBatch,
+        free: &[Option<SeatAvailability>],
+        now_ms: u64,
+    ) -> Self {
+        let place = |venue| catalog.venue(venue).map(|venue| format_venue_and_city(&venue.facts));
+        let mut days: BTreeMap<Option<Date>, DayShowtimes> = BTreeMap::new();
+        for (performance, free) in dates.shown.iter().zip(free) {
+            let (venue, showing) =
+                (performance.venue, ShowtimeButton::new(catalog, texts, performance, *free, now_ms));
+            let day = days.entry(local_start_date(catalog, performance));
+            let stages = &mut day
+                .or_insert_with(|| DayShowtimes { when: showing.when.clone(), stages: Vec::new() })
+                .stages;
+            // When daylight saving time ends, an hour occurs twice, with two zone abbreviations.
+            match stages.iter_mut().find(|stage| stage.venue == venue && stage.zone == showing.when.zone) {
+                Some(stage) => stage.showings.push(showing),
+                None => stages.push(VenueShowtimes {
+                    venue,
+                    place: place(venue).unwrap_or_default(),
+                    zone: showing.when.zone.clone(),
+                    showings: vec![showing],
+                }),
+            }
+        }
+        let shown_at: BTreeSet<_> = dates.shown.iter().map(|shown| shown.venue).collect();
+        let choices = dates.venues.iter().filter(|_venue| dates.venues.len() > 1);
+        let choices = choices.filter_map(|id| {
+            Some(VenueOption { id: *id, name: place(*id)?, is_chosen: dates.only == Some(*id) })
+        });
+        let last = dates.shown.last().filter(|_last| dates.has_more);
+        let cursor = last.and_then(|last| encode_cursor((last.schedule.starts_at_ms, last.id)));
+        let at = dates.only.map(|venue| format!("&at={venue}")).unwrap_or_default();
+        let mut venues: Vec<_> = choices.collect();
+        let wanted = dates
+            .shown
+            .iter()
+            .find(|shown| Some(shown.id) == dates.wanted)
+            .map(|shown| local_start_date(catalog, shown));
+        venues.sort_by(|one, other| one.name.cmp(&other.name));
+        Self {
+            has_tabs: days.len() > 1
+                && dates.shown.len() > DAY_TABS_THRESHOLD * shown_at.len().min(days.len()),
+            open_day: days.keys().position(|day| Some(*day) == wanted).unwrap_or(0),
+            days: days.into_values().collect(),
+            venues,
+            next: cursor.map(|cursor| format!("?cursor={cursor}{at}")),
+        }
+    }
+
+    /// Returns the URL of a performance whose waitlist the visitor can join: the first one that is not yet on
+    /// sale or, if no tickets are available at all, the first sold-out one.
+    pub(super) fn waitlist_href(&self) -> Option<String> {
+        let first = |states: &[&str]| {
+            let mut all = self.days.iter().flat_map(|day| &day.stages).flat_map(|stage| &stage.showings);
+            all.find(|showing| states.contains(&showing.state))
+        };
+        let sold_out = first(&["full"]).filter(|_full| first(&["open", "few"]).is_none());
+        first(&["soon"]).or(sold_out)?.href.clone()
+    }
+}
+
+impl ShowtimeButton {
+    fn new(
+        catalog: &CatalogIndex,
+        texts: Texts,
+        performance: &Performance,
+        free: Option<SeatAvailability>,
+        now_ms: u64,
+    ) -> Self {
+        let (schedule, zone) = (&performance.schedule, catalog.time_zone(performance.venue));
+        let (state, note) = match free {
+            _ if performance.status == PerformanceStatus::Cancelled => ("over", texts.t("cancelled").into()),
+            _ if now_ms >= schedule.sold_until_ms() => ("over", texts.t("sale-is-over").into()),
+            _ if now_ms < schedule.on_sale_from_ms => (
+                "soon",
+                texts.with(
+                    "on-sale-from",
+                    "when",
+                    texts.format_time(schedule.on_sale_from_ms, &zone, now_ms).text,
+                ),
+            ),
+            // A sold-out performance keeps its link, because its page has the waitlist form.
+            Some(SeatAvailability { free: 0, .. }) => ("full", texts.t("sold-out").into()),
+            Some(free) if is_nearly_sold_out(free) => ("few", texts.count("places-left", free.free)),
+            Some(_) | None => ("open", String::new()),
+        };
+        let has_halls = catalog.halls_of(performance.venue).nth(1).is_some();
+        let hall = catalog.hall(performance.hall).filter(|_hall| has_halls);
+        let is_sold = matches!(state, "open" | "few");
+        Self {
+            href: (state != "over").then(|| format!("/performances/{}", performance.id)),
+            when: texts.format_time(schedule.starts_at_ms, &zone, now_ms),
+            hall: hall.map(|hall| hall.name.clone()).unwrap_or_default(),
+            from: format_lowest_price(texts, performance).filter(|_price| is_sold || state == "soon"),
+            state,
+            note,
+            taken: free.filter(|_free| is_sold).and_then(|SeatAvailability { free, capacity, .. }| {
+                (u64::from(capacity.saturating_sub(free)) * 10).checked_div(capacity.into())
+            }),
+            formats: performance.formats.iter().map(|format| texts.word("format", format.word())).collect(),
+            aids: performance.accessibility.iter().map(|aid| texts.word("aid", aid.word())).collect(),
+        }
+    }
+}
+
+fn local_start_date(catalog: &CatalogIndex, performance: &Performance) -> Option<Date> {
+    let start = Timestamp::from_millisecond(performance.schedule.starts_at_ms.try_into().ok()?).ok()?;
+    Some(catalog.time_zone(performance.venue).to_datetime(start).date())
+}

@@ -1,0 +1,85 @@
+//! The card that represents an event in a list.
+
+use std::sync::Arc;
+
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::entity::{Event, Performance, VenueDetails};
+use marquee_state::catalog::query::ListedEvent;
+use marquee_texts::{FormattedTime, Texts};
+
+use crate::catalog::images::ImageView;
+
+/// Maximum number of upcoming performances counted for a card. Beyond it, the card shows "more than" this
+/// number.
+const PERFORMANCE_COUNT_MAX: usize = 60;
+
+/// View model of the `event_card` macro.
+pub(crate) struct EventCard {
+    pub(crate) href: String,
+    pub(crate) poster: ImageView,
+    pub(crate) kind: String,
+    pub(crate) title: String,
+    pub(crate) when: Option<FormattedTime>,
+    pub(crate) place: String,
+    pub(crate) from: Option<String>,
+    /// The number of performances, or the reason the event is listed.
+    pub(crate) note: String,
+    /// Mean rating in tenths of a star: 10 to 50.
+    pub(crate) stars: Option<u64>,
+    pub(crate) is_promoted: bool,
+}
+
+impl EventCard {
+    pub(crate) fn new(catalog: &CatalogIndex, texts: Texts, listed: &ListedEvent, now_ms: u64) -> Self {
+        let facts = &listed.event.facts;
+        let next = listed.next.as_deref();
+        let venue = next.and_then(|next| catalog.venue(next.venue));
+        let dates =
+            catalog.upcoming_for_event(listed.event.id, now_ms).take(PERFORMANCE_COUNT_MAX + 1).count();
+        // Link to the performance that the card shows.
+        let later = next.filter(|next| {
+            catalog.next_performance(next.event, now_ms).is_some_and(|first| first.id != next.id)
+        });
+        let query = later.map(|next| format!("?at={}&date={}", next.venue, next.id)).unwrap_or_default();
+        let note = match dates {
+            0 => texts.t("no-dates-yet").into_owned(),
+            1 => String::new(),
+            dates if dates > PERFORMANCE_COUNT_MAX => texts.count("over-dates", PERFORMANCE_COUNT_MAX),
+            dates => texts.count("dates", dates),
+        };
+        Self {
+            href: format!("/events/{}{query}", listed.event.id),
+            kind: texts.word("kind", facts.kind.word()),
+            title: facts.title.clone(),
+            when: next.map(|next| {
+                texts.format_time(next.schedule.starts_at_ms, &catalog.time_zone(next.venue), now_ms)
+            }),
+            place: venue.map_or_else(String::new, |venue| format_venue_and_city(&venue.facts)),
+            from: next.and_then(|next| format_lowest_price(texts, next)),
+            note,
+            poster: ImageView::poster(&listed.event),
+            stars: catalog.rating(listed.event.id).mean().map(|mean| (mean * 10.0).round() as u64),
+            is_promoted: listed.event.showcase.is_promoted,
+        }
+    }
+
+    /// Builds a card for the event's next performance at any venue.
+    pub(crate) fn from_event(catalog: &CatalogIndex, texts: Texts, event: &Arc<Event>, now_ms: u64) -> Self {
+        let listed = ListedEvent {
+            event: Arc::clone(event),
+            next: catalog.next_performance(event.id, now_ms).cloned(),
+        };
+        Self::new(catalog, texts, &listed, now_ms)
+    }
+}
+
+/// Formats a venue with its city, unless the name already ends with the city.
+pub(crate) fn format_venue_and_city(VenueDetails { name, city, .. }: &VenueDetails) -> String {
+    if name.ends_with(city.as_str()) { name.clone() } else { format!("{name}, {city}") }
+}
+
+/// Formats the lowest price of a performance.
+pub(crate) fn format_lowest_price(texts: Texts, performance: &Performance) -> Option<String> {
+    let least = performance.sale.prices.iter().map(|price| price.amount).min()?;
+    Some(texts.money(least, performance.sale.currency))
+}

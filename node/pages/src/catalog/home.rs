@@ -1,0 +1,201 @@
+//! `/`: the home page with the list of events.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_formats::datetime::parse_date;
+use marquee_http::Problem;
+use marquee_http::extract::{ClientIp, Pagination, Query, encode_cursor};
+use marquee_ledger::{EventId, PerformanceId};
+use marquee_search::places::PlaceResolver;
+use marquee_state::catalog::entity::EventKind;
+use marquee_state::catalog::query::{
+    CityName, CursorPosition, EventCursor, EventFilter, LocationFilter, TimeBound,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::catalog::billboard::HomeHighlights;
+use crate::catalog::event_card::EventCard;
+use crate::web::error_pages::{
+    INVALID_DATE_MESSAGE, INVALID_KIND_MESSAGE, ProblemView, UNKNOWN_LOCATION_MESSAGE,
+};
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+/// Events per page. The smaller size applies when recommendations are shown above the list.
+const PAGE_SIZE: usize = 24;
+const PAGE_SIZE_WITH_SHELVES: usize = 12;
+/// Search radius around a location.
+const SEARCH_RADIUS_KM: f64 = 80.0;
+
+#[derive(Template)]
+#[template(path = "events.html")]
+struct EventsPage {
+    frame: PageLayout,
+    filter: EventListQuery,
+    kinds: Vec<KindFilterLink>,
+    /// URL of this list without the kind filter.
+    any_kind: String,
+    problem: Option<ProblemView>,
+    /// Empty when a filter is active.
+    billboard: HomeHighlights,
+    cards: Vec<EventCard>,
+    next: Option<String>,
+    feed: String,
+    calendar: String,
+}
+
+/// The filter as entered by the visitor.
+#[derive(Debug, Clone, Default, Deserialize)]
+pub(crate) struct EventListQuery {
+    #[serde(default)]
+    kind: String,
+    #[serde(default)]
+    place: String,
+    #[serde(default)]
+    date: String,
+}
+
+struct KindFilterLink {
+    key: &'static str,
+    name: String,
+    /// URL of this list filtered by this kind.
+    href: String,
+}
+
+/// Lists upcoming events.
+pub(crate) async fn list_events(
+    visit: PageContext,
+    ClientIp(address): ClientIp,
+    Query(filter): Query<EventListQuery>,
+    page: Pagination,
+) -> Result<Response, Problem> {
+    let now_ms = visit.app.now_ms();
+    let texts = visit.texts();
+    let cursor = page
+        .decode_cursor::<(u64, EventListPosition)>()?
+        .map(|(from_ms, after)| EventCursor { from_ms, after: after.into() });
+    let (wanted, problem) = match filter
+        .to_event_filter(&visit.app, Some(marquee_http::search::locations::location_parser(texts)))
+    {
+        Ok(wanted) => (wanted, None),
+        Err(problem) => (EventFilter::default(), Some(ProblemView::new(&problem))),
+    };
+    let kind = filter.kind.clone();
+    let billboard = match filter.is_empty() && cursor.is_none() {
+        true => HomeHighlights::load(&visit, address, now_ms).await,
+        false => HomeHighlights::default(),
+    };
+    let limit = if billboard.shelves.is_empty() { PAGE_SIZE } else { PAGE_SIZE_WITH_SHELVES };
+    let (cards, next) = {
+        let catalog = visit.app.replica.catalog_cache().read();
+        let found = catalog.events(&wanted, cursor, now_ms, limit);
+        let cards: Vec<_> =
+            found.items.iter().map(|listed| EventCard::new(&catalog, texts, listed, now_ms)).collect();
+        (cards, found.next)
+    };
+    let next = next.and_then(|next| encode_cursor((next.from_ms, EventListPosition::from(next.after))));
+    let page = EventsPage {
+        frame: visit.layout(NavItem::Events),
+        kinds: EventKind::ALL
+            .iter()
+            .map(|kind| KindFilterLink {
+                key: kind.word(),
+                name: texts.word("kind", kind.word()),
+                href: EventListQuery { kind: kind.word().to_owned(), ..filter.clone() }.build_url("/", None),
+            })
+            .collect(),
+        any_kind: EventListQuery { kind: String::new(), ..filter.clone() }.build_url("/", None),
+        problem,
+        billboard,
+        cards,
+        next: next.map(|cursor| filter.build_url("/", Some(&cursor))),
+        feed: filter.build_url("/feed.atom", None),
+        calendar: filter.build_url("/calendar.ics", None),
+        filter: EventListQuery { kind, ..filter },
+    };
+    visit.render(&page)
+}
+
+/// List position as encoded in a pagination cursor.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) enum EventListPosition {
+    Performance(u64, PerformanceId),
+    Event(EventId),
+}
+
+impl From<CursorPosition> for EventListPosition {
+    fn from(after: CursorPosition) -> Self {
+        match after {
+            CursorPosition::Performance(start, id) => Self::Performance(start, id),
+            CursorPosition::Event(id) => Self::Event(id),
+        }
+    }
+}
+
+impl From<EventListPosition> for CursorPosition {
+    fn from(position: EventListPosition) -> Self {
+        match position {
+            EventListPosition::Performance(start, id) => Self::Performance(start, id),
+            EventListPosition::Event(id) => Self::Event(id),
+        }
+    }
+}
+
+impl EventListQuery {
+    /// Parses the filter. Feeds and calendars pass no `reader`: a city name then matches only that city, even
+    /// if it is unknown.
+    pub(crate) fn to_event_filter(
+        &self,
+        app: &marquee_http::App,
+        reader: Option<PlaceResolver>,
+    ) -> Result<EventFilter, Problem> {
+        let invalid = |pointer: &str, words: &str| Problem::invalid(pointer, words);
+        let kind = match self.kind.as_str() {
+            "" => None,
+            word => Some(word.parse().map_err(|_unknown| invalid("/kind", INVALID_KIND_MESSAGE))?),
+        };
+        let from = match self.date.as_str() {
+            "" => None,
+            text => {
+                let date =
+                    parse_date(text, None).map_err(|_no_date| invalid("/date", INVALID_DATE_MESSAGE))?;
+                Some(TimeBound::Day(date))
+            }
+        };
+        let wanted = match self.place.trim() {
+            "" => LocationFilter::default(),
+            city if reader.is_none() && !city.contains(char::is_numeric) => {
+                LocationFilter { city: Some(CityName::new(city)), zip: None }
+            }
+            place => {
+                let around = app.replica.catalog_cache().read().location_filter(
+                    place,
+                    reader.unwrap_or_default(),
+                    SEARCH_RADIUS_KM,
+                );
+                around.map_err(|_unknown| invalid("/place", UNKNOWN_LOCATION_MESSAGE))?
+            }
+        };
+        Ok(EventFilter { kind, place: wanted, from, ..EventFilter::default() })
+    }
+
+    fn is_empty(&self) -> bool {
+        self.kind.is_empty() && self.place.trim().is_empty() && self.date.is_empty()
+    }
+
+    /// Builds the URL of a list with this filter and an optional cursor.
+    pub(crate) fn build_url(&self, path: &str, cursor: Option<&str>) -> String {
+        let mut query = form_urlencoded::Serializer::new(String::new());
+        for (name, value) in [("kind", &self.kind), ("place", &self.place), ("date", &self.date)] {
+            if !value.is_empty() {
+                query.append_pair(name, value);
+            }
+        }
+        if let Some(cursor) = cursor {
+            query.append_pair("cursor", cursor);
+        }
+        match query.finish() {
+            none if none.is_empty() => path.to_owned(),
+            query => format!("{path}?{query}"),
+        }
+    }
+}

@@ -1,0 +1,13 @@
+//! Public pages and feeds for events, venues and performers.
+
+pub(crate) mod billboard;
+pub(crate) mod embed;
+pub(crate) mod event;
+pub(crate) mod event_card;
+pub(crate) mod feeds;
+pub(crate) mod home;
+pub(crate) mod images;
+pub(crate) mod performer;
+pub(crate) mod preview;
+pub(crate) mod reviews;
+pub(crate) mod venue;

@@ -1,0 +1,75 @@
+//! `/preview/{id}?key=…`: a preview of a draft event, for anyone with the link.
+//!
+//! The key is in the query string because query strings are not logged. The path counts as a personal page,
+//! so it is neither cached nor indexed.
+
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use marquee_http::Problem;
+use marquee_http::extract::{Id, Pagination, Query, StorefrontUrl};
+use marquee_ledger::EventId;
+use marquee_state::catalog::Event;
+use marquee_state::catalog::cache::CatalogIndex;
+use serde::Deserialize;
+
+use crate::catalog::event::{ShowtimeFilter, build_event_page};
+use crate::catalog::reviews::ReviewFormView;
+use crate::web::visit::{PageContext, redirect_to};
+
+/// A validated preview link.
+pub(crate) struct DraftPreview {
+    key: String,
+    pub(crate) banner: String,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct PreviewKeyQuery {
+    #[serde(default)]
+    key: String,
+}
+
+/// Shows a draft, or redirects to the event once it is published.
+pub(crate) async fn show_draft_preview(
+    mut visit: PageContext,
+    front: StorefrontUrl,
+    Id(id): Id<EventId>,
+    Query(PreviewKeyQuery { key }): Query<PreviewKeyQuery>,
+    page: Pagination,
+) -> Result<Response, Problem> {
+    let banner = {
+        let catalog = visit.app.replica.catalog_cache().read();
+        let event = catalog.event_or_preview(id, &key).ok_or_else(|| Problem::not_found("event"))?;
+        if !event.is_draft() {
+            return Ok(redirect_to(&format!("/events/{id}")));
+        }
+        describe_publication(&visit, &catalog, event)
+    };
+    visit.preview = Some(DraftPreview { key, banner });
+    let page = build_event_page(
+        &visit,
+        &front,
+        id,
+        ShowtimeFilter { after: page.decode_cursor()?, ..ShowtimeFilter::default() },
+        ReviewFormView::default(),
+    )
+    .await?;
+    visit.render(&page)
+}
+
+/// Describes a draft's publication schedule, in the time zone of its first venue.
+pub(crate) fn describe_publication(visit: &PageContext, catalog: &CatalogIndex, draft: &Event) -> String {
+    let texts = visit.texts();
+    let Some(at_ms) = draft.publish_at_ms() else { return texts.t("draft-unscheduled").into_owned() };
+    let zone = catalog
+        .performances_of(draft.id)
+        .next()
+        .map_or(TimeZone::UTC, |first| catalog.time_zone(first.venue));
+    texts.with("draft-scheduled", "when", texts.format_time(at_ms, &zone, visit.app.now_ms()).text)
+}
+
+impl PageContext {
+    /// Returns the preview key, or an empty string outside a preview.
+    pub(crate) fn preview_key(&self) -> &str {
+        self.preview.as_ref().map_or("", |preview| &preview.key)
+    }
+}

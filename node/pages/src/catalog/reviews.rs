@@ -1,0 +1,123 @@
+//! The review form on the event page. It is prefilled with the visitor's existing review. Errors appear at
+//! their fields, and input is preserved.
+
+use std::borrow::Cow;
+
+use axum::http::StatusCode;
+use axum::response::Response;
+use marquee_http::extract::{Id, StorefrontUrl};
+use marquee_http::{Problem, catalog::reviews, kinds};
+use marquee_ledger::EventId;
+use marquee_services::catalog::reviews as service;
+use marquee_state::reviews::entity::REVIEW_CHARS_MAX;
+use marquee_state::reviews::{Review, Stars};
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use crate::catalog::event::{ShowtimeFilter, build_event_page};
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{PageContext, PostedForm, ok_within_timeout, redirect_to};
+
+/// View model of the review form.
+#[derive(Default)]
+pub(crate) struct ReviewFormView {
+    /// 0 if no rating is selected.
+    pub(crate) stars: u8,
+    pub(crate) text: String,
+    /// Whether the form edits an existing review.
+    pub(crate) is_written: bool,
+    /// The reason support hid the existing review.
+    pub(crate) hidden: Option<String>,
+    /// Whether a submission was rejected.
+    pub(crate) is_refused: bool,
+    pub(crate) stars_fault: Option<Cow<'static, str>>,
+    pub(crate) text_fault: Option<String>,
+    /// An error that belongs to neither field.
+    pub(crate) problem: Option<ProblemView>,
+}
+
+/// The submitted review form.
+#[derive(Debug, Default, Deserialize)]
+pub(crate) struct ReviewForm {
+    /// The selected rating, or empty if there is none.
+    #[serde(default)]
+    stars: String,
+    #[serde(default)]
+    text: String,
+}
+
+impl ReviewFormView {
+    /// Prefills the form with the visitor's existing review.
+    pub(crate) fn from_review(own: Option<Review>) -> Self {
+        own.map_or_else(Self::default, |own| Self {
+            stars: own.stars.into(),
+            text: own.text,
+            is_written: true,
+            hidden: own.hidden.map(|hidden| hidden.because),
+            ..Self::default()
+        })
+    }
+
+    /// Applies a submission to the form. Also returns the rating and text if both are valid.
+    fn apply_submission(self, texts: Texts, form: &ReviewForm) -> (Self, Option<(Stars, String)>) {
+        let stars = form.stars.parse().ok().and_then(|stars: u8| Stars::try_from(stars).ok());
+        let text = reviews::validate_text("/text", &form.text);
+        let letters = form.text.trim().replace("\r\n", "\n").chars().count();
+        let text_fault = text.as_ref().err().map(|_unsound| match letters > REVIEW_CHARS_MAX {
+            true => texts.with2(
+                "review-too-long",
+                "max",
+                texts.number(REVIEW_CHARS_MAX as u64),
+                "count",
+                texts.number(letters as u64),
+            ),
+            false => texts.t("review-unreadable").into_owned(),
+        });
+        let shown = Self {
+            stars: stars.map_or(0, Into::into),
+            text: form.text.clone(),
+            stars_fault: stars.is_none().then(|| texts.t("wrong-stars")),
+            text_fault,
+            ..self
+        };
+        (shown, stars.zip(text.ok()))
+    }
+}
+
+/// Loads the signed-in visitor's review of an event. Returns `None` if the home node does not respond in
+/// time.
+pub(crate) async fn load_own_review(visit: &PageContext, event: EventId) -> Option<Review> {
+    let replica = &visit.app.replica;
+    let account = visit.caller.claims()?.account;
+    let found = replica.context().reviews_by(replica.id(), account, vec![event]);
+    ok_within_timeout(found).await?.into_iter().next()
+}
+
+/// Saves a review and redirects to the event page, or shows that page with the errors.
+pub(crate) async fn submit_review(
+    visit: PageContext,
+    front: StorefrontUrl,
+    Id(event): Id<EventId>,
+    posted: PostedForm<ReviewForm>,
+) -> Result<Response, Problem> {
+    let by = *visit.caller.claims().ok_or_else(|| Problem::new(kinds::UNAUTHENTICATED))?;
+    let (mut form, sound) = ReviewFormView::from_review(load_own_review(&visit, event).await)
+        .apply_submission(visit.texts(), &posted.form);
+    let status = match sound {
+        None => StatusCode::UNPROCESSABLE_ENTITY,
+        Some((stars, text)) => match service::write(&visit.app.replica, &by, event, stars, text).await {
+            Ok(_review) => return Ok(redirect_to(&format!("/events/{event}#reviews"))),
+            Err(error) => {
+                let problem = Problem::from(error);
+                if problem.status().is_server_error() || problem.status() == StatusCode::NOT_FOUND {
+                    return Err(problem);
+                }
+                form.problem = Some(ProblemView::new(&problem));
+                problem.status()
+            }
+        },
+    };
+    form.is_refused = true;
+    let page = build_event_page(&visit, &front, event, ShowtimeFilter::default(), form).await?;
+    visit.render_with_status(status, &page)
+}

@@ -1,0 +1,569 @@
+//! Composes e-mails and attaches tickets.
+//!
+//! An e-mail reflects the state at the time it is sent. It uses the same translations as the pages, has a
+//! plain-text and an HTML part, and links to the page where the recipient can act.
+
+use askama::Template;
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
+use marquee_cluster::queries::orders::OrdersByIdQuery;
+use marquee_cluster::queries::support::ConversationById;
+use marquee_cluster::replica::Failure;
+use marquee_http::api::display_text::{
+    distinct_hall_name, format_order_refund_terms, format_seat, format_venue,
+};
+use marquee_http::{App, Problem, selling::guest_tokens, selling::ticket_pdf};
+use marquee_ledger::change::{OrderNotice, TicketNotice};
+use marquee_ledger::order::RefundId;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{BookingNumber, ConversationId, Order, OrderId};
+use marquee_mail::{Attachment, Email};
+use marquee_print::ticket::PaperFormat;
+use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
+use marquee_services::messaging::bounces::BounceToken;
+use marquee_services::messaging::email_delivery::{ComposeError, EmailComposer};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::permissions::CallerCredentials;
+use marquee_state::accounts::{EmailAddress, Roles};
+use marquee_state::messages::{Message, MessageSubject, has_email};
+use marquee_state::partition::Partition;
+use marquee_state::support::Author;
+use marquee_texts::{Language, Texts};
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+
+use crate::messaging::transfer_emails::tickets_transferred_to;
+use crate::selling::downloads::render_calendar_entry;
+
+/// Maximum number of bookings listed in an e-mail.
+const LISTED_BOOKINGS_MAX: usize = 20;
+/// Maximum number of orders read to build a booking list. It exceeds the number listed, because some orders
+/// no longer belong to the recipient.
+const ORDER_SCAN_LIMIT: usize = 200;
+/// Number of times a booking list is retried when a venue's home node does not respond. After that, it is
+/// sent without that venue's bookings.
+const BOOKING_LIST_RETRIES: u16 = 3;
+/// Limits ticket rendering to one e-mail at a time, each followed by a pause as long as the rendering took. A
+/// sales rush queues thousands of e-mails, and rendering them must not take the CPU away from selling.
+static PDF_RENDER_PERMIT: Semaphore = Semaphore::const_new(1);
+/// Maximum number of links in a booking list.
+const BOOKING_LINKS_MAX: usize = 50;
+/// Delay before a declined-payment e-mail, in milliseconds. The buyer may be about to pay another way.
+const DECLINED_EMAIL_DELAY_MS: u64 = 60_000;
+/// Time within which a rescheduling is assumed to reach every node, in milliseconds.
+const RESCHEDULE_PROPAGATION_MS: u64 = 10 * 60_000;
+
+/// Composes the e-mails that a node sends.
+pub struct MessageComposer(pub App);
+
+/// The content of an e-mail.
+#[derive(Template)]
+#[template(path = "letter.html")]
+pub(crate) struct EmailContent {
+    pub(crate) language: &'static str,
+    pub(crate) subject: String,
+    pub(crate) headline: String,
+    pub(crate) paragraphs: Vec<String>,
+    /// List items: a booking's start time, venue and seats, or bookings with their links.
+    pub(crate) facts: Vec<EmailListItem>,
+    /// Label and URL of the primary action.
+    pub(crate) action: Option<(String, String)>,
+    /// Label and URL of the secondary action.
+    pub(crate) instead: Option<(String, String)>,
+    pub(crate) foot: String,
+    /// The `Reply-To` e-mail address, if it is not the sender's.
+    pub(crate) reply_to: Option<String>,
+    /// The unsubscribe URL, for optional e-mails.
+    pub(crate) unsubscribe: Option<String>,
+}
+
+pub(crate) struct EmailListItem {
+    pub(crate) words: String,
+    /// URL that the item links to.
+    pub(crate) link: Option<String>,
+}
+
+impl From<String> for EmailListItem {
+    fn from(words: String) -> Self {
+        Self { words, link: None }
+    }
+}
+
+impl EmailComposer for MessageComposer {
+    fn compose<'m>(&'m self, message: &'m Message) -> BoxFuture<'m, Result<Option<Email>, ComposeError>> {
+        let composed = async {
+            let texts =
+                Texts::for_language(Language::by_tag(&message.draft.language).unwrap_or(Language::English));
+            match &message.draft.about {
+                MessageSubject::Order { order, notice: OrderNotice::Ticket { ticket, what } } => {
+                    self.compose_transfer_email(texts, message, order.ticket(*ticket), *what).await
+                }
+                MessageSubject::Order { order, notice } => {
+                    self.compose_order_email(texts, (*order, &message.draft.to), *notice, message.written_ms)
+                        .await
+                }
+                MessageSubject::Password { account, credential } => {
+                    let to = &message.draft.to;
+                    let link =
+                        AccountLink::new(*account, LinkAction::Password(*credential), to, message.written_ms);
+                    let is_over = self.0.now_ms() >= link.until_ms;
+                    Ok((!is_over).then(|| (self.compose_password_reset(texts, &link), Vec::new())))
+                }
+                MessageSubject::Address { .. }
+                | MessageSubject::AddressChange { .. }
+                | MessageSubject::SignIn { .. } => {
+                    Ok(self.compose_account_email(texts, message).map(|words| (words, Vec::new())))
+                }
+                MessageSubject::Conversation { conversation, line } => {
+                    let words = self.compose_support_email(texts, *conversation, *line).await?;
+                    Ok(words.map(|words| (words, Vec::new())))
+                }
+                MessageSubject::Question { conversation, .. } => Ok(self
+                    .compose_new_question_email(texts, *conversation)
+                    .await?
+                    .map(|words| (words, Vec::new()))),
+                MessageSubject::Bookings => {
+                    Ok(self.compose_booking_list(texts, message).await?.map(|words| (words, Vec::new())))
+                }
+                MessageSubject::Dispute { order, name, act } => {
+                    let words = self.compose_dispute_email(texts, *order, name, *act).await?;
+                    Ok(words.map(|words| (words, Vec::new())))
+                }
+                MessageSubject::Reminder(_)
+                | MessageSubject::Announcement { .. }
+                | MessageSubject::News { .. }
+                | MessageSubject::Returned => {
+                    Ok(self.compose_optional_email(texts, message).await?.map(|words| (words, Vec::new())))
+                }
+            }
+        };
+        let letter = async move {
+            let Some((words, attachments)) = composed.await? else { return Ok(None) };
+            let html = words.render().map_err(|error| Problem::internal(&error))?;
+            let (to, id) = (message.draft.to.to_string(), message.draft.id.to_string());
+            let text = words.render_plain_text();
+            let EmailContent { subject, reply_to, unsubscribe, .. } = words;
+            let returns = self.0.settings.cluster.mail.returns.as_deref();
+            let returns_to = returns.and_then(|returns| {
+                BounceToken::from_draft(&message.draft).bounce_address(returns, &self.0.request_secret)
+            });
+            Ok(Some(Email { to, id, subject, text, html, attachments, reply_to, unsubscribe, returns_to }))
+        };
+        async move { letter.await.map_err(|problem: Problem| ComposeError(problem.message())) }.boxed()
+    }
+}
+
+impl MessageComposer {
+    /// Fetches orders from their venues' home nodes, omitting unknown ones.
+    pub(crate) async fn fetch_orders(&self, ids: Vec<OrderId>) -> Result<Vec<Order>, Problem> {
+        let context = self.0.replica.context();
+        let mut orders = Vec::new();
+        for id in ids {
+            let group = context.owning_group(Partition::Venue(id.partition()), self.0.replica.id());
+            let found = context.query(group, OrdersByIdQuery(vec![id])).await?;
+            orders.extend(found.into_iter().map(|(order, _receipt)| order));
+        }
+        Ok(orders)
+    }
+
+    pub(crate) fn booking_url(&self, order: &Order) -> String {
+        let page = format!("{}/bookings/{}", self.0.public_url, order.id);
+        match order.buyer.account {
+            Some(_account) => page,
+            None => format!("{page}?key={}", guest_tokens::encode(order.secret)),
+        }
+    }
+
+    async fn compose_order_email(
+        &self,
+        texts: Texts,
+        (id, to): (OrderId, &EmailAddress),
+        notice: OrderNotice,
+        written_ms: u64,
+    ) -> Result<Option<(EmailContent, Vec<Attachment>)>, Problem> {
+        // A node that has just started may not know the order yet. Return an error, so that the e-mail is
+        // retried later.
+        let unknown = || Problem::not_found("order");
+        let order = self.fetch_orders(vec![id]).await?.pop().ok_or_else(unknown)?;
+        let showing = self.0.selling.performance_details_or_draft(order.performance).ok_or_else(unknown)?;
+        if let OrderNotice::Moved { from_ms } = notice
+            && !self.is_rescheduled(&showing, from_ms, written_ms)?
+        {
+            return Ok(None);
+        }
+        if notice == OrderNotice::Declined {
+            let words = self.compose_declined_email(texts, &order, &showing, written_ms).await?;
+            return Ok(words.map(|words| (words, Vec::new())));
+        }
+        let has_valid = order.valid_tickets().next().is_some();
+        // Never send to an erased buyer or a former e-mail address, because the link grants access to the
+        // order. Also skip the e-mail if all tickets have since been cancelled, because the cancellation
+        // triggers its own.
+        let is_moot = match notice {
+            OrderNotice::Booked | OrderNotice::Moved { .. } => !has_valid,
+            OrderNotice::Unfulfilled
+            | OrderNotice::Cancelled { .. }
+            | OrderNotice::Refunded { .. }
+            | OrderNotice::Declined
+            | OrderNotice::Ticket { .. } => false,
+        };
+        if is_moot || !has_email(&order.buyer, to) {
+            return Ok(None);
+        }
+        let mut words =
+            OrderEmailContext { texts, order: &order, showing: &showing, now_ms: self.0.now_ms() }
+                .compose_notice(notice);
+        let hall = self.0.selling.seat_map(&showing.performance)?;
+        let places =
+            order.valid_tickets().map(|(_index, ticket)| format_seat(texts, &hall, ticket.place.place));
+        match notice {
+            OrderNotice::Cancelled { .. } if has_valid => {
+                let kept = places.collect::<Vec<_>>().join("; ");
+                words.paragraphs.push(texts.with("letter-kept", "places", kept));
+            }
+            OrderNotice::Booked
+            | OrderNotice::Moved { .. }
+            | OrderNotice::Unfulfilled
+            | OrderNotice::Cancelled { .. }
+            | OrderNotice::Refunded { .. }
+            | OrderNotice::Declined
+            | OrderNotice::Ticket { .. } => words.facts.extend(places.map(EmailListItem::from)),
+        }
+        let number = BookingNumber::from(order.id);
+        words.facts.push(format!("{}: {number}", texts.t("booking-number")).into());
+        words.action = Some((texts.t("letter-see-booking").into_owned(), self.booking_url(&order)));
+        if matches!(notice, OrderNotice::Moved { .. }) && self.0.now_ms() < order.whole_until_ms {
+            // A buyer who transferred all tickets cannot confirm attendance for the recipients.
+            if order.valid_tickets().any(|(_index, ticket)| ticket.gift.is_none()) {
+                let page = format!("{}#moved", self.booking_url(&order));
+                words.action = Some((texts.t("will-come").into_owned(), page));
+            }
+            words.instead = Some((texts.t("cannot-come").into_owned(), self.refund_url(&order)));
+        }
+        let attachments = match notice {
+            OrderNotice::Booked | OrderNotice::Moved { .. } => self.buyer_attachments(texts, &order).await?,
+            OrderNotice::Unfulfilled
+            | OrderNotice::Cancelled { .. }
+            | OrderNotice::Refunded { .. }
+            | OrderNotice::Declined
+            | OrderNotice::Ticket { .. } => Vec::new(),
+        };
+        Ok(Some((words, attachments)))
+    }
+
+    /// Returns whether the performance has been rescheduled away from the start time `from_ms`.
+    ///
+    /// # Errors
+    /// Fails if the rescheduling may not have reached this node yet.
+    pub(crate) fn is_rescheduled(
+        &self,
+        showing: &PerformanceDetails,
+        from_ms: u64,
+        written_ms: u64,
+    ) -> Result<bool, Problem> {
+        if from_ms != showing.performance.schedule.starts_at_ms {
+            return Ok(true);
+        }
+        // Either the change has not reached this node yet, or it was reverted.
+        let is_late = self.0.now_ms().saturating_sub(written_ms) > RESCHEDULE_PROPAGATION_MS;
+        if is_late { Ok(false) } else { Err(Problem::not_found("order")) }
+    }
+
+    /// Returns the URL of the one-click full refund.
+    fn refund_url(&self, order: &Order) -> String {
+        let page = format!("{}/bookings/{}/cancel?review=all", self.0.public_url, order.id);
+        match order.buyer.account {
+            Some(_account) => page,
+            None => format!("{page}&key={}", guest_tokens::encode(order.secret)),
+        }
+    }
+
+    /// Composes the declined-payment e-mail. Returns `None` if the buyer has since paid for the same seats
+    /// another way.
+    async fn compose_declined_email(
+        &self,
+        texts: Texts,
+        order: &Order,
+        showing: &PerformanceDetails,
+        written_ms: u64,
+    ) -> Result<Option<EmailContent>, Problem> {
+        let Ok(to) = order.buyer.email.parse::<EmailAddress>() else { return Ok(None) };
+        if self.0.now_ms().saturating_sub(written_ms) < DECLINED_EMAIL_DELAY_MS {
+            return Err(Problem::not_found("order")
+                .detail("delaying the declined-payment e-mail in case the buyer pays another way"));
+        }
+        let ids =
+            self.0.replica.snapshot()?.messages().orders(&to, LISTED_BOOKINGS_MAX).map_err(Failure::from)?;
+        let here = ids.into_iter().filter(|id| id.partition() == order.id.partition()).collect();
+        let has_place = |paid: &Order| {
+            let mut places = paid.valid_tickets().map(|(_index, ticket)| ticket.place.place);
+            places.any(|place| order.tickets.iter().any(|ticket| ticket.place.place == place))
+        };
+        let has_paid = |paid: &Order| {
+            paid.performance == order.performance && has_email(&paid.buyer, &to) && has_place(paid)
+        };
+        if self.fetch_orders(here).await?.iter().any(has_paid) {
+            return Ok(None);
+        }
+        let page = format!("{}/performances/{}", self.0.public_url, order.performance);
+        let words = OrderEmailContext { texts, order, showing, now_ms: self.0.now_ms() }
+            .compose_notice(OrderNotice::Declined);
+        Ok(Some(EmailContent { action: Some((texts.t("choose-seats-again").into_owned(), page)), ..words }))
+    }
+
+    /// Builds the attachments for the buyer: the valid tickets and a calendar entry.
+    async fn buyer_attachments(&self, texts: Texts, order: &Order) -> Result<Vec<Attachment>, Problem> {
+        let account = order.buyer.account.map(|account| (account, Roles::default()));
+        let asker = CallerCredentials { account, token: Some(order.secret), ticket_token: None };
+        let named = (order.id.to_string(), self.booking_url(order));
+        self.render_attachments(texts, order, None, &asker, named).await
+    }
+
+    /// Builds the PDF and calendar attachments for all tickets that `asker` holds, or for `only` one.
+    pub(crate) async fn render_attachments(
+        &self,
+        texts: Texts,
+        order: &Order,
+        only: Option<u8>,
+        asker: &CallerCredentials,
+        named: (String, String),
+    ) -> Result<Vec<Attachment>, Problem> {
+        let setting = PDF_RENDER_PERMIT.acquire().await.map_err(|closed| Problem::internal(&closed))?;
+        let begun = Instant::now();
+        let printed =
+            ticket_pdf::render_tickets_pdf(&self.0, order, only, asker, PaperFormat::default(), texts)
+                .await?;
+        tokio::time::sleep(begun.elapsed()).await;
+        drop(setting);
+        let Some(content) = printed else { return Ok(Vec::new()) };
+        let pdf = Attachment { name: "tickets.pdf".to_owned(), media_type: "application/pdf", content };
+        let valid = order.valid_tickets();
+        let valid = valid.filter(|(index, _ticket)| only.is_none_or(|only| *index == usize::from(only)));
+        let entry = render_calendar_entry(&self.0, order, valid, named, &self.0.public_url)?;
+        let (name, content) = ("calendar.ics".to_owned(), entry.into_bytes());
+        Ok(vec![pdf, Attachment { name, media_type: "text/calendar; charset=utf-8", content }])
+    }
+
+    fn compose_password_reset(&self, texts: Texts, link: &AccountLink) -> EmailContent {
+        let token = link.token(&self.0.request_secret);
+        let page = format!("{}/new-password?token={token}", self.0.public_url);
+        EmailContent {
+            paragraphs: vec![texts.t("letter-password-words").into_owned()],
+            action: Some((texts.t("choose-password").into_owned(), page)),
+            foot: texts.t("letter-password-foot").into_owned(),
+            ..EmailContent::with_title(texts, texts.t("letter-password").into_owned())
+        }
+    }
+
+    /// Composes the list of bookings made with the recipient's e-mail address, newest first.
+    async fn compose_booking_list(
+        &self,
+        texts: Texts,
+        message: &Message,
+    ) -> Result<Option<EmailContent>, Problem> {
+        let state = self.0.replica.snapshot()?;
+        let ids = state.messages().orders(&message.draft.to, ORDER_SCAN_LIMIT).map_err(Failure::from)?;
+        drop(state);
+        let mut orders = Vec::new();
+        for id in ids {
+            let found = match self.fetch_orders(vec![id]).await {
+                Err(_silent) if message.failures >= BOOKING_LIST_RETRIES => continue,
+                found => found?,
+            };
+            let has = |order: &Order| {
+                has_email(&order.buyer, &message.draft.to)
+                    || tickets_transferred_to(order, &message.draft.to).next().is_some()
+            };
+            orders.extend(found.into_iter().filter(has));
+            if orders.len() >= LISTED_BOOKINGS_MAX {
+                break;
+            }
+        }
+        orders.truncate(LISTED_BOOKINGS_MAX);
+        // A transfer recipient gets only the ticket's link. The order's link is for the buyer.
+        let facts = orders.iter().flat_map(|order| self.booking_links(texts, order, &message.draft.to));
+        let facts: Vec<EmailListItem> = facts.take(BOOKING_LINKS_MAX).collect();
+        Ok((!facts.is_empty()).then(|| EmailContent {
+            paragraphs: vec![texts.t("letter-bookings-words").into_owned()],
+            facts,
+            foot: texts.t("letter-bookings-foot").into_owned(),
+            ..EmailContent::with_title(texts, texts.t("letter-bookings").into_owned())
+        }))
+    }
+
+    /// Composes a support reply, or the receipt for a question. The receipt omits the question's text, so
+    /// that the form cannot be used to send spam to someone else's e-mail address.
+    async fn compose_support_email(
+        &self,
+        texts: Texts,
+        id: ConversationId,
+        line: u16,
+    ) -> Result<Option<EmailContent>, Problem> {
+        let context = self.0.replica.context();
+        let group = context.owning_group(Partition::Shard(id.partition()), self.0.replica.id());
+        let Some(said) = context.query(group, ConversationById(id)).await? else { return Ok(None) };
+        let page = format!("{}/conversations/{id}", self.0.public_url);
+        let link = match said.conversation.requester.account {
+            Some(_account) => page,
+            None => format!("{page}?key={}", guest_tokens::encode(said.conversation.secret)),
+        };
+        let action = Some((texts.t("letter-see-conversation").into_owned(), link));
+        let foot = texts.t("letter-conversation-foot").into_owned();
+        let said = said.lines.into_iter().find(|said| said.number == line);
+        Ok(said.map(|said| match said.by {
+            Author::Agent(_) => EmailContent {
+                paragraphs: said.text.split("\n\n").map(str::to_owned).collect(),
+                action,
+                foot,
+                ..EmailContent::with_title(texts, texts.t("letter-answered").into_owned())
+            },
+            Author::Requester | Author::Note(_) => EmailContent {
+                paragraphs: vec![texts.t("letter-asked-words").into_owned()],
+                action,
+                foot,
+                ..EmailContent::with_title(texts, texts.t("letter-asked").into_owned())
+            },
+        }))
+    }
+
+    /// Returns the links that the recipient `to` may receive: the booking if they bought it, and each ticket
+    /// that was transferred to them.
+    fn booking_links(&self, texts: Texts, order: &Order, to: &EmailAddress) -> Vec<EmailListItem> {
+        let Some(showing) = self.0.selling.performance_details_or_draft(order.performance) else {
+            return Vec::new();
+        };
+        let when = texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, 0);
+        let words = format!("{}, {}", showing.event.facts.title, when.text);
+        let bought = has_email(&order.buyer, to).then(|| self.booking_url(order));
+        let given =
+            tickets_transferred_to(order, to).map(|(index, _gift)| self.transferred_ticket_url(order, index));
+        let pages = bought.into_iter().chain(given.flatten());
+        pages.map(|page| EmailListItem { words: words.clone(), link: Some(page) }).collect()
+    }
+}
+
+impl EmailContent {
+    pub(crate) fn with_title(texts: Texts, title: String) -> Self {
+        Self {
+            language: texts.language().tag(),
+            subject: title.clone(),
+            headline: title,
+            paragraphs: Vec::new(),
+            facts: Vec::new(),
+            action: None,
+            instead: None,
+            foot: texts.t("letter-foot").into_owned(),
+            reply_to: None,
+            unsubscribe: None,
+        }
+    }
+
+    /// Returns the label of the unsubscribe link.
+    fn unsubscribe_label(&self) -> String {
+        Texts::for_language(Language::by_tag(self.language).unwrap_or(Language::English))
+            .t("letter-stop")
+            .into_owned()
+    }
+
+    /// Renders the plain-text part.
+    fn render_plain_text(&self) -> String {
+        let fact = |EmailListItem { words, link }: &EmailListItem| match link {
+            Some(link) => format!("{words}\n{link}"),
+            None => words.clone(),
+        };
+        let facts = self.facts.iter().map(fact).collect::<Vec<_>>().join("\n");
+        let action = self.action.iter().chain(&self.instead).map(|(words, link)| format!("{words}:\n{link}"));
+        let parts = std::iter::once(self.headline.clone())
+            .chain(self.paragraphs.iter().cloned())
+            .chain([facts])
+            .chain(action)
+            .chain([format!("-- \n{}", self.foot)])
+            .chain(self.unsubscribe.iter().map(|link| format!("{}:\n{link}", self.unsubscribe_label())));
+        parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n\n") + "\n"
+    }
+}
+
+/// Context for composing an e-mail about an order.
+pub(crate) struct OrderEmailContext<'s> {
+    pub(crate) texts: Texts,
+    pub(crate) order: &'s Order,
+    pub(crate) showing: &'s PerformanceDetails,
+    pub(crate) now_ms: u64,
+}
+
+impl OrderEmailContext<'_> {
+    pub(crate) fn compose_notice(&self, notice: OrderNotice) -> EmailContent {
+        let Self { texts, order, showing, now_ms } = self;
+        let title = &showing.event.facts.title;
+        let when = |at_ms| texts.format_time(at_ms, &showing.zone, 0);
+        let starts = when(showing.performance.schedule.starts_at_ms);
+        let say = |key: &str| texts.t(key).into_owned();
+        let is_off = showing.performance.status == PerformanceStatus::Cancelled;
+        let (key, paragraphs) = match notice {
+            OrderNotice::Booked => ("letter-booked", vec![say("letter-booked-words")]),
+            OrderNotice::Unfulfilled => ("letter-unfulfilled", vec![say("letter-unfulfilled-words")]),
+            OrderNotice::Cancelled { refund } => {
+                let reason = &showing.performance.cancelled_because;
+                let off = is_off.then(|| texts.with("letter-off-words", "reason", reason));
+                let key = if is_off { "letter-off" } else { "letter-cancelled" };
+                (key, off.into_iter().chain(refund.and_then(|refund| self.describe_refund(refund))).collect())
+            }
+            OrderNotice::Refunded { refund } => {
+                ("letter-refunded", self.describe_refund(refund).into_iter().collect())
+            }
+            OrderNotice::Moved { from_ms } => {
+                let moved = texts.with("letter-moved-words", "before", when(from_ms).text);
+                ("letter-moved", vec![moved, format_order_refund_terms(*texts, order, when, *now_ms)])
+            }
+            OrderNotice::Declined => ("letter-unpaid", vec![say("letter-unpaid-words")]),
+            OrderNotice::Ticket { ticket, what } => match what {
+                TicketNotice::Offered => {
+                    let words = texts.with("letter-offered-words", "name", self.transfer_sender_name(ticket));
+                    ("letter-offered", vec![words])
+                }
+                TicketNotice::Accepted => ("letter-given", vec![say("letter-booked-words")]),
+                TicketNotice::Cancelled => {
+                    let reason = &showing.performance.cancelled_because;
+                    let off = is_off.then(|| texts.with("letter-off-words", "reason", reason));
+                    let key = if is_off { "letter-off" } else { "letter-cancelled" };
+                    (key, off.into_iter().chain([say("given-ticket-cancelled")]).collect())
+                }
+                TicketNotice::Moved { from_ms } => {
+                    let moved = texts.with("letter-moved-words", "before", when(from_ms).text);
+                    ("letter-moved", vec![moved])
+                }
+            },
+        };
+        let (hall, venue) = (distinct_hall_name(showing), format_venue(showing));
+        let place = if hall.is_empty() { venue } else { format!("{hall}, {venue}") };
+        let facts = vec![EmailListItem::from(starts.text), EmailListItem::from(place)];
+        EmailContent {
+            paragraphs,
+            facts,
+            ..EmailContent::with_title(*texts, texts.with(key, "title", title))
+        }
+    }
+
+    /// Returns the name of a transfer's sender. Names are user input and mail clients linkify URLs, so a name
+    /// that looks like a URL or e-mail address is replaced.
+    fn transfer_sender_name(&self, ticket: u8) -> String {
+        let giver = self.order.tickets.get(usize::from(ticket)).map(|given| &self.order.holder(given).name);
+        let is_name = |name: &&String| {
+            !name.is_empty()
+                && !name.contains(['/', '@', ':'])
+                && name.split('.').skip(1).all(|rest| rest.is_empty() || rest.starts_with(' '))
+        };
+        giver.filter(is_name).map_or_else(|| self.texts.t("somebody").into_owned(), Clone::clone)
+    }
+
+    fn describe_refund(&self, id: RefundId) -> Option<String> {
+        let refund = self.order.refunds.get(usize::from(id.0))?;
+        let amount = self.texts.money(refund.amount, self.order.currency);
+        let key = match (self.order.is_paid_at_counter(), refund.status.is_refunded()) {
+            (false, _) => "letter-refund-words",
+            (true, false) => "counter-owed-words",
+            (true, true) => "counter-paid-back-words",
+        };
+        Some(self.texts.with(key, "amount", amount))
+    }
+}

@@ -1,0 +1,147 @@
+//! `/account/notifications`: the visitor's notifications and e-mail preferences.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::extract::{Pagination, encode_cursor};
+use marquee_http::messaging::notification_text::{RenderedNotification, render_notification};
+use marquee_http::messaging::notifications::{self, NotificationCursor};
+use marquee_http::{Problem, kinds};
+use marquee_state::messages::{MessageId, OptOuts, Topic};
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, format_age, redirect_to};
+
+/// Notifications per page.
+const PAGE_SIZE: usize = 30;
+
+#[derive(Template)]
+#[template(path = "notifications.html")]
+struct NotificationsPage {
+    frame: PageLayout,
+    saved: bool,
+    unread: usize,
+    /// Id of the newest notification on the page. Later ones must not be marked as read.
+    latest: String,
+    items: Vec<NotificationItem>,
+    next: Option<String>,
+    choices: Vec<TopicCheckbox>,
+}
+
+struct NotificationItem {
+    told: RenderedNotification,
+    age: String,
+    is_read: bool,
+}
+
+/// A checkbox for one optional e-mail topic.
+pub(crate) struct TopicCheckbox {
+    pub(crate) name: &'static str,
+    pub(crate) words: String,
+    pub(crate) is_wanted: bool,
+}
+
+/// Returns the checkbox for every topic, with its current state.
+pub(crate) fn topic_checkboxes(texts: Texts, unwanted: OptOuts) -> Vec<TopicCheckbox> {
+    let choice = |topic: Topic| TopicCheckbox {
+        name: topic.name(),
+        words: topic_label(texts, topic),
+        is_wanted: !unwanted.has(topic),
+    };
+    Topic::ALL.into_iter().map(choice).collect()
+}
+
+/// Returns the label of an e-mail topic.
+pub(crate) fn topic_label(texts: Texts, topic: Topic) -> String {
+    let key = match topic {
+        Topic::Reminders => "letters-reminders",
+        Topic::News => "letters-news",
+        Topic::Announcements => "letters-announcements",
+        Topic::Returns => "letters-returns",
+    };
+    texts.t(key).into_owned()
+}
+
+/// Query flag that is set by the redirect after a save.
+#[derive(Debug, Deserialize)]
+pub(crate) struct SavedFlagQuery {
+    pub(crate) saved: Option<String>,
+}
+
+/// Shows the visitor's notifications.
+pub(crate) async fn list_notifications(
+    visit: PageContext,
+    page: Pagination,
+    marquee_http::extract::Query(SavedFlagQuery { saved }): marquee_http::extract::Query<SavedFlagQuery>,
+) -> Result<Response, Problem> {
+    let by = *visit.caller.caller().account()?;
+    let (app, texts) = (&visit.app, visit.texts());
+    let (shown, last) =
+        notifications::load_page(app, by.account, page.decode_cursor::<NotificationCursor>()?, PAGE_SIZE)?;
+    let items = shown.iter().map(|notification| NotificationItem {
+        told: render_notification(app, texts, &notification.noted),
+        age: format_age(
+            texts,
+            std::time::Duration::from_millis(app.now_ms().saturating_sub(notification.at_ms)),
+        ),
+        is_read: notification.is_read,
+    });
+    visit.render(&NotificationsPage {
+        frame: visit.layout(NavItem::Notifications),
+        saved: saved.is_some(),
+        unread: notifications::unread_count(app, by.account)?,
+        latest: shown.first().map_or_else(String::new, |latest| latest.id.to_string()),
+        items: items.collect(),
+        next: last.and_then(encode_cursor).map(|cursor| format!("/account/notifications?cursor={cursor}")),
+        choices: topic_checkboxes(texts, notifications::load_email_opt_outs(app, &by).await?),
+    })
+}
+
+/// Form that marks notifications as read.
+#[derive(Deserialize)]
+pub(crate) struct MarkReadForm {
+    up_to: String,
+}
+
+/// Marks the displayed notifications as read.
+pub(crate) async fn mark_read(
+    visit: PageContext,
+    posted: PostedForm<MarkReadForm>,
+) -> Result<Response, Problem> {
+    let by = visit.caller.caller().account()?.account;
+    let id: MessageId = posted.form.up_to.parse().map_err(|_no_id| Problem::new(kinds::INVALID))?;
+    notifications::mark_read_up_to(&visit.app, by, Some(id)).await?;
+    Ok(redirect_to("/account/notifications"))
+}
+
+/// Form with the e-mail preferences. Unchecked topics are absent.
+#[derive(Deserialize)]
+pub(crate) struct EmailPreferencesForm {
+    reminders: Option<String>,
+    news: Option<String>,
+    announcements: Option<String>,
+    returns: Option<String>,
+}
+
+impl EmailPreferencesForm {
+    pub(crate) fn opted_out_topics(&self) -> OptOuts {
+        let all = [
+            (Topic::Reminders, &self.reminders),
+            (Topic::News, &self.news),
+            (Topic::Announcements, &self.announcements),
+            (Topic::Returns, &self.returns),
+        ];
+        let none = OptOuts::default();
+        all.into_iter().fold(none, |unwanted, (topic, ticked)| unwanted.with(topic, ticked.is_none()))
+    }
+}
+
+/// Saves the e-mail preferences.
+pub(crate) async fn save_email_preferences(
+    visit: PageContext,
+    posted: PostedForm<EmailPreferencesForm>,
+) -> Result<Response, Problem> {
+    let by = *visit.caller.caller().account()?;
+    notifications::save_email_opt_outs(&visit.app, &by, posted.form.opted_out_topics()).await?;
+    Ok(redirect_to("/account/notifications?saved=yes#letters"))
+}

@@ -1,0 +1,210 @@
+//! Optional e-mails: reminders, organizer announcements, updates for followers, and waitlist notifications.
+//! Each has an unsubscribe link that works without signing in.
+
+use marquee_http::api::display_text::{distinct_hall_name, format_seat, format_venue};
+use marquee_http::messaging::notification_text::render_performance_line;
+use marquee_http::{Problem, selling::guest_tokens};
+use marquee_ledger::order::Ticket;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{Order, PerformanceId};
+use marquee_services::messaging::email_preferences::UnsubscribeLink;
+use marquee_services::selling::PerformanceDetails;
+use marquee_state::accounts::EmailAddress;
+use marquee_state::messages::{HeldTickets, MailboxId, Message, MessageSubject, has_email};
+use marquee_texts::Texts;
+
+use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer};
+
+impl MessageComposer {
+    /// Composes an optional e-mail. Returns `None` if it is no longer relevant.
+    pub(crate) async fn compose_optional_email(
+        &self,
+        texts: Texts,
+        message: &Message,
+    ) -> Result<Option<EmailContent>, Problem> {
+        let draft = &message.draft;
+        let words = match &draft.about {
+            MessageSubject::Reminder(held) => self.compose_reminder(texts, held, &draft.to).await?,
+            MessageSubject::Announcement { held, text, reply_to, to_buyer } => {
+                let words = self.compose_announcement(texts, (held, *to_buyer), &draft.to, text).await?;
+                words.map(|words| EmailContent { reply_to: Some(reply_to.to_string()), ..words })
+            }
+            MessageSubject::News { performances } => self.compose_follower_email(texts, performances),
+            MessageSubject::Order { .. }
+            | MessageSubject::Password { .. }
+            | MessageSubject::Bookings
+            | MessageSubject::Conversation { .. }
+            | MessageSubject::Dispute { .. }
+            | MessageSubject::Address { .. }
+            | MessageSubject::AddressChange { .. }
+            | MessageSubject::SignIn { .. } => None,
+            MessageSubject::Returned => {
+                draft.performance.map(|id| self.compose_waitlist_email(texts, id)).transpose()?.flatten()
+            }
+            MessageSubject::Question { .. } => None,
+        };
+        let link = draft.about.topic().map(|topic| {
+            let link =
+                UnsubscribeLink { at: MailboxId::from_email(&draft.to), account: draft.account, topic };
+            format!("{}/letters/{}", self.0.public_url, link.token(&self.0.request_secret))
+        });
+        Ok(words.map(|words| EmailContent { unsubscribe: link, ..words }))
+    }
+
+    async fn compose_reminder(
+        &self,
+        texts: Texts,
+        held: &HeldTickets,
+        to: &EmailAddress,
+    ) -> Result<Option<EmailContent>, Problem> {
+        let Some(visit) = self.load_attendance(texts, held, false, to).await? else { return Ok(None) };
+        let schedule = visit.showing.performance.schedule;
+        let day = |at_ms: u64| texts.format_time(at_ms, &visit.showing.zone, 0).date;
+        let now_ms = self.0.now_ms();
+        if schedule.starts_at_ms <= now_ms {
+            return Ok(None);
+        }
+        let starts = day(schedule.starts_at_ms);
+        let key = match () {
+            () if starts == day(now_ms) => "letter-today",
+            () if starts == day(now_ms + DAY_MS) => "letter-tomorrow",
+            () => "notification-reminder",
+        };
+        let title = texts.with(key, "title", &visit.showing.event.facts.title);
+        let doors = schedule.doors_at_ms.map(|at_ms| {
+            let at = texts.format_time(at_ms, &visit.showing.zone, 0).time;
+            texts.with("letter-doors", "time", at)
+        });
+        let words = texts.t("letter-reminder-words").into_owned();
+        Ok(Some(visit.into_email_content(texts, title, doors.into_iter().chain([words]).collect())))
+    }
+
+    async fn compose_announcement(
+        &self,
+        texts: Texts,
+        (held, to_buyer): (&HeldTickets, bool),
+        to: &EmailAddress,
+        text: &str,
+    ) -> Result<Option<EmailContent>, Problem> {
+        let Some(visit) = self.load_attendance(texts, held, to_buyer, to).await? else { return Ok(None) };
+        let title = texts.with("letter-announcement", "title", &visit.showing.event.facts.title);
+        let said = text.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned);
+        let paragraphs = std::iter::once(texts.t("letter-announcement-words").into_owned()).chain(said);
+        Ok(Some(visit.into_email_content(texts, title, paragraphs.collect())))
+    }
+
+    fn compose_follower_email(&self, texts: Texts, performances: &[PerformanceId]) -> Option<EmailContent> {
+        let dates = performances
+            .iter()
+            .filter_map(|performance| render_performance_line(&self.0, texts, *performance));
+        let dates = dates.map(|date| EmailListItem {
+            words: date.words,
+            link: date.path.map(|path| format!("{}{path}", self.0.public_url)),
+        });
+        let facts: Vec<EmailListItem> = dates.collect();
+        (!facts.is_empty()).then(|| EmailContent {
+            paragraphs: vec![texts.t("letter-news-words").into_owned()],
+            facts,
+            foot: texts.t("letter-news-foot").into_owned(),
+            ..EmailContent::with_title(texts, texts.t("letter-news").into_owned())
+        })
+    }
+
+    /// Composes the waitlist e-mail that tickets are available. Returns `None` if they no longer are.
+    fn compose_waitlist_email(
+        &self,
+        texts: Texts,
+        id: PerformanceId,
+    ) -> Result<Option<EmailContent>, Problem> {
+        let showing =
+            self.0.selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))?;
+        let is_off = showing.performance.status == PerformanceStatus::Cancelled;
+        let is_put_off = self.0.now_ms() < showing.performance.schedule.on_sale_from_ms;
+        if is_off || is_put_off || !self.0.selling.sold_out_performances([id])?.is_empty() {
+            return Ok(None);
+        }
+        let date = render_performance_line(&self.0, texts, id).map(|date| EmailListItem::from(date.words));
+        let page = format!("{}/performances/{id}", self.0.public_url);
+        Ok(Some(EmailContent {
+            paragraphs: vec![texts.t("letter-returned-words").into_owned()],
+            facts: date.into_iter().collect(),
+            action: Some((texts.t("letter-returned-see").into_owned(), page)),
+            foot: texts.t("letter-returned-foot").into_owned(),
+            ..EmailContent::with_title(
+                texts,
+                texts.with("letter-returned", "title", &showing.event.facts.title),
+            )
+        }))
+    }
+
+    /// Loads the performance and seats of a ticket holder. Returns `None` if the recipient no longer holds
+    /// tickets or, with `to_buyer`, bought none that are still valid.
+    async fn load_attendance(
+        &self,
+        texts: Texts,
+        held: &HeldTickets,
+        to_buyer: bool,
+        to: &EmailAddress,
+    ) -> Result<Option<AttendanceDetails>, Problem> {
+        // A node that has just started may not know the order yet. Return an error, so that the e-mail is
+        // retried later.
+        let unknown = || Problem::not_found("order");
+        let order = self.fetch_orders(vec![held.order]).await?.pop().ok_or_else(unknown)?;
+        let showing = self.0.selling.performance_details_or_draft(order.performance).ok_or_else(unknown)?;
+        let hall = self.0.selling.seat_map(&showing.performance)?;
+        let is_theirs = |(index, ticket): &(usize, &Ticket)| match held.given {
+            None if to_buyer => has_email(&order.buyer, to),
+            Some(given) => *index == usize::from(given),
+            None => ticket.gift.is_none(),
+        };
+        // The ticket may have been transferred while the e-mail was queued. Only its current holder may
+        // receive the link that grants access to it.
+        let has = |(_index, ticket): &(usize, &Ticket)| to_buyer || has_email(order.holder(ticket), to);
+        let places = order.valid_tickets().filter(is_theirs).filter(has);
+        let places: Vec<String> =
+            places.map(|(_index, ticket)| format_seat(texts, &hall, ticket.place.place)).collect();
+        let is_off = showing.performance.status == PerformanceStatus::Cancelled;
+        let page = self.holder_url(&order, held);
+        Ok((!places.is_empty() && !is_off).then_some(AttendanceDetails { showing, places, page }))
+    }
+
+    fn holder_url(&self, order: &Order, held: &HeldTickets) -> String {
+        let given = held.given.and_then(|index| self.transferred_ticket_url(order, index));
+        given.unwrap_or_else(|| self.booking_url(order))
+    }
+
+    /// Returns the URL of a transferred ticket for its recipient, or `None` if it was not transferred.
+    pub(crate) fn transferred_ticket_url(&self, order: &Order, index: u8) -> Option<String> {
+        let gift = order.tickets.get(usize::from(index))?.gift.as_ref()?;
+        let page = format!("{}/tickets/{}", self.0.public_url, order.id.ticket(index));
+        Some(match gift.holder.account {
+            Some(_account) => page,
+            None => format!("{page}?key={}", guest_tokens::encode(gift.secret)),
+        })
+    }
+}
+
+const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+
+/// The performance a ticket holder is attending, and their seats.
+struct AttendanceDetails {
+    showing: PerformanceDetails,
+    places: Vec<String>,
+    page: String,
+}
+
+impl AttendanceDetails {
+    fn into_email_content(self, texts: Texts, title: String, paragraphs: Vec<String>) -> EmailContent {
+        let Self { showing, places, page } = self;
+        let starts = texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, 0).text;
+        let (hall, venue) = (distinct_hall_name(&showing), format_venue(&showing));
+        let place = if hall.is_empty() { venue } else { format!("{hall}, {venue}") };
+        EmailContent {
+            paragraphs,
+            facts: [starts, place].into_iter().chain(places).map(EmailListItem::from).collect(),
+            action: Some((texts.t("letter-see-tickets").into_owned(), page)),
+            foot: texts.t("letter-holder-foot").into_owned(),
+            ..EmailContent::with_title(texts, title)
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! `/account/preferences`: extra reminders, the mobile number, and SMS and push preferences.
+
+use std::collections::BTreeMap;
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::extract::Query;
+use marquee_http::{Problem, messaging::preferences};
+use marquee_state::messages::command::ProfileChange;
+use marquee_state::messages::preferences::{Channel, NotificationKind, Preferences, ReminderLeadTime};
+use marquee_state::messages::{MessageStatus, Topic};
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use crate::messaging::notifications::{SavedFlagQuery, topic_label};
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+
+const PAGE_PATH: &str = "/account/preferences";
+const SAVED_REDIRECT_PATH: &str = "/account/preferences?saved=yes";
+
+#[derive(Template)]
+#[template(path = "preferences.html")]
+struct PreferencesPage {
+    frame: PageLayout,
+    problem: Option<ProblemView>,
+    saved: bool,
+    has_sms: bool,
+    number: Option<String>,
+    /// The number that is awaiting verification.
+    next_number: Option<String>,
+    /// Current value of the number field.
+    typed: String,
+    /// Whether the last SMS could not be delivered.
+    is_unreached: bool,
+    sections: Vec<CheckboxSection>,
+}
+
+struct CheckboxSection {
+    /// Message keys of the heading and the hint.
+    heading: &'static str,
+    hint: &'static str,
+    boxes: Vec<Checkbox>,
+}
+
+struct Checkbox {
+    name: String,
+    words: String,
+    is_ticked: bool,
+}
+
+/// Shows the preferences.
+pub(crate) async fn show_preferences(
+    visit: PageContext,
+    Query(SavedFlagQuery { saved }): Query<SavedFlagQuery>,
+) -> Result<Response, Problem> {
+    visit.render(&PreferencesPage { saved: saved.is_some(), ..build_page(&visit)? })
+}
+
+/// Saves the preferences.
+pub(crate) async fn save_preferences(
+    visit: PageContext,
+    posted: PostedForm<BTreeMap<String, String>>,
+) -> Result<Response, Problem> {
+    let all = Channel::ALL.into_iter().flat_map(|channel| NotificationKind::ALL.map(|kind| (channel, kind)));
+    let chosen = Preferences {
+        wanted: all
+            .filter(|(channel, kind)| posted.form.contains_key(&checkbox_name(*channel, *kind)))
+            .collect(),
+        reminders: ReminderLeadTime::ALL
+            .into_iter()
+            .filter(|lead| posted.form.contains_key(lead.name()))
+            .collect(),
+        language: visit.texts().language().tag().to_owned(),
+    };
+    preferences::update_profile(&visit.app, visit.caller.caller().account()?, ProfileChange::Prefer(chosen))
+        .await?;
+    Ok(redirect_to(SAVED_REDIRECT_PATH))
+}
+
+#[derive(Deserialize)]
+pub(crate) struct PhoneNumberForm {
+    number: String,
+}
+
+/// Sends a verification code to a mobile number.
+pub(crate) async fn send_verification_code(
+    visit: PageContext,
+    posted: PostedForm<PhoneNumberForm>,
+) -> Result<Response, Problem> {
+    let (by, typed) = (visit.caller.caller().account()?, posted.form.number);
+    match preferences::send_verification_code(&visit.app, by, &typed, visit.texts().language()).await {
+        Ok(()) => Ok(redirect_to(PAGE_PATH)),
+        Err(problem) => show_rejected_form(&visit, problem, PreferencesPage { typed, ..build_page(&visit)? }),
+    }
+}
+
+#[derive(Deserialize)]
+pub(crate) struct VerificationCodeForm {
+    code: String,
+}
+
+/// Verifies the mobile number with the code.
+pub(crate) async fn verify_phone_number(
+    visit: PageContext,
+    posted: PostedForm<VerificationCodeForm>,
+) -> Result<Response, Problem> {
+    match preferences::verify_code(&visit.app, visit.caller.caller().account()?, &posted.form.code).await {
+        Ok(()) => Ok(redirect_to(SAVED_REDIRECT_PATH)),
+        Err(problem) => show_rejected_form(&visit, problem, build_page(&visit)?),
+    }
+}
+
+/// Removes the mobile number.
+pub(crate) async fn remove_phone_number(
+    visit: PageContext,
+    _posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    preferences::update_profile(&visit.app, visit.caller.caller().account()?, ProfileChange::RemovePhone)
+        .await?;
+    Ok(redirect_to(SAVED_REDIRECT_PATH))
+}
+
+fn show_rejected_form(
+    visit: &PageContext,
+    problem: Problem,
+    page: PreferencesPage,
+) -> Result<Response, Problem> {
+    if problem.status().is_server_error() {
+        return Err(problem);
+    }
+    visit.render_with_status(
+        problem.status(),
+        &PreferencesPage { problem: Some(ProblemView::new(&problem)), ..page },
+    )
+}
+
+fn build_page(visit: &PageContext) -> Result<PreferencesPage, Problem> {
+    let (app, texts) = (&visit.app, visit.texts());
+    let (profile, written) = preferences::load_profile(app, visit.caller.caller().account()?)?;
+    let channels = preferences::enabled_channels(app);
+    let number = profile.phone.number.as_ref().map(|number| number.as_str().to_owned());
+    let next_number = profile.phone.unverified_number().map(|number| number.as_str().to_owned());
+    let last = written.iter().find(|message| message.channel == Channel::Sms);
+    let sections = channels.iter().map(|channel| channel_section(texts, *channel, &profile.preferences));
+    Ok(PreferencesPage {
+        frame: visit.layout(NavItem::Account),
+        problem: None,
+        saved: false,
+        has_sms: channels.contains(&Channel::Sms) || number.is_some(),
+        typed: next_number.clone().unwrap_or_default(),
+        is_unreached: (number.is_some() || next_number.is_some())
+            && last.is_some_and(|last| matches!(last.state, MessageStatus::GivenUp { .. })),
+        number,
+        next_number,
+        sections: sections.chain([reminder_section(texts, &profile.preferences)]).collect(),
+    })
+}
+
+fn channel_section(texts: Texts, channel: Channel, chosen: &Preferences) -> CheckboxSection {
+    let (heading, hint) = match channel {
+        Channel::Sms => ("phone-sms", "phone-sms-hint"),
+        Channel::Push => ("phone-push", "phone-push-hint"),
+    };
+    let boxes = NotificationKind::ALL.map(|kind| Checkbox {
+        name: checkbox_name(channel, kind),
+        words: match kind {
+            NotificationKind::Changes => texts.t("phone-changes").into_owned(),
+            NotificationKind::Bookings => texts.t("phone-bookings").into_owned(),
+            NotificationKind::Support => texts.t("phone-support").into_owned(),
+            NotificationKind::Reminders => topic_label(texts, Topic::Reminders),
+            NotificationKind::Announcements => topic_label(texts, Topic::Announcements),
+            NotificationKind::Returns => topic_label(texts, Topic::Returns),
+            NotificationKind::News => topic_label(texts, Topic::News),
+        },
+        is_ticked: chosen.wanted.contains(&(channel, kind)),
+    });
+    CheckboxSection { heading, hint, boxes: boxes.into() }
+}
+
+fn reminder_section(texts: Texts, chosen: &Preferences) -> CheckboxSection {
+    let boxes = ReminderLeadTime::ALL.map(|lead| Checkbox {
+        name: lead.name().to_owned(),
+        words: match lead {
+            ReminderLeadTime::Week => texts.t("remind-week").into_owned(),
+            ReminderLeadTime::Hours => texts.t("remind-hours").into_owned(),
+        },
+        is_ticked: chosen.reminders.contains(&lead),
+    });
+    CheckboxSection { heading: "remind-also", hint: "remind-also-hint", boxes: boxes.into() }
+}
+
+fn checkbox_name(channel: Channel, kind: NotificationKind) -> String {
+    format!("{}_{}", channel.name(), kind.name())
+}

@@ -1,0 +1,118 @@
+//! Composes SMS and push messages from the notification texts, truncated to fit.
+
+use marquee_http::messaging::notification_text::{RenderedNotification, render_notification};
+use marquee_http::{Problem, messaging::preferences};
+use marquee_ledger::change::{OrderNotice, TicketNotice};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_services::messaging::email_delivery::ComposeError;
+use marquee_services::messaging::sms_and_push::SmsPushComposer;
+use marquee_state::messages::preferences::Channel;
+use marquee_state::messages::sms_push::{PhoneMessage, PhoneMessageContent, PhoneProfile};
+use marquee_state::messages::{MessageSubject, NotificationContent};
+use marquee_texts::{Language, Texts};
+use marquee_webhooks::RelayMessage;
+
+use crate::messaging::emails::MessageComposer;
+
+const TITLE_CHARS_MAX: usize = 80;
+const TEXT_CHARS_MAX: usize = 140;
+
+impl SmsPushComposer for MessageComposer {
+    fn compose_short(
+        &self,
+        message: &PhoneMessage,
+        profile: &PhoneProfile,
+    ) -> Result<Option<RelayMessage>, ComposeError> {
+        let app = &self.0;
+        let language = Language::by_tag(&profile.preferences.language).unwrap_or(Language::English);
+        let texts = Texts::for_language(language);
+        let (number, said) = match &message.content {
+            PhoneMessageContent::Code => {
+                let pending = profile.phone.pending_code(app.replica.now_ms());
+                let Some(sent) = pending.filter(|sent| sent.at_ms == message.written_ms) else {
+                    return Ok(None);
+                };
+                let title = texts.with("phone-code-message", "code", format!("{:06}", sent.code));
+                (
+                    Some(&sent.number),
+                    RenderedNotification { kind: "code", title, lines: Vec::new(), path: None },
+                )
+            }
+            PhoneMessageContent::Notification(noted) => {
+                let is_news = || {
+                    self.is_still_relevant(noted, message.written_ms)
+                        .map_err(|unheard| ComposeError(unheard.message()))
+                };
+                if !profile.is_enabled(message.channel, noted) || !is_news()? {
+                    return Ok(None);
+                }
+                let said = render_notification(app, texts, noted);
+                let path = said.path.or_else(|| Some("/account/notifications".to_owned()));
+                (profile.phone.number.as_ref(), RenderedNotification { path, ..said })
+            }
+        };
+        let to =
+            number.filter(|_number| message.channel == Channel::Sms).map(|number| number.as_str().to_owned());
+        let is_reached = to.as_ref().is_none_or(|to| app.settings.cluster.relay.allows_sms_to(to));
+        if !is_reached || !preferences::enabled_channels(app).contains(&message.channel) {
+            return Ok(None);
+        }
+        let lines: Vec<String> = said.lines.into_iter().map(|line| line.words).collect();
+        let (title, text) = (
+            truncate_for_sms(&said.title, TITLE_CHARS_MAX),
+            truncate_for_sms(&lines.join("\n"), TEXT_CHARS_MAX),
+        );
+        let url = said.path.map(|path| format!("{}{path}", app.public_url));
+        let text = match message.channel {
+            Channel::Push => text,
+            Channel::Sms => {
+                let parts = [&title, &text].into_iter().chain(&url).filter(|part| !part.is_empty());
+                parts.map(String::as_str).collect::<Vec<_>>().join("\n")
+            }
+        };
+        let (account_id, kind, language) = (message.account.to_string(), said.kind, language.tag());
+        Ok(Some(RelayMessage { account_id, to, kind, language, title, text, url }))
+    }
+}
+
+impl MessageComposer {
+    /// Returns whether a notification is still relevant. Fails while this node's catalog has not caught up
+    /// with it.
+    fn is_still_relevant(&self, noted: &NotificationContent, written_ms: u64) -> Result<bool, Problem> {
+        let Some(performance) = noted.performance else { return Ok(true) };
+        let showing = self
+            .0
+            .selling
+            .performance_details(performance)
+            .ok_or_else(|| Problem::not_found("performance"))?;
+        if let MessageSubject::Order { notice, .. } = noted.about
+            && let OrderNotice::Moved { from_ms }
+            | OrderNotice::Ticket { what: TicketNotice::Moved { from_ms }, .. } = notice
+        {
+            return self.is_rescheduled(&showing, from_ms, written_ms);
+        }
+        let invites = matches!(noted.about, MessageSubject::Reminder(_) | MessageSubject::Returned);
+        Ok(!invites || showing.performance.status == PerformanceStatus::Scheduled)
+    }
+}
+
+/// Truncates a text with `...` and replaces Unicode spaces with ASCII ones. A single character outside the
+/// SMS alphabet, such as `…`, more than doubles the cost of a message.
+fn truncate_for_sms(text: &str, chars_max: usize) -> String {
+    let plain = text.chars().map(|sign| if sign.is_whitespace() && sign != '\n' { ' ' } else { sign });
+    if plain.clone().count() <= chars_max {
+        return plain.collect();
+    }
+    plain.take(chars_max - 3).chain("...".chars()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_text_is_truncated_at_a_character_boundary() {
+        assert_eq!(truncate_for_sms("7:30\u{202f}PM", 7), "7:30 PM");
+        assert_eq!(truncate_for_sms("東京フィルハーモニー", 7), "東京フィ...");
+    }
+}

@@ -1,0 +1,84 @@
+//! `/letters/{token}`: the target of unsubscribe links. It works without signing in.
+//!
+//! A `GET` changes nothing, because mail scanners also follow links. A `POST` needs no CSRF token: mail
+//! clients post here directly (RFC 8058), and the token in the URL is the authorization.
+
+use askama::Template;
+use axum::extract::Path;
+use axum::response::Response;
+use marquee_http::extract::RawBody;
+use marquee_http::{Problem, kinds};
+use marquee_services::messaging::email_preferences::{self, UnsubscribeLink};
+use marquee_state::messages::{OptOutScope, OptOuts};
+
+use crate::messaging::notifications::{
+    EmailPreferencesForm, TopicCheckbox, topic_checkboxes as listed, topic_label,
+};
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+#[derive(Template)]
+#[template(path = "letters.html")]
+struct UnsubscribePage {
+    frame: PageLayout,
+    /// Action URL of the forms, which is this page.
+    here: String,
+    /// Topic of the e-mail that contained the link.
+    topic: String,
+    is_wanted: bool,
+    saved: bool,
+    choices: Vec<TopicCheckbox>,
+}
+
+/// Asks the visitor to confirm unsubscribing from the e-mail's topic.
+pub(crate) async fn show_unsubscribe(
+    visit: PageContext,
+    Path(token): Path<String>,
+) -> Result<Response, Problem> {
+    let link = parse_unsubscribe_token(&visit, &token)?;
+    let unwanted = email_preferences::fetch_opt_outs(&visit.app.replica, link.at, link.account).await?;
+    render_page(&visit, &token, &link, unwanted, false)
+}
+
+/// Unsubscribes from the topic, or saves the preferences for all topics.
+pub(crate) async fn submit_unsubscribe(
+    visit: PageContext,
+    Path(token): Path<String>,
+    RawBody(body): RawBody,
+) -> Result<Response, Problem> {
+    let link = parse_unsubscribe_token(&visit, &token)?;
+    let replica = &visit.app.replica;
+    let chooses = form_urlencoded::parse(&body).any(|(name, _value)| name == "choices");
+    let unwanted = if chooses {
+        let form: EmailPreferencesForm = serde_urlencoded::from_bytes(&body)
+            .map_err(|error| Problem::new(kinds::INVALID_BODY).detail(error.to_string()))?;
+        email_preferences::set_opt_outs(replica, link.at, OptOutScope::Reader, form.opted_out_topics())
+            .await?;
+        form.opted_out_topics()
+    } else {
+        email_preferences::unsubscribe(replica, link.at, link.topic).await?;
+        email_preferences::fetch_opt_outs(replica, link.at, link.account).await?
+    };
+    render_page(&visit, &token, &link, unwanted, true)
+}
+
+fn parse_unsubscribe_token(visit: &PageContext, token: &str) -> Result<UnsubscribeLink, Problem> {
+    UnsubscribeLink::from_token(token, &visit.app.request_secret)
+        .ok_or_else(|| Problem::new(kinds::NOT_FOUND))
+}
+
+fn render_page(
+    visit: &PageContext,
+    token: &str,
+    link: &UnsubscribeLink,
+    unwanted: OptOuts,
+    saved: bool,
+) -> Result<Response, Problem> {
+    visit.render(&UnsubscribePage {
+        frame: visit.layout(NavItem::Elsewhere),
+        here: format!("/letters/{token}"),
+        topic: topic_label(visit.texts(), link.topic),
+        is_wanted: !unwanted.has(link.topic),
+        saved,
+        choices: listed(visit.texts(), unwanted),
+    })
+}

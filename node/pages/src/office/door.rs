@@ -1,0 +1,35 @@
+//! The ticket scanner for door staff: an HTML shell that any node can serve. It is the only page allowed to
+//! use the camera.
+//!
+//! It contains no venue or personal data, because its service worker caches it on the phone. See
+//! `assets/door/page.js` for how it works.
+
+use askama::Template;
+use axum::http::HeaderValue;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::extract::IfNoneMatch;
+
+use crate::web::assets;
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+const PERMISSIONS_POLICY: HeaderValue =
+    HeaderValue::from_static("camera=(self), geolocation=(), microphone=()");
+
+#[derive(Template)]
+#[template(path = "door.html")]
+struct ScannerPage {
+    frame: PageLayout,
+}
+
+pub(crate) async fn show_scanner(visit: PageContext) -> Result<Response, Problem> {
+    let mut response = visit.render(&ScannerPage { frame: visit.layout(NavItem::Elsewhere) })?;
+    response.headers_mut().insert("permissions-policy", PERMISSIONS_POLICY);
+    Ok(response)
+}
+
+/// Serves the scanner's service worker. It may contact only this node, because the phone's key and unsent
+/// scans are stored under this origin.
+pub(crate) async fn serve_scanner_worker(has: IfNoneMatch) -> Result<Response, Problem> {
+    assets::serve_worker_script("door/worker.js", "default-src 'none'; connect-src 'self'", &has)
+}

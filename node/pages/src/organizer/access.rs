@@ -1,0 +1,150 @@
+//! Authorization for the organizer pages, with the same rules as the API.
+
+use std::sync::Arc;
+
+use marquee_http::Problem;
+use marquee_http::catalog::organizer_access;
+use marquee_ledger::{AccountId, EventId, OrderId, PerformanceId, VenueId};
+use marquee_services::catalog::CatalogWriter;
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::orders::OrderWithReceipt;
+use marquee_services::selling::permissions::OrderRole;
+use marquee_state::accounts::Role;
+use marquee_state::catalog::entity::{Event, Venue};
+use marquee_texts::FormattedTime;
+
+use super::super::web::visit::{NavItem, PageContext, PageLayout};
+use super::localizer::Localizer;
+use super::view_models::Breadcrumb;
+
+/// An authorized request to the organizer pages.
+pub(super) struct OrganizerContext {
+    pub(super) visit: PageContext,
+    pub(super) say: Localizer,
+    pub(super) writer: CatalogWriter,
+    /// Whether the caller acts as a support agent, with access to all orders.
+    pub(super) helps: bool,
+}
+
+impl OrganizerContext {
+    /// Requires the organizer or operator role.
+    ///
+    /// # Errors
+    /// `unauthenticated` for guests, who are redirected to sign in; `forbidden` for other accounts.
+    pub(super) fn authorize(visit: PageContext) -> Result<Self, Problem> {
+        let writer = organizer_access::catalog_writer(&visit.app, visit.caller.caller())?;
+        let say = Localizer::new(&visit);
+        Ok(Self { visit, say, writer, helps: false })
+    }
+
+    /// Authorizes a request to an order page. Under `/support`, it requires the support role instead.
+    ///
+    /// # Errors
+    /// See [`authorize`](Self::authorize).
+    pub(super) fn authorize_for_orders(visit: PageContext) -> Result<Self, Problem> {
+        if !visit.is_under_path("/support") {
+            return Self::authorize(visit);
+        }
+        let account = visit.caller.caller().require(Role::Support)?.account;
+        // Support agents own nothing in the catalog.
+        let writer = CatalogWriter::new(visit.app.replica.clone(), account, false);
+        Ok(Self { say: Localizer::new(&visit), visit, writer, helps: true })
+    }
+
+    /// Returns whether the caller acts as a support agent, with access to all orders.
+    pub(super) const fn is_support_agent(&self) -> bool {
+        self.helps
+    }
+
+    /// Returns the path of an order's page.
+    pub(super) fn order_path(&self, id: OrderId) -> String {
+        format!("{}/orders/{id}", if self.helps { "/support" } else { "/organizer" })
+    }
+
+    /// Returns the breadcrumbs of an order page.
+    pub(super) fn order_breadcrumbs(
+        &self,
+        showing: &PerformanceDetails,
+        when: &FormattedTime,
+    ) -> Vec<Breadcrumb> {
+        if self.helps {
+            return vec![Breadcrumb::new("/support", self.say.t("support-desk"))];
+        }
+        let mut trail = Breadcrumb::performance_trail(&self.say, showing, when);
+        let here = format!("/organizer/performances/{}", showing.performance.id);
+        trail.push(Breadcrumb::new(format!("{here}/orders"), self.say.t("org-orders")));
+        trail
+    }
+
+    /// Returns the layout data of an order page, with the support or organizer navigation item selected.
+    pub(super) fn order_page_layout(&self) -> PageLayout {
+        self.visit.layout(if self.helps { NavItem::Support } else { NavItem::Organize })
+    }
+
+    /// Returns whether the caller may see objects that belong to `owner`. Operators see all.
+    pub(super) fn can_access(&self, owner: AccountId) -> bool {
+        let by = self.writer.actor();
+        by.operator || by.account == owner
+    }
+
+    fn check_owner(&self, owner: AccountId) -> Result<(), Problem> {
+        if self.can_access(owner) {
+            return Ok(());
+        }
+        tracing::info!(account = %self.writer.actor().account, %owner, "access denied: the page belongs to another organizer");
+        Err(Problem::forbidden("this belongs to another organizer"))
+    }
+
+    /// Loads a venue, checking ownership.
+    pub(super) fn load_venue(&self, id: VenueId) -> Result<Arc<Venue>, Problem> {
+        let venue = self.visit.app.replica.catalog_cache().read().venue(id).cloned();
+        let venue = venue.ok_or_else(|| Problem::not_found("venue"))?;
+        self.check_owner(venue.stamp.owner)?;
+        Ok(venue)
+    }
+
+    /// Loads an event or draft, checking ownership.
+    pub(super) fn load_event(&self, id: EventId) -> Result<Arc<Event>, Problem> {
+        let event = self.visit.app.replica.catalog_cache().read().event_or_draft(id).cloned();
+        let event = event.ok_or_else(|| Problem::not_found("event"))?;
+        self.check_owner(event.stamp.owner)?;
+        Ok(event)
+    }
+
+    /// Loads a performance, checking ownership of its event.
+    pub(super) fn load_performance(&self, id: PerformanceId) -> Result<PerformanceDetails, Problem> {
+        let showing = self
+            .visit
+            .app
+            .selling
+            .performance_details_or_draft(id)
+            .ok_or_else(|| Problem::not_found("performance"))?;
+        self.check_owner(showing.event.stamp.owner)?;
+        Ok(showing)
+    }
+
+    /// Loads an order for one of the caller's events. Support agents may load any order except their own.
+    pub(super) fn load_order(&self, id: OrderId) -> Result<(OrderWithReceipt, PerformanceDetails), Problem> {
+        let unknown = || Problem::not_found("order");
+        let proved = self.visit.app.selling.order_with_receipt(id)?.ok_or_else(unknown)?;
+        let showing =
+            self.visit.app.selling.performance_details(proved.order.performance).ok_or_else(unknown)?;
+        if !self.helps {
+            self.check_owner(showing.event.stamp.owner)?;
+        }
+        // An organizer may also be the buyer. On these pages they act as the seller.
+        let standing = self.visit.app.selling.order_role(&proved.order, &self.visit.credentials());
+        match standing {
+            // Support agents must not refund or change orders that they bought themselves.
+            Some(OrderRole::Buyer) if self.helps => Err(Problem::forbidden("you bought this yourself")),
+            Some(OrderRole::Seller | OrderRole::Buyer) => Ok((proved, showing)),
+            Some(OrderRole::Support) if self.helps => Ok((proved, showing)),
+            Some(OrderRole::Support) | None => Err(unknown()),
+        }
+    }
+
+    /// Returns whether the caller sees the data of all organizers.
+    pub(super) fn is_operator(&self) -> bool {
+        self.visit.caller.claims().is_some_and(|signed| signed.roles.contains(Role::Operator))
+    }
+}

@@ -1,0 +1,105 @@
+//! `/organizer/analytics.csv`: the report's daily figures, formatted for spreadsheets in the visitor's
+//! locale.
+//!
+//! Locales with a decimal comma use semicolons as separators, because Excel parses CSV by its regional
+//! settings.
+
+use axum::response::Response;
+use marquee_formats::amount::format_decimal;
+use marquee_http::Problem;
+use marquee_http::extract::Query;
+use marquee_ledger::Currency;
+use marquee_ledger::sales_totals::{Day, DaySales};
+use marquee_services::selling::reports::analysis::day_to_date;
+use marquee_texts::Language;
+
+use super::super::super::web::visit::PageContext;
+use super::super::access::OrganizerContext;
+use super::super::csv_exports;
+use super::{ReportQuery, ReportRequest};
+
+/// The CSV separator and decimal mark of a language.
+struct CsvDialect {
+    cell: char,
+    point: char,
+}
+
+impl CsvDialect {
+    const fn for_language(language: Language) -> Self {
+        match language {
+            Language::English => Self { cell: ',', point: '.' },
+            Language::German | Language::Spanish => Self { cell: ';', point: ',' },
+        }
+    }
+
+    fn format_row(&self, cells: &[String]) -> String {
+        let quoted = cells.iter().map(|cell| {
+            let is_plain = !cell.contains([self.cell, '"', '\n', '\r']);
+            if is_plain { cell.clone() } else { format!("\"{}\"", cell.replace('"', "\"\"")) }
+        });
+        let cells: Vec<String> = quoted.collect();
+        format!("{}\r\n", cells.join(&self.cell.to_string()))
+    }
+
+    fn format_amount(&self, amount: i64, currency: Currency) -> String {
+        format_decimal(amount, currency).replace('.', &self.point.to_string())
+    }
+
+    fn format_day_row(&self, day: Day, currency: Currency, sold: &DaySales) -> String {
+        let DaySales { tickets, cancelled, sold, refunded } = sold;
+        let amount = |amount| self.format_amount(amount, currency);
+        self.format_row(&[
+            day_to_date(day).to_string(),
+            currency.code().to_owned(),
+            tickets.to_string(),
+            cancelled.to_string(),
+            amount(*sold),
+            amount(*refunded),
+            amount(sold - refunded),
+        ])
+    }
+}
+
+/// Downloads the daily figures for all currencies.
+pub(in super::super) async fn export_sales_csv(
+    visit: PageContext,
+    Query(wish): Query<ReportQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let asked = ReportRequest::from_query(&desk, &wish)?;
+    let analysis = desk.visit.app.selling.analyze_sales(&asked.performances, asked.period).await?;
+    let (say, habits) = (&desk.say, CsvDialect::for_language(desk.visit.texts().language()));
+    let columns = [
+        say.t("sales-day"),
+        say.t("sales-currency"),
+        say.t("sales-tickets"),
+        say.t("sales-cancelled"),
+        say.t("sales-sold"),
+        say.t("org-refunded"),
+        say.t("sales-net"),
+    ];
+    let mut text = csv_exports::with_byte_order_mark(&habits.format_row(&columns));
+    for (currency, sales) in &analysis.total.sales {
+        text.extend(sales.days.iter().map(|(day, sold)| habits.format_day_row(*day, *currency, sold)));
+    }
+    Ok(csv_exports::csv_response("sales", text.into()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn csv_uses_the_separators_of_the_locale() {
+        let sold = DaySales { tickets: 3, cancelled: 1, sold: 123_450, refunded: 200_000 };
+        let euro = "EUR".parse().unwrap();
+        let line = |language| CsvDialect::for_language(language).format_day_row(20_833, euro, &sold);
+        assert_eq!(line(Language::English), "2027-01-15,EUR,3,1,1234.50,2000.00,-765.50\r\n");
+        assert_eq!(line(Language::German), "2027-01-15;EUR;3;1;1234,50;2000,00;-765,50\r\n");
+        let cells = ["a;b".to_owned(), "\"".to_owned(), "a,b".to_owned()];
+        assert_eq!(
+            CsvDialect::for_language(Language::Spanish).format_row(&cells),
+            "\"a;b\";\"\"\"\";a,b\r\n"
+        );
+    }
+}

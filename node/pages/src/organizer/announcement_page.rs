@@ -1,0 +1,172 @@
+//! `/organizer/performances/{id}/announcements`: e-mails to ticket holders. A preview and the number of
+//! recipients are shown before sending.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::extract::{Id, Query};
+use marquee_http::messaging::announcements::{self, AnnouncementForm};
+use marquee_ledger::PerformanceId;
+use marquee_services::messaging::announcements::count_recipients;
+use marquee_services::selling::PerformanceDetails;
+use marquee_state::messages::announcements::TEXT_CHARS_MAX;
+use marquee_texts::FormattedTime;
+use serde::Deserialize;
+
+use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use super::access::OrganizerContext;
+use super::view_models::Breadcrumb;
+use crate::web::error_pages::ProblemView;
+
+#[derive(Template)]
+#[template(path = "organizer/announcing.html")]
+struct AnnouncementPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    lead: String,
+    here: String,
+    /// Link to the page for scheduled messages.
+    timed_href: String,
+    problem: Option<ProblemView>,
+    is_sent: bool,
+    form: AnnouncementDraftForm,
+    chars_max: usize,
+    preview: Option<AnnouncementPreview>,
+    written: Vec<PastAnnouncement>,
+}
+
+/// The e-mail as recipients will see it.
+struct AnnouncementPreview {
+    subject: String,
+    lines: Vec<String>,
+    recipients: usize,
+    /// Idempotency key, so that repeated clicks send only once.
+    request: String,
+}
+
+/// A previous announcement.
+struct PastAnnouncement {
+    text: String,
+    at: FormattedTime,
+    /// Number of recipients. `None` while it is being sent.
+    recipients: Option<u32>,
+}
+
+/// The announcement form.
+#[derive(Default, Deserialize)]
+pub(super) struct AnnouncementDraftForm {
+    #[serde(default)]
+    text: String,
+    #[serde(default)]
+    reply_to: String,
+    /// `this` or `all`.
+    #[serde(default)]
+    dates: String,
+    /// `preview`, `change` or `send`.
+    #[serde(default)]
+    step: String,
+}
+
+/// Query flag that is set by the redirect after sending.
+#[derive(Debug, Deserialize)]
+pub(super) struct SentFlagQuery {
+    done: Option<String>,
+}
+
+/// Shows the form and the previous announcements.
+pub(super) async fn show_announcements(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    Query(SentFlagQuery { done }): Query<SentFlagQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    announcements::require_email_enabled(&desk.visit.app)?;
+    let showing = desk.load_performance(id)?;
+    let by = desk.visit.caller.caller().account()?;
+    // If the account no longer exists, the organizer has to enter a reply-to e-mail address.
+    let reply_to = desk.visit.app.accounts().read(by, by.account).map(|account| account.email.to_string());
+    let form =
+        AnnouncementDraftForm { reply_to: reply_to.unwrap_or_default(), ..AnnouncementDraftForm::default() };
+    desk.visit.render(&AnnouncementPage { is_sent: done.is_some(), ..build_page(&desk, &showing, form)? })
+}
+
+/// Shows the preview, or sends the announcement once it is confirmed.
+pub(super) async fn submit_announcement(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    posted: PostedForm<AnnouncementDraftForm>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let showing = desk.load_performance(id)?;
+    let secret = posted.derive_token().0;
+    let form = posted.form;
+    if form.step == "change" {
+        return desk.visit.render(&build_page(&desk, &showing, form)?);
+    }
+    match preview_or_send(&desk, id, &form, secret).await {
+        Ok(None) => Ok(redirect_to(&format!("/organizer/performances/{id}/announcements?done=yes"))),
+        Ok(Some((text, recipients))) => {
+            let subject = desk.visit.texts().with("letter-announcement", "title", &showing.event.facts.title);
+            let lines = text.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned).collect();
+            let preview = Some(AnnouncementPreview { subject, lines, recipients, request: random_token() });
+            desk.visit.render(&AnnouncementPage { preview, ..build_page(&desk, &showing, form)? })
+        }
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            let view = Some(ProblemView::new(&problem));
+            let page = AnnouncementPage { problem: view, ..build_page(&desk, &showing, form)? };
+            desk.visit.render_with_status(problem.status(), &page)
+        }
+    }
+}
+
+/// Returns the text and the number of recipients for the preview, or `None` after sending.
+async fn preview_or_send(
+    desk: &OrganizerContext,
+    performance: PerformanceId,
+    form: &AnnouncementDraftForm,
+    secret: u128,
+) -> Result<Option<(String, usize)>, Problem> {
+    let (app, by) = (&desk.visit.app, desk.visit.caller.caller().account()?);
+    let wish = AnnouncementForm {
+        text: form.text.clone(),
+        reply_to: Some(form.reply_to.clone()),
+        all_dates: form.dates == "all",
+    };
+    let announced = announcements::validate_announcement(app, by, performance, &wish)?;
+    if form.step == "send" {
+        announcements::queue_announcement(app, by, secret, announced).await?;
+        return Ok(None);
+    }
+    let recipients = count_recipients(&app.replica, &announced.performances).await?;
+    Ok(Some((announced.text, recipients)))
+}
+
+fn build_page(
+    desk: &OrganizerContext,
+    showing: &PerformanceDetails,
+    form: AnnouncementDraftForm,
+) -> Result<AnnouncementPage, Problem> {
+    let (app, by) = (&desk.visit.app, desk.visit.caller.caller().account()?);
+    let id = showing.performance.id;
+    let when = desk.say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
+    let written =
+        announcements::load_announcements(app, by, id)?.into_iter().map(|announcement| PastAnnouncement {
+            text: announcement.announced.text,
+            at: desk.say.format_time(announcement.at_ms, &showing.zone),
+            recipients: announcement.recipients,
+        });
+    Ok(AnnouncementPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(&desk.say, showing, &when),
+        lead: format!("{}, {}", showing.event.facts.title, when.text),
+        here: format!("/organizer/performances/{id}"),
+        timed_href: format!("/organizer/events/{}/messages?performance={id}", showing.event.id),
+        problem: None,
+        is_sent: false,
+        form,
+        chars_max: TEXT_CHARS_MAX,
+        preview: None,
+        written: written.collect(),
+    })
+}

@@ -1,0 +1,139 @@
+//! `/organizer/orders/{id}/buyer`: changes the buyer's name or e-mail address, after a review step.
+//!
+//! Every step is a `POST`, to keep personal data out of URLs.
+
+use askama::Template;
+use axum::http::StatusCode;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_http::selling::bookings::buyer_change::{BuyerChangeForm, change_buyer};
+use marquee_ledger::OrderId;
+use marquee_ledger::order::Buyer;
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::orders::OrderWithReceipt;
+
+use super::super::web::error_pages::ProblemView;
+use super::super::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use super::access::OrganizerContext;
+use super::form::{FormValues, first_pointer_segment};
+use super::form_state::FormState;
+use super::view_models::Breadcrumb;
+
+#[derive(Template)]
+#[template(path = "organizer/buyer.html")]
+struct ChangeBuyerPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    back: String,
+    action: String,
+    problem: Option<ProblemView>,
+    has_account: bool,
+    leaves: bool,
+    name: String,
+    email: String,
+    reason: String,
+    faults: Vec<(&'static str, String)>,
+    review: Option<BuyerChangeReview>,
+    request: String,
+}
+
+/// The current and the new buyer.
+struct BuyerChangeReview {
+    before: String,
+    after: String,
+    /// Log index of the order's last change, used to detect changes made after the review.
+    seen: u64,
+}
+
+/// Shows the form for changing the buyer.
+pub(super) async fn show_buyer_form(visit: PageContext, Id(id): Id<OrderId>) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize_for_orders(visit)?;
+    let (proved, showing) = desk.load_order(id)?;
+    let buyer = &proved.order.buyer;
+    let filled =
+        FormState::from_fields(FormValues::from_pairs([("name", &buyer.name), ("email", &buyer.email)]));
+    desk.visit.render(&build_page(&desk, &proved, &showing, &filled, None))
+}
+
+/// Shows the review step, or applies the change once it is confirmed.
+pub(super) async fn submit_buyer_change(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize_for_orders(visit)?;
+    let (proved, showing) = desk.load_order(id)?;
+    let mut filled = FormState::from_submission(&posted);
+    let wish = BuyerChangeForm {
+        name: Some(filled.fields.get("name")),
+        email: Some(filled.fields.get("email")),
+        leaves_account: filled.fields.contains("leaves"),
+        reason: filled.fields.get("reason"),
+    };
+    let read = wish.validate(&desk.visit.app, &proved.order);
+    let Some((buyer, reason)) = filled.record_result(read, first_pointer_segment)? else {
+        return desk.show_rejected_form(&filled, &build_page(&desk, &proved, &showing, &filled, None));
+    };
+    // If the order changed after the review, show the review again.
+    let seen = filled.fields.get("seen");
+    if seen.parse() != Ok(proved.order.changed_at_index) {
+        let page = build_page(&desk, &proved, &showing, &filled, Some(&buyer));
+        let status = if seen.is_empty() { StatusCode::OK } else { StatusCode::CONFLICT };
+        return desk.visit.render_with_status(status, &page);
+    }
+    let by = desk.writer.actor().account;
+    let (key, secret) = (posted.idempotency_key(), posted.derive_token());
+    let done = change_buyer(&desk.visit.app, (key, secret), id, (buyer, reason), Some(by)).await;
+    match filled.record_result(done, first_pointer_segment)? {
+        Some(()) => Ok(redirect_to(&desk.order_path(id))),
+        None => desk.show_rejected_form(&filled, &build_page(&desk, &proved, &showing, &filled, None)),
+    }
+}
+
+fn build_page(
+    desk: &OrganizerContext,
+    proved: &OrderWithReceipt,
+    showing: &PerformanceDetails,
+    filled: &FormState,
+    review: Option<&Buyer>,
+) -> ChangeBuyerPage {
+    let (order, say, fields) = (&proved.order, &desk.say, &filled.fields);
+    let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
+    let back = desk.order_path(order.id);
+    let mut trail = desk.order_breadcrumbs(showing, &when);
+    trail.push(Breadcrumb::new(back.clone(), say.t("org-order")));
+    let names = ["name", "email", "reason"];
+    let faults = names.into_iter().filter_map(|name| Some((name, filled.faulty.message_for(name, say)?)));
+    ChangeBuyerPage {
+        frame: desk.order_page_layout(),
+        trail,
+        action: format!("{back}/buyer"),
+        back,
+        problem: filled.problem_view(),
+        has_account: order.buyer.account.is_some(),
+        leaves: fields.contains("leaves"),
+        name: fields.get("name"),
+        email: fields.get("email"),
+        reason: fields.get("reason"),
+        faults: faults.collect(),
+        review: review.map(|buyer| BuyerChangeReview {
+            before: format_buyer(&order.buyer),
+            after: format_buyer(buyer),
+            seen: order.changed_at_index,
+        }),
+        request: random_token(),
+    }
+}
+
+/// Formats a buyer, for example `Ada Lovelace, ada@example.com`.
+fn format_buyer(buyer: &Buyer) -> String {
+    if buyer.name.is_empty() { buyer.email.clone() } else { format!("{}, {}", buyer.name, buyer.email) }
+}
+
+impl ChangeBuyerPage {
+    /// Returns the validation error of a field.
+    fn field_error(&self, name: &str) -> Option<&str> {
+        self.faults.iter().find(|(known, _)| *known == name).map(|(_, fault)| fault.as_str())
+    }
+}

@@ -1,0 +1,245 @@
+//! `/organizer/events/new` and `/organizer/events/{id}/edit`: create, edit and delete events.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_formats::forms::EventForm;
+use marquee_http::extract::Id;
+use marquee_http::{Problem, kinds, routes};
+use marquee_ledger::{EventId, PerformanceId};
+use marquee_state::catalog::EventKind;
+use marquee_state::catalog::command::{Action, CreatedEntity};
+use marquee_state::catalog::entity::{Event, EventDetails};
+use marquee_state::catalog::validation::{DESCRIPTION_CHARS_MAX, FieldFaults, TRAILER_CHARS_MAX};
+
+use super::super::web::error_pages::ProblemView;
+use super::super::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use super::access::OrganizerContext;
+use super::bulk_actions::run_actions;
+use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
+use super::form_json::{self, JsonValueKind};
+use super::form_state::FormState;
+use super::localizer::Localizer;
+use super::view_models::Breadcrumb;
+
+/// Maximum number of performances deleted along with their event.
+const CASCADE_DELETE_MAX: usize = 5_000;
+
+#[derive(Template)]
+#[template(path = "organizer/event_form.html")]
+struct EventFormPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    problem: Option<ProblemView>,
+    form: FormView,
+    /// Whether the form creates a draft. If so, pressing Enter must save a draft rather than publish the
+    /// event.
+    is_draft: bool,
+    /// Action URL and description of the delete form. `None` for a new event.
+    deletion: Option<(String, String)>,
+}
+
+/// Shows the form for a new event.
+pub(super) async fn show_new_event(visit: PageContext) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let filled = FormState::from_fields(FormValues::from_pairs([("kind", "concert")]));
+    desk.visit.render(&build_new_page(&desk, &filled))
+}
+
+/// Creates an event, or a draft if the form was posted to the drafts route.
+pub(super) async fn create_event(
+    visit: PageContext,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let mut filled = FormState::from_submission(&posted);
+    let key = filled.fields.get_non_empty("key");
+    let as_draft = desk.visit.is_under_path(routes::ORGANIZER_DRAFTS_POST.path);
+    let action = parse_event_form(&desk.say, &mut filled)
+        .map(|facts| Action::create_events(vec![(key, facts)], as_draft));
+    match desk
+        .submit_create_action(&posted, &mut filled, action, field_for_pointer, CreatedEntity::event)
+        .await?
+    {
+        Some(id) => Ok(redirect_to(&format!("/organizer/events/{id}"))),
+        None => desk.show_rejected_form(&filled, &build_new_page(&desk, &filled)),
+    }
+}
+
+fn build_new_page(desk: &OrganizerContext, filled: &FormState) -> EventFormPage {
+    let say = &desk.say;
+    let form = FormView::new(say, "/organizer/events/new".to_owned(), field_groups(say, true), filled);
+    EventFormPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(say)],
+        heading: say.t("org-event-new"),
+        problem: filled.problem_view(),
+        form: form.with_submit_label(say.t("org-event-make")).with_cancel_link("/organizer"),
+        is_draft: desk.visit.is_under_path(routes::ORGANIZER_DRAFTS_POST.path),
+        deletion: None,
+    }
+}
+
+/// Shows the form for editing an event.
+pub(super) async fn show_edit_event(visit: PageContext, Id(id): Id<EventId>) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let event = desk.load_event(id)?;
+    desk.visit.render(&build_edit_page(
+        &desk,
+        &event,
+        &FormState::from_fields(event_to_fields(&desk.say, &event)),
+    ))
+}
+
+/// Updates an event.
+pub(super) async fn update_event(
+    visit: PageContext,
+    Id(id): Id<EventId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let event = desk.load_event(id)?;
+    let mut filled = FormState::from_submission(&posted);
+    let version = filled.version();
+    let action = parse_event_form(&desk.say, &mut filled).map(|facts| Action::UpdateEvent {
+        event: id,
+        version,
+        facts,
+    });
+    match desk.submit_action(&posted, &mut filled, action, field_for_pointer).await? {
+        Some(_written) => Ok(redirect_to(&format!("/organizer/events/{id}"))),
+        None => {
+            filled.refresh_after_conflict(event_to_fields(&desk.say, &event));
+            desk.show_rejected_form(&filled, &build_edit_page(&desk, &event, &filled))
+        }
+    }
+}
+
+/// Deletes an event and all its performances, provided they never had an order.
+pub(super) async fn delete_event(
+    visit: PageContext,
+    Id(id): Id<EventId>,
+    posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let event = desk.load_event(id)?;
+    let removed = async {
+        for performance in deletable_performances(&desk, id)?.chunks(500) {
+            let actions = performance
+                .iter()
+                .map(|performance| Action::DeletePerformance { performance: *performance, version: None });
+            if let (_done, Some(problem)) = run_actions(&desk.writer, None, actions.collect()).await {
+                return Err(problem);
+            }
+        }
+        desk.writer.write(posted.idempotency_key(), Action::DeleteEvent { event: id, version: None }).await?;
+        Ok::<(), Problem>(())
+    };
+    let mut filled = FormState::from_fields(event_to_fields(&desk.say, &event));
+    match filled.record_result(removed.await, field_for_pointer)? {
+        Some(()) => Ok(redirect_to("/organizer")),
+        None => desk.show_rejected_form(&filled, &build_edit_page(&desk, &event, &filled)),
+    }
+}
+
+/// Returns the event's performances after checking that all can be deleted, so that a failure does not leave
+/// the event half deleted.
+fn deletable_performances(desk: &OrganizerContext, event: EventId) -> Result<Vec<PerformanceId>, Problem> {
+    let all: Vec<PerformanceId> = {
+        let catalog = desk.visit.app.replica.catalog_cache().read();
+        catalog.performances_of(event).map(|performance| performance.id).collect()
+    };
+    if all.len() > CASCADE_DELETE_MAX {
+        return Err(Problem::new(kinds::HAS_PERFORMANCES));
+    }
+    for performance in &all {
+        // If this node has no replica of the performance, the node that owns it checks for orders on
+        // deletion.
+        let sold = desk.visit.app.selling.ledger_performance(*performance)?;
+        if sold.is_some_and(|sold| sold.has_orders) {
+            return Err(Problem::new(kinds::HAS_ORDERS));
+        }
+    }
+    Ok(all)
+}
+
+fn build_edit_page(desk: &OrganizerContext, event: &Event, filled: &FormState) -> EventFormPage {
+    let say = &desk.say;
+    let here = format!("/organizer/events/{}", event.id);
+    let dates = desk.visit.app.replica.catalog_cache().read().performances_of(event.id).count();
+    let form = FormView::new(say, format!("{here}/edit"), field_groups(say, false), filled);
+    EventFormPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(say), Breadcrumb::new(here.clone(), event.facts.title.clone())],
+        heading: say.t("org-event-edit"),
+        problem: filled.problem_view(),
+        form: form.with_hidden_field("version", filled.fields.get("version")).with_cancel_link(here.clone()),
+        is_draft: false,
+        deletion: Some((format!("{here}/deletion"), say.count("org-event-delete-words", dates as u64))),
+    }
+}
+
+fn event_to_fields(say: &Localizer, event: &Event) -> FormValues {
+    let mut fields = form_json::document_to_fields(&field_groups(say, false), &EventForm::from_event(event));
+    fields.push("version", event.stamp.version.to_string());
+    fields
+}
+
+fn field_groups(say: &Localizer, is_new: bool) -> Vec<FieldGroup> {
+    let kinds = EventKind::ALL.iter().map(|kind| FieldOption::new(kind.word(), say.event_kind_label(*kind)));
+    let about = vec![
+        Field::text("title", say.t("org-event-title")).required().full_width(),
+        Field::select("kind", say.t("org-kind"), kinds.collect()).required(),
+        Field::text("genres", say.t("org-genres"))
+            .with_hint(say.t("org-genres-hint"))
+            .with_json_kind(JsonValueKind::List),
+        Field::with_kind("textarea", "description", say.t("org-description"))
+            .with_max_chars(DESCRIPTION_CHARS_MAX)
+            .full_width(),
+        Field { inputmode: "url", ..Field::text("trailer", say.t("org-trailer")) }
+            .with_hint(say.t("org-trailer-hint"))
+            .with_max_chars(TRAILER_CHARS_MAX)
+            .full_width(),
+    ];
+    let people = vec![
+        Field::with_kind("textarea", "performers", say.t("org-performers"))
+            .with_hint(say.t("org-performers-hint"))
+            .with_json_kind(JsonValueKind::Lines)
+            .with_max_chars(20_000)
+            .full_width(),
+        Field::text("host", say.t("org-host")).with_hint(say.t("org-host-hint")),
+    ];
+    let mut facts = vec![
+        Field::number("duration_min", say.t("org-duration")).with_hint(say.t("org-duration-hint")),
+        Field::text("language", say.t("org-language"))
+            .with_hint(say.t("org-language-hint"))
+            .with_max_chars(35),
+        Field::text("subtitle_languages", say.t("org-subtitles"))
+            .with_hint(say.t("org-subtitles-hint"))
+            .with_json_kind(JsonValueKind::List),
+        Field::text("age_rating", say.t("org-age-rating")).with_hint(say.t("org-age-rating-hint")),
+        Field::number("reminder_hours", say.t("org-reminder")).with_hint(say.t("org-reminder-hint")),
+    ];
+    if is_new {
+        facts.push(Field::text("key", say.t("org-key")).with_hint(say.t("org-key-hint")).with_max_chars(200));
+    }
+    vec![
+        FieldGroup::new(say.t("org-event-about"), about),
+        FieldGroup::new(say.t("org-event-people"), people),
+        FieldGroup::new(say.t("org-event-facts"), facts),
+    ]
+}
+
+fn field_for_pointer(pointer: &str) -> String {
+    // Events are created in batches, so error pointers for a new event start with `events/0/`.
+    first_pointer_segment(pointer.trim_start_matches("events/0/"))
+}
+
+fn parse_event_form(say: &Localizer, filled: &mut FormState) -> Option<EventDetails> {
+    let FormState { fields, faulty, .. } = filled;
+    let form: EventForm = form_json::fields_to_document(&field_groups(say, true), fields, faulty)?;
+    let mut faults = FieldFaults::default();
+    let facts = form.validate(None, &mut faults);
+    faulty.add_faults(faults, field_for_pointer);
+    facts
+}

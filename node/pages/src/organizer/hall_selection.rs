@@ -1,0 +1,135 @@
+//! Hall selection and initial values for the performance forms.
+
+use std::sync::Arc;
+
+use jiff::tz::TimeZone;
+use marquee_http::{Problem, kinds};
+use marquee_ledger::{EventId, HallId};
+use marquee_state::catalog::entity::{Hall, PriceCategory, Venue};
+use serde::Deserialize;
+
+use super::access::OrganizerContext;
+use super::form::{Field, FieldOption, FormValues};
+use super::form_state::FormState;
+use super::terms_form;
+
+/// Query parameter that preselects a hall.
+#[derive(Debug, Deserialize)]
+pub(super) struct HallQuery {
+    #[serde(default)]
+    hall: String,
+}
+
+/// A hall with the venue data that the form needs.
+#[derive(Clone)]
+pub(super) struct SelectedHall {
+    pub(super) hall: Arc<Hall>,
+    pub(super) venue: Arc<Venue>,
+    pub(super) zone: TimeZone,
+    /// The seat map version.
+    pub(super) version: u32,
+}
+
+impl SelectedHall {
+    /// Loads a hall with the given seat map version, or with its latest.
+    pub(super) fn load(desk: &OrganizerContext, id: HallId, version: Option<u32>) -> Option<Self> {
+        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let hall = Arc::clone(catalog.hall(id)?);
+        let version = version.filter(|version| hall.map_summary(*version).is_some());
+        Some(Self {
+            venue: Arc::clone(catalog.venue(hall.venue)?),
+            zone: catalog.time_zone(hall.venue),
+            version: version.unwrap_or(hall.latest_map_version()),
+            hall,
+        })
+    }
+
+    /// Loads the hall selected in the form.
+    ///
+    /// # Errors
+    /// `unknown-hall`, or `forbidden` if it belongs to another organizer.
+    pub(super) fn from_form(desk: &OrganizerContext, fields: &FormValues) -> Result<Self, Problem> {
+        let id = fields.get("hall").parse::<HallId>().map_err(|_no_id| Problem::new(kinds::UNKNOWN_HALL))?;
+        let stage = Self::load(desk, id, None).ok_or_else(|| Problem::new(kinds::UNKNOWN_HALL))?;
+        if !desk.can_access(stage.hall.stamp.owner) {
+            return Err(Problem::forbidden("the hall belongs to another organizer"));
+        }
+        Ok(stage)
+    }
+
+    /// Builds the hall drop-down.
+    pub(super) fn dropdown_field(desk: &OrganizerContext) -> Field {
+        Field::select("hall", desk.say.t("org-hall"), Self::dropdown_options(desk))
+            .with_hint(desk.say.t("org-hall-hint"))
+            .full_width()
+            .required()
+    }
+
+    /// Returns the caller's halls as options.
+    fn dropdown_options(desk: &OrganizerContext) -> Vec<FieldOption> {
+        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let own = catalog.halls().filter(|hall| desk.can_access(hall.stamp.owner));
+        let mut choices: Vec<FieldOption> = own
+            .map(|hall| {
+                let facts = catalog.venue(hall.venue).map(|venue| &venue.facts);
+                let place = facts.map_or_else(String::new, |facts| format!("{}, {}", facts.name, facts.city));
+                let capacity = hall.map_summary(hall.latest_map_version()).map_or(0, |map| map.capacity());
+                let places = desk.say.count("org-places", capacity);
+                FieldOption::new(hall.id.to_string(), format!("{place} · {} · {places}", hall.name))
+            })
+            .collect();
+        choices.sort_by(|a, b| a.label.cmp(&b.label));
+        choices
+    }
+
+    pub(super) fn price_categories(&self) -> &[PriceCategory] {
+        self.hall.map_summary(self.version).map_or(&[], |map| &map.categories)
+    }
+}
+
+/// Returns a form's initial hall and terms: those of the event's last performance, or the defaults. The hall
+/// is `None` if the organizer has none.
+pub(super) fn initial_form_state(
+    desk: &OrganizerContext,
+    event: EventId,
+    wanted: &HallQuery,
+) -> (Option<SelectedHall>, FormState) {
+    match initial_hall_and_fields(desk, event, wanted.hall.parse().ok()) {
+        Some((stage, fields)) => (Some(stage), FormState::from_fields(fields)),
+        None => (None, FormState::default()),
+    }
+}
+
+fn initial_hall_and_fields(
+    desk: &OrganizerContext,
+    event: EventId,
+    wanted: Option<HallId>,
+) -> Option<(SelectedHall, FormValues)> {
+    let last = {
+        let catalog = desk.visit.app.replica.catalog_cache().read();
+        catalog.performances_of(event).last().cloned()
+    };
+    let stage_of = |id: HallId| {
+        SelectedHall::load(desk, id, None).filter(|stage| desk.can_access(stage.hall.stamp.owner))
+    };
+    let like = last.as_ref().filter(|last| wanted.is_none_or(|wanted| wanted == last.hall));
+    let (stage, mut fields) = match like.and_then(|last| Some((last, stage_of(last.hall)?))) {
+        Some((last, stage)) => {
+            let as_sold = SelectedHall::load(desk, last.hall, Some(last.seat_map_version))?;
+            let mut fields = terms_form::terms_to_fields(last, &as_sold);
+            // Accessibility features such as captions apply to one performance, so do not copy them.
+            fields.remove_matching(|name| name == "accessibility");
+            (stage, fields)
+        }
+        None => {
+            let first =
+                || SelectedHall::dropdown_options(desk).first().and_then(|choice| choice.value.parse().ok());
+            let stage = wanted.and_then(stage_of).or_else(|| stage_of(first()?))?;
+            let usual = terms_form::default_fields(&desk.visit.app.settings.cluster.selling, &stage);
+            (stage, usual)
+        }
+    };
+    fields.push("hall", stage.hall.id.to_string());
+    terms_form::reshape_price_grid(&mut fields, &stage);
+    Some((stage, fields))
+}

@@ -1,0 +1,59 @@
+//! `/organizer/events/{id}/pictures` and `/organizer/venues/{id}/pictures`: image management.
+//!
+//! The page contains the translations and the template of an image card. Its scripts (`assets/pictures/`)
+//! call the API.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_ledger::{EventId, VenueId};
+use marquee_services::catalog::images::{MEGAPIXELS_MAX, UPLOAD_BYTES_MAX};
+use marquee_state::catalog::validation::TEXT_CHARS_MAX;
+
+use super::super::web::visit::{NavItem, PageContext, PageLayout};
+use super::access::OrganizerContext;
+
+#[derive(Template)]
+#[template(path = "organizer/pictures.html")]
+struct ImagesPage {
+    frame: PageLayout,
+    /// Path of the public event or venue page. The API path and the organizer page's path are formed by
+    /// adding a prefix to it.
+    path: String,
+    name: String,
+    /// Performers who can have a portrait. `None` for a venue, which has no poster either.
+    performers: Option<Vec<String>>,
+    limits: String,
+    bytes_max: usize,
+    alt_chars_max: usize,
+}
+
+pub(super) async fn show_event_images(visit: PageContext, Id(id): Id<EventId>) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let event = desk.load_event(id)?;
+    render_page(&desk, format!("/events/{id}"), &event.facts.title, Some(event.facts.performers.clone()))
+}
+
+pub(super) async fn show_venue_images(visit: PageContext, Id(id): Id<VenueId>) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    render_page(&desk, format!("/venues/{id}"), &desk.load_venue(id)?.facts.name, None)
+}
+
+fn render_page(
+    desk: &OrganizerContext,
+    path: String,
+    name: &str,
+    performers: Option<Vec<String>>,
+) -> Result<Response, Problem> {
+    let (megabytes, megapixels) = ((UPLOAD_BYTES_MAX >> 20).to_string(), MEGAPIXELS_MAX.to_string());
+    desk.visit.render(&ImagesPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        path,
+        name: name.to_owned(),
+        performers,
+        limits: desk.say.with2("album-limits", "megabytes", &megabytes, "megapixels", &megapixels),
+        bytes_max: UPLOAD_BYTES_MAX,
+        alt_chars_max: TEXT_CHARS_MAX,
+    })
+}

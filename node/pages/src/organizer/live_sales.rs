@@ -1,0 +1,257 @@
+//! `/organizer/performances/{id}`: live sales of a performance. Without JavaScript, reloading shows the
+//! current figures.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_cluster::replica::Failure;
+use marquee_cluster::reports::order_rate::{WINDOW_MINUTES, orders_per_minute};
+use marquee_cluster::reports::revenue::RevenueTotals;
+use marquee_http::Problem;
+use marquee_http::api::display_text::{distinct_hall_name, format_venue};
+use marquee_http::catalog::publishing::preview_path;
+use marquee_http::extract::{Id, Query};
+use marquee_ledger::PerformanceId;
+use marquee_ledger::change::SeatStatus;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_services::selling::reports::queries::SeatStatusCounts;
+use marquee_services::selling::reports::revenue_cache::RevenueScope;
+use marquee_services::selling::{PerformanceDetails, SeatMapState};
+use marquee_texts::FormattedTime;
+
+use super::super::web::visit::{NavItem, PageContext, PageLayout};
+use super::access::OrganizerContext;
+use super::view_models::{Badge, Breadcrumb, OccupancyBar, format_amounts, performance_badge};
+
+/// Timeout for computing the performance's revenue.
+const REVENUE_TIMEOUT: std::time::Duration = std::time::Duration::from_millis(400);
+
+#[derive(Template)]
+#[template(path = "organizer/live.html")]
+struct LiveSalesPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    here: String,
+    event_href: String,
+    public_href: String,
+    analytics_href: String,
+    title: String,
+    when: FormattedTime,
+    place: String,
+    status: Badge,
+    on_sale: String,
+    cancelled: Option<RefundProgressView>,
+    /// After a rescheduling: the previous start, and the number of attendance confirmations.
+    moved: Option<String>,
+    /// Success message shown after the performance was cancelled or rescheduled.
+    told: Option<String>,
+    bar: OccupancyBar,
+    free: String,
+    held: String,
+    killed: String,
+    money: Option<SalesTotalsView>,
+    minutes: OrdersPerMinuteChart,
+    rows: Vec<CategoryRow>,
+    is_scheduled: bool,
+}
+
+/// Refund progress of a cancelled performance.
+struct RefundProgressView {
+    reason: String,
+    progress: String,
+    is_done: bool,
+}
+
+struct SalesTotalsView {
+    revenue: String,
+    refunded: String,
+    tickets: String,
+    orders: String,
+    waiting: String,
+    refunds_failed: Option<String>,
+}
+
+/// Orders per minute, as the bars of a chart 60 units high.
+struct OrdersPerMinuteChart {
+    bars: Vec<(usize, u32, u32)>,
+    words: String,
+}
+
+struct CategoryRow {
+    name: String,
+    color: String,
+    sold: String,
+    held: String,
+    free: String,
+    killed: String,
+    revenue: String,
+}
+
+/// Query parameter that the redirect sets after a cancellation or rescheduling, to show a success message.
+#[derive(Debug, serde::Deserialize)]
+pub(super) struct LiveSalesQuery {
+    #[serde(default)]
+    done: String,
+}
+
+/// Shows the live sales of a performance.
+pub(super) async fn show_live_sales(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    Query(LiveSalesQuery { done }): Query<LiveSalesQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let showing = desk.load_performance(id)?;
+    let app = desk.visit.app.clone();
+    let now_ms = desk.say.now_ms();
+    // Reading a stadium's seats takes milliseconds, so use a blocking thread.
+    let read = move || -> Result<_, Failure> {
+        let seats = app.selling.current_seats(id)?;
+        let minutes = orders_per_minute(&app.replica.snapshot()?.ledger()?, id, now_ms)?;
+        Ok((seats, minutes))
+    };
+    let read = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)?;
+    let (seats, minutes) = read?;
+    let seats = seats.ok_or_else(|| Problem::not_found("performance"))?;
+    let takings = desk.visit.app.selling.revenue(RevenueScope::Performance(id), REVENUE_TIMEOUT).await;
+    let page = build_page(&desk, &showing, &seats, &minutes, takings.as_deref(), &done);
+    desk.visit.render(&page)
+}
+
+fn build_page(
+    desk: &OrganizerContext,
+    showing: &PerformanceDetails,
+    seats: &SeatMapState,
+    minutes: &[u32; WINDOW_MINUTES],
+    takings: Option<&RevenueTotals>,
+    done: &str,
+) -> LiveSalesPage {
+    let say = &desk.say;
+    let performance = &showing.performance;
+    let event = &showing.event;
+    let counts = SeatStatusCounts::from_performance(&seats.performance);
+    let (hall, venue) = (distinct_hall_name(showing), format_venue(showing));
+    let schedule = performance.schedule;
+    let when = say.format_time(schedule.starts_at_ms, &showing.zone);
+    let from = say.format_time(schedule.on_sale_from_ms, &showing.zone);
+    let until = say.format_time(schedule.on_sale_until_ms, &showing.zone);
+    let is_scheduled = performance.status == PerformanceStatus::Scheduled;
+    LiveSalesPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![
+            Breadcrumb::dashboard(say),
+            Breadcrumb::new(format!("/organizer/events/{}", event.id), event.facts.title.clone()),
+        ],
+        here: format!("/organizer/performances/{}", performance.id),
+        event_href: format!("/organizer/events/{}", event.id),
+        public_href: preview_path(event).unwrap_or_else(|| format!("/performances/{}", performance.id)),
+        analytics_href: format!("/organizer/analytics?performance={}", performance.id),
+        title: event.facts.title.clone(),
+        place: if hall.is_empty() { venue } else { format!("{hall}, {venue}") },
+        status: performance_badge(say, performance, Some(counts), event.is_draft()),
+        on_sale: say.with2("org-on-sale-span", "from", &from.text, "until", &until.text),
+        when,
+        cancelled: (!is_scheduled)
+            .then(|| RefundProgressView::new(desk, performance.cancelled_because.clone(), takings)),
+        moved: performance.moved_from_ms.filter(|_from| is_scheduled).map(|from_ms| {
+            let before = say.format_time(from_ms, &showing.zone);
+            let coming = say.count("org-coming", seats.performance.coming.into());
+            format!("{} {coming}", say.with("org-moved-from", "before", &before.text))
+        }),
+        told: match done {
+            "cancelled" => Some(say.t("org-told-cancelled")),
+            "rescheduled" => Some(say.t("org-told-rescheduled")),
+            _nothing => None,
+        },
+        bar: OccupancyBar::new(say, Some(counts)),
+        free: say.format_number(counts.free.into()),
+        held: say.format_number(counts.held.into()),
+        killed: say.format_number(counts.killed.into()),
+        money: takings.map(|takings| SalesTotalsView {
+            revenue: format_amounts(say, takings, Some(performance.sale.currency), |sums| sums.net),
+            refunded: format_amounts(say, takings, Some(performance.sale.currency), |sums| sums.refunded),
+            tickets: say.format_number(takings.tickets),
+            orders: say.format_number(takings.booked),
+            waiting: say.format_number(takings.waiting),
+            refunds_failed: (takings.refunds_failed > 0)
+                .then(|| say.count("org-refunds-failed", takings.refunds_failed)),
+        }),
+        minutes: OrdersPerMinuteChart::new(desk, minutes),
+        rows: category_rows(desk, showing, seats, takings),
+        is_scheduled,
+    }
+}
+
+impl RefundProgressView {
+    fn new(desk: &OrganizerContext, reason: String, takings: Option<&RevenueTotals>) -> Self {
+        let say = &desk.say;
+        let (left, under_way) = takings.map_or((0, 0), |takings| (takings.booked, takings.refunds_under_way));
+        let is_done = takings.is_some() && left == 0 && under_way == 0;
+        let progress = match (takings, is_done) {
+            (None, _) => say.t("org-counting"),
+            (Some(_), true) => say.t("org-cancelled-all-refunded"),
+            (Some(_), false) => {
+                let (left, under_way) = (say.format_number(left), say.format_number(under_way));
+                say.with2("org-cancelled-progress", "orders", &left, "refunds", &under_way)
+            }
+        };
+        Self { reason, progress, is_done }
+    }
+}
+
+impl OrdersPerMinuteChart {
+    fn new(desk: &OrganizerContext, minutes: &[u32; WINDOW_MINUTES]) -> Self {
+        let most = u64::from(*minutes.iter().max().unwrap_or(&0)).max(1);
+        let bars = minutes.iter().enumerate().map(|(nth, count)| {
+            // The height is at most 60, so the cast is lossless.
+            let height = (u64::from(*count) * 60 / most) as u32;
+            (nth * 10, 60 - height, height)
+        });
+        let all: u64 = minutes.iter().map(|count| u64::from(*count)).sum();
+        let last = minutes.last().copied().unwrap_or(0);
+        let (all, last) = (desk.say.format_number(all), desk.say.format_number(last.into()));
+        Self { bars: bars.collect(), words: desk.say.with2("org-minutes-words", "all", &all, "last", &last) }
+    }
+}
+
+/// Returns seat counts and revenue by price category.
+fn category_rows(
+    desk: &OrganizerContext,
+    showing: &PerformanceDetails,
+    seats: &SeatMapState,
+    takings: Option<&RevenueTotals>,
+) -> Vec<CategoryRow> {
+    let say = &desk.say;
+    let map = &seats.map.map;
+    let mut counts = vec![SeatStatusCounts::default(); map.categories.len()];
+    for (status, category) in seats.availability.statuses.iter().zip(&map.seats.categories) {
+        let Some(count) = counts.get_mut(usize::from(*category)) else { continue };
+        match status {
+            SeatStatus::Free => count.free += 1,
+            SeatStatus::Held => count.held += 1,
+            SeatStatus::Booked => count.booked += 1,
+            SeatStatus::Killed => count.killed += 1,
+        }
+    }
+    for (area, known) in map.areas.iter().zip(&seats.performance.areas) {
+        let Some(count) = counts.get_mut(usize::from(area.category)) else { continue };
+        count.free += known.free;
+        count.held += known.held;
+        count.booked += known.booked;
+    }
+    let currency = showing.performance.sale.currency;
+    let rows = (0u8..).zip(&map.categories).zip(counts).map(|((index, category), counts)| {
+        let number = |places: u32| say.format_number(places.into());
+        let brought = takings.map(|takings| takings.categories.get(&index).copied().unwrap_or_default());
+        CategoryRow {
+            name: category.name.clone(),
+            color: category.color.clone(),
+            sold: number(counts.booked),
+            held: number(counts.held),
+            free: number(counts.free),
+            killed: number(counts.killed),
+            revenue: brought
+                .map_or_else(|| "…".to_owned(), |brought| say.format_money(brought.amount, currency)),
+        }
+    });
+    rows.collect()
+}

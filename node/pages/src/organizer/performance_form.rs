@@ -1,0 +1,326 @@
+//! `/organizer/events/{id}/performances/new` and `/organizer/performances/{id}/edit`: the time, hall and
+//! sales terms of a performance.
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::response::Response;
+use marquee_formats::forms::TimesForm;
+use marquee_formats::forms::series::{check_not_past, format_local_minute};
+use marquee_http::extract::{Id, Query};
+use marquee_http::{Problem, kinds};
+use marquee_ledger::{EventId, PerformanceId};
+use marquee_services::selling::PerformanceDetails;
+use marquee_state::catalog::command::{Action, CreatedEntity, PerformanceOffer};
+use marquee_state::catalog::entity::{Event, Performance, Schedule};
+use marquee_state::catalog::validation::FieldFaults;
+
+use super::super::web::error_pages::ProblemView;
+use super::super::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use super::access::OrganizerContext;
+use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
+use super::form_state::FormState;
+use super::hall_selection::{HallQuery, SelectedHall, initial_form_state};
+use super::localizer::Localizer;
+use super::terms_form::{self, SubmittedTerms};
+use super::view_models::Breadcrumb;
+
+#[derive(Template)]
+#[template(path = "organizer/offer.html")]
+struct PerformanceFormPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    lead: String,
+    problem: Option<ProblemView>,
+    /// `None` if the organizer has no hall yet.
+    form: Option<FormView>,
+    /// Notes on how changes affect tickets already sold. Empty for a new performance.
+    notes: Vec<String>,
+    /// Link to the rescheduling page, once there are orders.
+    reschedule: Option<String>,
+    /// Action URL of the delete form. `None` if the performance is new or has orders.
+    deletion: Option<String>,
+}
+
+/// Shows the form for a new performance.
+pub(super) async fn show_new_performance(
+    visit: PageContext,
+    Id(id): Id<EventId>,
+    Query(wanted): Query<HallQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let event = desk.load_event(id)?;
+    let (stage, filled) = initial_form_state(&desk, id, &wanted);
+    desk.visit.render(&build_new_page(&desk, &event, stage.as_ref(), &filled))
+}
+
+/// Creates a performance and puts it on sale.
+pub(super) async fn create_performance(
+    visit: PageContext,
+    Id(id): Id<EventId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let event = desk.load_event(id)?;
+    let stage = SelectedHall::from_form(&desk, &posted.form)?;
+    let mut filled = FormState::from_submission(&posted);
+    desk.say.normalize_time_fields(&stage.venue.facts.country, &mut filled.fields);
+    let Some(typed) = terms_form::parse_submission(&mut filled, &stage) else {
+        return desk.visit.render(&build_new_page(&desk, &event, Some(&stage), &filled));
+    };
+    let now_ms = desk.say.now_ms();
+    let (key, hall) = (filled.fields.get_non_empty("key"), stage.hall.id);
+    let offer = parse_offer(&desk, &mut filled, &stage, &typed, now_ms, |at_ms| at_ms <= now_ms);
+    let action =
+        offer.map(|offer| Action::CreatePerformance { key, event: id, event_owner: None, hall, offer });
+    let field_of = |pointer: &str| typed.field_for_pointer(pointer);
+    match desk
+        .submit_create_action(&posted, &mut filled, action, field_of, CreatedEntity::performance)
+        .await?
+    {
+        Some(made) => Ok(redirect_to(&format!("/organizer/performances/{made}"))),
+        None => desk.show_rejected_form(&filled, &build_new_page(&desk, &event, Some(&stage), &filled)),
+    }
+}
+
+/// Parses the performance's times and sales terms, and records every error at its field. `is_past` decides
+/// which start times are rejected.
+fn parse_offer(
+    desk: &OrganizerContext,
+    filled: &mut FormState,
+    stage: &SelectedHall,
+    typed: &SubmittedTerms,
+    from_ms: u64,
+    is_past: impl Fn(u64) -> bool,
+) -> Option<PerformanceOffer> {
+    let FormState { fields, faulty, .. } = filled;
+    let house = &desk.visit.app.settings.cluster.selling;
+    let times = TimesForm {
+        starts_at: fields.get("starts_at"),
+        doors_at: fields.get_non_empty("doors_at"),
+        on_sale_from: fields.get_non_empty("on_sale_from"),
+        on_sale_until: fields.get_non_empty("on_sale_until"),
+    };
+    let mut faults = FieldFaults::default();
+    let schedule = times.to_schedule(&stage.zone, from_ms, house.sale_ends_before, &mut faults);
+    if let Some(schedule) = schedule.filter(|schedule| is_past(schedule.starts_at_ms)) {
+        check_not_past("/starts_at", schedule.starts_at_ms, schedule.starts_at_ms, &mut faults);
+    }
+    if let Some(schedule) = schedule.filter(|schedule| schedule.on_sale_until_ms > schedule.starts_at_ms) {
+        let late = schedule.on_sale_until_ms - schedule.starts_at_ms;
+        // Sales may continue for up to a day after the start.
+        if late > SALE_AFTER_START_MAX_MS {
+            faults.add("/on_sale_until", "must be within a day of the start");
+        }
+    }
+    // Validate the terms even if the times are invalid, so that all errors are reported at once.
+    let nominal = Schedule::PLACEHOLDER;
+    let offer = typed.form.to_offer(schedule.unwrap_or(nominal), Some(stage.version), house, &mut faults);
+    faulty.add_faults(faults, |pointer| typed.field_for_pointer(pointer));
+    schedule.and(offer)
+}
+
+const SALE_AFTER_START_MAX_MS: u64 = 24 * 3_600_000;
+
+fn build_new_page(
+    desk: &OrganizerContext,
+    event: &Event,
+    stage: Option<&SelectedHall>,
+    filled: &FormState,
+) -> PerformanceFormPage {
+    let say = &desk.say;
+    let here = format!("/organizer/events/{}", event.id);
+    let form = stage.map(|stage| {
+        let mut groups = vec![FieldGroup::new(say.t("org-where"), vec![SelectedHall::dropdown_field(desk)])];
+        groups.push(time_fields(say, stage, false));
+        groups.extend(terms_form::field_groups(say, stage, &filled.fields));
+        let form = FormView::new(say, format!("{here}/performances/new"), groups, filled)
+            .with_input_previews(say, &stage.zone, &filled.fields);
+        form.with_hidden_field("grid", filled.fields.get("grid"))
+            .with_submit_label(say.t("org-performance-make"))
+            .with_cancel_link(here.clone())
+    });
+    PerformanceFormPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(say), Breadcrumb::new(here, event.facts.title.clone())],
+        heading: say.t("org-performance-new"),
+        lead: event.facts.title.clone(),
+        problem: filled.problem_view(),
+        form,
+        notes: Vec::new(),
+        reschedule: None,
+        deletion: None,
+    }
+}
+
+/// Builds the time fields. Once there are orders, the start and doors can only be changed by rescheduling,
+/// which shows the effect on ticket holders.
+fn time_fields(say: &Localizer, stage: &SelectedHall, is_ordered: bool) -> FieldGroup {
+    let at = |name: &str, label: String| Field::with_kind("datetime-local", name, label).with_max_chars(40);
+    let mut fields = vec![
+        at("starts_at", say.t("org-starts-at")).required(),
+        at("doors_at", say.t("org-doors-at")),
+        at("on_sale_from", say.t("org-on-sale-from")).with_hint(say.t("org-on-sale-from-hint")),
+        at("on_sale_until", say.t("org-on-sale-until")).with_hint(say.t("org-on-sale-until-hint")),
+    ];
+    if is_ordered {
+        fields.drain(..2);
+    }
+    let zone = &stage.venue.facts.time_zone;
+    FieldGroup::new(say.t("org-when"), fields).with_hint(say.with("org-when-hint", "zone", zone))
+}
+
+/// Shows the form for editing a performance's times and terms.
+pub(super) async fn show_edit_performance(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let showing = desk.load_performance(id)?;
+    let stage = load_performance_hall(&desk, &showing.performance, None)?;
+    let filled = FormState::from_fields(performance_to_fields(&showing, &stage));
+    desk.visit.render(&build_edit_page(&desk, &showing, &stage, &filled)?)
+}
+
+fn load_performance_hall(
+    desk: &OrganizerContext,
+    performance: &Performance,
+    version: Option<u32>,
+) -> Result<SelectedHall, Problem> {
+    let version = version.unwrap_or(performance.seat_map_version);
+    SelectedHall::load(desk, performance.hall, Some(version)).ok_or_else(|| Problem::new(kinds::UNKNOWN_HALL))
+}
+
+fn performance_to_fields(showing: &PerformanceDetails, stage: &SelectedHall) -> FormValues {
+    let performance = &showing.performance;
+    let schedule = performance.schedule;
+    let mut fields = terms_form::terms_to_fields(performance, stage);
+    let mut at = |name: &str, at_ms: u64| fields.push(name, format_local_minute(at_ms, &showing.zone));
+    at("starts_at", schedule.starts_at_ms);
+    at("on_sale_from", schedule.on_sale_from_ms);
+    at("on_sale_until", schedule.on_sale_until_ms);
+    if let Some(doors) = schedule.doors_at_ms {
+        at("doors_at", doors);
+    }
+    fields.push("version", performance.stamp.version.to_string());
+    fields.push("seat_map_version", performance.seat_map_version.to_string());
+    fields
+}
+
+/// Updates a performance's times and terms.
+pub(super) async fn update_performance(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let showing = desk.load_performance(id)?;
+    let mut filled = FormState::from_submission(&posted);
+    let map = filled.fields.parse_number("seat_map_version", &mut filled.faulty);
+    let stage = load_performance_hall(&desk, &showing.performance, map)?;
+    desk.say.normalize_time_fields(&stage.venue.facts.country, &mut filled.fields);
+    if has_orders(&desk, &showing)? {
+        let before = performance_to_fields(&showing, &stage);
+        filled.fields.remove_matching(|name| name == "starts_at" || name == "doors_at");
+        for name in ["starts_at", "doors_at"] {
+            filled.fields.push(name, before.get(name));
+        }
+    }
+    let Some(typed) = terms_form::parse_submission(&mut filled, &stage) else {
+        return desk.visit.render(&build_edit_page(&desk, &showing, &stage, &filled)?);
+    };
+    let now_ms = desk.say.now_ms();
+    // A start in the past is allowed if it is unchanged.
+    let is_past = |at_ms: u64| {
+        at_ms <= now_ms && format_local_minute(at_ms, &showing.zone) != start_field_value(&showing)
+    };
+    let from_ms = showing.performance.schedule.on_sale_from_ms;
+    let version = filled.version();
+    let offer = parse_offer(&desk, &mut filled, &stage, &typed, from_ms, is_past);
+    let action = offer.map(|offer| Action::UpdatePerformance { performance: id, version, offer });
+    match desk.submit_action(&posted, &mut filled, action, |pointer| typed.field_for_pointer(pointer)).await?
+    {
+        Some(_written) => Ok(redirect_to(&format!("/organizer/performances/{id}"))),
+        None => {
+            filled.refresh_after_conflict(performance_to_fields(&showing, &stage));
+            desk.show_rejected_form(&filled, &build_edit_page(&desk, &showing, &stage, &filled)?)
+        }
+    }
+}
+
+fn has_orders(desk: &OrganizerContext, showing: &PerformanceDetails) -> Result<bool, Problem> {
+    let sold = desk.visit.app.selling.ledger_performance(showing.performance.id)?;
+    Ok(sold.is_some_and(|sold| sold.has_orders))
+}
+
+fn start_field_value(showing: &PerformanceDetails) -> String {
+    format_local_minute(showing.performance.schedule.starts_at_ms, &showing.zone)
+}
+
+fn build_edit_page(
+    desk: &OrganizerContext,
+    showing: &PerformanceDetails,
+    stage: &SelectedHall,
+    filled: &FormState,
+) -> Result<PerformanceFormPage, Problem> {
+    let say = &desk.say;
+    let performance = &showing.performance;
+    let here = format!("/organizer/performances/{}", performance.id);
+    let is_ordered = has_orders(desk, showing)?;
+    let mut groups = vec![time_fields(say, stage, is_ordered)];
+    let (current, latest) = (performance.seat_map_version, stage.hall.latest_map_version());
+    if latest > current {
+        let version = |version: u32, key: &str| {
+            FieldOption::new(version.to_string(), say.with(key, "version", &version.to_string()))
+        };
+        let choices = vec![version(current, "org-seat-map-current"), version(latest, "org-seat-map-latest")];
+        let field = Field::select("seat_map_version", say.t("org-seat-map"), choices);
+        groups.push(FieldGroup::new(
+            say.t("org-seat-map"),
+            vec![field.with_hint(say.t("org-seat-map-hint")).full_width()],
+        ));
+    }
+    groups.extend(terms_form::field_groups(say, stage, &filled.fields));
+    let mut form = FormView::new(say, format!("{here}/edit"), groups, filled).with_input_previews(
+        say,
+        &stage.zone,
+        &filled.fields,
+    );
+    for name in ["version", "grid"] {
+        form = form.with_hidden_field(name, filled.fields.get(name));
+    }
+    form = form.with_cancel_link(here.clone());
+    if latest <= current {
+        form = form.with_hidden_field("seat_map_version", current.to_string());
+    }
+    let event = &showing.event;
+    let when = say.format_time(performance.schedule.starts_at_ms, &showing.zone);
+    let is_removable = desk.visit.app.selling.is_performance_deletable(performance.id)?;
+    let reschedule = is_ordered.then(|| format!("{here}/reschedule"));
+    Ok(PerformanceFormPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(say, showing, &when),
+        heading: say.t("org-performance-edit"),
+        lead: format!("{}, {}", event.facts.title, when.text),
+        problem: filled.problem_view(),
+        form: Some(form),
+        notes: vec![say.t("org-note-prices"), say.t("org-note-refunds")],
+        reschedule,
+        deletion: is_removable.then(|| format!("{here}/deletion")),
+    })
+}
+
+/// Deletes a performance that never had an order.
+pub(super) async fn delete_performance(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let showing = desk.load_performance(id)?;
+    let event = Arc::clone(&showing.event);
+    let action = Action::DeletePerformance { performance: id, version: None };
+    desk.writer.write(posted.idempotency_key(), action).await?;
+    Ok(redirect_to(&format!("/organizer/events/{}", event.id)))
+}

@@ -1,0 +1,202 @@
+//! Table rows for an event's performances: one page of them, or all of them streamed.
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use askama::Template;
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use marquee_formats::datetime;
+use marquee_http::{App, Problem, web::streaming};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{EventId, PerformanceId};
+use marquee_services::selling::reports::queries::SeatStatusCounts;
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::entity::Performance;
+use marquee_texts::FormattedTime;
+
+use super::super::web::visit::{PageContext, PageLayout, render_template};
+use super::localizer::Localizer;
+use super::view_models::{Badge, OccupancyBar, performance_badge};
+
+/// Performances per page, and per batch when streaming.
+pub(super) const ROWS_PER_PAGE: usize = 50;
+
+/// Status filter for performances.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum StatusFilter {
+    Coming,
+    OnSale,
+    Cancelled,
+    Over,
+    All,
+}
+
+/// A batch of rows without the surrounding page.
+#[derive(Template)]
+#[template(path = "organizer/dates.html")]
+struct RowsFragment<'v> {
+    frame: &'v PageLayout,
+    rows: Vec<PerformanceRow>,
+}
+
+pub(super) struct PerformanceRow {
+    pub(super) id: String,
+    pub(super) href: String,
+    pub(super) when: FormattedTime,
+    pub(super) place: String,
+    pub(super) status: Badge,
+    pub(super) bar: OccupancyBar,
+    pub(super) prices: String,
+    pub(super) orders_href: String,
+    pub(super) edit_href: String,
+}
+
+impl StatusFilter {
+    pub(super) const ALL: [Self; 5] = [Self::Coming, Self::OnSale, Self::Cancelled, Self::Over, Self::All];
+
+    pub(super) const fn query_value(self) -> &'static str {
+        match self {
+            Self::Coming => "coming",
+            Self::OnSale => "on-sale",
+            Self::Cancelled => "cancelled",
+            Self::Over => "over",
+            Self::All => "all",
+        }
+    }
+
+    pub(super) fn from_query_value(word: &str) -> Self {
+        Self::ALL.into_iter().find(|shown| shown.query_value() == word).unwrap_or(Self::Coming)
+    }
+
+    /// Returns the translated label.
+    pub(super) fn label(self, say: &Localizer) -> String {
+        match self {
+            Self::Coming => say.t("org-show-coming"),
+            Self::OnSale => say.t("org-show-on-sale"),
+            Self::Cancelled => say.t("org-show-cancelled"),
+            Self::Over => say.t("org-show-over"),
+            Self::All => say.t("org-show-all"),
+        }
+    }
+
+    fn matches(self, performance: &Performance, now_ms: u64) -> bool {
+        let schedule = performance.schedule;
+        let takes_place = performance.status == PerformanceStatus::Scheduled;
+        match self {
+            Self::Coming | Self::All => true,
+            Self::OnSale => {
+                takes_place && (schedule.on_sale_from_ms..schedule.sold_until_ms()).contains(&now_ms)
+            }
+            Self::Cancelled => !takes_place,
+            Self::Over => schedule.starts_at_ms < now_ms,
+        }
+    }
+
+    /// Returns the default start of the time range for this filter.
+    pub(super) const fn default_start_ms(self, now_ms: u64) -> u64 {
+        match self {
+            Self::Coming | Self::OnSale => now_ms,
+            Self::Cancelled | Self::Over | Self::All => 0,
+        }
+    }
+}
+
+/// Selects performances of an event.
+pub(super) struct PerformanceSelector {
+    pub(super) event: EventId,
+    pub(super) shown: StatusFilter,
+    pub(super) from_ms: u64,
+    pub(super) after: Option<(u64, PerformanceId)>,
+    pub(super) now_ms: u64,
+}
+
+/// Parses a day and returns its start in the time zone of the event's first venue.
+pub(super) fn parse_day_start(catalog: &CatalogIndex, event: EventId, text: &str) -> Result<Option<u64>, ()> {
+    if text.trim().is_empty() {
+        return Ok(None);
+    }
+    let day = datetime::parse_date(text, None).map_err(|_no_day| ())?;
+    let first = catalog.performances_of(event).next();
+    let zone = first.map_or(TimeZone::UTC, |first| catalog.time_zone(first.venue));
+    let at = zone.to_timestamp(day.at(0, 0, 0, 0)).map_err(|_too_far| ())?;
+    Ok(Some(u64::try_from(at.as_millisecond()).unwrap_or(0)))
+}
+
+/// Returns up to `most` performances in start order, and whether more follow.
+pub(super) fn select_performances(
+    catalog: &CatalogIndex,
+    wanted: &PerformanceSelector,
+    most: usize,
+) -> (Vec<Arc<Performance>>, bool) {
+    let PerformanceSelector { event, shown, from_ms, after, now_ms } = *wanted;
+    let begin = after.map_or(from_ms, |(start, _)| start.max(from_ms));
+    let dates = catalog.upcoming_for_event(event, begin);
+    let dates = dates.skip_while(|performance| {
+        after.is_some_and(|after| (performance.schedule.starts_at_ms, performance.id) <= after)
+    });
+    let mut found = Vec::new();
+    let walked =
+        dates.take_while(|performance| shown != StatusFilter::Over || shown.matches(performance, now_ms));
+    let walked =
+        walked.filter(|performance| shown.matches(performance, now_ms)).try_for_each(|performance| {
+            if found.len() == most {
+                return ControlFlow::Break(());
+            }
+            found.push(Arc::clone(performance));
+            ControlFlow::Continue(())
+        });
+    (found, walked.is_break())
+}
+
+/// Builds the rows, including seat counts.
+pub(super) fn build_rows(
+    app: &App,
+    say: &Localizer,
+    performances: &[Arc<Performance>],
+) -> Result<Vec<PerformanceRow>, Problem> {
+    let ids: Vec<_> = performances.iter().map(|performance| performance.id).collect();
+    let counts = app.selling.seat_counts(&ids)?;
+    let catalog = app.replica.catalog_cache().read();
+    let rows = performances.iter().zip(counts);
+    Ok(rows.map(|(performance, counts)| PerformanceRow::new(&catalog, say, performance, counts)).collect())
+}
+
+/// Streams a page with all the given performances.
+pub(super) fn stream_all_rows(
+    visit: &PageContext,
+    page: &impl Template,
+    frame: PageLayout,
+    performances: Vec<Arc<Performance>>,
+) -> Result<Response, Problem> {
+    let (app, say) = (visit.app.clone(), Localizer::new(visit));
+    let write = move |batch: Vec<Arc<Performance>>| {
+        render_template(&RowsFragment { frame: &frame, rows: build_rows(&app, &say, &batch)? })
+    };
+    visit.render_streamed(page, streaming::stream_batches(performances, ROWS_PER_PAGE), write)
+}
+
+impl PerformanceRow {
+    fn new(
+        catalog: &CatalogIndex,
+        say: &Localizer,
+        performance: &Performance,
+        counts: Option<SeatStatusCounts>,
+    ) -> Self {
+        let venue = catalog.venue(performance.venue).map_or("", |venue| venue.facts.name.as_str());
+        let hall = catalog.hall(performance.hall).map_or("", |hall| hall.name.as_str());
+        let here = format!("/organizer/performances/{}", performance.id);
+        let amounts = performance.sale.prices.iter().map(|price| price.amount);
+        Self {
+            id: performance.id.to_string(),
+            when: say.format_time(performance.schedule.starts_at_ms, &catalog.time_zone(performance.venue)),
+            place: if hall == venue { venue.to_owned() } else { format!("{venue}, {hall}") },
+            status: performance_badge(say, performance, counts, catalog.draft(performance.event).is_some()),
+            bar: OccupancyBar::new(say, counts),
+            prices: say.format_price_range(amounts, performance.sale.currency),
+            orders_href: format!("{here}/orders"),
+            edit_href: format!("{here}/edit"),
+            href: here,
+        }
+    }
+}

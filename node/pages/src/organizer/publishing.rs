@@ -1,0 +1,181 @@
+//! `/organizer/programme`: publishes drafts in bulk, immediately or on a schedule, and lists promoted events.
+
+use std::collections::BTreeSet;
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use marquee_formats::datetime;
+use marquee_http::catalog::publishing::preview_path;
+use marquee_http::{Problem, routes};
+use marquee_ledger::EventId;
+use marquee_state::catalog::Event;
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX};
+use marquee_state::catalog::publication::{PROMOTED_EVENTS_MAX, PreviewKey, PublicationAction};
+
+use super::super::catalog::preview::describe_publication;
+use super::super::web::error_pages::ProblemView;
+use super::super::web::visit::{
+    NavItem, PageContext, PageLayout, PostedForm, redirect_to, safe_redirect_path,
+};
+use super::access::OrganizerContext;
+use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
+use super::form_state::FormState;
+use super::view_models::Breadcrumb;
+
+#[derive(Template)]
+#[template(path = "organizer/programme.html")]
+struct PublishingPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    problem: Option<ProblemView>,
+    done: Option<String>,
+    form: FormView,
+    /// The listed drafts: selected ones first, then unscheduled ones. The list is limited to the number that
+    /// one command can publish.
+    drafts: Vec<DraftRow>,
+    has_scheduled: bool,
+    promotion_words: String,
+    promoted: Vec<(EventId, String)>,
+}
+
+struct DraftRow {
+    id: EventId,
+    title: String,
+    dates: String,
+    publication: String,
+    preview: String,
+    is_chosen: bool,
+}
+
+/// The publication and promotion panel on the organizer's event page.
+pub(super) struct PublicationPanel {
+    pub(super) id: EventId,
+    /// For a draft, its preview link and publication status.
+    pub(super) draft: Option<(String, String)>,
+    pub(super) is_promoted: bool,
+    pub(super) promotion_words: String,
+}
+
+impl PublicationPanel {
+    pub(super) fn new(desk: &OrganizerContext, event: &Event) -> Self {
+        let (visit, catalog) = (&desk.visit, desk.visit.app.replica.catalog_cache().read());
+        Self {
+            id: event.id,
+            draft: preview_path(event)
+                .map(|path| (visit.absolute_url(&path), describe_publication(visit, &catalog, event))),
+            is_promoted: event.showcase.is_promoted,
+            promotion_words: desk.say.count("promotion-words", PROMOTED_EVENTS_MAX as u64),
+        }
+    }
+}
+
+/// Shows the publishing page, with the drafts named in the query selected.
+pub(super) async fn show_drafts(visit: PageContext, uri: Uri) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    desk.visit.render(&build_page(&desk, &FormState::from_fields(FormValues::from_query(&uri))))
+}
+
+/// Performs the action named by the `act` button, on this page or an event's page.
+pub(super) async fn submit_publishing_action(
+    visit: PageContext,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let mut filled = FormState::from_submission(&posted);
+    let act = parse_action(&filled.fields, desk.say.now_ms());
+    let action = act.map_err(|(field, detail)| filled.faulty.add(field, detail)).ok().map(Action::Programme);
+    if desk.submit_action(&posted, &mut filled, action, first_pointer_segment).await?.is_none() {
+        return desk.show_rejected_form(&filled, &build_page(&desk, &filled));
+    }
+    let here = || format!("{}?done={}", routes::ORGANIZER_PROGRAMME.path, filled.fields.get("act"));
+    Ok(redirect_to(safe_redirect_path(&filled.fields.get_non_empty("back").unwrap_or_else(here))))
+}
+
+fn selected_events(fields: &FormValues) -> BTreeSet<EventId> {
+    fields.get_all("events").iter().filter_map(|id| id.parse().ok()).collect()
+}
+
+/// Parses the requested action, or returns the invalid field and its error.
+fn parse_action(fields: &FormValues, now_ms: u64) -> Result<PublicationAction, (&'static str, String)> {
+    let events = selected_events(fields);
+    let first = *events.first().ok_or_else(|| ("events", "choose at least one event".to_owned()))?;
+    Ok(match fields.get("act").as_str() {
+        "publish" => PublicationAction::Publish(events),
+        "unschedule" => PublicationAction::Schedule(events, None),
+        "renew" => PublicationAction::RenewPreview(first, PreviewKey::random()),
+        "promote" => PublicationAction::Promote(first, true),
+        "demote" => PublicationAction::Promote(first, false),
+        _schedule => {
+            let zone =
+                TimeZone::get(&fields.get("time_zone")).map_err(|error| ("time_zone", error.to_string()))?;
+            let at_ms = datetime::parse_start_time_ms(&fields.get("publish_at"), &zone)
+                .map_err(|detail| ("publish_at", detail))?;
+            if at_ms <= now_ms {
+                return Err(("publish_at", "must be in the future".to_owned()));
+            }
+            PublicationAction::Schedule(events, Some(at_ms))
+        }
+    })
+}
+
+fn build_page(desk: &OrganizerContext, filled: &FormState) -> PublishingPage {
+    let (say, frame) = (&desk.say, desk.visit.layout(NavItem::Organize));
+    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let (chosen, is_all_chosen) = (selected_events(&filled.fields), filled.fields.contains("all"));
+    let mut drafts: Vec<_> = catalog.drafts().filter(|draft| desk.can_access(draft.stamp.owner)).collect();
+    drafts.sort_by_key(|draft| (!chosen.contains(&draft.id), draft.publish_at_ms()));
+    let lines = drafts.iter().take(EVENT_BATCH_MAX).map(|draft| DraftRow {
+        id: draft.id,
+        title: draft.facts.title.clone(),
+        dates: say.count("org-dates", catalog.upcoming_for_event(draft.id, say.now_ms()).count() as u64),
+        publication: describe_publication(&desk.visit, &catalog, draft),
+        preview: preview_path(draft).unwrap_or_default(),
+        is_chosen: is_all_chosen || chosen.contains(&draft.id),
+    });
+    let zones = time_zone_options(desk, &catalog, drafts.iter().map(|draft| draft.id));
+    let fields = vec![
+        Field::with_kind("datetime-local", "publish_at", say.t("drafts-at")).required(),
+        Field::select("time_zone", say.t("org-time-zone"), zones).required(),
+    ];
+    let groups = vec![FieldGroup::new(say.t("drafts-when"), fields).with_hint(say.t("drafts-when-hint"))];
+    let promoted = catalog
+        .events_and_drafts()
+        .filter(|event| event.showcase.is_promoted && desk.can_access(event.stamp.owner));
+    PublishingPage {
+        frame,
+        trail: vec![Breadcrumb::dashboard(say)],
+        heading: say.t("programme-title"),
+        problem: filled.problem_view(),
+        done: match filled.fields.get("done").as_str() {
+            "publish" => Some(say.t("drafts-published")),
+            "schedule" => Some(say.t("drafts-scheduled")),
+            _other => None,
+        },
+        form: FormView::new(say, routes::ORGANIZER_PROGRAMME.path.to_owned(), groups, filled),
+        drafts: lines.collect(),
+        has_scheduled: drafts.iter().any(|draft| draft.publish_at_ms().is_some()),
+        promotion_words: say.count("promotion-words", PROMOTED_EVENTS_MAX as u64),
+        promoted: promoted.take(EVENT_BATCH_MAX).map(|event| (event.id, event.facts.title.clone())).collect(),
+    }
+}
+
+/// Returns the time zones of the organizer's venues, and UTC. The zone of the first draft with a performance
+/// comes first and is preselected.
+fn time_zone_options(
+    desk: &OrganizerContext,
+    catalog: &CatalogIndex,
+    mut drafts: impl Iterator<Item = EventId>,
+) -> Vec<FieldOption> {
+    let first = drafts.find_map(|draft| catalog.venue(catalog.performances_of(draft).next()?.venue));
+    let own = catalog.venues_all().filter(|venue| desk.can_access(venue.stamp.owner));
+    let zones = first.into_iter().chain(own).map(|venue| venue.facts.time_zone.as_str()).chain(["UTC"]);
+    let mut seen = BTreeSet::new();
+    zones
+        .filter(|zone| seen.insert(*zone))
+        .map(|zone| FieldOption::new(zone, zone.replace('_', " ")))
+        .collect()
+}

@@ -1,0 +1,290 @@
+//! `/organizer/events/{id}/messages`: e-mails to ticket holders, scheduled before or after each performance.
+
+use std::collections::BTreeMap;
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::extract::{Id, Query};
+use marquee_http::messaging::scheduled::{
+    self, ScheduledMessageForm, audience_name, event_price_categories, format_time_of_day,
+};
+use marquee_http::{Problem, messaging::announcements};
+use marquee_ledger::{EventId, PerformanceId};
+use marquee_services::messaging::scheduled::{count_recipients, next_send};
+use marquee_state::catalog::entity::Event;
+use marquee_state::messages::announcements::TEXT_CHARS_MAX;
+use marquee_state::messages::{MessageAudience, MessageId, ScheduledMessage, ScheduledMessageSpec};
+use marquee_texts::FormattedTime;
+use serde::Deserialize;
+
+use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use super::access::OrganizerContext;
+use super::form::{FieldErrors, FormValues};
+use super::view_models::Breadcrumb;
+use crate::web::error_pages::ProblemView;
+
+#[derive(Template)]
+#[template(path = "organizer/timed.html")]
+struct ScheduledEmailsPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    lead: String,
+    here: String,
+    problem: Option<ProblemView>,
+    is_saved: bool,
+    chars_max: usize,
+    form: ScheduledEmailFormView,
+    written: Vec<ScheduledEmailRow>,
+}
+
+/// The current values of the form.
+struct ScheduledEmailFormView {
+    /// Id of the message being edited. Empty for a new one.
+    id: String,
+    /// Idempotency key, so that repeated clicks create only one message.
+    request: String,
+    text: String,
+    reply_to: String,
+    days: String,
+    is_after: bool,
+    time: String,
+    is_for_buyers: bool,
+    /// Key, name and selection state of each price category.
+    categories: Vec<(String, String, bool)>,
+    /// The option to send the message for one performance only: its id, its start time, and whether the
+    /// option is selected.
+    date: Option<(String, String, bool)>,
+}
+
+/// An existing scheduled message.
+struct ScheduledEmailRow {
+    id: String,
+    text: String,
+    /// Labels for its schedule, its audience, and the performance it is limited to.
+    facts: Vec<String>,
+    /// The next send time.
+    next: Option<FormattedTime>,
+    /// Current number of recipients for the next send. `None` if the home node does not respond.
+    reach: Option<usize>,
+    dates: u32,
+    recipients: u32,
+}
+
+/// Query parameters of the page.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct ScheduledEmailsQuery {
+    /// Id of the message to edit.
+    change: String,
+    /// Id of the performance that a new message can be limited to.
+    performance: String,
+    saved: Option<String>,
+}
+
+/// Lists the scheduled messages and shows the form.
+pub(super) async fn list_scheduled_emails(
+    visit: PageContext,
+    Id(id): Id<EventId>,
+    Query(asked): Query<ScheduledEmailsQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    announcements::require_email_enabled(&desk.visit.app)?;
+    let event = desk.load_event(id)?;
+    let (app, by) = (&desk.visit.app, desk.visit.caller.caller().account()?);
+    let fields = if asked.change.is_empty() {
+        // If the account no longer exists, the organizer has to enter a reply-to e-mail address.
+        let reply_to = app.accounts().read(by, by.account).map(|account| account.email.to_string());
+        FormValues::from_pairs([
+            ("reply_to", reply_to.unwrap_or_default()),
+            ("days", "1".to_owned()),
+            ("time", "10:00".to_owned()),
+            ("date", asked.performance.clone()),
+            ("performance", asked.performance),
+        ])
+    } else {
+        message_to_fields(&scheduled::find_message(app, by, id, &asked.change)?)
+    };
+    let page = build_page(&desk, &event, &fields).await?;
+    desk.visit.render(&ScheduledEmailsPage { is_saved: asked.saved.is_some(), ..page })
+}
+
+/// Converts a message to field values.
+fn message_to_fields(message: &ScheduledMessage) -> FormValues {
+    let ScheduledMessageSpec { performance, days, minute, readers, categories, text, reply_to, .. } =
+        &message.timed;
+    let date = performance.map_or_else(String::new, |performance| performance.to_string());
+    let mut fields = FormValues::from_pairs([
+        ("id", MessageId(message.id).to_string()),
+        ("text", text.clone()),
+        ("reply_to", reply_to.to_string()),
+        ("days", days.unsigned_abs().to_string()),
+        ("side", if *days > 0 { "after" } else { "before" }.to_owned()),
+        ("time", format_time_of_day(*minute)),
+        ("readers", audience_name(*readers).to_owned()),
+        ("date", date.clone()),
+        ("performance", date),
+    ]);
+    categories.iter().for_each(|key| fields.push("category", key.clone()));
+    fields
+}
+
+/// Saves or deletes a message.
+pub(super) async fn submit_scheduled_email(
+    visit: PageContext,
+    Id(id): Id<EventId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let event = desk.load_event(id)?;
+    let secret = posted.derive_token().0;
+    match save_or_delete(&desk, id, &posted.form, secret).await {
+        Ok(()) => Ok(redirect_to(&format!("/organizer/events/{id}/messages?saved=yes"))),
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            let view = Some(ProblemView::new(&problem));
+            let page =
+                ScheduledEmailsPage { problem: view, ..build_page(&desk, &event, &posted.form).await? };
+            desk.visit.render_with_status(problem.status(), &page)
+        }
+    }
+}
+
+async fn save_or_delete(
+    desk: &OrganizerContext,
+    event: EventId,
+    fields: &FormValues,
+    secret: u128,
+) -> Result<(), Problem> {
+    let (app, by) = (&desk.visit.app, desk.visit.caller.caller().account()?);
+    let known =
+        fields.get_non_empty("id").map(|id| scheduled::find_message(app, by, event, &id)).transpose()?;
+    if let Some(message) = known.as_ref().filter(|_known| fields.get("step") == "delete") {
+        return scheduled::remove_message(app, by, message).await;
+    }
+    let mut faulty = FieldErrors::default();
+    let days = fields.parse_number::<i16>("days", &mut faulty).filter(|days| *days >= 0);
+    let days = days.ok_or_else(|| Problem::invalid("/days", "must be a number of days"))?;
+    let form = ScheduledMessageForm {
+        text: fields.get("text"),
+        reply_to: fields.get_non_empty("reply_to"),
+        days: if fields.get("side") == "after" { days } else { -days },
+        time: fields.get("time"),
+        readers: fields.get_non_empty("readers"),
+        categories: fields.get_all("category"),
+        performance_id: fields.get_non_empty("date"),
+    };
+    let timed = scheduled::validate_message(app, by, event, &form)?;
+    scheduled::save_message(app, by, known.map_or(secret, |known| known.id), timed).await
+}
+
+async fn build_page(
+    desk: &OrganizerContext,
+    event: &Event,
+    fields: &FormValues,
+) -> Result<ScheduledEmailsPage, Problem> {
+    let (app, by, say) = (&desk.visit.app, desk.visit.caller.caller().account()?, &desk.say);
+    let messages = scheduled::load_messages(app, by, event.id)?;
+    let written = build_rows(desk, event, &messages).await;
+    let catalog = app.replica.catalog_cache().read();
+    let chosen = fields.get_all("category");
+    let categories = event_price_categories(&catalog, event.id).into_iter().map(|category| {
+        let is_meant = chosen.contains(&category.key);
+        (category.key, category.name, is_meant)
+    });
+    let performance = fields.get("performance").parse::<PerformanceId>().ok();
+    let date =
+        performance.and_then(|id| catalog.performance_or_draft(id)).filter(|date| date.event == event.id);
+    let date = date.map(|date| {
+        let when = say.format_time(date.schedule.starts_at_ms, &catalog.time_zone(date.venue)).text;
+        (date.id.to_string(), when, !fields.get("date").is_empty())
+    });
+    let here = format!("/organizer/events/{}", event.id);
+    Ok(ScheduledEmailsPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(say), Breadcrumb::new(here.clone(), event.facts.title.clone())],
+        lead: event.facts.title.clone(),
+        here,
+        problem: None,
+        is_saved: false,
+        chars_max: TEXT_CHARS_MAX,
+        form: ScheduledEmailFormView {
+            id: fields.get("id"),
+            request: random_token(),
+            text: fields.get("text"),
+            reply_to: fields.get("reply_to"),
+            days: fields.get("days"),
+            is_after: fields.get("side") == "after",
+            time: fields.get("time"),
+            is_for_buyers: fields.get("readers") == "buyers",
+            categories: categories.collect(),
+            date,
+        },
+        written,
+    })
+}
+
+/// Builds the list of messages with their next send times and recipient counts.
+async fn build_rows(
+    desk: &OrganizerContext,
+    event: &Event,
+    messages: &[ScheduledMessage],
+) -> Vec<ScheduledEmailRow> {
+    let (app, say) = (&desk.visit.app, &desk.say);
+    let (mut shown, mut by_date) = (Vec::new(), BTreeMap::<PerformanceId, Vec<usize>>::new());
+    {
+        let catalog = app.replica.catalog_cache().read();
+        let names = event_price_categories(&catalog, event.id);
+        for (nth, message) in messages.iter().enumerate() {
+            let timed = &message.timed;
+            let next = next_send(&catalog, message, say.now_ms());
+            let zone_of = |id| catalog.performance_or_draft(id).map(|date| catalog.time_zone(date.venue));
+            let next_when = next.and_then(|(date, at_ms)| Some(say.format_time(at_ms, &zone_of(date)?)));
+            let days = u64::from(timed.days.unsigned_abs());
+            let day = match timed.days {
+                0 => say.t("org-timed-same-day"),
+                1.. => say.count("org-timed-days-after", days),
+                _ => say.count("org-timed-days-before", days),
+            };
+            let readers = match timed.readers {
+                MessageAudience::Holders => say.t("org-timed-holders"),
+                MessageAudience::Buyers => say.t("org-timed-buyers"),
+            };
+            let name = |key: &String| {
+                names
+                    .iter()
+                    .find(|known| known.key == *key)
+                    .map_or_else(|| key.clone(), |known| known.name.clone())
+            };
+            let categories = timed.categories.iter().map(name).collect::<Vec<_>>().join(", ");
+            let only = timed.performance.and_then(|id| catalog.performance_or_draft(id));
+            let only = only
+                .map(|date| say.format_time(date.schedule.starts_at_ms, &catalog.time_zone(date.venue)).text);
+            let facts = [
+                Some(format!("{day}, {}", format_time_of_day(timed.minute))),
+                only,
+                Some(readers),
+                Some(categories),
+            ];
+            if let Some((date, _at_ms)) = next {
+                by_date.entry(date).or_default().push(nth);
+            }
+            shown.push(ScheduledEmailRow {
+                id: MessageId(message.id).to_string(),
+                text: timed.text.clone(),
+                facts: facts.into_iter().flatten().filter(|fact| !fact.is_empty()).collect(),
+                next: next_when,
+                reach: None,
+                dates: message.dates,
+                recipients: message.recipients,
+            });
+        }
+    }
+    for (date, places) in by_date {
+        let meant: Vec<&ScheduledMessageSpec> = places.iter().map(|nth| &messages[*nth].timed).collect();
+        // On failure, show the page without the counts.
+        if let Ok(reach) = count_recipients(&app.replica, date, &meant).await {
+            places.into_iter().zip(reach).for_each(|(nth, people)| shown[nth].reach = Some(people));
+        }
+    }
+    shown
+}

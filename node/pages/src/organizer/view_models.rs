@@ -1,0 +1,124 @@
+//! View models shared by the organizer pages.
+
+use marquee_cluster::reports::revenue::{RevenueAmounts, RevenueTotals};
+use marquee_ledger::Currency;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::reports::queries::SeatStatusCounts;
+use marquee_state::catalog::entity::Performance;
+use marquee_texts::FormattedTime;
+
+use super::localizer::Localizer;
+
+/// A breadcrumb.
+pub(super) struct Breadcrumb {
+    pub(super) href: String,
+    pub(super) name: String,
+}
+
+impl Breadcrumb {
+    pub(super) fn new(href: impl Into<String>, name: impl Into<String>) -> Self {
+        Self { href: href.into(), name: name.into() }
+    }
+
+    /// Returns the breadcrumb of the dashboard.
+    pub(super) fn dashboard(say: &Localizer) -> Self {
+        Self::new("/organizer", say.t("org-organize"))
+    }
+
+    /// Returns the breadcrumbs of the pages below a performance.
+    pub(super) fn performance_trail(
+        say: &Localizer,
+        showing: &PerformanceDetails,
+        when: &FormattedTime,
+    ) -> Vec<Self> {
+        let (event, performance) = (&showing.event, &showing.performance);
+        vec![
+            Self::dashboard(say),
+            Self::new(format!("/organizer/events/{}", event.id), event.facts.title.clone()),
+            Self::new(format!("/organizer/performances/{}", performance.id), when.text.clone()),
+        ]
+    }
+}
+
+/// An occupancy bar. `sold_end` and `held_end` are the positions at which its two segments end, in
+/// thousandths of the capacity.
+pub(super) struct OccupancyBar {
+    pub(super) sold_end: u32,
+    pub(super) held_end: u32,
+    pub(super) words: String,
+}
+
+impl OccupancyBar {
+    pub(super) fn new(say: &Localizer, counts: Option<SeatStatusCounts>) -> Self {
+        let Some(counts) = counts else {
+            return Self { sold_end: 0, held_end: 0, words: say.t("org-not-known") };
+        };
+        let capacity = u64::from(counts.capacity.max(1));
+        let end = |places: u32| (u64::from(places) * 1_000 / capacity) as u32;
+        let (sold, of) = (say.format_number(counts.booked.into()), say.format_number(counts.capacity.into()));
+        Self {
+            sold_end: end(counts.booked),
+            held_end: end(counts.booked.saturating_add(counts.held)),
+            words: say.with2("org-sold-of", "sold", &sold, "capacity", &of),
+        }
+    }
+}
+
+/// A status badge.
+pub(super) struct Badge {
+    /// Stable machine-readable name.
+    pub(super) key: &'static str,
+    /// Translated label.
+    pub(super) name: String,
+    /// CSS class.
+    pub(super) kind: &'static str,
+}
+
+/// Returns the status badge of a performance for its seller.
+pub(super) fn performance_badge(
+    say: &Localizer,
+    performance: &Performance,
+    counts: Option<SeatStatusCounts>,
+    is_draft: bool,
+) -> Badge {
+    let now_ms = say.now_ms();
+    let schedule = performance.schedule;
+    let is_full = counts.is_some_and(|counts| counts.free == 0 && counts.held == 0 && counts.capacity > 0);
+    let (key, kind) = match performance.status {
+        PerformanceStatus::Cancelled => ("cancelled", "bad"),
+        PerformanceStatus::Scheduled if schedule.starts_at_ms <= now_ms => ("over", ""),
+        PerformanceStatus::Scheduled if is_draft => ("draft", "warn"),
+        PerformanceStatus::Scheduled if schedule.on_sale_from_ms > now_ms => ("not-yet", "warn"),
+        PerformanceStatus::Scheduled if schedule.sold_until_ms() <= now_ms => ("sale-over", ""),
+        PerformanceStatus::Scheduled if is_full => ("sold-out", "good"),
+        PerformanceStatus::Scheduled => ("on-sale", "good"),
+    };
+    let name = match key {
+        "cancelled" => say.t("org-status-cancelled"),
+        "over" => say.t("org-status-over"),
+        "draft" => say.t("draft-label"),
+        "not-yet" => say.t("org-status-not-yet"),
+        "sale-over" => say.t("org-status-sale-over"),
+        "sold-out" => say.t("org-status-sold-out"),
+        _on_sale => say.t("org-status-on-sale"),
+    };
+    Badge { key, name, kind }
+}
+
+/// Formats the non-zero amount of each currency, joined by ` + `. If there is none, formats zero in the
+/// default currency `usual`.
+pub(super) fn format_amounts(
+    say: &Localizer,
+    takings: &RevenueTotals,
+    usual: Option<Currency>,
+    of: impl Fn(&RevenueAmounts) -> i64,
+) -> String {
+    let told = takings.money.iter().filter(|(_, sums)| of(sums) != 0);
+    let told: Vec<String> = told.map(|(currency, sums)| say.format_money(of(sums), *currency)).collect();
+    match (told.is_empty(), usual) {
+        (true, Some(currency)) => say.format_money(0, currency),
+        (true, None) => "0".to_owned(),
+        (false, _) => told.join(" + "),
+    }
+}

@@ -1,0 +1,538 @@
+//! `/search`: search results and filters.
+
+use askama::Template;
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use jiff::{SignedDuration, Timestamp};
+use marquee_http::extract::{ClientIp, Query};
+use marquee_http::search::body::{
+    HighlightedText, ParsedQueryBody, SearchHitBody, SearchResultsBody, search_path,
+};
+use marquee_http::search::params::{CallerLocation, SearchParams, SearchRequest};
+use marquee_http::search::run_search;
+use marquee_http::{Problem, kinds::UNKNOWN_ZIP, search::locations};
+use marquee_search::document::Currency;
+use marquee_search::query::{RADIUS_KM_DEFAULT, RADIUS_KM_MAX};
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::entity::Aid;
+use marquee_texts::{FormattedTime, Texts};
+use serde::Deserialize;
+
+use super::catalog::images::ImageView;
+use super::support::help_articles;
+use super::web::error_pages::{ProblemView, UNKNOWN_LOCATION_MESSAGE};
+use super::web::visit::{NavItem, PageContext, PageLayout};
+
+#[derive(Template)]
+#[template(path = "search.html")]
+struct SearchPage {
+    frame: PageLayout,
+    /// The query as entered.
+    typed: String,
+    /// The form, with filters parsed from the query moved into their fields.
+    asked: SearchForm,
+    radii: Vec<RadiusOption>,
+    /// Other locations with the same name or postal code.
+    elsewhere: Vec<TextLink>,
+    is_approximate: bool,
+    farther: Option<TextLink>,
+    heading: String,
+    kinds: Vec<FilterOption>,
+    sorts: Vec<FilterOption>,
+    aids: Vec<FilterOption>,
+    problem: Option<ProblemView>,
+    understood: Vec<String>,
+    meant: Option<TextLink>,
+    near_zips: Option<NearbyZipCodes>,
+    /// Matching help articles.
+    help: Vec<TextLink>,
+    cards: Vec<ResultCard>,
+    next: Option<String>,
+}
+
+/// The search parameters as entered.
+#[derive(Debug, Default, Clone, Deserialize)]
+#[serde(default)]
+pub(super) struct SearchForm {
+    q: String,
+    kind: String,
+    place: String,
+    radius_km: String,
+    from: String,
+    to: String,
+    price_max: String,
+    sort: String,
+    available: String,
+    accessibility: String,
+    cursor: String,
+}
+
+struct FilterOption {
+    key: &'static str,
+    name: String,
+    count: Option<usize>,
+}
+
+struct RadiusOption {
+    km: f64,
+    name: String,
+    is_chosen: bool,
+}
+
+struct TextLink {
+    text: String,
+    href: String,
+}
+
+struct NearbyZipCodes {
+    zip: String,
+    others: Vec<TextLink>,
+}
+
+struct ResultCard {
+    picture: Option<ImageView>,
+    is_promoted: bool,
+    class: &'static str,
+    href: String,
+    kind: String,
+    title: Vec<HighlightSpan>,
+    people: String,
+    when: Option<FormattedTime>,
+    place: String,
+    distance: Option<String>,
+    snippet: Vec<HighlightSpan>,
+    from: Option<String>,
+    note: String,
+    is_sold_out: bool,
+    stars: Option<u64>,
+}
+
+/// A span of text, which may be highlighted.
+struct HighlightSpan {
+    text: String,
+    is_marked: bool,
+}
+
+/// Options of the kind filter.
+const KIND_OPTIONS: [&str; 14] = [
+    "concert", "movie", "theatre", "musical", "opera", "dance", "sport", "comedy", "family", "festival",
+    "talk", "other", "venue", "person",
+];
+
+/// Maximum number of help articles listed.
+const ARTICLES_MAX: usize = 2;
+
+/// Search radius options, in kilometers. The first list has round numbers of kilometers, the second of miles.
+const METRIC_RADII_KM: [f64; 6] = [10.0, RADIUS_KM_DEFAULT, 100.0, 250.0, 500.0, RADIUS_KM_MAX];
+const IMPERIAL_RADII_KM: [f64; 6] = [16.1, RADIUS_KM_DEFAULT, 80.0, 161.0, 402.0, RADIUS_KM_MAX];
+
+/// Subtracted from the end of a date range before display. A search for "tonight" extends past midnight, but
+/// should be shown as one day.
+const PAST_MIDNIGHT_MARGIN: SignedDuration = SignedDuration::from_hours(6);
+
+const SORT_OPTIONS: [&str; 5] = ["relevance", "date", "distance", "price", "rating"];
+
+/// Shows the search results.
+pub(super) async fn show_search_results(
+    visit: PageContext,
+    ClientIp(address): ClientIp,
+    Query(form): Query<SearchForm>,
+) -> Result<Response, Problem> {
+    let account = visit.caller.claims().map(|signed| signed.account);
+    let asker = CallerLocation::infer(&visit.app, account, address)
+        .await
+        .with_country(locations::location_parser(visit.texts()).country);
+    let found = form.run_search(&visit, &asker).await;
+    let now_ms = visit.app.now_ms();
+    let frame = visit.layout(NavItem::Elsewhere);
+    let page = match found {
+        Ok(found) => SearchPage {
+            farther: form.wider_radius_link(&visit, &asker, &found).await,
+            ..form.into_results_page(&visit, frame, found, now_ms)
+        },
+        Err(problem) if problem.code() == UNKNOWN_ZIP.code => {
+            form.into_error_page(frame, &Problem::invalid("/place", UNKNOWN_LOCATION_MESSAGE))
+        }
+        Err(problem) => form.into_error_page(frame, &problem),
+    };
+    visit.render(&page)
+}
+
+impl SearchForm {
+    async fn run_search(
+        &self,
+        visit: &PageContext,
+        asker: &CallerLocation,
+    ) -> Result<SearchResultsBody, Problem> {
+        let sought = SearchRequest::from_params(&visit.app, &self.to_search_params(), asker)?
+            .with_max_price(&self.price_max)?;
+        run_search(&visit.app, sought).await
+    }
+
+    /// If nothing was found nearby, returns a link with the smallest radius that has a result.
+    async fn wider_radius_link(
+        &self,
+        visit: &PageContext,
+        asker: &CallerLocation,
+        found: &SearchResultsBody,
+    ) -> Option<TextLink> {
+        let place = found.understood.place.as_ref().filter(|_| found.total == 0)?;
+        let widest =
+            Self { radius_km: RADIUS_KM_MAX.to_string(), sort: "distance".to_owned(), ..self.clone() };
+        let nearest = widest.run_search(visit, asker).await.ok()?.items.into_iter().next()?;
+        let (texts, km, country) =
+            (visit.texts(), nearest.distance_km?, place.country.as_deref().unwrap_or_default());
+        let radius_km = radius_steps_km(texts, country).into_iter().find(|radius_km| *radius_km > km)?;
+        Some(TextLink {
+            text: texts.with2(
+                "search-nearest",
+                "place",
+                nearest.venue?.display_name(),
+                "distance",
+                texts.distance(km, country),
+            ),
+            href: widest.build_url(|form| form.radius_km = radius_km.to_string()),
+        })
+    }
+
+    /// Moves the location, dates and price from the query text into their fields, where they can be edited or
+    /// cleared.
+    fn with_parsed_filters(&self, told: &ParsedQueryBody) -> Self {
+        let mut form = self.clone();
+        let has_place = told.place.is_some() && self.place.trim().is_empty();
+        if has_place || told.from.is_some() || told.price_max.is_some() {
+            form.q.clone_from(&told.text);
+        }
+        match &told.place {
+            Some(place) if place.label.is_empty() => form.q = format!("{} nearby", form.q).trim().to_owned(),
+            Some(place) => form.place.clone_from(&place.label),
+            None => {}
+        }
+        if let Some((zone, days)) = parsed_date_range(told) {
+            [form.from, form.to] = days.map(|at| zone.to_datetime(at).date().to_string());
+        }
+        if let Some(most) = &told.price_max {
+            let digits = Currency::new(&most.currency).map_or(0, Currency::minor_digits);
+            let unit = 10_u64.pow(digits);
+            let shown = if most.amount.is_multiple_of(unit) { 0 } else { digits as usize };
+            form.price_max = format!("{:.shown$} {}", most.amount as f64 / unit as f64, most.currency);
+        }
+        form
+    }
+
+    /// Counts the active filters.
+    fn active_filter_count(&self) -> usize {
+        let days = if self.from.is_empty() { &self.to } else { &self.from };
+        [&self.kind, &self.place, days, &self.price_max, &self.available, &self.accessibility]
+            .iter()
+            .filter(|field| !field.is_empty())
+            .count()
+    }
+
+    fn radius_options(&self, texts: Texts, country: &str) -> Vec<RadiusOption> {
+        let chosen = self
+            .radius_km
+            .parse()
+            .ok()
+            .filter(|km| (0.0..=RADIUS_KM_MAX).contains(km))
+            .unwrap_or(RADIUS_KM_DEFAULT);
+        let mut all = [&radius_steps_km(texts, country)[..], &[chosen]].concat();
+        all.sort_by(f64::total_cmp);
+        all.dedup();
+        let name = |km| {
+            if km < RADIUS_KM_MAX {
+                texts.distance(km, country)
+            } else {
+                texts.t("any-distance").into_owned()
+            }
+        };
+        all.into_iter().map(|km| RadiusOption { km, name: name(km), is_chosen: km == chosen }).collect()
+    }
+
+    fn to_search_params(&self) -> SearchParams {
+        let said = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
+        SearchParams {
+            q: said(&self.q),
+            place: said(&self.place),
+            radius_km: said(&self.radius_km),
+            kind: said(&self.kind),
+            from: said(&self.from),
+            to: said(&self.to),
+            sort: said(&self.sort),
+            available: said(&self.available),
+            accessibility: said(&self.accessibility),
+            facets: Some("true".to_owned()),
+            cursor: said(&self.cursor),
+            ..SearchParams::default()
+        }
+    }
+
+    /// Builds the URL of this search with `change` applied.
+    fn build_url(&self, change: impl FnOnce(&mut Self)) -> String {
+        let mut other = Self { cursor: String::new(), ..self.clone() };
+        change(&mut other);
+        let mut query = form_urlencoded::Serializer::new(String::new());
+        for (name, value) in [
+            ("q", &other.q),
+            ("kind", &other.kind),
+            ("place", &other.place),
+            ("radius_km", &other.radius_km),
+            ("from", &other.from),
+            ("to", &other.to),
+            ("price_max", &other.price_max),
+            ("sort", &other.sort),
+            ("available", &other.available),
+            ("accessibility", &other.accessibility),
+            ("cursor", &other.cursor),
+        ] {
+            if !value.is_empty() {
+                query.append_pair(name, value);
+            }
+        }
+        format!("/search?{}", query.finish())
+    }
+
+    fn into_results_page(
+        self,
+        visit: &PageContext,
+        frame: PageLayout,
+        mut found: SearchResultsBody,
+        now_ms: u64,
+    ) -> SearchPage {
+        // The index has help articles in one language only. They are listed separately, in the visitor's
+        // language.
+        let count_before = found.items.len();
+        found.items.retain(|item| item.class != "help");
+        found.total = found.total.saturating_sub(count_before - found.items.len());
+        let count = |key: &str| Some(found.facets.as_ref()?.kinds.get(key).copied().unwrap_or(0));
+        let near_zips = found.understood.unknown_zip.as_ref().map(|unknown| NearbyZipCodes {
+            zip: unknown.zip.clone(),
+            others: unknown
+                .near
+                .iter()
+                .map(|zip| TextLink {
+                    text: zip.clone(),
+                    href: search_path(&self.q.replace(&unknown.zip, zip)),
+                })
+                .collect(),
+        });
+        let texts = frame.texts();
+        let heading = match found.total {
+            0 => texts.with("search-found-nothing", "words", &self.q),
+            total => texts.count_with("search-found", total, "words", &self.q),
+        };
+        let (asked, place) = (self.with_parsed_filters(&found.understood), found.understood.place.as_ref());
+        let elsewhere = |label: &String| TextLink {
+            text: label.clone(),
+            href: asked.build_url(|form| form.place.clone_from(label)),
+        };
+        SearchPage {
+            frame,
+            heading,
+            radii: self
+                .radius_options(texts, place.and_then(|place| place.country.as_deref()).unwrap_or_default()),
+            elsewhere: place.iter().flat_map(|place| &place.others).map(elsewhere).collect(),
+            is_approximate: place.is_some_and(|place| place.approximate),
+            farther: None,
+            kinds: kind_options(texts, count),
+            sorts: sort_options(texts),
+            aids: accessibility_options(texts),
+            problem: None,
+            understood: parsed_filter_labels(texts, &found.understood, now_ms),
+            meant: found
+                .did_you_mean
+                .clone()
+                .map(|text| TextLink { href: self.build_url(|form| form.q.clone_from(&text)), text }),
+            near_zips,
+            help: asked.help_article_links(texts),
+            next: found.next.clone().map(|cursor| self.build_url(|form| form.cursor = cursor)),
+            cards: found
+                .items
+                .into_iter()
+                .map(|item| ResultCard::new(&visit.app.replica.catalog_cache().read(), texts, item, now_ms))
+                .collect(),
+            asked,
+            typed: self.q,
+        }
+    }
+
+    /// Returns the matching help articles, on the first page only.
+    fn help_article_links(&self, texts: Texts) -> Vec<TextLink> {
+        if !self.cursor.is_empty() {
+            return Vec::new();
+        }
+        let found = help_articles::search_articles(texts, &self.q).into_iter().take(ARTICLES_MAX);
+        found
+            .map(|article| TextLink { text: article.title(texts), href: format!("/help/{}", article.name) })
+            .collect()
+    }
+
+    fn into_error_page(self, frame: PageLayout, problem: &Problem) -> SearchPage {
+        let texts = frame.texts();
+        SearchPage {
+            frame,
+            heading: texts.t("search").into_owned(),
+            kinds: kind_options(texts, |_kind| None),
+            sorts: sort_options(texts),
+            aids: accessibility_options(texts),
+            problem: Some(ProblemView::for_search(problem)),
+            understood: Vec::new(),
+            meant: None,
+            near_zips: None,
+            help: Vec::new(),
+            cards: Vec::new(),
+            next: None,
+            radii: self.radius_options(texts, ""),
+            elsewhere: Vec::new(),
+            is_approximate: false,
+            farther: None,
+            typed: self.q.clone(),
+            asked: self,
+        }
+    }
+}
+
+fn kind_options(texts: Texts, count: impl Fn(&str) -> Option<usize>) -> Vec<FilterOption> {
+    KIND_OPTIONS
+        .iter()
+        .map(|key| FilterOption { key, name: texts.word("kinds", key), count: count(key) })
+        .collect()
+}
+
+fn sort_options(texts: Texts) -> Vec<FilterOption> {
+    SORT_OPTIONS.iter().map(|key| FilterOption { key, name: texts.word("sort", key), count: None }).collect()
+}
+
+/// Returns the options of the accessibility filter.
+fn accessibility_options(texts: Texts) -> Vec<FilterOption> {
+    let of_performances = Aid::ALL.iter().map(|aid| aid.word());
+    let all = std::iter::once("wheelchair").chain(of_performances);
+    all.map(|key| FilterOption { key, name: texts.word("aid", key), count: None }).collect()
+}
+
+fn radius_steps_km(texts: Texts, country: &str) -> [f64; 6] {
+    if texts.prefers_miles(country) { IMPERIAL_RADII_KM } else { METRIC_RADII_KM }
+}
+
+/// Returns the time zone of the parsed date range, and an instant on its first and last day.
+fn parsed_date_range(told: &ParsedQueryBody) -> Option<(TimeZone, [Timestamp; 2])> {
+    let zone = told.zone.as_ref().and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC);
+    let (from, to): (Timestamp, Timestamp) =
+        (told.from.as_ref()?.parse().ok()?, told.to.as_ref()?.parse().ok()?);
+    Some((zone, [from, to.checked_sub(PAST_MIDNIGHT_MARGIN).ok()?.max(from)]))
+}
+
+/// Returns a short label for each filter parsed from the query.
+fn parsed_filter_labels(texts: Texts, told: &ParsedQueryBody, now_ms: u64) -> Vec<String> {
+    let mut words = Vec::new();
+    if let Some(place) = &told.place {
+        let near_you = texts.t("near-you");
+        let label = if place.label.is_empty() { &*near_you } else { &place.label };
+        let distance = texts.distance(place.radius_km, place.country.as_deref().unwrap_or_default());
+        words.push(if place.radius_km < RADIUS_KM_MAX {
+            texts.with2("within", "place", label, "distance", distance)
+        } else {
+            label.to_owned()
+        });
+    }
+    if let Some((zone, days)) = parsed_date_range(told) {
+        let [from, to] = days
+            .map(|at| texts.format_time(u64::try_from(at.as_millisecond()).unwrap_or(0), &zone, now_ms).date);
+        words.push(if from == to { from } else { texts.with2("day-to-day", "from", from, "to", to) });
+    }
+    if let Some(most) = &told.price_max
+        && let Ok(currency) = most.currency.parse()
+    {
+        let amount = i64::try_from(most.amount).unwrap_or(i64::MAX);
+        words.push(if amount == 0 {
+            texts.t("free-of-charge").into_owned()
+        } else {
+            texts.with("up-to-price", "price", texts.money(amount, currency))
+        });
+    }
+    words
+}
+
+impl ResultCard {
+    fn new(catalog: &CatalogIndex, texts: Texts, item: SearchHitBody, now_ms: u64) -> Self {
+        let picture = match item.class {
+            "event" => item.id.parse().ok().and_then(|id| Some(ImageView::poster(catalog.event(id)?))),
+            "venue" => {
+                item.id.parse().ok().and_then(|id| Some(ImageView::venue_backdrop(catalog.venue(id)?)))
+            }
+            _other => None,
+        };
+        let zone = item.venue.as_ref().map(|venue| venue.time_zone());
+        let when = item.performance.as_ref().zip(zone);
+        let when = when.map(|(shown, zone)| texts.format_time(shown.starts_at_ms, &zone, now_ms));
+        let free = item.performance.as_ref().and_then(|shown| shown.free);
+        let note = match (item.class, free) {
+            ("event", _) if when.is_none() => texts.t("no-dates-yet").into_owned(),
+            (_, Some(0)) => texts.t("sold-out").into_owned(),
+            (_, Some(free)) if free <= 20 => texts.count("places-left", free),
+            _other => String::new(),
+        };
+        let from = item.prices.as_ref().and_then(|prices| {
+            Some(texts.money(i64::try_from(prices.min).ok()?, prices.currency.parse().ok()?))
+        });
+        let country = item.venue.as_ref().map_or("", |venue| venue.country());
+        let rating = item.rating.as_ref().and_then(|rating| rating.mean);
+        Self {
+            class: item.class,
+            picture,
+            is_promoted: item.is_promoted,
+            kind: texts.word("kind", item.kind),
+            title: split_highlights(item.title),
+            people: texts.list(&item.performers),
+            place: item.venue.as_ref().map_or_else(String::new, |venue| venue.display_name()),
+            distance: item.distance_km.map(|km| texts.distance(km, country)),
+            snippet: item.snippet.map(split_highlights).unwrap_or_default(),
+            is_sold_out: free == Some(0),
+            stars: rating.map(|mean| (mean * 10.0).round() as u64),
+            href: item.path,
+            when,
+            from,
+            note,
+        }
+    }
+}
+
+/// Splits a text into highlighted and plain spans.
+fn split_highlights(marked: HighlightedText) -> Vec<HighlightSpan> {
+    let HighlightedText { text, marks } = marked;
+    let mut parts = Vec::new();
+    let mut add = |text: Option<&str>, is_marked| {
+        if let Some(text) = text.filter(|text| !text.is_empty()) {
+            parts.push(HighlightSpan { text: text.to_owned(), is_marked });
+        }
+    };
+    let mut at = 0;
+    for [from, to] in marks {
+        add(text.get(at..from), false);
+        add(text.get(from..to), true);
+        at = to;
+    }
+    add(text.get(at..), false);
+    parts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_is_split_at_its_highlights() {
+        let cut = |text: &str, marks: &[[usize; 2]]| {
+            let parts = split_highlights(HighlightedText { text: text.to_owned(), marks: marks.to_vec() });
+            let shown = parts.iter().map(|part| match part.is_marked {
+                true => format!("[{}]", part.text),
+                false => part.text.clone(),
+            });
+            shown.collect::<String>()
+        };
+        assert_eq!(cut("Midnight Jazz", &[[9, 13]]), "Midnight [Jazz]");
+        assert_eq!(cut("Jazz, jazz", &[[0, 4], [6, 10]]), "[Jazz], [jazz]");
+        assert_eq!(cut("Motörhead", &[[0, 10]]), "[Motörhead]");
+        assert_eq!(cut("", &[]), "");
+    }
+}

@@ -1,0 +1,657 @@
+//! `/bookings/{order}`: a booking with its tickets, payment and refunds.
+
+use std::borrow::Cow;
+
+use askama::Template;
+use axum::http::header;
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use marquee_cluster::replica::Failure;
+use marquee_http::Problem;
+use marquee_http::api::display_text::{
+    directions_url, format_line_item, format_order_refund_terms, seat_label_parts,
+};
+use marquee_http::api::display_text::{
+    distinct_hall_name, format_door_time, format_venue, title_with_formats,
+};
+use marquee_http::extract::{Id, Query};
+use marquee_http::{hashed_text, selling::guest_tokens};
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
+use marquee_ledger::money::PostingAccount;
+use marquee_ledger::order::{
+    GatewayRefundState, OrderStatus, PaymentStatus, Refund, RefundStatus, TicketStatus,
+};
+use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::codes::code_expiry_ms;
+use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::orders::OrderWithReceipt;
+use marquee_services::selling::permissions::OrderRole;
+use marquee_state::levels;
+use marquee_texts::{FormattedTime, Texts};
+use serde::Deserialize;
+
+use crate::catalog::event::details::LabeledValue;
+use crate::selling::transfers::{self, TransferControls, TransferForm, describe_recipient};
+use crate::selling::wallets;
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+
+#[derive(Template)]
+#[template(path = "booking.html")]
+struct BookingPage {
+    wallets: Vec<wallets::WalletButton>,
+    frame: PageLayout,
+    id: String,
+    number: String,
+    here: String,
+    headline: Cow<'static, str>,
+    status: StatusBadge,
+    title: String,
+    when: FormattedTime,
+    /// Set if the performance was rescheduled after the purchase.
+    moved: Option<RescheduleNotice>,
+    venue: String,
+    street: String,
+    map_link: String,
+    /// Door opening time.
+    doors: Option<String>,
+    problem: Option<ProblemView>,
+    explained: Option<PaymentNotice>,
+    /// Whether to redirect to the next payment step immediately.
+    goes_on: bool,
+    seller: String,
+    is_pending: bool,
+    /// Id of the order's seat hold. If `can_retry_payment` is set, the buyer can retry the payment with this hold.
+    hold: String,
+    hold_is_open: bool,
+    payment: &'static str,
+    /// Link with which a guest can open the booking on another device.
+    guest_link: Option<String>,
+    tickets: Vec<TicketView>,
+    /// Whether at least one ticket has a QR code.
+    has_valid: bool,
+    /// Expiry of the offline copy of this page, in Unix milliseconds.
+    keep_until_ms: u64,
+    /// Whether there is a transfer link to share.
+    has_offer: bool,
+    cancel_href: Option<String>,
+    placed: FormattedTime,
+    payment_words: String,
+    refunds: Vec<RefundView>,
+    /// The original order total.
+    total: String,
+    /// The total after refunds, if there were any.
+    remains: Option<String>,
+    /// The refund policy. `None` if no tickets are left to cancel.
+    policy: Option<String>,
+}
+
+/// Notice of a rescheduled performance, with the buyer's options.
+struct RescheduleNotice {
+    words: String,
+    /// Action URL of the form that confirms attendance. `None` if the buyer has confirmed or cannot.
+    come: Option<String>,
+    has_said: bool,
+    /// URL of the one-click full refund.
+    refund: Option<String>,
+}
+
+/// A status badge.
+pub(crate) struct StatusBadge {
+    /// Stable machine-readable name.
+    pub(crate) key: &'static str,
+    /// Translated label.
+    pub(crate) name: Cow<'static, str>,
+    /// CSS class.
+    pub(crate) kind: &'static str,
+}
+
+/// An explanation shown in addition to the booking's status.
+struct PaymentNotice {
+    kind: &'static str,
+    title: Cow<'static, str>,
+    words: String,
+    link: Option<NextStepLink>,
+}
+
+struct NextStepLink {
+    href: String,
+    name: Cow<'static, str>,
+}
+
+struct TicketView {
+    id: String,
+    status: &'static str,
+    place: Vec<LabeledValue>,
+    kind: String,
+    price: String,
+    qr: Option<String>,
+    /// The holder or the recipient of a pending transfer, if that is not the buyer.
+    whose: Option<String>,
+    /// Transfer actions, if the viewer holds the ticket.
+    passing: Option<TransferControls>,
+}
+
+impl TicketView {
+    fn has_pending_transfer(&self) -> bool {
+        self.passing.as_ref().is_some_and(|passing| passing.offered.is_some())
+    }
+}
+
+struct RefundView {
+    amount: String,
+    reason: String,
+    status: StatusBadge,
+}
+
+/// Query with the guest token of a booking or ticket link.
+#[derive(Debug, Deserialize)]
+pub(crate) struct GuestTokenQuery {
+    #[serde(default)]
+    pub(crate) key: String,
+}
+
+/// Query parameters of the booking page.
+#[derive(Debug, Deserialize)]
+pub(crate) struct BookingPageQuery {
+    #[serde(default)]
+    key: String,
+    /// Set right after checkout, if the buyer must complete the payment on an external page.
+    #[serde(default, rename = "go-on")]
+    go_on: String,
+    /// Set when the buyer returns from the external payment page.
+    #[serde(default)]
+    back: String,
+    /// Appended by Stripe when the bank redirects back. It grants no access here, but must stay out of the
+    /// browser history.
+    #[serde(default)]
+    payment_intent_client_secret: String,
+}
+
+/// How the visitor reached the booking page.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum NavigationSource {
+    /// Ordinary navigation.
+    Usual,
+    /// From the checkout, on the way to an external payment page.
+    Onward,
+    /// Back from the external payment page.
+    Back,
+}
+
+/// Shows a booking. A token in the link is moved to a cookie, so that it does not stay in the URL.
+pub(crate) async fn show_booking(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    Query(BookingPageQuery { key, go_on, back, payment_intent_client_secret }): Query<BookingPageQuery>,
+) -> Result<Response, Problem> {
+    if !payment_intent_client_secret.is_empty() {
+        return Ok(redirect_to(&format!("/bookings/{id}?back=yes")));
+    }
+    let is_back = !back.is_empty();
+    if let Some(secret) = guest_tokens::decode(&key) {
+        let mut response = redirect_to(&format!("/bookings/{id}"));
+        let cookie = visit.order_cookie(id, secret);
+        response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+        return Ok(response);
+    }
+    let (proved, standing) = load_visible_order(&visit, id)?;
+    let arrival = match (go_on.is_empty(), is_back) {
+        (false, _) => NavigationSource::Onward,
+        (true, true) => NavigationSource::Back,
+        (true, false) => NavigationSource::Usual,
+    };
+    let page = build_page(&visit, &proved, standing, None, arrival)?;
+    visit.render(&page)
+}
+
+/// Loads an order and the caller's relationship to it. Fails as not found if the caller may not see it.
+pub(crate) fn load_visible_order(
+    visit: &PageContext,
+    id: OrderId,
+) -> Result<(OrderWithReceipt, OrderRole), Problem> {
+    let unknown = || Problem::not_found("order");
+    let proved = visit.app.selling.order_with_receipt(id)?.ok_or_else(unknown)?;
+    let standing = visit.app.selling.order_role(&proved.order, &visit.credentials()).ok_or_else(unknown)?;
+    Ok((proved, standing))
+}
+
+fn build_page(
+    visit: &PageContext,
+    proved: &OrderWithReceipt,
+    standing: OrderRole,
+    problem: Option<&Problem>,
+    arrival: NavigationSource,
+) -> Result<BookingPage, Problem> {
+    let order = &proved.order;
+    let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
+    let selling = &visit.app.selling;
+    let showing =
+        selling.performance_details_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
+    let hall = selling.seat_map(&showing.performance)?;
+    let is_guest = order.buyer.account.is_none() && standing == OrderRole::Buyer;
+    let hall_name = distinct_hall_name(&showing);
+    let venue = format_venue(&showing);
+    let when = |at_ms| texts.format_time(at_ms, &showing.zone, now_ms);
+    // Tell buyers who ordered before the performance was rescheduled.
+    let moved_from_ms = showing.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
+    let can_cancel = order.valid_tickets().next().is_some()
+        && (order.cancel_until_ms > now_ms || standing.may_act_for_seller());
+    let here = format!("/bookings/{}", order.id);
+    let tickets = ticket_views(visit, order, &showing, &hall);
+    let hold_is_open = can_retry_payment(visit, order)?;
+    Ok(BookingPage {
+        wallets: wallets::wallet_buttons(visit),
+        frame: visit.layout(NavItem::Bookings),
+        id: order.id.to_string(),
+        number: BookingNumber::from(order.id).to_string(),
+        headline: texts.t(headline_key(order)),
+        status: order_status_badge(texts, order.status),
+        title: title_with_formats(texts, &showing),
+        when: when(showing.performance.schedule.starts_at_ms),
+        moved: moved_from_ms
+            .map(|from_ms| build_reschedule_notice(visit, order, standing, when(from_ms).text))
+            .transpose()?,
+        venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
+        street: showing.venue.facts.address.clone(),
+        map_link: directions_url(&showing.venue.facts),
+        doors: format_door_time(texts, &showing),
+        problem: problem.map(ProblemView::new),
+        hold: order.hold.to_string(),
+        hold_is_open,
+        explained: build_payment_notice(texts, order, hold_is_open, arrival == NavigationSource::Back),
+        goes_on: arrival == NavigationSource::Onward,
+        seller: order.choice.seller.clone(),
+        is_pending: needs_auto_refresh(order),
+        payment: payment_status_code(&order.payment),
+        guest_link: is_guest.then(|| format!("{here}?key={}", guest_tokens::encode(order.secret))),
+        has_valid: tickets.iter().any(|ticket| ticket.qr.is_some()),
+        keep_until_ms: if tickets.iter().any(|ticket| ticket.qr.is_some()) {
+            code_expiry_ms(showing.performance.schedule.starts_at_ms)
+        } else {
+            0
+        },
+        has_offer: tickets.iter().any(TicketView::has_pending_transfer),
+        tickets,
+        cancel_href: can_cancel.then(|| format!("{here}/cancel")),
+        placed: when(order.placed_at_ms),
+        payment_words: describe_payment(texts, order),
+        refunds: order.refunds.iter().map(|refund| refund_view(texts, order, refund)).collect(),
+        total: texts.money(order.total, order.currency),
+        remains: PaymentTotals::from_order(order)
+            .filter(|paid| paid.back > 0)
+            .map(|paid| texts.money(paid.net_amount(), order.currency)),
+        policy: has_tickets(order).then(|| format_order_refund_terms(texts, order, when, now_ms)),
+        here,
+    })
+}
+
+/// Builds the notice for a performance rescheduled from `before`. While a full refund is available, it asks
+/// the buyer to confirm attendance.
+fn build_reschedule_notice(
+    visit: &PageContext,
+    order: &Order,
+    standing: OrderRole,
+    before: String,
+) -> Result<RescheduleNotice, Problem> {
+    let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
+    let moved = texts.with("moved-from", "before", before);
+    let is_asked = order.valid_tickets().next().is_some() && now_ms < order.whole_until_ms;
+    if !is_asked {
+        return Ok(RescheduleNotice { words: moved, come: None, has_said: false, refund: None });
+    }
+    let terms = visit.app.selling.ledger_performance(order.performance)?.map(|sold| sold.terms);
+    let moved_ms =
+        terms.and_then(|terms| terms.last_rescheduling()).map_or(u64::MAX, |moved| moved.bought_before_ms);
+    let has_own = order.valid_tickets().any(|(_index, ticket)| ticket.gift.is_none());
+    let has_said = order.valid_tickets().any(|(_index, ticket)| ticket.comes_ms == moved_ms);
+    let is_buyer = standing == OrderRole::Buyer;
+    let can_say = is_buyer && !has_said && has_own;
+    let is_noted = visit.app.replica.group().level() >= levels::HOLDER_NOTIFICATIONS;
+    let zone = visit.app.selling.performance_details_or_draft(order.performance).map(|showing| showing.zone);
+    let when = |at_ms| texts.format_time(at_ms, zone.as_ref().unwrap_or(&TimeZone::UTC), now_ms);
+    Ok(RescheduleNotice {
+        words: format!("{moved} {}", format_order_refund_terms(texts, order, when, now_ms)),
+        come: (can_say && is_noted).then(|| format!("/bookings/{}/coming", order.id)),
+        has_said,
+        refund: is_buyer.then(|| format!("/bookings/{}/cancel?review=all", order.id)),
+    })
+}
+
+/// Records that the buyer will attend the rescheduled performance.
+pub(crate) async fn confirm_attendance(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    _posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let (_proved, standing) = load_visible_order(&visit, id)?;
+    if standing != OrderRole::Buyer {
+        return Err(Problem::forbidden("only the buyer can confirm attendance"));
+    }
+    visit.app.selling.confirm_attendance(id).await?;
+    Ok(redirect_to(&format!("/bookings/{id}#moved")))
+}
+
+fn can_retry_payment(visit: &PageContext, order: &Order) -> Result<bool, Problem> {
+    if order.status != OrderStatus::Declined {
+        return Ok(false);
+    }
+    let hold = visit.app.replica.snapshot()?.ledger()?.hold(order.hold).map_err(Failure::from)?;
+    Ok(hold.is_some_and(|hold| {
+        hold.expires_at_ms > visit.app.now_ms() && visit.owns_hold(hold.holder) && hold.order.is_none()
+    }))
+}
+
+/// The captured amount of an order and its settled or pending refunds, in minor units.
+pub(crate) struct PaymentTotals {
+    pub(crate) captured: i64,
+    pub(crate) back: i64,
+}
+
+impl PaymentTotals {
+    /// Returns `None` if no payment has been captured.
+    pub(crate) fn from_order(order: &Order) -> Option<Self> {
+        let PaymentStatus::Captured { .. } = order.payment else { return None };
+        let settled = order.refunds.iter().filter(|refund| refund.status.is_refunded());
+        let captured =
+            order.balance(PostingAccount::Gateway) + settled.map(|refund| refund.amount).sum::<i64>();
+        Some(Self { captured, back: captured - order.refundable() })
+    }
+
+    pub(crate) const fn net_amount(&self) -> i64 {
+        self.captured - self.back
+    }
+}
+
+/// Returns whether an order has tickets, or will have once it is paid.
+fn has_tickets(order: &Order) -> bool {
+    order.tickets.iter().any(|ticket| ticket.status != TicketStatus::Cancelled)
+}
+
+/// Counts the tickets that are not cancelled. For a fully cancelled order, returns the original count.
+pub(crate) fn count_active_tickets(order: &Order) -> usize {
+    let live = order.tickets.iter().filter(|ticket| ticket.status != TicketStatus::Cancelled).count();
+    if live == 0 { order.tickets.len() } else { live }
+}
+
+/// Returns the message key of the page heading.
+fn headline_key(order: &Order) -> &'static str {
+    match order.status {
+        OrderStatus::Booked => "your-tickets",
+        OrderStatus::AwaitingPayment => match order.payment {
+            PaymentStatus::ActionRequired { .. } => "one-more-step",
+            PaymentStatus::Pending
+            | PaymentStatus::Free
+            | PaymentStatus::Captured { .. }
+            | PaymentStatus::Declined { .. } => "paying",
+        },
+        OrderStatus::Lapsed => "still-waiting",
+        OrderStatus::Declined => "not-paid",
+        OrderStatus::Unfulfilled => "seats-were-gone",
+        OrderStatus::Cancelled => "cancelled-booking",
+    }
+}
+
+/// Returns the status badge of an order.
+pub(crate) fn order_status_badge(texts: Texts, status: OrderStatus) -> StatusBadge {
+    let (key, name, kind) = match status {
+        OrderStatus::AwaitingPayment => ("awaiting_payment", "order-awaiting-payment", "warn"),
+        OrderStatus::Lapsed => ("lapsed", "order-lapsed", "warn"),
+        OrderStatus::Booked => ("booked", "order-booked", "good"),
+        OrderStatus::Declined => ("declined", "order-declined", "bad"),
+        OrderStatus::Unfulfilled => ("unfulfilled", "order-unfulfilled", "bad"),
+        OrderStatus::Cancelled => ("cancelled", "order-cancelled", "bad"),
+    };
+    StatusBadge { key, name: texts.t(name), kind }
+}
+
+/// Returns whether the page should refresh automatically.
+fn needs_auto_refresh(order: &Order) -> bool {
+    let payment = match order.payment {
+        // The buyer often returns from the bank's page before the bank's confirmation reaches this node.
+        PaymentStatus::Pending | PaymentStatus::ActionRequired { .. } => true,
+        PaymentStatus::Free | PaymentStatus::Captured { .. } | PaymentStatus::Declined { .. } => false,
+    };
+    let refunding = order.refunds.iter().any(|refund| refund.status == RefundStatus::Requested);
+    let waits = matches!(order.status, OrderStatus::AwaitingPayment | OrderStatus::Lapsed);
+    // A box office refund stays pending until the buyer collects the money, so refreshing would not help.
+    (waits && payment) || (refunding && !order.is_paid_at_counter())
+}
+
+fn payment_status_code(payment: &PaymentStatus) -> &'static str {
+    match payment {
+        PaymentStatus::Free => "free",
+        PaymentStatus::Pending => "pending",
+        PaymentStatus::ActionRequired { .. } => "action_required",
+        PaymentStatus::Captured { .. } => "captured",
+        PaymentStatus::Declined { .. } => "declined",
+    }
+}
+
+fn describe_payment(texts: Texts, order: &Order) -> String {
+    let key = match &order.payment {
+        PaymentStatus::Free => "payment-free",
+        PaymentStatus::Pending => "payment-pending",
+        PaymentStatus::ActionRequired { .. } => "payment-action-required",
+        PaymentStatus::Captured { .. } if order.is_paid_at_counter() => till_payment_key(order),
+        PaymentStatus::Captured { .. } => "payment-captured",
+        PaymentStatus::Declined { message, .. } => return translate_reason(texts, message),
+    };
+    texts.t(key).into_owned()
+}
+
+/// Returns the message key for a box office payment method. Whether an invoice has been paid is not tracked
+/// here.
+pub(crate) fn till_payment_key(order: &Order) -> &'static str {
+    match order.choice.method.as_str() {
+        "cash" => "counter-cash",
+        "card" => "counter-card",
+        _invoice => "counter-invoice",
+    }
+}
+
+/// Translates a gateway's decline message or a cancellation reason. These are stored verbatim, and only a few
+/// have translations.
+pub(crate) fn translate_reason(texts: Texts, words: &str) -> String {
+    let key = match words {
+        "" => "gateway-refused",
+        "The card was declined." => "card-was-declined",
+        CANCELLED_BY_BUYER => "cancelled-by-buyer",
+        CANCELLED_BY_ORGANIZER => "cancelled-by-organizer",
+        _others => return hashed_text::display(words),
+    };
+    texts.t(key).into_owned()
+}
+
+/// Cancellation reasons as stored in the ledger.
+pub(crate) const CANCELLED_BY_BUYER: &str = "Cancelled by the buyer";
+pub(crate) const CANCELLED_BY_ORGANIZER: &str = "Cancelled by the organizer";
+
+/// Explains the state of the payment. `is_back` is set if the buyer has just returned from the external
+/// payment page, possibly before the gateway has confirmed the payment.
+fn build_payment_notice(
+    texts: Texts,
+    order: &Order,
+    hold_is_open: bool,
+    is_back: bool,
+) -> Option<PaymentNotice> {
+    let step = |href, name| NextStepLink { href, name: texts.t(name) };
+    let again = step(format!("/performances/{}", order.performance), "choose-seats-again");
+    let say = |kind, title, words: &str, link| {
+        Some(PaymentNotice { kind, title: texts.t(title), words: texts.t(words).into_owned(), link })
+    };
+    match (&order.status, &order.payment) {
+        (OrderStatus::Booked, _) if order.is_charged_back() => {
+            say("bad", "payment-charged-back", "payment-charged-back-words", None)
+        }
+        (OrderStatus::Booked, _) if order.is_blocked() => {
+            say("bad", "payment-disputed", "payment-disputed-words", None)
+        }
+        (OrderStatus::AwaitingPayment, PaymentStatus::ActionRequired { .. }) if is_back => {
+            say("warn", "payment-under-way", "payment-under-way-words", None)
+        }
+        (OrderStatus::AwaitingPayment, PaymentStatus::ActionRequired { url }) => {
+            let link = step(url.clone(), "go-to-your-bank");
+            say("warn", "bank-asks", "bank-asks-words", Some(link))
+        }
+        (OrderStatus::AwaitingPayment, _) => {
+            say("warn", "payment-under-way", "payment-under-way-words", None)
+        }
+        (OrderStatus::Lapsed, _) => say("warn", "payment-takes-long", "payment-takes-long-words", None),
+        (OrderStatus::Declined, payment) => {
+            let words = if let PaymentStatus::Declined { message, .. } = payment { message } else { "" };
+            let link = if hold_is_open {
+                step(format!("/checkout/{}", order.hold), "try-another-card")
+            } else {
+                again
+            };
+            Some(PaymentNotice {
+                kind: "bad",
+                title: texts.t("payment-declined"),
+                words: texts.with("payment-declined-words", "said", translate_reason(texts, words)),
+                link: Some(link),
+            })
+        }
+        (OrderStatus::Unfulfilled, _) => say("bad", "paid-too-late", "paid-too-late-words", Some(again)),
+        (OrderStatus::Booked | OrderStatus::Cancelled, _) => {
+            let owed = order.counter_refund_amount(0);
+            (owed > 0).then(|| PaymentNotice {
+                kind: "warn",
+                title: texts.t("counter-owed"),
+                words: texts.with("counter-owed-words", "amount", texts.money(owed, order.currency)),
+                link: None,
+            })
+        }
+    }
+}
+
+fn ticket_views(
+    visit: &PageContext,
+    order: &Order,
+    showing: &PerformanceDetails,
+    hall: &HallMap,
+) -> Vec<TicketView> {
+    let (texts, selling, asker) = (visit.texts(), &visit.app.selling, visit.credentials());
+    let views = order.tickets.iter().zip(0u8..).map(|(ticket, index)| {
+        let id = order.id.ticket(index);
+        let code = selling.ticket_code(order, index, &showing.performance, &asker);
+        let words = format_line_item(texts, hall, &showing.performance.sale, &ticket.place);
+        let hand = selling.ticket_role(order, index, &asker);
+        let base = format!("/bookings/{}/tickets/{index}", order.id);
+        let passing = TransferControls::new(visit, order, (index, ticket), &base);
+        let is_told = passing.as_ref().is_some_and(|passing| passing.offered.is_some());
+        TicketView {
+            id: id.to_string(),
+            status: match ticket.status {
+                TicketStatus::Pending => "pending",
+                TicketStatus::Valid => "valid",
+                TicketStatus::Cancelled => "cancelled",
+            },
+            place: seat_details(texts, hall, ticket.place.place),
+            kind: words.kind,
+            price: texts.money(ticket.place.price, order.currency),
+            qr: code.map(|code| render_qr_svg(&code)),
+            whose: describe_recipient(texts, ticket, hand).filter(|_whose| !is_told),
+            passing,
+        }
+    });
+    views.filter(|ticket| ticket.status != "pending").collect()
+}
+
+/// Returns a ticket's section, row and seat number, or its general admission area, as labeled values.
+pub(crate) fn seat_details(texts: Texts, hall: &HallMap, place: SeatOrArea) -> Vec<LabeledValue> {
+    let fact = |name, value: &str| LabeledValue { name: texts.t(name), value: value.to_owned() };
+    match place {
+        SeatOrArea::Seat(seat) => hall
+            .seat(seat)
+            .map_or_else(Vec::new, |seat| seat_label_parts(seat).map(|(key, value)| fact(key, value)).into()),
+        SeatOrArea::Area(area) => {
+            hall.area(area).map_or_else(Vec::new, |(area, _section)| vec![fact("area", &area.name)])
+        }
+    }
+}
+
+/// Renders a ticket code as an SVG QR code, dark on light regardless of the page theme.
+pub(crate) fn render_qr_svg(code: &str) -> String {
+    use qrcode::render::svg;
+    let Ok(made) = qrcode::QrCode::with_error_correction_level(code, qrcode::EcLevel::M) else {
+        return String::new();
+    };
+    let picture =
+        made.render::<svg::Color<'_>>().min_dimensions(208, 208).dark_color(svg::Color("#000")).build();
+    // Inline SVG must not have an XML declaration.
+    picture.find("<svg").map_or_else(String::new, |start| picture[start..].to_owned())
+}
+
+fn refund_view(texts: Texts, order: &Order, refund: &Refund) -> RefundView {
+    let (key, name, kind) = match refund.status {
+        RefundStatus::Requested if order.is_paid_at_counter() => ("requested", "counter-owed", "warn"),
+        RefundStatus::Requested => ("requested", "refund-requested", "warn"),
+        RefundStatus::Settled => ("settled", "refund-settled", "good"),
+        RefundStatus::Failed { .. } => ("failed", "refund-failed", "bad"),
+        RefundStatus::AtGateway { act, .. } => match act {
+            GatewayRefundState::Refunded => ("settled", "refund-settled", "good"),
+            GatewayRefundState::RefundFailed => ("failed", "refund-failed", "bad"),
+            GatewayRefundState::Disputed => ("disputed", "dispute-open", "warn"),
+            GatewayRefundState::DisputeWon => ("dispute_won", "dispute-won", "bad"),
+            GatewayRefundState::DisputeLost => ("dispute_lost", "dispute-lost", "good"),
+        },
+    };
+    RefundView {
+        amount: texts.money(refund.amount, order.currency),
+        // API clients may cancel without a reason.
+        reason: if refund.reason.is_empty() {
+            String::new()
+        } else {
+            translate_reason(texts, &refund.reason)
+        },
+        status: StatusBadge { key, name: texts.t(name), kind },
+    }
+}
+
+/// Starts the transfer of one of the booking's tickets.
+pub(crate) async fn start_transfer(
+    visit: PageContext,
+    axum::extract::Path((order, index)): axum::extract::Path<(String, u8)>,
+    posted: PostedForm<TransferForm>,
+) -> Result<Response, Problem> {
+    let id = parse_ticket_id(&order, index)?;
+    let offered = transfers::offer_ticket(&visit, id, posted).await;
+    redirect_or_show_error(&visit, id, offered)
+}
+
+/// Cancels a pending transfer.
+pub(crate) async fn cancel_transfer(
+    visit: PageContext,
+    axum::extract::Path((order, index)): axum::extract::Path<(String, u8)>,
+    posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let id = parse_ticket_id(&order, index)?;
+    let called_back = transfers::withdraw_offer(&visit, id, posted).await;
+    redirect_or_show_error(&visit, id, called_back)
+}
+
+fn parse_ticket_id(order: &str, index: u8) -> Result<TicketId, Problem> {
+    let order: OrderId = order.parse().map_err(|_no_id| Problem::not_found("order"))?;
+    let is_ticket = usize::from(index) < TICKETS_PER_ORDER_MAX;
+    is_ticket.then(|| order.ticket(index)).ok_or_else(|| Problem::not_found("ticket"))
+}
+
+/// Redirects to the ticket on the booking page, or shows the page with the error.
+fn redirect_or_show_error(
+    visit: &PageContext,
+    id: TicketId,
+    done: Result<(), Problem>,
+) -> Result<Response, Problem> {
+    match done {
+        Ok(()) => Ok(redirect_to(&format!("/bookings/{}#{id}", id.order()))),
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            let (proved, standing) = load_visible_order(visit, id.order())?;
+            let page = build_page(visit, &proved, standing, Some(&problem), NavigationSource::Usual)?;
+            visit.render_with_status(problem.status(), &page)
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! `/bookings`: the visitor's bookings and tickets received by transfer.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::api::display_text::format_venue;
+use marquee_http::extract::{Pagination, encode_cursor};
+use marquee_ledger::order::{OrderStatus, TicketStatus};
+use marquee_ledger::{AccountId, Order, OrderId};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::tickets::tickets_transferred_to;
+use marquee_texts::FormattedTime;
+
+use crate::selling::booking::{PaymentTotals, StatusBadge, count_active_tickets, order_status_badge};
+use crate::selling::ticket::ticket_status_badge;
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+/// Bookings per page. Pages are fetched by purchase date, so they are large to make it likely that the first
+/// one includes the next performance.
+const PAGE_SIZE: usize = 100;
+/// How long after its start a performance still counts as upcoming, in milliseconds.
+const UPCOMING_GRACE_MS: u64 = 4 * 3_600_000;
+
+#[derive(Template)]
+#[template(path = "bookings.html")]
+struct BookingsPage {
+    frame: PageLayout,
+    /// Upcoming bookings, soonest first. `None` for guests.
+    cards: Option<Vec<BookingCard>>,
+    /// Past and cancelled bookings, most recent first.
+    past: Vec<BookingCard>,
+    next: Option<String>,
+    /// Whether guests can recover their bookings by e-mail.
+    sends_mail: bool,
+}
+
+/// A booking, or a ticket received by transfer.
+struct BookingCard {
+    href: String,
+    title: String,
+    when: FormattedTime,
+    venue: String,
+    /// The ticket count, or the sender of a transferred ticket.
+    tickets: String,
+    status: StatusBadge,
+    /// The total after refunds. Empty for a transferred ticket.
+    total: String,
+    starts_at_ms: u64,
+    /// Whether there is a valid or pending ticket.
+    is_live: bool,
+}
+
+/// Lists the signed-in account's bookings: upcoming ones first, then past ones.
+pub(crate) async fn list_bookings(visit: PageContext, page: Pagination) -> Result<Response, Problem> {
+    let (frame, sends_mail) = (visit.layout(NavItem::Bookings), visit.app.settings.cluster.mail.is_enabled());
+    let Some(account) = visit.caller.caller().account_id() else {
+        return visit.render(&BookingsPage { frame, cards: None, past: Vec::new(), next: None, sends_mail });
+    };
+    let before = page.decode_cursor::<OrderId>()?;
+    let mut orders = visit.app.selling.orders_involving(account, before, PAGE_SIZE + 1).await?;
+    let more = orders.len() > PAGE_SIZE;
+    orders.truncate(PAGE_SIZE);
+    let since_ms = visit.app.now_ms().saturating_sub(UPCOMING_GRACE_MS);
+    let all = orders.iter().flat_map(|proved| cards_for_order(&visit, &proved.order, account));
+    let (mut cards, mut past): (Vec<BookingCard>, Vec<BookingCard>) =
+        all.partition(|card| card.is_live && card.starts_at_ms > since_ms);
+    cards.sort_by_key(|card| card.starts_at_ms);
+    past.sort_by_key(|card| std::cmp::Reverse(card.starts_at_ms));
+    let last = orders.last().filter(|_last| more).map(|proved| proved.order.id);
+    let next = last.and_then(encode_cursor).map(|cursor| format!("/bookings?cursor={cursor}"));
+    visit.render(&BookingsPage { frame, cards: Some(cards), past, next, sends_mail })
+}
+
+/// Returns a card for the order if the account placed it, and one for each ticket transferred to the account.
+fn cards_for_order(visit: &PageContext, order: &Order, account: AccountId) -> Vec<BookingCard> {
+    let Some(showing) = visit.app.selling.performance_details_or_draft(order.performance) else {
+        return Vec::new();
+    };
+    let bought =
+        (order.buyer.account == Some(account)).then(|| BookingCard::from_order(visit, order, &showing));
+    let given = tickets_transferred_to(order, account)
+        .filter_map(|index| BookingCard::from_transfer(visit, order, index, &showing));
+    bought.into_iter().chain(given).collect()
+}
+
+impl BookingCard {
+    fn from_order(visit: &PageContext, order: &Order, showing: &PerformanceDetails) -> Self {
+        let texts = visit.texts();
+        Self {
+            href: format!("/bookings/{}", order.id),
+            title: showing.event.facts.title.clone(),
+            when: format_start_time(visit, showing),
+            venue: format_venue(showing),
+            tickets: texts.count("tickets", count_active_tickets(order)),
+            status: order_status_badge(texts, order.status),
+            total: texts.money(
+                PaymentTotals::from_order(order).map_or(order.total, |paid| paid.net_amount()),
+                order.currency,
+            ),
+            starts_at_ms: showing.performance.schedule.starts_at_ms,
+            is_live: order.occupies_seats() || order.status == OrderStatus::Lapsed,
+        }
+    }
+
+    fn from_transfer(
+        visit: &PageContext,
+        order: &Order,
+        index: u8,
+        showing: &PerformanceDetails,
+    ) -> Option<Self> {
+        let texts = visit.texts();
+        let ticket = order.tickets.get(usize::from(index))?;
+        let from = &ticket.gift.as_ref()?.from.name;
+        Some(Self {
+            href: format!("/tickets/{}", order.id.ticket(index)),
+            title: showing.event.facts.title.clone(),
+            when: format_start_time(visit, showing),
+            venue: format_venue(showing),
+            tickets: if from.is_empty() {
+                texts.t("given-to-you").into_owned()
+            } else {
+                texts.with("given-to-you-by", "name", from)
+            },
+            status: ticket_status_badge(texts, ticket),
+            total: String::new(),
+            starts_at_ms: showing.performance.schedule.starts_at_ms,
+            is_live: ticket.status != TicketStatus::Cancelled,
+        })
+    }
+}
+
+fn format_start_time(visit: &PageContext, showing: &PerformanceDetails) -> FormattedTime {
+    visit.texts().format_time(showing.performance.schedule.starts_at_ms, &showing.zone, visit.app.now_ms())
+}

@@ -1,0 +1,217 @@
+//! `/bookings/{order}/cancel`: select tickets, review the refund, then confirm.
+
+use askama::Template;
+use axum::http::{Uri, header};
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::api::display_text::{format_line_item, format_order_refund_terms};
+use marquee_http::extract::Id;
+use marquee_http::{kinds, selling::guest_tokens};
+use marquee_ledger::command::CancellingParty;
+use marquee_ledger::order::Ticket;
+use marquee_ledger::{Order, OrderId, TicketId};
+use marquee_services::selling::permissions::OrderRole;
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use crate::selling::booking::{CANCELLED_BY_BUYER, CANCELLED_BY_ORGANIZER, load_visible_order};
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+
+#[derive(Template)]
+#[template(path = "cancel.html")]
+struct CancelPage {
+    frame: PageLayout,
+    title: String,
+    back: String,
+    action: String,
+    problem: Option<ProblemView>,
+    lines: Vec<CancellableTicket>,
+    review: Option<CancellationReview>,
+    policy: String,
+    is_paid_at_counter: bool,
+    request: String,
+}
+
+/// A ticket that can be cancelled.
+struct CancellableTicket {
+    id: String,
+    /// Whether the ticket is preselected. Transferred tickets are not.
+    is_chosen: bool,
+    place: String,
+    price: String,
+    refund: String,
+    /// The ticket type, its price and its refund.
+    words: String,
+    /// Names the person who loses the ticket, if it was transferred or a transfer is pending.
+    whose: Option<String>,
+}
+
+/// The cancellation awaiting confirmation.
+struct CancellationReview {
+    lines: Vec<CancellableTicket>,
+    total: String,
+    /// Space-separated ticket ids.
+    tickets: String,
+}
+
+/// The tickets selected for cancellation.
+#[derive(Clone, Copy)]
+enum TicketSelection<'t> {
+    /// No selection has been made yet.
+    NotYet,
+    /// All valid tickets.
+    All,
+    Named(&'t [TicketId]),
+}
+
+/// Shows the ticket selection. With `review` in the query, shows the refund for the named tickets or for
+/// `all`. A guest token from an e-mailed link is moved to a cookie.
+pub(crate) async fn show_cancellation(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    uri: Uri,
+) -> Result<Response, Problem> {
+    let (mut is_review, mut is_all, mut key) = (false, false, None);
+    let mut named: Vec<TicketId> = Vec::new();
+    for (name, value) in form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes()) {
+        match &*name {
+            "review" => (is_review, is_all) = (true, value == "all"),
+            "key" => key = guest_tokens::decode(&value),
+            "ticket" => named.push(value.parse().map_err(|_no_id| Problem::not_found("ticket"))?),
+            _other => {}
+        }
+    }
+    if let Some(secret) = key {
+        let review = if is_all { "?review=all" } else { "" };
+        let mut response = redirect_to(&format!("/bookings/{id}/cancel{review}"));
+        let cookie = visit.order_cookie(id, secret);
+        response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+        return Ok(response);
+    }
+    let (chosen, problem) = match (is_review, is_all, named.as_slice()) {
+        (false, ..) => (TicketSelection::NotYet, None),
+        (true, true, _) => (TicketSelection::All, None),
+        (true, false, []) => (TicketSelection::NotYet, Some(Problem::new(kinds::EMPTY_SELECTION))),
+        (true, false, named) => (TicketSelection::Named(named), None),
+    };
+    let page = build_page(&visit, id, chosen, problem.as_ref())?;
+    visit.render(&page)
+}
+
+fn build_page(
+    visit: &PageContext,
+    id: OrderId,
+    chosen: TicketSelection<'_>,
+    problem: Option<&Problem>,
+) -> Result<CancelPage, Problem> {
+    let (proved, standing) = load_visible_order(visit, id)?;
+    let order = &proved.order;
+    let selling = &visit.app.selling;
+    let showing =
+        selling.performance_details_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
+    let hall = selling.seat_map(&showing.performance)?;
+    let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
+    let for_buyer = standing == OrderRole::Buyer;
+    if for_buyer && now_ms >= order.cancel_until_ms {
+        return Err(Problem::new(kinds::TOO_LATE_TO_CANCEL));
+    }
+    let back_of =
+        |order: &Order, price| if for_buyer { order.refund_for_price(price, now_ms) } else { price };
+    let (mut lines, mut total, mut ids) = (Vec::new(), 0, Vec::new());
+    for (index, ticket) in order.valid_tickets() {
+        // An order has at most 200 tickets, so the index fits in a `u8`.
+        let ticket_id = id.ticket(index as u8);
+        if matches!(chosen, TicketSelection::Named(named) if !named.contains(&ticket_id)) {
+            continue;
+        }
+        let words = format_line_item(texts, &hall, &showing.performance.sale, &ticket.place);
+        let refund = back_of(order, ticket.place.price);
+        total += refund;
+        ids.push(ticket_id.to_string());
+        let refund = texts.money(refund, order.currency);
+        lines.push(CancellableTicket {
+            id: ticket_id.to_string(),
+            is_chosen: ticket.gift.is_none(),
+            place: words.place,
+            words: texts.with3(
+                "cancel-line",
+                ("kind", &words.kind),
+                ("price", &words.price),
+                ("refund", &refund),
+            ),
+            whose: transfer_warning(texts, ticket),
+            price: words.price,
+            refund,
+        });
+    }
+    if lines.is_empty() {
+        return Err(Problem::not_found("ticket"));
+    }
+    let (review, lines) = match chosen {
+        TicketSelection::NotYet => (None, lines),
+        TicketSelection::All | TicketSelection::Named(_) => {
+            let total = texts.money(total.min(order.refundable()).max(0), order.currency);
+            (Some(CancellationReview { lines, total, tickets: ids.join(" ") }), Vec::new())
+        }
+    };
+    Ok(CancelPage {
+        frame: visit.layout(NavItem::Bookings),
+        title: showing.event.facts.title.clone(),
+        back: format!("/bookings/{id}"),
+        action: format!("/bookings/{id}/cancel"),
+        problem: problem.map(ProblemView::new),
+        lines,
+        review,
+        policy: format_order_refund_terms(
+            texts,
+            order,
+            |at_ms| texts.format_time(at_ms, &showing.zone, now_ms),
+            now_ms,
+        ),
+        is_paid_at_counter: order.is_paid_at_counter(),
+        request: random_token(),
+    })
+}
+
+/// Returns the warning for cancelling a ticket that was transferred or has a pending transfer.
+fn transfer_warning(texts: Texts, ticket: &Ticket) -> Option<String> {
+    match (&ticket.gift, &ticket.offered) {
+        (Some(gift), _) => Some(texts.with("cancel-given", "name", &gift.holder.name)),
+        (None, Some(to)) => Some(texts.with("cancel-offered", "name", &to.name)),
+        (None, None) => None,
+    }
+}
+
+/// Form that confirms the cancellation.
+#[derive(Debug, Deserialize)]
+pub(crate) struct CancelForm {
+    tickets: String,
+}
+
+/// Cancels tickets and redirects to the booking, which shows the refund.
+pub(crate) async fn cancel_tickets(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    posted: PostedForm<CancelForm>,
+) -> Result<Response, Problem> {
+    let (_proved, standing) = load_visible_order(&visit, id)?;
+    let tickets: Result<Vec<TicketId>, _> = posted.form.tickets.split_whitespace().map(str::parse).collect();
+    let tickets = tickets.map_err(|_no_id| Problem::not_found("ticket"))?;
+    // The service treats an empty list as all tickets, which an empty form never intends.
+    if tickets.is_empty() {
+        return Err(Problem::new(kinds::EMPTY_SELECTION));
+    }
+    let (ground, reason) = match standing {
+        OrderRole::Buyer => (CancellingParty::Buyer, CANCELLED_BY_BUYER),
+        OrderRole::Seller | OrderRole::Support => (CancellingParty::Seller, CANCELLED_BY_ORGANIZER),
+    };
+    let by = visit.credentials().account.map(|(account, _roles)| account);
+    let by = by.filter(|_by| standing.may_act_for_seller());
+    visit
+        .app
+        .selling
+        .cancel_tickets(posted.idempotency_key(), id, tickets, ground, reason.to_owned(), by)
+        .await?;
+    Ok(redirect_to(&format!("/bookings/{id}")))
+}

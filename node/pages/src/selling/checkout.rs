@@ -1,0 +1,413 @@
+//! `/checkout/{hold}`: buyer details, payment, and the time left on the hold.
+
+use std::time::Duration;
+
+use askama::Template;
+use axum::http::{HeaderName, HeaderValue, StatusCode, header};
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::api::display_text::{
+    LineItem, distinct_hall_name, format_line_item, format_refund_policy, format_venue, title_with_formats,
+};
+use marquee_http::extract::{Id, StorefrontUrl};
+use marquee_http::kinds;
+use marquee_http::selling::bookings::PAYMENT_METHOD_BYTES_MAX;
+use marquee_ledger::command::{Holder, OrderRequest, PaymentChoice, SeatOrArea};
+use marquee_ledger::order::{Buyer, PaymentStatus};
+use marquee_ledger::{Hold, HoldId, Money, OrderId, PerformanceId};
+use marquee_payments::PaymentForm;
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::hall::HallMap;
+use marquee_state::accounts::{EmailAddress, PersonName};
+use marquee_texts::{FormattedTime, Language, Texts};
+use serde::Deserialize;
+
+use crate::web::error_pages::ProblemView;
+use crate::web::formatting::format_countdown;
+use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+
+/// How long the request waits for the payment result before showing the payment as pending.
+const PAYMENT_RESULT_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// Countries where an order binds a consumer only if the button states the obligation to pay: the European
+/// Economic Area (Directive 2011/83/EU, article 8(2)) and the United Kingdom, which retained the rule.
+const PAY_OBLIGATION_COUNTRIES: [&str; 31] = [
+    "AT", "BE", "BG", "CY", "CZ", "DE", "DK", "EE", "ES", "FI", "FR", "GB", "GR", "HR", "HU", "IE", "IS",
+    "IT", "LI", "LT", "LU", "LV", "MT", "NL", "NO", "PL", "PT", "RO", "SE", "SI", "SK",
+];
+
+#[derive(Template)]
+#[template(path = "checkout.html")]
+struct CheckoutPage {
+    frame: PageLayout,
+    hold: String,
+    performance: PerformanceId,
+    /// The held seats as JSON pairs of seat id and concession (ticket type). A script shares them with the
+    /// browser's other tabs.
+    seats: String,
+    /// Whether other ticket types, such as child tickets, are available for these seats.
+    has_other_types: bool,
+    order_button: String,
+    title: String,
+    when: FormattedTime,
+    venue: String,
+    lines: Vec<LineItem>,
+    total: String,
+    is_free: bool,
+    left_ms: u64,
+    left_words: String,
+    until: FormattedTime,
+    can_extend: bool,
+    extension_words: String,
+    account: Option<AccountView>,
+    email: String,
+    name: String,
+    /// The gateway's embedded payment form.
+    form: Option<PaymentForm>,
+    /// Name of the seller.
+    seller: String,
+    policy: String,
+    problem: Option<ProblemView>,
+    request: String,
+}
+
+#[derive(Template)]
+#[template(path = "lapsed.html")]
+struct HoldExpiredPage {
+    frame: PageLayout,
+    performance: PerformanceId,
+    event_href: String,
+    title: String,
+    when: FormattedTime,
+    venue: String,
+}
+
+struct AccountView {
+    name: String,
+    email: String,
+}
+
+/// Shows the checkout page.
+pub(crate) async fn show_checkout(visit: PageContext, Id(id): Id<HoldId>) -> Result<Response, Problem> {
+    let hold = match find_own_hold(&visit, id)? {
+        HoldLookup::Open(hold) => hold,
+        HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
+        HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
+    };
+    let page = build_page(&visit, id, &hold, &CheckoutForm::default(), None).await?;
+    let mut response = allow_payment_form(&visit, &page, visit.render(&page)?);
+    let cookie = visit.held_performance_cookie(id, hold.performance);
+    response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+    Ok(response)
+}
+
+/// Shows the page for an expired hold, with a link back to its performance.
+fn show_hold_expired(visit: &PageContext, performance: PerformanceId) -> Result<Response, Problem> {
+    let showing = visit.app.selling.performance_details(performance).ok_or_else(Problem::hold_expired)?;
+    let page = HoldExpiredPage {
+        frame: visit.layout(NavItem::Events),
+        performance,
+        event_href: format!("/events/{}", showing.event.id),
+        title: showing.event.facts.title.clone(),
+        when: visit.texts().format_time(
+            showing.performance.schedule.starts_at_ms,
+            &showing.zone,
+            visit.app.now_ms(),
+        ),
+        venue: format_venue(&showing),
+    };
+    visit.render_with_status(StatusCode::GONE, &page)
+}
+
+/// Relaxes the security headers so that the gateway's form can load, open a wallet popup, and see the shop's
+/// origin.
+fn allow_payment_form(visit: &PageContext, page: &CheckoutPage, mut response: Response) -> Response {
+    let app = &visit.app;
+    let policy = page.form.as_ref().and_then(|form| app.siblings.payment_page_csp(&app.geo, form));
+    if let Some(policy) = policy {
+        let headers = response.headers_mut();
+        headers.insert(header::CONTENT_SECURITY_POLICY, policy);
+        headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("strict-origin-when-cross-origin"));
+        headers.insert(
+            HeaderName::from_static("cross-origin-opener-policy"),
+            HeaderValue::from_static("same-origin-allow-popups"),
+        );
+    }
+    response
+}
+
+/// The state of a hold at checkout.
+enum HoldLookup {
+    /// The seats are still held.
+    Open(Hold),
+    /// An order was placed. Going back, reloading or resubmitting shows the booking.
+    Ordered(OrderId),
+    /// The hold expired and the seats are on sale again.
+    Lapsed(PerformanceId),
+}
+
+/// Looks up a hold that belongs to this account or browser.
+fn find_own_hold(visit: &PageContext, id: HoldId) -> Result<HoldLookup, Problem> {
+    let ledger_failed = marquee_cluster::replica::Failure::from;
+    let snapshot = visit.app.replica.snapshot()?;
+    let ledger = snapshot.ledger()?;
+    let hold = ledger.hold(id).map_err(ledger_failed)?.filter(|hold| visit.owns_hold(hold.holder));
+    match hold {
+        Some(Hold { order: Some(order), .. }) => Ok(HoldLookup::Ordered(order)),
+        Some(hold) if hold.expires_at_ms > visit.app.now_ms() => Ok(HoldLookup::Open(hold)),
+        Some(hold) => Ok(HoldLookup::Lapsed(hold.performance)),
+        None => {
+            let order = match visit.paid {
+                Some(order) => ledger.order(order),
+                None => ledger.order_of_hold(id),
+            };
+            let order = order.map_err(ledger_failed)?.filter(|order| {
+                let is_theirs = visit.paid.is_some()
+                    || order.buyer.account.is_some_and(|buyer| visit.owns_hold(Holder::Account(buyer)));
+                is_theirs && order.hold == id && order.claims_hold()
+            });
+            order
+                .map(|order| HoldLookup::Ordered(order.id))
+                .or(visit.held.map(HoldLookup::Lapsed))
+                .ok_or_else(Problem::hold_expired)
+        }
+    }
+}
+
+async fn build_page(
+    visit: &PageContext,
+    id: HoldId,
+    hold: &Hold,
+    form: &CheckoutForm,
+    problem: Option<&Problem>,
+) -> Result<CheckoutPage, Problem> {
+    let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
+    let selling = &visit.app.selling;
+    let showing =
+        selling.performance_details(hold.performance).ok_or_else(|| Problem::not_found("performance"))?;
+    let hall = selling.seat_map(&showing.performance)?;
+    let sale = &showing.performance.sale;
+    let account = visit.load_account().await?.map(|account| AccountView {
+        name: account.name.as_str().to_owned(),
+        email: account.email.to_string(),
+    });
+    let left_ms = hold.expires_at_ms.saturating_sub(now_ms);
+    let hall_name = distinct_hall_name(&showing);
+    let venue = format_venue(&showing);
+    let total = texts.money(hold.total(), sale.currency);
+    let seats = held_seats(hold, &hall, &sale.concessions);
+    Ok(CheckoutPage {
+        frame: visit.layout(NavItem::Events),
+        hold: id.to_string(),
+        performance: hold.performance,
+        has_other_types: !seats.is_empty() && sale.concessions.len() > 1,
+        seats: serde_json::json!(seats).to_string(),
+        order_button: texts.with(
+            order_button_key(&showing.venue.facts.country, texts.language()),
+            "amount",
+            &total,
+        ),
+        title: title_with_formats(texts, &showing),
+        when: texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
+        venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
+        lines: hold.places.iter().map(|place| format_line_item(texts, &hall, sale, place)).collect(),
+        total,
+        is_free: hold.total() == 0,
+        left_ms,
+        left_words: format_countdown(left_ms),
+        until: format_hold_deadline(texts, hold.expires_at_ms, &showing, now_ms),
+        can_extend: !hold.extended && sale.pace.extension_ms > 0,
+        extension_words: texts.duration(sale.pace.extension_ms),
+        account,
+        email: form.email.clone(),
+        name: form.name.clone(),
+        form: visit
+            .app
+            .outbox
+            .payment_form(selling.gateway_name(), Money { amount: hold.total(), currency: sale.currency }),
+        seller: selling.seller_name(),
+        policy: cancellation_policy_text(texts, &showing, now_ms),
+        problem: problem.map(ProblemView::new),
+        request: random_token(),
+    })
+}
+
+fn held_seats<'c>(hold: &Hold, hall: &HallMap, concessions: &'c [String]) -> Vec<(String, &'c String)> {
+    let seats = hold.places.iter().filter_map(|priced| {
+        let SeatOrArea::Seat(seat) = priced.place else { return None };
+        Some((hall.id_prefix().seat_id(seat).to_string(), concessions.get(usize::from(priced.concession))?))
+    });
+    seats.collect()
+}
+
+/// Returns the translation key of the order button. The label must state the obligation to pay if the venue's
+/// country requires that, or if the page is in German and so targets consumers in Germany and Austria.
+fn order_button_key(country: &str, language: Language) -> &'static str {
+    if language == Language::German || PAY_OBLIGATION_COUNTRIES.contains(&country) {
+        "order-and-pay"
+    } else {
+        "pay-amount"
+    }
+}
+
+fn format_hold_deadline(
+    texts: Texts,
+    at_ms: u64,
+    showing: &PerformanceDetails,
+    now_ms: u64,
+) -> FormattedTime {
+    let when = texts.format_time(at_ms, &showing.zone, now_ms);
+    FormattedTime { text: format!("{} {}", when.time, when.zone), ..when }
+}
+
+/// Formats the cancellation policy shown before purchase.
+fn cancellation_policy_text(texts: Texts, showing: &PerformanceDetails, now_ms: u64) -> String {
+    let performance = &showing.performance;
+    let policy = performance.sale.refund;
+    let until_ms = performance.schedule.starts_at_ms.saturating_sub(policy.until_ms_before);
+    let until = texts.format_time(until_ms, &showing.zone, now_ms);
+    format_refund_policy(texts, policy.share_basis_points, &until, until_ms > now_ms)
+}
+
+/// The checkout form.
+#[derive(Debug, Default, Deserialize)]
+pub(crate) struct CheckoutForm {
+    #[serde(default)]
+    email: String,
+    #[serde(default)]
+    name: String,
+    #[serde(default)]
+    method: String,
+}
+
+/// Orders the held seats and redirects to the booking.
+pub(crate) async fn place_order(
+    visit: PageContext,
+    Id(id): Id<HoldId>,
+    storefront: StorefrontUrl,
+    posted: PostedForm<CheckoutForm>,
+) -> Result<Response, Problem> {
+    let hold = match find_own_hold(&visit, id)? {
+        HoldLookup::Open(hold) => hold,
+        HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
+        HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
+    };
+    let ordered = match build_order_request(&visit, id, &hold, &posted.form, &storefront).await {
+        Ok(request) => {
+            visit.app.selling.place_order(posted.idempotency_key(), request).await.map_err(Problem::from)
+        }
+        Err(problem) => Err(problem),
+    };
+    let order = match ordered {
+        Ok(order) => order,
+        Err(problem) if problem.code() == "hold-lapsed" => {
+            return show_hold_expired(&visit, hold.performance);
+        }
+        Err(problem) if problem.status().is_client_error() => {
+            let page = build_page(&visit, id, &hold, &posted.form, Some(&problem)).await?;
+            return Ok(allow_payment_form(&visit, &page, visit.render_with_status(problem.status(), &page)?));
+        }
+        Err(problem) => return Err(problem),
+    };
+    let settled = visit.app.selling.await_payment(order, PAYMENT_RESULT_TIMEOUT).await?;
+    // If the gateway or bank requires a further step, the booking page forwards the buyer there. The buyer
+    // returns to the booking page afterward.
+    let must_go_on = settled
+        .as_ref()
+        .is_some_and(|settled| matches!(settled.order.payment, PaymentStatus::ActionRequired { .. }));
+    let mut response =
+        redirect_to(&format!("/bookings/{order}{}", if must_go_on { "?go-on=yes" } else { "" }));
+    response
+        .headers_mut()
+        .extend(visit.paid_checkout_cookie(id, order).map(|cookie| (header::SET_COOKIE, cookie)));
+    if settled.is_some_and(|settled| settled.order.buyer.account.is_none()) {
+        let cookie = visit.order_cookie(order, hold.secret);
+        // Append, so that the checkout cookie set above is not replaced.
+        cookie.map(|cookie| response.headers_mut().append(header::SET_COOKIE, cookie));
+    }
+    Ok(response)
+}
+
+async fn build_order_request(
+    visit: &PageContext,
+    id: HoldId,
+    hold: &Hold,
+    form: &CheckoutForm,
+    storefront: &StorefrontUrl,
+) -> Result<OrderRequest, Problem> {
+    let gateway = visit.app.selling.gateway_name();
+    let is_token = form.method.bytes().all(|byte| byte.is_ascii_graphic());
+    if !is_token || !(1..=PAYMENT_METHOD_BYTES_MAX).contains(&form.method.len()) {
+        return Err(Problem::new(kinds::PAYMENT_METHOD_UNKNOWN));
+    }
+    let buyer = match visit.load_account().await? {
+        Some(account) => Buyer {
+            account: Some(account.id),
+            email: account.email.to_string(),
+            name: account.name.as_str().to_owned(),
+            language: String::new(),
+        },
+        None => Buyer { account: None, ..parse_guest_buyer(&form.email, &form.name)? },
+    };
+    let language = visit.app.selling.order_language(visit.texts().language().tag());
+    let buyer = Buyer { language, ..buyer };
+    let (method, return_url) = (form.method.clone(), storefront.bookings_url());
+    let seller = visit.app.selling.seller_name();
+    let payment = PaymentChoice { gateway: gateway.to_owned(), method, return_url, seller };
+    Ok(OrderRequest { hold: id, secret: hold.secret, buyer, payment })
+}
+
+/// Validates form fields and builds a buyer without an account.
+pub(crate) fn parse_guest_buyer(email: &str, name: &str) -> Result<Buyer, Problem> {
+    let email: EmailAddress =
+        email.parse().map_err(|error| Problem::invalid("/email", &format!("{error}")))?;
+    let name: PersonName = name.parse().map_err(|error| Problem::invalid("/name", &format!("{error}")))?;
+    Ok(Buyer {
+        account: None,
+        email: email.to_string(),
+        name: name.as_str().to_owned(),
+        language: String::new(),
+    })
+}
+
+/// Extends the hold.
+pub(crate) async fn extend_hold(
+    visit: PageContext,
+    Id(id): Id<HoldId>,
+    posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let hold = match find_own_hold(&visit, id)? {
+        HoldLookup::Open(hold) => hold,
+        HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
+        HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
+    };
+    match visit
+        .app
+        .selling
+        .extend_hold(posted.idempotency_key(), id, hold.secret)
+        .await
+        .map_err(Problem::from)
+    {
+        Ok(_until_ms) => Ok(redirect_to(&format!("/checkout/{id}"))),
+        Err(problem) if problem.code() == "not-extendable" => {
+            let page = build_page(&visit, id, &hold, &CheckoutForm::default(), Some(&problem)).await?;
+            Ok(allow_payment_form(&visit, &page, visit.render_with_status(problem.status(), &page)?))
+        }
+        Err(problem) => Err(problem),
+    }
+}
+
+/// Releases the hold and redirects to the seat selection.
+pub(crate) async fn release_hold(
+    visit: PageContext,
+    Id(id): Id<HoldId>,
+    posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let hold = match find_own_hold(&visit, id)? {
+        HoldLookup::Open(hold) => hold,
+        HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
+        HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
+    };
+    visit.app.selling.release_hold(posted.idempotency_key(), id, hold.secret).await?;
+    Ok(redirect_to(&format!("/performances/{}", hold.performance)))
+}

@@ -1,0 +1,93 @@
+//! Booking downloads: the tickets as PDF, and a calendar entry.
+
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use icalendar::{Component, EventStatus};
+use marquee_formats::calendar;
+use marquee_http::api::display_text::format_seat;
+use marquee_http::extract::{Id, Query, StorefrontUrl};
+use marquee_http::selling::ticket_pdf::{PaperSizeQuery, tickets_pdf_response};
+use marquee_http::{App, Problem};
+use marquee_ledger::order::Ticket;
+use marquee_ledger::{BookingNumber, Order, OrderId};
+use marquee_texts::{Language, Texts};
+
+use crate::selling::booking::load_visible_order;
+use crate::web::visit::PageContext;
+
+/// Calendar entries are not translated.
+const ENGLISH_TEXTS: Texts = Texts::for_language(Language::English);
+
+/// Serves a booking's tickets as PDF.
+pub(crate) async fn download_tickets_pdf(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    Query(query): Query<PaperSizeQuery>,
+) -> Result<Response, Problem> {
+    let (proved, _standing) = load_visible_order(&visit, id)?;
+    tickets_pdf_response(&visit.app, &proved.order, None, &visit.credentials(), &query, visit.texts()).await
+}
+
+/// Serves the calendar entry of a booking.
+pub(crate) async fn download_calendar_entry(
+    visit: PageContext,
+    front: StorefrontUrl,
+    Id(id): Id<OrderId>,
+) -> Result<Response, Problem> {
+    let (proved, _standing) = load_visible_order(&visit, id)?;
+    let named = (id.to_string(), format!("{}/bookings/{id}", front.0));
+    let valid = proved.order.valid_tickets();
+    calendar_response(&visit.app, &proved.order, valid, named, &front)
+}
+
+/// Serves a calendar entry for an order's performance that lists the seats of the `valid` tickets. `id` and
+/// `page` identify the booking or ticket.
+pub(crate) fn calendar_response<'t>(
+    app: &App,
+    order: &Order,
+    valid: impl IntoIterator<Item = (usize, &'t Ticket)>,
+    (id, page): (String, String),
+    front: &StorefrontUrl,
+) -> Result<Response, Problem> {
+    let document = render_calendar_entry(app, order, valid, (id, page), &front.0)?;
+    let headers = [
+        (header::CONTENT_TYPE, "text/calendar; charset=utf-8"),
+        (header::CONTENT_DISPOSITION, "attachment; filename=\"marquee-booking.ics\""),
+        (header::CACHE_CONTROL, "private, no-store"),
+    ];
+    Ok((headers, document).into_response())
+}
+
+/// Builds the iCalendar text for an order's performance, listing the seats of the `valid` tickets.
+pub(crate) fn render_calendar_entry<'t>(
+    app: &App,
+    order: &Order,
+    valid: impl IntoIterator<Item = (usize, &'t Ticket)>,
+    (id, page): (String, String),
+    front: &str,
+) -> Result<String, Problem> {
+    let showing = app
+        .selling
+        .performance_details_or_draft(order.performance)
+        .ok_or_else(|| Problem::not_found("order"))?;
+    let hall = app.selling.seat_map(&showing.performance)?;
+    let places: Vec<_> = valid
+        .into_iter()
+        .map(|(_index, ticket)| format_seat(ENGLISH_TEXTS, &hall, ticket.place.place))
+        .collect();
+    let catalog = app.replica.catalog_cache().read();
+    let mut entry = calendar::to_calendar_entry(&catalog, &showing.event, &showing.performance, front);
+    entry.uid(&id).url(&page);
+    if places.is_empty() {
+        entry.status(EventStatus::Cancelled);
+    }
+    let named = if id == order.id.to_string() {
+        format!("Booking {}", BookingNumber::from(order.id))
+    } else {
+        format!("Ticket {id}")
+    };
+    entry.description(&format!("{}\n{named}", places.join("\n")));
+    let mut document = calendar::new_calendar(&showing.event.facts.title);
+    document.push(entry.done());
+    Ok(document.to_string())
+}

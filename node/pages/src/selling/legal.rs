@@ -1,0 +1,172 @@
+//! `/terms`, `/privacy` and `/imprint`: the seller's legal pages.
+//!
+//! The operator supplies them as Markdown files in `cluster.seller.pages`. They are read on every request.
+
+use std::path::Path;
+
+use askama::Template;
+use axum::response::Response;
+use marquee_config::Seller;
+use marquee_http::Problem;
+use marquee_texts::Language;
+use pulldown_cmark::{CowStr, Event, Options, Parser, Tag, html};
+
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+/// Maximum file size, about ten times that of a long document.
+const FILE_BYTES_MAX: u64 = 512 * 1_024;
+
+/// A legal page.
+#[derive(Clone, Copy)]
+enum LegalDocument {
+    Terms,
+    Privacy,
+    Imprint,
+}
+
+impl LegalDocument {
+    const ALL: [Self; 3] = [Self::Terms, Self::Privacy, Self::Imprint];
+
+    /// Returns the file name without its extension, which is also the message key of the title.
+    const fn file_stem(self) -> &'static str {
+        match self {
+            Self::Terms => "terms",
+            Self::Privacy => "privacy",
+            Self::Imprint => "imprint",
+        }
+    }
+
+    fn file_name(self, language: Option<Language>) -> String {
+        let language = language.map_or_else(String::new, |language| format!(".{}", language.tag()));
+        format!("{}{language}.md", self.file_stem())
+    }
+}
+
+/// Returns the names of the seller settings and files that are missing.
+#[must_use]
+pub fn missing_settings(seller: &Seller) -> Vec<String> {
+    let facts = [("name", &seller.name), ("address", &seller.address), ("email", &seller.email)];
+    let facts = facts.into_iter().filter(|(_key, said)| said.is_empty());
+    let facts = facts.map(|(key, _said)| format!("cluster.seller.{key}"));
+    let file = |subject: LegalDocument| match &seller.pages {
+        Some(folder) => Some(folder.join(subject.file_name(None)).display().to_string())
+            .filter(|path| !Path::new(path).exists()),
+        None => Some(subject.file_name(None)),
+    };
+    facts.chain(LegalDocument::ALL.into_iter().filter_map(file)).collect()
+}
+
+#[derive(Template)]
+#[template(path = "seller.html")]
+struct LegalPage {
+    frame: PageLayout,
+    title: String,
+    /// The seller's text, rendered as HTML.
+    written: Option<String>,
+    name: String,
+    address: Vec<String>,
+    email: String,
+}
+
+pub(crate) async fn show_terms(visit: PageContext) -> Result<Response, Problem> {
+    show_legal_page(visit, LegalDocument::Terms).await
+}
+
+pub(crate) async fn show_privacy_policy(visit: PageContext) -> Result<Response, Problem> {
+    show_legal_page(visit, LegalDocument::Privacy).await
+}
+
+pub(crate) async fn show_imprint(visit: PageContext) -> Result<Response, Problem> {
+    show_legal_page(visit, LegalDocument::Imprint).await
+}
+
+async fn show_legal_page(visit: PageContext, subject: LegalDocument) -> Result<Response, Problem> {
+    let texts = visit.texts();
+    let seller = &visit.app.settings.cluster.seller;
+    let written = match &seller.pages {
+        Some(folder) => match read_markdown_file(folder, &subject.file_name(Some(texts.language()))).await {
+            Some(text) => Some(text),
+            None => read_markdown_file(folder, &subject.file_name(None)).await,
+        },
+        None => None,
+    };
+    visit.render(&LegalPage {
+        frame: visit.layout(NavItem::Elsewhere),
+        title: texts.t(subject.file_stem()).into_owned(),
+        written: written.as_deref().map(render_markdown),
+        name: seller.name.clone(),
+        address: seller.address.lines().map(str::to_owned).collect(),
+        email: seller.email.clone(),
+    })
+}
+
+/// Reads a file. Returns `None` if it is missing, or logs an error and returns `None` if it is too large or
+/// unreadable.
+async fn read_markdown_file(folder: &Path, name: &str) -> Option<String> {
+    let path = folder.join(name);
+    let size = tokio::fs::metadata(&path).await.ok()?.len();
+    if size > FILE_BYTES_MAX {
+        tracing::error!(path = %path.display(), size, "not showing a seller page: the file is larger than {FILE_BYTES_MAX} bytes");
+        return None;
+    }
+    let text = tokio::fs::read(&path).await;
+    let text = text.map_err(
+        |error| tracing::error!(path = %path.display(), %error, "not showing a seller page: failed to read the file"),
+    );
+    // Some editors write a byte order mark.
+    text.ok().map(|bytes| String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
+}
+
+/// Renders Markdown as HTML. Raw HTML is escaped, and links with unsafe schemes are disabled.
+fn render_markdown(markdown: &str) -> String {
+    let is_page = |url: &str| {
+        ["https://", "http://", "mailto:", "tel:", "/", "#"].iter().any(|begin| url.starts_with(begin))
+    };
+    let events = Parser::new_ext(markdown, Options::ENABLE_TABLES).map(|mut event| {
+        if let Event::Html(markup) | Event::InlineHtml(markup) = event {
+            return Event::Text(markup);
+        }
+        if let Event::Start(Tag::Link { dest_url, .. }) = &mut event
+            && !is_page(dest_url)
+        {
+            *dest_url = CowStr::Borrowed("#");
+        }
+        event
+    });
+    let mut written = String::with_capacity(markdown.len() * 3 / 2);
+    html::push_html(&mut written, events);
+    written
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn raw_html_is_escaped_and_unsafe_links_are_disabled() {
+        for (markdown, expected) in [
+            ("## Refunds\n\nAsk *us*.", "<h2>Refunds</h2>\n<p>Ask <em>us</em>.</p>\n"),
+            ("a <b>bold</b> one", "<p>a &lt;b&gt;bold&lt;/b&gt; one</p>\n"),
+            ("[us](mailto:a@b.example)", "<p><a href=\"mailto:a@b.example\">us</a></p>\n"),
+            ("[us](javascript:alert(1))", "<p><a href=\"#\">us</a></p>\n"),
+        ] {
+            assert_eq!(render_markdown(markdown), expected, "{markdown}");
+        }
+        assert!(!render_markdown("<script>alert(1)</script>").contains("<script"));
+    }
+
+    #[test]
+    fn missing_settings_and_files_are_listed_by_name() {
+        let none = missing_settings(&Seller::default());
+        assert_eq!(none[0], "cluster.seller.name");
+        assert_eq!(none[3..], ["terms.md", "privacy.md", "imprint.md"]);
+        let folder = std::env::temp_dir().join("marquee-no-such-folder");
+        let told = Seller {
+            name: "A".into(),
+            address: "B".into(),
+            email: "c@d.example".into(),
+            pages: Some(folder.clone()),
+        };
+        assert_eq!(missing_settings(&told)[0], folder.join("terms.md").display().to_string());
+    }
+}

@@ -1,0 +1,12 @@
+//! Pages for choosing seats, paying, and managing bookings and tickets.
+
+pub(crate) mod booking;
+pub(crate) mod bookings;
+pub(crate) mod cancellation;
+pub(crate) mod checkout;
+pub(crate) mod downloads;
+pub mod legal;
+pub(crate) mod seat_selection;
+pub(crate) mod ticket;
+pub(crate) mod transfers;
+pub(crate) mod wallets;

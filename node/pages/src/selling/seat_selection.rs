@@ -1,0 +1,355 @@
+//! `/performances/{id}`: the seat map and the best-available form.
+
+use std::borrow::Cow;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use askama::Template;
+use axum::http::HeaderMap;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::api::display_text::{distinct_hall_name, format_venue, title_with_formats};
+use marquee_http::extract::{ClientIp, Id, Query};
+use marquee_http::{accounts::sessions, kinds, selling::waitlist};
+use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, Selection};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{HoldId, PerformanceId};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::hall::HallMap;
+use marquee_state::catalog::entity::{Performance, TermsOfSale};
+use marquee_state::catalog::seat_map::SeatFlags;
+use marquee_texts::{FormattedTime, Texts};
+use serde::Deserialize;
+
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+
+#[derive(Template)]
+#[template(path = "performance.html")]
+struct PerformancePage {
+    frame: PageLayout,
+    id: String,
+    title: String,
+    event_href: String,
+    when: FormattedTime,
+    venue: String,
+    hall: String,
+    problem: Option<ProblemView>,
+    closed: Option<SalesClosedNotice>,
+    /// Whether the visitor has just joined the waitlist. `None` if no waitlist is offered.
+    returns: Option<bool>,
+    /// Whether the venue's box office is selling offline. The map then shows the last known state.
+    is_box_office_only: bool,
+    legend: Vec<LegendEntry>,
+    has_seats: bool,
+    has_areas: bool,
+    has_accessible: bool,
+    has_restricted: bool,
+    /// Maximum number of tickets that can be selected.
+    limit: u32,
+    hold_words: String,
+    places: Vec<SeatOptionGroup>,
+    concessions: Vec<SelectOption>,
+    /// Idempotency key of the form.
+    request: String,
+}
+
+/// The reason tickets are not on sale.
+struct SalesClosedNotice {
+    title: Cow<'static, str>,
+    words: String,
+}
+
+struct LegendEntry {
+    key: String,
+    color: String,
+    name: String,
+    prices: String,
+}
+
+/// A group of options that restrict the best-available search.
+struct SeatOptionGroup {
+    name: Cow<'static, str>,
+    places: Vec<SelectOption>,
+}
+
+struct SelectOption {
+    key: String,
+    name: String,
+}
+
+/// Query flag that is set by the redirect after joining the waitlist.
+#[derive(Debug, Deserialize)]
+pub(crate) struct WaitlistFlagQuery {
+    returns: Option<String>,
+}
+
+/// Shows the seat map.
+pub(crate) async fn show_seat_map(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    Query(WaitlistFlagQuery { returns }): Query<WaitlistFlagQuery>,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    let page = build_page(&visit, id, None)?;
+    // Do not count prefetches, which browsers mark with `Sec-Purpose`.
+    if page.closed.is_none()
+        && returns.is_none()
+        && sessions::user_agent(&headers).is_human()
+        && !headers.contains_key("sec-purpose")
+    {
+        visit.app.views.record(id);
+    }
+    let returns = page.returns.map(|_no| returns.is_some());
+    visit.render(&PerformancePage { returns, ..page })
+}
+
+/// The waitlist form. Guests enter an e-mail address.
+#[derive(Debug, Deserialize)]
+pub(crate) struct JoinWaitlistForm {
+    email: Option<String>,
+}
+
+/// Adds the visitor to the waitlist.
+pub(crate) async fn join_waitlist(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    address: ClientIp,
+    posted: PostedForm<JoinWaitlistForm>,
+) -> Result<Response, Problem> {
+    let (caller, email) = (visit.caller.caller(), posted.form.email.as_deref());
+    match waitlist::add_to_waitlist(&visit.app, (caller, address), id, email, visit.texts().language()).await
+    {
+        Ok(()) => Ok(redirect_to(&format!("/performances/{id}?returns=asked"))),
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            let page = build_page(&visit, id, Some(&problem))?;
+            visit.render_with_status(problem.status(), &page)
+        }
+    }
+}
+
+fn build_page(
+    visit: &PageContext,
+    id: PerformanceId,
+    problem: Option<&Problem>,
+) -> Result<PerformancePage, Problem> {
+    let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
+    let selling = &visit.app.selling;
+    let showing = selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))?;
+    let hall = selling.seat_map(&showing.performance)?;
+    let Performance { schedule, sale, .. } = &*showing.performance;
+    let has = |flag: u8| hall.map.seats.flags.iter().any(|flags| flags.0 & flag != 0);
+    let limit = match u32::from(sale.ticket_limit) {
+        0 => selling.max_seats_per_hold(),
+        limit => limit.min(selling.max_seats_per_hold()),
+    };
+    let closed = sales_closed_notice(texts, &showing, now_ms);
+    let is_soon =
+        showing.performance.status == PerformanceStatus::Scheduled && now_ms < schedule.on_sale_from_ms;
+    let is_box_office_only = closed.is_none() && visit.app.is_box_office_only(id.partition());
+    let is_awaited = is_soon
+        || is_box_office_only
+        || (closed.is_none() && !selling.sold_out_performances([id])?.is_empty());
+    let returns = (is_awaited && visit.app.settings.cluster.mail.is_enabled()).then_some(false);
+    let mut frame = visit.layout(NavItem::Events);
+    // While the box office is selling offline, hide the stale-data banner: it would wrongly promise that
+    // online booking resumes shortly.
+    frame.stale.take_if(|_age| is_box_office_only);
+    Ok(PerformancePage {
+        frame,
+        id: id.to_string(),
+        title: title_with_formats(texts, &showing),
+        event_href: format!("/events/{}", showing.event.id),
+        when: texts.format_time(schedule.starts_at_ms, &showing.zone, now_ms),
+        venue: format_venue(&showing),
+        hall: distinct_hall_name(&showing),
+        problem: problem.map(ProblemView::new),
+        closed,
+        returns,
+        is_box_office_only,
+        legend: build_price_legend(texts, &hall, sale),
+        has_seats: !hall.map.seats.is_empty(),
+        has_areas: !hall.map.areas.is_empty(),
+        has_accessible: has(SeatFlags::ACCESSIBLE),
+        has_restricted: has(SeatFlags::RESTRICTED_VIEW),
+        limit,
+        hold_words: texts.duration(sale.pace.hold_ms),
+        places: best_available_options(texts, &hall, sale),
+        concessions: sale
+            .concessions
+            .iter()
+            .map(|key| SelectOption { key: key.clone(), name: texts.word("concession", key) })
+            .collect(),
+        request: random_token(),
+    })
+}
+
+fn sales_closed_notice(texts: Texts, showing: &PerformanceDetails, now_ms: u64) -> Option<SalesClosedNotice> {
+    let Performance { status, schedule, cancelled_because, .. } = &*showing.performance;
+    match status {
+        PerformanceStatus::Cancelled => Some(SalesClosedNotice {
+            title: texts.t("problem-performance-cancelled"),
+            words: format!("{cancelled_because} {}", texts.t("problem-performance-cancelled-words"))
+                .trim_start()
+                .to_owned(),
+        }),
+        PerformanceStatus::Scheduled if now_ms >= schedule.sold_until_ms() => Some(SalesClosedNotice {
+            title: texts.t("problem-sale-over"),
+            words: texts.t("not-sold-online").into_owned(),
+        }),
+        PerformanceStatus::Scheduled if now_ms < schedule.on_sale_from_ms => {
+            let from = texts.format_time(schedule.on_sale_from_ms, &showing.zone, now_ms);
+            Some(SalesClosedNotice {
+                title: texts.t("problem-not-on-sale-yet"),
+                words: texts.with("sale-begins", "when", from.text),
+            })
+        }
+        PerformanceStatus::Scheduled => None,
+    }
+}
+
+fn category_prices(sale: &TermsOfSale, category: usize) -> impl Iterator<Item = i64> + Clone {
+    let of_category = sale.prices.iter().filter(move |price| usize::from(price.category) == category);
+    of_category.map(|price| price.amount)
+}
+
+fn build_price_legend(texts: Texts, hall: &HallMap, sale: &TermsOfSale) -> Vec<LegendEntry> {
+    let categories = hall.map.categories.iter().enumerate();
+    let sold = categories.filter(|(index, _category)| category_prices(sale, *index).next().is_some());
+    let shown = sold.map(|(index, category)| LegendEntry {
+        key: category.key.clone(),
+        color: category.color.clone(),
+        name: category.name.clone(),
+        prices: texts.price_range(category_prices(sale, index), sale.currency),
+    });
+    shown.collect()
+}
+
+/// Returns the options for seated sections (`s0`), price categories of seats (`c0`) and areas (`a0`).
+fn best_available_options(texts: Texts, hall: &HallMap, sale: &TermsOfSale) -> Vec<SeatOptionGroup> {
+    let map = &hall.map;
+    let has_seats = |section: usize| map.rows.iter().any(|row| usize::from(row.section) == section);
+    let mut of_seats = vec![false; map.categories.len()];
+    for category in &map.seats.categories {
+        of_seats[usize::from(*category)] = true;
+    }
+    let sections = map.sections.iter().enumerate().filter(|(index, _section)| has_seats(*index));
+    let sections: Vec<_> = sections
+        .map(|(index, section)| SelectOption { key: format!("s{index}"), name: section.name.clone() })
+        .collect();
+    let categories = map.categories.iter().enumerate();
+    let categories = categories
+        .filter(|(index, _category)| of_seats[*index] && category_prices(sale, *index).next().is_some())
+        .map(|(index, category)| SelectOption {
+            key: format!("c{index}"),
+            name: texts.with2(
+                "price-group",
+                "name",
+                &category.name,
+                "price",
+                texts.price_range(category_prices(sale, index), sale.currency),
+            ),
+        });
+    let areas = map.areas.iter().enumerate().map(|(index, area)| SelectOption {
+        key: format!("a{index}"),
+        name: texts.with2(
+            "price-group",
+            "name",
+            &area.name,
+            "price",
+            texts.price_range(category_prices(sale, area.category.into()), sale.currency),
+        ),
+    });
+    let groups = [
+        SeatOptionGroup { name: texts.t("group-price"), places: categories.collect() },
+        SeatOptionGroup {
+            name: texts.t("section"),
+            places: if sections.len() > 1 { sections } else { Vec::new() },
+        },
+        SeatOptionGroup { name: texts.t("group-area"), places: areas.collect() },
+    ];
+    groups.into_iter().filter(|group| !group.places.is_empty()).collect()
+}
+
+/// The best-available form.
+#[derive(Debug, Deserialize)]
+pub(crate) struct BestAvailableForm {
+    quantity: u16,
+    #[serde(default, rename = "where")]
+    place: String,
+    #[serde(default)]
+    concession: String,
+    #[serde(default)]
+    accessible: String,
+}
+
+/// Holds the best available seats and redirects to the checkout.
+pub(crate) async fn hold_best_available(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    ClientIp(address): ClientIp,
+    posted: PostedForm<BestAvailableForm>,
+) -> Result<Response, Problem> {
+    match place_hold(&visit, id, address, &posted).await {
+        Ok(hold) => Ok(redirect_to(&format!("/checkout/{hold}"))),
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            let page = build_page(&visit, id, Some(&problem))?;
+            visit.render_with_status(problem.status(), &page)
+        }
+    }
+}
+
+async fn place_hold(
+    visit: &PageContext,
+    id: PerformanceId,
+    address: IpAddr,
+    posted: &PostedForm<BestAvailableForm>,
+) -> Result<HoldId, Problem> {
+    let selling = &visit.app.selling;
+    let performance = selling.performance(id).ok_or_else(|| Problem::not_found("performance"))?;
+    let form = &posted.form;
+    if u32::from(form.quantity) > selling.max_seats_per_hold() {
+        return Err(Problem::too_many_seats());
+    }
+    let secret = posted.derive_token();
+    let selection = parse_selection(form, &performance)?;
+    let request = HoldRequest { performance: id, holder: visit.hold_owner(secret), selection, secret };
+    let from = visit.app.limits.buyer_network(visit.caller.caller(), address);
+    Ok(selling.place_hold(from, posted.idempotency_key(), request).await?.hold)
+}
+
+fn parse_selection(form: &BestAvailableForm, performance: &Arc<Performance>) -> Result<Selection, Problem> {
+    let concessions = &performance.sale.concessions;
+    let concession = match form.concession.as_str() {
+        "" => 0,
+        key => concessions
+            .iter()
+            .position(|known| known == key)
+            .ok_or_else(|| Problem::new(kinds::UNKNOWN_PRICE))?,
+    };
+    // A performance has at most 256 concessions (ticket types), so the index fits in a `u8`.
+    let concession = concession as u8;
+    let mut letters = form.place.chars();
+    let (what, number) = (letters.next(), letters.as_str().parse::<u16>().ok());
+    let mut best = BestAvailable {
+        concessions: vec![concession; form.quantity.into()],
+        section: None,
+        category: None,
+        accessible: !form.accessible.is_empty(),
+    };
+    match (what, number) {
+        (None, _) => {}
+        (Some('a'), Some(area)) => {
+            return Ok(Selection::Areas(vec![AreaRequest { area, concession, quantity: form.quantity }]));
+        }
+        (Some('s'), Some(section)) => best.section = Some(section),
+        (Some('c'), Some(category)) => {
+            let category = u8::try_from(category).map_err(|_large| Problem::new(kinds::UNKNOWN_PRICE))?;
+            best.category = Some(category);
+        }
+        _other => return Err(Problem::new(kinds::UNKNOWN_SECTION)),
+    }
+    Ok(Selection::BestAvailable(best))
+}

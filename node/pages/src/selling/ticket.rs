@@ -1,0 +1,396 @@
+//! `/tickets/{ticket}`: a transferred ticket. Before acceptance the page shows the sender, the ticket and an
+//! accept form; afterwards it shows the holder's ticket.
+//!
+//! Transfer links and guests' ticket links are both this URL with `?key=`. As for bookings, the token is
+//! moved to a cookie.
+
+use askama::Template;
+use axum::http::{StatusCode, header};
+use axum::response::Response;
+use marquee_http::api::display_text::format_line_item;
+use marquee_http::api::display_text::{
+    directions_url, distinct_hall_name, format_door_time, format_venue, title_with_formats,
+};
+use marquee_http::extract::{Id, Query, StorefrontUrl};
+use marquee_http::selling::ticket_pdf::{self, PaperSizeQuery};
+use marquee_http::{Problem, kinds, selling::bookings, selling::guest_tokens, selling::tickets};
+use marquee_ledger::order::{Buyer, Ticket, TicketStatus};
+use marquee_ledger::{Order, TicketId};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::codes::code_expiry_ms;
+use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::permissions::{CallerCredentials, TicketRole};
+use marquee_texts::{FormattedTime, Texts};
+use serde::Deserialize;
+
+use crate::catalog::event::details::LabeledValue;
+use crate::selling::booking::{GuestTokenQuery, StatusBadge, render_qr_svg, seat_details};
+use crate::selling::checkout::parse_guest_buyer;
+use crate::selling::downloads;
+use crate::selling::transfers::{self, TransferControls, TransferForm};
+use crate::selling::wallets;
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+
+/// The ticket page for its holder.
+#[derive(Template)]
+#[template(path = "ticket.html")]
+struct TicketPage {
+    frame: PageLayout,
+    id: String,
+    here: String,
+    shown: TicketDetails,
+    status: StatusBadge,
+    problem: Option<ProblemView>,
+    qr: Option<String>,
+    wallets: Vec<wallets::WalletButton>,
+    /// Expiry of the offline copy of this page, in Unix milliseconds.
+    keep_until_ms: u64,
+    passing: Option<TransferControls>,
+    /// Link with which a guest can open the ticket on another device.
+    guest_link: Option<String>,
+}
+
+/// The page on which the recipient accepts a transfer.
+#[derive(Template)]
+#[template(path = "ticket_offer.html")]
+struct AcceptTransferPage {
+    frame: PageLayout,
+    here: String,
+    shown: TicketDetails,
+    problem: Option<ProblemView>,
+    /// The account that would receive the ticket. `None` for guests.
+    account: Option<RecipientAccount>,
+    /// The name a guest entered, or else the recipient's name from the transfer.
+    name: String,
+    email: String,
+    request: String,
+}
+
+/// The page for a link that is no longer valid.
+#[derive(Template)]
+#[template(path = "ticket_over.html")]
+struct ExpiredLinkPage {
+    frame: PageLayout,
+}
+
+struct RecipientAccount {
+    name: String,
+    email: String,
+}
+
+/// Ticket details shared by the ticket and acceptance pages.
+struct TicketDetails {
+    title: String,
+    when: FormattedTime,
+    /// Set if the performance was rescheduled after the purchase.
+    moved: Option<String>,
+    venue: String,
+    street: String,
+    map_link: String,
+    /// Door opening time.
+    doors: Option<String>,
+    place: Vec<LabeledValue>,
+    kind: String,
+    /// Name of the sender.
+    giver: String,
+}
+
+/// A ticket with its order and performance.
+struct LoadedTicket {
+    order: Order,
+    index: u8,
+    showing: PerformanceDetails,
+}
+
+impl LoadedTicket {
+    /// Returns `None` if the ticket does not exist.
+    fn load(visit: &PageContext, id: TicketId) -> Result<Option<Self>, Problem> {
+        let selling = &visit.app.selling;
+        let Some(index) = id.index() else { return Ok(None) };
+        let Some(proved) = selling.order_with_receipt(id.order())? else { return Ok(None) };
+        let order = proved.order;
+        if usize::from(index) >= order.tickets.len() {
+            return Ok(None);
+        }
+        Ok(selling.performance_details_or_draft(order.performance).map(|showing| Self {
+            order,
+            index,
+            showing,
+        }))
+    }
+
+    fn caller_access(&self, visit: &PageContext, asker: &CallerCredentials) -> Option<TicketRole> {
+        visit.app.selling.ticket_role(&self.order, self.index, asker)
+    }
+
+    fn ticket(&self) -> &Ticket {
+        &self.order.tickets[usize::from(self.index)]
+    }
+
+    fn details(&self, visit: &PageContext, hall: &HallMap) -> TicketDetails {
+        let (order, ticket, showing) = (&self.order, self.ticket(), &self.showing);
+        let texts = visit.texts();
+        let (hall_name, venue) = (distinct_hall_name(showing), format_venue(showing));
+        let giver = match (&ticket.offered, &ticket.gift) {
+            (None, Some(gift)) => &gift.from,
+            (Some(_), _) | (None, None) => order.holder(ticket),
+        };
+        let when = |at_ms| texts.format_time(at_ms, &showing.zone, visit.app.now_ms());
+        let moved_from_ms = showing.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
+        TicketDetails {
+            title: title_with_formats(texts, showing),
+            when: when(showing.performance.schedule.starts_at_ms),
+            moved: moved_from_ms.map(|from_ms| texts.with("moved-from", "before", when(from_ms).text)),
+            venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
+            street: showing.venue.facts.address.clone(),
+            map_link: directions_url(&showing.venue.facts),
+            doors: format_door_time(texts, showing),
+            place: seat_details(texts, hall, ticket.place.place),
+            kind: format_line_item(texts, hall, &showing.performance.sale, &ticket.place).kind,
+            giver: match giver.name.as_str() {
+                "" => texts.t("somebody").into_owned(),
+                name => name.to_owned(),
+            },
+        }
+    }
+}
+
+/// Shows the ticket to its holder, or the accept form to the recipient of a pending transfer.
+pub(crate) async fn show_ticket(
+    visit: PageContext,
+    Id(id): Id<TicketId>,
+    Query(GuestTokenQuery { key }): Query<GuestTokenQuery>,
+) -> Result<Response, Problem> {
+    let looked = LoadedTicket::load(&visit, id)?;
+    let asker = visit.credentials();
+    let hand = looked.as_ref().and_then(|looked| looked.caller_access(&visit, &asker));
+    if !key.is_empty() {
+        return move_token_to_cookie(&visit, id, looked.as_ref(), hand, &key);
+    }
+    match (looked, hand) {
+        (Some(looked), Some(TicketRole::Holder)) if looked.ticket().gift.is_some() => {
+            visit.render(&build_ticket_page(&visit, &looked, None)?)
+        }
+        (Some(looked), Some(TicketRole::Invited)) => {
+            visit.render(&build_accept_page(&visit, &looked, None, AcceptTransferForm::default()).await?)
+        }
+        // The buyer and the seller see the ticket on its booking page.
+        (Some(_), Some(TicketRole::Holder | TicketRole::Of(_))) => {
+            Ok(redirect_to(&format!("/bookings/{}", id.order())))
+        }
+        (_, None) if asker.ticket_token.is_some() => show_expired_link(&visit),
+        // The ticket may belong to an account that is not signed in on this browser.
+        (_, None) if asker.account.is_none() => Err(Problem::new(kinds::UNAUTHENTICATED)),
+        (_, None) => Err(Problem::not_found("ticket")),
+        (None, Some(_)) => Err(Problem::not_found("ticket")),
+    }
+}
+
+/// Moves the link's token to a cookie, so that it does not stay in the URL. An invalid or already used token
+/// is ignored, so that it does not overwrite a valid cookie.
+fn move_token_to_cookie(
+    visit: &PageContext,
+    id: TicketId,
+    looked: Option<&LoadedTicket>,
+    hand: Option<TicketRole>,
+    key: &str,
+) -> Result<Response, Problem> {
+    let ticket_token = guest_tokens::decode(key);
+    let with_link = CallerCredentials { account: None, token: None, ticket_token };
+    let is_good = looked.is_some_and(|looked| looked.caller_access(visit, &with_link).is_some());
+    match ticket_token.filter(|_token| is_good) {
+        Some(secret) => {
+            let mut response = redirect_to(&format!("/tickets/{id}"));
+            let cookie = visit.ticket_cookie(id, secret);
+            response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+            Ok(response)
+        }
+        None if hand.is_some() => Ok(redirect_to(&format!("/tickets/{id}"))),
+        None => show_expired_link(visit),
+    }
+}
+
+fn show_expired_link(visit: &PageContext) -> Result<Response, Problem> {
+    visit.render_with_status(StatusCode::GONE, &ExpiredLinkPage { frame: visit.layout(NavItem::Bookings) })
+}
+
+fn build_ticket_page(
+    visit: &PageContext,
+    looked: &LoadedTicket,
+    problem: Option<&Problem>,
+) -> Result<TicketPage, Problem> {
+    let LoadedTicket { order, index, showing } = looked;
+    let (selling, ticket) = (&visit.app.selling, looked.ticket());
+    let hall = selling.seat_map(&showing.performance)?;
+    let id = order.id.ticket(*index);
+    let here = format!("/tickets/{id}");
+    let guest = ticket.gift.as_ref().filter(|gift| gift.holder.account.is_none());
+    let code = selling.ticket_code(order, *index, &showing.performance, &visit.credentials());
+    Ok(TicketPage {
+        frame: visit.layout(NavItem::Bookings),
+        id: id.to_string(),
+        shown: looked.details(visit, &hall),
+        status: ticket_status_badge(visit.texts(), ticket),
+        problem: problem.map(ProblemView::new),
+        keep_until_ms: match code {
+            Some(_) => code_expiry_ms(showing.performance.schedule.starts_at_ms),
+            None => 0,
+        },
+        wallets: wallets::wallet_buttons(visit),
+        qr: code.map(|code| render_qr_svg(&code)),
+        passing: TransferControls::new(visit, order, (*index, ticket), &here),
+        guest_link: guest.map(|gift| bookings::ticket_link(id, &guest_tokens::encode(gift.secret))),
+        here,
+    })
+}
+
+/// Returns the status badge of a ticket for its holder.
+pub(crate) fn ticket_status_badge(texts: Texts, ticket: &Ticket) -> StatusBadge {
+    let (key, name, kind) = match (ticket.status, &ticket.offered) {
+        (TicketStatus::Cancelled, _) => ("cancelled", "ticket-cancelled", "bad"),
+        (TicketStatus::Pending, _) => ("pending", "order-awaiting-payment", "warn"),
+        (TicketStatus::Valid, Some(_)) => ("offered", "ticket-on-offer", "warn"),
+        (TicketStatus::Valid, None) => ("valid", "ticket-valid", "good"),
+    };
+    StatusBadge { key, name: texts.t(name), kind }
+}
+
+async fn build_accept_page(
+    visit: &PageContext,
+    looked: &LoadedTicket,
+    problem: Option<&Problem>,
+    wrote: AcceptTransferForm,
+) -> Result<AcceptTransferPage, Problem> {
+    let hall = visit.app.selling.seat_map(&looked.showing.performance)?;
+    let account = match visit.caller.caller().account_id() {
+        // This may query another node, because the account and the ticket can be stored on different ones.
+        Some(account) => Some(visit.app.selling.default_buyer(account, None).await?),
+        None => None,
+    };
+    let to = looked.ticket().offered.as_ref().map_or("", |to| &to.name);
+    Ok(AcceptTransferPage {
+        frame: visit.layout(NavItem::Bookings),
+        here: format!("/tickets/{}", looked.order.id.ticket(looked.index)),
+        shown: looked.details(visit, &hall),
+        problem: problem.map(ProblemView::new),
+        account: account.map(|known| RecipientAccount { name: known.name, email: known.email }),
+        name: if wrote.name.is_empty() { to.to_owned() } else { wrote.name },
+        email: wrote.email,
+        request: random_token(),
+    })
+}
+
+/// Form that accepts a transfer. Only guests enter a name and e-mail address.
+#[derive(Debug, Default, Deserialize)]
+pub(crate) struct AcceptTransferForm {
+    #[serde(default)]
+    email: String,
+    #[serde(default)]
+    name: String,
+}
+
+/// Accepts a transfer and redirects to the ticket.
+pub(crate) async fn accept_transfer(
+    visit: PageContext,
+    Id(id): Id<TicketId>,
+    posted: PostedForm<AcceptTransferForm>,
+) -> Result<Response, Problem> {
+    let account = visit.caller.caller().account_id();
+    let secret = posted.derive_token();
+    let accepted = async {
+        let holder = match account {
+            Some(account) => visit.app.selling.default_buyer(account, None).await?,
+            None => parse_guest_buyer(&posted.form.email, &posted.form.name)?,
+        };
+        let holder =
+            Buyer { language: visit.app.selling.order_language(visit.texts().language().tag()), ..holder };
+        let token = visit.credentials().ticket_token;
+        tickets::complete_transfer(&visit.app, id, token, posted.idempotency_key(), holder, secret).await
+    };
+    match accepted.await {
+        Ok(()) => {
+            let mut response = redirect_to(&format!("/tickets/{id}"));
+            let cookie = visit.ticket_cookie(id, secret).filter(|_cookie| account.is_none());
+            response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+            Ok(response)
+        }
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => match LoadedTicket::load(&visit, id)? {
+            Some(looked)
+                if looked.caller_access(&visit, &visit.credentials()) == Some(TicketRole::Invited) =>
+            {
+                let page = build_accept_page(&visit, &looked, Some(&problem), posted.form).await?;
+                visit.render_with_status(problem.status(), &page)
+            }
+            Some(_) | None => show_expired_link(&visit),
+        },
+    }
+}
+
+/// Transfers a received ticket to another person.
+pub(crate) async fn start_transfer(
+    visit: PageContext,
+    Id(id): Id<TicketId>,
+    posted: PostedForm<TransferForm>,
+) -> Result<Response, Problem> {
+    let offered = transfers::offer_ticket(&visit, id, posted).await;
+    redirect_or_show_error(&visit, id, offered)
+}
+
+/// Cancels a pending transfer.
+pub(crate) async fn cancel_transfer(
+    visit: PageContext,
+    Id(id): Id<TicketId>,
+    posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let called_back = transfers::withdraw_offer(&visit, id, posted).await;
+    redirect_or_show_error(&visit, id, called_back)
+}
+
+/// Redirects to the ticket page, or shows it with the error.
+fn redirect_or_show_error(
+    visit: &PageContext,
+    id: TicketId,
+    done: Result<(), Problem>,
+) -> Result<Response, Problem> {
+    let problem = match done {
+        Ok(()) => return Ok(redirect_to(&format!("/tickets/{id}"))),
+        Err(problem) if problem.status().is_server_error() => return Err(problem),
+        Err(problem) => problem,
+    };
+    match LoadedTicket::load(visit, id)? {
+        Some(looked) if looked.caller_access(visit, &visit.credentials()) == Some(TicketRole::Holder) => {
+            visit.render_with_status(problem.status(), &build_ticket_page(visit, &looked, Some(&problem))?)
+        }
+        // Once the recipient has accepted, the sender no longer has access to the ticket.
+        Some(_) | None => Err(problem),
+    }
+}
+
+/// Serves the ticket as PDF.
+pub(crate) async fn download_pdf(
+    visit: PageContext,
+    Id(id): Id<TicketId>,
+    Query(query): Query<PaperSizeQuery>,
+) -> Result<Response, Problem> {
+    let asker = visit.credentials();
+    let (order, index, _hand) = tickets::load_authorized_ticket(&visit.app, id, &asker)?;
+    ticket_pdf::tickets_pdf_response(&visit.app, &order, Some(index), &asker, &query, visit.texts()).await
+}
+
+/// Serves the ticket's calendar entry to its holder.
+pub(crate) async fn download_calendar_entry(
+    visit: PageContext,
+    front: StorefrontUrl,
+    Id(id): Id<TicketId>,
+) -> Result<Response, Problem> {
+    let (order, index, hand) = tickets::load_authorized_ticket(&visit.app, id, &visit.credentials())?;
+    if hand != TicketRole::Holder {
+        return Err(Problem::not_found("ticket"));
+    }
+    let ticket = (usize::from(index), &order.tickets[usize::from(index)]);
+    let valid = Some(ticket).filter(|(_index, ticket)| ticket.status == TicketStatus::Valid);
+    let named = (id.to_string(), format!("{}/tickets/{id}", front.0));
+    downloads::calendar_response(&visit.app, &order, valid, named, &front)
+}

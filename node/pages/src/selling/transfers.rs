@@ -1,0 +1,108 @@
+//! Ticket transfers from the booking or ticket page: start a transfer, show its link, or cancel it.
+
+use marquee_http::{Problem, selling::bookings, selling::guest_tokens, selling::tickets};
+use marquee_ledger::order::{Buyer, Ticket, TicketStatus};
+use marquee_ledger::{Order, TicketId};
+use marquee_services::selling::permissions::{TicketRole, transfer_token};
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use crate::selling::checkout::parse_guest_buyer;
+use crate::web::visit::{EmptyForm, PageContext, PostedForm};
+
+/// The transfer actions available to a ticket's holder.
+pub(crate) struct TransferControls {
+    /// Action URL of the transfer form. `None` while a transfer is pending.
+    pub(crate) transfer: Option<String>,
+    pub(crate) offered: Option<PendingTransferView>,
+}
+
+/// A transfer that has not been accepted yet.
+pub(crate) struct PendingTransferView {
+    pub(crate) name: String,
+    pub(crate) email: String,
+    /// The acceptance link to share with the recipient.
+    pub(crate) link: String,
+    /// Whether the recipient also gets the link by e-mail.
+    pub(crate) is_written: bool,
+    /// Action URL of the form that cancels the transfer.
+    pub(crate) call_back: String,
+}
+
+impl TransferControls {
+    /// Returns `None` unless the visitor holds the ticket and it is valid. The form URLs start with `base`.
+    pub(crate) fn new(
+        visit: &PageContext,
+        order: &Order,
+        (index, ticket): (u8, &Ticket),
+        base: &str,
+    ) -> Option<Self> {
+        let hand = visit.app.selling.ticket_role(order, index, &visit.credentials())?;
+        if hand != TicketRole::Holder || ticket.status != TicketStatus::Valid {
+            return None;
+        }
+        let offered = ticket.offered.as_ref().and_then(|to| {
+            let token = guest_tokens::encode(transfer_token(order, index)?);
+            Some(PendingTransferView {
+                name: to.name.clone(),
+                email: to.email.clone(),
+                link: visit.absolute_url(&bookings::ticket_link(order.id.ticket(index), &token)),
+                is_written: !to.language.is_empty() && visit.app.settings.cluster.mail.is_enabled(),
+                call_back: format!("{base}/call-back"),
+            })
+        });
+        Some(Self { transfer: offered.is_none().then(|| format!("{base}/transfer")), offered })
+    }
+}
+
+/// Form that starts a transfer.
+#[derive(Debug, Deserialize)]
+pub(crate) struct TransferForm {
+    email: String,
+    name: String,
+}
+
+/// Starts a ticket transfer.
+///
+/// # Errors
+/// See [`authorize_transfer`](tickets::authorize_transfer). Also fails if the form is invalid or the ledger rejects the
+/// transfer.
+pub(crate) async fn offer_ticket(
+    visit: &PageContext,
+    id: TicketId,
+    posted: PostedForm<TransferForm>,
+) -> Result<(), Problem> {
+    tickets::authorize_transfer(&visit.app, id, &visit.credentials())?;
+    // Use the sender's language until the recipient accepts.
+    let language = visit.app.selling.order_language(visit.texts().language().tag());
+    let to = Buyer { language, ..parse_guest_buyer(&posted.form.email, &posted.form.name)? };
+    Ok(visit.app.selling.transfer_ticket(posted.idempotency_key(), id, to).await?)
+}
+
+/// Cancels a pending transfer.
+///
+/// # Errors
+/// See [`authorize_transfer`](tickets::authorize_transfer). Also fails if the transfer has just been accepted.
+pub(crate) async fn withdraw_offer(
+    visit: &PageContext,
+    id: TicketId,
+    posted: PostedForm<EmptyForm>,
+) -> Result<(), Problem> {
+    tickets::authorize_transfer(&visit.app, id, &visit.credentials())?;
+    Ok(visit.app.selling.cancel_transfer(posted.idempotency_key(), id).await?)
+}
+
+/// Names the recipient of a completed or pending transfer, for display to the buyer or seller.
+pub(crate) fn describe_recipient(texts: Texts, ticket: &Ticket, hand: Option<TicketRole>) -> Option<String> {
+    let sees_addresses = hand.is_some_and(TicketRole::may_see_email_addresses);
+    let shown = |name: &str, email: &str| {
+        if sees_addresses && !email.is_empty() { format!("{name} ({email})") } else { name.to_owned() }
+    };
+    match (&ticket.offered, &ticket.gift) {
+        (Some(to), None) => Some(texts.with("offered-to", "name", shown(&to.name, &to.email))),
+        (_, Some(gift)) => {
+            Some(texts.with("given-to", "holder", shown(&gift.holder.name, &gift.holder.email)))
+        }
+        (None, None) => None,
+    }
+}

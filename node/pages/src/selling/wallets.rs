@@ -1,0 +1,63 @@
+//! The buttons that add a ticket to Apple Wallet or Google Wallet.
+//!
+//! They are links (which are safe to follow twice) rather than forms, because the content security policy
+//! forbids forms that redirect to Google. Their paths are below the booking's or ticket's path, so that a
+//! guest's cookie is sent.
+
+use std::borrow::Cow;
+
+use axum::extract::Path;
+use axum::response::Response;
+use marquee_config::WalletKind;
+use marquee_http::{Problem, kinds, selling::wallets};
+use marquee_ledger::TicketId;
+
+use crate::web::visit::{PageContext, redirect_to};
+
+pub(crate) struct WalletButton {
+    /// The wallet's name in URLs.
+    pub(crate) key: &'static str,
+    pub(crate) words: Cow<'static, str>,
+}
+
+/// Returns a button for each available wallet.
+pub(crate) fn wallet_buttons(visit: &PageContext) -> Vec<WalletButton> {
+    let texts = visit.texts();
+    let elsewhere = &visit.app.settings.cluster.wallets.elsewhere;
+    let has_apple = wallets::apple_provider(&visit.app).is_some() || elsewhere.contains(&WalletKind::Apple);
+    let has_google = visit.app.wallets.google.is_some() || elsewhere.contains(&WalletKind::Google);
+    let apple = has_apple.then(|| WalletButton { key: "apple", words: texts.t("wallet-apple") });
+    let google = has_google.then(|| WalletButton { key: "google", words: texts.t("wallet-google") });
+    apple.into_iter().chain(google).collect()
+}
+
+pub(crate) async fn add_from_ticket_page(
+    visit: PageContext,
+    Path((ticket, wallet)): Path<(String, String)>,
+) -> Result<Response, Problem> {
+    add_to_wallet(&visit, ticket.parse().ok(), &wallet).await
+}
+
+pub(crate) async fn add_from_booking_page(
+    visit: PageContext,
+    Path((order, wallet, ticket)): Path<(String, String, String)>,
+) -> Result<Response, Problem> {
+    let ticket = ticket.parse().ok().filter(|ticket: &TicketId| order.parse().ok() == Some(ticket.order()));
+    add_to_wallet(&visit, ticket, &wallet).await
+}
+
+async fn add_to_wallet(
+    visit: &PageContext,
+    ticket: Option<TicketId>,
+    wallet: &str,
+) -> Result<Response, Problem> {
+    let ticket = ticket.ok_or_else(|| Problem::not_found("ticket"))?;
+    let (asker, language) = (visit.credentials(), visit.texts().language());
+    match wallet {
+        "apple" => wallets::apple_pass_response(&visit.app, ticket, &asker, language).await,
+        "google" => {
+            Ok(redirect_to(&wallets::create_google_link(&visit.app, ticket, &asker, language).await?))
+        }
+        _others => Err(Problem::new(kinds::WALLET_NOT_OFFERED)),
+    }
+}

@@ -1,0 +1,311 @@
+//! `/support/{id}`: the agent's view of a conversation, with messages, internal notes, the related booking,
+//! and a reply form that can insert help articles.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_cluster::queries::orders::OrdersByIdQuery;
+use marquee_http::api::display_text::format_venue;
+use marquee_http::extract::Id;
+use marquee_http::support::validate_message;
+use marquee_http::{Problem, kinds};
+use marquee_ledger::order::OrderStatus;
+use marquee_ledger::{AccountId, ConversationId, Order, OrderId, RequestKey};
+use marquee_services::support::{self, AgentScope, NewSupportMessage};
+use marquee_state::accounts::Role;
+use marquee_state::partition::Partition;
+use marquee_state::support::{Author, Conversation, ConversationStatus};
+use marquee_texts::{FormattedTime, Language, Texts};
+use serde::Deserialize;
+
+use super::super::selling::booking::{StatusBadge, count_active_tickets, order_status_badge};
+use super::super::support::conversations::{conversation_badge, format_utc_time};
+use super::super::support::help_articles::{ARTICLES, HelpArticle};
+use super::super::support::staff_names::load_account_names;
+use super::super::web::error_pages::ProblemView;
+use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+
+/// Maximum number of the requester's other bookings shown.
+const OTHER_BOOKINGS_MAX: usize = 5;
+
+#[derive(Template)]
+#[template(path = "support/desk.html")]
+struct AgentConversationPage {
+    frame: PageLayout,
+    problem: Option<ProblemView>,
+    id: String,
+    subject: String,
+    status: StatusBadge,
+    lines: Vec<AgentMessageView>,
+    who: String,
+    email: String,
+    has_account: bool,
+    language: &'static str,
+    /// Name of the assigned agent.
+    assignee: Option<String>,
+    is_mine: bool,
+    /// Whether the caller may delete the conversation.
+    can_remove: bool,
+    order: Option<OrderView>,
+    others: Vec<OrderView>,
+    /// Help articles that can be inserted into the reply.
+    canned: Vec<(&'static str, String)>,
+    message: String,
+    seen: u16,
+    request: String,
+}
+
+struct AgentMessageView {
+    kind: &'static str,
+    who: String,
+    text: String,
+    at: FormattedTime,
+}
+
+/// A booking shown next to a conversation.
+struct OrderView {
+    href: String,
+    title: String,
+    when: FormattedTime,
+    venue: String,
+    buyer: String,
+    total: String,
+    tickets: String,
+    status: StatusBadge,
+    can_refund: bool,
+    /// Whether the buyer's name or e-mail address can be changed.
+    can_change: bool,
+    /// Whether the buyer appears to be someone other than the requester.
+    is_others: bool,
+}
+
+/// The agent's action form.
+#[derive(Deserialize)]
+pub(super) struct AgentActionForm {
+    #[serde(default)]
+    message: String,
+    #[serde(default)]
+    seen: u16,
+    /// Slug of the article to insert into the reply.
+    #[serde(default)]
+    canned: String,
+    /// `insert`, `answer`, `note`, `take`, `leave`, `close`, `open` or `remove`.
+    #[serde(rename = "do", default)]
+    what: String,
+}
+
+/// Shows a conversation.
+pub(super) async fn show_conversation(
+    visit: PageContext,
+    Id(id): Id<ConversationId>,
+) -> Result<Response, Problem> {
+    let page = build_page(&visit, id, ReplyDraft::default(), None).await?;
+    visit.render(&page)
+}
+
+/// Content of the reply field: the typed text, followed by an inserted article.
+#[derive(Default)]
+struct ReplyDraft {
+    typed: String,
+    article: Option<&'static HelpArticle>,
+}
+
+impl ReplyDraft {
+    fn text(self, visit: &PageContext, theirs: Texts) -> String {
+        let Some(article) = self.article else { return self.typed };
+        let sends_mail = visit.app.settings.cluster.mail.is_enabled();
+        let address = visit.absolute_url(&format!("/help/{}", article.name));
+        let text = format!("{}\n\n{address}", article.plain_text(theirs, sends_mail));
+        match self.typed.trim_end() {
+            "" => text,
+            typed => format!("{typed}\n\n{text}"),
+        }
+    }
+}
+
+async fn build_page(
+    visit: &PageContext,
+    id: ConversationId,
+    draft: ReplyDraft,
+    problem: Option<&Problem>,
+) -> Result<AgentConversationPage, Problem> {
+    let by = *visit.caller.caller().account()?;
+    let said = support::read_as_agent(&visit.app.replica, id, &by).await?;
+    let known = &said.conversation;
+    let texts = visit.texts();
+    let accounts = said.lines.iter().filter_map(|line| match line.by {
+        Author::Requester => None,
+        Author::Agent(account) | Author::Note(account) => Some(account),
+    });
+    let names = load_account_names(visit, accounts.chain(known.assignee)).await;
+    let name = |account: AccountId| match names.get(&account) {
+        Some(name) => name.clone(),
+        None => texts.t("conv-support").into_owned(),
+    };
+    let requester = match known.requester.name.as_str() {
+        "" => known.requester.email.to_string(),
+        name => name.to_owned(),
+    };
+    let lines = said.lines.iter().map(|line| {
+        let (kind, who) = match line.by {
+            Author::Requester => ("asked", requester.clone()),
+            Author::Agent(account) => ("answered", name(account)),
+            Author::Note(account) => ("note", name(account)),
+        };
+        AgentMessageView { kind, who, text: line.text.clone(), at: format_utc_time(visit, line.at_ms) }
+    });
+    // Reply in the requester's language.
+    let theirs =
+        Texts::for_language(Language::by_tag(&known.requester.language).unwrap_or(Language::English));
+    // The e-mail address that receives the reply, if it can be looked up.
+    let email = support::requester_email(&visit.app.replica, &known.requester).await.ok().flatten();
+    let email = email.unwrap_or_else(|| known.requester.email.clone());
+    let (order, others) =
+        load_related_bookings(visit, known, by.account, AgentScope::from_roles(by.account, by.roles)).await;
+    Ok(AgentConversationPage {
+        frame: visit.layout(NavItem::Support),
+        problem: problem.map(ProblemView::for_form),
+        id: id.to_string(),
+        subject: known.subject.clone(),
+        status: conversation_badge(texts, known.state),
+        lines: lines.collect(),
+        who: requester.clone(),
+        email: email.to_string(),
+        has_account: known.requester.account.is_some(),
+        language: theirs.language().native_name(),
+        assignee: known.assignee.map(name),
+        is_mine: known.assignee == Some(by.account),
+        can_remove: by.roles.contains(Role::Operator),
+        order,
+        others,
+        canned: ARTICLES.iter().map(|article| (article.name, article.title(texts))).collect(),
+        message: draft.text(visit, theirs),
+        seen: known.lines,
+        request: random_token(),
+    })
+}
+
+/// Loads the conversation's booking and the requester's other bookings, by account and by e-mail address.
+/// Organizers see only the conversation's booking, because the others may be for other organizers' events.
+async fn load_related_bookings(
+    visit: &PageContext,
+    known: &Conversation,
+    by: AccountId,
+    reach: Option<AgentScope>,
+) -> (Option<OrderView>, Vec<OrderView>) {
+    let root = if reach == Some(AgentScope::All) { "/support" } else { "/organizer" };
+    let replica = &visit.app.replica;
+    let about = async {
+        let id: OrderId = known.order?;
+        let group = replica.context().owning_group(Partition::Venue(id.partition()), replica.id());
+        let found = replica.context().query(group, OrdersByIdQuery(vec![id])).await.ok()?;
+        OrderView::new(visit, &found.first()?.0, known, root)
+    };
+    let others = async {
+        if reach != Some(AgentScope::All) {
+            return Vec::new();
+        }
+        // An account holder may also have bought as a guest.
+        let selling = &visit.app.selling;
+        let own = async {
+            match known.requester.account {
+                Some(account) => {
+                    selling.orders_bought_by(account, None, OTHER_BOOKINGS_MAX + 1).await.unwrap_or_default()
+                }
+                None => Vec::new(),
+            }
+        };
+        let (own, at) = tokio::join!(own, selling.orders_by_email(&known.requester.email, None));
+        let mut orders: Vec<Order> = own.into_iter().map(|proved| proved.order).chain(at.orders).collect();
+        orders.sort_by_key(|order| std::cmp::Reverse(order.id));
+        orders.dedup_by_key(|order| order.id);
+        orders
+    };
+    let (about, others) = tokio::join!(about, others);
+    tracing::debug!(%by, conversation = %known.id, "showing the requester's bookings to an agent");
+    let others = others.iter().filter(|order| Some(order.id) != known.order).take(OTHER_BOOKINGS_MAX);
+    (about, others.filter_map(|order| OrderView::new(visit, order, known, root)).collect())
+}
+
+impl OrderView {
+    fn new(visit: &PageContext, order: &Order, known: &Conversation, root: &str) -> Option<Self> {
+        let texts = visit.texts();
+        let showing = visit.app.selling.performance_details_or_draft(order.performance)?;
+        let starts_at_ms = showing.performance.schedule.starts_at_ms;
+        let is_theirs = match (order.buyer.account, known.requester.account) {
+            (Some(buyer), requester) => Some(buyer) == requester,
+            (None, _requester) => order.buyer.email.eq_ignore_ascii_case(known.requester.email.as_str()),
+        };
+        Some(Self {
+            href: format!("{root}/orders/{}", order.id),
+            title: showing.event.facts.title.clone(),
+            when: texts.format_time(starts_at_ms, &showing.zone, visit.app.now_ms()),
+            venue: format_venue(&showing),
+            buyer: format!("{} {}", order.buyer.name, order.buyer.email),
+            total: texts.money(order.total, order.currency),
+            tickets: texts.count("tickets", count_active_tickets(order)),
+            status: order_status_badge(texts, order.status),
+            can_refund: order.refundable() > 0 || order.valid_tickets().next().is_some(),
+            can_change: order.status == OrderStatus::Booked,
+            is_others: !is_theirs,
+        })
+    }
+}
+
+/// Handles an agent's action, such as a reply, note, assignment or status change.
+pub(super) async fn submit_agent_action(
+    visit: PageContext,
+    Id(id): Id<ConversationId>,
+    posted: PostedForm<AgentActionForm>,
+) -> Result<Response, Problem> {
+    let by = *visit.caller.caller().account()?;
+    support::read_as_agent(&visit.app.replica, id, &by).await?;
+    let key = posted.idempotency_key();
+    let AgentActionForm { message, seen, canned, what } = posted.form;
+    if what == "insert" {
+        let draft = ReplyDraft { typed: message, article: HelpArticle::find_by_slug(&canned) };
+        return visit.render(&build_page(&visit, id, draft, None).await?);
+    }
+    let replica = &visit.app.replica;
+    if what == "remove" {
+        support::remove(replica, id, &by).await?;
+        tracing::info!(account = %by.account, conversation = %id, "deleted a support conversation");
+        return Ok(redirect_to("/support"));
+    }
+    let done = match what.as_str() {
+        "answer" => add_agent_message(&visit, (id, key), (Author::Agent(by.account), &message), seen).await,
+        "note" => add_agent_message(&visit, (id, key), (Author::Note(by.account), &message), seen).await,
+        "take" => support::assign(replica, id, Some(by.account)).await.map_err(Problem::from),
+        "leave" => support::assign(replica, id, None).await.map_err(Problem::from),
+        "close" => {
+            support::set_state(replica, id, ConversationStatus::Closed, seen).await.map_err(Problem::from)
+        }
+        "open" => {
+            support::set_state(replica, id, ConversationStatus::Open, seen).await.map_err(Problem::from)
+        }
+        _other => Err(Problem::new(kinds::INVALID_BODY)),
+    };
+    match done {
+        Ok(()) => {
+            tracing::info!(account = %by.account, conversation = %id, what, "an agent updated a support conversation");
+            Ok(redirect_to(&format!("/support/{id}#last")))
+        }
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            let page =
+                build_page(&visit, id, ReplyDraft { typed: message, article: None }, Some(&problem)).await?;
+            visit.render_with_status(problem.status(), &page)
+        }
+    }
+}
+
+async fn add_agent_message(
+    visit: &PageContext,
+    (id, key): (ConversationId, Option<RequestKey>),
+    (by, message): (Author, &str),
+    seen: u16,
+) -> Result<(), Problem> {
+    let is_mailed = visit.app.settings.cluster.mail.is_enabled();
+    let line = NewSupportMessage { by, text: validate_message(message)?, seen, is_mailed };
+    support::add_message(&visit.app.replica, key, id, line).await?;
+    Ok(())
+}

@@ -1,0 +1,317 @@
+//! `/conversations`: a customer's support conversations, accessed with an account or a guest link.
+
+use askama::Template;
+use axum::http::header;
+use axum::response::Response;
+use marquee_http::extract::{ClientIp, Id, Pagination, Query, encode_cursor};
+use marquee_http::support::{SupportRequest, start_conversation as begin_conversation, validate_message};
+use marquee_http::{Problem, kinds, selling::guest_tokens};
+use marquee_ledger::{BookingNumber, ConversationId};
+use marquee_services::support::{self, NewSupportMessage};
+use marquee_state::support::{Author, Conversation, ConversationStatus};
+use marquee_texts::{FormattedTime, Texts};
+use serde::Deserialize;
+
+use crate::selling::booking::{GuestTokenQuery, StatusBadge};
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+
+/// Conversations per page.
+const PAGE_SIZE: usize = 30;
+/// Maximum number of bookings offered in the form.
+const BOOKING_OPTIONS_MAX: usize = 20;
+const HOUR_MS: u64 = 3_600_000;
+
+#[derive(Template)]
+#[template(path = "support/own.html")]
+struct ConversationListPage {
+    frame: PageLayout,
+    rows: Vec<ConversationRow>,
+    next: Option<String>,
+}
+
+struct ConversationRow {
+    id: String,
+    subject: String,
+    status: StatusBadge,
+    at: FormattedTime,
+}
+
+#[derive(Template)]
+#[template(path = "support/question.html")]
+struct NewConversationPage {
+    frame: PageLayout,
+    problem: Option<ProblemView>,
+    form: NewConversationForm,
+    /// Id and label of each of the signed-in account's bookings.
+    bookings: Vec<(String, String)>,
+    sends_mail: bool,
+    request: String,
+}
+
+#[derive(Template)]
+#[template(path = "support/conversation.html")]
+struct ConversationPage {
+    frame: PageLayout,
+    problem: Option<ProblemView>,
+    id: String,
+    subject: String,
+    status: StatusBadge,
+    lines: Vec<CustomerMessageView>,
+    /// Number of the related booking.
+    order: Option<String>,
+    /// The e-mail address that receives replies, if any.
+    email: Option<String>,
+    /// Link with which a guest can return to the conversation.
+    guest_link: Option<String>,
+    is_closed: bool,
+    message: String,
+    seen: u16,
+    request: String,
+}
+
+struct CustomerMessageView {
+    is_own: bool,
+    text: String,
+    at: FormattedTime,
+}
+
+/// Form that opens a conversation.
+#[derive(Debug, Default, Deserialize)]
+pub(crate) struct NewConversationForm {
+    #[serde(default)]
+    subject: String,
+    #[serde(default)]
+    message: String,
+    #[serde(default)]
+    order: String,
+    #[serde(default)]
+    email: String,
+    #[serde(default)]
+    name: String,
+}
+
+/// Form that replies to or closes a conversation.
+#[derive(Deserialize)]
+pub(crate) struct ReplyForm {
+    #[serde(default)]
+    message: String,
+    #[serde(default)]
+    closes: bool,
+    #[serde(default)]
+    seen: u16,
+}
+
+/// Returns the status badge of a conversation.
+pub(crate) fn conversation_badge(texts: Texts, state: ConversationStatus) -> StatusBadge {
+    let (name, kind) = match state {
+        ConversationStatus::Open => ("conv-open", "warn"),
+        ConversationStatus::Answered => ("conv-answered", "good"),
+        ConversationStatus::Closed => ("conv-closed", ""),
+    };
+    StatusBadge { key: state.as_str(), name: texts.t(name), kind }
+}
+
+/// Formats a time in UTC, because these pages have no venue time zone.
+pub(crate) fn format_utc_time(visit: &PageContext, at_ms: u64) -> FormattedTime {
+    visit.texts().format_time(at_ms, &jiff::tz::TimeZone::UTC, visit.app.now_ms())
+}
+
+/// Lists the signed-in account's conversations.
+pub(crate) async fn list_conversations(visit: PageContext, page: Pagination) -> Result<Response, Problem> {
+    let Some(account) = visit.caller.caller().account_id() else {
+        return Ok(redirect_to("/conversations/new"));
+    };
+    let before = page.decode_cursor::<ConversationId>()?;
+    let mut own = support::list_for_requester(&visit.app.replica, account, before, PAGE_SIZE + 1).await?;
+    let has_more = own.len() > PAGE_SIZE;
+    own.truncate(PAGE_SIZE);
+    let next = own.last().filter(|_last| has_more).and_then(|last| encode_cursor(last.id));
+    let row = |one: &Conversation| ConversationRow {
+        id: one.id.to_string(),
+        subject: one.subject.clone(),
+        status: conversation_badge(visit.texts(), one.state),
+        at: format_utc_time(&visit, one.since_ms),
+    };
+    let rows = own.iter().map(row).collect();
+    let next = next.map(|cursor| format!("/conversations?cursor={cursor}"));
+    visit.render(&ConversationListPage { frame: visit.layout(NavItem::Elsewhere), rows, next })
+}
+
+/// Shows the form for a new conversation. The query may preselect a booking.
+pub(crate) async fn show_new_conversation(
+    visit: PageContext,
+    Query(form): Query<NewConversationForm>,
+) -> Result<Response, Problem> {
+    let page = build_new_conversation_page(&visit, form, None).await;
+    visit.render(&page)
+}
+
+async fn build_new_conversation_page(
+    visit: &PageContext,
+    form: NewConversationForm,
+    problem: Option<&Problem>,
+) -> NewConversationPage {
+    let mut bookings = Vec::new();
+    if let Some(account) = visit.caller.caller().account_id() {
+        // If the list is unavailable, the customer can type the booking number.
+        let orders =
+            visit.app.selling.orders_bought_by(account, None, BOOKING_OPTIONS_MAX).await.unwrap_or_default();
+        bookings.extend(orders.iter().filter_map(|proved| {
+            let showing = visit.app.selling.performance_details(proved.order.performance)?;
+            let starts_at_ms = showing.performance.schedule.starts_at_ms;
+            let when = visit.texts().format_time(starts_at_ms, &showing.zone, visit.app.now_ms());
+            Some((proved.order.id.to_string(), format!("{}, {}", showing.event.facts.title, when.text)))
+        }));
+    }
+    NewConversationPage {
+        frame: visit.layout(NavItem::Elsewhere),
+        problem: problem.map(ProblemView::for_form),
+        form,
+        bookings,
+        sends_mail: visit.app.settings.cluster.mail.is_enabled(),
+        // The idempotency key changes only once an hour, so reloading the form and resubmitting the same text
+        // creates no duplicate. A rejected form gets a fresh key.
+        request: match problem {
+            None => format!("question-{}", visit.app.now_ms() / HOUR_MS),
+            Some(_refused) => random_token(),
+        },
+    }
+}
+
+/// Opens a conversation.
+pub(crate) async fn open_conversation(
+    visit: PageContext,
+    client: ClientIp,
+    posted: PostedForm<NewConversationForm>,
+) -> Result<Response, Problem> {
+    let (key, secret, form) = (posted.content_idempotency_key(), posted.derive_token(), posted.form);
+    let is_guest = visit.caller.claims().is_none();
+    let asked = SupportRequest {
+        subject: form.subject.clone(),
+        message: form.message.clone(),
+        order: form.order.clone(),
+        email: is_guest.then(|| form.email.clone()),
+        name: is_guest.then(|| form.name.clone()),
+    };
+    let language = visit.texts().language();
+    let caller = *visit.caller.caller();
+    match begin_conversation(&visit.app, (&caller, client), (key, secret), language, asked).await {
+        Ok(id) => {
+            let mut response = redirect_to(&format!("/conversations/{id}"));
+            let cookie = visit.conversation_cookie(id, secret).filter(|_cookie| is_guest);
+            response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+            Ok(response)
+        }
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            let page = build_new_conversation_page(&visit, form, Some(&problem)).await;
+            visit.render_with_status(problem.status(), &page)
+        }
+    }
+}
+
+/// Shows a conversation. A token in the link is moved to a cookie, so that it does not stay in the URL.
+pub(crate) async fn show_conversation(
+    visit: PageContext,
+    Id(id): Id<ConversationId>,
+    Query(GuestTokenQuery { key }): Query<GuestTokenQuery>,
+) -> Result<Response, Problem> {
+    if let Some(secret) = guest_tokens::decode(&key) {
+        let mut response = redirect_to(&format!("/conversations/{id}"));
+        let cookie = visit.conversation_cookie(id, secret);
+        response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+        return Ok(response);
+    }
+    match build_page(&visit, id, String::new(), None).await {
+        Ok(page) => visit.render(&page),
+        // E-mailed links for account holders have no token, so ask them to sign in and come back.
+        Err(problem) if problem.code() == kinds::UNKNOWN_CONVERSATION.code && !has_credentials(&visit) => {
+            Err(Problem::new(kinds::UNAUTHENTICATED))
+        }
+        Err(problem) => Err(problem),
+    }
+}
+
+/// Returns whether the visitor is signed in or has a guest token.
+fn has_credentials(visit: &PageContext) -> bool {
+    visit.caller.claims().is_some() || visit.credentials().token.is_some()
+}
+
+async fn build_page(
+    visit: &PageContext,
+    id: ConversationId,
+    message: String,
+    problem: Option<&Problem>,
+) -> Result<ConversationPage, Problem> {
+    let said = support::read_as_requester(&visit.app.replica, id, &visit.credentials()).await?;
+    let known = &said.conversation;
+    let is_guest = known.requester.account.is_none();
+    let line = |line: &marquee_state::support::SupportMessage| CustomerMessageView {
+        is_own: line.by == Author::Requester,
+        text: line.text.clone(),
+        at: format_utc_time(visit, line.at_ms),
+    };
+    let email = match visit.app.settings.cluster.mail.is_enabled() {
+        true => support::requester_email(&visit.app.replica, &known.requester).await?,
+        false => None,
+    };
+    Ok(ConversationPage {
+        frame: visit.layout(NavItem::Elsewhere),
+        problem: problem.map(ProblemView::for_form),
+        id: id.to_string(),
+        subject: known.subject.clone(),
+        status: conversation_badge(visit.texts(), known.state),
+        lines: said.lines.iter().map(line).collect(),
+        order: known.order.map(|order| BookingNumber::from(order).to_string()),
+        email: email.map(|email| email.to_string()),
+        guest_link: is_guest
+            .then(|| format!("/conversations/{id}?key={}", guest_tokens::encode(known.secret))),
+        is_closed: known.state == ConversationStatus::Closed,
+        message,
+        seen: known.lines,
+        request: random_token(),
+    })
+}
+
+/// Adds a reply or closes the conversation.
+pub(crate) async fn reply_or_close(
+    visit: PageContext,
+    Id(id): Id<ConversationId>,
+    posted: PostedForm<ReplyForm>,
+) -> Result<Response, Problem> {
+    support::read_as_requester(&visit.app.replica, id, &visit.credentials()).await?;
+    let key = posted.idempotency_key();
+    let ReplyForm { message, closes, seen } = posted.form;
+    // If the customer typed a message and then clicked "close", send the message first.
+    let said = match closes && message.trim().is_empty() {
+        true => Ok(seen),
+        false => add_customer_message(&visit, (id, key), &message, seen).await,
+    };
+    let done = match said {
+        Ok(seen) if closes => support::set_state(&visit.app.replica, id, ConversationStatus::Closed, seen)
+            .await
+            .map_err(Problem::from),
+        said => said.map(drop),
+    };
+    match done {
+        Ok(()) => Ok(redirect_to(&format!("/conversations/{id}#last"))),
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            let page = build_page(&visit, id, message, Some(&problem)).await?;
+            visit.render_with_status(problem.status(), &page)
+        }
+    }
+}
+
+/// Adds a message from the customer and returns its number.
+async fn add_customer_message(
+    visit: &PageContext,
+    (id, key): (ConversationId, Option<marquee_ledger::RequestKey>),
+    message: &str,
+    seen: u16,
+) -> Result<u16, Problem> {
+    let is_mailed = visit.app.settings.cluster.mail.is_enabled();
+    let line = NewSupportMessage { by: Author::Requester, text: validate_message(message)?, seen, is_mailed };
+    Ok(support::add_message(&visit.app.replica, key, id, line).await?)
+}

@@ -1,0 +1,194 @@
+//! `/help`: the help center. Articles also list the visitor's own bookings, with the relevant actions.
+
+use std::time::Duration;
+
+use askama::Template;
+use axum::extract::Path;
+use axum::response::Response;
+use marquee_http::api::display_text::{format_order_refund_terms, format_venue};
+use marquee_http::extract::{Id, Query};
+use marquee_http::{Problem, kinds};
+use marquee_ledger::{Order, OrderId};
+use marquee_services::messaging::email_delivery;
+use marquee_texts::FormattedTime;
+use serde::Deserialize;
+
+use crate::selling::booking::{StatusBadge, load_visible_order, order_status_badge};
+use crate::support::help_articles::{
+    ARTICLES, BookingActions, HelpArticle, TranslatedParagraph, search_articles,
+};
+use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+
+/// Number of bookings an article shows, and number fetched to choose them from.
+const BOOKINGS_SHOWN: usize = 3;
+const BOOKINGS_FETCHED: usize = 20;
+/// Timeout for loading the bookings, so that they cannot hold up the article.
+const BOOKINGS_TIMEOUT: Duration = Duration::from_millis(1_500);
+/// How long after its start a performance is still listed, in milliseconds.
+const PAST_BOOKING_GRACE_MS: u64 = 24 * 3_600_000;
+
+#[derive(Template)]
+#[template(path = "help.html")]
+struct HelpPage {
+    frame: PageLayout,
+    words: String,
+    /// The matching articles, or all of them.
+    articles: Vec<ArticleLink>,
+    /// Whether the search had no results.
+    is_vain: bool,
+}
+
+struct ArticleLink {
+    name: &'static str,
+    title: String,
+}
+
+#[derive(Template)]
+#[template(path = "article.html")]
+struct ArticlePage {
+    frame: PageLayout,
+    title: String,
+    paragraphs: Vec<TranslatedParagraph>,
+    /// `None` for guests, whose bookings are unknown.
+    own: Option<Vec<BookingSummary>>,
+    has_own: bool,
+    /// Whether tickets can be resent.
+    sends: bool,
+    cancels: bool,
+    /// Whether tickets were just resent.
+    is_sent: bool,
+    others: Vec<ArticleLink>,
+}
+
+/// One of the visitor's bookings.
+struct BookingSummary {
+    id: String,
+    title: String,
+    when: FormattedTime,
+    venue: String,
+    status: StatusBadge,
+    has_tickets: bool,
+    can_cancel: bool,
+    /// The original start, if the performance was rescheduled.
+    moved: Option<String>,
+    policy: String,
+}
+
+/// The search query.
+#[derive(Deserialize)]
+pub(crate) struct HelpSearchQuery {
+    #[serde(default)]
+    q: String,
+}
+
+/// Query flag that is set by the redirect after tickets were resent.
+#[derive(Deserialize)]
+pub(crate) struct ArticlePageQuery {
+    #[serde(default)]
+    sent: bool,
+}
+
+/// Lists all articles, or those that match a search.
+pub(crate) async fn show_help(
+    visit: PageContext,
+    Query(HelpSearchQuery { q }): Query<HelpSearchQuery>,
+) -> Result<Response, Problem> {
+    let texts = visit.texts();
+    let is_asked = !q.trim().is_empty();
+    let found = if is_asked { search_articles(texts, &q) } else { Vec::new() };
+    let is_vain = is_asked && found.is_empty();
+    let link = |article: &HelpArticle| ArticleLink { name: article.name, title: article.title(texts) };
+    let articles = if found.is_empty() {
+        ARTICLES.iter().map(link).collect()
+    } else {
+        found.into_iter().map(link).collect()
+    };
+    visit.render(&HelpPage { frame: visit.layout(NavItem::Elsewhere), words: q, articles, is_vain })
+}
+
+/// Shows an article.
+pub(crate) async fn show_article(
+    visit: PageContext,
+    Path(name): Path<String>,
+    Query(ArticlePageQuery { sent }): Query<ArticlePageQuery>,
+) -> Result<Response, Problem> {
+    let article = HelpArticle::find_by_slug(&name).ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
+    let (texts, sends_mail) = (visit.texts(), visit.app.settings.cluster.mail.is_enabled());
+    let has_own = article.own != BookingActions::Nothing;
+    let own = if has_own { load_upcoming_bookings(&visit).await } else { None };
+    let others = ARTICLES.iter().filter(|other| other.name != article.name);
+    let page = ArticlePage {
+        frame: visit.layout(NavItem::Elsewhere),
+        title: article.title(texts),
+        paragraphs: article.paragraphs(texts, sends_mail),
+        own,
+        has_own,
+        sends: sends_mail && matches!(article.own, BookingActions::Letters | BookingActions::Bookings),
+        cancels: article.own == BookingActions::Cancelling,
+        is_sent: sent,
+        others: others.map(|other| ArticleLink { name: other.name, title: other.title(texts) }).collect(),
+    };
+    visit.render(&page)
+}
+
+/// Returns the visitor's upcoming bookings. Returns `None` for guests, or if the bookings are unavailable.
+async fn load_upcoming_bookings(visit: &PageContext) -> Option<Vec<BookingSummary>> {
+    let account = visit.caller.caller().account_id()?;
+    let asked = visit.app.selling.orders_bought_by(account, None, BOOKINGS_FETCHED);
+    match tokio::time::timeout(BOOKINGS_TIMEOUT, asked).await {
+        Ok(Ok(orders)) => {
+            let own = orders.iter().filter_map(|proved| BookingSummary::new(visit, &proved.order));
+            Some(own.take(BOOKINGS_SHOWN).collect())
+        }
+        Ok(Err(failure)) => {
+            tracing::warn!(%failure, "failed to load the visitor's bookings; showing the help article without them");
+            None
+        }
+        Err(_elapsed) => None,
+    }
+}
+
+impl BookingSummary {
+    fn new(visit: &PageContext, order: &Order) -> Option<Self> {
+        let (texts, now_ms) = (visit.texts(), visit.app.now_ms());
+        let showing = visit.app.selling.performance_details_or_draft(order.performance)?;
+        let starts_at_ms = showing.performance.schedule.starts_at_ms;
+        if starts_at_ms.saturating_add(PAST_BOOKING_GRACE_MS) < now_ms {
+            return None;
+        }
+        let when = |at_ms| texts.format_time(at_ms, &showing.zone, now_ms);
+        let has_tickets = order.valid_tickets().next().is_some();
+        let moved_from_ms = showing.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
+        Some(Self {
+            id: order.id.to_string(),
+            title: showing.event.facts.title.clone(),
+            when: when(starts_at_ms),
+            venue: format_venue(&showing),
+            status: order_status_badge(texts, order.status),
+            has_tickets,
+            can_cancel: has_tickets && order.cancel_until_ms > now_ms,
+            moved: moved_from_ms.map(|from_ms| texts.with("moved-from", "before", when(from_ms).text)),
+            policy: format_order_refund_terms(texts, order, when, now_ms),
+        })
+    }
+}
+
+/// Resends a booking's tickets to its buyer.
+pub(crate) async fn resend_tickets(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    _posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let (proved, _standing) = load_visible_order(&visit, id)?;
+    if !visit.app.settings.cluster.mail.is_enabled() {
+        return Err(Problem::new(kinds::NOT_FOUND));
+    }
+    if proved.order.valid_tickets().next().is_none() {
+        return Err(Problem::new(kinds::NOT_BOOKED));
+    }
+    let language = visit.texts().language().tag();
+    if !email_delivery::resend_tickets(&visit.app.replica, &proved.order, language).await? {
+        return Err(Problem::new(kinds::SENT_ENOUGH));
+    }
+    Ok(redirect_to("/help/no-email?sent=true"))
+}

@@ -1,0 +1,22 @@
+//! Display names of staff who acted on a customer's behalf.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures_util::future::join_all;
+use marquee_ledger::AccountId;
+
+use crate::web::visit::PageContext;
+
+/// Looks up account names, omitting accounts that are deleted or unavailable.
+pub(crate) async fn load_account_names(
+    visit: &PageContext,
+    accounts: impl Iterator<Item = AccountId>,
+) -> BTreeMap<AccountId, String> {
+    let accounts: BTreeSet<AccountId> = accounts.collect();
+    let replica = &visit.app.replica;
+    let read = accounts.into_iter().map(|id| async move {
+        let account = replica.context().account(replica.id(), id).await.ok()??;
+        Some((id, account.name.as_str().to_owned()))
+    });
+    join_all(read).await.into_iter().flatten().collect()
+}

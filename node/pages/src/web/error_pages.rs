@@ -1,0 +1,289 @@
+//! Displays errors to visitors, either as an error page or within a page.
+
+use askama::Template;
+use axum::body::Body;
+use axum::extract::{FromRequestParts, Request, State};
+use axum::http::{HeaderMap, Method, StatusCode, header};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Redirect, Response};
+use http_body_util::BodyExt;
+use marquee_http::monitor::ProblemCode;
+use marquee_http::problem::{CommandDisposition, PROBLEM_JSON};
+use marquee_http::{App, Problem, kinds};
+use marquee_texts::{Language, Texts};
+use serde::Deserialize;
+
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+/// An error shown next to the form that caused it. Problem documents are in English and meant for API
+/// clients, so the displayed text is looked up by the problem code.
+pub(crate) struct ProblemView {
+    /// CSS class.
+    pub(crate) kind: &'static str,
+    pub(crate) code: &'static str,
+    title: &'static str,
+    words: String,
+    is_search: bool,
+}
+
+/// The translated title and text of a problem.
+pub(crate) struct ProblemText {
+    pub(crate) title: String,
+    pub(crate) words: String,
+}
+
+impl ProblemView {
+    pub(crate) fn new(problem: &Problem) -> Self {
+        Self {
+            kind: "bad",
+            code: problem.code(),
+            title: problem.title(),
+            words: problem.message(),
+            is_search: false,
+        }
+    }
+
+    /// Like `new`, for a form that is shown again with a fresh idempotency key. A reused key is reported as
+    /// "already submitted".
+    pub(crate) fn for_form(problem: &Problem) -> Self {
+        let mut view = Self::new(problem);
+        if view.code == kinds::KEY_REUSED.code {
+            view.code = "sent-before";
+        }
+        view
+    }
+
+    /// Like `new`, for search errors. Omits the parameter name, which visitors never see.
+    pub(crate) fn for_search(problem: &Problem) -> Self {
+        Self { is_search: problem.code() == "invalid-query", ..Self::new(problem) }
+    }
+
+    pub(crate) fn translate(&self, texts: Texts) -> ProblemText {
+        match self.is_search {
+            true => translate_search_error(texts, &self.words),
+            false => ProblemText::new(texts, self.code, self.title, &self.words),
+        }
+    }
+}
+
+impl ProblemText {
+    fn new(texts: Texts, code: &str, title: &str, words: &str) -> Self {
+        let Some(told) = texts.try_translate(&format!("problem-{code}")) else {
+            // Problems without a translation are rare. Only operators, and organizers who write catalog
+            // files, see them.
+            let title = match texts.language() {
+                Language::English => title.to_owned(),
+                Language::German | Language::Spanish => texts.t("problem-other").into_owned(),
+            };
+            return Self { title, words: words.to_owned() };
+        };
+        let details: Vec<_> = field_error_keys(words).map(|key| texts.t(key)).collect();
+        // An untranslated field error is better than none.
+        let is_about_fields = matches!(code, "invalid" | "password-unfit") && details.is_empty();
+        let words = match is_about_fields {
+            true => words.to_owned(),
+            false if details.is_empty() => texts.t(&format!("problem-{code}-words")).into_owned(),
+            false => details.join(" "),
+        };
+        Self { title: told, words }
+    }
+}
+
+/// English field errors and the message keys of their translations.
+const FIELD_ERROR_TRANSLATIONS: [(&str, &str); 12] = [
+    ("must be a mobile number with its country code", "wrong-number"),
+    ("must be an e-mail address, such as name@example.com", "wrong-email"),
+    ("must be one line of 1 to 200 characters", "wrong-line"),
+    ("must be a postal code of up to 20 letters, digits, blanks and hyphens", "wrong-zip"),
+    (
+        "a password has 8 to 256 characters, is not the e-mail address and none that is guessed first",
+        "wrong-password",
+    ),
+    ("stars are a number from 1 to 5", "wrong-stars"),
+    (INVALID_KIND_MESSAGE, "wrong-kind"),
+    (INVALID_DATE_MESSAGE, "wrong-date"),
+    (UNKNOWN_LOCATION_MESSAGE, "unknown-place"),
+    ("must contain a subject", "wrong-subject"),
+    ("must contain a message", "wrong-message"),
+    ("is not a known booking number; omit it if you have none", "wrong-booking"),
+];
+
+/// Validation errors for the filters of the event list.
+pub(crate) const INVALID_KIND_MESSAGE: &str = "choose one of the kinds";
+pub(crate) const INVALID_DATE_MESSAGE: &str = "write the date as 2026-12-05";
+pub(crate) const UNKNOWN_LOCATION_MESSAGE: &str = "this place is not known";
+
+fn field_error_keys(words: &str) -> impl Iterator<Item = &'static str> {
+    // Skip the first character, which is capitalized in the problem document.
+    let said = FIELD_ERROR_TRANSLATIONS.iter().filter(|(english, _key)| words.contains(&english[1..]));
+    said.map(|(_english, key)| *key)
+}
+
+fn translate_search_error(texts: Texts, words: &str) -> ProblemText {
+    let (parameter, detail) = words.split_once(": ").unwrap_or(("", words));
+    let title = texts.t("problem-search").into_owned();
+    if texts.language() != Language::English {
+        let key = match parameter.to_ascii_lowercase().as_str() {
+            "place" | "zip" | "city" | "near" => "problem-search-place",
+            "from" | "to" => "problem-search-dates",
+            "price_max" => "problem-search-price",
+            _others => "problem-search-words",
+        };
+        return ProblemText { title, words: texts.t(key).into_owned() };
+    }
+    let detail = detail.split(". ").next().unwrap_or(detail).trim_end_matches('.');
+    let mut letters = detail.chars();
+    let first = letters.next().map(|first| first.to_uppercase().to_string()).unwrap_or_default();
+    ProblemText { title, words: format!("{first}{}.", letters.as_str()) }
+}
+
+#[derive(Template)]
+#[template(path = "error.html")]
+struct ErrorPage {
+    frame: PageLayout,
+    status: u16,
+    code: String,
+    title: String,
+    words: String,
+    way_on: ErrorPageLink,
+    /// The request id, for server errors only.
+    request: String,
+}
+
+/// A link and the message key of its label.
+struct ErrorPageLink {
+    href: &'static str,
+    name: &'static str,
+}
+
+/// The fields of a problem document that an error page shows.
+#[derive(Deserialize)]
+struct ProblemDocument {
+    title: String,
+    status: u16,
+    detail: String,
+    code: String,
+}
+
+/// Middleware that renders problem documents as error pages. Unauthenticated visitors are redirected to sign
+/// in and then back.
+pub(crate) async fn render_error_pages(State(app): State<App>, request: Request, next: Next) -> Response {
+    let (mut parts, body) = request.into_parts();
+    let asked = OriginalRequest {
+        method: parts.method.clone(),
+        path: path_with_query(&parts.uri),
+        headers: parts.headers.clone(),
+    };
+    let visit = PageContext::from_request_parts(&mut parts, &app).await.ok();
+    let response = next.run(Request::from_parts(parts, body)).await;
+    to_error_page(asked, visit, response).await
+}
+
+struct OriginalRequest {
+    method: Method,
+    path: String,
+    headers: HeaderMap,
+}
+
+fn path_with_query(uri: &axum::http::Uri) -> String {
+    uri.path_and_query().map_or_else(|| "/".to_owned(), ToString::to_string)
+}
+
+async fn to_error_page(asked: OriginalRequest, visit: Option<PageContext>, response: Response) -> Response {
+    if response.headers().get(header::CONTENT_TYPE).is_none_or(|content| content != PROBLEM_JSON) {
+        return response;
+    }
+    let (parts, body) = response.into_parts();
+    let Some(document) = read_problem_document(body).await else { return parts.status.into_response() };
+    if parts.status == StatusCode::UNAUTHORIZED && document.code == "unauthenticated" {
+        let back = if asked.method == Method::GET { asked.path.as_str() } else { "/" };
+        let then: String = form_urlencoded::byte_serialize(back.as_bytes()).collect();
+        return Redirect::to(&format!("/sign-in?then={then}")).into_response();
+    }
+    // An ended session has no page context to render with, so return the problem's detail as plain text. It
+    // explains how to sign in again.
+    let Some(visit) = visit else { return (parts.status, document.detail).into_response() };
+    let told = ProblemText::new(visit.texts(), &document.code, &document.title, &document.detail);
+    let is_ours = parts.status.is_server_error();
+    let request = asked.headers.get("x-request-id").and_then(|id| id.to_str().ok());
+    let page = ErrorPage {
+        frame: visit.layout(NavItem::Elsewhere),
+        status: document.status,
+        title: told.title,
+        words: told.words,
+        way_on: next_step_link(&document.code),
+        code: document.code,
+        request: request.filter(|_id| is_ours).unwrap_or_default().to_owned(),
+    };
+    let mut page = match visit.render_with_status(parts.status, &page) {
+        Ok(page) => page,
+        Err(problem) => return problem.into_response(),
+    };
+    if let Some(fate) = parts.extensions.get::<CommandDisposition>() {
+        page.extensions_mut().insert(*fate);
+    }
+    if let Some(refused) = parts.extensions.get::<ProblemCode>() {
+        page.extensions_mut().insert(*refused);
+    }
+    for name in [header::RETRY_AFTER, header::ALLOW] {
+        page.headers_mut().extend(parts.headers.get(&name).map(|value| (name, value.clone())));
+    }
+    page
+}
+
+async fn read_problem_document(body: Body) -> Option<ProblemDocument> {
+    let bytes = body.collect().await.ok()?.to_bytes();
+    serde_json::from_slice(&bytes).ok()
+}
+
+fn next_step_link(code: &str) -> ErrorPageLink {
+    match code {
+        "unknown-order" | "unknown-ticket" | "hold-ordered" => {
+            ErrorPageLink { href: "/bookings", name: "my-bookings" }
+        }
+        "token-invalid" | "token-expired" | "session-ended" => {
+            ErrorPageLink { href: "/sign-in", name: "sign-in" }
+        }
+        _others => ErrorPageLink { href: "/", name: "see-whats-on" },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use marquee_state::accounts::passwords::InvalidPassword;
+    use marquee_state::accounts::{EmailAddress, PersonName, ZipCode};
+    use marquee_state::reviews::Stars;
+
+    use super::*;
+
+    #[test]
+    fn field_errors_are_translated() {
+        let details = [
+            "nobody".parse::<EmailAddress>().unwrap_err().to_string(),
+            "".parse::<PersonName>().unwrap_err().to_string(),
+            "?!".parse::<ZipCode>().unwrap_err().to_string(),
+            InvalidPassword.to_string(),
+            Stars::try_from(9).unwrap_err().to_string(),
+        ];
+        for detail in details {
+            let problem = Problem::invalid("/somewhere", &detail);
+            assert_eq!(field_error_keys(&problem.message()).count(), 1, "{detail}");
+            let told = ProblemView::new(&problem).translate(Texts::for_language(Language::German));
+            assert_eq!(told.title, "Etwas stimmt noch nicht");
+            assert!(!told.words.contains(&detail[1..]), "{}", told.words);
+        }
+        let rare = ProblemView::new(&Problem::invalid("/rows", "row C overlaps row D"));
+        assert!(
+            rare.translate(Texts::for_language(Language::Spanish)).words.contains("Row C overlaps row D.")
+        );
+    }
+
+    #[test]
+    fn search_errors_omit_the_parameter_name() {
+        let problem = Problem::new(kinds::INVALID_QUERY).detail("from: write a day, such as 2026-12-05");
+        let told = |language| ProblemView::for_search(&problem).translate(Texts::for_language(language));
+        assert_eq!(told(Language::English).words, "Write a day, such as 2026-12-05.");
+        assert_eq!(told(Language::German).words, "Prüfen Sie die Daten.");
+        assert_eq!(told(Language::German).title, "Danach lässt sich nicht suchen");
+    }
+}

@@ -1,0 +1,20 @@
+//! English formatting of times and keys for feeds and structured data, and countdown formatting.
+
+pub(crate) use marquee_texts::{FormattedTime, to_sentence_case as title};
+
+/// Formats a countdown as minutes and seconds, such as `4:05`.
+pub(crate) fn format_countdown(ms: u64) -> String {
+    let seconds = ms.div_ceil(1_000);
+    format!("{}:{:02}", seconds / 60, seconds % 60)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn formats_keys_and_countdowns() {
+        assert_eq!((title("senior_citizen").as_str(), title("").as_str()), ("Senior citizen", ""));
+        assert_eq!((format_countdown(245_000).as_str(), format_countdown(1).as_str()), ("4:05", "0:01"));
+    }
+}

@@ -1,0 +1,31 @@
+//! `/language`: selects the page language.
+
+use axum::http::header;
+use axum::response::Response;
+use marquee_http::{Problem, web::cookies};
+use marquee_texts::Language;
+use serde::Deserialize;
+
+use crate::web::visit::{PageContext, PostedForm, redirect_to, safe_redirect_path};
+
+/// The language form in the footer of every page.
+#[derive(Debug, Deserialize)]
+pub(crate) struct LanguageForm {
+    lang: String,
+    /// The page to return to.
+    #[serde(default)]
+    back: String,
+}
+
+/// Stores the language in a cookie and redirects back.
+pub(crate) async fn set_language(
+    visit: PageContext,
+    posted: PostedForm<LanguageForm>,
+) -> Result<Response, Problem> {
+    let language = Language::by_tag(&posted.form.lang)
+        .ok_or_else(|| Problem::invalid("/lang", "choose one of the languages shown"))?;
+    let mut response = redirect_to(safe_redirect_path(&posted.form.back));
+    let cookie = cookies::language_cookie(&visit.app, language.tag());
+    response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+    Ok(response)
+}

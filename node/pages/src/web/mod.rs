@@ -1,0 +1,11 @@
+//! Parts that all pages share: the request context, assets, languages and error pages.
+
+pub(crate) mod assets;
+pub(crate) mod error_pages;
+pub(crate) mod formatting;
+pub(crate) mod languages;
+pub(crate) mod style_guide;
+pub mod style_sheets;
+#[cfg(test)]
+pub(crate) mod translation_tests;
+pub(crate) mod visit;

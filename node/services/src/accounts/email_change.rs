@@ -1,0 +1,165 @@
+//! Verifying an account's e-mail address, changing it, and reverting a change.
+//!
+//! Verification requires being signed in to the account. Otherwise, a stranger could sign up with someone
+//! else's e-mail address, and its owner, by following the link, would give that account access to their guest
+//! bookings. The owner resets the password by e-mail instead, which also verifies the address.
+
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_ledger::AccountId;
+use marquee_state::accounts::command::{Command, Outcome, Refusal};
+use marquee_state::accounts::{Account, Claims, EmailAddress, Password};
+use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
+
+use crate::accounts::signed_links::AccountLink;
+use crate::accounts::{AccountService, Error, check_email_available, load_account, unexpected_outcome};
+use crate::messaging::email_preferences;
+use crate::messaging::queueing::queue_messages;
+
+/// The window in which repeated requests of one kind produce one e-mail.
+const DEDUP_WINDOW_MS: u64 = 5 * 60_000;
+
+/// Sends a verification e-mail to the account's pending new address, or else to its current address if that
+/// is unverified.
+///
+/// # Errors
+/// If the group does not respond.
+pub async fn send_verification_email(
+    replica: &Replica,
+    account: &Account,
+    language: &str,
+) -> Result<(), Failure> {
+    let unproved = (!account.address.is_proved).then_some(&account.email);
+    let Some(to) = account.address.next.as_ref().or(unproved) else { return Ok(()) };
+    queue_email(
+        replica,
+        to,
+        MessageSubject::Address { account: account.id },
+        (account.id, b"prove-address"),
+        language,
+    )
+    .await
+}
+
+/// Notifies an account's current or recent e-mail address of an address change, with a link to stop or revert
+/// it.
+///
+/// # Errors
+/// If the group does not respond.
+pub(crate) async fn send_change_warning(
+    replica: &Replica,
+    account: AccountId,
+    to: &EmailAddress,
+    language: &str,
+) -> Result<(), Failure> {
+    queue_email(
+        replica,
+        to,
+        MessageSubject::AddressChange { account },
+        (account, b"address-change"),
+        language,
+    )
+    .await
+}
+
+async fn queue_email(
+    replica: &Replica,
+    to: &EmailAddress,
+    about: MessageSubject,
+    (account, cause): (AccountId, &[u8]),
+    language: &str,
+) -> Result<(), Failure> {
+    let moment = (replica.now_ms() / DEDUP_WINDOW_MS).to_be_bytes();
+    let id = MessageId::from_cause(to, &[cause, &account.0.to_be_bytes(), &moment]);
+    let (to, language) = (to.clone(), language.to_owned());
+    queue_messages(
+        replica,
+        vec![MessageDraft { id, to, account: Some(account), language, about, performance: None }],
+    )
+    .await
+}
+
+impl AccountService<'_> {
+    /// Verifies the e-mail address that a link was sent to, for a caller signed in to the account. If it is
+    /// the pending new address, it becomes the account's address.
+    ///
+    /// # Errors
+    /// [`Error::LinkOver`]; [`Error::LinkOfAnother`]; [`Refusal::EmailTaken`] if another account has taken
+    /// the new address in the meantime.
+    pub async fn verify_email(&self, by: &Claims, link: Option<AccountLink>) -> Result<Account, Error> {
+        let link = link.ok_or(Error::LinkOver)?;
+        if link.account != by.account {
+            tracing::info!(account = %by.account, "e-mail verification rejected: the link is for another account");
+            return Err(Error::LinkOfAnother);
+        }
+        let account = load_account(self.replica, by.account)?;
+        let unproved = Some(&account.email).filter(|_present| !account.address.is_proved);
+        let sent_to = [unproved, account.address.next.as_ref()].into_iter().flatten();
+        let email = sent_to.into_iter().find(|email| link.was_sent_to(email)).ok_or(Error::LinkOver)?;
+        check_email_available(self.replica, email, Some(account.id)).await?;
+        email_preferences::before_email_change(self.replica, account.id, &account.email, email).await;
+        let command = Command::ProveAddress { account: account.id, email: email.clone() };
+        match self.replica.submit_accounts(None, command).await? {
+            Ok(Outcome::Updated { .. }) => {
+                email_preferences::after_email_change(self.replica, account.id, &account.email, email).await;
+                load_account(self.replica, account.id)
+            }
+            Ok(other) => Err(unexpected_outcome(&other)),
+            Err(Refusal::OtherAddress) => Err(Error::LinkOver),
+            Err(refusal) => Err(refusal.into()),
+        }
+    }
+
+    /// Stops or reverts an e-mail address change, using the link sent to the current or previous address.
+    /// Sets a new password, ends all sessions, and returns the address that was kept.
+    ///
+    /// # Errors
+    /// [`Error::LinkOver`], [`Error::UnfitPassword`].
+    pub async fn revert_email_change(
+        &self,
+        link: Option<AccountLink>,
+        password: Password,
+    ) -> Result<EmailAddress, Error> {
+        let link = link.ok_or(Error::LinkOver)?;
+        let account = self.replica.snapshot()?.accounts().account(link.account)?.ok_or(Error::LinkOver)?;
+        let email = email_to_restore(&link, &account, self.replica.now_ms()).ok_or(Error::LinkOver)?.clone();
+        password.validate_for_email(&email)?;
+        let password = self.passwords.hash(password).await?;
+        email_preferences::before_email_change(self.replica, account.id, &account.email, &email).await;
+        let command = Command::KeepAddress { account: account.id, email: email.clone(), password };
+        match self.replica.submit_accounts(None, command).await? {
+            Ok(Outcome::Updated { .. }) => {
+                tracing::info!(account = %account.id, "e-mail address change reverted");
+                email_preferences::after_email_change(self.replica, account.id, &account.email, &email).await;
+                Ok(email)
+            }
+            Ok(other) => Err(unexpected_outcome(&other)),
+            Err(Refusal::OtherAddress | Refusal::UnknownAccount) => Err(Error::LinkOver),
+            Err(refusal) => Err(refusal.into()),
+        }
+    }
+
+    /// Marks an account's e-mail address as verified, because a link sent to it was used. A failure is only
+    /// logged.
+    pub(crate) async fn mark_email_verified(&self, account: &Account) {
+        if account.address.is_proved {
+            return;
+        }
+        let command = Command::ProveAddress { account: account.id, email: account.email.clone() };
+        match self.replica.submit_accounts(None, command).await {
+            Ok(_) | Err(Failure::TooNew { .. }) => {}
+            Err(failure) => {
+                tracing::warn!(account = %account.id, %failure, "failed to mark an e-mail address as verified")
+            }
+        }
+    }
+}
+
+/// Returns the e-mail address that a revert link restores or retains, or `None` if there is no change to stop
+/// or revert.
+fn email_to_restore<'a>(link: &AccountLink, account: &'a Account, now_ms: u64) -> Option<&'a EmailAddress> {
+    let present = Some(&account.email).filter(|_present| account.address.next.is_some());
+    [present, account.address.revertible_email(now_ms)]
+        .into_iter()
+        .flatten()
+        .find(|email| link.was_sent_to(email))
+}

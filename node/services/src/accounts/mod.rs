@@ -1,0 +1,703 @@
+//! Account operations, independent of HTTP: authorization, passwords, tokens and the resulting commands.
+
+pub mod email_change;
+pub mod new_device_alerts;
+pub mod recovery;
+pub mod signed_links;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{AccountId, EventId, FatalError, OrderId, Request, RequestKey};
+use marquee_state::accounts::command::{
+    Command, CreateAccount, OpenSession, RefreshSession, SessionGrant, TokenLifetimes, UpdateAccount,
+    ZipChange,
+};
+use marquee_state::accounts::command::{Outcome, Refusal};
+use marquee_state::accounts::email::EmailAddress;
+use marquee_state::accounts::entity::{Account, Session};
+use marquee_state::accounts::passwords::{
+    InvalidPassword, Password, PasswordCheck, PasswordError, PasswordHasher,
+};
+use marquee_state::accounts::personal_data::{PersonName, ZipCode};
+use marquee_state::accounts::refresh_token::RefreshToken;
+use marquee_state::accounts::roles::{Role, Roles};
+use marquee_state::accounts::shard_of;
+use marquee_state::accounts::tokens::{AccessTokens, Claims, SessionId};
+use marquee_state::accounts::user_agent::UserAgent;
+use marquee_state::catalog::entity::Performance;
+use marquee_state::keys::SecretKey;
+use marquee_state::partition::Partition;
+use marquee_state::{messages, reviews, support};
+use zeroize::Zeroizing;
+
+use crate::accounts::signed_links::{AccountLink, LinkAction};
+#[doc(hidden)]
+pub use crate::compat::accounts::*;
+use crate::{messaging::email_preferences, messaging::queueing, webhooks};
+
+/// The batch size for reading unfinished account deletions.
+const DELETION_BATCH_SIZE: usize = 20;
+/// The maximum lifetime of a session, one year, regardless of refreshes.
+const SESSION_MAX_MS: u64 = 365 * 24 * 60 * 60 * 1_000;
+
+/// Operations on the accounts of a group that this node leads.
+pub struct AccountService<'a> {
+    pub(crate) replica: &'a Replica,
+    tokens: &'a AccessTokens,
+    pub(crate) passwords: &'a PasswordHasher,
+    /// The key from which a session's next refresh token is derived.
+    key: SecretKey,
+    lifetimes: TokenLifetimes,
+}
+
+/// The reason an account operation failed. Nothing was changed unless the variant says otherwise.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// The state machine rejected the command.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// The password does not meet the requirements.
+    #[error(transparent)]
+    UnfitPassword(#[from] InvalidPassword),
+    /// No account matches this e-mail address and password.
+    #[error("the e-mail address or the password is wrong")]
+    CredentialsWrong,
+    /// The current password is missing or wrong.
+    #[error("the current password is wrong")]
+    PasswordWrong,
+    /// The refresh token belongs to no session, or was reused, which ended its session.
+    #[error("the refresh token is no longer valid")]
+    RefreshInvalid,
+    /// The e-mailed link has already been used or has expired.
+    #[error("the link has already been used or has expired")]
+    LinkOver,
+    /// The link belongs to a different account than the caller's.
+    #[error("the link is for another account")]
+    LinkOfAnother,
+    /// The account cannot be deleted because it owns an event with upcoming performances, which would be left
+    /// without an organizer.
+    #[error("{title:?} is still on sale or has upcoming performances")]
+    Sells {
+        /// The event that has upcoming performances.
+        event: EventId,
+        /// The event's title.
+        title: String,
+    },
+    /// The caller is not allowed to do this, for the given reason.
+    #[error("{0}")]
+    Forbidden(&'static str),
+    /// Hashing or verifying a password failed.
+    #[error(transparent)]
+    Passwords(#[from] PasswordError),
+    /// The group failed or did not respond. The change may have been applied.
+    #[error(transparent)]
+    Replica(#[from] Failure),
+}
+
+impl From<FatalError> for Error {
+    fn from(broken: FatalError) -> Self {
+        Self::Replica(broken.into())
+    }
+}
+
+/// The data for creating an account.
+#[derive(Debug, Clone)]
+pub struct NewAccount {
+    /// The e-mail address.
+    pub email: EmailAddress,
+    /// The person's name.
+    pub name: PersonName,
+    /// The postal code near which to look for events.
+    pub zip: Option<ZipCode>,
+    /// The password in plain text.
+    pub password: Password,
+}
+
+/// Changes to an account. A `None` field is left unchanged.
+#[derive(Debug, Clone, Default)]
+pub struct AccountPatch {
+    /// A new e-mail address. Requires the current password.
+    pub email: Option<EmailAddress>,
+    /// A new name.
+    pub name: Option<PersonName>,
+    /// A new postal code, or `Some(None)` to remove it.
+    pub zip: Option<Option<ZipCode>>,
+    /// A new password. Requires the current one.
+    pub password: Option<Password>,
+    /// The current password.
+    pub current_password: Option<Password>,
+    /// The BCP 47 language tag for the e-mails that confirm a change of one's own e-mail address. Empty if
+    /// e-mail is disabled; the address then changes immediately.
+    pub language: String,
+}
+
+/// The tokens of a signed-in session.
+#[derive(Debug, Clone)]
+pub struct SessionTokens {
+    /// The signed access token.
+    pub access_token: String,
+    /// The access token's claims.
+    pub claims: Claims,
+    /// The token to exchange for new tokens.
+    pub refresh_token: String,
+    /// The refresh token's expiry time, in Unix milliseconds.
+    pub refresh_until_ms: u64,
+}
+
+/// Creates an account with the given roles. A retry with the same idempotency key returns the original
+/// account.
+///
+/// # Errors
+/// [`Refusal::EmailTaken`] if the e-mail address is in use; [`Error::UnfitPassword`].
+pub async fn create_account(
+    replica: &Replica,
+    passwords: &PasswordHasher,
+    key: Option<RequestKey>,
+    account: NewAccount,
+    roles: Roles,
+) -> Result<Account, Error> {
+    let NewAccount { email, name, zip, password } = account;
+    password.validate_for_email(&email)?;
+    check_email_available(replica, &email, None).await?;
+    let password = passwords.hash(password).await?;
+    let create = CreateAccount { shard: shard_of(&email), email, name, zip, roles, password };
+    let outcome = replica.submit_accounts(key, Command::Create(create)).await??;
+    let Outcome::Created(id) = outcome else { return Err(unexpected_outcome(&outcome)) };
+    let group = replica.context().owning_group(Partition::Shard(id.partition()), replica.id());
+    if group == replica.id() {
+        return load_account(replica, id);
+    }
+    Ok(replica.context().account(replica.id(), id).await?.ok_or(Refusal::UnknownAccount)?)
+}
+
+/// Rejects an e-mail address that another account uses in a different group, or that an older account stores
+/// with its domain in Unicode form. The state machine checks the group that the e-mail address hashes to. An
+/// unresponsive group does not block the request.
+pub(crate) async fn check_email_available(
+    replica: &Replica,
+    email: &EmailAddress,
+    of: Option<AccountId>,
+) -> Result<(), Error> {
+    let context = replica.context();
+    let mut holders = vec![context.find_account_in_other_groups(replica.id(), email).await];
+    if let Some(readable) = email.with_unicode_domain() {
+        holders.push(context.account_by_email(replica.id(), &readable).await);
+    }
+    for holder in holders {
+        match holder {
+            Ok(Some(holder)) if Some(holder.id) != of => return Err(Refusal::EmailTaken.into()),
+            Ok(_) => {}
+            Err(failure) => {
+                tracing::warn!(%failure, "could not check every group for a duplicate e-mail address; continuing")
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Completes pending account deletions by anonymizing their orders and removing their reviews and messages.
+/// It is idempotent, so the next call finishes whatever a crash interrupted.
+///
+/// # Errors
+/// If a group does not respond.
+pub async fn finish_deletions(replica: &Replica) -> Result<(), Failure> {
+    loop {
+        let deletions = replica.snapshot()?.accounts().unfinished_deletions(DELETION_BATCH_SIZE)?;
+        if deletions.is_empty() {
+            return Ok(());
+        }
+        for deletion in deletions {
+            let orders = deletion.orders;
+            for orders in group_by_venue(&orders) {
+                let command = marquee_ledger::Command::Anonymise { orders, account: Some(deletion.account) };
+                if let Err(refusal) = replica.submit_ledger(Request { key: None, command }).await?.result {
+                    return Err(invariant_violation(format!("failed to anonymize orders: {refusal}")));
+                }
+            }
+            for event in &deletion.reviews {
+                let command = reviews::Command::Remove { event: *event, account: deletion.account };
+                if let Err(refusal) = replica.submit_reviews(command).await? {
+                    return Err(invariant_violation(format!("failed to remove a review: {refusal}")));
+                }
+            }
+            // Remove the messages that were in flight when the account was deleted.
+            match replica
+                .submit_messages(messages::Command::ForgetAccount { account: deletion.account })
+                .await
+            {
+                Ok(_) | Err(Failure::TooNew { .. }) => {}
+                Err(failure) => return Err(failure),
+            }
+            let command =
+                Command::FinishDeletion { account: deletion.account, orders, reviews: deletion.reviews };
+            if let Err(refusal) = replica.submit_accounts(None, command).await? {
+                return Err(invariant_violation(format!("failed to finish an account deletion: {refusal}")));
+            }
+        }
+    }
+}
+
+/// Groups orders by venue, because each venue may be owned by a different group.
+fn group_by_venue(orders: &[OrderId]) -> Vec<Vec<OrderId>> {
+    let mut by_venue: BTreeMap<u32, Vec<OrderId>> = BTreeMap::new();
+    for order in orders {
+        by_venue.entry(order.partition()).or_default().push(*order);
+    }
+    by_venue.into_values().collect()
+}
+
+impl<'a> AccountService<'a> {
+    /// Creates the service. `secret` is the node's or cluster's secret. It must be stable, so that a retried
+    /// token refresh returns the same token.
+    #[must_use]
+    pub fn new(
+        replica: &'a Replica,
+        tokens: &'a AccessTokens,
+        passwords: &'a PasswordHasher,
+        secret: &SecretKey,
+        settings: &marquee_config::Accounts,
+    ) -> Self {
+        let key = Zeroizing::new(blake3::derive_key("marquee 2026 exchange of refresh tokens", &**secret));
+        let lifetimes = TokenLifetimes {
+            access_ms: millis(tokens.lifetime()),
+            refresh_ms: millis(settings.refresh_token_lifetime),
+        };
+        Self { replica, tokens, passwords, key, lifetimes }
+    }
+
+    /// Creates a customer account.
+    ///
+    /// # Errors
+    /// See [`create_account`].
+    pub async fn sign_up(&self, key: Option<RequestKey>, account: NewAccount) -> Result<Account, Error> {
+        create_account(self.replica, self.passwords, key, account, Roles::default()).await
+    }
+
+    /// Starts a session for the account registered under one of these spellings of an e-mail address
+    /// ([`EmailAddress::lookup_forms`]). `secret` is random. With an idempotency key it must be the same for
+    /// every retry, which then returns the original tokens.
+    ///
+    /// # Errors
+    /// [`Error::CredentialsWrong`] for both an unknown e-mail address and a wrong password.
+    pub async fn sign_in(
+        &self,
+        key: Option<RequestKey>,
+        secret: [u8; 32],
+        forms: &[EmailAddress],
+        password: Password,
+        agent: UserAgent,
+    ) -> Result<SessionTokens, Error> {
+        let known = {
+            let state = self.replica.snapshot()?;
+            let accounts = state.accounts();
+            let mut known = None;
+            for form in forms {
+                if let Some(account) = accounts.account_by_email(&form.folded(), self.replica.now_ms())? {
+                    known = accounts.credential(account.id)?.map(|credential| (account.id, credential));
+                    break;
+                }
+            }
+            known
+        };
+        let hash = known.as_ref().map(|(_, credential)| credential.password.clone());
+        let checked = self.passwords.check(password, hash).await?;
+        let (Some((account, credential)), PasswordCheck::Right { rehash }) = (known, checked) else {
+            tracing::info!("sign-in rejected: wrong e-mail address or password");
+            return Err(Error::CredentialsWrong);
+        };
+        let session = SessionId::random(self.replica.now_ms());
+        let open = OpenSession {
+            account,
+            credential: credential.number,
+            session,
+            refresh: RefreshToken::new(account, session, secret).hash(),
+            lifetimes: self.lifetimes,
+            rehash,
+            agent,
+        };
+        match self.replica.submit_accounts(key, Command::OpenSession(open)).await? {
+            Ok(Outcome::Session(continued)) => {
+                let refresh = RefreshToken::new(continued.account, continued.session, secret);
+                Ok(self.issue_tokens(&continued, &refresh))
+            }
+            Ok(other) => Err(unexpected_outcome(&other)),
+            // The account was deleted or its password changed during the password check.
+            Err(Refusal::UnknownAccount | Refusal::CredentialChanged) => Err(Error::CredentialsWrong),
+            Err(refusal) => Err(refusal.into()),
+        }
+    }
+
+    /// Exchanges a refresh token for new tokens.
+    ///
+    /// # Errors
+    /// [`Error::RefreshInvalid`] if the token belongs to no active session. Reusing a token ends its session.
+    pub async fn refresh(
+        &self,
+        key: Option<RequestKey>,
+        token: &RefreshToken,
+    ) -> Result<SessionTokens, Error> {
+        let next = token.next(&self.key);
+        let left_ms =
+            (token.session.began_ms().saturating_add(SESSION_MAX_MS)).saturating_sub(self.replica.now_ms());
+        if left_ms == 0 {
+            return Err(Error::RefreshInvalid);
+        }
+        let refresh_ms = self.lifetimes.refresh_ms.min(left_ms);
+        let refresh = RefreshSession {
+            account: token.account,
+            session: token.session,
+            presented: token.hash(),
+            next: next.hash(),
+            lifetimes: TokenLifetimes { refresh_ms, ..self.lifetimes },
+        };
+        match self.replica.submit_accounts(key, Command::RefreshSession(refresh)).await? {
+            Ok(Outcome::Session(continued)) => Ok(self.issue_tokens(&continued, &next)),
+            Ok(Outcome::Reused) => {
+                tracing::warn!(account = %token.account, "refresh token reused; its session was ended");
+                Err(Error::RefreshInvalid)
+            }
+            Ok(other) => Err(unexpected_outcome(&other)),
+            Err(Refusal::UnknownSession | Refusal::UnknownAccount) => Err(Error::RefreshInvalid),
+            Err(refusal) => Err(refusal.into()),
+        }
+    }
+
+    /// Returns the caller's active sessions, most recently used first.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn sessions(&self, by: &Claims) -> Result<Vec<Session>, Error> {
+        let now_ms = self.replica.now_ms();
+        let mut sessions = self.replica.snapshot()?.accounts().sessions(by.account)?;
+        sessions.retain(|session| session.expires_ms > now_ms);
+        sessions.sort_by_key(|session| std::cmp::Reverse((session.refreshed_ms, session.id)));
+        Ok(sessions)
+    }
+
+    /// Ends one of the caller's sessions. Succeeds if it has already ended.
+    ///
+    /// # Errors
+    /// If the group does not respond.
+    pub async fn end_session(&self, by: &Claims, session: SessionId) -> Result<(), Error> {
+        self.replica.submit_accounts(None, Command::EndSession { account: by.account, session }).await??;
+        Ok(())
+    }
+
+    /// Ends all of the caller's sessions, except the current one if `keeps_own` is set.
+    ///
+    /// # Errors
+    /// If the group does not respond.
+    pub async fn end_sessions(&self, by: &Claims, keeps_own: bool) -> Result<(), Error> {
+        let except = keeps_own.then_some(by.session);
+        self.replica.submit_accounts(None, Command::EndSessions { account: by.account, except }).await??;
+        Ok(())
+    }
+
+    /// Returns an account. Callers may read their own, and support staff may read any.
+    ///
+    /// # Errors
+    /// [`Error::Forbidden`], whether or not the account exists.
+    pub fn read(&self, by: &Claims, account: AccountId) -> Result<Account, Error> {
+        if by.account != account && !by.roles.may_act_as(Role::Support) {
+            return Err(forbidden(by, "this account belongs to someone else"));
+        }
+        load_account(self.replica, account)
+    }
+
+    /// Updates an account atomically. Users can change their own account, support staff can change customers'
+    /// names and postal codes, and operators can change everything. When users change their own e-mail
+    /// address, the current address is notified and the new one takes effect after verification.
+    ///
+    /// # Errors
+    /// [`Error::Forbidden`], [`Error::PasswordWrong`], [`Error::UnfitPassword`]; [`Refusal::Stale`] and
+    /// [`Refusal::EmailTaken`].
+    pub async fn update(
+        &self,
+        by: &Claims,
+        id: AccountId,
+        version: Option<u64>,
+        patch: AccountPatch,
+    ) -> Result<Account, Error> {
+        let account = self.read(by, id)?;
+        let is_own = by.account == id;
+        let is_critical = patch.email.is_some() || patch.password.is_some();
+        if !is_own {
+            check_may_manage(by, &account)?;
+            if is_critical && !by.roles.may_act_as(Role::Operator) {
+                return Err(forbidden(
+                    by,
+                    "only operators can change other people's e-mail addresses and passwords",
+                ));
+            }
+        }
+        let credential = match is_own && is_critical {
+            true => Some(self.verify_password(id, patch.current_password).await?),
+            false => None,
+        };
+        if let Some(email) = &patch.email {
+            check_email_available(self.replica, email, Some(id)).await?;
+        }
+        let password = match patch.password {
+            Some(password) => {
+                password.validate_for_email(patch.email.as_ref().unwrap_or(&account.email))?;
+                Some(self.passwords.hash(password).await?)
+            }
+            None => None,
+        };
+        let is_proved_first = |email: &EmailAddress| {
+            is_own && !patch.language.is_empty() && email.folded() != account.email.folded()
+        };
+        let (next_email, email) = match patch.email {
+            Some(email) if is_proved_first(&email) => (Some(email), None),
+            email => (None, email),
+        };
+        if next_email.is_some() {
+            if version.is_some_and(|version| version != account.version) {
+                return Err(Refusal::Stale { version: account.version }.into());
+            }
+            // Notify the current e-mail address first, so that it can never change without notice.
+            email_change::send_change_warning(self.replica, id, &account.email, &patch.language).await?;
+        }
+        if let Some(email) = &email {
+            email_preferences::before_email_change(self.replica, id, &account.email, email).await;
+        }
+        let update = UpdateAccount {
+            account: id,
+            version,
+            credential,
+            email,
+            name: patch.name,
+            zip: patch.zip.map(|zip| zip.map_or(ZipChange::Removed, ZipChange::To)),
+            password,
+            keep: is_own.then_some(by.session),
+            next_email,
+        };
+        // Log which fields change but not their values, which are personal data.
+        let (name, zip, password) = (update.name.is_some(), update.zip.is_some(), update.password.is_some());
+        let (email, asks) = (update.email.clone(), update.next_email.is_some());
+        match self.replica.submit_accounts(None, Command::Update(update)).await? {
+            Ok(Outcome::Updated { .. }) => {
+                if !is_own {
+                    tracing::info!(account = %id, by = %by.account, email = email.is_some(), name, zip, password, "account changed by staff");
+                }
+                if let Some(email) = email {
+                    email_preferences::after_email_change(self.replica, id, &account.email, &email).await;
+                }
+                let changed = load_account(self.replica, id)?;
+                if asks
+                    && let Err(failure) =
+                        email_change::send_verification_email(self.replica, &changed, &patch.language).await
+                {
+                    tracing::warn!(account = %id, %failure, "failed to queue the verification e-mail for a new e-mail address; it must be requested again");
+                }
+                Ok(changed)
+            }
+            Ok(other) => Err(unexpected_outcome(&other)),
+            Err(Refusal::CredentialChanged) => Err(Error::PasswordWrong),
+            Err(refusal) => Err(refusal.into()),
+        }
+    }
+
+    /// Sets a new password using a reset link, ends all sessions and marks the e-mail address as verified.
+    /// Returns that address.
+    ///
+    /// # Errors
+    /// [`Error::LinkOver`], [`Error::UnfitPassword`].
+    pub async fn reset_password(
+        &self,
+        link: Option<AccountLink>,
+        password: Password,
+    ) -> Result<EmailAddress, Error> {
+        let link = link.ok_or(Error::LinkOver)?;
+        let LinkAction::Password(credential) = link.right else { return Err(Error::LinkOver) };
+        let id = link.account;
+        let account = self.replica.snapshot()?.accounts().account(id)?;
+        let account = account.filter(|account| link.was_sent_to(&account.email)).ok_or(Error::LinkOver)?;
+        password.validate_for_email(&account.email)?;
+        let update = UpdateAccount {
+            account: id,
+            version: None,
+            credential: Some(credential),
+            email: None,
+            name: None,
+            zip: None,
+            password: Some(self.passwords.hash(password).await?),
+            keep: None,
+            next_email: None,
+        };
+        match self.replica.submit_accounts(None, Command::Update(update)).await? {
+            Ok(Outcome::Updated { .. }) => {
+                self.mark_email_verified(&account).await;
+                Ok(account.email)
+            }
+            Ok(other) => Err(unexpected_outcome(&other)),
+            Err(Refusal::CredentialChanged | Refusal::UnknownAccount) => Err(Error::LinkOver),
+            Err(refusal) => Err(refusal.into()),
+        }
+    }
+
+    /// Deletes an account and all of its personal data. Users can delete their own with their password,
+    /// support staff can delete customers, and operators can delete anyone. An account with upcoming
+    /// performances cannot be deleted.
+    ///
+    /// # Errors
+    /// [`Error::Forbidden`], [`Error::PasswordWrong`], [`Error::Sells`].
+    pub async fn delete(
+        &self,
+        by: &Claims,
+        id: AccountId,
+        current_password: Option<Password>,
+    ) -> Result<(), Error> {
+        let account = self.read(by, id)?;
+        let credential = match by.account == id {
+            true => Some(self.verify_password(id, current_password).await?),
+            false => {
+                check_may_manage(by, &account)?;
+                if account.roles != Roles::default() && !by.roles.may_act_as(Role::Operator) {
+                    return Err(forbidden(by, "only operators can delete accounts that have roles"));
+                }
+                None
+            }
+        };
+        self.check_no_upcoming_events(id)?;
+        // Delete related data first, because the e-mail address is unknown once the account is gone.
+        match self.replica.submit_support(None, support::Command::Forget { account: id }).await {
+            Ok(Ok(_forgotten)) => {}
+            Ok(Err(refusal)) => {
+                return Err(invariant_violation(format!(
+                    "failed to delete support conversations: {refusal}"
+                ))
+                .into());
+            }
+            // A group at an older feature level has no conversations.
+            Err(Failure::TooNew { .. }) => {}
+            Err(failure) => return Err(failure.into()),
+        }
+        let (next, left) = (account.address.next, account.address.left.map(|left| left.email));
+        for address in std::iter::once(account.email).chain(next).chain(left) {
+            queueing::delete_account_messages(self.replica, address, id).await?;
+        }
+        webhooks::delete_account_endpoints(self.replica, id).await?;
+        match self
+            .replica
+            .submit_accounts(None, Command::Delete { account: id, version: None, credential })
+            .await?
+        {
+            Ok(Outcome::Deleted) => {
+                tracing::info!(account = %id, by = %by.account, "an account was deleted");
+                Ok(())
+            }
+            Ok(other) => Err(unexpected_outcome(&other)),
+            Err(Refusal::CredentialChanged) => Err(Error::PasswordWrong),
+            Err(refusal) => Err(refusal.into()),
+        }
+    }
+
+    fn check_no_upcoming_events(&self, id: AccountId) -> Result<(), Error> {
+        let now_ms = self.replica.now_ms();
+        let index = self.replica.catalog_cache().read();
+        let is_ahead = |shown: &Arc<Performance>| {
+            let schedule = &shown.schedule;
+            shown.status == PerformanceStatus::Scheduled
+                && schedule.starts_at_ms.max(schedule.on_sale_until_ms) > now_ms
+        };
+        let mut own = index.events_and_drafts().filter(|event| event.stamp.owner == id);
+        match own.find(|event| index.performances_of(event.id).any(is_ahead)) {
+            Some(event) => Err(Error::Sells { event: event.id, title: event.facts.title.clone() }),
+            None => Ok(()),
+        }
+    }
+
+    /// Replaces an account's roles. Requires the operator role. Operators cannot remove that role from
+    /// themselves, so at least one remains.
+    ///
+    /// # Errors
+    /// [`Error::Forbidden`].
+    pub async fn set_roles(
+        &self,
+        by: &Claims,
+        id: AccountId,
+        version: Option<u64>,
+        roles: Roles,
+    ) -> Result<Account, Error> {
+        if !by.roles.may_act_as(Role::Operator) {
+            return Err(forbidden(by, "only operators can assign roles"));
+        }
+        if by.account == id && !roles.contains(Role::Operator) {
+            return Err(forbidden(by, "only another operator can remove your operator role"));
+        }
+        self.replica.submit_accounts(None, Command::SetRoles { account: id, version, roles }).await??;
+        tracing::info!(account = %id, by = %by.account, bits = roles.bits(), "account roles changed");
+        load_account(self.replica, id)
+    }
+
+    /// Verifies an account's current password and returns its credential number.
+    async fn verify_password(&self, id: AccountId, password: Option<Password>) -> Result<u64, Error> {
+        let password = password.ok_or(Error::PasswordWrong)?;
+        let credential =
+            self.replica.snapshot()?.accounts().credential(id)?.ok_or(Refusal::UnknownAccount)?;
+        match self.passwords.check(password, Some(credential.password)).await? {
+            PasswordCheck::Right { .. } => Ok(credential.number),
+            PasswordCheck::Wrong => {
+                tracing::info!(account = %id, "request rejected: the current password is wrong");
+                Err(Error::PasswordWrong)
+            }
+        }
+    }
+
+    fn issue_tokens(&self, continued: &SessionGrant, refresh: &RefreshToken) -> SessionTokens {
+        // The expiry comes from the command's outcome, so a retry gets the same token and no token outlives
+        // its session's record.
+        let claims = Claims {
+            account: continued.account,
+            session: continued.session,
+            roles: continued.roles,
+            expires_ms: continued.access_until_ms,
+        };
+        SessionTokens {
+            access_token: self.tokens.sign(&claims),
+            claims,
+            refresh_token: refresh.encode(),
+            refresh_until_ms: continued.expires_ms,
+        }
+    }
+}
+
+/// Checks that the caller may manage `account`. Support staff manage customers, organizers and box office
+/// accounts. Only operators manage support staff and operators, which prevents privilege escalation.
+fn check_may_manage(by: &Claims, account: &Account) -> Result<(), Error> {
+    let is_staff = account.roles.contains(Role::Support) || account.roles.contains(Role::Operator);
+    let needed = if is_staff { Role::Operator } else { Role::Support };
+    match by.roles.may_act_as(needed) {
+        true => Ok(()),
+        false => Err(forbidden(by, "only operators can change support and operator accounts")),
+    }
+}
+
+pub(crate) fn load_account(replica: &Replica, id: AccountId) -> Result<Account, Error> {
+    Ok(replica.snapshot()?.accounts().account(id)?.ok_or(Refusal::UnknownAccount)?)
+}
+
+fn forbidden(by: &Claims, why: &'static str) -> Error {
+    // Every authorization failure is logged.
+    tracing::info!(account = %by.account, why, "refused");
+    Error::Forbidden(why)
+}
+
+pub(crate) fn unexpected_outcome(outcome: &Outcome) -> Error {
+    Error::Replica(invariant_violation(format!(
+        "an account command returned an unexpected outcome: {outcome:?}"
+    )))
+}
+
+fn invariant_violation(what: String) -> Failure {
+    Failure::Broken(FatalError::Contradiction { what })
+}
+
+fn millis(duration: Duration) -> u64 {
+    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+}

@@ -1,0 +1,375 @@
+//! Validated writes to the catalog.
+//!
+//! The catalog's state machine trusts its input. All input is sanitized and validated here, whether it comes
+//! from the API, a web page or an import.
+
+pub mod images;
+pub mod publishing;
+pub mod reviews;
+
+#[doc(hidden)]
+pub use crate::compat::catalog::*;
+use jiff::{Timestamp, ZonedDateTime};
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_ledger::terms::{DEFAULT_DURATION_MS, HallOccupancy, Rescheduling};
+use marquee_ledger::{AccountId, EventId, PerformanceId, RequestKey};
+use marquee_state::catalog::command::{
+    Action, Actor, Command, CreatedEntity, Outcome, PerformanceOffer, Refusal,
+};
+use marquee_state::catalog::entity::{Performance, Schedule, VenueDetails};
+use marquee_state::catalog::publication::PublicationAction;
+use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
+use marquee_state::catalog::{Catalog, SeatMap};
+use marquee_state::part::Part as _;
+use marquee_state::partition::Partition;
+use marquee_state::sanitize::strip_invisible_in_place;
+use marquee_state::{directory, levels};
+
+/// The maximum length of a cancellation reason, in characters.
+pub const REASON_CHARS_MAX: usize = 1_000;
+
+/// How long existing buyers can get a full refund after a performance is rescheduled. The period ends at the
+/// new start at the latest.
+const FULL_REFUND_WINDOW_MS: u64 = 14 * 24 * 60 * 60 * 1_000;
+
+/// Writes to the catalog on behalf of an account.
+#[derive(Clone)]
+pub struct CatalogWriter {
+    replica: Replica,
+    by: Actor,
+}
+
+/// The reason a catalog write failed.
+#[derive(Debug, thiserror::Error)]
+pub enum WriteError {
+    /// Validation failed. Each JSON pointer is relative to the action's input.
+    #[error("{}", format_faults(.0))]
+    Invalid(Vec<FieldFault>),
+    /// Another performance occupies the hall at that time.
+    #[error("{detail}")]
+    HallTaken {
+        /// The conflicting performance.
+        by: PerformanceId,
+        /// A description of the conflict.
+        detail: String,
+    },
+    /// The catalog rejected the command.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// The group failed or did not respond.
+    #[error(transparent)]
+    Failed(#[from] Failure),
+}
+
+impl CatalogWriter {
+    /// Creates a writer for `account`. An operator may also change what others own.
+    #[must_use]
+    pub const fn new(replica: Replica, account: AccountId, operator: bool) -> Self {
+        Self { replica, by: Actor { account, operator } }
+    }
+
+    /// Returns the account on whose behalf this writes.
+    #[must_use]
+    pub const fn actor(&self) -> Actor {
+        self.by
+    }
+
+    /// Returns the replica through which this writes.
+    #[must_use]
+    pub const fn replica(&self) -> &Replica {
+        &self.replica
+    }
+
+    /// Validates and executes an action. The idempotency key makes a retry safe.
+    ///
+    /// # Errors
+    /// If the action is invalid or rejected, or there is no response. Only in the last case may it have been
+    /// applied.
+    pub async fn write(&self, key: Option<RequestKey>, mut action: Action) -> Result<Outcome, WriteError> {
+        let mut faults = FieldFaults::default();
+        validate_action(&mut action, &mut faults);
+        if let Action::CreatePerformance { offer, .. } | Action::UpdatePerformance { offer, .. } = &action {
+            self.check_prices(offer, &mut faults);
+        }
+        faults.finish().map_err(WriteError::Invalid)?;
+        self.omit_empty_formats(&mut action);
+        let action = self.complete_action(key, action).await?;
+        let (context, command) = (self.replica.context(), Command { by: self.by, action });
+        let is_own_group =
+            context.owning_group(Catalog::partition(&command), self.replica.id()) == self.replica.id();
+        let answer = self.replica.submit_catalog(key, command).await?;
+        // `Replica::submit_catalog` waits only for writes to other groups, but a follower's copy also lags behind
+        // its own group.
+        if is_own_group
+            && !self.replica.is_leader()
+            && let Ok(outcome) = &answer
+        {
+            context.await_catalog_update(outcome).await;
+        }
+        match answer {
+            Err(Refusal::Sale(marquee_ledger::Refusal::HallTaken { by })) => {
+                Err(WriteError::HallTaken { by, detail: self.describe_hall_conflict(by) })
+            }
+            answered => Ok(answered?),
+        }
+    }
+
+    fn check_prices(&self, offer: &PerformanceOffer, faults: &mut FieldFaults) {
+        let currency = offer.currency.to_string();
+        for (nth, price) in offer.prices.iter().enumerate() {
+            let paid = self.replica.context().check_price(price.amount, &currency);
+            faults.ok_or_record(&format!("/prices/{nth}/amount"), paid);
+        }
+    }
+
+    /// Omits a performance's empty list of formats where it changes nothing, so that the command does not
+    /// need a feature level that the cluster may lack.
+    fn omit_empty_formats(&self, action: &mut Action) {
+        if let Action::CreatePerformance { offer, .. } = action {
+            offer.formats.take_if(|formats| formats.is_empty());
+        } else if let Action::UpdatePerformance { performance, offer, .. } = action {
+            let index = self.replica.catalog_cache().read();
+            let has_none =
+                index.performance_or_draft(*performance).is_some_and(|known| known.formats.is_empty());
+            offer.formats.take_if(|formats| has_none && formats.is_empty());
+        }
+    }
+
+    /// Rejects a performance of a draft event if its venue's group does not support drafts yet and would put
+    /// it on sale.
+    async fn check_draft_support(&self, event: EventId, venue: u32) -> Result<(), Failure> {
+        if self.replica.catalog_cache().read().draft(event).is_none() {
+            return Ok(());
+        }
+        let group = self.replica.context().owning_group(Partition::Venue(venue), self.replica.id());
+        let level = match self.replica.replica_for(Partition::Venue(venue)) {
+            Some(replica) => replica.group().level(),
+            None => self.replica.fetch_group_status(group).await?.level,
+        };
+        if level >= levels::IMAGES_AND_DRAFTS { Ok(()) } else { Err(Failure::TooNew { group, level }) }
+    }
+
+    /// Describes the performance that occupies a hall, and its times.
+    fn describe_hall_conflict(&self, by: PerformanceId) -> String {
+        let index = self.replica.catalog_cache().read();
+        let Some(shown) = index.performance_or_draft(by) else {
+            return format!("the hall is in use by {by} at that time");
+        };
+        let title = index
+            .event_or_draft(shown.event)
+            .map_or_else(|| by.to_string(), |event| event.facts.title.clone());
+        let zone = index.time_zone(shown.venue);
+        let at = |ms: u64, form: &str| {
+            let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+            let at = ZonedDateTime::new(at.unwrap_or(Timestamp::MAX), zone.clone());
+            at.strftime(form).to_string()
+        };
+        let from = at(shown.schedule.starts_at_ms, "%Y-%m-%d %H:%M");
+        let until = at(shown.schedule.occupied_until_ms(), "%H:%M");
+        format!("from {from} until {until} the hall has {title}")
+    }
+
+    /// Sets how long a performance occupies its hall, based on its event's duration, and which buyers a
+    /// rescheduling affects. Leaves this unset until the venue's group has the required feature level.
+    fn set_hall_occupancy(
+        &self,
+        event: Option<EventId>,
+        venue: u32,
+        before: Option<&Performance>,
+        schedule: &mut Schedule,
+    ) {
+        let home = self.replica.replica_for(Partition::Venue(venue));
+        let level = home.as_ref().unwrap_or(&self.replica).group().level();
+        let index = self.replica.catalog_cache().read();
+        let event = event.and_then(|event| index.event_or_draft(event));
+        let length_ms = event.map_or(DEFAULT_DURATION_MS, |event| event.facts.length_ms());
+        schedule.occupancy = (level >= levels::HALL_OCCUPANCY).then(|| HallOccupancy {
+            until_ms: schedule.starts_at_ms.saturating_add(length_ms),
+            is_shared: schedule.shares_hall(),
+            ends_sale: event.is_some_and(|event| event.facts.duration_min.is_some()),
+            moved: before.filter(|before| index.draft(before.event).is_none()).and_then(|before| {
+                reschedule_refund_terms(before, schedule.starts_at_ms, self.replica.now_ms())
+            }),
+        });
+    }
+
+    /// Adds the data that the action's group cannot look up itself: a new venue's number, and the owner and
+    /// duration of an event in another group.
+    async fn complete_action(
+        &self,
+        key: Option<RequestKey>,
+        mut action: Action,
+    ) -> Result<Action, WriteError> {
+        match &mut action {
+            Action::CreateVenue { number: number @ None, facts, .. } => {
+                *number = Some(self.place_venue(key, facts).await?);
+            }
+            Action::CreatePerformance { event, event_owner, hall, offer, .. } => {
+                self.check_draft_support(*event, hall.partition()).await?;
+                self.set_hall_occupancy(Some(*event), hall.partition(), None, &mut offer.schedule);
+                let index = self.replica.catalog_cache().read();
+                *event_owner = index.event_or_draft(*event).map(|event| event.stamp.owner);
+            }
+            Action::UpdatePerformance { performance, offer: PerformanceOffer { schedule, .. }, .. }
+            | Action::Reschedule { performance, schedule, .. } => {
+                let before = self.replica.catalog_cache().read().performance_or_draft(*performance).cloned();
+                let event = before.as_ref().map(|before| before.event);
+                self.set_hall_occupancy(event, performance.partition(), before.as_deref(), schedule);
+            }
+            Action::CreateHall { venue, seat_map, .. } => {
+                downgrade_seat_map(&self.replica, venue.partition(), seat_map)
+            }
+            Action::PutSeatMap { hall, seat_map, .. } => {
+                downgrade_seat_map(&self.replica, hall.partition(), seat_map)
+            }
+            // The event's performances may be in other groups, which its own group cannot see.
+            Action::DeleteEvent { event, version } => {
+                let index = self.replica.catalog_cache().read();
+                let known = index.event_or_draft(*event).map(|event| event.stamp.version);
+                // A version conflict takes precedence over this error.
+                let is_current = version.is_none() || *version == known;
+                if is_current && index.performances_of(*event).next().is_some() {
+                    return Err(Refusal::HasPerformances.into());
+                }
+            }
+            Action::CreateVenue { number: Some(_), .. }
+            | Action::UpdateVenue { .. }
+            | Action::EditPictures { .. }
+            | Action::DeleteVenue { .. }
+            | Action::RenameHall { .. }
+            | Action::DeleteHall { .. }
+            | Action::CreateEvents { .. }
+            | Action::Programme(_)
+            | Action::UpdateEvent { .. }
+            | Action::CancelPerformance { .. }
+            | Action::DeletePerformance { .. }
+            | Action::Transfer(_) => {}
+        }
+        Ok(action)
+    }
+
+    /// Assigns a new venue to a group and returns the venue's number.
+    async fn place_venue(&self, key: Option<RequestKey>, facts: &VenueDetails) -> Result<u32, Failure> {
+        let context = self.replica.context();
+        let group = context.views.current().group_for_venue(self.replica.id(), facts.point);
+        let placed = directory::Command::PlaceVenue { group };
+        let venue = match self.replica.submit_directory(key.map(placement_key), placed).await? {
+            Ok(directory::Outcome::Placed(venue)) => venue,
+            other => {
+                let what = format!("placing a venue returned an unexpected outcome: {other:?}");
+                return Err(Failure::Broken(marquee_ledger::FatalError::Contradiction { what }));
+            }
+        };
+        // This node must know the venue's group before it can write to the venue.
+        context.await_placement(venue).await?;
+        Ok(venue)
+    }
+
+    /// Executes an action that creates one object, and returns its id.
+    ///
+    /// # Errors
+    /// See [`write`](Self::write).
+    pub async fn create(&self, key: Option<RequestKey>, action: Action) -> Result<CreatedEntity, WriteError> {
+        match self.write(key, action).await? {
+            Outcome::Created(made) if made.len() == 1 => Ok(made[0]),
+            other @ (Outcome::Created(_)
+            | Outcome::Updated { .. }
+            | Outcome::Deleted
+            | Outcome::Transferred(_)) => {
+                let what = format!("expected one created object, but the outcome was {other:?}");
+                Err(Failure::Broken(marquee_ledger::FatalError::Contradiction { what }).into())
+            }
+        }
+    }
+}
+
+/// Removes automatically derived seat map data that the venue's group does not support yet, so that halls can
+/// be edited during a rolling upgrade. An explicitly set focal point is kept, and is rejected until the
+/// upgrade completes.
+pub fn downgrade_seat_map(replica: &Replica, venue: u32, map: &mut SeatMap) {
+    let home = replica.replica_for(Partition::Venue(venue));
+    if home.as_ref().unwrap_or(replica).group().level() < levels::FOCAL_POINTS {
+        map.best.take_if(|best| best.explicit_focal_point().is_none());
+    }
+}
+
+/// Returns the refund terms for existing and in-progress orders when a performance is rescheduled to
+/// `starts_at_ms`.
+fn reschedule_refund_terms(before: &Performance, starts_at_ms: u64, now_ms: u64) -> Option<Rescheduling> {
+    if before.schedule.starts_at_ms == starts_at_ms {
+        return before.schedule.occupancy.and_then(|occupancy| occupancy.moved);
+    }
+    let pace = before.sale.pace;
+    Some(Rescheduling {
+        bought_before_ms: now_ms.saturating_add(pace.hold_ms).saturating_add(pace.extension_ms),
+        whole_until_ms: full_refund_deadline_ms(starts_at_ms, now_ms),
+    })
+}
+
+/// Returns the deadline for a full refund if a performance is rescheduled now.
+#[must_use]
+pub fn full_refund_deadline_ms(starts_at_ms: u64, now_ms: u64) -> u64 {
+    now_ms.saturating_add(FULL_REFUND_WINDOW_MS).min(starts_at_ms)
+}
+
+/// Derives the idempotency key of a venue's placement from the request's key, so that a retry gets the same
+/// venue number.
+const fn placement_key(key: RequestKey) -> RequestKey {
+    RequestKey { id: key.id ^ 0x706c_6163_656d_656e_7400, body: key.body }
+}
+
+fn validate_action(action: &mut Action, faults: &mut FieldFaults) {
+    match action {
+        Action::CreateVenue { key, facts, .. } => {
+            faults.check_external_key(key.as_deref());
+            validation::validate_venue(facts, faults);
+        }
+        Action::UpdateVenue { facts, .. } => validation::validate_venue(facts, faults),
+        Action::CreateHall { key, name, .. } => {
+            faults.check_external_key(key.as_deref());
+            strip_invisible_in_place(name);
+            faults.check_line("/name", name);
+        }
+        Action::RenameHall { name, .. } => {
+            strip_invisible_in_place(name);
+            faults.check_line("/name", name);
+        }
+        Action::CreateEvents { events } | Action::Programme(PublicationAction::Draft { events, .. }) => {
+            for (nth, (key, facts)) in events.iter_mut().enumerate() {
+                faults.with_prefix(&format!("/events/{nth}"), |faults| {
+                    faults.check_external_key(key.as_deref());
+                    validation::validate_event(facts, faults);
+                });
+            }
+        }
+        Action::UpdateEvent { facts, .. } => validation::validate_event(facts, faults),
+        Action::CreatePerformance { key, offer, .. } => {
+            faults.check_external_key(key.as_deref());
+            validation::validate_offer(offer, faults);
+        }
+        Action::UpdatePerformance { offer, .. } => validation::validate_offer(offer, faults),
+        Action::Reschedule { schedule, .. } => validation::validate_schedule(schedule, faults),
+        Action::CancelPerformance { reason, .. } => {
+            strip_invisible_in_place(reason);
+            if reason.trim().is_empty() {
+                faults.add("/reason", "is required: the buyers will see it");
+            }
+            faults.check_text("/reason", reason, REASON_CHARS_MAX);
+        }
+        // The state machine validates seat maps, and `Album` validates captions. The other actions have no
+        // input to validate.
+        Action::PutSeatMap { .. }
+        | Action::EditPictures { .. }
+        | Action::DeleteVenue { .. }
+        | Action::DeleteHall { .. }
+        | Action::DeleteEvent { .. }
+        | Action::Programme(_)
+        | Action::DeletePerformance { .. }
+        | Action::Transfer(_) => {}
+    }
+}
+
+fn format_faults(faults: &[FieldFault]) -> String {
+    let told = faults.iter().map(|fault| format!("{}: {}", fault.pointer, fault.detail));
+    told.collect::<Vec<_>>().join("; ")
+}

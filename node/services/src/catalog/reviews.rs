@@ -1,0 +1,187 @@
+//! Authorization and commands for event reviews.
+
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_ledger::order::{OrderStatus, TicketStatus};
+use marquee_ledger::{AccountId, EventId, OrderId};
+use marquee_state::accounts::{self, Claims, PersonName, Role};
+use marquee_state::reviews::command::{Command, Outcome, Refusal};
+use marquee_state::reviews::entity::{Review, Stars};
+
+/// The batch size for reading an account's orders.
+const ORDER_BATCH_SIZE: usize = 50;
+/// The default duration of an event, in minutes.
+const DEFAULT_DURATION_MINUTES: u32 = 120;
+const ACCOUNT_DELETED_MESSAGE: &str = "the account has been deleted";
+
+/// The reason a review operation failed.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// The event does not exist.
+    #[error("there is no such event")]
+    UnknownEvent,
+    /// The account had no ticket for a finished performance of the event.
+    #[error("only ticket holders can review an event, after the performance has ended")]
+    NotThere,
+    /// The account is not allowed to do this.
+    #[error("{0}")]
+    Forbidden(&'static str),
+    /// The state machine rejected the command.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// The group failed or did not respond.
+    #[error(transparent)]
+    Failed(#[from] Failure),
+}
+
+/// Creates or replaces the caller's review of an event.
+///
+/// # Errors
+/// See [`Error`].
+pub async fn write(
+    replica: &Replica,
+    by: &Claims,
+    event: EventId,
+    stars: Stars,
+    text: String,
+) -> Result<Review, Error> {
+    event_owner(replica, event)?;
+    if !has_attended(replica, by.account, event).await? {
+        return Err(Error::NotThere);
+    }
+    let account = replica.context().account(replica.id(), by.account).await?;
+    let author = account.map(|account| public_name(&account.name)).unwrap_or_default();
+    // Index the review on the account first. Otherwise it could not be found and removed when the account is
+    // deleted.
+    let note = accounts::Command::NoteReview { account: by.account, event };
+    if replica.submit_accounts(None, note).await?.is_err() {
+        return Err(Error::Forbidden(ACCOUNT_DELETED_MESSAGE));
+    }
+    let command = Command::Write { event, account: by.account, author, stars, text };
+    let Outcome::Written { number } = replica.submit_reviews(command).await?? else {
+        return Err(Refusal::UnknownReview.into());
+    };
+    // An account deletion that finished before the review was written has missed it, so remove it here.
+    if replica.context().account(replica.id(), by.account).await?.is_none() {
+        replica.submit_reviews(Command::Remove { event, account: by.account }).await??;
+        return Err(Error::Forbidden(ACCOUNT_DELETED_MESSAGE));
+    }
+    read(replica, event, number)
+}
+
+/// Removes the caller's own review of an event.
+///
+/// # Errors
+/// See [`Error`].
+pub async fn remove(replica: &Replica, by: &Claims, event: EventId) -> Result<(), Error> {
+    replica.submit_reviews(Command::Remove { event, account: by.account }).await??;
+    Ok(())
+}
+
+/// Sets the organizer's reply to a review, or removes the reply if `text` is `None`.
+///
+/// # Errors
+/// See [`Error`].
+pub async fn set_reply(
+    replica: &Replica,
+    by: &Claims,
+    event: EventId,
+    number: u64,
+    text: Option<String>,
+) -> Result<Review, Error> {
+    let owner = event_owner(replica, event)?;
+    if owner != by.account && !by.roles.may_act_as(Role::Operator) {
+        tracing::info!(account = %by.account, %event, "review reply denied: the caller does not own the event");
+        return Err(Error::Forbidden("only the event's organizer can reply to its reviews"));
+    }
+    replica.submit_reviews(Command::Answer { event, number, text }).await??;
+    read(replica, event, number)
+}
+
+/// Hides a review with the reason `because`, or unhides it if that is `None`.
+///
+/// # Errors
+/// See [`Error`].
+pub async fn hide(
+    replica: &Replica,
+    by: &Claims,
+    event: EventId,
+    number: u64,
+    because: Option<String>,
+) -> Result<Review, Error> {
+    if !by.roles.may_act_as(Role::Support) {
+        tracing::info!(account = %by.account, %event, "hiding a review denied: the support role is required");
+        return Err(Error::Forbidden("only support staff can hide reviews"));
+    }
+    tracing::info!(account = %by.account, %event, number, hidden = because.is_some(), "changing a review's visibility");
+    replica.submit_reviews(Command::Hide { event, number, by: by.account, because }).await??;
+    read(replica, event, number)
+}
+
+/// Returns the event's owner, or an error if the event does not exist.
+fn event_owner(replica: &Replica, event: EventId) -> Result<AccountId, Error> {
+    let index = replica.catalog_cache().read();
+    index.event(event).map(|event| event.stamp.owner).ok_or(Error::UnknownEvent)
+}
+
+fn read(replica: &Replica, event: EventId, number: u64) -> Result<Review, Error> {
+    let snapshot = replica.snapshot()?;
+    let review = snapshot.reviews().review(event, number).map_err(Failure::from)?;
+    review.ok_or_else(|| Refusal::UnknownReview.into())
+}
+
+/// Returns whether an account has a valid ticket for a finished performance of the event.
+async fn has_attended(replica: &Replica, account: AccountId, event: EventId) -> Result<bool, Failure> {
+    let mut before: Option<OrderId> = None;
+    loop {
+        let orders =
+            replica.context().account_orders(replica.id(), account, before, ORDER_BATCH_SIZE).await?;
+        let index = replica.catalog_cache().read();
+        let lasts =
+            index.event(event).and_then(|event| event.facts.duration_min).unwrap_or(DEFAULT_DURATION_MINUTES);
+        let is_over = |order: &marquee_ledger::Order| {
+            let starts_ms = index.performance(order.performance).map(|shown| shown.schedule.starts_at_ms);
+            starts_ms.is_some_and(|starts_ms| starts_ms + u64::from(lasts) * 60_000 <= replica.now_ms())
+        };
+        let was_there = orders.iter().any(|(order, _receipt)| {
+            order.event == event
+                && order.status == OrderStatus::Booked
+                && order.tickets_held_by(account).any(|(_index, ticket)| ticket.status == TicketStatus::Valid)
+                && is_over(order)
+        });
+        drop(index);
+        before = orders.iter().map(|(order, _receipt)| order.id).min();
+        if was_there || orders.len() < ORDER_BATCH_SIZE {
+            return Ok(was_there);
+        }
+    }
+}
+
+/// Returns the public form of a name: the first word and the initial of the last.
+fn public_name(name: &PersonName) -> String {
+    let words: Vec<&str> = name.as_str().split_whitespace().collect();
+    match words.as_slice() {
+        [] => String::new(),
+        [only] => (*only).to_owned(),
+        [first, .., last] => match last.chars().next() {
+            Some(initial) => format!("{first} {initial}."),
+            None => (*first).to_owned(),
+        },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn readers_see_a_first_name_and_an_initial() {
+        for (name, shown) in [
+            ("Ada Lovelace", "Ada L."),
+            ("Ada", "Ada"),
+            ("Gabriel José García Márquez", "Gabriel M."),
+            ("Émile Zola", "Émile Z."),
+        ] {
+            assert_eq!(public_name(&name.parse().unwrap()), shown);
+        }
+    }
+}

@@ -1,0 +1,605 @@
+//! E-mail delivery. The leader of each recipient's shard renders and sends the queued messages.
+//!
+//! A [`EmailComposer`] renders a message at send time, from the current state. The result is recorded in the same
+//! group. If the leader fails before recording it, the message stays queued and the next leader sends it
+//! again with the same `Message-ID`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use futures_util::{StreamExt, stream};
+use marquee_cluster::queries::messages::OrderMessagesQuery;
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
+use marquee_ledger::change::OrderNotice;
+use marquee_ledger::{Order, OrderId};
+use marquee_mail::{Email, Mailer, SendError};
+use marquee_retry::Backoff;
+use marquee_state::accounts::{EmailAddress, shard_of};
+use marquee_state::levels;
+use marquee_state::machine::CommitListener;
+use marquee_state::messages::command::SendResult;
+use marquee_state::messages::{
+    Command, DeliveryFeedback, MailboxId, Message, MessageDraft, MessageId, MessageSubject,
+};
+use marquee_state::partition::Partition;
+use tokio::sync::Notify;
+
+use crate::messaging::email_preferences;
+use crate::messaging::queueing::{queue_messages, submit_message_command};
+
+/// The maximum number of concurrent sends.
+const MAX_CONCURRENT_SENDS: usize = 16;
+/// The batch size for reading due messages.
+const READ_BATCH_SIZE: usize = 128;
+/// The maximum sleep, which bounds how late a forward clock jump is noticed.
+const MAX_IDLE_SLEEP: Duration = Duration::from_secs(30);
+/// Delays between attempts to send a message.
+const RETRY_BACKOFF: Backoff = Backoff::exponential(Duration::from_secs(30), Duration::from_hours(6));
+/// The timeout for querying a recipient's preferences in another group.
+const PREFERENCE_LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a message is retried.
+const RETRY_WINDOW_MS: u64 = 3 * 24 * 3_600_000;
+
+/// How many times per day an order's tickets can be resent.
+const MAX_RESENDS_PER_DAY: u8 = 5;
+/// The window in which repeated resend requests produce one e-mail, in milliseconds.
+const RESEND_DEDUP_WINDOW_MS: u64 = 60_000;
+const DAY_MS: u64 = 24 * 3_600_000;
+
+/// The reason a message cannot be rendered right now.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct ComposeError(pub String);
+
+/// Renders messages as e-mails.
+pub trait EmailComposer: Send + Sync {
+    /// Renders a message. Returns `None` if it is no longer relevant.
+    fn compose<'m>(&'m self, message: &'m Message) -> BoxFuture<'m, Result<Option<Email>, ComposeError>>;
+}
+
+/// Wakes the delivery loop when new messages are queued.
+#[derive(Default)]
+pub struct MessageSignal(Notify);
+
+impl MessageSignal {
+    /// Waits until a message has been queued since the last call.
+    pub(crate) async fn wait(&self) {
+        self.0.notified().await;
+    }
+}
+
+impl CommitListener for MessageSignal {
+    fn ledger_changed(&self, _changes: &[marquee_ledger::Change]) {}
+
+    fn messages_written(&self) {
+        self.0.notify_one();
+    }
+}
+
+/// Returns the messages to an order's buyer, oldest first. Returns an empty list if they cannot be read.
+pub async fn emails_for_order(replica: &Replica, order: &Order) -> Vec<Message> {
+    let Ok(to) = order.buyer.email.parse::<EmailAddress>() else { return Vec::new() };
+    if order.buyer.language.is_empty() {
+        return Vec::new();
+    }
+    let group = replica.context().owning_group(Partition::Shard(shard_of(&to)), replica.id());
+    let found = replica.context().query(group, OrderMessagesQuery { to, order: order.id }).await;
+    found.unwrap_or_else(|failure| {
+        tracing::warn!(%failure, "failed to read the messages sent to a buyer");
+        Vec::new()
+    })
+}
+
+/// Queues a message again with a new id, because mail clients would hide a duplicate. Requests in the same
+/// minute produce one e-mail.
+///
+/// # Errors
+/// If the group does not respond.
+pub async fn resend_email(replica: &Replica, message: &Message) -> Result<(), Failure> {
+    let (draft, minute) = (&message.draft, replica.now_ms() / 60_000);
+    let id = MessageId::from_cause(&draft.to, &[b"again", &draft.id.0.to_be_bytes(), &minute.to_be_bytes()]);
+    // A resend implies that the e-mail address works, so clear its bounce status. A group at an older feature
+    // level does not track bounces.
+    let right =
+        Command::Return { shard: shard_of(&draft.to), id: draft.id, news: DeliveryFeedback::AddressRight };
+    if let Err(failure) = submit_message_command(replica, right).await {
+        tracing::debug!(%failure, "failed to clear the bounce status of an e-mail address");
+    }
+    queue_messages(replica, vec![MessageDraft { id, ..draft.clone() }]).await
+}
+
+/// The stored reason for a message that was stopped manually.
+pub const STOPPED_REASON: &str = "stopped";
+
+/// Cancels a queued message. A message that is already being sent may still arrive.
+///
+/// # Errors
+/// If the group does not respond.
+pub async fn cancel_email(replica: &Replica, message: &Message) -> Result<(), Failure> {
+    let stopped = SendResult::GivenUp { because: STOPPED_REASON.to_owned() };
+    let (shard, results) = (shard_of(&message.draft.to), vec![(message.draft.id, stopped)]);
+    submit_message_command(replica, Command::Settle { shard, results }).await
+}
+
+/// Resends an order's tickets to its buyer. Requests within a minute produce one e-mail. Returns `false` if
+/// the daily limit is reached.
+///
+/// # Errors
+/// If the group does not respond.
+pub async fn resend_tickets(replica: &Replica, order: &Order, language: &str) -> Result<bool, Failure> {
+    // An anonymized order has no e-mail address.
+    let Ok(to) = order.buyer.email.parse::<EmailAddress>() else { return Ok(true) };
+    let (order, account) = (order.id, order.buyer.account);
+    let group = replica.context().owning_group(Partition::Shard(shard_of(&to)), replica.id());
+    let written = replica.context().query(group, OrderMessagesQuery { to: to.clone(), order }).await?;
+    let Some(id) = next_resend_id(&to, order, replica.now_ms(), &written) else { return Ok(false) };
+    let about = MessageSubject::Order { order, notice: OrderNotice::Booked };
+    let draft = MessageDraft { id, to, account, language: language.to_owned(), about, performance: None };
+    queue_messages(replica, vec![draft]).await?;
+    Ok(true)
+}
+
+/// Returns the message id for the next ticket resend, or `None` at the daily limit. Each day has one id per
+/// allowed resend. Requests within a minute get the same id, so they produce one e-mail.
+fn next_resend_id(to: &EmailAddress, order: OrderId, now_ms: u64, written: &[Message]) -> Option<MessageId> {
+    let day = (now_ms / DAY_MS).to_be_bytes();
+    let name = |nth: u8| MessageId::from_cause(to, &[b"tickets", &order.0.to_be_bytes(), &day, &[nth]]);
+    (0..MAX_RESENDS_PER_DAY).map(name).find(|name| {
+        let before = written.iter().find(|message| message.draft.id == *name);
+        before.is_none_or(|before| before.written_ms.saturating_add(RESEND_DEDUP_WINDOW_MS) > now_ms)
+    })
+}
+
+/// Sends a group's queued e-mails whenever this node is its leader. Runs until the replica closes.
+pub async fn run_email_worker(
+    replica: Replica,
+    post: Arc<Mailer>,
+    composer: Arc<dyn EmailComposer>,
+    slot: Arc<MessageSignal>,
+) {
+    let worker = replica.register_worker("email");
+    let start = || async {
+        loop {
+            // Read only as many messages as the servers can accept. The rest stay queued, where more urgent
+            // ones can overtake them.
+            let Ok(room) = tokio::time::timeout(MAX_IDLE_SLEEP, post.wait_for_capacity()).await else {
+                worker.record_error();
+                continue;
+            };
+            let round = async {
+                match send_due(&worker, &replica, &post, &*composer, room.min(READ_BATCH_SIZE)).await {
+                    Ok(Some(wait)) if post.is_down() => Err(wait),
+                    Ok(wait) => Ok(wait.unwrap_or(MAX_IDLE_SLEEP)),
+                    Err(error) => {
+                        tracing::error!(%error, "failed to read the e-mail queue; will retry");
+                        Err(MAX_IDLE_SLEEP)
+                    }
+                }
+            };
+            let (Ok(wait) | Err(wait)) = worker.try_round(round).await;
+            if !wait.is_zero() {
+                _ = tokio::time::timeout(wait.min(MAX_IDLE_SLEEP), slot.wait()).await;
+            }
+        }
+    };
+    worker.run_on_leader(start).await;
+}
+
+/// Sends up to `limit` messages that are due and commits the results. Returns the time until the next message
+/// is due, or `None` if the queue is empty.
+async fn send_due(
+    worker: &Worker,
+    replica: &Replica,
+    post: &Mailer,
+    composer: &dyn EmailComposer,
+    limit: usize,
+) -> Result<Option<Duration>, Failure> {
+    let now_ms = replica.now_ms();
+    let (due, next_ms) = replica.snapshot()?.messages().due_messages(now_ms, limit)?;
+    if due.is_empty() {
+        return Ok(next_ms.map(|next_ms| Duration::from_millis(next_ms.saturating_sub(now_ms).max(1))));
+    }
+    let sent = stream::iter(due).map(|message| async move {
+        if worker.is_draining() {
+            return None;
+        }
+        let attempt = async {
+            match is_unsubscribed(replica, &message).await {
+                Ok(true) => SendResult::Unwanted,
+                Ok(false) => {
+                    let has_returns = replica.group().level() >= levels::EMAIL_BOUNCES;
+                    send_email(post, composer, &message, now_ms, has_returns).await
+                }
+                Err(failure) => retry_or_give_up(&message, now_ms, failure.to_string()),
+            }
+        };
+        let result = worker.catch_panic(attempt).await;
+        let result =
+            result.unwrap_or_else(|panicked| retry_or_give_up(&message, now_ms, panicked.to_string()));
+        Some((shard_of(&message.draft.to), (message.draft.id, result)))
+    });
+    let sent: Vec<Option<(u32, (MessageId, SendResult))>> =
+        sent.buffer_unordered(MAX_CONCURRENT_SENDS).collect().await;
+    let mut by_shard: BTreeMap<u32, Vec<(MessageId, SendResult)>> = BTreeMap::new();
+    for (shard, result) in sent.into_iter().flatten() {
+        by_shard.entry(shard).or_default().push(result);
+    }
+    for (shard, results) in by_shard {
+        // Record the results before sending more, because an unrecorded message would be sent again.
+        while let Err(failure) =
+            replica.submit_messages(Command::Settle { shard, results: results.clone() }).await
+        {
+            worker.record_error();
+            tracing::warn!(%failure, "failed to commit e-mail delivery results; will retry");
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    }
+    Ok(Some(Duration::ZERO))
+}
+
+/// Returns whether the recipient has unsubscribed from the message's topic, either at this e-mail address
+/// since it was queued or at their account's current one.
+async fn is_unsubscribed(replica: &Replica, message: &Message) -> Result<bool, Failure> {
+    let Some(topic) = message.draft.about.topic() else { return Ok(false) };
+    let (at, account) = (MailboxId::from_email(&message.draft.to), message.draft.account);
+    if replica.snapshot()?.messages().opt_outs(at, account)?.has(topic) {
+        return Ok(true);
+    }
+    let Some(account) = account else { return Ok(false) };
+    let asked = tokio::time::timeout(
+        PREFERENCE_LOOKUP_TIMEOUT,
+        email_preferences::opt_outs_at_current_email(replica, at, account),
+    );
+    // On a timeout, postpone the e-mail. Someone who unsubscribed must not get it, and account holders also
+    // see it in their notifications.
+    Ok(asked.await.unwrap_or(Err(Failure::OutcomeUnknown))?.has(topic))
+}
+
+async fn send_email(
+    post: &Mailer,
+    composer: &dyn EmailComposer,
+    message: &Message,
+    now_ms: u64,
+    has_returns: bool,
+) -> SendResult {
+    if let Some(rest) = post.domain_cooldown(message.draft.to.as_str()) {
+        let from_ms = now_ms + u64::try_from(rest.as_millis()).unwrap_or_default();
+        return retry_or_give_up(
+            message,
+            from_ms,
+            "the recipient's domain is rejecting all e-mails".to_owned(),
+        );
+    }
+    let composed = match composer.compose(message).await {
+        Ok(Some(letter)) => post.send(&letter).await,
+        Ok(None) => Err(SendError::Never { because: "the e-mail is no longer relevant".to_owned() }),
+        Err(ComposeError(because)) => Err(SendError::Now { because }),
+    };
+    let result = match composed {
+        Ok(()) => SendResult::Sent,
+        Err(SendError::NoMailbox { because }) if has_returns => SendResult::NoMailbox { because },
+        Err(SendError::Never { because } | SendError::NoMailbox { because }) => {
+            SendResult::GivenUp { because }
+        }
+        Err(SendError::Now { because }) => retry_or_give_up(message, now_ms, because),
+    };
+    if let SendResult::GivenUp { because } = &result {
+        tracing::warn!(message = %message.draft.id, because, "giving up on an e-mail");
+    }
+    result
+}
+
+fn retry_or_give_up(message: &Message, now_ms: u64, because: String) -> SendResult {
+    if now_ms.saturating_sub(message.written_ms) > RETRY_WINDOW_MS {
+        return SendResult::GivenUp { because };
+    }
+    SendResult::Later { next_ms: now_ms + RETRY_BACKOFF.delay_ms(message.failures.into()), because }
+}
+
+#[cfg(test)]
+mod tests {
+    use marquee_config::{ByteSize, PasswordCost};
+    use marquee_mail::mock_smtp::MockSmtpServer;
+    use marquee_mail::{MailCatcher, MailerOptions, ServerOptions};
+    use marquee_state::accounts::{Password, PasswordHasher, Roles};
+    use marquee_state::messages::{HeldTickets, MessageStatus, OptOutScope, OptOuts, Topic};
+
+    use super::*;
+    use crate::accounts::{NewAccount, create_account};
+
+    /// A composer that renders the same text for every message.
+    struct FixedTextComposer;
+
+    impl EmailComposer for FixedTextComposer {
+        fn compose<'m>(&'m self, message: &'m Message) -> BoxFuture<'m, Result<Option<Email>, ComposeError>> {
+            let (to, id) = (message.draft.to.to_string(), message.draft.id.to_string());
+            let letter = Email { to, id, text: "Hello".to_owned(), ..Email::default() };
+            Box::pin(async move { Ok(Some(letter)) })
+        }
+    }
+
+    fn test_mailer(url: String) -> Arc<Mailer> {
+        let options = MailerOptions {
+            from: "tickets@example.com".to_owned(),
+            servers: vec![ServerOptions { url, credentials: None, per_second: None }],
+            timeout: Duration::from_secs(10),
+            connections: 4,
+            dkim: None,
+        };
+        Arc::new(Mailer::new(&options).unwrap())
+    }
+
+    fn sample_message(to: &str) -> MessageDraft {
+        let to: EmailAddress = to.parse().unwrap();
+        let about = MessageSubject::Order { order: OrderId(7), notice: OrderNotice::Booked };
+        MessageDraft {
+            id: MessageId::from_cause(&to, &[b"x"]),
+            to,
+            account: None,
+            language: "en".to_owned(),
+            about,
+            performance: None,
+        }
+    }
+
+    #[test]
+    fn ticket_resends_are_limited_per_day() {
+        let (to, order) = ("ann@example.org".parse().unwrap(), OrderId(7));
+        let mut written: Vec<Message> = Vec::new();
+        let mut ask = |now_ms: u64| {
+            let name = next_resend_id(&to, order, now_ms, &written);
+            if let Some(id) = name.filter(|id| written.iter().all(|message| message.draft.id != *id)) {
+                let draft = MessageDraft { id, ..sample_message("ann@example.org") };
+                let state = MessageStatus::Sent { at_ms: now_ms };
+                written.push(Message { draft, written_ms: now_ms, failures: 0, state });
+            }
+            (name.is_some(), written.len())
+        };
+        let minutes = |minutes: u64| 9 * DAY_MS + minutes * RESEND_DEDUP_WINDOW_MS;
+        assert_eq!(
+            (ask(minutes(0)), ask(minutes(0) + 1)),
+            ((true, 1), (true, 1)),
+            "a double click sends one e-mail"
+        );
+        for nth in 1..5 {
+            assert_eq!(ask(minutes(nth)), (true, usize::try_from(nth).unwrap() + 1));
+        }
+        assert_eq!(ask(minutes(5)), (false, 5));
+        assert_eq!(ask(10 * DAY_MS), (true, 6), "the limit resets the next day");
+    }
+
+    async fn queue_message(replica: &Replica, draft: &MessageDraft) {
+        let command = Command::Write { shard: shard_of(&draft.to), messages: vec![draft.clone()] };
+        replica.submit_messages(command).await.unwrap().unwrap();
+    }
+
+    /// Waits for the message's first delivery attempt, then returns the message.
+    async fn await_first_attempt(replica: &Replica, draft: &MessageDraft) -> Message {
+        let looks = async {
+            loop {
+                let state = replica.snapshot().unwrap();
+                let message = state.messages().message(shard_of(&draft.to), draft.id).unwrap().unwrap();
+                if !matches!(&message.state, MessageStatus::Waiting { because, .. } if because.is_empty()) {
+                    return message;
+                }
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(30), looks).await.unwrap()
+    }
+
+    #[tokio::test]
+    async fn queued_email_is_sent_retried_or_given_up() {
+        let (replica, _store) = Replica::in_memory().await;
+        let (catcher, slot) = (MailCatcher::start().await.unwrap(), Arc::<MessageSignal>::default());
+        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
+        queue_message(&replica, &sample_message("ann@example.org")).await;
+        let sends = run_email_worker(
+            replica.clone(),
+            test_mailer(catcher.smtp_url()),
+            Arc::new(FixedTextComposer),
+            Arc::clone(&slot),
+        );
+        let sends = tokio::spawn(sends);
+        let ann = await_first_attempt(&replica, &sample_message("ann@example.org")).await;
+        assert!(matches!(ann.state, MessageStatus::Sent { .. }), "{ann:?}");
+        // The slot is not registered with this replica's state machine, so notify it manually.
+        queue_message(&replica, &sample_message("bob@example.org")).await;
+        slot.messages_written();
+        await_first_attempt(&replica, &sample_message("bob@example.org")).await;
+        assert_eq!(catcher.messages().len(), 2);
+        sends.abort();
+
+        queue_message(&replica, &sample_message("eve@example.org")).await;
+        let gone = run_email_worker(
+            replica.clone(),
+            test_mailer("smtp://127.0.0.1:1".to_owned()),
+            Arc::new(FixedTextComposer),
+            slot,
+        );
+        let gone = tokio::spawn(gone);
+        let eve = await_first_attempt(&replica, &sample_message("eve@example.org")).await;
+        assert!(matches!(eve.state, MessageStatus::Waiting { next_ms, .. } if next_ms >= 30_000), "{eve:?}");
+        gone.abort();
+        let message = Message { written_ms: 0, ..eve };
+        assert!(matches!(
+            retry_or_give_up(&message, RETRY_WINDOW_MS + 1, String::new()),
+            SendResult::GivenUp { .. }
+        ));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_smtp_outage_marks_the_worker_as_failing() {
+        let (replica, _store) = Replica::in_memory().await;
+        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
+        let drafts = ["ann@example.org", "bob@example.org", "eve@example.org"].map(sample_message);
+        for draft in &drafts {
+            queue_message(&replica, draft).await;
+        }
+        let post = test_mailer(MockSmtpServer::start(0).await.url);
+        let sends = tokio::spawn(run_email_worker(
+            replica.clone(),
+            post,
+            Arc::new(FixedTextComposer),
+            Arc::default(),
+        ));
+        // Virtual time advances while the store's threads work, so the deadline is in real time.
+        let begun = std::time::Instant::now();
+        let is_committed = || {
+            replica
+                .snapshot()
+                .unwrap()
+                .messages()
+                .due_messages(replica.now_ms(), READ_BATCH_SIZE)
+                .unwrap()
+                .0
+                .is_empty()
+        };
+        while !is_committed() || replica.context().workers.failing().is_empty() {
+            assert!(begun.elapsed() < Duration::from_secs(60), "the outage is not reported");
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+        tokio::time::sleep(Duration::from_hours(1)).await;
+        assert_eq!(replica.context().workers.failing().len(), 1, "idle rounds do not clear it");
+        sends.abort();
+    }
+
+    /// A composer that starts a shutdown while it renders a message.
+    struct DrainingComposer(Replica);
+
+    impl EmailComposer for DrainingComposer {
+        fn compose<'m>(&'m self, message: &'m Message) -> BoxFuture<'m, Result<Option<Email>, ComposeError>> {
+            _ = futures_util::FutureExt::now_or_never(self.0.context().workers.drain_groups());
+            FixedTextComposer.compose(message)
+        }
+    }
+
+    #[tokio::test]
+    async fn a_drain_commits_the_send_in_flight_and_starts_no_other() {
+        let (replica, _store) = Replica::in_memory().await;
+        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
+        let catcher = MailCatcher::start().await.unwrap();
+        queue_messages(&replica, ["ann@example.org", "bob@example.org"].map(sample_message).into())
+            .await
+            .unwrap();
+        let (worker, post) = (replica.register_worker("email"), test_mailer(catcher.smtp_url()));
+        send_due(&worker, &replica, &post, &DrainingComposer(replica.clone()), READ_BATCH_SIZE)
+            .await
+            .unwrap();
+        let (due, _next_ms) =
+            replica.snapshot().unwrap().messages().due_messages(replica.now_ms(), READ_BATCH_SIZE).unwrap();
+        assert_eq!((catcher.messages().len(), due.len()), (1, 1));
+    }
+
+    /// A composer that panics on messages to `eve@example.org`.
+    struct PanickingComposer;
+
+    impl EmailComposer for PanickingComposer {
+        fn compose<'m>(&'m self, message: &'m Message) -> BoxFuture<'m, Result<Option<Email>, ComposeError>> {
+            assert_ne!(message.draft.to.as_str(), "eve@example.org");
+            FixedTextComposer.compose(message)
+        }
+    }
+
+    #[tokio::test]
+    async fn a_message_that_causes_a_panic_is_rescheduled_and_the_others_are_sent_once() {
+        let (replica, _store) = Replica::in_memory().await;
+        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
+        let catcher = MailCatcher::start().await.unwrap();
+        let [ann, eve] = ["ann@example.org", "eve@example.org"].map(sample_message);
+        queue_messages(&replica, vec![ann.clone(), eve.clone()]).await.unwrap();
+        let post = test_mailer(catcher.smtp_url());
+        let sends = tokio::spawn(run_email_worker(
+            replica.clone(),
+            post,
+            Arc::new(PanickingComposer),
+            Arc::default(),
+        ));
+        assert!(matches!(await_first_attempt(&replica, &ann).await.state, MessageStatus::Sent { .. }));
+        let eve = await_first_attempt(&replica, &eve).await;
+        assert!(
+            matches!(&eve.state, MessageStatus::Waiting { because, .. } if because == "internal error"),
+            "{eve:?}"
+        );
+        let status = replica.context().workers.statuses().remove(0);
+        assert_eq!((status.panics, status.restarts, catcher.messages().len()), (1, 0, 1));
+        sends.abort();
+    }
+
+    #[tokio::test]
+    async fn backlog_for_dead_domain_does_not_delay_ticket_emails() {
+        let (replica, _store) = Replica::in_memory().await;
+        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
+        let about = MessageSubject::Reminder(HeldTickets { order: OrderId(7), given: None });
+        let gone = (0..10_000).map(|nth| MessageDraft {
+            about: about.clone(),
+            ..sample_message(&format!("{nth}@gone.example"))
+        });
+        queue_messages(&replica, gone.collect()).await.unwrap();
+        // The server stops after 100 attempts, so the test fails unless most of the backlog is skipped.
+        let (server, slot) = (MockSmtpServer::start(100).await, Arc::<MessageSignal>::default());
+        let (first, _next_ms) =
+            replica.snapshot().unwrap().messages().due_messages(u64::MAX >> 2, 500).unwrap();
+        let sends = tokio::spawn(run_email_worker(
+            replica.clone(),
+            test_mailer(server.url),
+            Arc::new(FixedTextComposer),
+            Arc::clone(&slot),
+        ));
+        assert!(matches!(
+            await_first_attempt(&replica, &first[0].draft).await.state,
+            MessageStatus::Bounced { .. }
+        ));
+        assert!(matches!(
+            await_first_attempt(&replica, &first[499].draft).await.state,
+            MessageStatus::Waiting { .. }
+        ));
+        queue_message(&replica, &sample_message("ann@example.org")).await;
+        slot.messages_written();
+        assert!(matches!(
+            await_first_attempt(&replica, &sample_message("ann@example.org")).await.state,
+            MessageStatus::Sent { .. }
+        ));
+        sends.abort();
+    }
+
+    #[tokio::test]
+    async fn unsubscribe_applies_to_all_addresses_of_account() {
+        let (replica, _store) = Replica::in_memory().await;
+        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
+        let cost = PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
+        let passwords = PasswordHasher::new(&cost, 8).unwrap();
+        let account = NewAccount {
+            email: "ann@example.org".parse().unwrap(),
+            name: "Ann".parse().unwrap(),
+            zip: None,
+            password: Password::new("correct horse"),
+        };
+        let ann = create_account(&replica, &passwords, None, account, Roles::default()).await.unwrap();
+        let no_reminders = OptOuts::default().with(Topic::Reminders, true);
+        let (at, by) = (MailboxId::from_email(&ann.email), OptOutScope::Account(ann.id));
+        email_preferences::set_opt_outs(&replica, at, by, no_reminders).await.unwrap();
+
+        let held = HeldTickets { order: OrderId(7), given: None };
+        let announcement = MessageSubject::Announcement {
+            held,
+            text: "Bring a coat.".to_owned(),
+            reply_to: ann.email.clone(),
+            to_buyer: false,
+        };
+        for (account, about, is_refused) in [
+            (Some(ann.id), MessageSubject::Reminder(held), true),
+            (Some(ann.id), announcement, false),
+            (Some(ann.id), MessageSubject::Bookings, false),
+            (None, MessageSubject::Reminder(held), false),
+        ] {
+            let draft = MessageDraft { account, about, ..sample_message("ann@work.example") };
+            let state = MessageStatus::Waiting { next_ms: 1, because: String::new() };
+            let message = Message { draft, written_ms: 1, failures: 0, state };
+            assert_eq!(is_unsubscribed(&replica, &message).await.unwrap(), is_refused, "{message:?}");
+        }
+    }
+}

@@ -1,0 +1,11 @@
+//! E-mail, SMS and push messages: scheduling, queueing, delivery and preferences.
+
+pub mod announcements;
+pub mod bounces;
+pub mod email_delivery;
+pub mod email_preferences;
+pub mod follower_notifications;
+pub mod queueing;
+pub mod reminders;
+pub mod scheduled;
+pub mod sms_and_push;

@@ -1,0 +1,96 @@
+//! Refunds and disputes that originate outside Marquee: a manual refund in the gateway's dashboard, or a
+//! buyer's chargeback.
+//!
+//! An event may be out of date, so the current state is fetched from the gateway and reported to the ledger.
+
+use marquee_ledger::OrderId;
+use marquee_ledger::migration::GatewayResult;
+use marquee_ledger::order::GatewayRefundState;
+use marquee_payments::{
+    Dispute, DisputeStatus, FailureOutcome, GatewayError, IntentId, IntentStatus, Money, Refund, RefundStatus,
+};
+
+use super::Outbox;
+use super::charges::to_payment_result;
+
+impl Outbox {
+    /// Records a refund that was made directly at the gateway. Returns `false` if this must be retried.
+    pub(super) async fn record_external_refund(&self, gateway: &str, refund: Refund) -> bool {
+        let Some(known) = self.0.gateways.get(gateway) else { return true };
+        let refund = match known.refund_status(refund.id).await {
+            Ok(refund) => refund,
+            Err(error) => return is_permanent_error(&error, "a refund"),
+        };
+        let act = match refund.status {
+            RefundStatus::Pending => return true,
+            RefundStatus::Succeeded => GatewayRefundState::Refunded,
+            RefundStatus::Failed { .. } => GatewayRefundState::RefundFailed,
+        };
+        self.record_reversal(gateway, refund.intent, (refund.id.as_str(), &refund.amount, act)).await
+    }
+
+    /// Records a dispute in the ledger. Returns `false` if this must be retried.
+    pub(super) async fn record_dispute(&self, gateway: &str, dispute: Dispute) -> bool {
+        let Some(known) = self.0.gateways.get(gateway) else { return true };
+        let dispute = match known.dispute(dispute.id).await {
+            Ok(dispute) => dispute,
+            Err(error) => return is_permanent_error(&error, "a dispute"),
+        };
+        let act = match dispute.status {
+            DisputeStatus::Inquiry => return true,
+            DisputeStatus::Open => GatewayRefundState::Disputed,
+            DisputeStatus::Won => GatewayRefundState::DisputeWon,
+            DisputeStatus::Lost => GatewayRefundState::DisputeLost,
+        };
+        self.record_reversal(gateway, dispute.intent, (dispute.id.as_str(), &dispute.amount, act)).await
+    }
+
+    /// Records a refund or dispute against a payment. Settles the payment first, because its own event may
+    /// have been lost.
+    async fn record_reversal(
+        &self,
+        gateway: &str,
+        payment: IntentId,
+        (name, amount, act): (&str, &Money, GatewayRefundState),
+    ) -> bool {
+        let Some(known) = self.0.gateways.get(gateway) else { return true };
+        let intent = match known.intent(payment).await {
+            Ok(intent) => intent,
+            Err(error) => return is_permanent_error(&error, "a payment"),
+        };
+        let Ok(order) = intent.order.parse::<OrderId>() else { return true };
+        if amount.currency != intent.amount.currency {
+            tracing::error!(%order, gateway, name, ?amount, "refund or dispute not recorded: its currency differs from the payment's; check it at the \
+             gateway");
+            return true;
+        }
+        if intent.status == IntentStatus::Succeeded {
+            self.settle_payment(order, to_payment_result(&intent)).await;
+        }
+        tracing::info!(%order, gateway, name, ?amount, ?act, "recording a refund or dispute from the gateway");
+        let (intent, told) = (intent.id.to_string(), name.to_owned());
+        let news = GatewayResult::AtGateway { intent, name: told, amount: amount.minor, act };
+        if let Err(refusal) = self.report_gateway_result(order, news).await {
+            tracing::error!(%order, %refusal, "the ledger rejected a refund or dispute from the gateway");
+            return true;
+        }
+        self.notify_organizer(order, name, act).await
+    }
+
+    /// Returns the order that an intent pays, if it is a Marquee order.
+    pub(super) async fn order_for_intent(
+        &self,
+        gateway: &str,
+        intent: &IntentId,
+    ) -> Result<Option<OrderId>, GatewayError> {
+        let Some(known) = self.0.gateways.get(gateway) else { return Ok(None) };
+        Ok(known.intent(intent.clone()).await?.order.parse().ok())
+    }
+}
+
+/// Returns whether a retry is pointless. If the gateway refuses to return a payment, refund or dispute, it
+/// does not belong to Marquee.
+fn is_permanent_error(error: &GatewayError, what: &str) -> bool {
+    tracing::debug!(%error, "failed to fetch {what} from the gateway");
+    error.outcome() == FailureOutcome::Refused
+}

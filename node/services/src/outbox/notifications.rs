@@ -1,0 +1,325 @@
+//! Forwards notifications from a venue's ledger to the shards of the recipients' e-mail addresses.
+//!
+//! There, each becomes a message whose id is derived from its cause, so forwarding it twice sends it once.
+//! Next, the seller's [webhooks](super::organizer_webhooks) are queued, including events that have no e-mail. Only then
+//! is the task removed. Notifications are batched, because an on-sale produces thousands and they must not
+//! delay sales.
+//!
+//! A shard without a leader must not block other shards or payment tasks. Its notifications stay in the task
+//! table and are retried later.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use marquee_cluster::workers::Worker;
+use marquee_ledger::change::{OrderNotice, OutboxTask, SellerEvent, TicketNotice};
+use marquee_ledger::order::RefundId;
+use marquee_ledger::{Command, Order, OrderId, PerformanceId};
+use marquee_state::accounts::EmailAddress;
+use marquee_state::messages::command::MESSAGE_BATCH_MAX;
+use marquee_state::messages::{
+    MessageDraft, MessageId, MessageSubject, order_recipients, transfer_recipient,
+};
+use tokio::time::Instant;
+
+use super::{Outbox, RetryBackoff};
+use crate::messaging::queueing::{MessageFanout, UnresponsiveShards};
+
+/// The maximum number of notifications queued in memory. Further ones stay in the task table.
+pub(super) const QUEUE_CAPACITY: usize = 4_096;
+/// The batch size for reading the orders of a rescheduled performance.
+const ORDER_BATCH_SIZE: usize = 500;
+/// Transfer offers are e-mailed only up to this ticket serial number, which increases with each transfer, so
+/// that one ticket cannot be used to spam strangers.
+const MAX_EMAILED_OFFER_SERIAL: u32 = 10;
+/// The interval between scans of the task table for notifications that failed or did not fit in the queue.
+const BACKLOG_SCAN_INTERVAL: Duration = Duration::from_secs(10);
+
+/// A notification with its task number.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct NotificationTask {
+    pub(super) number: u64,
+    pub(super) said: NotificationContent,
+    /// The log index of the command that caused it.
+    pub(super) index: u64,
+}
+
+/// The content of a notification.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum NotificationContent {
+    /// A notification for a customer and for the seller's webhook endpoints.
+    Notice { order: OrderId, notice: OrderNotice },
+    /// An event only for the seller's webhook endpoints.
+    Report { report: SellerEvent, at_ms: u64 },
+}
+
+impl NotificationTask {
+    /// Extracts the notification from a task, if it is a notification task.
+    pub(super) fn from_task((number, task): (u64, &OutboxTask)) -> Option<Self> {
+        let (said, index) = match task {
+            OutboxTask::Notify { order, notice, index } => {
+                (NotificationContent::Notice { order: *order, notice: *notice }, *index)
+            }
+            OutboxTask::Report { report, at_ms, index } => {
+                (NotificationContent::Report { report: *report, at_ms: *at_ms }, *index)
+            }
+            OutboxTask::Charge { .. }
+            | OutboxTask::Refund { .. }
+            | OutboxTask::IndexOrder { .. }
+            | OutboxTask::Announce { .. }
+            | OutboxTask::CancelOrders { .. } => return None,
+        };
+        Some(Self { number, said, index })
+    }
+
+    /// Returns the order concerned, if any.
+    pub(super) const fn order(&self) -> Option<OrderId> {
+        match self.said {
+            NotificationContent::Notice { order, .. } => Some(order),
+            NotificationContent::Report { report, .. } => report.order(),
+        }
+    }
+
+    /// Returns the refund concerned, if any.
+    pub(super) const fn refund(&self) -> Option<RefundId> {
+        match self.said {
+            NotificationContent::Notice { notice: OrderNotice::Cancelled { refund }, .. } => refund,
+            NotificationContent::Notice { notice: OrderNotice::Refunded { refund }, .. }
+            | NotificationContent::Report { report: SellerEvent::Disputed { refund, .. }, .. } => {
+                Some(refund)
+            }
+            NotificationContent::Notice { .. } | NotificationContent::Report { .. } => None,
+        }
+    }
+
+    /// Returns the message to send, or `None` if there is no recipient.
+    fn to_message(&self, orders: &BTreeMap<OrderId, Order>) -> Option<MessageDraft> {
+        let NotificationContent::Notice { order, notice } = self.said else { return None };
+        message_for_notice(orders.get(&order)?, notice, self.index)
+    }
+}
+
+impl Outbox {
+    /// Queues a notification. Never blocks, because payment tasks are dispatched behind it.
+    pub(super) fn notify(&self, noticed: NotificationTask) {
+        if self.0.notices.try_send(noticed).is_err() {
+            self.0.notices_left.store(true, Ordering::Release);
+        }
+    }
+
+    /// Forwards queued notifications in batches, and periodically retries those left in the table.
+    pub(super) async fn run_notification_loop(&self, worker: &Worker) {
+        let mut waiting = self.0.noticed.lock().await;
+        let silence = UnresponsiveShards::default();
+        // The number of the last task scanned in the table.
+        let mut looked = 0;
+        let mut look_at = Instant::now();
+        loop {
+            let mut some: Vec<NotificationTask> = Vec::new();
+            let are_left = self.0.notices_left.load(Ordering::Acquire);
+            let mut reads_table = false;
+            tokio::select! {
+                count = waiting.recv_many(&mut some, MESSAGE_BATCH_MAX) => if count == 0 { return },
+                () = tokio::time::sleep_until(look_at), if are_left => {
+                    look_at = Instant::now() + BACKLOG_SCAN_INTERVAL;
+                    reads_table = true;
+                }
+            }
+            let read = async {
+                if reads_table {
+                    some = self.read_notification_backlog(&mut looked);
+                }
+            };
+            if worker.catch_panic(read).await.is_err()
+                || !process_batch(worker, &some, |some| self.forward_notifications(some, &silence)).await
+            {
+                self.0.notices_left.store(true, Ordering::Release);
+            }
+        }
+    }
+
+    /// Returns the next batch of notifications from the task table. Wraps around at the end.
+    fn read_notification_backlog(&self, looked: &mut u64) -> Vec<NotificationTask> {
+        if *looked == 0 {
+            self.0.notices_left.store(false, Ordering::Release);
+        }
+        let read = self.0.replica.snapshot();
+        match read.and_then(|state| Ok(state.ledger()?.tasks(*looked, MESSAGE_BATCH_MAX)?)) {
+            Ok(tasks) => {
+                let is_end = tasks.len() < MESSAGE_BATCH_MAX;
+                *looked = tasks.last().filter(|_last| !is_end).map_or(0, |last| last.0);
+                if !is_end {
+                    self.0.notices_left.store(true, Ordering::Release);
+                }
+                tasks
+                    .iter()
+                    .filter_map(|(number, task)| NotificationTask::from_task((*number, task)))
+                    .collect()
+            }
+            Err(error) => {
+                tracing::error!(%error, "failed to read notification tasks; will retry");
+                self.0.notices_left.store(true, Ordering::Release);
+                Vec::new()
+            }
+        }
+    }
+
+    /// Stores the messages for these notifications and removes their tasks. Those that fail stay in the
+    /// table.
+    async fn forward_notifications(&self, some: &[NotificationTask], silence: &UnresponsiveShards) {
+        let read = self.0.replica.snapshot();
+        let ids: Vec<OrderId> = some.iter().filter_map(NotificationTask::order).collect();
+        let orders: BTreeMap<OrderId, Order> =
+            match read.and_then(|state| Ok(state.ledger()?.orders(&ids)?)) {
+                Ok(orders) => orders.into_iter().map(|order| (order.id, order)).collect(),
+                Err(error) => {
+                    tracing::error!(%error, "failed to read the orders for notifications; will retry");
+                    return self.0.notices_left.store(true, Ordering::Release);
+                }
+            };
+        let drafted = some.iter().map(|noticed| (noticed, noticed.to_message(&orders)));
+        let drafted: Vec<(&NotificationTask, Option<MessageDraft>)> = drafted.collect();
+        let mut telling = MessageFanout::with_unresponsive_shards(silence);
+        let drafts = drafted.iter().filter_map(|(_noticed, draft)| draft.clone()).collect();
+        telling.enqueue(&self.0.replica, drafts).await;
+        let is_told =
+            |draft: &Option<MessageDraft>| draft.as_ref().is_none_or(|draft| telling.is_queued(draft));
+        let told =
+            drafted.iter().filter(|(_noticed, draft)| is_told(draft)).map(|(noticed, _draft)| *noticed);
+        let told: Vec<&NotificationTask> = told.collect();
+        // E-mails go before webhooks, because customers are waiting for their tickets.
+        let left = self.queue_webhook_events(told.iter().copied(), &orders, silence).await;
+        let finished = told.iter().map(|noticed| noticed.number).filter(|number| !left.contains(number));
+        let finished: Vec<u64> = finished.collect();
+        if finished.len() < some.len() {
+            self.0.notices_left.store(true, Ordering::Release);
+        }
+        self.finish_tasks(finished).await;
+    }
+
+    /// Notifies all holders of valid tickets that a performance was rescheduled.
+    pub(super) async fn announce_reschedule(
+        &self,
+        number: u64,
+        performance: PerformanceId,
+        from_ms: u64,
+        index: u64,
+    ) {
+        let (mut telling, mut pause) = (MessageFanout::default(), RetryBackoff::new());
+        loop {
+            let mut after = None;
+            loop {
+                let read = self.0.replica.snapshot();
+                match read.and_then(|state| {
+                    Ok(state.ledger()?.performance_orders(performance, after, ORDER_BATCH_SIZE)?)
+                }) {
+                    Ok(orders) => {
+                        let has = |order: &&Order| order.valid_tickets().next().is_some();
+                        let moved = |order| reschedule_messages(order, from_ms, index);
+                        let drafts = orders.iter().filter(has).flat_map(moved).collect();
+                        telling.enqueue(&self.0.replica, drafts).await;
+                        if orders.len() < ORDER_BATCH_SIZE {
+                            break;
+                        }
+                        after = orders.last().map(|order| order.id);
+                    }
+                    Err(error) => {
+                        telling.record_failure(error);
+                        break;
+                    }
+                }
+            }
+            match telling.finish_pass() {
+                Ok(()) => return self.finish_tasks(vec![number]).await,
+                Err(failure) => {
+                    tracing::warn!(%performance, %failure, "failed to notify ticket holders of a rescheduled performance; will retry")
+                }
+            }
+            self.back_off_in_task(&mut pause).await;
+        }
+    }
+
+    async fn finish_tasks(&self, tasks: Vec<u64>) {
+        if tasks.is_empty() {
+            return;
+        }
+        if let Err(refusal) = self.submit_with_retry(Command::FinishTasks { tasks }).await {
+            tracing::error!(%refusal, "the ledger rejected removing finished notification tasks");
+        }
+    }
+}
+
+/// Processes items together, and one at a time after a panic, so that one item cannot block the others.
+/// Returns false after a panic.
+pub(super) async fn process_batch<'i, T, F: Future<Output = ()>>(
+    worker: &Worker,
+    items: &'i [T],
+    process: impl Fn(&'i [T]) -> F,
+) -> bool {
+    let is_done = worker.run_round(worker.catch_panic(process(items))).await.is_ok();
+    if !is_done && items.len() > 1 {
+        for item in items.chunks(1) {
+            _ = worker.run_round(worker.catch_panic(process(item))).await;
+        }
+    }
+    is_done
+}
+
+/// Returns the rescheduling messages for an order's buyer and ticket holders. The buyer is included even
+/// after transferring the tickets, because they may want a refund.
+fn reschedule_messages(order: &Order, from_ms: u64, index: u64) -> impl Iterator<Item = MessageDraft> {
+    let given = order_recipients(order).into_iter().filter_map(|recipient| recipient.held.given);
+    let what = TicketNotice::Moved { from_ms };
+    let notices = given.map(move |ticket| OrderNotice::Ticket { ticket, what });
+    let notices = std::iter::once(OrderNotice::Moved { from_ms }).chain(notices);
+    notices.filter_map(move |notice| message_for_notice(order, notice, index))
+}
+
+/// Returns the message for the recipient of a transferred ticket, or `None` if the ticket no longer has one.
+fn message_for_holder(order: &Order, ticket: u8, what: TicketNotice, index: u64) -> Option<MessageDraft> {
+    let given = order.tickets.get(usize::from(ticket))?;
+    let is_offered = what == TicketNotice::Offered;
+    if is_offered && given.serial > MAX_EMAILED_OFFER_SERIAL {
+        return None;
+    }
+    let secret = given.gift.as_ref().map_or(0, |gift| gift.secret.0);
+    // The holder may have changed since the notification was created. The id ensures that each holder is
+    // notified once.
+    let (kind, cause): (u8, u128) = match what {
+        TicketNotice::Offered => (0, given.serial.into()),
+        TicketNotice::Accepted => (1, secret),
+        TicketNotice::Cancelled => (2, secret),
+        TicketNotice::Moved { from_ms } => (3, u128::from(from_ms) << 64 | u128::from(index)),
+    };
+    let holder = transfer_recipient(order, ticket, is_offered)?;
+    let id = order.id.ticket(ticket).0.to_be_bytes();
+    Some(MessageDraft {
+        id: MessageId::from_cause(&holder.to, &[b"ticket", &id, &[kind], &cause.to_be_bytes()]),
+        to: holder.to,
+        account: holder.account,
+        language: holder.language,
+        about: MessageSubject::Order { order: order.id, notice: OrderNotice::Ticket { ticket, what } },
+        performance: Some(order.performance),
+    })
+}
+
+/// Returns the message for a notification, or `None` if there is no recipient.
+fn message_for_notice(order: &Order, notice: OrderNotice, index: u64) -> Option<MessageDraft> {
+    let (language, account) = (order.buyer.language.clone(), order.buyer.account);
+    let kind: (u8, u64) = match notice {
+        OrderNotice::Booked => (0, 0),
+        OrderNotice::Unfulfilled => (1, 0),
+        OrderNotice::Cancelled { refund } => (2, refund.map_or(0, |refund| u64::from(refund.0) + 1)),
+        OrderNotice::Refunded { refund } => (3, refund.0.into()),
+        OrderNotice::Moved { from_ms } => (4, from_ms),
+        OrderNotice::Declined => (5, 0),
+        OrderNotice::Ticket { ticket, what } => return message_for_holder(order, ticket, what, index),
+    };
+    let to: EmailAddress = order.buyer.email.parse().ok()?;
+    let performance = Some(order.performance);
+    let (order, cause) = (order.id, [order.id.0.to_be_bytes().as_slice(), &index.to_be_bytes()].concat());
+    let id = MessageId::from_cause(&to, &[b"order", &cause, &[kind.0], &kind.1.to_be_bytes()]);
+    let about = MessageSubject::Order { order, notice };
+    (!language.is_empty()).then_some(MessageDraft { id, to, account, language, about, performance })
+}

@@ -1,0 +1,213 @@
+//! Reconciles a gateway's event history with the ledger.
+//!
+//! Webhooks can fail for longer than the gateway retries them, for example after a secret changed or while
+//! the endpoint was down. The gateway also retains its events for weeks, so reconciliation replays them. An
+//! event that the ledger already has changes nothing, and a missing one is applied as if its webhook had
+//! arrived. Afterwards, each paid order is looked up at the gateway (`paid`).
+
+use std::collections::BTreeSet;
+
+use futures_util::{StreamExt, stream};
+use jiff::Timestamp;
+use marquee_cluster::queries::orders::OrdersByIdQuery;
+use marquee_cluster::replica::Failure;
+use marquee_ledger::order::{GatewayRefundState, PaymentStatus, RefundStatus};
+use marquee_ledger::{Order, OrderId};
+use marquee_payments::{
+    DisputeStatus, EventId, EventKind, FailureOutcome, GatewayError, GatewayEvent, IntentId, IntentStatus,
+    RefundStatus as Standing,
+};
+use marquee_state::partition::Partition;
+
+use super::{Outbox, refunds};
+
+/// The number of events compared concurrently.
+const MAX_CONCURRENT_CHECKS: usize = 16;
+
+/// The result of reconciling one page.
+#[derive(Debug, Default)]
+pub struct ReconciliationPage {
+    /// The number of events about Marquee's payments.
+    pub events: usize,
+    /// The number of paid orders looked up at the gateway.
+    pub orders: usize,
+    /// The differences between the gateway and the ledger.
+    pub differences: Vec<Discrepancy>,
+    /// The number of items that could not be compared, because the gateway or an order's group did not
+    /// respond.
+    pub unread: usize,
+    /// The cursor of the next page; `None` on the last page.
+    pub next: Option<EventId>,
+}
+
+/// A difference between the gateway's records and the ledger.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Discrepancy {
+    /// The affected order.
+    pub order: OrderId,
+    /// The payment at the gateway.
+    pub intent: IntentId,
+    /// The kind of difference.
+    pub told: DiscrepancyKind,
+    /// Whether the ledger has been repaired. If not, the difference needs manual review.
+    pub is_mended: bool,
+}
+
+/// Marks an item that could not be compared.
+pub(super) struct LookupError;
+
+/// The kind of a difference between the gateway and the ledger.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum DiscrepancyKind {
+    /// The ledger was missing a captured payment.
+    Paid,
+    /// The ledger was missing a refund.
+    Refunded,
+    /// The ledger was missing a refund's failure.
+    RefundFailed,
+    /// The ledger was missing a dispute or its decision.
+    Disputed,
+    /// The ledger has a payment that the gateway did not capture.
+    NotPaid,
+    /// The gateway captured a different amount than the ledger has.
+    OtherAmount,
+    /// The ledger has a refund that is missing at the gateway or has a different amount.
+    NotRefunded,
+}
+
+impl Outbox {
+    /// Compares one page of the gateway's events since `since` with the ledger, and repairs the ledger if
+    /// `mends` is set. The pages after the last event compare the paid orders placed since `since`.
+    ///
+    /// # Errors
+    /// If the gateway does not return its events.
+    pub async fn reconcile(
+        &self,
+        gateway: &str,
+        since: Timestamp,
+        after: Option<EventId>,
+        mends: bool,
+    ) -> Result<ReconciliationPage, GatewayError> {
+        let Some(known) = self.0.gateways.get(gateway) else { return Ok(ReconciliationPage::default()) };
+        if let Some(after) = after.as_ref().and_then(|after| after.as_str().parse().ok()) {
+            return Ok(self.compare_paid_orders(gateway, after).await);
+        }
+        let page = known.events(since, after).await?;
+        let since_ms = u64::try_from(since.as_millisecond()).unwrap_or(0);
+        let first_order = || EventId::new(OrderId::from_parts(since_ms, 0, 0).to_string());
+        let events = page.events.len();
+        let compared = stream::iter(page.events).map(|event| self.reconcile_event(gateway, event, mends));
+        let compared: Vec<_> = compared.buffered(MAX_CONCURRENT_CHECKS).collect().await;
+        let unread = compared.iter().filter(|found| found.is_err()).count();
+        // One payment, refund or dispute has several events, so deduplicate.
+        let differences: BTreeSet<_> = compared.into_iter().filter_map(Result::ok).flatten().collect();
+        let next = page.next.or_else(|| Some(first_order()));
+        Ok(ReconciliationPage {
+            events,
+            orders: 0,
+            differences: differences.into_iter().collect(),
+            unread,
+            next,
+        })
+    }
+
+    /// Returns the difference if the ledger is missing an event, after applying the event if `mends` is set.
+    async fn reconcile_event(
+        &self,
+        gateway: &str,
+        event: GatewayEvent,
+        mends: bool,
+    ) -> Result<Option<Discrepancy>, LookupError> {
+        let Some(told) = discrepancy_kind(&event.kind) else { return Ok(None) };
+        let named = event.order.as_deref().and_then(|order| order.parse().ok());
+        let order = match named {
+            Some(order) => order,
+            None => match self.order_for_intent(gateway, &event.intent).await {
+                Ok(Some(order)) => order,
+                // The gateway account may also serve another shop.
+                Ok(None) => return Ok(None),
+                Err(error) if error.outcome() == FailureOutcome::Refused => return Ok(None),
+                Err(_silent) => return Err(LookupError),
+            },
+        };
+        let has_it = async || match self.fetch_order(order).await {
+            Ok(known) => Ok(known.is_some_and(|known| is_event_recorded(&known, &event))),
+            Err(error) => {
+                tracing::debug!(%order, %error, "failed to read an order for reconciliation");
+                Err(LookupError)
+            }
+        };
+        if has_it().await? {
+            return Ok(None);
+        }
+        if mends {
+            self.handle_gateway_event(gateway, event.clone()).await;
+        }
+        let is_mended = mends && has_it().await?;
+        Ok(Some(Discrepancy { order, intent: event.intent.clone(), told, is_mended }))
+    }
+
+    pub(super) async fn fetch_order(&self, id: OrderId) -> Result<Option<Order>, Failure> {
+        let replica = &self.0.replica;
+        let context = replica.context();
+        let group = context.owning_group(Partition::Venue(id.partition()), replica.id());
+        let found = context.query(group, OrdersByIdQuery(vec![id])).await?;
+        Ok(found.into_iter().map(|(order, _receipt)| order).next())
+    }
+}
+
+/// Returns the money movement that an event reports, if any.
+const fn discrepancy_kind(kind: &EventKind) -> Option<DiscrepancyKind> {
+    match kind {
+        EventKind::Intent(IntentStatus::Succeeded) => Some(DiscrepancyKind::Paid),
+        EventKind::Intent(_) => None,
+        EventKind::Refund(refund) => match refund.status {
+            Standing::Pending => None,
+            Standing::Succeeded => Some(DiscrepancyKind::Refunded),
+            Standing::Failed { .. } => Some(DiscrepancyKind::RefundFailed),
+        },
+        EventKind::Dispute(dispute) => match dispute.status {
+            DisputeStatus::Inquiry => None,
+            DisputeStatus::Open | DisputeStatus::Won | DisputeStatus::Lost => Some(DiscrepancyKind::Disputed),
+        },
+    }
+}
+
+/// Returns whether the order already reflects the event or a later state.
+fn is_event_recorded(order: &Order, event: &GatewayEvent) -> bool {
+    let entry = |sought: &str| {
+        order.refunds.iter().find_map(|refund| match &refund.status {
+            RefundStatus::AtGateway { name, act } if name == sought => Some(*act),
+            RefundStatus::AtGateway { .. }
+            | RefundStatus::Requested
+            | RefundStatus::Settled
+            | RefundStatus::Failed { .. } => None,
+        })
+    };
+    match &event.kind {
+        EventKind::Intent(_) => {
+            matches!(order.payment, PaymentStatus::Captured { .. })
+                && order.intent.as_deref() == Some(event.intent.as_str())
+        }
+        EventKind::Refund(refund) => match refund.key.as_deref().and_then(refunds::parse_idempotency_key) {
+            Some((_order, number)) => {
+                let known = order.refunds.get(usize::from(number.0));
+                known.is_some_and(|known| match refund.status {
+                    Standing::Failed { .. } => matches!(known.status, RefundStatus::Failed { .. }),
+                    Standing::Pending | Standing::Succeeded => known.status != RefundStatus::Requested,
+                })
+            }
+            None => match refund.status {
+                Standing::Failed { .. } => {
+                    entry(refund.id.as_str()) == Some(GatewayRefundState::RefundFailed)
+                }
+                Standing::Pending | Standing::Succeeded => entry(refund.id.as_str()).is_some(),
+            },
+        },
+        EventKind::Dispute(dispute) => match (entry(dispute.id.as_str()), dispute.status) {
+            (Some(_known), DisputeStatus::Open | DisputeStatus::Inquiry) => true,
+            (Some(known), DisputeStatus::Won | DisputeStatus::Lost) => known != GatewayRefundState::Disputed,
+            (None, _) => false,
+        },
+    }
+}

@@ -1,0 +1,167 @@
+//! Builds the search documents for events, venues and performers.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_search::document::{
+    Accessibility, Currency, Document, DocumentKey, EntityClass, Kind, PriceRange, Rating, VenueLocation,
+};
+use marquee_search::fold::fold;
+use marquee_search::places::Point;
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::entity::{Aid, Event, Performance, Venue};
+
+/// A lookup of the number of seats sold for a performance.
+pub type SoldSeatsLookup<'a> = &'a dyn Fn(PerformanceId) -> u64;
+
+/// Returns an event's documents: one per venue with upcoming performances, or one without a location if there
+/// are none.
+pub fn event_documents(
+    catalog: &CatalogIndex,
+    id: EventId,
+    sold: SoldSeatsLookup<'_>,
+    now_ms: u64,
+) -> Vec<Document> {
+    let Some(event) = catalog.event(id) else { return Vec::new() };
+    let mut by_venue: BTreeMap<VenueId, Vec<&Performance>> = BTreeMap::new();
+    // Only upcoming performances are indexed, so past seasons cost nothing.
+    for performance in catalog.upcoming_for_event(id, now_ms) {
+        if performance.status == PerformanceStatus::Scheduled {
+            by_venue.entry(performance.venue).or_default().push(performance);
+        }
+    }
+    let rating = catalog.rating(id);
+    let rating = Rating { mean: rating.mean().unwrap_or_default(), count: rating.count() };
+    let mut documents: Vec<Document> = by_venue
+        .into_iter()
+        .map(|(venue, shown)| Document {
+            accessibility: accessibility_flags(catalog, &shown),
+            ..event_at_venue_document(event, catalog.venue(venue).map(|venue| &**venue), venue, &shown, sold)
+        })
+        .collect();
+    if documents.is_empty() {
+        documents.push(base_document(event, DocumentKey::event_at_venue(id.0, 0)));
+    }
+    for document in &mut documents {
+        document.rating = rating;
+    }
+    documents
+}
+
+fn base_document(event: &Event, key: DocumentKey) -> Document {
+    let facts = &event.facts;
+    let kind = Kind::from_word(facts.kind.word()).unwrap_or(Kind::Other);
+    Document {
+        people: facts.performers.clone(),
+        genres: facts.genres.clone(),
+        description: facts.description.clone(),
+        language: facts.language.clone(),
+        ..Document::new(key, kind, facts.title.clone())
+    }
+}
+
+fn event_at_venue_document(
+    event: &Event,
+    venue: Option<&Venue>,
+    at: VenueId,
+    shown: &[&Performance],
+    sold: SoldSeatsLookup<'_>,
+) -> Document {
+    Document {
+        place: venue.map(venue_location),
+        starts: shown.iter().filter_map(|shown| timestamp_from_ms(shown.schedule.starts_at_ms)).collect(),
+        prices: price_range(shown),
+        popularity: shown.iter().map(|shown| sold(shown.id)).sum(),
+        ..base_document(event, DocumentKey::event_at_venue(event.id.0, at.0))
+    }
+}
+
+/// Returns the union of the halls' and performances' accessibility features. A search for several features
+/// may therefore match on different performances.
+fn accessibility_flags(catalog: &CatalogIndex, shown: &[&Performance]) -> Accessibility {
+    let has_wheelchairs = shown.iter().any(|shown| {
+        let map = catalog.hall(shown.hall).and_then(|hall| hall.map_summary(shown.seat_map_version));
+        map.is_some_and(|map| map.accessible > 0)
+    });
+    let places = if has_wheelchairs { Accessibility::WHEELCHAIR } else { Accessibility::NONE };
+    let aids = shown.iter().flat_map(|shown| &shown.accessibility);
+    aids.fold(places, |all, aid| all.with(accessibility_flag_for(*aid)))
+}
+
+/// Converts an accessibility aid to its search flag.
+pub const fn accessibility_flag_for(aid: Aid) -> Accessibility {
+    match aid {
+        Aid::Captions => Accessibility::CAPTIONS,
+        Aid::AudioDescription => Accessibility::AUDIO_DESCRIPTION,
+        Aid::SignLanguage => Accessibility::SIGN_LANGUAGE,
+        Aid::Hearing => Accessibility::HEARING,
+        Aid::Relaxed => Accessibility::RELAXED,
+    }
+}
+
+/// Returns a venue's document. Its popularity is its number of upcoming performances.
+pub fn venue_document(catalog: &CatalogIndex, id: VenueId, now_ms: u64) -> Option<Document> {
+    let venue = catalog.venue(id)?;
+    let key = DocumentKey::standalone(EntityClass::Venue, id.0);
+    Some(Document {
+        place: Some(venue_location(venue)),
+        popularity: catalog.count_upcoming(id, now_ms) as u64,
+        ..Document::new(key, Kind::Venue, venue.facts.name.clone())
+    })
+}
+
+/// Returns a performer's document. Performers are identified by name.
+#[must_use]
+pub fn performer_document(name: &str, popularity: u64) -> Document {
+    Document { popularity, ..Document::new(performer_key(name), Kind::Person, name) }
+}
+
+/// Returns a performer's document key, which ignores the name's case and accents.
+#[must_use]
+pub fn performer_key(name: &str) -> DocumentKey {
+    let mut id = [0; 16];
+    blake3::Hasher::new_derive_key("marquee 2026 performer")
+        .update(fold(name).as_bytes())
+        .finalize_xof()
+        .fill(&mut id);
+    DocumentKey::standalone(EntityClass::Person, u128::from_be_bytes(id))
+}
+
+fn venue_location(venue: &Venue) -> VenueLocation {
+    let facts = &venue.facts;
+    VenueLocation {
+        venue: facts.name.clone(),
+        city: facts.city.clone(),
+        region: facts.region.clone(),
+        country: facts.country.clone(),
+        zip: facts.zip.clone(),
+        point: venue_coordinates(venue),
+    }
+}
+
+/// Returns a venue's coordinates, falling back to the center of its postal code or city.
+#[must_use]
+pub fn venue_coordinates(venue: &Venue) -> Option<Point> {
+    venue.facts.coordinates()
+}
+
+/// Returns the ticket price range of the performances that use the first performance's currency.
+fn price_range(shown: &[&Performance]) -> Option<PriceRange> {
+    let code = shown.first()?.sale.currency;
+    let same = shown.iter().filter(|shown| shown.sale.currency == code);
+    let amounts = same.flat_map(|shown| shown.sale.prices.iter().map(|price| price.amount));
+    let (min, max) = (amounts.clone().min()?, amounts.max()?);
+    Some(PriceRange {
+        currency: Currency::new(code.code())?,
+        min_minor: u64::try_from(min).unwrap_or(0),
+        max_minor: u64::try_from(max).unwrap_or(0),
+    })
+}
+
+/// Converts Unix milliseconds to a timestamp. Returns `None` if out of range.
+#[must_use]
+pub fn timestamp_from_ms(ms: u64) -> Option<Timestamp> {
+    Timestamp::from_millisecond(i64::try_from(ms).ok()?).ok()
+}

@@ -1,0 +1,391 @@
+//! Keeps the search index in sync with the catalog: indexes changes, and compares everything periodically and
+//! after failures.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+use std::time::Duration;
+
+use marquee_cluster::workers::{self, Workers};
+use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_search::document::{Document, DocumentKey, EntityClass};
+use marquee_search::fold::fold;
+use marquee_search::index::IndexError;
+use marquee_search::writer::{IndexRebuild, Writer};
+use marquee_state::catalog::cache::{CatalogIndex, DirtyEntities};
+use tokio::task::JoinError;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use super::documents::{event_documents, performer_document, performer_key, venue_document};
+use super::nearby::{GridSquare, grid_square_of};
+use super::{IndexingProgress, SearchService, help};
+
+/// How long changes are batched before indexing. A change is searchable within a second.
+const DEBOUNCE_DELAY: Duration = Duration::from_millis(150);
+/// The interval between full comparisons, which refresh popularity and remove past performances.
+const FULL_SYNC_INTERVAL: Duration = Duration::from_secs(600);
+/// The delay between a failure and the next full comparison.
+const RETRY_DELAY: Duration = Duration::from_secs(5);
+/// The number of events read at a time, so that the catalog lock is held briefly.
+const READ_BATCH_SIZE: usize = 256;
+
+/// A source of the current time, in Unix milliseconds.
+pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
+
+/// Indexes catalog changes until `stopping` is canceled.
+pub async fn run_indexer(finder: Arc<SearchService>, clock: Clock, stopping: CancellationToken) {
+    run_supervised_indexer(&Workers::default(), finder, clock, stopping).await;
+}
+
+/// Like [`run_indexer`], and reports the indexer's health to a node's `workers`.
+pub async fn run_supervised_indexer(
+    workers: &Workers,
+    finder: Arc<SearchService>,
+    clock: Clock,
+    stopping: CancellationToken,
+) {
+    let supervisor = workers.register(None, "search-index").with_stop_token(stopping.clone());
+    supervisor.run(|| keep_indexed(&supervisor, &finder, Arc::clone(&clock), &stopping)).await;
+}
+
+async fn keep_indexed(
+    supervisor: &workers::Worker,
+    finder: &Arc<SearchService>,
+    clock: Clock,
+    stopping: &CancellationToken,
+) {
+    let mut changes = finder.spread.changes();
+    let mut worker = Indexer::new(Arc::clone(finder), clock);
+    let mut wanted = IndexJob::Compare;
+    let mut swept = Instant::now();
+    loop {
+        let busy = supervisor.mark_busy();
+        let done = tokio::task::spawn_blocking(move || {
+            let outcome = worker.run_job(wanted);
+            (worker, outcome)
+        });
+        let (back, outcome) = match done.await.map_err(JoinError::try_into_panic) {
+            Ok(done) => done,
+            // The restart compares the whole index, which recovers the changes that were lost.
+            Err(Ok(panic)) => std::panic::resume_unwind(panic),
+            Err(Err(_runtime_is_stopping)) => return,
+        };
+        worker = back;
+        let outcome = supervisor.record_result(outcome);
+        drop(busy);
+        if let Err(error) = outcome {
+            tracing::error!(%error, "search indexing failed; will retry with a full comparison against the catalog");
+            wanted = IndexJob::Heal;
+            tokio::select! {
+                () = tokio::time::sleep(RETRY_DELAY) => continue,
+                () = stopping.cancelled() => return,
+            }
+        }
+        if swept.elapsed() >= FULL_SYNC_INTERVAL {
+            swept = Instant::now();
+            wanted = IndexJob::Compare;
+            continue;
+        }
+        tokio::select! {
+            changed = changes.changed() => {
+                if changed.is_err() {
+                    return;
+                }
+                wanted = IndexJob::Changes;
+                tokio::time::sleep(DEBOUNCE_DELAY).await;
+                changes.mark_unchanged();
+            }
+            () = finder.rebuild.notified() => wanted = IndexJob::Whole,
+            () = tokio::time::sleep(FULL_SYNC_INTERVAL) => {}
+            () = stopping.cancelled() => return,
+        }
+    }
+}
+
+/// The worker's next job.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum IndexJob {
+    /// Index the changed events and venues.
+    Changes,
+    /// Compare the index with the catalog and fix differences.
+    Compare,
+    /// Reopen the writer, then compare.
+    Heal,
+    /// Rebuild the index from scratch.
+    Whole,
+}
+
+/// The single writer of the search index.
+struct Indexer {
+    finder: Arc<SearchService>,
+    clock: Clock,
+    writer: Option<Writer>,
+    people: PerformerIndex,
+    /// The one-degree grid squares that have had events indexed since the last commit.
+    put: BTreeSet<GridSquare>,
+}
+
+impl Indexer {
+    fn new(finder: Arc<SearchService>, clock: Clock) -> Self {
+        Self { finder, clock, writer: None, people: PerformerIndex::default(), put: BTreeSet::new() }
+    }
+
+    fn run_job(&mut self, wanted: IndexJob) -> Result<(), IndexError> {
+        let done = match wanted {
+            IndexJob::Changes => self.index_changes(),
+            IndexJob::Compare => self.sync_with_catalog(),
+            IndexJob::Heal => {
+                self.writer = None;
+                self.sync_with_catalog()
+            }
+            IndexJob::Whole => self.rebuild(),
+        };
+        *self.finder.progress.lock() = None;
+        done
+    }
+
+    fn writer(&mut self) -> Result<&mut Writer, IndexError> {
+        if self.writer.is_none() {
+            self.writer = Some(self.finder.index.writer()?);
+        }
+        self.writer.as_mut().ok_or(IndexError::Busy)
+    }
+
+    fn put_document(&mut self, document: &Document) -> Result<(), IndexError> {
+        self.put.extend(document_grid_square(document));
+        self.writer()?.put(document)
+    }
+
+    fn commit(&mut self) -> Result<(), IndexError> {
+        self.writer()?.commit(&[])?;
+        self.publish_commit();
+        Ok(())
+    }
+
+    /// Invalidates the cached results for the changed grid squares, then notifies subscribers of the commit.
+    fn publish_commit(&mut self) {
+        let commit = self.finder.generation() + 1;
+        self.finder.nearby.invalidate(std::mem::take(&mut self.put), commit);
+        self.finder.commits.send_replace(commit);
+    }
+
+    fn index_changes(&mut self) -> Result<(), IndexError> {
+        let DirtyEntities { events, venues } = self.finder.copy.drain_dirty();
+        if events.is_empty() && venues.is_empty() {
+            return Ok(());
+        }
+        let mut people = BTreeSet::new();
+        let events: Vec<EventId> = events.into_iter().collect();
+        for chunk in events.chunks(READ_BATCH_SIZE) {
+            let read = self.build_documents(chunk, &[]);
+            for event in chunk {
+                self.writer()?.remove_all_of(EntityClass::Event, event.0)?;
+            }
+            for EventDocuments { event, documents } in read.events {
+                people.extend(self.people.update_event(event, &documents));
+                for document in &documents {
+                    self.put_document(document)?;
+                }
+            }
+        }
+        let venues: Vec<VenueId> = venues.into_iter().collect();
+        for chunk in venues.chunks(READ_BATCH_SIZE) {
+            for (venue, document) in self.build_documents(&[], chunk).venues {
+                match document {
+                    Some(document) => self.writer()?.put(&document)?,
+                    None => self.writer()?.remove(DocumentKey::standalone(EntityClass::Venue, venue.0))?,
+                }
+            }
+        }
+        for name in people {
+            match self.people.document(&name) {
+                Some(document) => self.writer()?.put(&document)?,
+                None => self.writer()?.remove(performer_key(&name))?,
+            }
+        }
+        self.commit()
+    }
+
+    /// Indexes missing and outdated documents, and removes obsolete ones.
+    fn sync_with_catalog(&mut self) -> Result<(), IndexError> {
+        let mut held = self.finder.index.fingerprints()?;
+        let mut changed = 0_u64;
+        // Changes from here on are marked dirty again.
+        _ = self.finder.copy.drain_dirty();
+        self.people = PerformerIndex::default();
+        self.writer()?;
+        self.for_each_document(false, |worker, document| {
+            if held.remove(&document.key) != Some(document.fingerprint()) {
+                changed += 1;
+                worker.put_document(document)?;
+            }
+            Ok(())
+        })?;
+        let gone = held.len() as u64;
+        for key in held.into_keys() {
+            self.writer()?.remove(key)?;
+        }
+        if changed + gone > 0 {
+            self.commit()?;
+            tracing::info!(changed, gone, "search index synchronized with the catalog");
+        }
+        Ok(())
+    }
+
+    fn rebuild(&mut self) -> Result<(), IndexError> {
+        let began = std::time::Instant::now();
+        self.writer = None;
+        _ = self.finder.copy.drain_dirty();
+        self.people = PerformerIndex::default();
+        let mut rebuild: IndexRebuild = self.finder.index.rebuild(|_documents| {})?;
+        self.for_each_document(true, |worker, document| {
+            worker.put.extend(document_grid_square(document));
+            rebuild.put(document)
+        })?;
+        self.writer = Some(rebuild.finish(&[])?);
+        self.publish_commit();
+        let documents = self.finder.index.document_count();
+        tracing::info!(documents, took = ?began.elapsed(), "search index rebuilt");
+        Ok(())
+    }
+
+    /// Builds every document that the index should contain and passes it to `take`.
+    fn for_each_document(
+        &mut self,
+        is_rebuild: bool,
+        mut take: impl FnMut(&mut Self, &Document) -> Result<(), IndexError>,
+    ) -> Result<(), IndexError> {
+        let (events, venues): (Vec<EventId>, Vec<VenueId>) = {
+            let catalog = self.finder.copy.read();
+            let venues = catalog.venues_all().map(|venue| venue.id).collect();
+            (catalog.events_all().map(|event| event.id).collect(), venues)
+        };
+        let total = (events.len() + venues.len()) as u64;
+        let mut done = 0;
+        let finder = Arc::clone(&self.finder);
+        let mut tell = |count: usize| {
+            done += count as u64;
+            *finder.progress.lock() = Some(IndexingProgress { is_rebuild, done, total });
+        };
+        for chunk in events.chunks(READ_BATCH_SIZE) {
+            for EventDocuments { event, documents } in self.build_documents(chunk, &[]).events {
+                _ = self.people.update_event(event, &documents);
+                for document in &documents {
+                    take(self, document)?;
+                }
+            }
+            tell(chunk.len());
+        }
+        for chunk in venues.chunks(READ_BATCH_SIZE) {
+            for document in
+                self.build_documents(&[], chunk).venues.into_iter().filter_map(|(_venue, document)| document)
+            {
+                take(self, &document)?;
+            }
+            tell(chunk.len());
+        }
+        for document in self.people.documents().chain(help::documents()).collect::<Vec<_>>() {
+            take(self, &document)?;
+        }
+        Ok(())
+    }
+
+    /// Builds the documents of some events and venues from one consistent view of the catalog.
+    fn build_documents(&self, events: &[EventId], venues: &[VenueId]) -> DocumentBatch {
+        let now_ms = (self.clock)();
+        let spread = &self.finder.spread;
+        let sold = |performance: PerformanceId| {
+            spread
+                .availability(performance)
+                .map_or(0, |told| u64::from(told.capacity.saturating_sub(told.free)))
+        };
+        let catalog: &CatalogIndex = &self.finder.copy.read();
+        let of = |event: &EventId| EventDocuments {
+            event: *event,
+            documents: event_documents(catalog, *event, &sold, now_ms),
+        };
+        DocumentBatch {
+            events: events.iter().map(of).collect(),
+            venues: venues.iter().map(|venue| (*venue, venue_document(catalog, *venue, now_ms))).collect(),
+        }
+    }
+}
+
+/// Returns the grid square of an event's document. Other documents never appear in feeds.
+fn document_grid_square(document: &Document) -> Option<GridSquare> {
+    let is_event = document.key.class == EntityClass::Event;
+    let point = document.place.as_ref().filter(|_place| is_event)?.point?;
+    Some(grid_square_of(point))
+}
+
+struct DocumentBatch {
+    events: Vec<EventDocuments>,
+    venues: Vec<(VenueId, Option<Document>)>,
+}
+
+struct EventDocuments {
+    event: EventId,
+    documents: Vec<Document>,
+}
+
+/// The performers and their events. A performer's popularity is the sum of their events' popularity.
+#[derive(Default)]
+struct PerformerIndex {
+    /// Performers by normalized name.
+    known: HashMap<String, Performer>,
+    names: HashMap<EventId, Vec<String>>,
+}
+
+struct Performer {
+    name: String,
+    events: BTreeMap<EventId, u64>,
+}
+
+impl PerformerIndex {
+    /// Records an event's performers. Returns the display names of the affected performers.
+    fn update_event(&mut self, event: EventId, documents: &[Document]) -> BTreeSet<String> {
+        let popularity = 1 + documents.iter().map(|document| document.popularity).sum::<u64>();
+        let names = documents.first().map(|document| document.people.clone()).unwrap_or_default();
+        let mut changed = BTreeSet::new();
+        for folded in self.names.remove(&event).unwrap_or_default() {
+            if let Some(person) = self.known.get_mut(&folded) {
+                person.events.remove(&event);
+                changed.insert(person.name.clone());
+            }
+        }
+        let mut folded_names = Vec::new();
+        for name in names {
+            let folded = fold(&name);
+            if folded.is_empty() {
+                continue;
+            }
+            let person = self
+                .known
+                .entry(folded.clone())
+                .or_insert_with(|| Performer { name, events: BTreeMap::new() });
+            person.events.insert(event, popularity);
+            changed.insert(person.name.clone());
+            folded_names.push(folded);
+        }
+        if !folded_names.is_empty() {
+            self.names.insert(event, folded_names);
+        }
+        changed
+    }
+
+    /// Returns a performer's document. If they have no events left, removes them and returns `None`.
+    fn document(&mut self, name: &str) -> Option<Document> {
+        let folded = fold(name);
+        let person = self.known.get(&folded)?;
+        if person.events.is_empty() {
+            self.known.remove(&folded);
+            return None;
+        }
+        Some(performer_document(&person.name, person.events.values().sum()))
+    }
+
+    fn documents(&self) -> impl Iterator<Item = Document> {
+        let people = self.known.values().filter(|person| !person.events.is_empty());
+        people.map(|person| performer_document(&person.name, person.events.values().sum()))
+    }
+}

@@ -1,0 +1,253 @@
+//! Search, suggestions and recommendations, served from the node's own index of its catalog copy.
+//!
+//! The index ([`marquee_search`]) is stored in the data directory and follows the in-memory catalog copy.
+//! Changes to the copy are marked dirty, and the [`indexer`] indexes them shortly afterwards, many per
+//! commit. Fast-changing data is not indexed: seat availability comes from the ledger's summaries when
+//! results are displayed.
+//!
+//! **Repair.** At startup and after every failure, each document's fingerprint is compared with the expected
+//! one, and only the differences are indexed. A missing or corrupt index counts as empty and is filled
+//! completely. `marquee search rebuild` builds a new index while the old one keeps serving.
+//!
+//! | module | responsibility |
+//! |---|---|
+//! | [`documents`] | builds the documents for events, venues and performers |
+//! | [`indexer`] | keeps the index in sync with the catalog |
+//! | [`nearby`] | caches feed candidates by location |
+//! | [`themed_lists`] | builds themed lists of nearby events |
+//! | [`recommendations`] | builds personalized recommendations |
+//! | [`help`] | lists the help articles |
+//!
+//! **Architecture invariant**: the index can always be rebuilt, so losing it loses no data. It contains only
+//! public data.
+
+pub mod documents;
+pub mod help;
+pub mod indexer;
+pub mod nearby;
+pub mod recommendations;
+pub mod themed_lists;
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use jiff::tz::TimeZone;
+use marquee_cluster::public_cache::PublicCache;
+use marquee_search::TantivyError;
+use marquee_search::feed::{Candidate, Interests};
+use marquee_search::index::{Index, IndexError, Options};
+use marquee_search::places::Point;
+use marquee_state::catalog::CatalogCache;
+use moka::sync::Cache;
+use parking_lot::Mutex;
+use tokio::sync::{Notify, Semaphore, watch};
+
+use self::nearby::{GridCell, NearbyCache};
+use self::themed_lists::ThemedLists;
+
+/// The memory that the index writer fills before flushing.
+const WRITER_HEAP_BYTES: usize = 24 << 20;
+/// How long a location's time zone is cached. It can change as venues are added and removed.
+const TIME_ZONE_CACHE_TTL: Duration = Duration::from_secs(600);
+/// How long the themed event lists are cached. They become stale as seats sell and shows start.
+const SHELF_CACHE_TTL: Duration = Duration::from_secs(10);
+/// Up to this many events, every catalog change invalidates the cached themed event lists. A larger catalog
+/// changes too often for that.
+const SMALL_CATALOG_MAX_EVENTS: usize = 200;
+
+/// The node's search index, with its caches and indexing progress.
+pub struct SearchService {
+    index: Index,
+    copy: Arc<CatalogCache>,
+    spread: Arc<PublicCache>,
+    commits: watch::Sender<u64>,
+    progress: Mutex<Option<IndexingProgress>>,
+    /// Signals the indexer to rebuild the index.
+    rebuild: Notify,
+    /// Limits concurrent searches, each of which occupies a CPU core.
+    searches: Semaphore,
+    /// Time zones, cached per half degree of latitude and longitude.
+    zones: Cache<(i32, i32), TimeZone>,
+    nearby: NearbyCache,
+    /// Themed event lists, cached per catalog generation and per tenth of a degree of latitude and longitude.
+    shelves: Cache<(u64, Option<[i32; 2]>), Arc<ThemedLists>>,
+}
+
+/// The reason a query for feed candidates failed.
+#[derive(Debug, thiserror::Error)]
+pub enum SearchError {
+    /// The node is shutting down. Another node can serve the request.
+    #[error("the node is shutting down")]
+    Stopping,
+    /// The index query failed.
+    #[error(transparent)]
+    Index(TantivyError),
+}
+
+/// The progress of a full comparison or a rebuild.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct IndexingProgress {
+    /// Whether this is a rebuild, as opposed to a comparison of the serving index.
+    pub is_rebuild: bool,
+    /// The number of events and venues processed.
+    pub done: u64,
+    /// The total number of events and venues.
+    pub total: u64,
+}
+
+/// The status of the search index.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct IndexStatus {
+    /// The number of documents.
+    pub documents: u64,
+    /// The size of the index files in bytes; `None` if they cannot be read.
+    pub bytes: Option<u64>,
+    /// The number of commits since the node started.
+    pub commits: u64,
+    /// The running comparison or rebuild, if any.
+    pub progress: Option<IndexingProgress>,
+}
+
+impl SearchService {
+    /// Opens the index in `folder`, or creates an empty one.
+    ///
+    /// # Errors
+    /// If the directory is unusable.
+    pub fn open(
+        folder: &Path,
+        copy: Arc<CatalogCache>,
+        spread: Arc<PublicCache>,
+    ) -> Result<Arc<Self>, IndexError> {
+        let options = Options { writer_heap_bytes: WRITER_HEAP_BYTES };
+        let (index, opened) = Index::open(folder, options)?;
+        if let marquee_search::index::OpenOutcome::Empty { why } = opened {
+            tracing::info!(%why, "the search index is empty; building it from the catalog");
+        }
+        let searches = std::thread::available_parallelism().map_or(2, std::num::NonZero::get) * 2;
+        Ok(Arc::new(Self {
+            index,
+            copy,
+            spread,
+            commits: watch::Sender::new(0),
+            progress: Mutex::default(),
+            rebuild: Notify::new(),
+            searches: Semaphore::new(searches),
+            zones: Cache::builder().max_capacity(10_000).time_to_live(TIME_ZONE_CACHE_TTL).build(),
+            nearby: NearbyCache::default(),
+            shelves: Cache::builder().max_capacity(1_000).time_to_live(SHELF_CACHE_TTL).build(),
+        }))
+    }
+
+    /// Returns the themed event lists for a location.
+    pub async fn themed_lists(self: &Arc<Self>, near: Option<Point>, now_ms: u64) -> Arc<ThemedLists> {
+        let cell = near.map(|near| [near.lat_deg(), near.lon_deg()].map(|degrees| (degrees * 10.0) as i32));
+        let key = {
+            let catalog = self.copy.read();
+            (if catalog.event_count() <= SMALL_CATALOG_MAX_EVENTS { catalog.generation() } else { 0 }, cell)
+        };
+        if let Some(kept) = self.shelves.get(&key) {
+            return kept;
+        }
+        let finder = Arc::clone(self);
+        let filled = self.run_search(move |_index| {
+            let free = |id| finder.spread.availability(id);
+            finder.shelves.get_with(key, || {
+                Arc::new(ThemedLists::for_location(&finder.copy.read(), near, now_ms, free))
+            })
+        });
+        filled.await.unwrap_or_default()
+    }
+
+    /// Returns the underlying index.
+    #[must_use]
+    pub const fn index(&self) -> &Index {
+        &self.index
+    }
+
+    /// Returns a counter that increases with every commit. Query results do not change while it stays the
+    /// same.
+    #[must_use]
+    pub fn generation(&self) -> u64 {
+        *self.commits.borrow()
+    }
+
+    /// Subscribes to index commits.
+    #[must_use]
+    pub fn watch_commits(&self) -> watch::Receiver<u64> {
+        self.commits.subscribe()
+    }
+
+    /// Returns the index's status.
+    #[must_use]
+    pub fn status(&self) -> IndexStatus {
+        IndexStatus {
+            documents: self.index.document_count(),
+            bytes: self.index.size_bytes().ok(),
+            commits: self.generation(),
+            progress: *self.progress.lock(),
+        }
+    }
+
+    /// Starts building a new index while the current one keeps serving.
+    pub fn rebuild(&self) {
+        let mut progress = self.progress.lock();
+        if !progress.is_some_and(|progress| progress.is_rebuild) {
+            *progress = Some(IndexingProgress { is_rebuild: true, done: 0, total: 0 });
+            self.rebuild.notify_one();
+        }
+    }
+
+    /// Returns the time zone of the venue nearest to `point`, which defines terms such as "tonight". Defaults
+    /// to UTC.
+    #[must_use]
+    pub fn time_zone_near(&self, point: Option<Point>) -> TimeZone {
+        let Some(point) = point else { return TimeZone::UTC };
+        let cell = ((point.lat_deg() * 2.0) as i32, (point.lon_deg() * 2.0) as i32);
+        let nearest = || {
+            let catalog = self.copy.read();
+            let placed =
+                catalog.venues_all().filter_map(|venue| Some((venue.id, catalog.venue_point(venue.id)?)));
+            let nearest =
+                placed.min_by(|(_, a), (_, b)| point.distance_km(*a).total_cmp(&point.distance_km(*b)));
+            nearest.map_or(TimeZone::UTC, |(venue, _at)| catalog.time_zone(venue))
+        };
+        self.zones.get_with(cell, nearest)
+    }
+
+    /// Returns the candidates for a recommendation feed. If only the location is known, the result is cached
+    /// per grid cell, and distances are measured from the cell's center.
+    ///
+    /// # Errors
+    /// [`SearchError`].
+    pub async fn feed_candidates(
+        self: &Arc<Self>,
+        mut interests: Interests,
+    ) -> Result<Arc<Vec<Candidate>>, Arc<SearchError>> {
+        let is_plain = interests.has_no_preferences();
+        let spot = interests.near.and_then(|near| GridCell::containing(near, interests.radius_km));
+        if is_plain && let Some(spot) = spot {
+            interests.near = Some(spot.middle);
+            interests.radius_km = spot.radius_km;
+        }
+        let (limit, commits) = (interests.limit, self.generation());
+        let find = async {
+            let found = self.run_search(move |index| index.feed_candidates(&interests, None)).await;
+            found.ok_or(SearchError::Stopping)?.map_err(SearchError::Index)
+        };
+        match is_plain {
+            true => self.nearby.get_or_find(spot, limit, commits, find).await,
+            false => find.await.map(Arc::new).map_err(Arc::new),
+        }
+    }
+
+    /// Runs a search on a blocking thread. Returns `None` if the node is shutting down.
+    pub async fn run_search<T: Send + 'static>(
+        self: &Arc<Self>,
+        search: impl FnOnce(&Index) -> T + Send + 'static,
+    ) -> Option<T> {
+        let finder = Arc::clone(self);
+        let _permit = self.searches.acquire().await.ok()?;
+        tokio::task::spawn_blocking(move || search(&finder.index)).await.ok()
+    }
+}

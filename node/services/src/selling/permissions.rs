@@ -1,0 +1,174 @@
+//! Authorization for viewing and changing orders and tickets.
+
+use marquee_ledger::command::Secret;
+use marquee_ledger::order::{Ticket, TicketStatus, TicketTransfer};
+use marquee_ledger::{AccountId, Order};
+use marquee_state::accounts::{Claims, Role, Roles};
+
+use super::SalesService;
+
+/// The caller's credentials.
+#[derive(Debug, Clone, Copy)]
+pub struct CallerCredentials {
+    /// The caller's account and roles, if signed in.
+    pub account: Option<(AccountId, Roles)>,
+    /// A guest's access token for an order.
+    pub token: Option<Secret>,
+    /// The access token for one ticket: a guest holder's token or a transfer invitation.
+    pub ticket_token: Option<Secret>,
+}
+
+/// The caller's role with respect to an order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OrderRole {
+    /// The order's buyer.
+    Buyer,
+    /// The event's organizer, or an operator.
+    Seller,
+    /// Support staff.
+    Support,
+}
+
+impl OrderRole {
+    /// Returns whether this role may act for the seller, for example to refund regardless of the refund
+    /// policy.
+    #[must_use]
+    pub const fn may_act_for_seller(self) -> bool {
+        match self {
+            Self::Seller | Self::Support => true,
+            Self::Buyer => false,
+        }
+    }
+}
+
+/// The caller's role with respect to a ticket.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum TicketRole {
+    /// The current holder, even during a pending transfer: the last person to accept the ticket, or else the
+    /// buyer.
+    Holder,
+    /// The recipient of a pending transfer, who has its link.
+    Invited,
+    /// Someone who has a role on the order but does not hold the ticket, such as a buyer who has transferred
+    /// it.
+    Of(OrderRole),
+}
+
+impl TicketRole {
+    /// Returns whether this role may start or cancel a transfer.
+    #[must_use]
+    pub const fn may_transfer(self) -> bool {
+        match self {
+            Self::Holder | Self::Of(OrderRole::Support) => true,
+            Self::Invited | Self::Of(OrderRole::Buyer | OrderRole::Seller) => false,
+        }
+    }
+
+    /// Returns whether this role may see the e-mail addresses of the ticket's other parties.
+    #[must_use]
+    pub const fn may_see_email_addresses(self) -> bool {
+        match self {
+            Self::Holder | Self::Of(OrderRole::Seller | OrderRole::Support) => true,
+            Self::Invited | Self::Of(OrderRole::Buyer) => false,
+        }
+    }
+}
+
+impl CallerCredentials {
+    /// Returns the credentials of a signed-in caller.
+    #[must_use]
+    pub const fn from_claims(claims: &Claims) -> Self {
+        Self { account: Some((claims.account, claims.roles)), token: None, ticket_token: None }
+    }
+
+    fn is_account(&self, account: Option<AccountId>) -> bool {
+        account.is_some() && self.account.map(|(account, _roles)| account) == account
+    }
+}
+
+impl SalesService {
+    /// Returns the caller's role on an order, or `None` if they may not know that it exists.
+    #[must_use]
+    pub fn order_role(&self, order: &Order, asker: &CallerCredentials) -> Option<OrderRole> {
+        // A guest's link keeps working after the order is linked to an account.
+        if asker.token == Some(order.secret) || asker.is_account(order.buyer.account) {
+            return Some(OrderRole::Buyer);
+        }
+        let (account, roles) = asker.account?;
+        if roles.contains(Role::Operator) {
+            return Some(OrderRole::Seller);
+        }
+        let owns_event = || {
+            let catalog = self.0.replica.catalog_cache().read();
+            catalog.event(order.event).is_some_and(|event| event.stamp.owner == account)
+        };
+        if roles.contains(Role::Organizer) && owns_event() {
+            return Some(OrderRole::Seller);
+        }
+        roles.contains(Role::Support).then_some(OrderRole::Support)
+    }
+
+    /// Returns the caller's role on a ticket, or `None` if they may not know that it exists.
+    #[must_use]
+    pub fn ticket_role(&self, order: &Order, index: u8, asker: &CallerCredentials) -> Option<TicketRole> {
+        let ticket = order.tickets.get(usize::from(index))?;
+        if is_holder(order, ticket, asker) {
+            return Some(TicketRole::Holder);
+        }
+        let is_invited = asker.ticket_token.is_some() && asker.ticket_token == transfer_token(order, index);
+        if is_invited {
+            return Some(TicketRole::Invited);
+        }
+        // For tickets, an operator has the same rights as support staff.
+        let is_operator = asker.account.is_some_and(|(_account, roles)| roles.contains(Role::Operator));
+        self.order_role(order, asker).map(|standing| {
+            TicketRole::Of(if is_operator && standing == OrderRole::Seller {
+                OrderRole::Support
+            } else {
+                standing
+            })
+        })
+    }
+
+    /// Returns whether the caller may see a ticket's code. The seller and support staff may too, unless the
+    /// ticket was transferred. Nobody may during a pending transfer or a payment dispute.
+    pub(super) fn may_see_ticket_code(
+        &self,
+        order: &Order,
+        ticket: &Ticket,
+        asker: &CallerCredentials,
+    ) -> bool {
+        if ticket.status != TicketStatus::Valid || ticket.offered.is_some() || order.is_blocked() {
+            return false;
+        }
+        let is_held = is_holder(order, ticket, asker);
+        is_held || (ticket.gift.is_none() && self.order_role(order, asker).is_some())
+    }
+}
+
+fn is_holder(order: &Order, ticket: &Ticket, asker: &CallerCredentials) -> bool {
+    match &ticket.gift {
+        Some(TicketTransfer { holder, secret, .. }) => {
+            let by_token = holder.account.is_none() && asker.ticket_token == Some(*secret);
+            by_token || asker.is_account(holder.account)
+        }
+        None => asker.token == Some(order.secret) || asker.is_account(order.buyer.account),
+    }
+}
+
+/// Returns the token for accepting a pending transfer, or `None` if there is none. It is derived from the
+/// sender's secret and the ticket's serial, so it is valid only for this transfer.
+#[must_use]
+pub fn transfer_token(order: &Order, index: u8) -> Option<Secret> {
+    let ticket = order.tickets.get(usize::from(index))?;
+    if ticket.status != TicketStatus::Valid || ticket.offered.is_none() {
+        return None;
+    }
+    let giver = ticket.gift.as_ref().map_or(order.secret, |gift| gift.secret);
+    let key = blake3::derive_key("marquee 2026 offer of a ticket", &giver.0.to_be_bytes());
+    let mut hasher = blake3::Hasher::new_keyed(&key);
+    hasher.update(&order.id.ticket(index).0.to_be_bytes()).update(&ticket.serial.to_be_bytes());
+    let mut bytes = [0; 16];
+    hasher.finalize_xof().fill(&mut bytes);
+    Some(Secret(u128::from_be_bytes(bytes)))
+}

@@ -1,0 +1,234 @@
+//! Queries the performances' groups for seat counts, orders and revenue.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use marquee_cluster::queries::orders::RevenueQuery;
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{EventId, PerformanceId, read};
+use marquee_replication::GroupId;
+use marquee_state::partition::Partition;
+
+use super::order_search::{Keywords, OrderCursor, OrderSearchPage, OrderSearchQuery, START_CURSOR};
+use super::revenue::RevenueTotals;
+use super::revenue_cache::RevenueScope;
+use crate::selling::SalesService;
+
+/// The maximum number of performances per query to a group.
+const MAX_PERFORMANCES_PER_QUERY: usize = 500;
+
+/// A performance's seat counts by status, including general admission areas.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct SeatStatusCounts {
+    /// The total capacity.
+    pub capacity: u32,
+    /// Seats available for sale.
+    pub free: u32,
+    /// Seats in holds.
+    pub held: u32,
+    /// Seats sold. If only the available count is known, all other seats count as sold.
+    pub booked: u32,
+    /// Seats taken off sale.
+    pub killed: u32,
+}
+
+impl SeatStatusCounts {
+    /// Computes the counts from the ledger's performance summary.
+    #[must_use]
+    pub fn from_performance(sold: &read::Performance) -> Self {
+        let seats = sold.seats;
+        let mut counts = Self {
+            capacity: seats.capacity(),
+            free: seats.free,
+            held: seats.held,
+            booked: seats.booked,
+            killed: seats.killed,
+        };
+        for area in &sold.areas {
+            counts.free = counts.free.saturating_add(area.free);
+            counts.held = counts.held.saturating_add(area.held);
+            counts.booked = counts.booked.saturating_add(area.booked);
+            counts.capacity = counts.capacity.saturating_add(area.free + area.held + area.booked);
+        }
+        counts
+    }
+
+    /// Returns the share of the capacity that is sold, in thousandths.
+    #[must_use]
+    pub fn sold_permille(&self) -> u32 {
+        if self.capacity == 0 {
+            return 0;
+        }
+        // The result is at most 1,000, so the cast cannot truncate.
+        (u64::from(self.booked) * 1_000 / u64::from(self.capacity)) as u32
+    }
+}
+
+impl SalesService {
+    /// Returns the seat counts of performances, in the given order. An entry is `None` if this node has no
+    /// data for it yet.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn seat_counts(&self, ids: &[PerformanceId]) -> Result<Vec<Option<SeatStatusCounts>>, Failure> {
+        let replica = &self.0.replica;
+        let context = replica.context();
+        let mut snapshots = BTreeMap::new();
+        let mut all = Vec::with_capacity(ids.len());
+        for id in ids {
+            let owner = Partition::Venue(id.partition());
+            let group = context.owning_group(owner, replica.id());
+            if let std::collections::btree_map::Entry::Vacant(unknown) = snapshots.entry(group) {
+                let replica = replica.replica_for(owner);
+                unknown.insert(replica.map(|replica| replica.snapshot()).transpose()?);
+            }
+            all.push(match snapshots.get(&group).and_then(Option::as_ref) {
+                Some(snapshot) => {
+                    snapshot.ledger()?.performance(*id)?.map(|sold| SeatStatusCounts::from_performance(&sold))
+                }
+                None => context.spread.availability(*id).map(|free| SeatStatusCounts {
+                    capacity: free.capacity,
+                    free: free.free,
+                    booked: if free.is_scheduled { free.capacity.saturating_sub(free.free) } else { 0 },
+                    ..SeatStatusCounts::default()
+                }),
+            });
+        }
+        Ok(all)
+    }
+
+    /// Returns a page of a performance's orders that match `words`.
+    ///
+    /// # Errors
+    /// If the performance's group does not respond.
+    pub async fn orders_of_performance(
+        &self,
+        performance: PerformanceId,
+        cursor: Option<OrderCursor>,
+        words: Keywords,
+        limit: usize,
+    ) -> Result<OrderSearchPage, Failure> {
+        let after = cursor.filter(|(of, _)| *of == performance).map_or(START_CURSOR, |(_, after)| after);
+        let wish = OrderSearchQuery { performances: vec![performance], after, words, limit };
+        query_orders(&self.0.replica, wish).await
+    }
+
+    /// Returns a page of an event's orders that match `words`, ordered by performance start. Each call scans
+    /// a limited number of performances, so a short page does not mean that it is the last.
+    ///
+    /// # Errors
+    /// If a group does not respond.
+    pub async fn orders_of_event(
+        &self,
+        event: EventId,
+        cursor: Option<OrderCursor>,
+        words: Keywords,
+        limit: usize,
+    ) -> Result<OrderSearchPage, Failure> {
+        let replica = &self.0.replica;
+        let shown: Vec<PerformanceId> = {
+            let catalog = replica.catalog_cache().read();
+            let from = cursor.and_then(|(performance, _)| catalog.performance(performance));
+            let from_ms = from.map_or(0, |performance| performance.schedule.starts_at_ms);
+            let shown = catalog.upcoming_for_event(event, from_ms).map(|performance| performance.id);
+            match cursor {
+                Some((first, _)) => {
+                    shown.skip_while(|id| *id != first).take(4 * MAX_PERFORMANCES_PER_QUERY + 1).collect()
+                }
+                None => shown.take(4 * MAX_PERFORMANCES_PER_QUERY + 1).collect(),
+            }
+        };
+        let mut after = cursor.map_or(START_CURSOR, |(_, after)| after);
+        let mut found = OrderSearchPage::default();
+        let mut rest = shown.as_slice();
+        while let Some(first) = rest.first() {
+            if found.orders.len() == limit || rest.len() == 1 && shown.len() > 4 * MAX_PERFORMANCES_PER_QUERY
+            {
+                found.next = Some((*first, after));
+                break;
+            }
+            let group = |id: &PerformanceId| {
+                replica.context().owning_group(Partition::Venue(id.partition()), replica.id())
+            };
+            let first_group = group(first);
+            let together = rest
+                .iter()
+                .take(MAX_PERFORMANCES_PER_QUERY)
+                .take_while(|id| group(id) == first_group)
+                .count();
+            let (performances, others) = rest.split_at(together);
+            let wish = OrderSearchQuery {
+                performances: performances.to_vec(),
+                after,
+                words: words.clone(),
+                limit: limit - found.orders.len(),
+            };
+            let more = query_orders(replica, wish).await?;
+            found.orders.extend(more.orders);
+            if more.next.is_some() {
+                found.next = more.next;
+                break;
+            }
+            after = START_CURSOR;
+            rest = others;
+        }
+        Ok(found)
+    }
+
+    /// Returns the revenue of a performance or event, if it is cached or can be computed within `wait`.
+    pub async fn revenue(&self, of: RevenueScope, wait: Duration) -> Option<Arc<RevenueTotals>> {
+        let replica = self.0.replica.clone();
+        let count = async move {
+            let ids = match of {
+                RevenueScope::Performance(id) => vec![id],
+                RevenueScope::Event(event) => {
+                    let catalog = replica.catalog_cache().read();
+                    catalog.performances_of(event).map(|performance| performance.id).collect()
+                }
+            };
+            fetch_revenue(replica, ids).await
+        };
+        self.0.counts.get(of, wait, count).await
+    }
+
+    /// Computes a performance's revenue, bypassing the cache.
+    ///
+    /// # Errors
+    /// If the performance's group does not respond.
+    pub async fn uncached_revenue(&self, performance: PerformanceId) -> Result<RevenueTotals, Failure> {
+        fetch_revenue(self.0.replica.clone(), vec![performance]).await
+    }
+
+    /// Returns whether a performance is scheduled and has never had an order, so that it can be deleted.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn is_performance_deletable(&self, performance: PerformanceId) -> Result<bool, Failure> {
+        let sold = self.ledger_performance(performance)?;
+        Ok(sold.is_some_and(|sold| !sold.has_orders && sold.status == PerformanceStatus::Scheduled))
+    }
+}
+
+async fn query_orders(replica: &Replica, wish: OrderSearchQuery) -> Result<OrderSearchPage, Failure> {
+    let Some(first) = wish.performances.first().copied() else { return Ok(OrderSearchPage::default()) };
+    replica.context().query_performances(replica.id(), first, &wish).await
+}
+
+async fn fetch_revenue(replica: Replica, ids: Vec<PerformanceId>) -> Result<RevenueTotals, Failure> {
+    let mut by_group = BTreeMap::<GroupId, Vec<PerformanceId>>::new();
+    for id in ids {
+        let group = replica.context().owning_group(Partition::Venue(id.partition()), replica.id());
+        by_group.entry(group).or_default().push(id);
+    }
+    let mut all = RevenueTotals::default();
+    for ids in by_group.into_values() {
+        for some in ids.chunks(MAX_PERFORMANCES_PER_QUERY) {
+            let query = RevenueQuery(some.to_vec());
+            let takings = replica.context().query_performances(replica.id(), some[0], &query).await?;
+            all.merge(&takings);
+        }
+    }
+    Ok(all)
+}

@@ -1,0 +1,204 @@
+//! Sales totals. The leader makes the ledger [count](marquee_ledger::sales_totals) each performance's sales.
+//!
+//! A performance is counted from its creation. A performance created by an older version, or moved from a
+//! group at an older feature level, may already have uncounted orders. Those are backfilled in small batches,
+//! so that buyers are not delayed. If a venue's time zone changes, its daily totals are recounted.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::{StreamExt, stream};
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
+use marquee_ledger::sales_totals::{MAX_UTC_OFFSETS, UtcOffsets};
+use marquee_ledger::{Change, Command, Outcome, PerformanceId, Refusal, Request, VenueId};
+use marquee_state::levels;
+use marquee_state::machine::CommitListener;
+use parking_lot::Mutex;
+use tokio::sync::Notify;
+
+/// The number of orders that one command counts, which takes about a millisecond.
+const ORDERS_PER_COMMAND: u32 = 200;
+/// The number of performances counted concurrently.
+const MAX_CONCURRENT_COUNTS: usize = 4;
+/// The batch size for scanning performances.
+const SCAN_BATCH_SIZE: usize = 200;
+/// The maximum number of changed performances tracked. Beyond that, all are scanned.
+const MAX_TRACKED_CHANGES: usize = 10_000;
+/// The interval between full scans, which pick up corrected time zones and changed time zone rules.
+const FULL_SCAN_INTERVAL: Duration = Duration::from_secs(600);
+/// The interval for checking whether the group has reached the feature level for counting.
+const FEATURE_LEVEL_POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// The retry delay when the ledger does not respond.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+const YEAR_MS: u64 = 366 * 24 * 3_600_000;
+/// The period covered by a venue's table of UTC offsets. Later times use its last offset.
+const OFFSET_TABLE_SPAN_MS: u64 = 10 * YEAR_MS;
+
+/// Collects the performances that were created, changed or moved here with their venue.
+#[derive(Default)]
+pub struct ChangedPerformances {
+    named: Mutex<BTreeSet<PerformanceId>>,
+    notify: Notify,
+}
+
+impl CommitListener for ChangedPerformances {
+    fn ledger_changed(&self, changes: &[Change]) {
+        let changed = changes.iter().filter_map(|change| match change {
+            Change::Performance(id) => Some(*id),
+            Change::Seats(_)
+            | Change::Order { .. }
+            | Change::Task { .. }
+            | Change::Venue { .. }
+            | Change::NextExpiry(_) => None,
+        });
+        let mut changed = changed.peekable();
+        if changed.peek().is_some() {
+            // Allow one entry beyond the limit, which signals the worker to scan all performances.
+            let mut named = self.named.lock();
+            let left = (MAX_TRACKED_CHANGES + 1).saturating_sub(named.len());
+            named.extend(changed.take(left));
+            drop(named);
+            self.notify.notify_one();
+        }
+    }
+}
+
+/// Keeps a group's sales totals complete whenever this node is its leader. Runs until the replica closes.
+pub async fn run_sales_count_worker(replica: Replica, arrivals: Arc<ChangedPerformances>) {
+    let worker = replica.register_worker("sales-counts");
+    worker.run_on_leader(|| count_sales(&worker, &replica, &arrivals)).await;
+}
+
+async fn count_sales(worker: &Worker, replica: &Replica, arrivals: &ChangedPerformances) {
+    loop {
+        if replica.group().level() < levels::SALES_TOTALS {
+            tokio::time::sleep(FEATURE_LEVEL_POLL_INTERVAL).await;
+            continue;
+        }
+        let mut again = std::pin::pin!(tokio::time::sleep(FULL_SCAN_INTERVAL));
+        let mut counted = worker.try_round(scan_all_performances(replica)).await;
+        loop {
+            if let Err(failure) = &counted {
+                tracing::debug!(%failure, "failed to count sales; will retry");
+                tokio::time::sleep(RETRY_DELAY).await;
+                break;
+            }
+            tokio::select! {
+                () = arrivals.notify.notified() => {}
+                () = &mut again => break,
+            }
+            let named = std::mem::take(&mut *arrivals.named.lock());
+            if named.len() > MAX_TRACKED_CHANGES {
+                break;
+            }
+            counted = worker.try_round(count_outdated(replica, named.into_iter().collect())).await;
+        }
+    }
+}
+
+/// Scans all performances in batches.
+async fn scan_all_performances(replica: &Replica) -> Result<(), Failure> {
+    let mut after = None;
+    loop {
+        let performances = replica.snapshot()?.ledger()?.performances(after, SCAN_BATCH_SIZE)?;
+        after = performances.last().copied();
+        let is_end = performances.len() < SCAN_BATCH_SIZE;
+        count_outdated(replica, performances).await?;
+        if is_end {
+            return Ok(());
+        }
+        // If everything is already counted, nothing above yields.
+        tokio::task::yield_now().await;
+    }
+}
+
+/// Counts the performances whose totals are incomplete or use outdated UTC offsets.
+async fn count_outdated(replica: &Replica, performances: Vec<PerformanceId>) -> Result<(), Failure> {
+    let wanted = {
+        let state = replica.snapshot()?;
+        let ledger = state.ledger()?;
+        let catalog = replica.catalog_cache().read();
+        let mut clocks: BTreeMap<(VenueId, u64), UtcOffsets> = BTreeMap::new();
+        let mut wanted = Vec::new();
+        for id in performances {
+            // A performance that is not in the catalog copy yet is picked up by the next full scan.
+            let Some(performance) = catalog.performance_or_draft(id) else { continue };
+            // A venue's performances created in the same year share one offset table.
+            let (venue, year) = (performance.venue, id.millis() / YEAR_MS);
+            let clock = clocks
+                .entry((venue, year))
+                .or_insert_with(|| utc_offset_table(&catalog.time_zone(venue), year * YEAR_MS));
+            let counted = ledger.sales_totals(id)?;
+            if !counted.is_some_and(|turnover| turnover.is_complete() && turnover.clock == *clock) {
+                wanted.push((id, clock.clone()));
+            }
+        }
+        wanted
+    };
+    let counts = stream::iter(wanted).map(|(id, clock)| count_performance(replica, id, clock));
+    let mut counts = counts.buffer_unordered(MAX_CONCURRENT_COUNTS);
+    while let Some(counted) = counts.next().await {
+        counted?;
+    }
+    Ok(())
+}
+
+async fn count_performance(
+    replica: &Replica,
+    performance: PerformanceId,
+    clock: UtcOffsets,
+) -> Result<(), Failure> {
+    loop {
+        let command = Command::CountTurnover { performance, clock: clock.clone(), limit: ORDERS_PER_COMMAND };
+        match replica.submit_ledger(Request { key: None, command }).await?.result {
+            Ok(Outcome::Treated { count: ORDERS_PER_COMMAND }) => {}
+            // Counting is complete, or the performance was removed or moved with its venue.
+            Ok(_) | Err(Refusal::UnknownPerformance | Refusal::Moved) => return Ok(()),
+            Err(refusal) => {
+                tracing::error!(%performance, %refusal, "the ledger rejected counting a performance's sales");
+                return Ok(());
+            }
+        }
+    }
+}
+
+/// Returns a time zone's table of UTC offsets from `from_ms` on.
+fn utc_offset_table(zone: &TimeZone, from_ms: u64) -> UtcOffsets {
+    let instant = |ms: u64| {
+        i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok()).unwrap_or(Timestamp::MAX)
+    };
+    let (from, until) = (instant(from_ms), instant(from_ms.saturating_add(OFFSET_TABLE_SPAN_MS)));
+    let mut changes = vec![(0, zone.to_offset(from).seconds())];
+    for change in zone.following(from).take_while(|change| change.timestamp() <= until) {
+        let ahead_s = change.offset().seconds();
+        // Some transitions change only the zone's abbreviation.
+        if changes.last().is_some_and(|(_from, before_s)| *before_s != ahead_s) {
+            changes.push((u64::try_from(change.timestamp().as_millisecond()).unwrap_or(0), ahead_s));
+        }
+    }
+    changes.truncate(MAX_UTC_OFFSETS);
+    UtcOffsets(changes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn clock_follows_daylight_saving_transitions() {
+        // July 1, 2026 in Berlin. Daylight saving time ends on October 25 at 01:00 UTC.
+        let from_ms = 1_782_864_000_000;
+        let clock = utc_offset_table(&TimeZone::get("Europe/Berlin").unwrap(), from_ms);
+        assert_eq!(clock.0[..2], [(0, 7_200), (1_792_890_000_000, 3_600)]);
+        assert_eq!(clock.0.len(), 21, "ten years, two changes each");
+        // That day has 25 hours: it ends at 23:00 UTC, while the previous day ended at 22:00.
+        let midnight = 1_792_969_200_000;
+        assert_eq!(clock.day(midnight - 1), clock.day(midnight - 25 * 3_600_000));
+        assert_eq!(clock.day(midnight), clock.day(midnight - 1) + 1);
+        assert_eq!(utc_offset_table(&TimeZone::UTC, from_ms), UtcOffsets(vec![(0, 0)]));
+    }
+}

@@ -1,0 +1,162 @@
+//! `marquee cluster init` and `join`. Both work on the data directory of a stopped node.
+
+use std::net::SocketAddr;
+use std::path::Path;
+use std::process::ExitCode;
+
+use marquee_cluster::geo::public_url;
+use marquee_cluster::identity::ClusterMembership;
+use marquee_cluster::join_protocol::{self, JoinError};
+use marquee_cluster::net;
+use marquee_config::{FailoverMode, NodeNetwork, Settings};
+use marquee_replication::trust::JoinToken;
+use serde::Serialize;
+
+use crate::cli::{CliError, build_runtime, load_settings, output};
+use crate::node::describe_node;
+
+/// JSON output of both commands.
+#[derive(Serialize)]
+struct MembershipOutput<'t> {
+    cluster: &'t str,
+    node: String,
+    data_dir: String,
+    confined: bool,
+}
+
+impl<'t> MembershipOutput<'t> {
+    fn new(belonging: &'t ClusterMembership, settings: &Settings) -> Self {
+        Self {
+            cluster: belonging.cluster_name(),
+            node: belonging.node().to_string(),
+            confined: belonging.is_confined(),
+            data_dir: settings.storage.data_dir.display().to_string(),
+        }
+    }
+}
+
+pub(super) fn init(config: &Path, name: &str, json: bool) -> Result<ExitCode, CliError> {
+    let settings = load_settings(config)?;
+    require_network(&settings, config)?;
+    if settings.node.group == FailoverMode::Solo {
+        let words = "the first node holds the cluster's directory, which must be able to fail over; remove group = \
+         \"solo\" here, and join the box office later";
+        return Err(CliError::usage(words.to_owned()));
+    }
+    let folder = &settings.storage.data_dir;
+    let belonging =
+        ClusterMembership::create_cluster(folder, name, settings.cluster.trust.certificate_lifetime)?;
+    let told = MembershipOutput::new(&belonging, &settings);
+    if json {
+        output::json(&told);
+        return Ok(ExitCode::SUCCESS);
+    }
+    let url = public_url(&settings, settings.http.listen.socket_addr());
+    let config = config.display();
+    output::text(&format!(
+        "Created the cluster {name:?} with {node} as its first node.\n\nNext steps:\n  \
+         marquee account create --config {config} --email YOU --name NAME --role operator   (if there is none yet)\n  \
+         marquee serve --config {config}\n  \
+         marquee cluster token --node {url} --email YOU   (for each additional node)\n\n\
+         {folder}/cluster contains the key of the cluster's certificate authority. Protect it and keep a copy.\n",
+        node = told.node,
+        folder = folder.display(),
+    ));
+    Ok(ExitCode::SUCCESS)
+}
+
+pub(super) fn join(
+    config: &Path,
+    (address, token): (&str, &str),
+    solo: bool,
+    json: bool,
+) -> Result<ExitCode, CliError> {
+    let token: JoinToken = token.parse().map_err(|error| CliError::usage(format!("--token: {error}")))?;
+    let mut settings = load_settings(config)?;
+    if solo {
+        settings.node.group = FailoverMode::Solo;
+    }
+    let network = require_network(&settings, config)?;
+    let member = resolve_address(address)?;
+    let (http, quic) = (
+        settings.http.listen.socket_addr(),
+        net::advertised_address(network.advertise, network.listen.socket_addr(), member)?,
+    );
+    let facts = describe_node(&settings, http, quic);
+    let joined = build_runtime()?.block_on(join_protocol::join(&settings, facts, member, &token));
+    let belonging = joined.map_err(|error| explain_join_error(&error))?;
+    let told = MembershipOutput::new(&belonging, &settings);
+    if json {
+        output::json(&told);
+    } else {
+        output::text(&format!(
+            "Joined as {} of the cluster {:?}{}.\n\nNext step:\n  marquee serve --config {}\n",
+            told.node,
+            told.cluster,
+            if told.confined { ", as a confined box office" } else { "" },
+            config.display()
+        ));
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn require_network<'s>(settings: &'s Settings, config: &Path) -> Result<&'s NodeNetwork, CliError> {
+    settings.network.as_ref().ok_or_else(|| {
+        CliError::usage(format!(
+            "{} has no [network] section; add one so that peers can reach this node, such as\n  \
+             [network]\n  listen = \"0.0.0.0:7400\"",
+            config.display()
+        ))
+    })
+}
+
+fn resolve_address(address: &str) -> Result<SocketAddr, CliError> {
+    net::resolve(address).map_err(|source| {
+        CliError::usage(format!(
+            "cannot resolve {address:?}: {source}; write host and port, such as london-1.example.com:7400"
+        ))
+    })
+}
+
+/// Converts a join error into a message with troubleshooting advice.
+fn explain_join_error(error: &JoinError) -> CliError {
+    match error {
+        JoinError::Transport { address, source } => CliError::new(format!(
+            "no node of the token's cluster responded at {address}: {source}; check the host and port \
+             (the UDP port in [network]), that the node is running, and that the token is for this \
+             cluster"
+        )),
+        JoinError::Refused(_) | JoinError::Unreadable | JoinError::Belonging(_) | JoinError::Keys(_) => {
+            CliError::from_error(error)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn peer_address_comes_from_advertise_or_listen() {
+        let member = "127.0.0.1:7400".parse().unwrap();
+        for (listen, advertise, expected) in [
+            ("0.0.0.0:7400", None, "127.0.0.1:7400"),
+            ("10.1.2.3:7401", None, "10.1.2.3:7401"),
+            ("0.0.0.0:7400", Some("203.0.113.7:7402"), "203.0.113.7:7402"),
+        ] {
+            let advertise = advertise.map(|said: &str| said.parse::<SocketAddr>().unwrap().into());
+            let reached = net::advertised_address(advertise, listen.parse().unwrap(), member).unwrap();
+            assert_eq!(reached.to_string(), expected);
+        }
+    }
+
+    #[test]
+    fn an_address_needs_a_host_and_a_port() {
+        assert_eq!(resolve_address("127.0.0.1:7400").unwrap(), "127.0.0.1:7400".parse().unwrap());
+        for wrong in ["127.0.0.1", "", "nowhere.invalid:7400"] {
+            let failed = resolve_address(wrong).unwrap_err();
+            assert_eq!(failed.status, 2);
+            assert!(failed.words.contains("write host and port"), "{}", failed.words);
+        }
+    }
+}

@@ -1,0 +1,312 @@
+//! `marquee cluster promote` and `marquee cluster conflicts`.
+
+use std::process::ExitCode;
+
+use marquee_http::cluster::status_types::{
+    CatalogChange, ChangePlanBody, ClusterStatusBody, ConflictBody, ConflictsBody, TakeoverBody,
+};
+use serde_json::{Value, json};
+
+use super::changes::format_change;
+use super::client::OperatorClient;
+use super::encode_path_segment;
+use super::table::Table;
+use crate::cli::{CliError, output};
+
+/// Arguments of `promote`.
+pub(super) struct PromoteArgs {
+    pub(super) of: String,
+    pub(super) to: Option<String>,
+    pub(super) accept_loss: bool,
+    pub(super) plan: bool,
+}
+
+/// The operator's decisions on the orders in conflict after a takeover, as lists of order ids.
+#[derive(Default)]
+pub(super) struct ConflictVerdicts {
+    pub(super) keep: Vec<String>,
+    pub(super) refund: Vec<String>,
+    pub(super) leave: Vec<String>,
+    /// Whether to mark the box office's remaining catalog changes as reviewed.
+    pub(super) settle: bool,
+}
+
+/// Takes over one or all venues of a box office, or prints the plan.
+pub(super) async fn promote(
+    client: &mut OperatorClient,
+    asked: &PromoteArgs,
+    json: bool,
+) -> Result<ExitCode, CliError> {
+    let cluster = client.fetch_status(0).await?;
+    let kind = if is_node(&cluster, &asked.of) { "nodes" } else { "venues" };
+    let path = format!("/v1/cluster/{kind}/{}/promotion?plan={}", encode_path_segment(&asked.of), asked.plan);
+    let mut form = json!({ "accept_loss": asked.accept_loss });
+    if let Some(to) = &asked.to {
+        form["to"] = to.clone().into();
+    }
+    let told: ChangePlanBody = client.request_json("POST", &path, Some(&form)).await?;
+    if json {
+        output::json(&told);
+    } else {
+        output::text(&format_change(&told));
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Returns whether `called` is the id or name of a node. A plain number identifies a venue, not a node.
+fn is_node(cluster: &ClusterStatusBody, called: &str) -> bool {
+    // A removed box office is no longer in the node list, but its group still names it as the preferred
+    // leader.
+    cluster.nodes.iter().any(|node| node.id == called || node.name == called)
+        || cluster.groups.iter().any(|group| group.preferred == called)
+}
+
+/// Submits the operator's decisions on conflicting orders, if any. Then lists the venue's conflicts, or all
+/// takeovers if no venue is given.
+pub(super) async fn resolve_conflicts(
+    client: &mut OperatorClient,
+    venue: Option<&str>,
+    verdicts: &ConflictVerdicts,
+    json: bool,
+) -> Result<ExitCode, CliError> {
+    let ConflictVerdicts { keep, refund, leave, .. } = verdicts;
+    for (verdict, orders) in [("keep", keep), ("refund", refund), ("leave", leave)] {
+        for order in orders {
+            let path = format!("/v1/cluster/conflicts/{}/verdict", encode_path_segment(order));
+            client.send_ignoring_body("POST", &path, &json!({ "verdict": verdict })).await?;
+        }
+    }
+    let (words, value, is_settled) = match venue {
+        None => {
+            let takeovers = client.fetch_status(0).await?.takeovers;
+            (format_takeovers(&takeovers), json!(takeovers), takeovers.is_empty())
+        }
+        Some(venue) => {
+            if verdicts.settle {
+                let path = format!("/v1/cluster/venues/{}/conflicts/settlement", encode_path_segment(venue));
+                client.send_ignoring_body("POST", &path, &json!({})).await?;
+            }
+            let told = fetch_all_conflicts(client, venue).await?;
+            (format_conflicts(&told), json!(told), told.takeover.is_none())
+        }
+    };
+    print(json, &words, &value);
+    Ok(if is_settled { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Fetches all pages of a venue's conflicts.
+async fn fetch_all_conflicts(client: &mut OperatorClient, venue: &str) -> Result<ConflictsBody, CliError> {
+    let path = format!("/v1/cluster/venues/{}/conflicts", encode_path_segment(venue));
+    let mut told: ConflictsBody = client.request_json("GET", &path, None).await?;
+    while let Some(after) = told.next.take() {
+        let more: ConflictsBody = client.request_json("GET", &format!("{path}?after={after}"), None).await?;
+        told.conflicts.extend(more.conflicts);
+        told.next = more.next;
+    }
+    Ok(told)
+}
+
+fn print(json: bool, words: &str, value: &Value) {
+    if json {
+        output::json(value);
+    } else {
+        output::text(words);
+    }
+}
+
+fn format_takeovers(takeovers: &[TakeoverBody]) -> String {
+    if takeovers.is_empty() {
+        return "No venue has been taken over from a box office, and there are no conflicts.\n".to_owned();
+    }
+    let mut table =
+        Table::new(&["venue#", "name", "from", "to", "copy of", "as of", "state", "in conflict#"]);
+    for takeover in takeovers {
+        table.add_row([
+            takeover.venue.to_string(),
+            takeover.name.clone(),
+            takeover.from.clone(),
+            takeover.to.clone(),
+            takeover.by.clone(),
+            takeover.base_at.clone().unwrap_or_else(|| "–".to_owned()),
+            takeover.state.clone(),
+            takeover.open.map_or_else(|| "?".to_owned(), |open| open.to_string()),
+        ]);
+    }
+    table.render()
+}
+
+fn format_conflicts(told: &ConflictsBody) -> String {
+    let Some(takeover) = &told.takeover else {
+        return "The venue was not taken over from a box office, or all of its conflicts are resolved.\n"
+            .to_owned();
+    };
+    let TakeoverBody { name, from, to, base_at, state, .. } = takeover;
+    let since = base_at.as_deref().unwrap_or("–");
+    let mut words = match state.as_str() {
+        "under-way" => return format!("{name} is being taken over from {from} by {to}.\n"),
+        "unheard" => {
+            return format!("{from} has not yet reported its sales for {name} since {since}.\n");
+        }
+        _listed if told.conflicts.is_empty() && told.changes.is_empty() => {
+            return format!("{from} made no sales for {name} after {since}.\n");
+        }
+        _listed => format!("Sales by {from} for {name} after {since}:\n"),
+    };
+    words.push_str(&conflicts_table(&told.conflicts));
+    if told.conflicts.iter().any(|conflict| conflict.end.is_none() && conflict.verdict.is_none()) {
+        let how =
+            "Resolve each with --keep ORDER, --refund ORDER or --leave ORDER. Amounts are in minor units.\n";
+        words.push_str(how);
+    }
+    for change in &told.changes {
+        let CatalogChange { kind, id, name, updated_at } = change;
+        words.push_str(&format!(
+            "Changed at the box office at {updated_at}, but not in {to}: {kind} {id} {name}\n"
+        ));
+    }
+    if !told.changes.is_empty() {
+        words.push_str(
+            "Repeat these changes if needed, then use --settle to mark them as reviewed and discard them.\n",
+        );
+    }
+    words
+}
+
+pub(super) fn conflicts_table(conflicts: &[ConflictBody]) -> String {
+    let mut table =
+        Table::new(&["order", "placed", "buyer", "money#", "status", "seats at new owner", "resolution"]);
+    for conflict in conflicts {
+        table.add_row([
+            conflict.order.clone(),
+            conflict.placed_at.clone(),
+            format_buyer(conflict),
+            format!("{} {}", conflict.captured, conflict.currency),
+            conflict.status.clone(),
+            format_seats(conflict),
+            format_resolution(conflict),
+        ]);
+    }
+    table.render()
+}
+
+fn format_buyer(conflict: &ConflictBody) -> String {
+    match (conflict.name.as_str(), conflict.email.as_str()) {
+        ("", "") => "(details erased)".to_owned(),
+        ("", email) => email.to_owned(),
+        (name, email) => format!("{name} <{email}>"),
+    }
+}
+
+fn format_seats(conflict: &ConflictBody) -> String {
+    let places = conflict.places.iter().map(|place| match &place.order {
+        Some(order) => format!("{}: {} by {order}", place.place, place.there),
+        None => format!("{}: {}", place.place, place.there),
+    });
+    let places: Vec<_> = places.collect();
+    if places.is_empty() { "–".to_owned() } else { places.join("; ") }
+}
+
+fn format_resolution(conflict: &ConflictBody) -> String {
+    match (&conflict.end, &conflict.verdict, &conflict.objection) {
+        (Some(end), _, _) => end.clone(),
+        (None, Some(verdict), _) => format!("{verdict}, in progress"),
+        (None, None, Some(objection)) => format!("cannot be kept: {objection}"),
+        (None, None, None) if conflict.origin == "changed" => {
+            "undecided; the new owner has an earlier version".to_owned()
+        }
+        (None, None, None) => "undecided".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use marquee_http::cluster::status_types::{ConflictSeat, NodeStatusBody};
+
+    use super::*;
+
+    fn sample_takeover(state: &str, open: Option<u64>) -> TakeoverBody {
+        TakeoverBody {
+            venue: 7,
+            name: "Globe".to_owned(),
+            from: "g3".to_owned(),
+            to: "g2".to_owned(),
+            by: "n2".to_owned(),
+            base_at: Some("2026-12-05T19:30:00Z".to_owned()),
+            state: state.to_owned(),
+            open,
+            ..TakeoverBody::default()
+        }
+    }
+
+    #[test]
+    fn bare_number_means_a_venue_not_a_node() {
+        let node =
+            NodeStatusBody { id: "n3".to_owned(), name: "counter".to_owned(), ..NodeStatusBody::default() };
+        let cluster = ClusterStatusBody { nodes: vec![node], ..ClusterStatusBody::default() };
+        let called: Vec<_> = ["n3", "counter", "3", "Globe"].map(|called| is_node(&cluster, called)).into();
+        assert_eq!(called, [true, true, false, false]);
+    }
+
+    #[test]
+    fn takeovers_render_as_a_table() {
+        assert_eq!(
+            format_takeovers(&[sample_takeover("listed", Some(2)), sample_takeover("unheard", None)]),
+            "VENUE  NAME   FROM  TO  COPY OF  AS OF                 STATE    IN CONFLICT\n    \
+             7  Globe  g3    g2  n2       2026-12-05T19:30:00Z  listed             2\n    \
+             7  Globe  g3    g2  n2       2026-12-05T19:30:00Z  unheard            ?\n"
+        );
+        assert!(format_takeovers(&[]).starts_with("No venue"));
+    }
+
+    #[test]
+    fn conflict_output_shows_who_holds_the_seats() {
+        let unheard =
+            ConflictsBody { takeover: Some(sample_takeover("unheard", None)), ..ConflictsBody::default() };
+        assert_eq!(
+            format_conflicts(&unheard),
+            "g3 has not yet reported its sales for Globe since 2026-12-05T19:30:00Z.\n"
+        );
+        let place = ConflictSeat {
+            place: "Stalls, row C, seat 12".to_owned(),
+            there: "booked".to_owned(),
+            order: Some("ord_2".to_owned()),
+        };
+        let late = ConflictBody {
+            order: "ord_1".to_owned(),
+            origin: "late".to_owned(),
+            status: "booked".to_owned(),
+            placed_at: "2026-12-05T19:31:00Z".to_owned(),
+            email: "ada@example.com".to_owned(),
+            name: "Ada".to_owned(),
+            currency: "USD".to_owned(),
+            captured: 4_500,
+            places: vec![place],
+            ..ConflictBody::default()
+        };
+        let kept = ConflictBody { end: Some("kept".to_owned()), places: Vec::new(), ..late.clone() };
+        let mut told = ConflictsBody {
+            takeover: Some(sample_takeover("listed", Some(1))),
+            conflicts: vec![late, kept],
+            ..ConflictsBody::default()
+        };
+        let words = format_conflicts(&told);
+        assert!(words.starts_with("Sales by g3 for Globe after 2026-12-05T19:30:00Z:\nORDER"), "{words}");
+        assert!(words.contains("Ada <ada@example.com>  4500 USD  booked"), "{words}");
+        assert!(words.contains("Stalls, row C, seat 12: booked by ord_2  undecided\n"), "{words}");
+        assert!(words.contains("–                                        kept\n"), "{words}");
+        assert!(words.contains("--keep ORDER"), "{words}");
+        told.conflicts.remove(0);
+        assert!(!format_conflicts(&told).contains("--keep"));
+        told.conflicts.clear();
+        assert!(format_conflicts(&told).starts_with("g3 made no sales for Globe"));
+        told.changes.push(CatalogChange {
+            kind: "hall".to_owned(),
+            id: "hal_1".to_owned(),
+            name: "Main".to_owned(),
+            updated_at: "2026-12-05T19:31:00Z".to_owned(),
+        });
+        let words = format_conflicts(&told);
+        assert!(words.contains("at 2026-12-05T19:31:00Z, but not in g2: hall hal_1 Main\n"), "{words}");
+        assert!(words.ends_with("use --settle to mark them as reviewed and discard them.\n"), "{words}");
+    }
+}

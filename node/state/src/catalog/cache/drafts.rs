@@ -1,0 +1,90 @@
+//! Draft events in the in-memory catalog. They are stored separately from published events, and only these
+//! methods return them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use marquee_ledger::{EventId, PerformanceId, VenueId};
+
+use super::CatalogIndex;
+use crate::catalog::entity::{Event, Performance};
+
+#[derive(Default)]
+pub(super) struct Drafts {
+    by_id: BTreeMap<EventId, Arc<Event>>,
+    by_publication: BTreeSet<(u64, EventId)>,
+}
+
+impl Drafts {
+    pub(super) fn insert(&mut self, draft: Arc<Event>) {
+        self.remove(draft.id);
+        self.by_publication.extend(draft.publish_at_ms().map(|at_ms| (at_ms, draft.id)));
+        self.by_id.insert(draft.id, draft);
+    }
+
+    pub(super) fn remove(&mut self, id: EventId) -> Option<Arc<Event>> {
+        let draft = self.by_id.remove(&id)?;
+        if let Some(at_ms) = draft.publish_at_ms() {
+            self.by_publication.remove(&(at_ms, id));
+        }
+        Some(draft)
+    }
+}
+
+impl CatalogIndex {
+    /// Looks up an unpublished event by id.
+    #[must_use]
+    pub fn draft(&self, id: EventId) -> Option<&Arc<Event>> {
+        self.drafts.by_id.get(&id)
+    }
+
+    /// Iterates over all organizers' drafts in creation order.
+    pub fn drafts(&self) -> impl Iterator<Item = &Arc<Event>> {
+        self.drafts.by_id.values()
+    }
+
+    /// Iterates over the drafts scheduled for publication, with their times, earliest first.
+    pub fn scheduled_publications(&self) -> impl Iterator<Item = (u64, EventId)> {
+        self.drafts.by_publication.iter().copied()
+    }
+
+    /// Returns a published event, or a draft whose preview key matches `key`.
+    #[must_use]
+    pub fn event_or_preview(&self, id: EventId, key: &str) -> Option<&Arc<Event>> {
+        self.event_or_draft(id)
+            .filter(|event| event.showcase.draft.is_none_or(|draft| draft.preview.matches_text(key)))
+    }
+
+    /// Returns an event even if it is a draft. Show the result only to its owner.
+    #[must_use]
+    pub fn event_or_draft(&self, id: EventId) -> Option<&Arc<Event>> {
+        self.event(id).or_else(|| self.draft(id))
+    }
+
+    /// Returns a performance even if its event is a draft. Show the result only to its owner.
+    #[must_use]
+    pub fn performance_or_draft(&self, id: PerformanceId) -> Option<&Arc<Performance>> {
+        self.performances.get(&id)
+    }
+
+    /// Iterates over all published events, then all drafts.
+    pub fn events_and_drafts(&self) -> impl Iterator<Item = &Arc<Event>> {
+        self.events_all().chain(self.drafts())
+    }
+
+    /// Returns whether a venue has any performance, published or not.
+    #[must_use]
+    pub fn has_performances(&self, venue: VenueId) -> bool {
+        self.by_venue.range((venue, 0, PerformanceId(0))..).next().is_some_and(|first| first.0 == venue)
+    }
+
+    /// Iterates over the performances that became public at or after `from_ms`, by being created or through
+    /// their event's publication. Scans all events.
+    pub fn announced_since(&self, from_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
+        let published = self.events_all().filter(move |event| event.announced_ms() >= from_ms);
+        let drafted = published.flat_map(|event| self.performances_of(event.id));
+        drafted
+            .filter(move |performance| performance.id.millis() < from_ms)
+            .chain(self.performances_created_since(from_ms))
+    }
+}

@@ -1,0 +1,90 @@
+//! Subscribers that are notified of committed changes.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use marquee_replication::GroupId;
+
+use crate::accounts::{self, Revocations};
+use crate::{catalog, directory};
+
+/// Receives notifications of commits. Called on the commit thread, so it must not block.
+pub trait CommitListener: Send + Sync {
+    /// Called with the committed ledger changes, in order.
+    fn ledger_changed(&self, changes: &[marquee_ledger::Change]);
+
+    /// Called when new messages are waiting to be sent.
+    fn messages_written(&self) {}
+
+    /// Called when new e-mails for support conversations are due.
+    fn conversations_answered(&self) {}
+
+    /// Called when webhook deliveries are queued, or can be attempted again.
+    fn webhooks_waiting(&self) {}
+}
+
+/// Receives the public data that is shared with every node. Called on the commit thread, so it must not
+/// block.
+pub trait ChangePublisher: Send + Sync {
+    /// Called with a group's complete public data when the group is opened, or when its state is replaced by
+    /// another replica's snapshot.
+    fn opened(&self, group: GroupId, opened: PublicSnapshot);
+
+    /// Called with committed changes in order, each with the sequence number of the log entry that caused it.
+    fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>);
+}
+
+/// The complete public data of a group's state.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct PublicSnapshot {
+    /// The index of the last applied log entry.
+    pub index: u64,
+    /// The [sequence number](catalog::Catalog::change_stamp_offset) of the last applied entry's change events.
+    pub stamp: u64,
+    /// The public records.
+    pub all: Vec<PublicChange>,
+    /// Venues that have moved out or have not fully moved in. Subscribers must keep these venues' records
+    /// although `all` omits them, because another group publishes them.
+    pub away: BTreeSet<u32>,
+}
+
+/// A change that is shared with every node.
+#[derive(Debug, Clone, PartialEq)]
+pub enum PublicChange {
+    /// A catalog change.
+    Catalog(catalog::Change),
+    /// A directory change.
+    Directory(directory::Change),
+    /// A session ended, and some of its access tokens may not have expired yet.
+    SessionEnded {
+        /// The ended session.
+        session: accounts::SessionId,
+        /// The time until which its access tokens must be rejected, in Unix milliseconds.
+        until_ms: u64,
+    },
+}
+
+/// The subscribers to a state machine's commits.
+pub struct Subscribers {
+    /// Records ended sessions.
+    pub revocations: Arc<Revocations>,
+    /// Notified of ledger changes and of queued work.
+    pub listeners: Vec<Arc<dyn CommitListener>>,
+    /// Receives the public data.
+    pub publisher: Arc<dyn ChangePublisher>,
+}
+
+impl Subscribers {
+    /// Returns an audience with no subscribers.
+    #[must_use]
+    pub fn empty() -> Self {
+        Self { revocations: Arc::default(), listeners: Vec::new(), publisher: Arc::new(NoopPublisher) }
+    }
+}
+
+struct NoopPublisher;
+
+impl ChangePublisher for NoopPublisher {
+    fn opened(&self, _group: GroupId, _opened: PublicSnapshot) {}
+    fn committed(&self, _group: GroupId, _changes: Vec<(u64, PublicChange)>) {}
+}

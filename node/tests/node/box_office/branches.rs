@@ -1,0 +1,150 @@
+//! Branches: resellers, and counters that go offline.
+
+use marquee_config::Settings;
+use marquee_ledger::OfficeId;
+use serde_json::{Value, json};
+
+use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::pages;
+use crate::test_node::{self, build_request};
+use crate::three_nodes::ThreeNodeCluster;
+
+#[tokio::test]
+async fn a_reseller_sells_its_share_and_gives_back_the_rest() {
+    let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
+    let venue = clerk.get(&format!("offices/{office}")).await["venue"]["id"].take();
+    let (branches, allotments) = (
+        format!("venues/{}/branches", expect_str(&venue)),
+        format!("performances/{}/allotments", show.performance),
+    );
+    let named =
+        json!({"name": "Tourist office", "limit": 4, "rule": {"share": {"percent": 100, "rows": "b – B"}}});
+    let branch = organizer.post(&branches, named.clone()).await;
+    assert_eq!(organizer.post(&branches, named).await, branch);
+    let branch: OfficeId = expect_str(&branch["id"]).parse().unwrap();
+    let reseller = organizer.set_up_device(branch, json!({"name": "Shop", "duty": "reseller"})).await;
+    let (stock, sales) = (
+        format!("offices/{branch}/stock?performance_id={}", show.performance),
+        format!("offices/{branch}/sales"),
+    );
+    reseller.poll_until(&stock, "/items/0/free", json!(4)).await;
+    let more = json!({"branch_id": branch, "seats": [show.seat_id(0).await]});
+    organizer.send("POST", &allotments, more).await.assert_problem(409, "allotment-limit");
+
+    let sold = reseller.post(&sales, best_seats_sale(show.performance, 2)).await;
+    let voided = reseller.post(&sales, best_seats_sale(show.performance, 1)).await;
+    reseller.post(&format!("offices/{branch}/voids"), json!({"booking_id": voided["id"]})).await;
+    reseller
+        .send("GET", &format!("offices/{office}/bookings"), Value::Null)
+        .await
+        .assert_problem(403, "forbidden");
+    let id = organizer.get(&allotments).await["items"][0]["id"].take();
+    organizer.post(&format!("allotments/{}/recall", expect_str(&id)), json!({})).await;
+    organizer.poll_until(&allotments, "/items/0/status", json!("reclaimed")).await;
+    reseller.poll_until(&stock, "/items", json!([])).await;
+    assert_eq!(show.seat_statuses().await.0, "fffffbbfff");
+    assert_eq!(clerk.scan(json!({"code": sold["tickets"][1]["code"]})).await, "admitted");
+    assert_eq!(clerk.scan(json!({"code": voided["tickets"][0]["code"]})).await, "cancelled");
+
+    // The performance is in two days, so this allotment is due back immediately.
+    let due =
+        json!({"branch_id": branch, "seats": [show.seat_id(0).await], "back_minutes_before": 3 * 24 * 60});
+    organizer.post(&allotments, due).await;
+    organizer.poll_until(&allotments, "/items/1/status", json!("reclaimed")).await;
+    show.close().await;
+}
+
+#[tokio::test]
+async fn recalled_branch_stops_selling_but_can_void_a_declined_card_sale() {
+    let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
+    let venue = clerk.get(&format!("offices/{office}")).await["venue"]["id"].take();
+    let named = json!({"name": "Foyer", "rule": {"share": {"percent": 100, "rows": "B"}}});
+    let branch = organizer.post(&format!("venues/{}/branches", expect_str(&venue)), named).await;
+    let branch: OfficeId = expect_str(&branch["id"]).parse().unwrap();
+    organizer.add_clerk(branch).await;
+    let clerk = organizer.begin_shift(branch).await;
+    let (stock, trades) = (format!("offices/{branch}/stock"), till_path(branch, "/trades"));
+    clerk.poll_until(&stock, "/items/0/free", json!(5)).await;
+    let sold =
+        clerk.post(&trades, json!({"sale": best_seats_sale(show.performance, 1), "tender": "card"})).await;
+
+    let allotments = format!("performances/{}/allotments", show.performance);
+    let id = organizer.get(&allotments).await["items"][0]["id"].take();
+    organizer.post(&format!("allotments/{}/recall", expect_str(&id)), json!({})).await;
+    clerk.poll_until(&stock, "/items/0/free", json!(0)).await;
+    let back = json!({"booking_id": sold["booking"]["id"], "reason": "Declined"});
+    clerk.post(&trades, json!({"return": back, "tender": "card"})).await;
+    organizer.poll_until(&allotments, "/items/0/status", json!("reclaimed")).await;
+    assert_eq!(show.seat_statuses().await.0, "ffffffffff");
+    show.close().await;
+}
+
+fn operator_client(trio: &ThreeNodeCluster, node: u64) -> OfficeClient {
+    OfficeClient { at: trio.town.address(node), bearer: format!("Bearer {}", trio.town.operator_token()) }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn confined_counter_sells_offline_and_reports_to_the_venue() {
+    let mut trio = ThreeNodeCluster::with_confined().await;
+    let on_sale = trio.put_on_sale(2).await;
+    let allotments = format!("performances/{}/allotments", on_sale.performance);
+    let named = json!({"name": "Foyer", "node": trio.town.settings(3).node.name.to_string(), "rule": {"share": {"percent": 50}}});
+    let branch = operator_client(&trio, 2).post(&format!("venues/{}/branches", on_sale.venue), named).await;
+    let branch: OfficeId = expect_str(&branch["id"]).parse().unwrap();
+    operator_client(&trio, 2).add_clerk(branch).await;
+    operator_client(&trio, 3)
+        .poll_until(&format!("offices/{branch}/stock"), "/items/0/free", json!(10))
+        .await;
+
+    for node in [1, 2, 3] {
+        trio.town.stop(node).await;
+    }
+    trio.town.start(3).await;
+    let clerk = operator_client(&trio, 3).begin_shift(branch).await;
+    let sold = clerk.sell(branch, on_sale.performance, 3).await;
+
+    trio.town.start(1).await;
+    trio.town.start(2).await;
+    operator_client(&trio, 1).poll_until(&allotments, "/items/0/sold", json!(3)).await;
+    assert_eq!(operator_client(&trio, 2).scan(json!({"code": sold["tickets"][0]["code"]})).await, "admitted");
+    trio.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn venue_with_its_node_down_is_box_office_only_and_its_branch_keeps_selling() {
+    let mut trio = ThreeNodeCluster::with_confined().await;
+    let on_sale = trio.put_on_sale_in(3, 2).await;
+    let (region, performance) = (operator_client(&trio, 1), on_sale.performance);
+    let named = json!({"name": "Town hall", "node": trio.town.settings(1).node.name.to_string(), "rule": {"share": {"percent": 50}}});
+    let branch = region.post(&format!("venues/{}/branches", on_sale.venue), named).await;
+    let branch: OfficeId = expect_str(&branch["id"]).parse().unwrap();
+    region.poll_until(&format!("offices/{branch}/stock"), "/items/0/free", json!(10)).await;
+    let says_so = async || {
+        let page = test_node::send(
+            region.at,
+            test_node::with_json_body(build_request("GET", &format!("/performances/{performance}")), ""),
+        )
+        .await;
+        assert!(pages::body_text(&page).contains("seat-map-canvas"), "{page:?}");
+        pages::body_text(&page).contains("Box office only")
+    };
+    assert!(!says_so().await);
+    assert_eq!(
+        operator_client(&trio, 3).get("accounts/me/bookings").await["items"],
+        json!([]),
+        "the request is forwarded to a full node"
+    );
+
+    trio.town.stop(3).await;
+    trio.town
+        .wait_until("the node is detected as down", 1, |app| app.is_box_office_only(performance.partition()))
+        .await;
+    assert!(says_so().await);
+    assert_eq!(region.get(&format!("performances/{performance}/seats")).await["seats"][19]["status"], "free");
+    let sold = region.post(&format!("offices/{branch}/sales"), best_seats_sale(performance, 2)).await;
+
+    trio.town.start(3).await;
+    assert_eq!(operator_client(&trio, 3).scan(json!({"code": sold["tickets"][0]["code"]})).await, "admitted");
+    region.poll_until(&format!("performances/{performance}/allotments"), "/items/0/sold", json!(2)).await;
+    trio.close().await;
+}

@@ -1,0 +1,115 @@
+//! Failure and recovery of till devices: printer, cash drawer, card terminal and fiscal signer.
+
+use std::os::unix::fs::PermissionsExt;
+use std::sync::Arc;
+
+use marquee_config::{CashDrawer, Settings, TerminalKind, TillDevices};
+use marquee_ledger::OfficeId;
+use marquee_print::escpos::{STATUS_REQUEST, STATUS_RESPONSE_LEN};
+use parking_lot::Mutex;
+use serde_json::json;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpListener;
+
+use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
+
+/// Output of the mock printer. While it is `None`, the printer closes every connection. Its drawer never
+/// opens.
+type PrinterOutput = Arc<Mutex<Option<Vec<u8>>>>;
+
+async fn run_mock_printer(listener: TcpListener, roll: PrinterOutput) {
+    /// A healthy status byte: only the fixed bits are set.
+    const WELL: u8 = 0x12;
+    loop {
+        let (mut line, mut job) = (listener.accept().await.unwrap().0, Vec::new());
+        while roll.lock().is_some() && line.read_buf(&mut job).await.is_ok_and(|count| count > 0) {
+            if job.ends_with(STATUS_REQUEST) {
+                roll.lock().as_mut().unwrap().append(&mut job);
+                let _hung_up = line.write_all(&[WELL; STATUS_RESPONSE_LEN]).await;
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn sale_stands_and_prints_when_the_devices_recover() {
+    let (folder, listener, roll) = (
+        tempfile::tempdir().unwrap(),
+        TcpListener::bind("127.0.0.1:0").await.unwrap(),
+        PrinterOutput::default(),
+    );
+    let signer = folder.path().join("sign");
+    let devices = TillDevices {
+        id: OfficeId::for_venue(1).till(1).to_string(),
+        printer: Some(listener.local_addr().unwrap()),
+        drawer: CashDrawer::Sensed,
+        terminal: Some(TerminalKind::Simulated),
+        signer: Some(signer.clone()),
+    };
+    tokio::spawn(run_mock_printer(listener, Arc::clone(&roll)));
+    let (show, office, _organizer, clerk) =
+        set_up_box_office(Settings { tills: vec![devices], ..Settings::default() }).await;
+    let state = till_path(office, "");
+    let printed = |words: &str| String::from_utf8_lossy(roll.lock().as_ref().unwrap()).matches(words).count();
+    let by_card = clerk
+        .post(
+            &till_path(office, "/trades"),
+            json!({"sale": best_seats_sale(show.performance, 1), "tender": "card"}),
+        )
+        .await;
+    let in_cash = clerk.sell(office, show.performance, 1).await;
+    clerk.poll_until(&state, "/troubles", json!(["printer_offline", "signer_silent"])).await;
+    assert_eq!(clerk.get(&state).await["unprinted"], json!([1, 2, 3]));
+
+    *roll.lock() = Some(Vec::new());
+    clerk.poll_until(&state, "/troubles", json!(["drawer_stuck", "signer_silent"])).await;
+    let codes = [&by_card["booking"], &in_cash].map(|booking| expect_str(&booking["tickets"][0]["code"]));
+    assert_eq!((codes.map(printed), printed("Not signed")), ([0, 1], 2), "tickets wait for the card payment");
+
+    std::fs::write(&signer, "#!/bin/sh\nsed 's/.*\"amount\":\\([0-9]*\\),\"tender\".*/signed-\\1/'\n")
+        .unwrap();
+    std::fs::set_permissions(&signer, std::fs::Permissions::from_mode(0o700)).unwrap();
+    clerk.poll_until(&till_path(office, "/receipts"), "/items/0/signature", json!("signed-4500")).await;
+    for _twice in 0..2 {
+        assert_eq!(clerk.post(&till_path(office, "/receipts/2/card"), json!({})).await["result"], "approved");
+    }
+    clerk.poll_until(&state, "/unprinted", json!([])).await;
+    assert_eq!((codes.map(printed), printed("signed-4500"), printed("SIMULATED")), ([1, 1], 1, 1));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn ticket_waits_for_card_payment_after_a_partial_return() {
+    let (listener, roll) =
+        (TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::new(Mutex::new(Some(Vec::new()))));
+    let devices = TillDevices {
+        id: OfficeId::for_venue(1).till(1).to_string(),
+        printer: Some(listener.local_addr().unwrap()),
+        drawer: CashDrawer::None,
+        terminal: None,
+        signer: None,
+    };
+    tokio::spawn(run_mock_printer(listener, Arc::clone(&roll)));
+    let (show, office, _organizer, clerk) =
+        set_up_box_office(Settings { tills: vec![devices], ..Settings::default() }).await;
+    let (state, trades) = (till_path(office, ""), till_path(office, "/trades"));
+    let sold = clerk
+        .post(&trades, json!({"sale": best_seats_sale(show.performance, 2), "tender": "card"}))
+        .await["booking"]
+        .take();
+    let back =
+        json!({"booking_id": sold["id"], "ticket_ids": [sold["tickets"][0]["id"]], "reason": "One less"});
+    clerk.post(&trades, json!({"return": back, "tender": "card"})).await;
+    // Print jobs run in order, so once this one is done, the earlier ones have been checked.
+    clerk.sell(office, show.performance, 1).await;
+    clerk.poll_until(&state, "/unprinted", json!([2, 3])).await;
+    let is_printed = || {
+        String::from_utf8_lossy(roll.lock().as_ref().unwrap())
+            .contains(expect_str(&sold["tickets"][1]["code"]))
+    };
+    assert!(!is_printed());
+    clerk.post(&till_path(office, "/receipts/3/card"), json!({"is_confirmed": true})).await;
+    clerk.poll_until(&state, "/unprinted", json!([])).await;
+    assert!(is_printed());
+    show.close().await;
+}

@@ -1,0 +1,212 @@
+//! Fixtures that let each request get as far as validation, and the ids that refer to them.
+
+use marquee_ledger::AccountId;
+use marquee_node::accounts::Role;
+use serde_json::{Value, json};
+
+use crate::sales_fixture::{PASSWORD, SalesFixture};
+
+/// Concessions per price category, chosen so that the maximum number of prices can be reached.
+const CONCESSION_COUNT: usize = 20;
+
+/// A node, an account with all roles, and the resources that requests refer to.
+pub(super) struct ApiFixture {
+    pub(super) show: SalesFixture,
+    account: AccountId,
+    venue: Value,
+    hall: Value,
+    movie: Value,
+    /// A performance in `hall` for which nothing is sold.
+    performance: Value,
+    /// Seat map of the performance in the `show` field, where holds and orders are placed.
+    seats: Value,
+    hold: Value,
+    order: Value,
+}
+
+impl ApiFixture {
+    pub(super) async fn open() -> Self {
+        let show = SalesFixture::with_fast_hashing().await;
+        let person = show.sign_up("ann@example.com", "Ann").await;
+        let account = show.get("/v1/accounts/me", &[("authorization", &person)]).await.json();
+        let account: AccountId = account["id"].as_str().unwrap().parse().unwrap();
+        let operator = show.bearer(account, &Role::ALL);
+        let make = async |path: &str, body: Value| {
+            let made = show.post(path, &[("authorization", &operator)], &body).await;
+            assert_eq!(made.status, 201, "{made:?}");
+            made.json()
+        };
+        let venue = json!({
+            "name": "Playhouse", "kind": "theater", "city": "Chicago", "country": "US", "time_zone": "America/Chicago",
+        });
+        let venue = make("/v1/venues", venue).await;
+        let id = |thing: &Value| thing["id"].as_str().unwrap().to_owned();
+        let hall = json!({"name": "Main", "seat_map": seat_map_drawing()});
+        let hall = make(&format!("/v1/venues/{}/halls", id(&venue)), hall).await;
+        let movie = make("/v1/movies", json!({"title": "Nosferatu"})).await;
+        let performance = json!({
+            "event_id": movie["id"], "hall_id": hall["id"], "starts_at": "2099-12-05T19:30", "currency": "USD",
+            "concessions": concession_keys(), "prices": [nth_price(0)],
+        });
+        let performance = make("/v1/performances", performance).await;
+        let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+        let hold = show.hold(&[1]).await;
+        let seats = show.seat_map().await;
+        Self { account, venue, hall, movie, performance, seats, hold, order, show }
+    }
+
+    /// Returns an `Authorization` value for a new session, because some tested operations end sessions.
+    pub(super) fn bearer(&self) -> String {
+        self.show.bearer(self.account, &Role::ALL)
+    }
+
+    /// Returns the fixture value for a required parameter.
+    pub(super) fn parameter_value(&self, path: &str, name: &str) -> Option<Value> {
+        let resource = path.trim_start_matches("/v1/").split('/').next().unwrap_or_default();
+        Some(match (name, resource) {
+            ("kind", "accounts") => json!("performer"),
+            ("id", "accounts") if path.contains("follows") => json!("Max Schreck"),
+            ("id", "accounts") => json!("me"),
+            ("event", "accounts") => self.movie["id"].clone(),
+            ("id", "events") => json!(self.show.event.to_string()),
+            ("id", "movies") => self.movie["id"].clone(),
+            ("id", "venues" | "theaters") => self.venue["id"].clone(),
+            ("id", "halls") => self.hall["id"].clone(),
+            ("id", "performances")
+                if path.ends_with("holds") || path.contains("seats") || path.ends_with("kills") =>
+            {
+                json!(self.show.performance.to_string())
+            }
+            ("id", "performances") => self.performance["id"].clone(),
+            ("id", "offices") => json!(self.show.performance.office()),
+            ("id", "tills") => json!(self.show.performance.office().till(1)),
+            ("number", _) => json!(1),
+            ("id", "holds") => self.hold["id"].clone(),
+            ("id", "bookings") => self.order["id"].clone(),
+            ("id", "tickets") => self.order["tickets"][0]["id"].clone(),
+            ("id", _) => json!("1"),
+            ("gateway", _) => json!("sandbox"),
+            ("If-Match", _) => json!("*"),
+            ("cursor", _) => Value::Null,
+            _others => return None,
+        })
+    }
+
+    /// Returns the fixture value for a schema or for one of its fields.
+    pub(super) fn schema_value(&self, of: &str) -> Option<Value> {
+        let seats = &self.seats["seats"];
+        Some(match of {
+            "AccountPatch" => json!({"current_password": PASSWORD}),
+            "AccountPatch/current_password" => json!(PASSWORD),
+            "Deletion" => json!({"current_password": "another"}),
+            "EventForm" | "NewEventForm" => json!({"kind": "movie", "title": "Nosferatu"}),
+            "VenueForm" => json!({
+                "kind": "theater", "name": "Fox", "city": "Oakland", "country": "US", "time_zone": "America/Los_Angeles",
+            }),
+            "Drawing" => seat_map_drawing(),
+            "PerformanceForm" => json!({
+                "event_id": self.movie["id"], "hall_id": self.hall["id"], "starts_at": "2099-12-05T19:30",
+                "currency": "USD", "concessions": concession_keys(), "prices": [nth_price(0)],
+            }),
+            "PriceForm" => nth_price(0),
+            "PriceForm/category" => json!("c0"),
+            "PriceForm/concession" => json!("k0"),
+            "SeatWish" | "SeatWish/seat" | "SeatWish/id" => seats[2]["id"].clone(),
+            "Selection" => json!({"seats": [seats[2]["id"]]}),
+            "AreaPlaces" => json!({"area": self.seats["areas"][0]["id"], "quantity": 1}),
+            "Purchase" => json!({
+                "performance_id": self.show.performance.to_string(), "seats": [seats[3]["id"]],
+                "payment": {"method": "card_ok"},
+            }),
+            "Booking" => json!({
+                "hold_id": self.hold["id"], "hold_token": self.hold["token"], "payment": {"method": "card_ok"},
+            }),
+            "PaymentWish/gateway" => json!("sandbox"),
+            "KillForm/seats[]" | "ReviveForm/seats[]" => seats[4]["id"].clone(),
+            "Cancellation/tickets[]" => self.order["tickets"][0]["id"].clone(),
+            "MemberForm" => json!({"name": "Kim", "duty": "clerk", "password": PASSWORD}),
+            "ScanForm" => json!({"code": self.order["tickets"][0]["code"]}),
+            "SaleForm" => {
+                json!({"performance_id": self.show.performance, "selection": self.schema_value("Selection")})
+            }
+            "TradeForm" => json!({"sale": self.schema_value("SaleForm"), "tender": "cash", "note": "School"}),
+            "AllotmentForm" => json!({"branch_id": self.show.performance.office(), "share": {"percent": 1}}),
+            "SectionForm" => nth_section(0),
+            "BlockForm" => json!({"rows": "A", "seats": 3, "at": [100, 100]}),
+            "PriceRowsForm" => json!({"rows": "A", "price_category": "c0"}),
+            "PriceSeatsForm" => json!({"rows": "A", "seats": "1", "price_category": "c0"}),
+            "SeatsForm" => json!({"rows": "A", "seats": "1"}),
+            "TablesForm" => json!({"labels": "1", "chairs": 4, "at": [50, 50], "columns": 1, "radius": 10}),
+            "BowlForm" => json!({
+                "first_number": 101, "field": [60, 40], "distance": 5, "rows": "1-2", "sides": [2, 2], "corners": 1,
+                "price_long": "c0", "price_short": "c0", "price_corner": "c0",
+            }),
+            _others => return None,
+        })
+    }
+
+    /// Returns the `nth` of a series of distinct values of a schema.
+    pub(super) fn nth_value(&self, of: &str, nth: usize) -> Option<Value> {
+        Some(match of {
+            "PriceForm" => nth_price(nth),
+            "PerformanceForm/concessions[]" => json!(format!("k{nth}")),
+            "AreaForm" => json!({
+                "key": format!("a{nth}"), "name": format!("Area {nth}"), "capacity": 10, "outline": [[0, 0], [9, 0], [9, 9]],
+            }),
+            "CategoryForm" => nth_category(nth),
+            "SectionForm" => nth_section(nth),
+            "SeatForm" => json!({"number": (nth + 1).to_string(), "x": nth, "y": -10}),
+            _others => return None,
+        })
+    }
+
+    /// Returns `usual` without the fields that are mutually exclusive with `field`.
+    pub(super) fn without_alternatives(&self, of: &str, field: &str, usual: &Value) -> Value {
+        let alternatives: &[&str] = match of {
+            "Selection" | "Purchase" => &["seats", "best_available", "areas"],
+            "SaleForm" => &["selection", "reservation_id"],
+            "AllotmentForm" => &["seats", "share"],
+            "BlockForm" => &["seats", "seats_by_row", "wedge"],
+            _others => &[],
+        };
+        let mut value = usual.clone();
+        if alternatives.contains(&field) {
+            value.as_object_mut().unwrap().retain(|name, _| !alternatives.contains(&name.as_str()));
+        }
+        value
+    }
+}
+
+fn concession_keys() -> Vec<String> {
+    (0..CONCESSION_COUNT).map(|nth| format!("k{nth}")).collect()
+}
+
+/// Returns a price with a distinct category and concession for each `nth`. The first omits the concession,
+/// which defaults to the first one.
+fn nth_price(nth: usize) -> Value {
+    let category = format!("c{}", nth / CONCESSION_COUNT);
+    match nth {
+        0 => json!({"category": category, "amount": 1_000}),
+        _ => {
+            json!({"category": category, "concession": format!("k{}", nth % CONCESSION_COUNT), "amount": 1_000})
+        }
+    }
+}
+
+fn nth_category(nth: usize) -> Value {
+    json!({"key": format!("c{nth}"), "name": format!("Category {nth}"), "color": "#336699"})
+}
+
+fn nth_section(nth: usize) -> Value {
+    json!({
+        "key": format!("s{nth}"), "name": format!("Section {nth}"), "price_category": "c0",
+        "blocks": [{"rows": "A", "seats": 1, "at": [2 * nth, 5]}],
+    })
+}
+
+fn seat_map_drawing() -> Value {
+    json!({
+        "price_categories": (0..25).map(nth_category).collect::<Vec<_>>(),
+        "sections": [nth_section(0)],
+    })
+}

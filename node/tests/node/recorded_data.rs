@@ -1,0 +1,373 @@
+//! Replays and opens data directories recorded with earlier releases.
+//!
+//! The recordings are in `tests/recorded/`, one directory per data format. `tests/record` creates them and
+//! describes their contents. A failure here means that replicas would diverge during an upgrade, or that a
+//! node would lose sales.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use http_body_util::Full;
+use marquee_config::Settings;
+use marquee_ledger::audit::audit;
+use marquee_ledger::journal::{ChainLink, link_at};
+use marquee_ledger::read::Reader;
+use marquee_node::cluster::identity::ClusterMembership;
+use marquee_node::http::App;
+use marquee_node::machine::{ChangePublisher, GroupStateMachine, PublicChange, PublicSnapshot, Subscribers};
+use marquee_node::node::{Node, confirm_clock};
+use marquee_replication::trust::Validity;
+use marquee_replication::{
+    GroupId, LogContents, Machine as _, StateInspection, StoreOptions, inspect_log, inspect_state,
+};
+use redb::backends::InMemoryBackend;
+use redb::{Database, ReadTransaction, ReadableDatabase, TableHandle};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+use tokio::net::TcpListener;
+
+use crate::cluster::CERTIFICATE_LIFETIME;
+use crate::test_cluster::with_timeout;
+use crate::test_node::{build_request, send, with_json_body as with_json};
+
+/// Password of the accounts in the recordings.
+const PASSWORD: &str = "correct horse battery";
+
+/// An unpacked recording.
+struct Recording {
+    name: String,
+    folder: TempDir,
+    /// Orders and ledger heads as reported by the release that made the recording.
+    told: Value,
+}
+
+impl Recording {
+    /// Unpacks the recording with this name for every data format.
+    fn unpack_all(name: &str) -> Vec<Self> {
+        let recorded = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/recorded");
+        let formats = fs::read_dir(recorded).unwrap().map(|format| format.unwrap().path());
+        let found: Vec<_> =
+            formats.filter(|format| format.is_dir()).map(|of| Self::unpack(&of, name)).collect();
+        assert!(!found.is_empty(), "no recordings found");
+        found
+    }
+
+    fn unpack(format: &Path, name: &str) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let archive = File::open(format.join(format!("{name}.tar.zst"))).unwrap();
+        unpack_tar(zstd::Decoder::new(archive).unwrap(), folder.path());
+        let told = fs::read_to_string(format.join(format!("{name}.json"))).unwrap();
+        let number = format.file_name().unwrap().to_string_lossy();
+        Self { name: format!("{name} of format {number}"), folder, told: told.parse().unwrap() }
+    }
+
+    fn nodes(&self) -> impl Iterator<Item = &String> {
+        self.told["ledger_heads"].as_object().unwrap().keys()
+    }
+
+    /// Loads a node's recorded settings. Their limits affect the results of the logged commands.
+    fn settings(&self, node: &str) -> Settings {
+        Settings::load(&self.folder.path().join(format!("{node}.toml"))).unwrap()
+    }
+
+    fn data_dir(&self, when: &str, node: &str) -> PathBuf {
+        self.folder.path().join(when).join(node)
+    }
+
+    /// Opens a node's state. The transaction is readable as long as the `StateInspection` is alive.
+    fn open_state(&self, when: &str, node: &str) -> (StateInspection, ReadTransaction) {
+        let held = inspect_state(&StoreOptions::new(self.data_dir(when, node))).unwrap();
+        let state = held.begin_read().unwrap();
+        (held, state)
+    }
+
+    fn read_log(&self, when: &str, node: &str, group: GroupId) -> LogContents {
+        inspect_log(&StoreOptions::new(self.data_dir(when, node))).unwrap().read_group(group).unwrap()
+    }
+}
+
+/// Unpacks the directories and regular files of a ustar archive.
+fn unpack_tar(mut archive: impl Read, into: &Path) {
+    const BLOCK: u64 = 512;
+    loop {
+        let mut header = [0; BLOCK as usize];
+        archive.read_exact(&mut header).unwrap();
+        let text = |from: usize, to: usize| {
+            let field = header[from..to].split(|byte| *byte == 0).next().unwrap();
+            str::from_utf8(field).unwrap().trim()
+        };
+        let (path, length) = (into.join(text(0, 100)), text(124, 136));
+        if text(0, 100).is_empty() {
+            return;
+        }
+        let length = u64::from_str_radix(length, 8).unwrap();
+        if header[156] == b'5' {
+            fs::create_dir_all(path).unwrap();
+        } else {
+            io::copy(&mut archive.by_ref().take(length), &mut File::create(path).unwrap()).unwrap();
+        }
+        let padding = length.next_multiple_of(BLOCK) - length;
+        io::copy(&mut archive.by_ref().take(padding), &mut io::sink()).unwrap();
+    }
+}
+
+/// Lists the groups in a state database, based on its table names.
+fn list_groups(state: &ReadTransaction) -> BTreeSet<GroupId> {
+    let tables = state.list_tables().unwrap();
+    let group = |name: &str| name.split_once('/')?.0.strip_prefix('g')?.parse().ok().map(GroupId);
+    tables.filter_map(|table| group(table.name())).collect()
+}
+
+/// Compares both journals (of the ledger and of all other state) entry by entry and reports the first
+/// difference.
+fn assert_journals_equal(
+    of: &str,
+    group: GroupId,
+    upto: u64,
+    recorded: &ReadTransaction,
+    found: &ReadTransaction,
+) {
+    let links = |state: &ReadTransaction, index: u64| -> [(&str, Option<ChainLink>); 2] {
+        let namespace = group.table_prefix();
+        let ledger = Reader::open(state, &namespace).unwrap().chain_link_at(index).unwrap();
+        let parts = link_at(state, &format!("{namespace}/parts_journal"), index).unwrap();
+        [("ledger's", ledger), ("parts'", parts)]
+    };
+    for index in 0..=upto {
+        for ((journal, was), (_journal, is)) in links(recorded, index).into_iter().zip(links(found, index)) {
+            assert_eq!(
+                is, was,
+                "{of}, {group}: entry {index} is the first to differ, in the {journal} journal"
+            );
+        }
+    }
+}
+
+struct NoopPublisher;
+
+impl ChangePublisher for NoopPublisher {
+    fn opened(&self, _group: GroupId, _opened: PublicSnapshot) {}
+    fn committed(&self, _group: GroupId, _changes: Vec<(u64, PublicChange)>) {}
+}
+
+/// Applies a group's log from its first entry to a new state machine and returns the resulting state.
+fn replay_log(of: &str, settings: &Settings, group: GroupId, log: &LogContents) -> Database {
+    let selling = &settings.cluster.selling;
+    let options = marquee_ledger::Options {
+        places_per_hold_max: selling.places_per_hold.into(),
+        holds_per_holder_max: selling.holds_per_buyer.into(),
+        ..marquee_ledger::Options::default()
+    };
+    let audience = Subscribers {
+        revocations: Arc::default(),
+        listeners: Vec::new(),
+        publisher: Arc::new(NoopPublisher),
+    };
+    let mut machine = GroupStateMachine::new(group, options, audience);
+    let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
+    let state = database.begin_write().unwrap();
+    machine.open(&state).unwrap();
+    for entry in &log.entries {
+        let mut answers = Vec::new();
+        let applied = machine.apply(&state, entry.at, &entry.commands, &mut answers);
+        applied.unwrap_or_else(|error| {
+            panic!("{of}, {group}: entry {}: {}", entry.at.index, error.format_chain())
+        });
+        machine.committed();
+    }
+    state.commit().unwrap();
+    database
+}
+
+#[test]
+fn recorded_logs_replay_to_the_same_hashes() {
+    for recording in Recording::unpack_all("lone").into_iter().chain(Recording::unpack_all("cluster")) {
+        let (mut all, mut whole) = (BTreeSet::new(), BTreeSet::new());
+        for node in recording.nodes() {
+            let of = format!("{}, {node}", recording.name);
+            let (_held, recorded) = recording.open_state("stopped", node);
+            for group in list_groups(&recorded) {
+                all.insert(group);
+                let log = recording.read_log("stopped", node, group);
+                // A replica that started from a snapshot lacks the start of the log.
+                if log.first > 0 {
+                    continue;
+                }
+                whole.insert(group);
+                let database = replay_log(&of, &recording.settings(node), group, &log);
+                let found = database.begin_read().unwrap();
+                let last = log.entries.last().unwrap().at.index;
+                assert_journals_equal(&of, group, last, &recorded, &found);
+                // Also compare with the ledger head that the release reported.
+                let told = &recording.told["ledger_heads"][node][group.to_string()];
+                let head = Reader::open(&found, &group.table_prefix()).unwrap().chain_head().unwrap();
+                let head = head.map(
+                    |head| json!({"index": head.index, "hash": data_encoding::HEXLOWER.encode(&head.hash)}),
+                );
+                assert_eq!(&head.unwrap_or_default(), told, "{of}, {group}");
+            }
+        }
+        assert_eq!(whole, all, "{}: some groups have no complete log on any node", recording.name);
+    }
+}
+
+/// A node started on the data directory left by a crash.
+struct RecoveredNode {
+    name: String,
+    node: Arc<Node>,
+    address: std::net::SocketAddr,
+    serving: tokio::task::JoinHandle<()>,
+}
+
+impl RecoveredNode {
+    async fn open(recording: &Recording, name: &str) -> Self {
+        let mut settings = recording.settings(name);
+        settings.storage.data_dir = recording.data_dir("crashed", name);
+        if let Some(belonging) = ClusterMembership::read(&settings.storage.data_dir).unwrap() {
+            // The recorded certificate is only valid for a few weeks.
+            belonging
+                .renew_certificate(Validity::starting_at(SystemTime::now(), CERTIFICATE_LIFETIME))
+                .unwrap();
+        }
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let node = Arc::new(with_timeout("opening a node", Node::open(settings, address)).await.unwrap());
+        if node.timekeeper().needs_confirmation() {
+            // The recording is old enough to trigger the clock check.
+            confirm_clock(node.app(), node.timekeeper()).await.unwrap();
+        }
+        let serving = tokio::spawn({
+            let node = Arc::clone(&node);
+            async move { node.serve(listener).await.unwrap() }
+        });
+        Self { name: name.to_owned(), node, address, serving }
+    }
+
+    fn app(&self) -> &App {
+        self.node.app()
+    }
+
+    /// Waits until the node's replica of `group` has applied entry `index`, and returns its state.
+    async fn state_at(&self, group: GroupId, index: u64) -> marquee_node::replica::Snapshot {
+        let what = format!("entry {index} of {group} on {}", self.name);
+        let replica = async {
+            loop {
+                if let Some(replica) = self.app().replica.context().replica(group) {
+                    return replica;
+                }
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+        };
+        let replica = with_timeout(&what, replica).await;
+        let mut applied = replica.group().watch_applied_index();
+        with_timeout(&what, applied.wait_for(|applied| *applied >= index)).await.unwrap();
+        replica.snapshot().unwrap()
+    }
+
+    async fn close(self) {
+        self.app().stopping.cancel();
+        with_timeout("finishing in-flight requests", self.serving).await.unwrap();
+        let node = Arc::into_inner(self.node).expect("no other reference to the node remains");
+        with_timeout("closing a node", node.close()).await.unwrap();
+    }
+}
+
+/// Returns each group's last entry that a majority of logs had at the crash, and that was therefore
+/// committed.
+fn committed_indexes(recording: &Recording) -> BTreeMap<GroupId, u64> {
+    let mut lasts: BTreeMap<GroupId, Vec<u64>> = BTreeMap::new();
+    let mut is_ahead = false;
+    for node in recording.nodes() {
+        let (_held, state) = recording.open_state("crashed", node);
+        for group in list_groups(&state) {
+            let last =
+                recording.read_log("crashed", node, group).entries.last().map_or(0, |last| last.at.index);
+            let head = Reader::open(&state, &group.table_prefix()).unwrap().chain_head().unwrap();
+            is_ahead |= head.is_some_and(|head| head.index < last);
+            lasts.entry(group).or_default().push(last);
+        }
+    }
+    assert!(is_ahead, "{}: no log is ahead of its state, so recovery would go untested", recording.name);
+    let half = recording.nodes().count() / 2;
+    let committed = |(group, mut lasts): (GroupId, Vec<u64>)| {
+        lasts.sort_unstable_by(|a, b| b.cmp(a));
+        Some((group, *lasts.get(half)?))
+    };
+    lasts.into_iter().filter_map(committed).collect()
+}
+
+/// Starts the crashed nodes and asserts that every recorded sale is intact.
+async fn assert_recovers(recording: &Recording, committed: &BTreeMap<GroupId, u64>) {
+    let mut survivors = Vec::new();
+    for name in recording.nodes() {
+        survivors.push(RecoveredNode::open(recording, name).await);
+    }
+    for survivor in &survivors {
+        let of = format!("{}, {}", recording.name, survivor.name);
+        let (_held, recorded) = recording.open_state("stopped", &survivor.name);
+        for (group, last) in committed {
+            let found = survivor.state_at(*group, *last).await;
+            assert_journals_equal(&of, *group, *last, &recorded, found.parts_journal().0);
+            let report = audit(found.parts_journal().0, &group.table_prefix(), &mut |_progress| {}).unwrap();
+            assert!(report.is_clean(), "{of}, {group}: {:#?}", report.violations);
+        }
+    }
+
+    let address = survivors[0].address;
+    let body = json!({"email": "organizer@example.com", "password": PASSWORD});
+    let session = send(address, with_json(build_request("POST", "/v1/sessions"), &body.to_string())).await;
+    assert_eq!(session.status, 201, "{session:?}");
+    let token = format!("Bearer {}", session.json()["access_token"].as_str().unwrap());
+    for told in recording.told["orders"].as_array().unwrap() {
+        let path = format!("/v1/bookings/{}", told["id"].as_str().unwrap());
+        let request =
+            build_request("GET", &path).header("authorization", &token).body(Full::default()).unwrap();
+        let read = with_timeout("an order", send(address, request)).await;
+        assert_json_contains(&format!("{}, {path}", recording.name), told, &read.json());
+    }
+    for survivor in survivors {
+        survivor.close().await;
+    }
+}
+
+/// Asserts that `is` contains everything in `was`. Additional fields are allowed.
+fn assert_json_contains(at: &str, was: &Value, is: &Value) {
+    match (was, is) {
+        (Value::Object(was), Value::Object(is)) => {
+            for (member, was) in was {
+                assert_json_contains(&format!("{at}/{member}"), was, is.get(member).unwrap_or(&Value::Null));
+            }
+        }
+        (Value::Array(was), Value::Array(is)) if was.len() == is.len() => {
+            for (index, (was, is)) in was.iter().zip(is).enumerate() {
+                assert_json_contains(&format!("{at}/{index}"), was, is);
+            }
+        }
+        _ => assert_eq!(is, was, "{at}"),
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn standalone_node_recovers_data_of_earlier_releases() {
+    for (looked_at, recording) in Recording::unpack_all("lone").into_iter().zip(Recording::unpack_all("lone"))
+    {
+        assert_recovers(&recording, &committed_indexes(&looked_at)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn cluster_recovers_data_of_earlier_releases() {
+    // The recorded nodes use fixed ports, so a file lock prevents concurrent runs.
+    let turn = File::create(std::env::temp_dir().join("marquee-recorded-cluster.lock")).unwrap();
+    let turn = tokio::task::spawn_blocking(move || turn.lock().map(|()| turn)).await.unwrap().unwrap();
+    for (looked_at, recording) in
+        Recording::unpack_all("cluster").into_iter().zip(Recording::unpack_all("cluster"))
+    {
+        assert_recovers(&recording, &committed_indexes(&looked_at)).await;
+    }
+    drop(turn);
+}

@@ -1,0 +1,208 @@
+//! Localized dates and times, shown in the venue's time zone with the zone's name.
+
+use std::sync::LazyLock;
+
+use icu_calendar::{Date, Gregorian};
+use icu_datetime::fieldsets::{self, zone};
+use icu_datetime::{FixedCalendarDateTimeFormatter, NoCalendarFormatter};
+use icu_time::zone::{IanaParser, UtcOffset};
+use icu_time::{DateTime, Time, TimeZone as KnownZone};
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, ZonedDateTime};
+
+use super::Texts;
+use super::language::Language;
+
+/// An instant in the formats that pages use.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FormattedTime {
+    /// ISO 8601, with the UTC offset.
+    pub iso: String,
+    /// For example `Sat, Dec 5, 7:30 PM EST`. Includes the year unless it is the current one.
+    pub text: String,
+    /// For example `7:30 PM`.
+    pub time: String,
+    /// For example `EST`.
+    pub zone: String,
+    /// For example `Saturday, December 5`. Includes the year unless it is the current one.
+    pub date: String,
+    /// For example `Dec`.
+    pub month: String,
+    /// For example `5`.
+    pub day: String,
+    /// For example `Sat`.
+    pub weekday: String,
+}
+
+impl FormattedTime {
+    /// Formats an instant in English, for feeds and other untranslated output.
+    pub fn new(at_ms: u64, zone: &TimeZone, now_ms: u64) -> Self {
+        Texts::for_language(Language::English).format_time(at_ms, zone, now_ms)
+    }
+}
+
+type DateFormatter<F> = FixedCalendarDateTimeFormatter<Gregorian, F>;
+
+/// The date and time formatters of a language.
+struct DateTimeFormatters {
+    text: DateFormatter<fieldsets::MDET>,
+    text_with_year: DateFormatter<fieldsets::YMDET>,
+    date: DateFormatter<fieldsets::MDE>,
+    date_with_year: DateFormatter<fieldsets::YMDE>,
+    time: NoCalendarFormatter<fieldsets::T>,
+    month: DateFormatter<fieldsets::M>,
+    weekday: DateFormatter<fieldsets::E>,
+    zone: NoCalendarFormatter<zone::SpecificShort>,
+}
+
+static FORMATTERS: LazyLock<[DateTimeFormatters; 3]> =
+    LazyLock::new(|| Language::ALL.map(DateTimeFormatters::new));
+
+impl DateTimeFormatters {
+    fn new(language: Language) -> Self {
+        let locale = || language.locale().into();
+        // The data is compiled in, and falls back to the root locale.
+        let there = "formats of dates are compiled in";
+        Self {
+            text: DateFormatter::try_new(locale(), fieldsets::MDE::medium().with_time_hm()).expect(there),
+            text_with_year: DateFormatter::try_new(locale(), fieldsets::YMDE::medium().with_time_hm())
+                .expect(there),
+            date: DateFormatter::try_new(locale(), fieldsets::MDE::long()).expect(there),
+            date_with_year: DateFormatter::try_new(locale(), fieldsets::YMDE::long()).expect(there),
+            time: NoCalendarFormatter::try_new(locale(), fieldsets::T::hm()).expect(there),
+            month: DateFormatter::try_new(locale(), fieldsets::M::medium()).expect(there),
+            weekday: DateFormatter::try_new(locale(), fieldsets::E::short()).expect(there),
+            zone: NoCalendarFormatter::try_new(locale(), zone::SpecificShort).expect(there),
+        }
+    }
+}
+
+impl Texts {
+    /// Formats an instant in a time zone. `now_ms` determines whether the year is shown.
+    pub fn format_time(self, at_ms: u64, zone: &TimeZone, now_ms: u64) -> FormattedTime {
+        let (at, now) = (to_zoned(at_ms, zone), to_zoned(now_ms, zone));
+        let is_this_year = at.year() == now.year();
+        let formats = &FORMATTERS[self.language().index()];
+        let shown = to_icu_date_time(&at);
+        let zone = self.zone_abbreviation(&at);
+        let text = match is_this_year {
+            true => formats.text.format(&shown).to_string(),
+            false => formats.text_with_year.format(&shown).to_string(),
+        };
+        let date = match is_this_year {
+            true => formats.date.format(&shown.date).to_string(),
+            false => formats.date_with_year.format(&shown.date).to_string(),
+        };
+        FormattedTime {
+            iso: at.strftime("%Y-%m-%dT%H:%M:%S%:z").to_string(),
+            text: replace_no_break_spaces(&format!("{text} {zone}")),
+            time: replace_no_break_spaces(&formats.time.format(&shown.time).to_string()),
+            date: replace_no_break_spaces(&date),
+            zone,
+            month: formats.month.format(&shown.date).to_string(),
+            day: at.day().to_string(),
+            weekday: formats.weekday.format(&shown.date).to_string(),
+        }
+    }
+
+    /// Returns the zone's abbreviation in this language, such as `EST` or `MEZ`, or "local time" if there is
+    /// none.
+    fn zone_abbreviation(self, at: &ZonedDateTime) -> String {
+        let formats = &FORMATTERS[self.language().index()];
+        let known = at.time_zone().iana_name().map(|name| IanaParser::new().parse(name));
+        let Some(known) = known.filter(|known| *known != KnownZone::UNKNOWN) else {
+            return at.strftime("%Z").to_string();
+        };
+        let zone = known.with_offset(to_icu_offset(at));
+        let shown = to_icu_date_time(at);
+        let name = formats.zone.format(&zone.at_date_time(shown)).to_string();
+        let is_name = |name: &str| name.bytes().all(|byte| byte.is_ascii_alphabetic());
+        if is_name(&name) {
+            return name;
+        }
+        // English readers know the abbreviations of the time zone database.
+        let abbreviation = at.strftime("%Z").to_string();
+        if self.language() == Language::English && is_name(&abbreviation) {
+            return abbreviation;
+        }
+        // Fall back to "local time". The city in a time zone's name is rarely the venue's city.
+        self.t("time-at-venue").into_owned()
+    }
+}
+
+fn to_zoned(at_ms: u64, zone: &TimeZone) -> ZonedDateTime {
+    let at = i64::try_from(at_ms).ok().and_then(|at| Timestamp::from_millisecond(at).ok());
+    ZonedDateTime::new(at.unwrap_or(Timestamp::MAX), zone.clone())
+}
+
+/// Converts a date and time to the formatters' types.
+fn to_icu_date_time(at: &ZonedDateTime) -> DateTime<Gregorian> {
+    let (month, day) = (at.month().unsigned_abs(), at.day().unsigned_abs());
+    let date = Date::try_new_gregorian(at.year().into(), month, day);
+    let time =
+        Time::try_new(at.hour().unsigned_abs(), at.minute().unsigned_abs(), at.second().unsigned_abs(), 0);
+    // This cannot fail, because `jiff` and ICU use the same calendar and time ranges.
+    DateTime { date: date.expect("a valid date converts"), time: time.expect("a valid time converts") }
+}
+
+fn to_icu_offset(at: &ZonedDateTime) -> Option<UtcOffset> {
+    UtcOffset::try_from_seconds(at.offset().seconds()).ok()
+}
+
+/// Replaces the locale data's no-break spaces, which some fonts lack and text searches do not match.
+fn replace_no_break_spaces(text: &str) -> String {
+    text.replace(['\u{202f}', '\u{a0}'], " ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// December 5, 2025, 7:30 PM in New York.
+    const START_MS: u64 = 1_764_981_000_000;
+    const NOW_MS: u64 = 1_764_000_000_000;
+
+    fn format_start(language: Language, zone: &str, now_ms: u64) -> FormattedTime {
+        Texts::for_language(language).format_time(START_MS, &TimeZone::get(zone).unwrap(), now_ms)
+    }
+
+    #[test]
+    fn times_are_local_and_name_their_zone() {
+        let english = format_start(Language::English, "America/New_York", NOW_MS);
+        assert_eq!(english.text, "Fri, Dec 5, 7:30 PM EST");
+        assert_eq!(english.iso, "2025-12-05T19:30:00-05:00");
+        assert_eq!(english.date, "Friday, December 5");
+        assert_eq!(
+            (english.month.as_str(), english.day.as_str(), english.weekday.as_str()),
+            ("Dec", "5", "Fri")
+        );
+        let german = format_start(Language::German, "America/New_York", NOW_MS);
+        assert_eq!(german.text, "Fr., 5. Dez., 19:30 Ortszeit");
+        assert_eq!(german.date, "Freitag, 5. Dezember");
+        let spanish = format_start(Language::Spanish, "America/New_York", NOW_MS);
+        assert_eq!(spanish.text, "vie, 5 dic, 19:30 hora local");
+    }
+
+    #[test]
+    fn zones_have_the_name_that_readers_know() {
+        let zone = |language, zone| format_start(language, zone, NOW_MS).zone;
+        assert_eq!(zone(Language::German, "Europe/Berlin"), "MEZ");
+        assert_eq!(zone(Language::English, "Europe/Berlin"), "CET");
+        assert_eq!(zone(Language::English, "Asia/Tokyo"), "JST");
+        assert_eq!(zone(Language::English, "Asia/Dubai"), "local time");
+        assert_eq!(zone(Language::German, "UTC"), "UTC");
+        assert_eq!(zone(Language::English, "America/Los_Angeles"), "PST");
+        assert_eq!(zone(Language::Spanish, "Asia/Tokyo"), "hora local");
+    }
+
+    #[test]
+    fn year_is_shown_unless_it_is_the_current_one() {
+        let later = format_start(Language::English, "America/New_York", NOW_MS + 90 * 86_400_000);
+        assert_eq!(later.text, "Fri, Dec 5, 2025, 7:30 PM EST");
+        assert_eq!(later.date, "Friday, December 5, 2025");
+        assert_eq!(
+            Texts::for_language(Language::English).format_time(u64::MAX, &TimeZone::UTC, NOW_MS).iso.len(),
+            25
+        );
+    }
+}

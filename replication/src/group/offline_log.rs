@@ -1,0 +1,50 @@
+//! Offline reading of a stopped node's log.
+
+use bytes::Bytes;
+
+use super::batch::CommandBatch;
+use super::consensus::COMMANDS_ENTRY_KIND;
+use crate::identity::{GroupId, Level};
+use crate::machine::EntryPosition;
+use crate::store::{LogInspection, StoreError};
+
+/// A group's entries in the log of a stopped node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LogContents {
+    /// The first index that the log may contain: 0 if nothing was purged.
+    pub first: u64,
+    /// The entries that carry commands, in order. Raft's internal entries leave gaps. The last entries may be
+    /// uncommitted, which only the other replicas can determine.
+    pub entries: Vec<LoggedEntry>,
+}
+
+/// An entry that carries commands.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LoggedEntry {
+    /// The term of the leader that proposed it.
+    pub term: u64,
+    /// The entry's position. Its time and feature level are those that a state machine would see when
+    /// replaying the log from the start.
+    pub at: EntryPosition,
+    /// The commands, exactly as proposed.
+    pub commands: Vec<Bytes>,
+}
+
+impl LogInspection {
+    /// Reads a group's log. The result is empty if this node never had a replica of the group.
+    ///
+    /// # Errors
+    /// Fails if the log cannot be read or an entry is corrupt.
+    pub fn read_group(&self, group: GroupId) -> Result<LogContents, StoreError> {
+        let (first, records) = self.records(group.0)?;
+        let (mut now_ms, mut level, mut entries) = (0, Level::FIRST, Vec::new());
+        for record in records.into_iter().filter(|record| record.kind == COMMANDS_ENTRY_KIND) {
+            let (term, index) = (record.at.term, record.at.index);
+            let batch = CommandBatch::from_bytes(record.body).decode();
+            let (stamp, commands) = batch.map_err(|damage| self.corruption_error(group.0, index, damage))?;
+            (now_ms, level) = (stamp.now_ms.max(now_ms), stamp.level.max(level));
+            entries.push(LoggedEntry { term, at: EntryPosition { index, now_ms, level }, commands });
+        }
+        Ok(LogContents { first, entries })
+    }
+}

@@ -1,0 +1,366 @@
+//! Collects matches: applies exact filters, computes ranks and keeps the best document of each result.
+
+use std::collections::HashMap;
+use std::hash::{BuildHasherDefault, Hasher};
+
+use jiff::Timestamp;
+use tantivy::query::{EnableScoring, Query as TantivyQuery};
+use tantivy::{DocId, TERMINATED, TantivyError};
+
+use crate::columns::{ResultId, SegmentColumns};
+use crate::cursor::Rank;
+use crate::document::{Accessibility, DocumentKey, EntityClass, Kind};
+use crate::index::Snapshot;
+use crate::places::Point;
+use crate::query::Sort;
+
+/// Callback that returns whether tickets are available for an event at a venue and start time.
+pub type AvailabilityCheck<'a> = &'a dyn Fn(DocumentKey, Timestamp) -> bool;
+
+/// Lower bound for the length of one degree of latitude, in kilometers.
+const KM_PER_DEG_MIN: f64 = 110.5;
+
+const SECONDS_PER_DAY: f32 = 86_400.0;
+
+/// A circle around a point.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) struct GeoCircle {
+    pub(crate) middle: Point,
+    pub(crate) radius_km: f64,
+}
+
+/// Exact filters, checked against each document's fast fields.
+#[derive(Debug, Clone)]
+pub(crate) struct ExactFilters {
+    /// Bitmask of the allowed kind codes, or 0 for all.
+    pub(crate) kinds: u64,
+    /// Start of the time range, in Unix seconds.
+    pub(crate) from: i64,
+    pub(crate) to: i64,
+    /// Whether to exclude documents without any start time.
+    pub(crate) needs_start: bool,
+    pub(crate) area: Option<GeoCircle>,
+    /// The numerically encoded currency, and the maximum price in minor units.
+    pub(crate) price_max: Option<(u64, u64)>,
+    pub(crate) language: Option<u64>,
+    pub(crate) accessibility: Accessibility,
+    /// The point from which distances are measured.
+    pub(crate) origin: Option<Point>,
+}
+
+/// The values that ranking needs from a document that passed the filters.
+struct FilterMatch {
+    kind: Kind,
+    group: ResultId,
+    start: Option<i64>,
+    distance_km: Option<f64>,
+}
+
+impl ExactFilters {
+    fn match_document(
+        &self,
+        columns: &SegmentColumns,
+        doc: DocId,
+        is_available: Option<AvailabilityCheck<'_>>,
+    ) -> Option<FilterMatch> {
+        let kind = columns.kind(doc);
+        if self.kinds != 0 && self.kinds >> kind.code() & 1 == 0 {
+            return None;
+        }
+        let distance_km = self.match_distance(columns, doc)?;
+        let fits = self.price_max.is_none_or(|(currency, most)| {
+            columns.min_price(doc).is_some_and(|(minor, of)| minor <= most && (of == currency || minor == 0))
+        }) && self.language.is_none_or(|language| columns.language(doc) == Some(language))
+            && (self.accessibility == Accessibility::NONE
+                || columns.accessibility(doc).has(self.accessibility));
+        if !fits {
+            return None;
+        }
+        let group = columns.result_id(doc, kind);
+        let start = self.match_start_time(columns, doc, group, is_available)?;
+        Some(FilterMatch { kind, group, start, distance_km })
+    }
+
+    /// Returns `None` if the document is filtered out, and otherwise its distance if known.
+    fn match_distance(&self, columns: &SegmentColumns, doc: DocId) -> Option<Option<f64>> {
+        let Some(area) = self.area else {
+            return Some(self.origin.and_then(|origin| Some(origin.distance_km(columns.point(doc)?))));
+        };
+        let point = columns.point(doc)?;
+        let lat_apart_km = (point.lat_deg() - area.middle.lat_deg()).abs() * KM_PER_DEG_MIN;
+        if lat_apart_km > area.radius_km {
+            return None;
+        }
+        let from_middle = area.middle.distance_km(point);
+        let elsewhere = self.origin.filter(|origin| *origin != area.middle);
+        (from_middle <= area.radius_km)
+            .then(|| Some(elsewhere.map_or(from_middle, |origin| origin.distance_km(point))))
+    }
+
+    /// Returns `None` if the document is filtered out, and otherwise its first matching start if it has any.
+    fn match_start_time(
+        &self,
+        columns: &SegmentColumns,
+        doc: DocId,
+        group: ResultId,
+        is_available: Option<AvailabilityCheck<'_>>,
+    ) -> Option<Option<i64>> {
+        if !columns.has_starts(doc) {
+            return (!self.needs_start).then_some(None);
+        }
+        let Some(is_available) = is_available.filter(|_| group.class == EntityClass::Event) else {
+            return columns.next_start(doc, self.from, self.to).map(Some);
+        };
+        let key = columns.key(doc, group);
+        let mut starts: Vec<i64> =
+            columns.start_times(doc).filter(|start| (self.from..self.to).contains(start)).collect();
+        starts.sort_unstable();
+        starts
+            .into_iter()
+            .find(|start| Timestamp::from_second(*start).is_ok_and(|start| is_available(key, start)))
+            .map(Some)
+    }
+}
+
+/// The highest-ranked document of one search result. An event has one document per venue.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RankedDocument {
+    pub(crate) rank: Rank,
+    pub(crate) kind: Kind,
+    /// Index of the segment in the searcher.
+    pub(crate) segment: u32,
+    pub(crate) doc: DocId,
+    pub(crate) start: Option<i64>,
+    pub(crate) distance_km: Option<f32>,
+}
+
+impl RankedDocument {
+    pub(crate) fn score(&self) -> f32 {
+        f32::from_bits(self.rank.relevance)
+    }
+}
+
+/// The highest-ranked document of each search result, by result id.
+pub(crate) type GroupedResults = HashMap<ResultId, RankedDocument, BuildHasherDefault<IdHasher>>;
+
+/// Accumulates results during collection.
+#[derive(Debug, Default)]
+pub(crate) struct ResultCollector {
+    groups: GroupedResults,
+    /// Number of top results needed, or `None` for all.
+    wanted: Option<usize>,
+    /// Results that rank below this cannot be among the top results.
+    least: Option<Rank>,
+}
+
+/// The collector drops low-ranked results once it holds this many times the requested number.
+const PRUNE_FACTOR: usize = 4;
+
+impl ResultCollector {
+    /// Keeps all results.
+    pub(crate) fn unbounded() -> Self {
+        Self::default()
+    }
+
+    /// Keeps at least the `wanted` best results.
+    pub(crate) fn top_n(wanted: usize) -> Self {
+        Self { wanted: Some(wanted.max(1)), ..Self::default() }
+    }
+
+    pub(crate) fn into_groups(self) -> GroupedResults {
+        self.groups
+    }
+
+    fn insert_if_better(&mut self, group: ResultId, best: RankedDocument) {
+        if self.least.is_some_and(|least| best.rank < least) {
+            return;
+        }
+        self.groups
+            .entry(group)
+            .and_modify(|known| {
+                if best.rank > known.rank {
+                    *known = best;
+                }
+            })
+            .or_insert(best);
+        if let Some(wanted) = self.wanted
+            && self.groups.len() > wanted.saturating_mul(PRUNE_FACTOR)
+        {
+            self.prune(wanted);
+        }
+    }
+
+    fn prune(&mut self, wanted: usize) {
+        let mut ranks: Vec<Rank> = self.groups.values().map(|best| best.rank).collect();
+        let (_, least, _) = ranks.select_nth_unstable_by(wanted - 1, |one, other| other.cmp(one));
+        let least = *least;
+        self.groups.retain(|_group, best| best.rank >= least);
+        self.least = Some(least);
+    }
+}
+
+/// Runs `query` and calls `seen` for every document that passes the filters.
+pub(crate) fn collect_matches(
+    snapshot: &Snapshot,
+    query: &dyn TantivyQuery,
+    exact: &ExactFilters,
+    order: RankingParams,
+    is_available: Option<AvailabilityCheck<'_>>,
+    mut kept: ResultCollector,
+    mut seen: impl FnMut(usize, DocId, ResultId),
+) -> Result<GroupedResults, TantivyError> {
+    let searcher = &snapshot.searcher;
+    let scoring = if order.has_text {
+        EnableScoring::enabled_from_searcher(searcher)
+    } else {
+        EnableScoring::disabled_from_searcher(searcher)
+    };
+    let weight = query.weight(scoring)?;
+    for (nth, (segment, columns)) in searcher.segment_readers().iter().zip(&snapshot.columns).enumerate() {
+        let alive = segment.alive_bitset();
+        let mut scorer = weight.scorer(segment, 1.0)?;
+        let mut doc = scorer.doc();
+        while doc != TERMINATED {
+            let is_alive = alive.is_none_or(|alive| alive.is_alive(doc));
+            if let Some(fit) = is_alive.then(|| exact.match_document(columns, doc, is_available)).flatten() {
+                // Scoring is the most expensive step, so it runs after the filters.
+                let text = if order.has_text { scorer.score() } else { 0.0 };
+                let rank = order.rank(columns, doc, &fit, text);
+                seen(nth, doc, fit.group);
+                let best = RankedDocument {
+                    rank,
+                    kind: fit.kind,
+                    // The number of segments always fits in a `u32`.
+                    segment: u32::try_from(nth).unwrap_or(u32::MAX),
+                    doc,
+                    start: fit.start,
+                    distance_km: fit.distance_km.map(|km| km as f32),
+                };
+                kept.insert_if_better(fit.group, best);
+            }
+            doc = scorer.advance();
+        }
+    }
+    Ok(kept.into_groups())
+}
+
+/// Ranking parameters.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RankingParams {
+    pub(crate) sort: Sort,
+    /// Whether matches have a text score.
+    pub(crate) has_text: bool,
+    /// Constant added to the text score.
+    pub(crate) base: f32,
+    /// Weight of the logarithm of popularity.
+    pub(crate) by_popularity: f32,
+    /// Current time, in Unix seconds.
+    pub(crate) now: i64,
+    /// Whether distance affects the rank.
+    pub(crate) has_origin: bool,
+}
+
+impl RankingParams {
+    /// Weight of popularity in queries that have search words.
+    pub(crate) const POPULARITY_WEIGHT_WITH_TEXT: f32 = 0.05;
+    /// Weight of popularity in queries without search words.
+    pub(crate) const POPULARITY_WEIGHT_NO_TEXT: f32 = 0.5;
+
+    fn rank(&self, columns: &SegmentColumns, doc: DocId, fit: &FilterMatch, text: f32) -> Rank {
+        let relevance = self.relevance(columns, doc, fit, text).max(0.0).to_bits();
+        let sort = match self.sort {
+            Sort::Relevance => u64::from(relevance),
+            // Flipping the sign bit preserves the order as an unsigned number. Inverting all bits then gives
+            // the earliest start the highest rank.
+            Sort::Date => fit.start.map_or(0, |start| !((start as u64) ^ (1 << 63))),
+            Sort::Distance => fit.distance_km.map_or(0, |km| !((km * 1_000.0) as u64)),
+            Sort::Price => columns.min_price(doc).map_or(0, |(minor, _)| !minor),
+            Sort::Rating => (columns.rating(doc) * 1_000.0).round() as u64,
+        };
+        Rank { sort, relevance }
+    }
+
+    /// Multiplies the text score by factors for popularity, rating, time until the start, and distance.
+    fn relevance(&self, columns: &SegmentColumns, doc: DocId, fit: &FilterMatch, text: f32) -> f32 {
+        let popularity = (1.0 + columns.popularity(doc) as f32).ln();
+        let rating = (columns.rating(doc) as f32 - 3.5) * 0.05;
+        let soon = fit.start.map_or(0.9, |start| {
+            let days = (start - self.now).max(0) as f32 / SECONDS_PER_DAY;
+            0.8 + 0.2 * (-days / 45.0).exp()
+        });
+        // Venues and people get a low fixed factor, because a match on their name already has a high text
+        // score.
+        let soon = if fit.group.class == EntityClass::Event { soon } else { 0.75 };
+        let near = match fit.distance_km {
+            Some(km) => 0.55 + 0.45 * (-km as f32 / 60.0).exp(),
+            None if self.has_origin => 0.7,
+            None => 1.0,
+        };
+        (self.base + text) * (1.0 + self.by_popularity * popularity + rating) * soon * near
+    }
+}
+
+/// A fast, non-cryptographic hasher. Ids are well distributed and come from the catalog, so hash flooding is
+/// not a risk.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct IdHasher(u64);
+
+impl Hasher for IdHasher {
+    fn finish(&self) -> u64 {
+        self.0
+    }
+
+    fn write(&mut self, bytes: &[u8]) {
+        for byte in bytes {
+            self.write_u64(u64::from(*byte));
+        }
+    }
+
+    fn write_u64(&mut self, number: u64) {
+        self.0 = (self.0.rotate_left(5) ^ number).wrapping_mul(0x9E37_79B9_7F4A_7C15);
+        self.0 ^= self.0 >> 32;
+    }
+
+    fn write_u32(&mut self, number: u32) {
+        self.write_u64(u64::from(number));
+    }
+
+    fn write_u128(&mut self, number: u128) {
+        self.write_u64(number as u64);
+        self.write_u64((number >> 64) as u64);
+    }
+
+    fn write_isize(&mut self, number: isize) {
+        self.write_u64(number as u64);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn ranked_document(sort: u64) -> RankedDocument {
+        let rank = Rank { sort, relevance: 0 };
+        RankedDocument { rank, kind: Kind::Concert, segment: 0, doc: 0, start: None, distance_km: None }
+    }
+
+    #[test]
+    fn top_results_are_kept_in_any_input_order() {
+        let group = |id: u64| ResultId { class: EntityClass::Event, id: u128::from(id) };
+        for factor in [1, 7, 999] {
+            let (mut kept, mut all) = (ResultCollector::top_n(10), ResultCollector::unbounded());
+            for nth in 0..1_000_u64 {
+                // Offer each group twice, once with a lower rank.
+                let number = nth * factor % 1_000;
+                for rank in [number / 2, number] {
+                    kept.insert_if_better(group(number), ranked_document(rank));
+                    all.insert_if_better(group(number), ranked_document(rank));
+                }
+            }
+            let kept = kept.into_groups();
+            assert!(kept.len() <= 10 * PRUNE_FACTOR, "{}", kept.len());
+            assert!((990..1_000).all(|number| kept[&group(number)].rank == ranked_document(number).rank));
+            assert_eq!(all.into_groups().len(), 1_000);
+        }
+    }
+}

@@ -1,0 +1,367 @@
+//! Query understanding: extracts a location, dates, a price and event kinds from the text.
+//!
+//! "jazz near 60601 this weekend under $50" yields the word `jazz`, a location, three days and a price. This
+//! module only parses. The [search](crate::search) decides whether a match is actually part of a name
+//! ("Midnight in Paris", "Friday Night Lights"), because it has access to the indexed names.
+
+mod dates;
+mod place;
+mod price;
+
+use std::ops::Range;
+
+use jiff::{Timestamp, ZonedDateTime};
+
+pub use self::price::parse_amount;
+use crate::document::{Currency, Kind};
+use crate::places::{LocalitySource, Zip};
+use crate::synonyms;
+use crate::text::QueryChunk;
+
+/// An amount in minor units.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Money {
+    /// Currency of the amount.
+    pub currency: Currency,
+    /// The amount in minor units.
+    pub minor: u64,
+}
+
+/// A time range with an exclusive end.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct TimeRange {
+    pub(crate) from: Timestamp,
+    pub(crate) to: Timestamp,
+}
+
+/// A constraint extracted from the query text: a location, a date range, a maximum price or an event kind.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum QueryConstraint {
+    /// A known postal code as typed, including any city or country that follows it.
+    Code(String),
+    UnknownZip(Zip),
+    /// A known city's folded name, with its state or country if given.
+    City {
+        name: String,
+        region: Option<String>,
+    },
+    /// The user's own location.
+    NearMe,
+    Days(TimeRange),
+    /// A maximum price, or 0 for free events.
+    PriceMax(Money),
+    /// An event kind. Its word also remains a search term.
+    Kind(Kind),
+}
+
+/// An extracted constraint, with the range of query chunks that it was parsed from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct ConstraintSpan {
+    pub(crate) chunks: Range<usize>,
+    pub(crate) meaning: QueryConstraint,
+}
+
+/// Place lookups needed by the parser.
+pub(crate) trait Gazetteer {
+    /// Returns whether the folded name is a known city, in the given state or country if there is one.
+    fn knows_city(&self, name: &str, region: Option<&str>) -> bool;
+    /// Returns whether any town has this folded name, however obscure.
+    fn is_any_town(&self, name: &str) -> bool;
+    /// Returns whether this is an alternate name of a city with venues that a plain word search would miss:
+    /// "Londres".
+    fn is_other_name(&self, name: &str) -> bool;
+    /// Returns where a postal code was found (a venue, a table or only a prefix match), or `None` if it is
+    /// unknown.
+    fn code(&self, text: &str) -> Option<LocalitySource>;
+}
+
+/// Locale context for interpreting a query.
+pub(crate) struct LocaleContext {
+    pub(crate) now: ZonedDateTime,
+    /// Currency of an amount that has no symbol.
+    pub(crate) currency: Currency,
+    /// Whether numeric dates put the day first, so that `4/6` means June 4.
+    pub(crate) is_day_first: bool,
+}
+
+/// Parses the chunks from left to right. Only the first location, date range and price are extracted.
+pub(crate) fn parse_constraints(
+    chunks: &[QueryChunk],
+    habits: &LocaleContext,
+    places: &dyn Gazetteer,
+) -> Vec<ConstraintSpan> {
+    let words: Vec<String> = chunks.iter().map(QueryChunk::unquoted_text).collect();
+    let typed = ChunkedInput { chunks, words: &words };
+    let mut readings: Vec<ConstraintSpan> = Vec::new();
+    let (mut has_place, mut has_days, mut has_price) = (false, false, false);
+    let mut at = 0;
+    while at < chunks.len() {
+        let found = None
+            .or_else(|| (!has_days).then(|| dates::parse_dates(&typed, at, habits)).flatten())
+            .or_else(|| (!has_place).then(|| place::parse_location(&typed, at, places)).flatten())
+            .or_else(|| (!has_price).then(|| price::parse_max_price(&typed, at, habits)).flatten())
+            .or_else(|| synonyms::kind_for_word(typed.word(at)).map(|kind| (1, QueryConstraint::Kind(kind))));
+        let Some((length, meaning)) = found else {
+            at += 1;
+            continue;
+        };
+        match &meaning {
+            QueryConstraint::Code(_)
+            | QueryConstraint::UnknownZip(_)
+            | QueryConstraint::City { .. }
+            | QueryConstraint::NearMe => has_place = true,
+            QueryConstraint::Days(_) => has_days = true,
+            QueryConstraint::PriceMax(_) => has_price = true,
+            QueryConstraint::Kind(_) => {}
+        }
+        readings.push(ConstraintSpan { chunks: at..at + length, meaning });
+        at += length;
+    }
+    readings
+}
+
+/// Reparses the dates and prices in `readings` with another locale context.
+pub(crate) fn reparse_dates_and_prices(
+    chunks: &[QueryChunk],
+    habits: &LocaleContext,
+    readings: &mut [ConstraintSpan],
+) {
+    let words: Vec<String> = chunks.iter().map(QueryChunk::unquoted_text).collect();
+    let typed = ChunkedInput { chunks, words: &words };
+    for reading in readings
+        .iter_mut()
+        .filter(|reading| matches!(reading.meaning, QueryConstraint::Days(_) | QueryConstraint::PriceMax(_)))
+    {
+        let at = reading.chunks.start;
+        if let Some((_, meaning)) =
+            dates::parse_dates(&typed, at, habits).or_else(|| price::parse_max_price(&typed, at, habits))
+        {
+            reading.meaning = meaning;
+        }
+    }
+}
+
+/// The chunks being parsed, with their folded words.
+struct ChunkedInput<'a> {
+    chunks: &'a [QueryChunk],
+    words: &'a [String],
+}
+
+impl ChunkedInput<'_> {
+    /// Returns a chunk's folded words, or an empty string past the end.
+    fn word(&self, at: usize) -> &str {
+        self.words.get(at).map_or("", String::as_str)
+    }
+
+    /// Returns a chunk as typed, or an empty string if it is quoted or past the end.
+    fn raw(&self, at: usize) -> &str {
+        match self.chunks.get(at) {
+            Some(chunk) if chunk.phrase.is_none() => &chunk.raw,
+            Some(_) | None => "",
+        }
+    }
+
+    /// Returns the length in chunks of the longest of `phrases` that matches at `at`.
+    fn match_phrase(&self, at: usize, phrases: &[&str]) -> Option<usize> {
+        let is_there =
+            |phrase: &&&str| (at..).zip(phrase.split(' ')).all(|(nth, word)| self.word(nth) == word);
+        phrases.iter().filter(is_there).map(|phrase| phrase.split(' ').count()).max()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::text::parse;
+
+    /// A Wednesday.
+    const NOW: &str = "2026-12-02T10:00:00[America/Chicago]";
+
+    struct FakeGazetteer;
+
+    impl Gazetteer for FakeGazetteer {
+        fn knows_city(&self, name: &str, region: Option<&str>) -> bool {
+            match name {
+                "chicago" => region.is_none_or(|region| region == "il"),
+                "portland" => region.is_none_or(|region| matches!(region, "or" | "me")),
+                "new york" | "paris" | "san francisco" | "montreal" => region.is_none(),
+                _ => false,
+            }
+        }
+
+        fn is_any_town(&self, name: &str) -> bool {
+            self.knows_city(name, None)
+        }
+
+        fn is_other_name(&self, name: &str) -> bool {
+            name == "nueva york"
+        }
+
+        fn code(&self, text: &str) -> Option<LocalitySource> {
+            ["60601", "60601-1234", "1984", "SW7 2AP", "M83"].contains(&text).then_some(LocalitySource::Table)
+        }
+    }
+
+    fn describe_constraints(text: &str) -> String {
+        let now: ZonedDateTime = NOW.parse().unwrap();
+        let chunks = parse(text).unwrap();
+        let zone = now.time_zone().clone();
+        let time = |t: Timestamp| t.to_zoned_datetime(zone.clone()).strftime("%m-%d %H:%M").to_string();
+        let mut told = Vec::new();
+        let mut rest: Vec<Option<String>> = chunks.iter().map(|chunk| Some(chunk.words.join(" "))).collect();
+        for reading in parse_constraints(
+            &chunks,
+            &LocaleContext { now, currency: Currency::USD, is_day_first: false },
+            &FakeGazetteer,
+        ) {
+            told.push(match reading.meaning {
+                QueryConstraint::Code(code) => format!("zip {code}"),
+                QueryConstraint::UnknownZip(zip) => format!("unknown {zip}"),
+                QueryConstraint::City { name, region: None } => format!("city {name}"),
+                QueryConstraint::City { name, region: Some(region) } => format!("city {name}, {region}"),
+                QueryConstraint::NearMe => "near me".to_owned(),
+                QueryConstraint::Days(span) => format!("{} to {}", time(span.from), time(span.to)),
+                QueryConstraint::PriceMax(money) => format!("max {} {:?}", money.minor, money.currency),
+                QueryConstraint::Kind(kind) => format!("kind {kind}"),
+            });
+            rest[reading.chunks].fill(None);
+        }
+        let rest: Vec<String> = rest.into_iter().flatten().collect();
+        format!("{} | {}", rest.join(" "), told.join("; "))
+    }
+
+    #[test]
+    fn texts_are_understood() {
+        let cases = [
+            ("jazz", "jazz | "),
+            ("60601", " | zip 60601"),
+            ("jazz near 60601 this weekend", "jazz | zip 60601; 12-04 17:00 to 12-07 00:00"),
+            ("jazz 60601-1234", "jazz | zip 60601-1234"),
+            ("1984", "1984 | "),
+            ("near 1984", " | zip 1984"),
+            ("in 1984", "in 1984 | "),
+            ("M83", "m83 | "),
+            ("jazz SW7 2AP", "jazz | zip SW7 2AP"),
+            ("jazz 60600", "jazz | unknown 60600"),
+            ("jazz Nueva York", "jazz | city nueva york"),
+            ("Konzerte in der Nähe von Paris", " | kind concert; city paris"),
+            ("Kino in meiner Nähe", " | kind movie; near me"),
+            ("jazz cerca de mí", "jazz | near me"),
+            ("conciertos en París", " | kind concert; city paris"),
+            ("übermorgen", " | 12-04 00:00 to 12-05 00:00"),
+            ("pasado mañana", " | 12-04 00:00 to 12-05 00:00"),
+            ("mañana por la mañana", " | 12-03 06:00 to 12-03 12:00"),
+            ("heute Morgen", " | 12-02 10:00 to 12-02 12:00"),
+            ("Samstagabend", " | 12-05 17:00 to 12-06 04:00"),
+            ("el sábado por la tarde", " | 12-05 12:00 to 12-05 21:00"),
+            ("la próxima semana", " | 12-07 00:00 to 12-14 00:00"),
+            ("la semana que viene", " | 12-07 00:00 to 12-14 00:00"),
+            ("el próximo fin de semana", " | 12-11 17:00 to 12-14 00:00"),
+            ("4 de junio de 2027", " | 06-04 00:00 to 06-05 00:00"),
+            ("24. Dez.", " | 12-24 00:00 to 12-25 00:00"),
+            ("Saturday, January 9", " | 01-09 00:00 to 01-10 00:00"),
+            ("Sat Jan 9", " | 01-09 00:00 to 01-10 00:00"),
+            ("January 9, Saturday", " | 01-09 00:00 to 01-10 00:00"),
+            ("Samstag, 9. Januar", " | 01-09 00:00 to 01-10 00:00"),
+            ("am Samstagabend, den 9.1.", " | 01-09 17:00 to 01-10 04:00"),
+            ("el sábado 9 de enero", " | 01-09 00:00 to 01-10 00:00"),
+            ("samstag 9.1.2027", " | 01-09 00:00 to 01-10 00:00"),
+            ("Sa. 9.1.27", " | 01-09 00:00 to 01-10 00:00"),
+            ("friday the 13th", "the 13th | 12-04 00:00 to 12-05 00:00"),
+            ("jazz 4.6.27", "jazz | 06-04 00:00 to 06-05 00:00"),
+            ("jazz 6/4/27", "jazz | 06-04 00:00 to 06-05 00:00"),
+            ("1.2.99", "1 2 99 | "),
+            ("hasta 4 de junio", " | 12-02 10:00 to 06-05 00:00"),
+            ("jazz bis 4 Juni", "jazz | 12-02 10:00 to 06-05 00:00"),
+            ("jazz bis zum 4.6.", "jazz | 12-02 10:00 to 06-05 00:00"),
+            ("morgen bis 4 Juni", "bis 4 juni | 12-03 00:00 to 12-04 00:00"),
+            ("up to 20 dec 24", " | max 2000 USD; 12-24 00:00 to 12-25 00:00"),
+            ("up to $25 december", " | max 2500 USD; 12-02 10:00 to 01-01 00:00"),
+            ("under 20 in june", " | max 2000 USD; 06-01 00:00 to 07-01 00:00"),
+            ("24/12", " | 12-24 00:00 to 12-25 00:00"),
+            ("unter 19,50 €", " | max 1950 EUR"),
+            ("bis zu 30 Euro", " | max 3000 EUR"),
+            ("por menos de 20 libras", " | max 2000 GBP"),
+            ("under ¥5,000", " | max 5000 JPY"),
+            ("hasta 1.500", " | max 150000 USD"),
+            ("Eintritt frei", " | max 0 USD"),
+            ("gratis", " | max 0 USD"),
+            ("jazz in Chicago", "jazz | city chicago"),
+            ("jazz in Chicago, IL", "jazz | city chicago, il"),
+            ("jazz Chicago, Illinois", "jazz | city chicago, il"),
+            ("jazz in portland or", "jazz | city portland, or"),
+            ("jazz in portland maine", "jazz | city portland, me"),
+            ("jazz Portland, ME tonight", "jazz | city portland, me; 12-02 17:00 to 12-03 04:00"),
+            ("rock close to new york", "rock | city new york"),
+            ("rock around San Francisco", "rock | city san francisco"),
+            ("jazz in Montréal", "jazz | city montreal"),
+            ("in the heights", "in the heights | "),
+            ("alive in concert", "alive in | kind concert"),
+            ("comedy near me", " | kind comedy; near me"),
+            ("movies nearby", " | kind movie; near me"),
+            ("jazz chicago", "jazz chicago | "),
+            ("jazz today", "jazz | 12-02 10:00 to 12-03 00:00"),
+            ("tonight", " | 12-02 17:00 to 12-03 04:00"),
+            ("jazz tomorrow", "jazz | 12-03 00:00 to 12-04 00:00"),
+            ("jazz tomorrow night", "jazz | 12-03 17:00 to 12-04 04:00"),
+            ("Jazz heute Abend", "jazz | 12-02 17:00 to 12-03 04:00"),
+            ("Theater morgen", "theater | 12-03 00:00 to 12-04 00:00"),
+            ("Jazz am Samstag", "jazz | 12-05 00:00 to 12-06 00:00"),
+            ("Jazz nächsten Freitag", "jazz | 12-11 00:00 to 12-12 00:00"),
+            ("Jazz am 4. Juni", "jazz | 06-04 00:00 to 06-05 00:00"),
+            ("Jazz 04.06.2027", "jazz | 06-04 00:00 to 06-05 00:00"),
+            ("Jazz 4.6.", "jazz | 06-04 00:00 to 06-05 00:00"),
+            ("jazz mañana por la noche", "jazz | 12-03 17:00 to 12-04 04:00"),
+            ("jazz esta noche", "jazz | 12-02 17:00 to 12-03 04:00"),
+            ("jazz este fin de semana", "jazz | 12-04 17:00 to 12-07 00:00"),
+            ("jazz el 4 de junio", "jazz | 06-04 00:00 to 06-05 00:00"),
+            ("Mar de Plata", "mar de plata | "),
+            ("this week", " | 12-02 10:00 to 12-07 00:00"),
+            ("next week", " | 12-07 00:00 to 12-14 00:00"),
+            ("next weekend", " | 12-11 17:00 to 12-14 00:00"),
+            ("this month", " | 12-02 10:00 to 01-01 00:00"),
+            ("next month", " | 01-01 00:00 to 02-01 00:00"),
+            ("friday", " | 12-04 00:00 to 12-05 00:00"),
+            ("jazz on Friday night", "jazz | 12-04 17:00 to 12-05 04:00"),
+            ("wednesday", " | 12-02 10:00 to 12-03 00:00"),
+            ("next friday", " | 12-11 00:00 to 12-12 00:00"),
+            ("saturday afternoon", " | 12-05 12:00 to 12-05 18:00"),
+            ("sun records", "sun records | "),
+            ("jazz on sun", "jazz | 12-06 00:00 to 12-07 00:00"),
+            ("jazz in december", "jazz | 12-02 10:00 to 01-01 00:00"),
+            ("jazz november", "jazz | 11-01 00:00 to 12-01 00:00"),
+            ("jazz in may", "jazz | 05-01 00:00 to 06-01 00:00"),
+            ("may flowers", "may flowers | "),
+            ("jazz dec 24", "jazz | 12-24 00:00 to 12-25 00:00"),
+            ("december 24th, 2026", " | 12-24 00:00 to 12-25 00:00"),
+            ("24th of december", " | 12-24 00:00 to 12-25 00:00"),
+            ("may 5", " | 05-05 00:00 to 05-06 00:00"),
+            ("2026-12-24", " | 12-24 00:00 to 12-25 00:00"),
+            ("on 12/24/2026", " | 12-24 00:00 to 12-25 00:00"),
+            ("12/24", " | 12-24 00:00 to 12-25 00:00"),
+            ("2026-13-45 2026-02-30", "2026 13 45 2026 02 30 | "),
+            ("12/99", "12 99 | "),
+            ("feb 30", "30 | 02-01 00:00 to 03-01 00:00"),
+            ("under $50", " | max 5000 USD"),
+            ("jazz under 50", "jazz | max 5000 USD"),
+            ("less than 19.99", " | max 1999 USD"),
+            ("up to €30", " | max 3000 EUR"),
+            ("below 30 dollars", " | max 3000 USD"),
+            ("free concert", " | max 0 USD; kind concert"),
+            ("under pressure", "under pressure | "),
+            ("under $99999999999999999999", "under 99999999999999999999 | "),
+            (r#""free" "in chicago" "tonight""#, "free in chicago tonight | "),
+            ("near", "near | "),
+            ("near nowhere", "near nowhere | "),
+            ("in", "in | "),
+            ("tonight tomorrow", "tomorrow | 12-02 17:00 to 12-03 04:00"),
+        ];
+        let wrong: Vec<String> = cases
+            .into_iter()
+            .map(|(text, expected)| (text, describe_constraints(text), expected))
+            .filter(|(_, told, expected)| told != expected)
+            .map(|(text, told, expected)| format!("{text:?} is {told:?}, not {expected:?}"))
+            .collect();
+        assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    }
+}

@@ -1,0 +1,407 @@
+//! Interprets a query as search words, a location, dates and other constraints.
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use tantivy::TantivyError;
+use tantivy::Term;
+use tantivy::query::{EnableScoring, PhraseQuery, Query as TantivyQuery};
+
+use crate::analysis::stem;
+use crate::collector::{ExactFilters, GeoCircle, RankingParams};
+use crate::constraints::{self, ConstraintSpan, LocaleContext, QueryConstraint, TimeRange};
+use crate::document::Kind;
+use crate::expand::document_frequency;
+use crate::index::Snapshot;
+use crate::places::{self, CityName, Country, PlaceResolver, ResolvedPlace};
+use crate::plan::{QueryWords, any_tag_query};
+use crate::query::{
+    ExtractedPlace, LocationConstraint, Query, QueryInterpretation, RADIUS_KM_DEFAULT, RADIUS_KM_MAX,
+    Refusal, SearchError, Sort,
+};
+use crate::schema::{encode_language, tag};
+use crate::text::{self, QueryChunk};
+use crate::venue_locations::{IndexGazetteer, grid_cell_tags};
+
+/// Maximum length, in days, of a date range that is prefiltered with one index term per day. Longer ranges
+/// use only the exact per-document check.
+const DAY_TAGS_MAX: i64 = 62;
+
+/// Minimum length of a phrase, in words, that counts as a name if it occurs in a title.
+const TITLE_PHRASE_WORDS_MIN: usize = 3;
+
+/// An interpreted query, ready to run.
+pub(crate) struct InterpretedQuery {
+    pub(crate) words: QueryWords,
+    pub(crate) tags: Vec<Box<dyn TantivyQuery>>,
+    pub(crate) exact: ExactFilters,
+    pub(crate) order: RankingParams,
+    pub(crate) understood: QueryInterpretation,
+    /// Whether a location, date or price was extracted from the text.
+    pub(crate) has_understood: bool,
+}
+
+/// Interprets a query at time `now`. With `understand`, extracts locations, dates and prices from the text.
+pub(crate) fn interpret_query(
+    snapshot: &Snapshot,
+    query: &Query,
+    now: Timestamp,
+    understand: bool,
+) -> Result<InterpretedQuery, SearchError> {
+    let is_name = |signs: &str| document_frequency(snapshot, signs).is_ok_and(|count| count > 0);
+    let mut chunks = text::parse_keeping_symbols(&query.text, is_name).map_err(Refusal::from)?;
+    if let [signs] = &chunks[..]
+        && !signs.raw.contains(char::is_alphanumeric)
+        && document_frequency(snapshot, &signs.words.concat())? == 0
+    {
+        // Symbols are searched only if they are an indexed name. Otherwise, as for "*", match everything.
+        chunks.clear();
+    }
+    let mut asking = QueryInterpreter {
+        snapshot,
+        query,
+        understood: QueryInterpretation::default(),
+        dates: None,
+        area: None,
+        located: None,
+    };
+    let readings = if understand { asking.extract_constraints(now, &chunks)? } else { Vec::new() };
+    let mut taken = vec![None; chunks.len()];
+    let mut has_understood = false;
+    for reading in readings {
+        match asking.apply_constraint(&reading.meaning)? {
+            ConstraintEffect::Said => {
+                has_understood = true;
+                taken[reading.chunks].fill(Some(None));
+            }
+            ConstraintEffect::Kind(kind) => taken[reading.chunks].fill(Some(Some(kind))),
+            ConstraintEffect::Words => {}
+        }
+    }
+    let words: Vec<(QueryChunk, Option<Kind>)> = chunks
+        .into_iter()
+        .zip(taken)
+        .filter_map(|(chunk, taken)| match taken {
+            None => Some((chunk, None)),
+            Some(Some(kind)) => Some((chunk, Some(kind))),
+            Some(None) => None,
+        })
+        .collect();
+    asking.understood.text = words.iter().map(|(chunk, _)| chunk.raw.as_str()).collect::<Vec<_>>().join(" ");
+    let words = QueryWords::new(&words);
+    asking.finish(words, now, has_understood)
+}
+
+/// Returns the extracted constraints that are not part of an indexed name. For example, drops the location in
+/// "Midnight in Paris".
+fn drop_spans_in_names(
+    snapshot: &Snapshot,
+    chunks: &[QueryChunk],
+    all: &[ConstraintSpan],
+) -> Result<Vec<ConstraintSpan>, TantivyError> {
+    let mut said = Vec::new();
+    for reading in all {
+        let is_kind = |reading: &ConstraintSpan| matches!(reading.meaning, QueryConstraint::Kind(_));
+        if is_kind(reading) {
+            said.push(reading.clone());
+            continue;
+        }
+        let others = all.iter().filter(|other| *other != reading);
+        let (mut first, mut end) = (0, chunks.len());
+        for other in others {
+            if other.chunks.end <= reading.chunks.start {
+                first = first.max(other.chunks.end);
+            } else {
+                end = end.min(other.chunks.start);
+            }
+        }
+        if !is_part_of_name(snapshot, chunks, reading, first, end)? {
+            said.push(reading.clone());
+        }
+    }
+    Ok(said)
+}
+
+/// Returns whether the words of an extracted constraint, together with adjacent chunks in `first..end`, form
+/// a complete indexed name or a phrase in a title.
+fn is_part_of_name(
+    snapshot: &Snapshot,
+    chunks: &[QueryChunk],
+    reading: &ConstraintSpan,
+    first: usize,
+    end: usize,
+) -> Result<bool, TantivyError> {
+    for from in first..=reading.chunks.start {
+        for to in (reading.chunks.end..=end).rev() {
+            if from == reading.chunks.start && to == reading.chunks.end {
+                continue;
+            }
+            let words: Vec<&str> =
+                chunks[from..to].iter().flat_map(|chunk| chunk.words.iter().map(String::as_str)).collect();
+            let name = Term::from_field_text(snapshot.fields.name, &words.join(" "));
+            if snapshot.searcher.doc_freq(&name)? > 0 {
+                return Ok(true);
+            }
+            if words.len() >= TITLE_PHRASE_WORDS_MIN && is_title_phrase(snapshot, &words)? {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
+}
+
+fn is_title_phrase(snapshot: &Snapshot, words: &[&str]) -> Result<bool, TantivyError> {
+    let field = snapshot.fields.title;
+    let terms: Vec<Term> = words.iter().map(|word| Term::from_field_text(field, &stem(word))).collect();
+    for term in &terms {
+        if snapshot.searcher.doc_freq(term)? == 0 {
+            return Ok(false);
+        }
+    }
+    let weight = PhraseQuery::new(terms).weight(EnableScoring::disabled_from_searcher(&snapshot.searcher))?;
+    for segment in snapshot.searcher.segment_readers() {
+        if weight.scorer(segment, 1.0)?.doc() != tantivy::TERMINATED {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// The effect that an extracted constraint has on the query.
+enum ConstraintEffect {
+    /// The constraint is applied, and its words are removed from the query text.
+    Said,
+    /// The words name an event kind, and stay in the query text.
+    Kind(Kind),
+    /// The constraint cannot be applied, so its words are searched as plain text.
+    Words,
+}
+
+/// State of a query during interpretation.
+struct QueryInterpreter<'a> {
+    snapshot: &'a Snapshot,
+    query: &'a Query,
+    understood: QueryInterpretation,
+    dates: Option<TimeRange>,
+    area: Option<GeoCircle>,
+    /// The location named in the text.
+    located: Option<ResolvedPlace>,
+}
+
+impl QueryInterpreter<'_> {
+    fn place_resolver(&self) -> PlaceResolver {
+        PlaceResolver { country: self.query.country, near: self.query.near }
+    }
+
+    /// Extracts locations, dates, prices and event kinds from the query text. If the text names a location,
+    /// dates use its time zone and amounts use its currency.
+    fn extract_constraints(
+        &mut self,
+        now: Timestamp,
+        chunks: &[QueryChunk],
+    ) -> Result<Vec<ConstraintSpan>, TantivyError> {
+        let (snapshot, query, reader) = (self.snapshot, self.query, self.place_resolver());
+        let mut habits = LocaleContext {
+            now: now.to_zoned_datetime(query.zone.clone()),
+            currency: query.currency,
+            is_day_first: query.country.is_some_and(|country| country != Country::US),
+        };
+        // An invalid radius is rejected later, where it is applied.
+        let radius_km = validate_radius(query.radius_km).unwrap_or(RADIUS_KM_DEFAULT);
+        let all =
+            constraints::parse_constraints(chunks, &habits, &IndexGazetteer { snapshot, reader, radius_km });
+        let mut readings = drop_spans_in_names(snapshot, chunks, &all)?;
+        self.located = readings.iter().find_map(|reading| match &reading.meaning {
+            QueryConstraint::Code(text) => reader.resolve_postal_code(text, snapshot).ok(),
+            QueryConstraint::City { name, region } => {
+                reader.resolve_city(&format!("{name},{}", region.as_deref().unwrap_or_default()), snapshot)
+            }
+            QueryConstraint::UnknownZip(_)
+            | QueryConstraint::NearMe
+            | QueryConstraint::Days(_)
+            | QueryConstraint::PriceMax(_)
+            | QueryConstraint::Kind(_) => None,
+        });
+        if let (Some(ResolvedPlace { place, .. }), None) = (&self.located, &query.filters.place) {
+            self.understood.zone = place.zone.as_ref().and_then(|zone| TimeZone::get(zone).ok());
+            habits.now = now.to_zoned_datetime(self.understood.zone.as_ref().unwrap_or(&query.zone).clone());
+            habits.currency =
+                place.country.currency().filter(|_| query.currency_by_place).unwrap_or(query.currency);
+            constraints::reparse_dates_and_prices(chunks, &habits, &mut readings);
+        }
+        Ok(readings)
+    }
+
+    fn apply_constraint(&mut self, meaning: &QueryConstraint) -> Result<ConstraintEffect, SearchError> {
+        let filters = &self.query.filters;
+        Ok(match meaning {
+            QueryConstraint::Kind(kind) => {
+                self.understood.kinds.insert(*kind);
+                ConstraintEffect::Kind(*kind)
+            }
+            QueryConstraint::Days(span) => {
+                self.dates = Some(*span);
+                self.understood.dates = Some((span.from, span.to));
+                ConstraintEffect::Said
+            }
+            QueryConstraint::PriceMax(money) => {
+                if filters.price_max.is_none() {
+                    self.understood.price_max = Some(*money);
+                }
+                ConstraintEffect::Said
+            }
+            QueryConstraint::NearMe => {
+                if let Some(point) = self.query.near {
+                    let (label, others, radius_km) =
+                        (String::new(), Vec::new(), validate_radius(self.query.radius_km)?);
+                    self.set_location(ExtractedPlace {
+                        label,
+                        point,
+                        radius_km,
+                        country: None,
+                        is_approximate: false,
+                        others,
+                    });
+                }
+                ConstraintEffect::Said
+            }
+            QueryConstraint::UnknownZip(zip) => {
+                self.understood.unknown_zip = places::by_zip(*zip).err();
+                ConstraintEffect::Words
+            }
+            QueryConstraint::Code(_) | QueryConstraint::City { .. } => {
+                let radius_km = validate_radius(self.query.radius_km)?;
+                match self.located.as_ref().and_then(|located| ExtractedPlace::new(located, radius_km)) {
+                    Some(place) => {
+                        self.set_location(place);
+                        ConstraintEffect::Said
+                    }
+                    None => ConstraintEffect::Words,
+                }
+            }
+        })
+    }
+
+    fn set_location(&mut self, place: ExtractedPlace) {
+        if self.query.filters.place.is_none() {
+            self.area = Some(GeoCircle { middle: place.point, radius_km: place.radius_km });
+            self.understood.place = Some(place);
+        }
+    }
+
+    fn finish(
+        mut self,
+        words: QueryWords,
+        now: Timestamp,
+        has_understood: bool,
+    ) -> Result<InterpretedQuery, SearchError> {
+        let (query, filters) = (self.query, &self.query.filters);
+        let mut tags = self.filter_tag_queries();
+        let mut origin = self.area.map(|area| area.middle);
+        if let Some(place) = &filters.place {
+            let (area, city) = self.resolve_location_filter(place)?;
+            self.area = area;
+            origin = area.map(|area| area.middle);
+            if let LocationConstraint::City(name) = place {
+                tags.push(any_tag_query(
+                    &self.snapshot.fields,
+                    self.snapshot.city_tags(&CityName::new(name))?.into_keys(),
+                ));
+                origin = city;
+            }
+        }
+        tags.extend(
+            self.area.and_then(grid_cell_tags).map(|cells| any_tag_query(&self.snapshot.fields, cells)),
+        );
+        let origin = origin.or(query.near);
+        if query.sort == Sort::Distance && origin.is_none() {
+            return Err(Refusal::SortWithoutPlace.into());
+        }
+        if filters.from.zip(filters.to).is_some_and(|(from, to)| from >= to) {
+            return Err(Refusal::Dates.into());
+        }
+        let dates = self.dates.filter(|_| filters.from.is_none() && filters.to.is_none());
+        if dates.is_none() {
+            self.understood.dates = None;
+        }
+        let from = filters.from.or(dates.map(|span| span.from)).unwrap_or(now).as_second();
+        let to = filters.to.or(dates.map(|span| span.to)).map_or(i64::MAX, Timestamp::as_second);
+        if to != i64::MAX && (tag::day_number(to) - tag::day_number(from)) < DAY_TAGS_MAX {
+            let days = (tag::day_number(from)..=tag::day_number(to)).map(tag::day);
+            tags.push(any_tag_query(&self.snapshot.fields, days));
+        }
+        let price_max = filters.price_max.or(self.understood.price_max);
+        let exact = ExactFilters {
+            kinds: filters.kinds.iter().fold(0, |bits, kind| bits | 1 << kind.code()),
+            from,
+            to,
+            needs_start: filters.from.is_some() || to != i64::MAX,
+            area: self.area,
+            price_max: price_max.map(|money| (money.currency.to_number(), money.minor)),
+            language: filters.language.as_deref().map(encode_language),
+            accessibility: filters.accessibility,
+            origin,
+        };
+        let order = RankingParams {
+            sort: query.sort,
+            has_text: !words.is_empty(),
+            base: if words.is_empty() { 1.0 } else { 0.0 },
+            by_popularity: if words.is_empty() {
+                RankingParams::POPULARITY_WEIGHT_NO_TEXT
+            } else {
+                RankingParams::POPULARITY_WEIGHT_WITH_TEXT
+            },
+            now: now.as_second(),
+            has_origin: origin.is_some(),
+        };
+        Ok(InterpretedQuery { words, tags, exact, order, understood: self.understood, has_understood })
+    }
+
+    /// Returns queries on the `tags` field for the kind, genre, venue, language and accessibility filters.
+    fn filter_tag_queries(&self) -> Vec<Box<dyn TantivyQuery>> {
+        let (fields, filters) = (&self.snapshot.fields, &self.query.filters);
+        let mut tags = Vec::new();
+        if !filters.kinds.is_empty() {
+            tags.push(any_tag_query(fields, filters.kinds.iter().map(|kind| tag::kind(*kind))));
+        }
+        if !filters.genres.is_empty() {
+            tags.push(any_tag_query(fields, filters.genres.iter().map(|genre| tag::genre(genre))));
+        }
+        if let Some(venue) = filters.venue {
+            tags.push(any_tag_query(fields, [tag::venue(venue)]));
+        }
+        if let Some(language) = &filters.language {
+            tags.push(any_tag_query(fields, [tag::language(language)]));
+        }
+        for bit in tag::accessibility_bits(filters.accessibility) {
+            tags.push(any_tag_query(fields, [tag::accessibility(bit)]));
+        }
+        tags
+    }
+
+    /// Resolves a location filter to its area, or to the center of its city.
+    fn resolve_location_filter(
+        &self,
+        place: &LocationConstraint,
+    ) -> Result<(Option<GeoCircle>, Option<places::Point>), SearchError> {
+        Ok(match place {
+            LocationConstraint::Zip { zip, radius_km } => {
+                let middle =
+                    places::by_zip(*zip).map_err(Refusal::from)?.point.ok_or(Refusal::NowhereZip(*zip))?;
+                (Some(GeoCircle { middle, radius_km: validate_radius(*radius_km)? }), None)
+            }
+            LocationConstraint::Point { point, radius_km } => {
+                (Some(GeoCircle { middle: *point, radius_km: validate_radius(*radius_km)? }), None)
+            }
+            LocationConstraint::City(name) => (
+                None,
+                self.place_resolver().resolve_city(name, self.snapshot).and_then(|city| city.place.point),
+            ),
+        })
+    }
+}
+
+fn validate_radius(radius_km: Option<f64>) -> Result<f64, Refusal> {
+    let radius_km = radius_km.unwrap_or(RADIUS_KM_DEFAULT);
+    // This comparison also rejects NaN.
+    if radius_km > 0.0 && radius_km <= RADIUS_KM_MAX { Ok(radius_km) } else { Err(Refusal::Radius) }
+}
