@@ -5,6 +5,7 @@ use std::{fmt, time::Duration};
 use axum::http::HeaderMap;
 use futures_util::future::BoxFuture;
 use jiff::Timestamp;
+use marquee_outbound::WebhookError;
 use serde::{Deserialize, Serialize};
 
 /// The result of a gateway call. The future is boxed so that gateways can be used as
@@ -420,23 +421,6 @@ impl GatewayError {
     pub(super) fn unknown(reason: impl Into<String>) -> Self {
         Self::Unknown { reason: reason.into() }
     }
-}
-
-/// The reason a webhook was rejected. No part of its body may be used.
-#[derive(Debug, thiserror::Error)]
-pub enum WebhookError {
-    /// A signature header is missing or malformed.
-    #[error("the header {0} is missing or malformed")]
-    Unsigned(&'static str),
-    /// The signature does not match: the webhook is forged or was altered in transit.
-    #[error("the signature does not match")]
-    Forged,
-    /// The timestamp is too old or in the future, which may indicate a replay.
-    #[error("the signature's timestamp is more than {tolerance_s} s from the current time", tolerance_s = super::signature::TIMESTAMP_TOLERANCE.as_secs())]
-    Stale,
-    /// The signature is valid, but the body is not in the documented format.
-    #[error("the body is not in the gateway's documented format")]
-    Malformed(#[source] serde_json::Error),
 }
 
 /// Checks that an id is safe to use as a URL path segment.

@@ -6,14 +6,12 @@ use std::time::Duration;
 use axum::http::{HeaderMap, HeaderValue, Request, StatusCode, Uri, header};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
+use hyper_rustls::HttpsConnector;
 use hyper_util::{
-    client::legacy::{
-        Client,
-        connect::{HttpConnector, dns::GaiResolver},
-    },
+    client::legacy::{Client, connect::HttpConnector},
     rt::{TokioExecutor, TokioTimer},
 };
+pub use marquee_outbound::{connector, connector_with_resolver, format_error_chain};
 
 use super::{GatewayError, Secret};
 #[doc(hidden)]
@@ -28,29 +26,6 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 pub(super) struct HttpClient {
     inner: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
     deadline: Duration,
-}
-
-/// Returns a connector with the given connect timeout. It uses TLS for `https` URLs.
-pub fn connector(connect_timeout: Duration) -> HttpsConnector<HttpConnector> {
-    connector_with_resolver(GaiResolver::new(), connect_timeout)
-}
-
-/// Like [`connector`], but resolves host names with `resolver`.
-pub fn connector_with_resolver<R>(
-    resolver: R,
-    connect_timeout: Duration,
-) -> HttpsConnector<HttpConnector<R>> {
-    let mut tcp = HttpConnector::new_with_resolver(resolver);
-    tcp.enforce_http(false);
-    tcp.set_nodelay(true);
-    tcp.set_connect_timeout(Some(connect_timeout));
-    HttpsConnectorBuilder::new()
-        .with_provider_and_webpki_roots(rustls::crypto::ring::default_provider())
-        // The provider is compiled in, with TLS 1.2 and 1.3.
-        .expect("ring supports the default protocol versions")
-        .https_or_http()
-        .enable_http1()
-        .wrap_connector(tcp)
 }
 
 /// A response with its complete body.
@@ -162,14 +137,6 @@ pub(super) fn bearer_header(key: &Secret) -> Result<HeaderValue, InvalidOptions>
     let mut value = value.ok_or(InvalidOptions::ApiKey)?;
     value.set_sensitive(true);
     Ok(value)
-}
-
-/// Formats an error with its chain of sources, where hyper puts the useful detail.
-pub fn format_error_chain(error: &dyn std::error::Error) -> String {
-    std::iter::successors(Some(error), |error| error.source())
-        .map(ToString::to_string)
-        .collect::<Vec<_>>()
-        .join(": ")
 }
 
 #[cfg(test)]

@@ -39,8 +39,6 @@ mod guarded;
 pub mod http;
 mod rate_limiter;
 pub mod sandbox;
-mod secret;
-mod signature;
 pub mod stripe;
 
 #[cfg(test)]
@@ -52,10 +50,10 @@ pub use gateway::{
     ChargeRequest, Dispute, DisputeId, DisputeStatus, DomainStatus, EventId, EventKind, EventPage,
     FailureOutcome, FormCspSources, GatewayError, GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent,
     IntentId, IntentStatus, Money, PaymentForm, PaymentGateway, Refund, RefundId, RefundRequest,
-    RefundStatus, WebhookError,
+    RefundStatus,
 };
 pub use guarded::{GuardOptions, GuardedGateway};
 pub use http::InvalidOptions;
+use marquee_outbound::signature;
+pub use marquee_outbound::{InvalidWebhookSecret, Secret, StandardWebhook, WebhookError};
 pub use marquee_retry::BreakerState;
-pub use secret::Secret;
-pub use signature::{InvalidWebhookSecret, StandardWebhook};

@@ -10,7 +10,7 @@ use hyper_rustls::HttpsConnector;
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
-use marquee_payments::http::{connector_with_resolver, format_error_chain};
+use marquee_outbound::{connector_with_resolver, format_error_chain};
 use url::Url;
 
 use crate::ssrf::{DestinationPolicy, FilteringResolver, ForbiddenUrl, check_url, filtering_resolver};

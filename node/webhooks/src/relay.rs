@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use http::Uri;
 use jiff::Timestamp;
-use marquee_payments::{Secret, StandardWebhook};
+use marquee_outbound::{Secret, StandardWebhook};
 use serde::Serialize;
 use serde_json::json;
 

@@ -7,18 +7,18 @@
 
 use std::time::Duration;
 
-use axum::http::{HeaderMap, HeaderValue};
 use data_encoding::BASE64;
 use hmac::{Hmac, KeyInit, Mac};
+use http::{HeaderMap, HeaderValue};
 use jiff::Timestamp;
 use sha2::Sha256;
 use zeroize::Zeroizing;
 
-use super::{Secret, WebhookError};
+use crate::Secret;
 
 /// The maximum difference between a signature's timestamp and our clock, in either direction. Both schemes
 /// recommend five minutes.
-pub(super) const TIMESTAMP_TOLERANCE: Duration = Duration::from_secs(300);
+const TIMESTAMP_TOLERANCE: Duration = Duration::from_secs(300);
 
 const ID_HEADER: &str = "webhook-id";
 const TIMESTAMP_HEADER: &str = "webhook-timestamp";
@@ -33,6 +33,23 @@ pub struct StandardWebhook {
 #[derive(Debug, thiserror::Error)]
 #[error("a webhook secret must be whsec_ followed by at least 24 bytes in base64")]
 pub struct InvalidWebhookSecret;
+
+/// The reason a webhook was rejected. No part of its body may be used.
+#[derive(Debug, thiserror::Error)]
+pub enum WebhookError {
+    /// A signature header is missing or malformed.
+    #[error("the header {0} is missing or malformed")]
+    Unsigned(&'static str),
+    /// The signature does not match: the webhook is forged or was altered in transit.
+    #[error("the signature does not match")]
+    Forged,
+    /// The timestamp is too old or in the future, which may indicate a replay.
+    #[error("the signature's timestamp is more than {tolerance_s} s from the current time", tolerance_s = TIMESTAMP_TOLERANCE.as_secs())]
+    Stale,
+    /// The signature is valid, but the body is not in the documented format.
+    #[error("the body is not in the gateway's documented format")]
+    Malformed(#[source] serde_json::Error),
+}
 
 impl StandardWebhook {
     /// Parses a secret of the form `whsec_<base64>`.
@@ -82,7 +99,7 @@ impl std::fmt::Debug for StandardWebhook {
 
 /// Computes HMAC-SHA256 over the concatenated parts. Compare with `verify_slice`, which runs in constant
 /// time.
-pub(super) fn hmac_sha256(key: &[u8], parts: &[&[u8]]) -> Hmac<Sha256> {
+pub fn hmac_sha256(key: &[u8], parts: &[&[u8]]) -> Hmac<Sha256> {
     // HMAC hashes keys that are too long and pads those that are too short.
     let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes keys of any length");
     for part in parts {
@@ -92,13 +109,13 @@ pub(super) fn hmac_sha256(key: &[u8], parts: &[&[u8]]) -> Hmac<Sha256> {
 }
 
 /// Rejects a timestamp that is too far from `now`.
-pub(super) fn check_timestamp(signed_at_s: i64, now: Timestamp) -> Result<(), WebhookError> {
+pub fn check_timestamp(signed_at_s: i64, now: Timestamp) -> Result<(), WebhookError> {
     let fresh = now.as_second().abs_diff(signed_at_s) <= TIMESTAMP_TOLERANCE.as_secs();
     if fresh { Ok(()) } else { Err(WebhookError::Stale) }
 }
 
 /// Returns a header's value as text.
-pub(super) fn header_text<'a>(headers: &'a HeaderMap, name: &'static str) -> Result<&'a str, WebhookError> {
+pub fn header_text<'a>(headers: &'a HeaderMap, name: &'static str) -> Result<&'a str, WebhookError> {
     headers.get(name).and_then(|value| value.to_str().ok()).ok_or(WebhookError::Unsigned(name))
 }
 
