@@ -8,7 +8,7 @@ use crate::error::{ValidationRule, rule};
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Logging {
-    /// Log level, with optional overrides per module, as in `info,marquee_node::http=debug`. Default: `info`.
+    /// Log level, with optional overrides per module, as in `info,marquee_http=debug`. Default: `info`.
     pub filter: String,
     /// Log format. Default: text.
     pub format: LogFormat,

@@ -20,6 +20,7 @@ mod export;
 mod gateway;
 mod import;
 mod ledger;
+mod log_targets;
 mod logging;
 mod mail;
 mod output;
