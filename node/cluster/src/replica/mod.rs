@@ -39,6 +39,7 @@ pub use snapshot::Snapshot;
 use tokio::sync::watch;
 
 use crate::context::NodeContext;
+use crate::erased;
 use crate::move_retry::{self, AttemptOutcome, retry_while_moving};
 use crate::public_cache::PublicState;
 use crate::rpc::GroupStatus;
@@ -293,22 +294,25 @@ impl Replica {
     /// A forwarded command follows a moving venue to its new group. A local rejection is returned to the
     /// caller instead, because the command may be based on local reads that are now stale.
     async fn propose(&self, command: &Command, again: bool) -> Result<Answer, Failure> {
-        let context = &self.0.context;
-        let encoded = encode_command(command);
-        let ask = || async {
-            let group = context.owning_group(Partition::from_command(command), self.0.id);
-            if group == self.0.id && (self.is_leader() || context.home_client.is_standalone()) {
-                return AttemptOutcome::Answered(match self.check_feature_level(command) {
-                    Ok(()) => self.propose_locally(encoded.clone()).await,
-                    Err(too_new) => Err(too_new),
-                });
-            }
-            match context.send_command(group, encoded.clone(), again).await {
-                Ok(answer) if answer.is_transient() => AttemptOutcome::Moved(Ok(answer)),
-                answered => AttemptOutcome::Answered(answered),
-            }
-        };
-        retry_while_moving(&context.views, move_retry::default_deadline(), ask).await
+        erased(async move {
+            let context = &self.0.context;
+            let encoded = encode_command(command);
+            let ask = || async {
+                let group = context.owning_group(Partition::from_command(command), self.0.id);
+                if group == self.0.id && (self.is_leader() || context.home_client.is_standalone()) {
+                    return AttemptOutcome::Answered(match self.check_feature_level(command) {
+                        Ok(()) => self.propose_locally(encoded.clone()).await,
+                        Err(too_new) => Err(too_new),
+                    });
+                }
+                match context.send_command(group, encoded.clone(), again).await {
+                    Ok(answer) if answer.is_transient() => AttemptOutcome::Moved(Ok(answer)),
+                    answered => AttemptOutcome::Answered(answered),
+                }
+            };
+            retry_while_moving(&context.views, move_retry::default_deadline(), ask).await
+        })
+        .await
     }
 
     /// Returns whether this group sells a venue, according to this replica's state.
@@ -414,7 +418,10 @@ impl Replica {
     /// # Errors
     /// If there is no response.
     pub async fn propose_locally(&self, command: Bytes) -> Result<Answer, Failure> {
-        self.0.group.propose(command).await.map_err(|error| from_propose_error(self.0.id, error))
+        erased(async move {
+            self.0.group.propose(command).await.map_err(|error| from_propose_error(self.0.id, error))
+        })
+        .await
     }
 
     /// Resolves once local reads reflect every command that any node answered before this call.
@@ -422,7 +429,10 @@ impl Replica {
     /// # Errors
     /// If this node is not the leader.
     pub async fn read_barrier(&self) -> Result<(), Failure> {
-        self.0.group.read_barrier().await.map_err(|error| from_propose_error(self.0.id, error))
+        erased(async move {
+            self.0.group.read_barrier().await.map_err(|error| from_propose_error(self.0.id, error))
+        })
+        .await
     }
 
     /// Returns the group's status as this replica sees it.
