@@ -13,6 +13,25 @@ step() {
   summary+=("$(printf '%-8s%s (%d s)' "$result" "$name" $((SECONDS - began)))")
 }
 
+# start_step NAME COMMAND...: like `step`, but in the background. `await_step` waits for it and prints its output.
+start_step() {
+  (
+    summary=()
+    step "$@" >tests/output/background.log 2>&1
+    printf '%s\n' "${summary[@]}" >tests/output/background.summary
+  ) &
+  background=$!
+  # Background jobs ignore Ctrl-C, so end the whole process group.
+  trap 'trap - INT; kill -TERM 0' INT
+}
+
+await_step() {
+  wait "$background" || summary+=("FAILED  background step")
+  trap - INT
+  cat tests/output/background.log
+  mapfile -t -O "${#summary[@]}" summary <tests/output/background.summary
+}
+
 # skip "NAME: REASON": records a check that cannot run on this machine.
 skip() { summary+=("skipped $1"); }
 
