@@ -137,7 +137,7 @@ impl ModelHarness {
                 let repeated = self.stage.apply_entry(&[request]).remove(0);
                 assert_eq!(repeated.result, result);
                 assert!(self.stage.changes.is_empty());
-                self.to_model_response(result)
+                self.model_response(result)
             }
         };
         prop_assert_eq!(verdict, self.auditor.predict_response(act), "{:?}", act);
@@ -290,7 +290,7 @@ impl ModelHarness {
         })
     }
 
-    fn to_model_response(&mut self, result: Result<Outcome, Refusal>) -> ExpectedResponse {
+    fn model_response(&mut self, result: Result<Outcome, Refusal>) -> ExpectedResponse {
         match result {
             Err(refusal) => ExpectedResponse::Refused(refusal.code()),
             Ok(Outcome::Done) => ExpectedResponse::Done,
