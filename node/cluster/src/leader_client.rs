@@ -26,6 +26,7 @@ mod tests;
 
 use marquee_state::directory::SharedDirectoryView;
 
+use super::erased;
 use super::rpc::{self, Envelope, Reply, RpcRequest};
 
 /// Pause before the next attempt when a replica is not the leader and knows of none.

@@ -301,7 +301,7 @@ Hello
             ("5.0.0", "554 refused", false),
             ("5.1.8", "553 5.1.8 Sender's domain does not exist", false),
         ] {
-            assert_eq!(super::is_hard_bounce(status, said), is_lasting, "{status} {said}");
+            assert_eq!(is_hard_bounce(status, said), is_lasting, "{status} {said}");
         }
     }
 

@@ -73,7 +73,7 @@ fn node_0_and_invalid_cluster_names_get_no_certificate() {
 fn identity_can_only_be_replaced_by_one_of_the_same_node() {
     let authority = test_authority();
     let store = IdentityStore::new(authority.issue(NodeId(7), default_validity()).unwrap()).unwrap();
-    let foreign = self::test_authority().issue(NodeId(7), default_validity()).unwrap();
+    let foreign = test_authority().issue(NodeId(7), default_validity()).unwrap();
     assert!(matches!(store.replace(foreign), Err(TrustError::Foreign { .. })));
     assert!(store.replace(authority.issue(NodeId(8), default_validity()).unwrap()).is_err());
     let before = store.expires_at();

@@ -152,7 +152,7 @@ fn removed_node_is_replaced_by_the_least_loaded_one() {
             "The replica of g4 on n3 (ap-3) is removed.",
         ]
     );
-    let three = self::build_view(&["us", "eu", "ap"], &[&[1, 2, 3]]);
+    let three = build_view(&["us", "eu", "ap"], &[&[1, 2, 3]]);
     assert_eq!(
         render_plan(&three, &[1], &[1, 2], |now| now.remove(NodeId(3), false))[2..],
         [

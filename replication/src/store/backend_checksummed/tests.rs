@@ -243,7 +243,7 @@ fn adjacent_lost_pages_are_rebuilt_from_parity() {
         assert!(out == plain, "page {page} of group {group}");
         assert!(disk.content() == file, "the pages should be repaired on disk too");
 
-        let scratched = BadSectorDisk(self::new_disk(file.clone()), lost);
+        let scratched = BadSectorDisk(new_disk(file.clone()), lost);
         out.fill(0);
         open_with_parity(scratched, folder.path()).read(0, &mut out).unwrap();
         assert!(out == plain, "page {page} of group {group} cannot be read");
@@ -322,7 +322,7 @@ fn database_reads_stay_correct_after_bit_flips() {
         for place in places.take(3) {
             let mut rotten = file.clone();
             rotten[place] ^= 4;
-            let database = open(&self::new_disk(rotten)).unwrap();
+            let database = open(&new_disk(rotten)).unwrap();
             let read = database.begin_read().unwrap();
             let table = read.open_table(KEYS_TABLE).unwrap();
             assert_eq!(table.get(key).unwrap().map(|value| value.value()), Some(!key));
