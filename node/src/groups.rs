@@ -635,6 +635,6 @@ mod tests {
             groups_to_open(&DirectoryView::default(), &votes, NodeId(1)),
             BTreeSet::from([DIRECTORY_GROUP])
         );
-        assert_eq!(super::voter_groups(&store, NodeId(2)), BTreeSet::new(), "node 2 is not a voter");
+        assert_eq!(voter_groups(&store, NodeId(2)), BTreeSet::new(), "node 2 is not a voter");
     }
 }

@@ -315,8 +315,7 @@ async fn csv_import_is_idempotent() {
         assert!(told.iter().any(|told| told.starts_with(words)), "{words}: {told:#?}");
     }
     let smoke = format!("{header},accessibility\n{event},{hall},2199-12-05T19:30,USD,best=45.00,,smoke\n");
-    let told_of =
-        self::error_messages(parse_import(&show.house, "dates.csv", &smoke, &ImportParams::default()));
+    let told_of = error_messages(parse_import(&show.house, "dates.csv", &smoke, &ImportParams::default()));
     assert!(told_of[0].starts_with("dates.csv:2:1: accessibility: write one of: captions "), "{told_of:?}");
     // The hall is taken at 19:30 by an existing performance and at noon by another row of the file.
     let line = |time: &str| format!("{event},{hall},2199-12-05T{time},USD,best=45.00,");
@@ -327,8 +326,7 @@ async fn csv_import_is_idempotent() {
         line("13:00"),
         line("20:30")
     );
-    let told_of =
-        self::error_messages(parse_import(&show.house, "dates.csv", &twice, &ImportParams::default()));
+    let told_of = error_messages(parse_import(&show.house, "dates.csv", &twice, &ImportParams::default()));
     assert_eq!(told_of.len(), 2, "{told_of:?}");
     for (told, at) in told_of.iter().zip([
         "dates.csv:2:1: starts_at: the hall is in use by",
@@ -337,15 +335,10 @@ async fn csv_import_is_idempotent() {
         assert!(told.starts_with(at), "{told}");
     }
     let unknown = format!("{header}\n{event},{hall},2199-12-05T19:30,XXQ,best=45.00,\n");
-    let told =
-        self::error_messages(parse_import(&show.house, "dates.csv", &unknown, &ImportParams::default()));
+    let told = error_messages(parse_import(&show.house, "dates.csv", &unknown, &ImportParams::default()));
     assert_eq!(told, ["dates.csv:2:1: currency: XXQ is not an ISO 4217 currency"]);
-    let header = self::error_messages(parse_import(
-        &show.house,
-        "dates.csv",
-        "colour,size\n",
-        &ImportParams::default(),
-    ));
+    let header =
+        error_messages(parse_import(&show.house, "dates.csv", "colour,size\n", &ImportParams::default()));
     assert!(
         header.len() == 1 && header[0].contains("must include the columns event, hall, starts_at;"),
         "{header:?}"

@@ -98,7 +98,7 @@ mod tests {
         let body = streamed_body(ends, stream_batches((0..5).collect(), 2), render_numbers);
         let pieces: Vec<Bytes> = body.into_data_stream().try_collect().await.unwrap();
         assert_eq!(chunks_as_str(&pieces), ["<ul>", "0,1,", "2,3,", "4,", "</ul>"]);
-        let none = super::streamed_body(
+        let none = streamed_body(
             HeaderFooter::split_at_placeholder("GAP", "<ul>"),
             stream_batches(Vec::new(), 2),
             render_numbers,

@@ -94,7 +94,7 @@ impl NotificationTask {
     }
 
     /// Returns the message to send, or `None` if there is no recipient.
-    fn to_message(&self, orders: &BTreeMap<OrderId, Order>) -> Option<MessageDraft> {
+    fn draft_message(&self, orders: &BTreeMap<OrderId, Order>) -> Option<MessageDraft> {
         let NotificationContent::Notice { order, notice } = self.said else { return None };
         message_for_notice(orders.get(&order)?, notice, self.index)
     }
@@ -178,7 +178,7 @@ impl Outbox {
                     return self.0.notices_left.store(true, Ordering::Release);
                 }
             };
-        let drafted = some.iter().map(|noticed| (noticed, noticed.to_message(&orders)));
+        let drafted = some.iter().map(|noticed| (noticed, noticed.draft_message(&orders)));
         let drafted: Vec<(&NotificationTask, Option<MessageDraft>)> = drafted.collect();
         let mut telling = MessageFanout::with_unresponsive_shards(silence);
         let drafts = drafted.iter().filter_map(|(_noticed, draft)| draft.clone()).collect();

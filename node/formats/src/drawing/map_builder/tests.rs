@@ -3,7 +3,7 @@
 use marquee_state::catalog::seat_map::to_ledger_layout;
 
 use super::*;
-use crate::drawing::from_seat_map;
+use crate::drawing::to_drawing;
 
 fn parse_drawing(json: &str) -> Drawing {
     serde_json::from_str(json).unwrap()
