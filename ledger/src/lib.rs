@@ -37,7 +37,7 @@
 //! 2. The public interface: [`command`], [`refusal`], [`hold`], [`order`], [`change`], [`limits`],
 //!    [`sales_totals`], [`gateway_calls`].
 //! 3. Storage: `tables`, the [`record`] encoding and the [`journal`].
-//! 4. Seat selection: `plan` (a compiled layout), `inventory` (a performance's seats in memory) and `best`.
+//! 4. Seat selection: `compiled_layout`, `inventory` (a performance's seats in memory) and `best_available`.
 //! 5. The business rules in `apply`, and the [`audit`], which verifies their results independently.
 //!
 //! # Invariants

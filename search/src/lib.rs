@@ -2,18 +2,18 @@
 //!
 //! An [`Index`](index::Index) holds [`Document`](document::Document)s, on disk or in memory. An event has one
 //! document per venue, so text, location and date are matched within a single document. Results are grouped
-//! by event. The caller applies catalog changes through a [`Writer`](writer::Writer). A
-//! [`IndexRebuild`](writer::IndexRebuild) builds a replacement while the current index keeps serving. A corrupt index
-//! is replaced by an empty one, which the caller must refill.
+//! by event. The caller applies catalog changes through a [`Writer`](writer::Writer). An
+//! [`IndexRebuild`](writer::IndexRebuild) builds a replacement while the current index keeps serving. A
+//! corrupt index is replaced by an empty one, which the caller must refill.
 //!
 //! A [`Query`](query::Query) has text and filters. These steps produce its [`Results`](query::Results):
 //!
 //! 1. [`text`] splits the input into words and quoted phrases. Any text within the length limit is valid.
-//! 2. `understand` extracts locations, dates and prices, unless they are part of a name ("Midnight in
+//! 2. `constraints` extracts locations, dates and prices, unless they are part of a name ("Midnight in
 //!    Paris").
 //! 3. `plan` searches all fields for each word and its synonyms. If nothing matches, it tries spelling
 //!    corrections and prefixes, and finally requires only most of the words.
-//! 4. `collect` checks each match against the exact dates, distance and price. It multiplies the text score
+//! 4. `collector` checks each match against the exact dates, distance and price. It multiplies the text score
 //!    by factors for popularity, start time and distance, and keeps the best document of each event.
 //! 5. `search` selects a page of results and highlights the matching words.
 //!

@@ -173,7 +173,7 @@ impl Drop for IndexRebuild {
 
 impl std::fmt::Debug for IndexRebuild {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Rebuild").field("documents", &self.documents).finish_non_exhaustive()
+        f.debug_struct("IndexRebuild").field("documents", &self.documents).finish_non_exhaustive()
     }
 }
 

@@ -10,18 +10,18 @@
 //! | module | responsibility |
 //! |---|---|
 //! | `performances` | layouts, performances, terms and kills |
-//! | `selection` | choosing and pricing seats |
+//! | `seat_selection` | choosing and pricing seats |
 //! | `holds`, `orders`, `payments`, `refunds` | the purchase lifecycle |
-//! | `gateway_updates`, `calls` | gateway-initiated refunds and disputes; the gateway call log |
-//! | `gifts` | ticket transfers |
-//! | `buyers`, `joining` | changing an order's buyer; linking guest orders to an account |
-//! | `coming` | attendance confirmations after a rescheduling |
-//! | `anonymising` | removing personal data |
-//! | `restoring` | recovering orders from a diverged replica |
-//! | `turnovers` | sales totals |
+//! | `gateway_updates`, `gateway_calls` | gateway-initiated refunds and disputes; the gateway call log |
+//! | `ticket_transfers` | ticket transfers |
+//! | `buyer_changes`, `account_linking` | changing an order's buyer; linking guest orders to an account |
+//! | `attendance_confirmations` | attendance confirmations after a rescheduling |
+//! | `anonymization` | removing personal data |
+//! | `order_recovery` | recovering orders from a diverged replica |
+//! | `sales_totals` | sales totals |
 //! | `office` | tills, doors and allotments |
 //! | `migration` | moving venues between groups |
-//! | `effects` | state updates shared by several commands |
+//! | `state_updates` | state updates shared by several commands |
 //!
 //! **Invariant**: the in-memory state matches the tables after `finish`. If any call returns [`FatalError`],
 //! memory may be ahead of the tables. The caller must then abort the transaction and reopen the ledger before

@@ -3,15 +3,15 @@
 //! The audit reads every table except the gateway call log and the limits. It recomputes the derived data and
 //! compares it with the stored values:
 //!
-//! - `chain`: the journal's hash chain, from its rows.
-//! - `places`: seat owners and seat counts, from holds, orders and kills.
-//! - `sold`: the sales totals of each performance, from its orders.
+//! - `hash_chain`: the journal's hash chain, from its rows.
+//! - `seat_ownership`: seat owners and seat counts, from holds, orders and kills.
+//! - `sales_totals`: the sales totals of each performance, from its orders.
 //! - `money`: each order's balances, from its tickets and refunds.
-//! - `transit`: the rows that may exist for migrating or migrated venues.
+//! - `migrations`: the rows that may exist for migrating or migrated venues.
 //! - `offices`: till receipts, attendance counts and allotments.
 //!
 //! It is read-only and runs on any snapshot, including one from a node that is selling. Violations are
-//! reported as readable text. A [`IncrementalCheck`] runs a subset of the checks incrementally.
+//! reported as readable text. An [`IncrementalCheck`] runs a subset of the checks incrementally.
 
 mod hash_chain;
 mod incremental;

@@ -2,20 +2,22 @@
 //! about HTTP.
 //!
 //! The [`web::server`] accepts connections and speaks HTTP/1.1 and HTTP/2, with TLS if a certificate is
-//! configured. Every request first passes `front`, which assigns a request id, applies the rate [`web::rate_limits`] of
-//! the client's IP address, sets a deadline, and turns a handler panic into an error response. [`routing`]
-//! looks the request up in the [`routes`] table, and `dispatch` forwards it to the leader of the responsible
-//! group, on this node or another. There the route's role check runs before the handler. A handler parses the
-//! request with extractors (`extract`), calls a service or submits a command, and converts the result. Every
-//! failure is a [`Problem`] of one of the [`kinds`], with advice for the client.
+//! configured. Every request first passes `web::request_pipeline`, which assigns a request id, applies the
+//! [`web::rate_limits`] of the client's IP address, sets a deadline, and turns a handler panic into an error
+//! response. [`routing`] looks the request up in the [`routes`] table, and `web::dispatch` forwards it to the
+//! leader of the responsible group, on this node or another. There the route's role check runs before the
+//! handler. A handler parses the request with extractors (`extract`), calls a service or submits a command,
+//! and converts the result. Every failure is a [`Problem`] of one of the [`kinds`], with advice for the
+//! client.
 //!
 //! Each resource has a `router()` that registers its handlers together with their documentation. The OpenAPI
-//! document (`openapi`) is generated from the same handlers, and `docs` renders it as HTML.
+//! document (`api::openapi`) is generated from the same handlers, and `api::docs` renders it as HTML.
 //!
 //! **Architecture invariant**: decisions about seats and money belong to the ledger, never to this crate.
 //! Authorization is split: the route table checks roles, and the services and the state machine check most
-//! ownership. Some modules here also check ownership or permissions themselves, among them `analytics`,
-//! `announcements`, `bookings`, `kills`, `programme`, `support`, `messaging::scheduled` and `office::staff`.
+//! ownership. Some modules here also check ownership or permissions themselves, among them
+//! `selling::analytics`, `messaging::announcements`, `selling::bookings`, `selling::kills`,
+//! `catalog::publishing`, `support`, `messaging::scheduled` and `office::staff`.
 
 pub mod accounts;
 pub mod api;

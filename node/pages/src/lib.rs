@@ -11,7 +11,7 @@
 //! updates automatically.
 //!
 //! **Security.** All resources come from this node and nothing is inline (the content security policy is in
-//! `http::front`). Forms send a CSRF token in the `csrf` field. Scripts read it from
+//! `marquee_http::web::request_pipeline`). Forms send a CSRF token in the `csrf` field. Scripts read it from
 //! `<meta name="csrf-token">` and send it in the `X-CSRF-Token` header. A form that changes state also sends
 //! a random `request` value, which makes it idempotent. A guest is identified by the visitor cookie, which
 //! owns the guest's holds. Access to a guest's booking comes from a cookie scoped to the booking's path,

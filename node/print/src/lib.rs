@@ -7,11 +7,11 @@
 //! accents or as an empty box, and pictographs are dropped. A ticket therefore always prints, and its code
 //! and numbers are always legible.
 //!
-//! Modules, in reading order: `fonts` has the fonts; [`typeface`] measures text and breaks lines; `run`
-//! splits a line by font and direction; `pen` draws on a page and tags the content for screen readers;
+//! Modules, in reading order: `fonts` has the fonts; [`typeface`] measures text and breaks lines; `text_run`
+//! splits a line by font and direction; `painter` draws on a page and tags the content for screen readers;
 //! `column` stacks blocks; [`ticket`] lays out tickets for each paper format, and [`receipt`] till receipts;
-//! [`escpos`] encodes both for receipt printers; [`link_preview`] renders link previews, and [`art`] generates
-//! posters.
+//! [`escpos`] encodes both for receipt printers; [`link_preview`] renders link previews, and [`art`]
+//! generates posters.
 
 pub mod art;
 mod column;

@@ -5,11 +5,11 @@
 //! |---|---|
 //! | Sales | [`selling`] (seats, holds, orders, tickets), [`office`] (tills, door scanning, branches), [`selling::wallets`] (Apple and Google passes) |
 //! | Side effects | [`outbox`] (charges, refunds and other tasks after a commit), [`webhooks`] (organizers' endpoints) |
-//! | Catalog | [`catalog`] (validated writes), [`catalog::publishing`] (scheduled drafts), [`catalog::images`] (images), [`catalog::reviews`], [`search`] (search and recommendations) |
-//! | Accounts | [`accounts`], [`accounts::email_change`] (e-mail verification), [`accounts::recovery`] (password resets and lost bookings), [`accounts::signed_links`] (signed account links), [`accounts::new_device_alerts`] (new-device alerts), [`support`] (support conversations) |
-//! | Notifications | [`messaging::reminders`] (reminders), [`messaging::follower_notifications`] (follower updates), [`messaging::announcements`] and [`messaging::scheduled`] (organizers' immediate and scheduled messages), [`selling::waitlist`] (waitlists), [`messaging::email_preferences`] (e-mail preferences) |
+//! | Catalog | [`catalog`] (validated writes), [`catalog::publishing`] (scheduled drafts), [`catalog::images`], [`catalog::reviews`], [`search`] (search and recommendations) |
+//! | Accounts | [`accounts`], [`accounts::email_change`] (e-mail verification), [`accounts::recovery`] (password resets and lost bookings), [`accounts::signed_links`] (signed account links), [`accounts::new_device_alerts`], [`support`] (support conversations) |
+//! | Notifications | [`messaging::reminders`], [`messaging::follower_notifications`] (follower updates), [`messaging::announcements`] and [`messaging::scheduled`] (organizers' immediate and scheduled messages), [`selling::waitlist`], [`messaging::email_preferences`] |
 //! | Delivery | [`messaging::queueing`] (queues messages in recipients' shards), [`messaging::email_delivery`] (e-mail), [`messaging::sms_and_push`] (SMS and push), [`messaging::bounces`] (bounces and complaints) |
-//! | Statistics and checks | [`selling::sales_totals`] (sales totals), [`selling::view_counts`] (seat map views), [`selling::consistency_check`] (consistency check) |
+//! | Statistics and checks | [`selling::sales_totals`], [`selling::view_counts`] (seat map views), [`selling::consistency_check`] |
 
 pub mod accounts;
 pub mod catalog;

@@ -48,7 +48,7 @@ fn text_produced_while_applying_commands_never_changes() {
     assert!(
         difference.is_empty(),
         "The source differs from hashed-text.txt.\n\
-         `-`: restore the text and reword it where it is displayed. If its file has moved, update TEXT_FILES.\n\
+         `-`: restore the text and reword it where it is displayed. If its file has moved, update HASHED_TEXT_FILES.\n\
          `+`: add the line if only a new feature level produces the text.\n{difference}"
     );
 }

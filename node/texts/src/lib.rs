@@ -3,7 +3,7 @@
 //! Texts are Fluent messages in `languages/<language>/*.ftl`, with one file per area of the site. All files
 //! of a language form one bundle, which is built once. Templates call `frame.t("key")`, Rust code calls
 //! `visit.texts().t("key")`, and scripts import `assets/texts.js`. A missing translation falls back to
-//! English, and a missing English message is shown as its key. The `texts_complete` tests in the pages crate
+//! English, and a missing English message is shown as its key. The `translation_tests` in the pages crate
 //! ensure that neither happens.
 //!
 //! Numbers, money, times and lists are formatted with the Unicode locale data (CLDR). Browsers use the same

@@ -352,7 +352,7 @@ impl<M: Machine> RaftStateMachine<Consensus> for GroupState<M> {
             self.log.mark_applied(last, self.marks.has_replicas());
             return Ok(());
         }
-        // The state must never be ahead of the durable log; see `flushed_upto`.
+        // The state must never be ahead of the durable log; see `wait_until_flushed`.
         self.log.wait_until_flushed(last).await.map_err(|_closed| self.stopped_error())?;
         let (done, applied) = oneshot::channel();
         let job = ApplyJob {

@@ -1,9 +1,9 @@
 //! The executor of the commit pipeline: one thread per file, or tokio tasks in simulation.
 //!
 //! The work on each file is one async loop. On a dedicated thread the loop never yields: its receiver blocks
-//! and there is no [`PipelinePacer`], so it runs to completion in its first poll. As a task, it shares one thread with
-//! everything else and its receiver yields. The [`PipelinePacer`] can then delay the loop at each [`PipelineStep`], either to
-//! simulate disk latency or indefinitely to simulate a crash.
+//! and there is no [`PipelinePacer`], so it runs to completion in its first poll. As a task, it shares one
+//! thread with everything else and its receiver yields. The [`PipelinePacer`] can then delay the loop at each
+//! [`PipelineStep`], either to simulate disk latency or indefinitely to simulate a crash.
 
 use std::fmt;
 use std::sync::Arc;
@@ -101,7 +101,7 @@ pub struct SimulationOptions {
 
 impl fmt::Debug for SimulationOptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Tasks").field("sabotage", &self.sabotage).finish_non_exhaustive()
+        f.debug_struct("SimulationOptions").field("sabotage", &self.sabotage).finish_non_exhaustive()
     }
 }
 

@@ -9,22 +9,23 @@
 //! group leaders and the client that finds them, RPC, the rebalancer, venue migration, the outbox with its
 //! workers, and the timekeeper.
 //!
-//! The environment is simulated: [disks](marquee_replication::testing::SimulatedDisk) that lose writes, tear them and
-//! corrupt data; an in-memory network with unreliable links and partitions; a payment [gateway] that loses
-//! responses; clocks that jump; and [customers]. Each node has its own runtime, and a crash drops its tasks.
+//! The environment is simulated: [disks](marquee_replication::testing::SimulatedDisk) that lose writes, tear
+//! them and corrupt data; an in-memory network with unreliable links and partitions; a payment [gateway] that
+//! loses responses; clocks that jump; and [customers]. Each node has its own runtime, and a crash drops its
+//! tasks.
 //!
 //! The simulation does not cover HTTP, pages, sessions, QUIC, certificates, processes or a store's threads.
 //! The store's loops run as tasks, which can be delayed or stopped permanently at each step. The code that
-//! opens a node's groups is duplicated in [life], because the production version builds an HTTP server on top
-//! of each group.
+//! opens a node's groups is duplicated in [`sim_node`], because the production version builds an HTTP server
+//! on top of each group.
 //!
 //! # Phases of a run
 //!
-//! The [director] builds a cluster with the same commands that operators use. Customers start buying, and the
-//! seed's fault [plan] is executed. Then all faults are healed, and `closing` waits for convergence: every
-//! group makes progress, all replicas have equal rows, and all nodes have the same catalog. The [auditor]
-//! checks invariants throughout, and each seat's [history] is checked at the end. A violation is reported
-//! with its seed, which reproduces it: two runs of a seed have byte-identical [trace]s.
+//! The [`admin`] module builds a cluster with the same commands that operators use. Customers start buying,
+//! and the seed's fault [plan] is executed. Then all faults are healed, and `convergence` waits for
+//! convergence: every group makes progress, all replicas have equal rows, and all nodes have the same
+//! catalog. The [auditor] checks invariants throughout, and each seat's [history] is checked at the end. A
+//! violation is reported with its seed, which reproduces it: two runs of a seed have byte-identical [trace]s.
 //!
 //! A run also reports which rare [situations](situation) it reached, so that a regression seed can assert
 //! that it still tests its bug.

@@ -2,9 +2,9 @@
 //!
 //! The log refers to an image by the hash of its master file. It does so only after
 //! [`ImageStore::replicate`] has stored the file on a majority of the group, so an image is as durable as
-//! its log entry. The remaining replicas fetch the file once their catalog references it (`upkeep`), whether
-//! through the log, a snapshot or a venue move. Nodes without a replica fetch it on demand and cache it.
-//! Files are verified by hash, so any peer may serve them (`exchange`).
+//! its log entry. The remaining replicas fetch the file once their catalog references it (`maintenance`),
+//! whether through the log, a snapshot or a venue move. Nodes without a replica fetch it on demand and cache
+//! it. Files are verified by hash, so any peer may serve them (`transfer`).
 
 mod maintenance;
 mod transfer;

@@ -12,7 +12,7 @@
 //! | `batch` | reads the data to send, in batches |
 //! | `progress` | tracks progress for operators |
 //! | `takeover` | takes a venue over from a replica when its box office is lost or offline |
-//! | `reconciling` | resolves the sales that the box office made meanwhile, once it is back |
+//! | `conflicts` | resolves the sales that the box office made meanwhile, once it is back |
 //! | `drill` | simulates takeover and reconciliation in memory |
 //!
 //! Buyers wait while a venue is frozen; see [`Failure::Moved`]. The freeze lasts for one commit each at the

@@ -2,16 +2,16 @@
 //!
 //! A [`Drawing`] fits on a page, whatever the size of the hall. Its sections contain *blocks* of rows
 //! (straight, or curved around a focus), *tables* with chairs, rows defined seat by seat, and
-//! general-admission areas. A *bowl* generates the sections of one stadium tier around a field. [`map_builder`]
-//! converts a drawing to the stored [`SeatMap`] or reports all errors. [`from_seat_map`] converts a stored map back
-//! to a drawing, seat by seat, so that a client can edit and resubmit it.
+//! general-admission areas. A *bowl* generates the sections of one stadium tier around a field.
+//! [`map_builder`] converts a drawing to the stored [`SeatMap`] or reports all errors. [`from_seat_map`]
+//! converts a stored map back to a drawing, seat by seat, so that a client can edit and resubmit it.
 //!
 //! The unit of length is the distance between two adjacent seats. `x` increases to the right and `y`
 //! downward. The origin is arbitrary unless the drawing has a `size`. *Facing* is the direction in which the
 //! audience looks, in degrees: 0 is up, 90 is right. Left and right are from the audience's point of view.
 //!
-//! Reading order: [`form`] (the schema), `labels`, `block` and `tables` (seat placement), `bowl` (section
-//! generation), `draw` with `overlap`, and `trace`.
+//! Reading order: [`form`] (the schema), `labels`, `block` and `tables` (seat placement), `stadium_bowl`
+//! (section generation), `map_builder` with `overlap`, and `from_seat_map`.
 //!
 //! [`SeatMap`]: marquee_state::catalog::SeatMap
 

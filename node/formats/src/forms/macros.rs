@@ -1,4 +1,4 @@
-//! A macro for forms that share most fields with a catalog type such as `EventFacts`, so that each field is
+//! A macro for forms that share most fields with a catalog type such as `EventDetails`, so that each field is
 //! listed only once.
 
 /// Defines a form struct. The fields after `with fields of T` are copied by name to and from the catalog type

@@ -1,7 +1,7 @@
 //! Input forms for venues, events and offers, used in API requests and import documents.
 //!
 //! A form holds the raw input with defaults applied. Validation converts it to a catalog type such as
-//! `EventFacts` or `VenueFacts`, and reports errors per field. Unknown fields are rejected.
+//! `EventDetails` or `VenueDetails`, and reports errors per field. Unknown fields are rejected.
 
 pub mod amount;
 pub mod deserialize;

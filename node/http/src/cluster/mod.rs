@@ -1,7 +1,7 @@
 //! Operator routes for cluster status and node management.
 //!
 //! A change can be previewed with `?plan=true`, which returns its steps as text and as data. An accepted
-//! change is recorded in the cluster directory, and a background task in each group (`steward`) carries it
+//! change is recorded in the cluster directory, and a background task in each group (`rebalancer`) carries it
 //! out.
 
 mod conflicts;

@@ -44,7 +44,7 @@ pub(super) struct RequestFingerprint {
 
 impl std::fmt::Debug for RequestFingerprint {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Keyed").field("id", &self.id).finish_non_exhaustive()
+        f.debug_struct("RequestFingerprint").field("id", &self.id).finish_non_exhaustive()
     }
 }
 

@@ -2,8 +2,8 @@
 //!
 //! - Access: `staff` checks permissions, `members` manages people and devices, and `offices` provides the
 //!   data that a till or scanner loads first.
-//! - Counter: `tills`, `bookings`, `receipts`, and the `slips` that [`devices`] prints.
-//! - Door: `checkins`, the entry `rules`, and the `manifest` for offline scanning.
+//! - Counter: `tills`, `bookings`, `receipts`, and the `receipt_layout` that [`devices`] prints.
+//! - Door: `checkins`, `door_rules`, and the `door_manifest` for offline scanning.
 //! - Allotments: `allotments` is the venue's side, and `branches` is the branch's.
 //!
 //! Amounts are in minor units of the accompanying currency. Seat labels use the language in

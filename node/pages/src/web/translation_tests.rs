@@ -93,7 +93,7 @@ fn all_sources() -> Vec<(PathBuf, String)> {
     let code = SOURCE_DIRS
         .iter()
         .flat_map(|folder| read_source_files(folder, "rs"))
-        .filter(|(path, _text)| !path.ends_with("texts_complete.rs"));
+        .filter(|(path, _text)| !path.ends_with("translation_tests.rs"));
     let code = code.map(|(path, text)| {
         let end = text.find("#[cfg(test)]\nmod tests {").unwrap_or(text.len());
         let code = text[..end].lines().filter(|line| !line.trim_start().starts_with("//"));
@@ -133,9 +133,9 @@ fn every_key_that_is_used_exists() {
             "/sandbox/",
             "/texts/",
             "/assets/",
-            "/printing.rs",
-            "/http/src/wallets/",
-            "/wording.rs",
+            "/ticket_pdf.rs",
+            "/http/src/selling/wallets/",
+            "/display_text.rs",
         ]
         .iter()
         .any(|part| path.contains(part))

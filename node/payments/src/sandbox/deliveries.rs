@@ -79,7 +79,7 @@ pub(super) async fn run(shared: Arc<ServerState>, sender: WebhookSender) {
             () = shared.stopping.cancelled() => return,
             Some(_) = under_way.join_next(), if !under_way.is_empty() => {}
             () = shared.deliverable.notified(), if under_way.len() < sender.limits.deliveries_in_flight.max(1) => {
-                // If events remain after this batch, `with_book` wakes this task again.
+                // If events remain after this batch, `with_state` wakes this task again.
                 let batch = shared.with_state(|book, _| book.take_event_batch());
                 if !batch.is_empty() {
                     under_way.spawn(deliver_batch(Arc::clone(&shared), Arc::clone(&sender), batch));

@@ -1,31 +1,31 @@
 //! The transactional outbox, which performs the external side effects of the ledger's decisions.
 //!
-//! The ledger stores a [`OutboxTask`], such as charging an order or paying a refund, in the same commit as the
-//! decision. The leader executes each task at least once, with an idempotency key derived from the order. It
-//! reports the result to the ledger as a command, which removes the task. No lock, transaction or log entry
-//! ever waits for an external service.
+//! The ledger stores an [`OutboxTask`], such as charging an order or paying a refund, in the same commit as
+//! the decision. The leader executes each task at least once, with an idempotency key derived from the order.
+//! It reports the result to the ledger as a command, which removes the task. No lock, transaction or log
+//! entry ever waits for an external service.
 //!
 //! Only a group's leader runs the outbox. It [starts](Outbox::launch) when the node becomes leader and
 //! [stops](Outbox::stop) when the node loses leadership.
 //!
-//! A task arrives through the [`TaskChannel`] channel right after its commit. At startup, and whenever the channel
+//! A task arrives through the [`TaskChannel`] right after its commit. At startup, and whenever the channel
 //! overflows, tasks are read from the task table instead, so none is lost and they need not all fit in
 //! memory. Task numbers increase, so each task is started once per run of the outbox.
 //!
 //! | module | responsibility |
 //! |---|---|
 //! | `charges` | charges an order, polls the payment, and cancels it when the hold expires |
-//! | `turns` | extends holds while the gateway is rate limiting |
+//! | `hold_extension` | extends holds while the gateway is rate limiting |
 //! | `refunds` | pays refunds |
-//! | `webhooks` | handles the gateway's webhooks |
+//! | `gateway_webhooks` | handles the gateway's webhooks |
 //! | `external_reversals` | records refunds and disputes that originate at the gateway |
-//! | `calls` | logs gateway responses for troubleshooting |
+//! | `call_log` | logs gateway responses for troubleshooting |
 //! | `disputes` | e-mails organizers about disputes |
-//! | `reconciling`, `paid` | reconcile the gateway's events with the ledger, and paid orders with the gateway |
+//! | `reconciliation`, `paid_order_check` | reconcile the gateway's events with the ledger, and paid orders with the gateway |
 //! | `expiry` | expires holds |
-//! | `notices` | queues e-mails to customers |
-//! | `programs` | queues webhooks to organizers' endpoints |
-//! | `people` | indexes an account's orders and anonymizes those of deleted accounts |
+//! | `notifications` | queues e-mails to customers |
+//! | `organizer_webhooks` | queues webhooks to organizers' endpoints |
+//! | `account_orders` | indexes an account's orders and anonymizes those of deleted accounts |
 
 mod account_orders;
 mod call_log;

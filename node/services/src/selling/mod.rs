@@ -4,9 +4,9 @@
 //! catalog and ledger data, and notifies waiting clients: browsers with an open seat map ([`live`]) and
 //! buyers whose payment is in progress ([`SalesService::await_payment`]).
 //!
-//! Reading order: [`hall`] (seat ids and labels), [`live`], [`permissions`], [`unpaid_limit`] (the unpaid-seat limit),
-//! then the services [`holds`], [`orders`] and [`tickets`] with their [`codes`], `joining` (linking guest
-//! orders), and the organizer's reports in [`reports`].
+//! Reading order: [`hall`] (seat ids and labels), [`live`], [`permissions`], [`unpaid_limit`] (the
+//! unpaid-seat limit), then the services [`holds`], [`orders`] and [`tickets`] with their [`codes`],
+//! `guest_linking` (linking guest orders), and the organizer's reports in [`reports`].
 //!
 //! **Architecture invariant**: nothing here deals with JSON or HTTP status codes, and nothing here decides
 //! whether a seat is available.

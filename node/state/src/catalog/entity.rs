@@ -349,7 +349,7 @@ impl Hall {
     /// Returns the latest seat map version, which is the default for new performances.
     #[must_use]
     pub fn latest_map_version(&self) -> u32 {
-        // A hall has at most `MAPS_MAX` versions, so the cast is safe.
+        // A hall has at most `MAP_VERSIONS_MAX` versions, so the cast is safe.
         self.maps.len() as u32
     }
 

@@ -8,19 +8,19 @@
 //!
 //! A message stores only what it is about. Its text is rendered at send time from current data.
 //!
-//! An e-mail that a mail server has accepted can still bounce (`returned`). Sending to that address is then
+//! An e-mail that a mail server has accepted can still bounce (`bounces`). Sending to that address is then
 //! suppressed for a while.
 //!
 //! Accounts also see their messages in the app ([`notifications`]). Recipients can opt out of messages that
 //! are not about their own purchases ([`opt_outs`]). Organizers can write to all ticket holders
-//! ([`announcements`], [`recipients`]), or schedule messages before or after each performance ([`scheduled`]).
-//! People who want returned tickets join a waitlist ([`waitlist`]).
+//! ([`announcements`], [`recipients`]), or schedule messages before or after each performance
+//! ([`scheduled`]). People who want returned tickets join a waitlist ([`waitlist`]).
 //!
 //! Depending on an account's [`preferences`], its notifications also go to its [`phone`] as [`sms_push`]
 //! messages (SMS or push).
 //!
-//! Reading order: [`entity`], [`opt_outs`], [`notifications`], [`announcements`], [`scheduled`], [`waitlist`],
-//! [`command`], `part` with its `tables`.
+//! Reading order: [`entity`], [`opt_outs`], [`notifications`], [`announcements`], [`scheduled`],
+//! [`waitlist`], [`command`], `part` with its `tables`.
 //!
 //! **Architecture invariant**: this module does not know how messages are delivered, or whether a node can
 //! deliver them at all.

@@ -10,9 +10,9 @@
 //! | `plan` | Faults, partitions and the seed's variant: moves, a promotion or seizures |
 //! | [`routing`] | Routing of requests to an office's leader |
 //! | `staff` | Clerks, gates and managers |
-//! | `ambush` | Crashes targeted at each step of an allotment |
-//! | `books` | The record of responses to staff |
-//! | `chores` | The operator's cleanup: recalls and conflict verdicts |
+//! | `allotment_crashes` | Crashes targeted at each step of an allotment |
+//! | `records` | The record of responses to staff |
+//! | `cleanup` | The operator's cleanup: recalls and conflict verdicts |
 //! | `audit` | Checks of the recorded responses against the ledgers |
 
 mod allotment_crashes;

@@ -1,5 +1,5 @@
-//! Tickets for Apple Wallet and Google Wallet. `composing` builds a pass's text; `devices` serves Apple
-//! devices.
+//! Tickets for Apple Wallet and Google Wallet. `pass_content` builds a pass's text; `apple_web_service`
+//! serves Apple devices.
 
 mod apple_web_service;
 mod pass_content;
