@@ -15,19 +15,22 @@ step() {
 
 # start_step NAME COMMAND...: like `step`, but in the background. `await_step` waits for it and prints its output.
 start_step() {
+  : >tests/output/background.summary
+  # Job control gives the step its own process group, which ends with the script.
+  set -m
   (
     summary=()
     step "$@" >tests/output/background.log 2>&1
     printf '%s\n' "${summary[@]}" >tests/output/background.summary
-  ) &
+  ) </dev/null &
   background=$!
-  # Background jobs ignore Ctrl-C, so end the whole process group.
-  trap 'trap - INT; kill -TERM 0' INT
+  set +m
+  trap 'kill -- "-$background"' EXIT
 }
 
 await_step() {
   wait "$background" || summary+=("FAILED  background step")
-  trap - INT
+  trap - EXIT
   cat tests/output/background.log
   mapfile -t -O "${#summary[@]}" summary <tests/output/background.summary
 }

@@ -201,7 +201,7 @@ impl LeaderClient {
                     };
                     match self.classify_response(&mut trip, self.node, response, again) {
                         RetryDecision::Done(response) => return Ok(response),
-                        RetryDecision::RpcError => return Err(RpcError::Unknown),
+                        RetryDecision::OutcomeUnknown => return Err(RpcError::Unknown),
                         // This node redirects but is still the leader: it is transferring leadership. Pause to
                         // avoid spinning.
                         RetryDecision::Go if self.is_leader(group) => {
@@ -222,7 +222,7 @@ impl LeaderClient {
                     AttemptResult::Answered(response) => {
                         match self.classify_response(&mut trip, target, response, again) {
                             RetryDecision::Done(response) => return Ok(response),
-                            RetryDecision::RpcError => return Err(RpcError::Unknown),
+                            RetryDecision::OutcomeUnknown => return Err(RpcError::Unknown),
                             RetryDecision::Go => {}
                             RetryDecision::Wait => tokio::time::sleep(NO_LEADER_RETRY_DELAY).await,
                         }
@@ -387,7 +387,7 @@ impl LeaderClient {
             }
             Reply::Unknown => {
                 trip.in_doubt = true;
-                if again { RetryDecision::Wait } else { RetryDecision::RpcError }
+                if again { RetryDecision::Wait } else { RetryDecision::OutcomeUnknown }
             }
             // On `Moved`, the caller must look up the venue's new group.
             Reply::Moved
@@ -425,7 +425,7 @@ enum AttemptResult {
 
 enum RetryDecision {
     Done(RpcResponse),
-    RpcError,
+    OutcomeUnknown,
     Go,
     Wait,
 }

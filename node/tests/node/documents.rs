@@ -439,7 +439,10 @@ async fn calendars_and_json_ld_become_performances() {
     let known = same.unchanged.performances + same.left.performances;
     assert_eq!((same.created.events, same.created.performances, known), (0, 0, 5));
     let wrong: [(JsonMutation<'_>, &str); 5] = [
-        (&|event| event["offers"][0]["priceCurrency"] = json!("XXQ"), "/offers: XXQ is no currency"),
+        (
+            &|event| event["offers"][0]["priceCurrency"] = json!("XXQ"),
+            "/offers: XXQ is not an ISO 4217 currency",
+        ),
         (
             &|event| event["startDate"] = json!("2030-03-10T02:30"),
             "/startDate: there is no 2030-03-10T02:30:00",

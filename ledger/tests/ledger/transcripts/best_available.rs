@@ -69,7 +69,7 @@ fn accepts_an_orphan_if_there_is_no_alternative() {
         > best bob 2
         h2 keeps 3,4 for 2000 until 600
         > best cid 2
-        refused 42: no 2 seats side by side are free
+        refused 42: 2 adjacent seats are not available
         > best dan 1
         h3 keeps 2 for 1000 until 600
         > map
@@ -85,7 +85,7 @@ fn party_is_never_split_by_an_aisle() {
         > hall ..|...|..
         > sale
         > best ann 4
-        refused 42: no 4 seats side by side are free
+        refused 42: 4 adjacent seats are not available
         > best bob 3
         h1 keeps 2,3,4 for 3000 until 600
         > best cid 2
@@ -107,13 +107,13 @@ fn wheelchair_spaces_are_offered_only_on_request() {
         > best bob 4
         h2 keeps 6,7,8,9 for 4000 until 600
         > best cid 1
-        refused 42: no 1 seats side by side are free
+        refused 42: 1 adjacent seats are not available
         > best dan 2 accessible
         h3 keeps 0,1 for 2000 until 600
         > best eve 1 accessible
         h4 keeps 5 for 1000 until 600
         > best fay 1 accessible
-        refused 42: no 1 seats side by side are free
+        refused 42: 1 adjacent seats are not available
         > map
         hhhh.h hhhh
         ",
@@ -165,11 +165,11 @@ fn quantity_is_validated() {
         > hall ....
         > sale
         > best ann 0
-        refused 30: choose at least one place, and none of them twice
+        refused 30: choose at least one seat, and no seat twice
         > best ann 101
-        refused 31: at most 100 places at once
+        refused 31: at most 100 seats can be selected at once
         > best ann 5
-        refused 42: no 5 seats side by side are free
+        refused 42: 5 adjacent seats are not available
         ",
     );
 }

@@ -26,7 +26,7 @@ fn changing_the_buyer_reissues_the_tickets_and_invalidates_old_codes() {
         > hands o1
         bob, cid from ann, bob, bob
         > accept o1 2 1 dan
-        refused 67: the ticket is not on offer, or not any more
+        refused 67: the ticket is not being offered, or the offer has ended
         > transfer o1 0 eve
         serial 2
         > transfer o1 1 eve

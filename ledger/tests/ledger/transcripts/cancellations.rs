@@ -24,7 +24,7 @@ fn refund_policy_determines_the_buyers_refund() {
         Booked of ann, tickets VVC, Gateway 2500, Sales -2000, Fees -100, Owed -400; refunds 400 Requested
         > at 356400
         > cancel o1 buyer 0
-        refused 63: the time to cancel is over
+        refused 63: the cancellation deadline has passed
         > cancel o1 seller 0
         refund 1 of 1000
         > cancel o1 seller
@@ -55,7 +55,7 @@ fn postponing_extends_the_cancellation_deadline() {
         refund 0 of 1000
         > amend until=9000 starts=10000
         > cancel o1 buyer 1
-        refused 63: the time to cancel is over
+        refused 63: the cancellation deadline has passed
         ",
     );
 }
@@ -139,7 +139,7 @@ fn cancelling_a_performance_refunds_all_orders() {
         > hold eve 5
         refused 16: the performance was cancelled
         > order h1 dan
-        refused 50: there is no such hold, or it has lapsed
+        refused 50: the hold does not exist or has expired
         > tasks
         3 charge o3 1000 of \"cid@example.org\"
         4 cancel orders

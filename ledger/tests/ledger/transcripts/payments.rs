@@ -146,7 +146,7 @@ fn capture_of_a_wrong_amount_is_refunded_in_full() {
         > buy ann 0,1
         o1 AwaitingPayment 2000
         > captured o1 0
-        refused 66: the amount is not what the order costs
+        refused 66: the amount does not match the order total
         > captured o1 1500
         Unfulfilled
         > map

@@ -9,7 +9,7 @@ fn layouts_and_terms_are_validated_and_stored_once() {
         > hall ...
         > hall ...
         > hall ....
-        refused 12: it exists already, with another content
+        refused 12: it already exists with different content
         > sale version=2
         refused 11: there is no such layout
         > sale share=101
@@ -23,7 +23,7 @@ fn layouts_and_terms_are_validated_and_stored_once() {
         > sale
         > sale
         > sale limit=2
-        refused 12: it exists already, with another content
+        refused 12: it already exists with different content
         ",
     );
 }
@@ -38,7 +38,7 @@ fn seats_can_be_killed_and_revived() {
         > hold ann 2
         refused 40: 1 of the seats are taken
         > best ann 3
-        refused 42: no 3 seats side by side are free
+        refused 42: 3 adjacent seats are not available
         > hold ann 4
         h1 keeps 4 for 1000 until 600
         > kill 3,4
@@ -46,7 +46,7 @@ fn seats_can_be_killed_and_revived() {
         > kill 2,9
         refused 32: there is no seat 9 in this hall
         > kill 3,3
-        refused 30: choose at least one place, and none of them twice
+        refused 30: choose at least one seat, and no seat twice
         > map
         .xx.h
         > revive 0,2
@@ -120,7 +120,7 @@ fn only_a_performance_without_orders_can_be_withdrawn() {
         > map
         no such performance
         > release h1 ann
-        refused 50: there is no such hold, or it has lapsed
+        refused 50: the hold does not exist or has expired
         > at 600
         > expire
         0 treated

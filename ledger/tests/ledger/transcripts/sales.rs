@@ -48,9 +48,9 @@ fn invalid_holds_are_rejected() {
         refused 20: the sale has not begun
         > at 10
         > hold ann
-        refused 30: choose at least one place, and none of them twice
+        refused 30: choose at least one seat, and no seat twice
         > hold ann 0,0
-        refused 30: choose at least one place, and none of them twice
+        refused 30: choose at least one seat, and no seat twice
         > hold ann 0,9
         refused 32: there is no seat 9 in this hall
         > hold ann 2c
@@ -60,7 +60,7 @@ fn invalid_holds_are_rejected() {
         > areas ann 0x4
         refused 41: only 3 places are free in this area
         > areas ann 0x0
-        refused 30: choose at least one place, and none of them twice
+        refused 30: choose at least one seat, and no seat twice
         > at 100
         > hold ann 0
         refused 21: the sale is over
@@ -108,25 +108,25 @@ fn holds_expire_can_be_released_and_extend_once() {
         > hold ann 0
         h1 keeps 0 for 1000 until 600
         > extend h1 bob
-        refused 50: there is no such hold, or it has lapsed
+        refused 50: the hold does not exist or has expired
         > extend h1 ann
         until 900
         > extend h1 ann
-        refused 51: the hold was extended before, or cannot be
+        refused 51: the hold has already been extended or is not extendable
         > hold bob 1
         h2 keeps 1 for 1000 until 600
         > release h2 ann
-        refused 50: there is no such hold, or it has lapsed
+        refused 50: the hold does not exist or has expired
         > release h2 bob
         > release h2 bob
-        refused 50: there is no such hold, or it has lapsed
+        refused 50: the hold does not exist or has expired
         > hold bob 2
         h3 keeps 2 for 1000 until 600
         > at 600
         > order h3 bob
-        refused 50: there is no such hold, or it has lapsed
+        refused 50: the hold does not exist or has expired
         > extend h3 bob
-        refused 50: there is no such hold, or it has lapsed
+        refused 50: the hold does not exist or has expired
         > map
         h.h..
         > expire
@@ -154,7 +154,7 @@ fn a_hold_is_ordered_once() {
         > hold ann 0
         h1 keeps 0 for 1000 until 600
         > order h1 bob
-        refused 50: there is no such hold, or it has lapsed
+        refused 50: the hold does not exist or has expired
         > order h1 ann
         o1 AwaitingPayment 1000
         > order h1 ann
@@ -174,7 +174,7 @@ fn a_hold_is_ordered_once() {
         > captured o2 1000
         Booked
         > order h1 ann
-        refused 50: there is no such hold, or it has lapsed
+        refused 50: the hold does not exist or has expired
         ",
     );
 }
@@ -220,7 +220,7 @@ fn free_order_is_booked_immediately() {
         o2 Booked 0
         > tasks
         > captured o1 500
-        refused 66: the amount is not what the order costs
+        refused 66: the amount does not match the order total
         > cancel o1 buyer
         nothing comes back
         > show o1
@@ -342,9 +342,9 @@ fn ticket_is_transferred_when_the_offer_is_accepted() {
         > captured o1 2000
         Booked
         > call-back o1 0
-        refused 67: the ticket is not on offer, or not any more
+        refused 67: the ticket is not being offered, or the offer has ended
         > accept o1 0 0 bob
-        refused 67: the ticket is not on offer, or not any more
+        refused 67: the ticket is not being offered, or the offer has ended
         > transfer o1 0 bob
         serial 1
         > hands o1
@@ -352,15 +352,15 @@ fn ticket_is_transferred_when_the_offer_is_accepted() {
         > transfer o1 0 cid
         serial 2
         > accept o1 0 1 bob
-        refused 67: the ticket is not on offer, or not any more
+        refused 67: the ticket is not being offered, or the offer has ended
         > accept o1 0 2 cid
         serial 3
         > accept o1 0 2 cid
-        refused 67: the ticket is not on offer, or not any more
+        refused 67: the ticket is not being offered, or the offer has ended
         > accept o1 0 3 cid
-        refused 67: the ticket is not on offer, or not any more
+        refused 67: the ticket is not being offered, or the offer has ended
         > call-back o1 0
-        refused 67: the ticket is not on offer, or not any more
+        refused 67: the ticket is not being offered, or the offer has ended
         > hands o1
         cid from ann, ann
         > transfer o1 0 dan
@@ -370,7 +370,7 @@ fn ticket_is_transferred_when_the_offer_is_accepted() {
         > call-back o1 0
         serial 5
         > accept o1 0 4 dan
-        refused 67: the ticket is not on offer, or not any more
+        refused 67: the ticket is not being offered, or the offer has ended
         > hands o1
         cid from ann, ann
         > transfer o1 2 bob

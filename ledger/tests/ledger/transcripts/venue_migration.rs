@@ -115,17 +115,17 @@ fn aborted_migration_can_be_retried_at_a_new_epoch() {
         > expire
         1 treated
         > there await 1 2
-        refused 71: this step of the move is overtaken
+        refused 71: this step of the venue move is out of date
         > there settle 1 1
-        refused 71: this step of the move is overtaken
+        refused 71: this step of the venue move is out of date
         > prepare 1
-        refused 71: this step of the move is overtaken
+        refused 71: this step of the venue move is out of date
         > prepare 2
         copied to 2, attempt 1
         > prepare 2
         copied to 2, attempt 2
         > depart 2 1
-        refused 71: this step of the move is overtaken
+        refused 71: this step of the venue move is out of date
         > copy 2 2
         4 rows
         > depart 2 2

@@ -234,7 +234,7 @@ mod tests {
         }
         let week = &["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
         let none = told(&series_form("2031-01-06", "2031-01-07", &["sun"], "20:00", ""));
-        assert!(none.starts_with("/weekdays none of these days"), "{none}");
+        assert!(none.starts_with("/weekdays none of these weekdays"), "{none}");
         let backwards = told(&series_form("2031-01-06", "2031-01-05", week, "20:00", ""));
         assert!(backwards.starts_with("/until must not be before"), "{backwards}");
         let hours = "00:00 01:00 02:00 03:00 04:00 05:00";

@@ -103,6 +103,7 @@ struct SignUpForm {
 /// Account fields to update. Omitted fields are unchanged; a null `zip` removes the postal code.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(as = AccountPatch)]
 struct AccountPatchBody {
     /// Requires `current_password`. If e-mail is enabled, it is stored as `next_email` until confirmed.
     email: Option<String>,

@@ -111,7 +111,7 @@ mod tests {
         let mut asked = 0;
         for entry in list_files("templates") {
             let text = std::fs::read_to_string(&entry).unwrap();
-            for name in text.split("frame.sheet(\"").skip(1).filter_map(|rest| rest.split('"').next()) {
+            for name in text.split("frame.style_sheet(\"").skip(1).filter_map(|rest| rest.split('"').next()) {
                 assert!(!style_sheet(name).is_empty(), "{name} in {}", entry.display());
                 asked += 1;
             }

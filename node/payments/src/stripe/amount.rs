@@ -131,14 +131,14 @@ mod tests {
         for (minor, currency, told) in [
             (0, "EUR", ""),
             (50, "EUR", ""),
-            (30, "EUR", "no less than EUR 0.50"),
+            (30, "EUR", "minimum charge is EUR 0.50"),
             (30, "GBP", ""),
-            (49, "JPY", "no less than JPY 50"),
+            (49, "JPY", "minimum charge is JPY 50"),
             (1, "ZAR", ""),
             (99_999_999, "USD", ""),
-            (100_000_000, "USD", "no charge as large as USD 1000000.00"),
+            (100_000_000, "USD", "USD 1000000.00 exceeds"),
             (100_000_000, "COP", ""),
-            (500, "UGX", "cannot take UGX 500"),
+            (500, "UGX", "cannot charge UGX 500"),
         ] {
             let found = check_price(minor, currency).err().unwrap_or_default();
             assert!(

@@ -105,7 +105,7 @@ fn every_error_has_its_line_and_field() {
             "/venues/0/halls/0/seat_map/sections/0/blocks/0/seats",
             "invalid value",
         ),
-        ("USD", "ZZZ", 13, "\"ZZZ\"", "/offers/0/currency", "ZZZ is no currency"),
+        ("USD", "ZZZ", 13, "\"ZZZ\"", "/offers/0/currency", "ZZZ is not an ISO 4217 currency"),
         ("4500", "-1", 13, "-1}", "/offers/0/prices/0/amount", "must be between 0"),
         (
             "{\"category\": \"stalls\"",
