@@ -178,7 +178,7 @@ pub(crate) mod tag {
         tag.split(['-', '_']).next().unwrap_or_default().to_ascii_lowercase()
     }
 
-    /// Returns the tag for one accessibility bit.
+    /// Returns the index term that marks performances with one accessibility feature.
     pub(crate) fn accessibility(bit: u32) -> String {
         format!("a:{bit}")
     }

@@ -41,7 +41,7 @@ pub enum OfficeCommand {
     /// An operation at the till with this number. Till numbers start at 1.
     #[stored(since = 7, fields = 2)]
     Till(u8, TillCommand),
-    /// A reservation or order note. Only at a venue's own office.
+    /// Changes a reservation or the door note of an order. Only a venue's own box office may do so.
     #[stored(since = 7)]
     Desk(DeskCommand),
     /// A door operation. Only at a venue's own office.

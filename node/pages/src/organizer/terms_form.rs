@@ -157,7 +157,7 @@ pub(super) fn field_groups(say: &Localizer, stage: &SelectedHall, fields: &FormV
     ]
 }
 
-/// The submitted terms, and the field name of each price.
+/// The submitted prices and sale conditions, with the form field of each price, at which its errors appear.
 pub(super) struct SubmittedTerms {
     pub(super) form: TermsForm,
     cells: Vec<String>,

@@ -224,7 +224,7 @@ pub struct PerformanceOffer {
     pub concessions: Vec<String>,
     /// The ticket prices. A category without a price is not sold.
     pub prices: Vec<OfferedPrice>,
-    /// The refund deadline and share.
+    /// The buyer's cancellation deadline, and the fraction of the price that is refunded.
     pub refund: RefundPolicy,
     /// The maximum number of valid tickets per customer; 0 for no limit.
     pub ticket_limit: u16,
