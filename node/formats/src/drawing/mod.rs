@@ -3,7 +3,7 @@
 //! A [`Drawing`] fits on a page, whatever the size of the hall. Its sections contain *blocks* of rows
 //! (straight, or curved around a focus), *tables* with chairs, rows defined seat by seat, and
 //! general-admission areas. A *bowl* generates the sections of one stadium tier around a field.
-//! [`map_builder`] converts a drawing to the stored [`SeatMap`] or reports all errors. [`from_seat_map`]
+//! [`build_seat_map`] converts a drawing to the stored [`SeatMap`] or reports all errors. [`to_drawing`]
 //! converts a stored map back to a drawing, seat by seat, so that a client can edit and resubmit it.
 //!
 //! The unit of length is the distance between two adjacent seats. `x` increases to the right and `y`
