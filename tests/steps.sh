@@ -19,9 +19,8 @@ start_step() {
   # Job control gives the step its own process group, which ends with the script.
   set -m
   (
-    summary=()
     step "$@" >tests/output/background.log 2>&1
-    printf '%s\n' "${summary[@]}" >tests/output/background.summary
+    printf '%s\n' "${summary[-1]}" >tests/output/background.summary
   ) </dev/null &
   background=$!
   set +m
