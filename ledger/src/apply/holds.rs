@@ -166,7 +166,7 @@ impl LedgerEntry<'_> {
                 break;
             }
             let hold = tables::read_hold(&*self.tables.holds, id.0)?
-                .ok_or_else(|| FatalError::contradiction(format!("{id} is to lapse but is gone")))?;
+                .ok_or_else(|| FatalError::contradiction(format!("expired {id} does not exist")))?;
             self.free_hold(id, &hold)?;
             count += 1;
         }
@@ -186,7 +186,7 @@ impl LedgerEntry<'_> {
         let open: Vec<_> = self.memory.expiries.iter().copied().collect();
         for (at_ms, id) in open {
             let mut hold = tables::read_hold(&*self.tables.holds, id.0)?
-                .ok_or_else(|| FatalError::contradiction(format!("{id} is to lapse but is gone")))?;
+                .ok_or_else(|| FatalError::contradiction(format!("expired {id} does not exist")))?;
             if self.guards_counter_sales && hold.holder == RESERVATION_HOLDER {
                 continue;
             }
