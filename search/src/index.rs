@@ -5,11 +5,11 @@
 //! atomically. A generation that is corrupt, missing or has another schema is replaced by an empty one, and
 //! the caller is notified. No data is lost, because the index can always be rebuilt.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
 use data_encoding::HEXLOWER;
@@ -21,6 +21,7 @@ use crate::analysis::tokenizers;
 use crate::columns::SegmentColumns;
 #[doc(hidden)]
 pub use crate::compat::index::*;
+use crate::places::{Country, PostalCodeCache};
 use crate::schema::{Fields, SCHEMA_VERSION, build_schema};
 use crate::writer::{IndexRebuild, Writer};
 
@@ -127,6 +128,9 @@ pub(crate) struct Snapshot {
     /// Columns of each segment, in the searcher's segment order.
     pub(crate) columns: Vec<Arc<SegmentColumns>>,
     pub(crate) fields: Fields,
+    /// The countries that have venues, read on first use.
+    pub(crate) venue_countries: OnceLock<BTreeSet<Country>>,
+    pub(crate) postal_codes: Arc<PostalCodeCache>,
 }
 
 impl Index {
@@ -323,7 +327,13 @@ impl Snapshot {
                 None => SegmentColumns::open(segment).map(Arc::new),
             })
             .collect();
-        Ok(Self { columns: columns?, searcher, fields })
+        Ok(Self {
+            columns: columns?,
+            searcher,
+            fields,
+            venue_countries: OnceLock::new(),
+            postal_codes: Arc::default(),
+        })
     }
 }
 

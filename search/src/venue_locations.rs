@@ -1,6 +1,7 @@
 //! Provides the indexed venues' locations to the [place resolver](PlaceResolver), and maps areas to grid cells.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use tantivy::schema::IndexRecordOption;
 use tantivy::{DocAddress, DocSet as _, TERMINATED, TantivyDocument, TantivyError, Term};
@@ -11,7 +12,8 @@ use crate::constraints::Gazetteer;
 use crate::expand::document_frequency;
 use crate::index::{Index, Snapshot};
 use crate::places::{
-    CityName, Country, Locality, LocalitySource, PlaceResolver, PostalCode, VenueLocations, cities,
+    CityName, Country, Locality, LocalitySource, PlaceResolver, PostalCode, PostalCodeCache, VenueLocations,
+    cities,
 };
 use crate::schema::tag;
 
@@ -43,6 +45,10 @@ impl VenueLocations for Index {
     fn countries(&self) -> BTreeSet<Country> {
         self.snapshot().countries()
     }
+
+    fn postal_code_cache(&self) -> Option<Arc<PostalCodeCache>> {
+        self.snapshot().postal_code_cache()
+    }
 }
 
 /// Index errors yield an empty list. The search that follows reports them.
@@ -61,12 +67,16 @@ impl VenueLocations for Snapshot {
     }
 
     fn countries(&self) -> BTreeSet<Country> {
-        let head = tag::country("");
-        self.tags_with_prefix(&head)
-            .unwrap_or_default()
-            .keys()
-            .filter_map(|tag| Country::new(&tag[head.len()..]))
-            .collect()
+        let read = || -> BTreeSet<Country> {
+            let head = tag::country("");
+            let tags = self.tags_with_prefix(&head).unwrap_or_default();
+            tags.keys().filter_map(|tag| Country::new(&tag[head.len()..])).collect()
+        };
+        self.venue_countries.get_or_init(read).clone()
+    }
+
+    fn postal_code_cache(&self) -> Option<Arc<PostalCodeCache>> {
+        Some(Arc::clone(&self.postal_codes))
     }
 }
 

@@ -9,6 +9,7 @@
 //! never reads them. Values derived from a street address are computed before the command is proposed.
 
 mod address;
+mod cache;
 pub(crate) mod cities;
 mod countries;
 pub mod geonames;
@@ -24,7 +25,9 @@ pub use address::{Address, AddressResolutionError};
 pub use cities::CityName;
 pub use countries::Country;
 pub use postal_codes::PostalCode;
-pub use resolver::{PlaceResolver, ResolvedPlace, UnknownPlace, VenueLocations, resolve_account_postal_code};
+pub use resolver::{
+    PlaceResolver, PostalCodeCache, ResolvedPlace, UnknownPlace, VenueLocations, resolve_account_postal_code,
+};
 pub use us::{
     City, NotAZip, UnknownZip, Zip, ZipLocation, all_zips, by_city, by_zip, nearest_zip, state_code,
     state_name,

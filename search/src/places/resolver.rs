@@ -2,9 +2,12 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::sync::{Arc, LazyLock};
 
+use super::cache::BoundedCache;
 use super::{
     CityName, Country, Locality, LocalitySource, Point, PostalCode, UnknownZip, by_zip, cities, postal_codes,
+    table,
 };
 use crate::fold::fold;
 
@@ -20,6 +23,24 @@ const ALTERNATIVES_MAX: usize = 3;
 /// Maximum number of words in a place query.
 const WORDS_MAX: usize = 10;
 
+/// A [`PostalCodeCache`] holds up to twice as many results, a few megabytes.
+const RECENT_CODES: usize = 4_096;
+/// Results for longer texts are not cached.
+const CACHED_TEXT_BYTES_MAX: usize = 64;
+
+/// Recent results of [`PlaceResolver::resolve_postal_code`] for one version of a catalog.
+#[derive(Default)]
+pub struct PostalCodeCache(BoundedCache<PostalCodeQuery, Result<ResolvedPlace, UnknownPlace>, RECENT_CODES>);
+
+/// All inputs of a postal code lookup except the catalog.
+#[derive(PartialEq, Eq, Hash)]
+struct PostalCodeQuery {
+    text: String,
+    country: Option<Country>,
+    /// Increases when the operator's table is loaded.
+    table_count: usize,
+}
+
 /// Provides the locations of a catalog's venues.
 pub trait VenueLocations {
     /// Returns the localities of venues with this postal code, at least one per country.
@@ -28,6 +49,10 @@ pub trait VenueLocations {
     fn in_city(&self, city: &CityName) -> Vec<Locality>;
     /// Returns the countries that have venues.
     fn countries(&self) -> BTreeSet<Country>;
+    /// Returns the cache for the current venues, if there is one. It must be replaced when a venue changes.
+    fn postal_code_cache(&self) -> Option<Arc<PostalCodeCache>> {
+        None
+    }
 }
 
 /// An empty catalog, for lookups that use only the tables.
@@ -42,6 +67,11 @@ impl VenueLocations for () {
 
     fn countries(&self) -> BTreeSet<Country> {
         BTreeSet::new()
+    }
+
+    fn postal_code_cache(&self) -> Option<Arc<PostalCodeCache>> {
+        static CACHE: LazyLock<Arc<PostalCodeCache>> = LazyLock::new(Arc::default);
+        Some(Arc::clone(&*CACHE))
     }
 }
 
@@ -103,6 +133,23 @@ impl PlaceResolver {
     /// # Errors
     /// Returns [`UnknownPlace::Zip`] with similar ZIP codes, or [`UnknownPlace::Code`].
     pub fn resolve_postal_code(
+        self,
+        text: &str,
+        listed: &dyn VenueLocations,
+    ) -> Result<ResolvedPlace, UnknownPlace> {
+        let resolve = || self.resolve_postal_code_uncached(text, listed);
+        let Some(cache) = listed.postal_code_cache().filter(|_| text.len() <= CACHED_TEXT_BYTES_MAX) else {
+            return resolve();
+        };
+        let query = PostalCodeQuery {
+            text: text.to_owned(),
+            country: self.country,
+            table_count: table::all_tables().count(),
+        };
+        cache.0.get_or_compute(query, resolve)
+    }
+
+    fn resolve_postal_code_uncached(
         self,
         text: &str,
         listed: &dyn VenueLocations,

@@ -1,5 +1,5 @@
-//! A sorted, block-compressed table of places. A lookup decompresses one block of about 8 kB and caches
-//! nothing.
+//! A sorted, block-compressed table of places. A lookup decompresses one block of about 8 kB, unless
+//! the block was used recently.
 //!
 //! The file consists of [`MAGIC`], the length of the index (four bytes, little-endian), the index, and the
 //! blocks. The index has one line per block: its first key, a tab, and its length. A block is a
@@ -16,16 +16,19 @@
 use std::borrow::Cow;
 use std::io::{self, Read as _, Write as _};
 use std::ops::Range;
-use std::sync::{LazyLock, OnceLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use flate2::Compression;
 use flate2::bufread::ZlibDecoder;
 use flate2::write::ZlibEncoder;
 
+use super::cache::BoundedCache;
 use super::{Country, Locality, Point};
 
 const MAGIC: &[u8] = b"marquee places 1\n";
 const BLOCK_BYTES: usize = 8_192;
+/// A table caches up to twice as many decompressed blocks, about 4 MB.
+const RECENT_BLOCKS: usize = 256;
 
 static BUILT_IN_TABLE: LazyLock<PlaceTable> = LazyLock::new(|| {
     // Cannot fail: tests parse the same bytes.
@@ -46,6 +49,7 @@ pub(super) struct PlaceTable {
     /// First key of each block, and the block's range in `bytes`.
     blocks: Vec<(Box<str>, Range<usize>)>,
     shapes: Vec<(String, Country)>,
+    decompressed: BoundedCache<usize, Arc<str>, RECENT_BLOCKS>,
 }
 
 impl PlaceTable {
@@ -61,7 +65,12 @@ impl PlaceTable {
             blocks.push((key.into(), at..end));
             at = end;
         }
-        let mut table = (at == bytes.len()).then_some(Self { bytes, blocks, shapes: Vec::new() })?;
+        let mut table = (at == bytes.len()).then_some(Self {
+            bytes,
+            blocks,
+            shapes: Vec::new(),
+            decompressed: BoundedCache::default(),
+        })?;
         let shape = |line: &str| {
             let (shape, country) = line.strip_prefix("%\t")?.split_once('\t')?;
             Some((shape.to_owned(), Country::new(country)?))
@@ -98,7 +107,7 @@ impl PlaceTable {
 
     pub(super) fn rows_for_key(&self, key: &str) -> Vec<Locality> {
         let beginning = format!("{key}\t");
-        self.decompress_block(self.block_index(key))
+        self.block(self.block_index(key))
             .lines()
             .filter(|line| line.starts_with(&beginning))
             .filter_map(parse_row)
@@ -108,9 +117,9 @@ impl PlaceTable {
     /// Returns the keys and rows with a key prefix. Reads at most two blocks.
     pub(super) fn rows_with_prefix(&self, beginning: &str) -> Vec<(String, Locality)> {
         let nth = self.block_index(beginning);
-        let mut text = self.decompress_block(nth);
+        let mut text = String::from(&*self.block(nth));
         if self.blocks.get(nth + 1).is_some_and(|(first, _)| first.starts_with(beginning)) {
-            text += &self.decompress_block(nth + 1);
+            text.push_str(&self.block(nth + 1));
         }
         text.lines().filter(|line| line.starts_with(beginning)).filter_map(parse_keyed_row).collect()
     }
@@ -119,18 +128,22 @@ impl PlaceTable {
     /// prefix with `key`.
     pub(super) fn neighboring_rows(&self, key: &str) -> impl Iterator<Item = (String, Locality)> + use<> {
         let nth = self.block_index(key);
-        let text = self.decompress_block(nth);
+        let text = self.block(nth);
         let lines: Vec<&str> = text.lines().collect();
         let (before, behind) = lines.split_at(lines.partition_point(|line| line_key(line) <= key));
         let behind = match behind.first() {
             Some(line) => parse_keyed_row(line),
-            None => self.decompress_block(nth + 1).lines().next().and_then(parse_keyed_row),
+            None => self.block(nth + 1).lines().next().and_then(parse_keyed_row),
         };
         before.last().and_then(|line| parse_keyed_row(line)).into_iter().chain(behind)
     }
 
     fn block_index(&self, key: &str) -> usize {
         self.blocks.partition_point(|(first, _)| **first <= *key).saturating_sub(1)
+    }
+
+    fn block(&self, nth: usize) -> Arc<str> {
+        self.decompressed.get_or_compute(nth, || Arc::from(self.decompress_block(nth)))
     }
 
     /// Decompresses a block. Returns an empty string if it does not exist or its checksum is wrong.

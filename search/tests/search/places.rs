@@ -52,6 +52,22 @@ fn resolver_for_country(country: &str) -> PlaceResolver {
 }
 
 #[test]
+fn resolved_postal_code_follows_index_commits() {
+    let index = Index::in_memory(Options::default()).unwrap();
+    let resolve = || resolver_for_country("US").resolve_postal_code("75009", &index).unwrap().place.city;
+    assert_eq!(resolve(), "Celina");
+
+    let point = Address { city: "Paris", region: "", country: "FR", zip: "75009" }.point();
+    let [venue, city, region, country, zip] = ["Hall", "Paris", "", "FR", "75009"].map(str::to_owned);
+    let mut document = Document::new(DocumentKey::standalone(EntityClass::Event, 1), Kind::Concert, "Tosca");
+    document.place = Some(VenueLocation { venue, city, region, country, zip, point });
+    let mut writer = index.writer().unwrap();
+    writer.put(&document).unwrap();
+    writer.commit(b"").unwrap();
+    assert_eq!(resolve(), "Paris");
+}
+
+#[test]
 fn venues_take_precedence_over_table_then_prefix() {
     let table = "01067 | US | Venues 01067 Dresden, DE
         sw72ap           |    | Venues SW7 2AP London, GB
