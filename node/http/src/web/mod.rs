@@ -7,6 +7,7 @@ pub mod csrf;
 pub(crate) mod dispatch;
 pub mod group_servers;
 mod idle_connections;
+mod json_compression;
 pub(crate) mod large_bodies;
 pub mod page_cache;
 pub mod page_session;

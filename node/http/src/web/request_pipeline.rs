@@ -28,14 +28,16 @@ use tracing::Instrument;
 use crate::office::staff::parse_member_key;
 use crate::problem::Problem;
 use crate::routing::{self, AccessRule, Route};
+use crate::web::content_encoding::accepts_encoding;
 use crate::web::dispatch::dispatch;
 use crate::web::group_servers::{GroupServer, GroupServers};
+use crate::web::json_compression::compress_small_json;
 use crate::web::page_cache::{self, PublicPage};
 use crate::web::trace_headers::{self, X_REQUEST_ID};
 use crate::{App, catalog::images, kinds, web::siblings};
 
 /// Smaller bodies are not compressed, because they fit in one packet anyway.
-const COMPRESS_BYTES_MIN: u64 = 1_024;
+pub(super) const COMPRESS_BYTES_MIN: u64 = 1_024;
 /// Compression level. Pages inline their CSS; at this level most of them still fit in the initial TCP
 /// congestion window, and compression takes a few tenths of a millisecond.
 const COMPRESSION_LEVEL: CompressionLevel = CompressionLevel::Precise(6);
@@ -95,6 +97,7 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
     }
     let is_picture = images::is_image_path(request.uri().path());
     let origin = app.siblings.allowed_origin(&app.geo, request.headers()).filter(|_origin| !is_picture);
+    let accepts_gzip = accepts_encoding(request.headers(), "gzip");
     let started = Instant::now();
     let route = routing::find_route(request.method(), request.uri().path()).map(|found| found.route);
     let span = tracing::debug_span!(
@@ -136,6 +139,9 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
         response
     };
     let mut response = trace::scope(Some(trace), answered.instrument(span)).await;
+    if accepts_gzip {
+        response = compress_small_json(response).await;
+    }
     app.answered.record(&response);
     app.metrics.record_request(route, started.elapsed());
     let is_kept = response.status() == StatusCode::NOT_MODIFIED;
