@@ -226,12 +226,16 @@ pub async fn build_feed(
             let ids = ids.unwrap_or_default();
             context.reachable_orders(replica.id(), &ids, GROUP_TIMEOUT).await.orders
         };
-        let (known, followed, orders) = tokio::join!(
-            context.account(replica.id(), account),
-            context.account_follows(replica.id(), account),
-            recent,
-        );
-        own_place = known.ok().flatten().as_ref().and_then(|known| account_location(app, known));
+        let locate_account = async {
+            if near.is_some() {
+                return None;
+            }
+            let known = context.account(replica.id(), account).await.ok().flatten()?;
+            account_location(app, &known)
+        };
+        let (located, followed, orders) =
+            tokio::join!(locate_account, context.account_follows(replica.id(), account), recent,);
+        own_place = located;
         follows =
             followed.unwrap_or_default().into_iter().map(|follow| follow.what).collect::<Vec<FollowTarget>>();
         booked = orders.iter().map(|(order, _)| (order.event, order.performance)).collect();

@@ -139,7 +139,7 @@ pub(super) struct FollowTableNames {
 
 impl FollowTableNames {
     pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/accounts_{table}");
+        let name = |table: &str| [namespace, "/accounts_", table].concat();
         Self { follows: name("follows"), reviews: name("reviews"), lists: name("lists") }
     }
 

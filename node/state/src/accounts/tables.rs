@@ -52,7 +52,7 @@ pub(super) struct TableNames {
 
 impl TableNames {
     pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/accounts_{table}");
+        let name = |table: &str| [namespace, "/accounts_", table].concat();
         Self {
             accounts: name("accounts"),
             credentials: name("credentials"),

@@ -81,7 +81,7 @@ pub(super) struct TableNames {
 
 impl TableNames {
     pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/messages_{table}");
+        let name = |table: &str| [namespace, "/messages_", table].concat();
         Self {
             messages: name("messages"),
             waiting: name("waiting"),
