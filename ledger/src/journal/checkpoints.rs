@@ -67,6 +67,7 @@ impl Checkpoints {
             last_seal(journal, u64::MAX)?.map_or((0, 0), |(link, seal)| (link.index, seal.rows_keyed));
         keys.reset(rows);
         self.load(state, journal, keys)?;
+        keys.finish_restore();
 
         let (after, mut number) = last_entry_within(journal, head, keys.keyed_row_count())?;
         for entry in journal.range::<&ChunkKey>(&chunk_key(after.saturating_add(1), 0)..)? {

@@ -44,7 +44,9 @@ pub(super) struct KeyIndex {
 
 #[derive(Default)]
 struct Generation {
-    /// The first span that contains each fingerprint.
+    /// The keys from checkpoints.
+    restored: RestoredKeys,
+    /// The first span that contains each fingerprint, among the keys that were added later.
     spans: HashMap<Fingerprint, u16>,
     /// Later spans that contain a fingerprint of `spans`.
     collisions: BTreeSet<(Fingerprint, u16)>,
@@ -53,8 +55,10 @@ struct Generation {
 }
 
 impl Generation {
-    /// Clears instead of replacing, so that the next generation reuses the allocations.
+    /// Clears instead of replacing, so that the next generation reuses the allocations. Only startup needs
+    /// `restored`, so it is freed.
     fn clear(&mut self) {
+        self.restored = RestoredKeys::default();
         self.spans.clear();
         self.collisions.clear();
         self.starts.clear();
@@ -62,9 +66,78 @@ impl Generation {
 
     fn candidates(&self, key: Fingerprint) -> impl Iterator<Item = RowLocation> {
         let later = self.collisions.range((key, 0)..=(key, u16::MAX)).map(|(_key, span)| span);
-        let spans = self.spans.get(&key).into_iter().chain(later);
-        spans.map(move |span| self.starts[usize::from(*span)])
+        let added = self.spans.get(&key).into_iter().chain(later).copied();
+        self.restored.spans(key).chain(added).map(move |span| self.starts[usize::from(span)])
     }
+
+    /// Returns the span of the next key. `start` is its location if it starts a new span.
+    fn next_span(&mut self, start: Option<RowLocation>) -> u16 {
+        self.starts.extend(start);
+        // The cast is safe: see `KeyIndex::span_len`.
+        (self.starts.len() - 1) as u16
+    }
+}
+
+/// A read-only set of keys that is several times faster to build than a hash map, which shortens startup.
+#[derive(Default)]
+struct RestoredKeys {
+    /// Values of [`pack`]. They are in ascending order after [`sort`](Self::sort).
+    keys: Vec<u64>,
+    /// The position of each bucket in `keys`, followed by the end of the last bucket.
+    offsets: Vec<usize>,
+}
+
+impl RestoredKeys {
+    /// Average number of keys in a bucket.
+    const BUCKET_LEN: usize = 16;
+
+    /// Maps a key to one of `buckets` equal ranges of fingerprints.
+    const fn bucket(packed: u64, buckets: usize) -> usize {
+        (((packed >> u16::BITS) as u128 * buckets as u128) >> (u64::BITS - u16::BITS)) as usize
+    }
+
+    /// Distributes the keys to their buckets with a counting sort, then sorts each bucket.
+    fn sort(&mut self) {
+        let buckets = self.keys.len().div_ceil(Self::BUCKET_LEN);
+        let mut offsets = vec![0; buckets + 1];
+        for packed in &self.keys {
+            offsets[Self::bucket(*packed, buckets)] += 1;
+        }
+        let mut end = 0;
+        for offset in &mut offsets {
+            end += *offset;
+            *offset = end;
+        }
+        // Filling a bucket from its end moves its offset to its start.
+        let mut keys = vec![0; self.keys.len()];
+        for packed in &self.keys {
+            let offset = &mut offsets[Self::bucket(*packed, buckets)];
+            *offset -= 1;
+            keys[*offset] = *packed;
+        }
+        for bounds in offsets.windows(2) {
+            keys[bounds[0]..bounds[1]].sort_unstable();
+        }
+        *self = Self { keys, offsets };
+    }
+
+    /// Returns the spans that contain a fingerprint, in ascending order.
+    fn spans(&self, key: Fingerprint) -> impl Iterator<Item = u16> {
+        let (first, last) = (pack(key, 0), pack(key, u16::MAX));
+        let bucket = Self::bucket(first, self.offsets.len().saturating_sub(1));
+        let keys: &[u64] = match self.offsets.get(bucket..bucket + 2) {
+            Some(bounds) => &self.keys[bounds[0]..bounds[1]],
+            None => &[],
+        };
+        let from = keys.partition_point(|packed| *packed < first);
+        keys[from..].iter().take_while(move |packed| **packed <= last).map(|packed| *packed as u16)
+    }
+}
+
+/// Combines a fingerprint, in the high bits, with a span number.
+const fn pack(key: Fingerprint, span: u16) -> u64 {
+    let ([a, b, c, d, e, f], [g, h]) = (key, span.to_be_bytes());
+    u64::from_be_bytes([a, b, c, d, e, f, g, h])
 }
 
 impl KeyIndex {
@@ -113,7 +186,12 @@ impl KeyIndex {
             self.unsaved.extend_from_slice(&at.chunk.to_le_bytes());
             self.unsaved.extend_from_slice(&at.offset.to_le_bytes());
         }
-        self.insert(key, start);
+        let span = self.young.next_span(start);
+        match self.young.spans.entry(key) {
+            Entry::Vacant(slot) => _ = slot.insert(span),
+            Entry::Occupied(_) => _ = self.young.collisions.insert((key, span)),
+        }
+        self.count_row();
     }
 
     /// Empties the index for a journal in which `rows` rows have an idempotency key. The caller must then add
@@ -126,8 +204,7 @@ impl KeyIndex {
         self.rows = self.oldest();
         self.unsaved_from = self.rows;
         let missing = rows - self.rows;
-        self.young.spans.reserve(missing.min(self.generation_len) as usize);
-        self.old.spans.reserve(missing.saturating_sub(self.generation_len) as usize);
+        self.young.restored.keys.reserve_exact(missing.min(self.generation_len) as usize);
     }
 
     /// Returns the number of the first key since the last checkpoint and the encoded keys, if they take at least
@@ -140,6 +217,7 @@ impl KeyIndex {
 
     /// Adds keys from [`take_unsaved`](Self::take_unsaved), except those that are too old or already indexed.
     /// `first` must not exceed [`keyed_row_count`](Self::keyed_row_count). Returns `None` if the bytes are cut off.
+    /// Call [`finish_restore`](Self::finish_restore) before the next lookup.
     pub(super) fn restore(&mut self, first: u64, mut bytes: &[u8]) -> Option<()> {
         let mut number = first;
         while !bytes.is_empty() {
@@ -153,7 +231,9 @@ impl KeyIndex {
                 });
             }
             if number == self.rows {
-                self.insert(key, start);
+                let span = self.young.next_span(start);
+                self.young.restored.keys.push(pack(key, span));
+                self.count_row();
                 self.unsaved_from = self.rows;
             }
             number += 1;
@@ -161,19 +241,17 @@ impl KeyIndex {
         Some(())
     }
 
+    /// Makes the restored keys searchable.
+    pub(super) fn finish_restore(&mut self) {
+        self.young.restored.sort();
+        self.old.restored.sort();
+    }
+
     const fn starts_span(&self, number: u64) -> bool {
         (number % self.generation_len).is_multiple_of(self.span_len())
     }
 
-    fn insert(&mut self, key: Fingerprint, start: Option<RowLocation>) {
-        let young = &mut self.young;
-        young.starts.extend(start);
-        // The cast is safe: see `span_len`.
-        let span = (young.starts.len() - 1) as u16;
-        match young.spans.entry(key) {
-            Entry::Vacant(slot) => _ = slot.insert(span),
-            Entry::Occupied(_) => _ = young.collisions.insert((key, span)),
-        }
+    fn count_row(&mut self) {
         self.rows += 1;
         if self.rows.is_multiple_of(self.generation_len) {
             std::mem::swap(&mut self.young, &mut self.old);
@@ -187,4 +265,32 @@ pub(super) fn take_array<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
     let (first, rest) = bytes.split_first_chunk::<N>()?;
     *bytes = rest;
     Some(*first)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn restored_index_has_the_same_candidates() {
+        // Ids repeat, and the counts cover an empty index, a partial generation and dropped generations.
+        for count in [0_u64, 1, 499, 500, 501, 1_700] {
+            let (mut live, mut restored) = (KeyIndex::new(1_000), KeyIndex::new(1_000));
+            let add = |index: &mut KeyIndex, row: u64| {
+                index.push(u128::from(row % 300), RowLocation { index: row, chunk: 0, offset: 0 });
+            };
+            (0..count).for_each(|row| add(&mut live, row));
+            let (first, bytes) = live.take_unsaved(0).unwrap();
+            restored.reset(count);
+            restored.restore(first, &bytes).unwrap();
+            restored.finish_restore();
+            for row in count..count + 100 {
+                add(&mut live, row);
+                add(&mut restored, row);
+            }
+            for id in 0..400 {
+                assert!(restored.candidates(id).eq(live.candidates(id)), "id {id} after {count} rows");
+            }
+        }
+    }
 }
