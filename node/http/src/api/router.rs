@@ -4,6 +4,7 @@ use std::future::ready;
 use std::sync::{Arc, LazyLock};
 
 use axum::Router;
+use bytes::Bytes;
 use utoipa_axum::routes;
 
 use crate::api::openapi::StaticDocument;
@@ -26,10 +27,14 @@ pub fn router(app: &App) -> Result<Router<App>, serde_json::Error> {
     let (api, documented) = api_routes(app).into_parts();
     let mut document = openapi::base_document();
     document.merge(documented);
-    let document = openapi::complete_document(&document)?;
-    let json = StaticDocument::new(serde_json::to_vec(&document)?, "application/json");
+    // Keep only the encoded document. Every group has a router, and the JSON tree is many times larger.
+    let encoded = Bytes::from(serde_json::to_vec(&openapi::complete_document(&document)?)?);
+    drop(document);
+    let json = StaticDocument::new(encoded.clone(), "application/json");
     // Rendering takes a tenth of a node's startup time, and most nodes never serve this page.
     let page = Arc::new(LazyLock::new(move || {
+        // Parsing cannot fail, because the bytes were encoded from a JSON value.
+        let document: serde_json::Value = serde_json::from_slice(&encoded).unwrap_or_default();
         StaticDocument::new(docs::render_page(&document), "text/html; charset=utf-8")
     }));
     let style = StaticDocument::new(docs::STYLESHEET, "text/css; charset=utf-8");
