@@ -134,6 +134,7 @@ id!(/** Id of a hold: seats reserved for one customer until an expiry time. */ H
 id!(/** Id of an order. */ OrderId, "ord");
 id!(/** Id of a ticket: its order's id plus an ordinal. */ TicketId, "tkt");
 id!(/** Id of a user account. The owner field is the account shard. */ AccountId, "acc");
+id!(/** Id of an organization. The owner field is the account shard that stores its webhooks and messages. */ OrganizationId, "org");
 id!(/** Id of a support conversation. The owner field is the account shard, as in the id of a user account. */ ConversationId, "cnv");
 id!(/** Id of a box office. The counter is the venue's number. The owner is the venue, or a branch's group. */ OfficeId, "off");
 id!(/** Id of a till: its office's id, with the till number above the venue number. */ TillId, "til");
@@ -144,6 +145,20 @@ id!(/** Id of an allotment: seats that a branch has the right to sell. */ Allotm
 pub const GROUP_PARTITION_FLAG: u32 = 1 << 31;
 /// Bit offset of the till number in a till id.
 const TILL_SHIFT: u32 = 40;
+
+impl OrganizationId {
+    /// Returns the organization that a stored `owner` field names.
+    #[must_use]
+    pub const fn from_owner(owner: AccountId) -> Self {
+        Self(owner.0)
+    }
+
+    /// Returns the id as it is stored in `owner` fields. No account needs to exist with this id.
+    #[must_use]
+    pub const fn owner(self) -> AccountId {
+        AccountId(self.0)
+    }
+}
 
 impl OfficeId {
     /// Returns the id of the venue's own box office, as opposed to a branch.

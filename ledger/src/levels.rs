@@ -31,3 +31,5 @@ pub const WAITING_ROOMS: Level = Level(10);
 /// From this feature level on, an erasure also covers free text and e-mail records, and waits for unsettled money and
 /// for an invoice's legal period.
 pub const ERASURE: Level = Level(10);
+/// From this feature level on, an order records its seller's gateway account and its buyer's marketing consent.
+pub const ORGANIZATIONS: Level = Level(11);

@@ -105,8 +105,8 @@ pub use command::{Answer, Command, Outcome, Request, RequestKey};
 pub use error::FatalError;
 pub use hold::Hold;
 pub use ids::{
-    AccountId, AllotmentId, ConversationId, EventId, HallId, HoldId, OfficeId, OrderId, PerformanceId,
-    TicketId, TillId, VenueId,
+    AccountId, AllotmentId, ConversationId, EventId, HallId, HoldId, OfficeId, OrderId, OrganizationId,
+    PerformanceId, TicketId, TillId, VenueId,
 };
 pub use journal::Journal;
 pub use layout::Layout;

@@ -1,18 +1,28 @@
 //! The route table, with one line per method and path.
 //!
 //! The columns are the method, the path, the node that handles the request ([`RoutingRule`]), the required
-//! authorization ([`AccessRule`]), the rate limit ([`RateLimitClass`]), the body size limit ([`BodyLimit`]), and the name under
+//! authorization ([`AccessRule`]) with its [`Permission`], the rate limit ([`RateLimitClass`]), the body size limit ([`BodyLimit`]), and the name under
 //! which the handler is registered. `docs/routes.md` is generated from this table.
 
 use axum::http::Method;
 use axum::routing::MethodFilter;
+use marquee_state::organizations::Permission;
 
 use super::routing::{AccessRule, BodyLimit, RateLimitClass, Route, RoutingRule};
 #[doc(hidden)]
 pub use crate::compat::routes::*;
 
+macro_rules! permission {
+    () => {
+        None
+    };
+    ($permission:ident) => {
+        Some(Permission::$permission)
+    };
+}
+
 macro_rules! routes {
-    ($($method:ident $path:literal $decider:ident $who:ident $rate:ident $body:ident => $name:ident;)*) => {
+    ($($method:ident $path:literal $decider:ident $who:ident $(($permission:ident))? $rate:ident $body:ident => $name:ident;)*) => {
         /// Numbers the routes in table order.
         #[allow(non_camel_case_types, clippy::upper_case_acronyms)]
         enum RouteIndex { $($name),* }
@@ -26,6 +36,7 @@ macro_rules! routes {
                 path: $path,
                 decider: RoutingRule::$decider,
                 who: AccessRule::$who,
+                permission: permission!($($permission)?),
                 rate: RateLimitClass::$rate,
                 body: BodyLimit::$body,
             };

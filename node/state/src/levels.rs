@@ -21,6 +21,7 @@
 //! | 8 | 9 | Images for events and venues. Trailers, drafts and promoted events. Performance formats such as 3D. Best-available seats are chosen near a focal point. Accounts have lists. A branch returns an allotment once its card payments are settled, a seized allotment keeps its seat map, and a reservation keeps its end when the time is set back. |
 //! | 9 | 10 | One rule table for orders. Refunds wait for disputes, and a lost dispute cancels its tickets. Debts, invoices, clerk permissions and order history. Time windows follow the performance's end, and scans can be undone. Notifications for venue changes. Rollbacks are recorded. Quotas for messages and for the catalog. |
 //! | 10 | 11 | Waiting rooms. Credentials for edge nodes. On-sales are recorded for the demand forecast. Public pages have no form token. Account shards move with their data. Placement rules and retired groups. Signing keys rotate. Erasure for guests, and retention periods. |
+//! | 11 | 12 | Organizations with teams, API keys, shared venues and connected gateway accounts. Two-factor authentication. The audit log. Marketing consent. |
 //!
 //! # Changing a stored type or a rule
 //!
@@ -59,7 +60,7 @@ use crate::machine::Command;
 
 /// The highest feature level that this version supports. Leaders raise their groups to it once all replicas
 /// support it.
-pub const LATEST: Level = Level(10);
+pub const LATEST: Level = Level(11);
 
 /// Guests get public pages without a CSRF token. Nothing is stored, but older nodes reject the forms of such pages.
 pub const PUBLIC_PAGES: Level = Level(10);
@@ -169,6 +170,13 @@ pub const WAITING_ROOMS: Level = marquee_ledger::levels::WAITING_ROOMS;
 pub const ERASURE: Level = marquee_ledger::levels::ERASURE;
 /// The signals and outcomes of on-sales are recorded for the demand forecast.
 pub const ON_SALE_RECORDS: Level = Level(10);
+
+/// Organizations are stored, with their teams, API keys and shared venues.
+pub const ORGANIZATIONS: Level = marquee_ledger::levels::ORGANIZATIONS;
+/// Accounts can have a second factor.
+pub const SECOND_FACTORS: Level = Level(11);
+/// Privileged actions are recorded in the audit log.
+pub const AUDIT_LOG: Level = Level(11);
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.

@@ -1,7 +1,7 @@
 //! The replicated state of a Raft group: the stored data, and the rules by which commands change it.
 //!
 //! The state [`machine`] combines the seat ledger (a separate crate) with [`catalog`], [`accounts`],
-//! [`directory`], [`reviews`], [`messages`], [`shards`], [`support`], [`wallets`] and [`webhooks`]. Each of
+//! [`directory`], [`reviews`], [`messages`], [`organizations`], [`shards`], [`support`], [`wallets`] and [`webhooks`]. Each of
 //! these is a [`part`]: it has its own commands, tables and refusals, and follows the rules of the group's [feature
 //! level](levels). [`partition`] determines which group handles a command, [`keys`] manages the secrets in a
 //! data directory, and [`sanitize`] strips invisible characters from text before it enters the log. [`backup`]
@@ -20,6 +20,7 @@ pub mod keys;
 pub mod levels;
 pub mod machine;
 pub mod messages;
+pub mod organizations;
 pub mod part;
 pub mod partition;
 pub mod quoted;

@@ -16,6 +16,7 @@ pub use handlers::Routes;
 pub(crate) use handlers::authorize;
 pub(crate) use load_classes::request_cost;
 use marquee_state::accounts::Role;
+use marquee_state::organizations::Permission;
 pub(crate) use partition_lookup::RoutingInput;
 
 use super::routes;
@@ -37,6 +38,8 @@ pub struct Route {
     pub decider: RoutingRule,
     /// The required authorization.
     pub who: AccessRule,
+    /// The permission that a member of an organization needs.
+    pub permission: Option<Permission>,
     /// The rate limit class.
     pub rate: RateLimitClass,
     /// The body size limit.

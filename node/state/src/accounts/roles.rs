@@ -6,6 +6,9 @@ use std::str::FromStr;
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
+/// Shares the roles' byte in an access token, where older nodes ignore it.
+const SECOND_FACTOR_BIT: u8 = 0x80;
+
 /// A role of an account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[repr(u8)]
@@ -99,6 +102,18 @@ impl Roles {
     #[must_use]
     pub const fn may_act_as(self, role: Role) -> bool {
         self.contains(role) || self.contains(Role::Operator)
+    }
+
+    /// Marks the roles in an access token as belonging to a session with a second factor. Never stored.
+    #[must_use]
+    pub const fn with_second_factor(self) -> Self {
+        Self(self.0 | SECOND_FACTOR_BIT)
+    }
+
+    /// Returns whether these are the roles of a session that was opened with a second factor.
+    #[must_use]
+    pub const fn has_second_factor(self) -> bool {
+        self.0 & SECOND_FACTOR_BIT != 0
     }
 
     /// Iterates over the roles in order.

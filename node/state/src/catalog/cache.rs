@@ -36,6 +36,7 @@ use super::command::Change;
 use super::entity::{EntityMetadata, Event, Hall, Performance, Venue};
 use super::images::ImageIndex;
 use super::tables::EntityKind;
+use crate::organizations::OrganizationIndex;
 use crate::reviews::RatingSummary;
 
 /// The number of ids that the Bloom filter is sized for. More ids raise the false positive rate, but never
@@ -126,6 +127,7 @@ impl CatalogCache {
 /// All entities except seat maps, indexed by id and by each listing order.
 #[derive(Default)]
 pub struct CatalogIndex {
+    pub(super) organizations: OrganizationIndex,
     pub(super) venues: BTreeMap<VenueId, IndexedVenue>,
     pub(super) events: BTreeMap<EventId, IndexedEvent>,
     pub(super) performances: BTreeMap<PerformanceId, Arc<Performance>>,
@@ -182,6 +184,12 @@ impl CatalogIndex {
     #[must_use]
     pub const fn generation(&self) -> u64 {
         self.generation
+    }
+
+    /// Returns the stored organizations.
+    #[must_use]
+    pub const fn organizations(&self) -> &OrganizationIndex {
+        &self.organizations
     }
 
     /// Looks up a venue by id.

@@ -1,0 +1,231 @@
+//! The one check of whether a caller may act on something that an organization owns.
+
+use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
+
+use super::entity::{Membership, OrganizationStatus, SecurityPolicy};
+use super::permissions::{MemberRole, Permission};
+use crate::accounts::{Claims, Role, Roles};
+use crate::catalog::CatalogIndex;
+
+/// An authenticated account or API key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Principal {
+    /// The account, or the id of the API key.
+    pub account: AccountId,
+    /// The account's roles on the platform.
+    pub roles: Roles,
+    /// Whether the session was opened with a second factor.
+    pub has_second_factor: bool,
+    /// The time since signing in, in milliseconds.
+    pub session_age_ms: u64,
+}
+
+impl Principal {
+    /// Returns the principal of an access token.
+    #[must_use]
+    pub const fn from_claims(claims: &Claims, now_ms: u64) -> Self {
+        Self {
+            account: claims.account,
+            roles: claims.roles,
+            has_second_factor: claims.roles.has_second_factor(),
+            session_age_ms: now_ms.saturating_sub(claims.session.began_ms()),
+        }
+    }
+}
+
+/// The object of an action.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Resource {
+    /// An organization as a whole. Members who are limited to venues have no access.
+    Organization(OrganizationId),
+    /// A list of an organization's objects, or a new event. The caller filters a list by [`Grant::covers`].
+    AnyVenueOf(OrganizationId),
+    /// A venue, with its box office.
+    Venue(VenueId),
+    /// A hall.
+    Hall(HallId),
+    /// An event. A member who is limited to venues needs all the venues where it plays, except to view it.
+    Event(EventId),
+    /// A performance. It belongs to its event's organization, also in a shared hall.
+    Performance(PerformanceId),
+    /// An order or ticket, which outlasts its performance in the catalog.
+    Sale {
+        /// The event that was sold.
+        event: EventId,
+        /// The number of the venue.
+        venue: u32,
+    },
+}
+
+/// The capacity in which a principal acts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Authority {
+    /// As a member or API key of the organization.
+    Member(Membership),
+    /// As an operator, who may do everything.
+    Operator,
+}
+
+/// A successful authorization.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Grant {
+    /// The acting account or API key. Histories record this id.
+    pub account: AccountId,
+    /// The organization that owns the resource.
+    pub organization: OrganizationId,
+    /// The source of the permission.
+    pub authority: Authority,
+}
+
+impl Grant {
+    /// Returns whether the principal acts as an operator.
+    #[must_use]
+    pub const fn is_operator(&self) -> bool {
+        matches!(self.authority, Authority::Operator)
+    }
+
+    /// Returns whether the principal also has another permission, for example to decide which buttons to show.
+    #[must_use]
+    pub const fn has(&self, permission: Permission) -> bool {
+        match &self.authority {
+            Authority::Member(membership) => membership.role.has(permission),
+            Authority::Operator => true,
+        }
+    }
+
+    /// Returns whether a list may include an object of `owner`, at the venue with this number if it has one.
+    #[must_use]
+    pub fn covers(&self, owner: AccountId, venue: Option<u32>) -> bool {
+        match &self.authority {
+            Authority::Member(membership) => {
+                owner == self.organization.owner() && venue.is_none_or(|venue| membership.covers(venue))
+            }
+            Authority::Operator => true,
+        }
+    }
+}
+
+/// The reason why access was denied.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum Denial {
+    /// The resource is not in this node's catalog copy.
+    #[error("this does not exist")]
+    UnknownResource,
+    /// The principal does not belong to the organization.
+    #[error("this belongs to another organizer")]
+    NotAMember,
+    /// The principal's role lacks the permission.
+    #[error("the role {0} does not allow this")]
+    Role(MemberRole),
+    /// The principal is limited to other venues.
+    #[error("your access is limited to other venues")]
+    Venue,
+    /// The organization has not been approved yet.
+    #[error("the organization is waiting for approval")]
+    Pending,
+    /// The policy requires a second factor, and the session has none.
+    #[error("this requires two-factor authentication")]
+    SecondFactor,
+    /// The session is older than the policy allows.
+    #[error("sign in again to continue")]
+    SessionTooOld,
+}
+
+impl SecurityPolicy {
+    /// Checks a session against the policy.
+    ///
+    /// # Errors
+    /// The requirement that the session does not meet.
+    pub fn check(&self, principal: &Principal) -> Result<(), Denial> {
+        if self.requires_second_factor && !principal.has_second_factor {
+            return Err(Denial::SecondFactor);
+        }
+        if self.session_max_ms.is_some_and(|max_ms| principal.session_age_ms > max_ms) {
+            return Err(Denial::SessionTooOld);
+        }
+        Ok(())
+    }
+}
+
+/// Decides from this node's catalog copy whether `principal` has `permission` for `resource`.
+///
+/// # Errors
+/// The reason for the denial.
+pub fn authorize(
+    catalog: &CatalogIndex,
+    principal: &Principal,
+    permission: Permission,
+    resource: Resource,
+) -> Result<Grant, Denial> {
+    let organization = resource.organization(catalog).ok_or(Denial::UnknownResource)?;
+    let grant = |authority| Grant { account: principal.account, organization, authority };
+    if principal.roles.contains(Role::Operator) {
+        return Ok(grant(Authority::Operator));
+    }
+    let membership = membership_of(catalog, principal, organization).ok_or(Denial::NotAMember)?;
+    if let Some(record) = catalog.organizations().get(organization) {
+        if record.api_keys.iter().all(|key| key.id != principal.account) {
+            record.policy.check(principal)?;
+        }
+        if record.status == OrganizationStatus::Pending && !permission.is_part_of_setup() {
+            return Err(Denial::Pending);
+        }
+    }
+    if !membership.role.has(permission) {
+        return Err(Denial::Role(membership.role));
+    }
+    if !resource.is_covered_by(catalog, &membership, permission) {
+        return Err(Denial::Venue);
+    }
+    Ok(grant(Authority::Member(membership)))
+}
+
+fn membership_of(catalog: &CatalogIndex, principal: &Principal, id: OrganizationId) -> Option<Membership> {
+    // Access to an organizer's own organization ends with the organizer role.
+    let is_own = id.owner() == principal.account;
+    if is_own && !principal.roles.contains(Role::Organizer) {
+        return None;
+    }
+    let Some(record) = catalog.organizations().get(id) else { return is_own.then_some(Membership::OWNER) };
+    record
+        .memberships()
+        .find(|(member, _access)| *member == principal.account)
+        .map(|(_member, access)| access.clone())
+}
+
+impl Resource {
+    /// Returns the organization that owns the resource.
+    #[must_use]
+    pub fn organization(self, catalog: &CatalogIndex) -> Option<OrganizationId> {
+        let owner = match self {
+            Self::Organization(id) | Self::AnyVenueOf(id) => return Some(id),
+            Self::Venue(id) => catalog.venue(id)?.stamp.owner,
+            Self::Hall(id) => catalog.hall(id)?.stamp.owner,
+            Self::Event(event) | Self::Sale { event, .. } => catalog.event_or_draft(event)?.stamp.owner,
+            Self::Performance(id) => {
+                catalog.event_or_draft(catalog.performance_or_draft(id)?.event)?.stamp.owner
+            }
+        };
+        Some(OrganizationId::from_owner(owner))
+    }
+
+    fn is_covered_by(self, catalog: &CatalogIndex, membership: &Membership, permission: Permission) -> bool {
+        if membership.venues.is_empty() {
+            return true;
+        }
+        match self {
+            Self::Organization(_) => permission == Permission::View,
+            Self::AnyVenueOf(_) => true,
+            Self::Venue(id) => membership.covers(id.partition()),
+            Self::Hall(id) => membership.covers(id.partition()),
+            Self::Performance(id) => membership.covers(id.partition()),
+            Self::Sale { venue, .. } => membership.covers(venue),
+            Self::Event(id) => {
+                permission == Permission::View
+                    || catalog
+                        .performances_of(id)
+                        .all(|performance| membership.covers(performance.id.partition()))
+            }
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! The organizations in a node's catalog copy.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use marquee_ledger::{AccountId, OrganizationId};
+
+use super::entity::{ApiKey, Membership, Organization, OrganizationStatus};
+
+/// All stored organizations, indexed by id and by member.
+#[derive(Debug, Default)]
+pub struct OrganizationIndex {
+    by_id: BTreeMap<OrganizationId, Arc<Organization>>,
+    /// The organizations of each member and API key.
+    by_member: BTreeSet<(AccountId, OrganizationId)>,
+}
+
+impl OrganizationIndex {
+    /// Returns an organization's record. An organizer's own organization has none until it is first changed.
+    #[must_use]
+    pub fn get(&self, id: OrganizationId) -> Option<&Arc<Organization>> {
+        self.by_id.get(&id)
+    }
+
+    /// Iterates over all records, oldest first.
+    pub fn all(&self) -> impl Iterator<Item = &Arc<Organization>> {
+        self.by_id.values()
+    }
+
+    /// Iterates over the records that list this account or API key.
+    pub fn of_member(&self, member: AccountId) -> impl Iterator<Item = &Arc<Organization>> {
+        let range = (member, OrganizationId(0))..=(member, OrganizationId(u128::MAX));
+        self.by_member.range(range).filter_map(|(_member, id)| self.by_id.get(id))
+    }
+
+    /// Returns an API key with its organization.
+    #[must_use]
+    pub fn api_key(&self, id: AccountId) -> Option<(&Arc<Organization>, &ApiKey)> {
+        let organization = self.of_member(id).next()?;
+        Some((organization, organization.api_keys.iter().find(|key| key.id == id)?))
+    }
+
+    /// Returns an organization's status. One without a record is active.
+    #[must_use]
+    pub fn status(&self, id: OrganizationId) -> OrganizationStatus {
+        self.get(id).map_or(OrganizationStatus::Active, |organization| organization.status)
+    }
+
+    /// Adds or replaces a record.
+    pub fn insert(&mut self, organization: Arc<Organization>) {
+        let id = organization.id;
+        if let Some(previous) = self.by_id.remove(&id) {
+            previous.memberships().for_each(|(member, _access)| _ = self.by_member.remove(&(member, id)));
+        }
+        self.by_member.extend(organization.memberships().map(|(member, _access)| (member, id)));
+        self.by_id.insert(id, organization);
+    }
+}
+
+impl Organization {
+    /// Iterates over the access of all members and API keys.
+    pub fn memberships(&self) -> impl Iterator<Item = (AccountId, &Membership)> {
+        let members = self.members.iter().map(|member| (member.account, &member.membership));
+        members.chain(self.api_keys.iter().map(|key| (key.id, &key.membership)))
+    }
+}

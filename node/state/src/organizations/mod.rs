@@ -1,0 +1,19 @@
+//! Organizations: the sellers that own venues, events and webhooks, with their members and API keys.
+//!
+//! Every node has all organizations in its catalog copy, so [`authorize`] needs no network request. The `owner` of
+//! a stored entity is an organization's id, in the form of an account id ([`OrganizationId::owner`]). An account with
+//! the organizer role owns an organization with the same id, whether or not a record of it is stored.
+
+mod access;
+mod entity;
+mod index;
+mod permissions;
+
+pub use access::{Authority, Denial, Grant, Principal, Resource, authorize};
+pub use entity::{
+    ApiKey, Member, Membership, Organization, OrganizationProfile, OrganizationStatus, PayoutAccount,
+    PlatformFee, SecurityPolicy, VenueShare,
+};
+pub use index::OrganizationIndex;
+pub use marquee_ledger::OrganizationId;
+pub use permissions::{MemberRole, Permission};
