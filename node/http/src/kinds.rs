@@ -81,6 +81,10 @@ kinds! {
         "Sign in to the account that it was sent to, and open the link again.";
     FORBIDDEN = 403 "forbidden", "Permission denied",
         "Sign in with an account that has the required permission.";
+    TWO_FACTOR_REQUIRED = 403 "two-factor-required", "Two-factor authentication required",
+        "Set up two-factor authentication at /account/two-factor, and sign in with it.";
+    SESSION_TOO_OLD = 401 "session-too-old", "The session is older than the security policy allows",
+        "Sign in again with POST /v1/sessions.";
     PERMISSION_REQUIRED = 403 "permission-required", "The clerk lacks a permission",
         "Ask a colleague who has the permission in \"permission\", or ask the organizer to grant it.";
     CSRF_TOKEN_WRONG = 403 "csrf-token-wrong", "The form's CSRF token is invalid or has expired",

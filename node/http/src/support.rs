@@ -532,7 +532,7 @@ async fn load_authorized_conversation(
         Err(failed) => return Err(failed.into()),
     }
     match caller.account() {
-        Ok(by) if AgentScope::from_roles(by.account, by.roles).is_some() => {
+        Ok(by) if AgentScope::from_claims(&app.replica, by).is_some() => {
             Ok((service::read_as_agent(&app.replica, id, by).await?, Some(by.account)))
         }
         _others => Err(Problem::new(kinds::UNKNOWN_CONVERSATION)),

@@ -11,6 +11,7 @@
 //! | Delivery | [`messaging::queueing`] (queues messages in recipients' shards), [`messaging::email_delivery`] (e-mail), [`messaging::sms_and_push`] (SMS and push), [`messaging::bounces`] (bounces and complaints) |
 //! | Statistics and checks | [`selling::sales_totals`], [`selling::view_counts`] (seat map views), [`forecast`] (demand at on-sales), [`selling::consistency_check`] |
 
+pub mod access;
 pub mod accounts;
 pub mod catalog;
 mod compat;

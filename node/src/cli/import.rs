@@ -14,7 +14,7 @@ use marquee_formats::import::{
     PlannedAction, Report, SourceFile, check,
 };
 use marquee_formats::jsonld::parse_terms;
-use marquee_ledger::AccountId;
+use marquee_ledger::{AccountId, OrganizationId};
 use marquee_services::catalog::CatalogWriter;
 use marquee_state::accounts::{EmailAddress, Role};
 use serde::Serialize;
@@ -217,6 +217,17 @@ fn catalog_writer(node: &Node, by: AccountId) -> CatalogWriter {
 }
 
 pub(super) async fn find_organizer(node: &Node, email: &str) -> Result<AccountId, CliError> {
+    if let Ok(id) = email.parse::<OrganizationId>() {
+        let replica = &node.app().replica;
+        let is_stored = replica.catalog_cache().read().organizations().get(id).is_some();
+        if is_stored {
+            return Ok(id.owner());
+        }
+        return match replica.context().account(replica.id(), id.owner()).await? {
+            Some(account) if account.roles.may_act_as(Role::Organizer) => Ok(account.id),
+            Some(_) | None => Err(CliError::usage(format!("there is no organization {id}"))),
+        };
+    }
     let forms = EmailAddress::lookup_forms(email)
         .map_err(|error| CliError::usage(format!("invalid owner {email:?}: {error}")))?;
     let replica = &node.app().replica;

@@ -22,7 +22,7 @@ fn render_routes_page() -> String {
         and response bodies of the API, open `/docs` on any node.\n\n\
         - **Access**: a *holder* has the resource's token, is signed in to the account that owns it, or is its seller. \
         *Staff* are box office members, authenticated by key or account, and the venue's organizer. Operators have the \
-        permissions of all other roles. Ownership of the event, venue or order is checked separately.\n\
+        permissions of all other roles. A member of an organization needs the [permission](security.md#authorization) in parentheses.\n\
         - **Handled by**: *leader for X* is the Raft leader of the group that owns X. You can send the request to any \
         node, which forwards it.\n\
         - **Cost**: the number of requests that a call counts as in the [rate limits](overload.md#route-costs).\n\
@@ -47,10 +47,12 @@ fn render_routes_page() -> String {
             AccessRule::Support => "support",
             AccessRule::Operator => "operator",
         };
+        let who = route.permission.map_or_else(|| who.to_owned(), |permission| format!("{who} (`{permission:?}`)"));
         let decider = match decider {
             RoutingRule::Copy => "any node, from its catalog copy",
             RoutingRule::Anywhere => "any node",
             RoutingRule::Id => "leader for `{id}`",
+            RoutingRule::Session if route.who == AccessRule::Organizer => "leader for the organization",
             RoutingRule::Session => "leader for the session's account",
             RoutingRule::Events => "leader for all events",
             RoutingRule::Email => "leader for the e-mail address",
@@ -160,6 +162,27 @@ async fn every_route_enforces_its_declared_access() {
         }
     }
     house.close().await;
+}
+
+/// Comparing an owner with the caller bypasses teams, venue limits and security policies.
+#[test]
+fn owners_are_not_compared_with_callers() {
+    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
+    let mut paths = ["http/src", "pages/src", "services/src", "cluster/src"].map(|path| root.join(path)).to_vec();
+    let mut found = Vec::new();
+    while let Some(path) = paths.pop() {
+        if path.is_dir() {
+            paths.extend(std::fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
+        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            let text = std::fs::read_to_string(&path).unwrap();
+            let compares = |line: &&str| {
+                line.contains("stamp.owner") && line.contains("account") && (line.contains("==") || line.contains("!="))
+            };
+            found.extend(text.lines().filter(compares).map(|_line| path.strip_prefix(root).unwrap().to_owned()));
+        }
+    }
+    // `may_manage_offices` is a released function that no route uses.
+    assert_eq!(found, [std::path::PathBuf::from("services/src/office/staff.rs")]);
 }
 
 #[tokio::test]

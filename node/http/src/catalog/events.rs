@@ -5,6 +5,8 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
+use marquee_state::organizations::Grant;
+use marquee_services::catalog::CatalogWriter;
 use marquee_formats::datetime::{self, ParseDateTimeError};
 use marquee_formats::forms::EventForm;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
@@ -22,14 +24,14 @@ use crate::api::references::{HallReference, MoneyBody, VenueReference, format_lo
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::images::ImageBody;
 use crate::catalog::organizer_access::{
-    catalog_writer, check_key_unchanged, created_response, expected_version, updated_response, validate_form,
+    check_key_unchanged, created_response, expected_version, updated_response, validate_form,
 };
 use crate::catalog::performances::PerformanceBody;
 use crate::catalog::publishing::DraftBody;
 use crate::catalog::reviews::RatingBody;
 use crate::catalog::venues::{LocationParams, invalid_param, non_empty_param};
 use crate::extract::{
-    BatchJson, Caller, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Pagination,
+    Access, BatchJson, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Pagination,
     Query,
 };
 use crate::problem::Problem;
@@ -427,11 +429,11 @@ async fn list_movie_performances(
 )]
 async fn create_event(
     State(app): State<App>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
     Json(form): Json<EventForm>,
 ) -> Result<Response, Problem> {
-    create_event_of_kind(&app, &caller, &key, form, None).await
+    create_event_of_kind(&app, &grant, &key, form, None).await
 }
 
 /// Create a movie
@@ -443,21 +445,21 @@ async fn create_event(
 )]
 async fn create_movie(
     State(app): State<App>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
     Json(form): Json<EventForm>,
 ) -> Result<Response, Problem> {
-    create_event_of_kind(&app, &caller, &key, form, Some(EventKind::Movie)).await
+    create_event_of_kind(&app, &grant, &key, form, Some(EventKind::Movie)).await
 }
 
 async fn create_event_of_kind(
     app: &App,
-    caller: &Caller,
+    grant: &Grant,
     key: &IdempotencyKey,
     form: EventForm,
     kind: Option<EventKind>,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(app, caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, grant);
     let facts = validate_form(|faults| form.validate(kind, faults))?;
     if let Some(kind) = kind
         && facts.kind != kind
@@ -480,11 +482,11 @@ async fn create_event_of_kind(
 )]
 async fn create_event_batch(
     State(app): State<App>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
     BatchJson(batch): BatchJson<EventBatch>,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     if !(1..=EVENT_BATCH_MAX).contains(&batch.events.len()) {
         return Err(Problem::invalid("/events", &format!("must be between 1 and {EVENT_BATCH_MAX}")));
     }
@@ -514,12 +516,12 @@ async fn create_event_batch(
 async fn update_event(
     State(app): State<App>,
     Id(id): Id<EventId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: IfMatch,
     key: IdempotencyKey,
     Json(mut form): Json<EventForm>,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let kind = app.replica.catalog_cache().read().event_or_draft(id).map(|event| event.facts.kind);
     let known = EventBody::load(&app, id, None)?;
     form.trailer = form.trailer.or(known.told.trailer);
@@ -541,13 +543,13 @@ async fn update_event(
 async fn update_movie(
     State(app): State<App>,
     Id(id): Id<EventId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: IfMatch,
     key: IdempotencyKey,
     form: Json<EventForm>,
 ) -> Result<Response, Problem> {
     EventBody::load(&app, id, Some(EventKind::Movie))?;
-    update_event(State(app), Id(id), caller, if_match, key, form).await
+    update_event(State(app), Id(id), Access(grant), if_match, key, form).await
 }
 
 /// Delete an event
@@ -561,12 +563,12 @@ async fn update_movie(
 async fn delete_event(
     State(app): State<App>,
     Id(id): Id<EventId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: Option<IfMatch>,
     key: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
     let delete = Action::DeleteEvent { event: id, version: expected_version(if_match) };
-    catalog_writer(&app, &caller)?.write(key.key(), delete).await?;
+    CatalogWriter::for_grant(&app.replica, &grant).write(key.key(), delete).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -580,10 +582,10 @@ async fn delete_event(
 async fn delete_movie(
     State(app): State<App>,
     Id(id): Id<EventId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: Option<IfMatch>,
     key: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
     EventBody::load(&app, id, Some(EventKind::Movie))?;
-    delete_event(State(app), Id(id), caller, if_match, key).await
+    delete_event(State(app), Id(id), Access(grant), if_match, key).await
 }

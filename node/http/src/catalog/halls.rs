@@ -16,9 +16,9 @@ use utoipa_axum::routes;
 
 use crate::catalog::layout_cache::{HallLayoutCache, LayoutFormat, SerializedLayout};
 use crate::catalog::organizer_access::{
-    catalog_writer, created_response, expected_version, updated_response, validate_form,
+    created_response, expected_version, updated_response, validate_form,
 };
-use crate::extract::{Caller, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Query};
+use crate::extract::{Access, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::web::shared_cache::{unversioned_response, versioned_response};
@@ -156,11 +156,11 @@ async fn list_halls(
 async fn create_hall(
     State(app): State<App>,
     Id(venue): Id<VenueId>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
     Json(form): Json<HallForm>,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let seat_map = Box::new(validate_drawing(form.seat_map, "/seat_map").await?);
     submit_new_hall(
         &app,
@@ -209,13 +209,13 @@ async fn read_hall(
 async fn rename_hall(
     State(app): State<App>,
     Id(id): Id<HallId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: IfMatch,
     key: IdempotencyKey,
     Json(form): Json<RenameHallForm>,
 ) -> Result<Response, Problem> {
     let rename = Action::RenameHall { hall: id, version: if_match.version(), name: form.name };
-    submit_hall_change(&app, &catalog_writer(&app, &caller)?, &key, id, rename).await
+    submit_hall_change(&app, &CatalogWriter::for_grant(&app.replica, &grant), &key, id, rename).await
 }
 
 /// Applies a change to a hall and returns the updated hall.
@@ -242,12 +242,12 @@ pub(crate) async fn submit_hall_change(
 async fn delete_hall(
     State(app): State<App>,
     Id(id): Id<HallId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: Option<IfMatch>,
     key: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
     let delete = Action::DeleteHall { hall: id, version: expected_version(if_match) };
-    catalog_writer(&app, &caller)?.write(key.key(), delete).await?;
+    CatalogWriter::for_grant(&app.replica, &grant).write(key.key(), delete).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -287,12 +287,12 @@ async fn read_seat_map(
 async fn put_seat_map(
     State(app): State<App>,
     Id(id): Id<HallId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: IfMatch,
     key: IdempotencyKey,
     Json(drawing): Json<Drawing>,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let seat_map = Box::new(validate_drawing(drawing, "").await?);
     let action = Action::PutSeatMap { hall: id, version: if_match.version(), seat_map };
     submit_hall_change(&app, &writer, &key, id, action).await

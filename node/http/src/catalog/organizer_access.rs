@@ -2,6 +2,7 @@
 
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_services::catalog::CatalogWriter;
 use marquee_state::accounts::Role;
 use marquee_state::catalog::validation::FieldFaults;
@@ -11,13 +12,15 @@ use crate::App;
 use crate::extract::{Caller, ETag, IfMatch};
 use crate::problem::Problem;
 
-/// Returns a catalog writer for the caller. Organizers can change their own items, operators all items.
+/// Returns a catalog writer for an organizer's own organization, or for an operator. Route handlers use
+/// [`CatalogWriter::for_grant`] instead, which also serves the other members.
 ///
 /// # Errors
 /// `unauthenticated` for guests; `forbidden` for accounts without the organizer role.
 pub fn catalog_writer(app: &App, caller: &Caller) -> Result<CatalogWriter, Problem> {
     let signed = caller.require(Role::Organizer)?;
-    Ok(CatalogWriter::new(app.replica.clone(), signed.account, signed.roles.contains(Role::Operator)))
+    let own = Resource::Organization(OrganizationId::from_owner(signed.account));
+    Ok(CatalogWriter::for_grant(&app.replica, &app.authorize(caller, Permission::EditCatalog, own)?))
 }
 
 /// Returns the version in an optional `If-Match` header.

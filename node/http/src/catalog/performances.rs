@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
+use marquee_services::catalog::CatalogWriter;
 use marquee_cluster::public_cache::SeatAvailability;
 use marquee_formats::drawing::form::CategoryForm;
 use marquee_formats::forms::terms::{PriceForm, RefundPolicyForm};
@@ -22,9 +23,9 @@ use utoipa_axum::routes;
 use crate::api::references::{HallReference, VenueReference, format_local_time};
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::organizer_access::{
-    catalog_writer, check_key_unchanged, created_response, expected_version, updated_response, validate_form,
+    check_key_unchanged, created_response, expected_version, updated_response, validate_form,
 };
-use crate::extract::{Caller, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json};
+use crate::extract::{Access, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::web::shared_cache::versioned_response;
@@ -393,11 +394,11 @@ async fn read_performance(
 )]
 async fn create_performance(
     State(app): State<App>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
     Json(form): Json<PerformanceForm>,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let event = parse_required_id::<EventId>("/event_id", form.event_id.as_deref())?;
     let hall = parse_required_id::<HallId>("/hall_id", form.hall_id.as_deref())?;
     if app.replica.catalog_cache().read().hall(hall).is_none() {
@@ -435,12 +436,12 @@ fn parse_required_id<T: std::str::FromStr<Err: std::fmt::Display>>(
 async fn update_performance(
     State(app): State<App>,
     Id(id): Id<PerformanceId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: IfMatch,
     key: IdempotencyKey,
     Json(form): Json<PerformanceForm>,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let known = find_performance(&app, id)?;
     let offer = validate_form(|faults| {
         check_key_unchanged(form.key.as_deref(), known.stamp.key.as_deref(), faults);
@@ -471,12 +472,12 @@ async fn update_performance(
 async fn delete_performance(
     State(app): State<App>,
     Id(id): Id<PerformanceId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: Option<IfMatch>,
     key: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
     let delete = Action::DeletePerformance { performance: id, version: expected_version(if_match) };
-    catalog_writer(&app, &caller)?.write(key.key(), delete).await?;
+    CatalogWriter::for_grant(&app.replica, &grant).write(key.key(), delete).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -492,7 +493,7 @@ async fn delete_performance(
 async fn cancel_performance(
     State(app): State<App>,
     Id(id): Id<PerformanceId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: Option<IfMatch>,
     key: IdempotencyKey,
     Json(form): Json<CancellationForm>,
@@ -502,7 +503,7 @@ async fn cancel_performance(
         version: expected_version(if_match),
         reason: form.reason,
     };
-    catalog_writer(&app, &caller)?.write(key.key(), action).await?;
+    CatalogWriter::for_grant(&app.replica, &grant).write(key.key(), action).await?;
     let body = PerformanceBody::load(&app, id)?;
     Ok(updated_response(body.version, body))
 }
@@ -519,12 +520,12 @@ async fn cancel_performance(
 async fn reschedule_performance(
     State(app): State<App>,
     Id(id): Id<PerformanceId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: Option<IfMatch>,
     key: IdempotencyKey,
     Json(form): Json<TimesForm>,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let known = find_performance(&app, id)?;
     let zone = app.replica.catalog_cache().read().time_zone(known.venue);
     let schedule = validate_form(|faults| form.reschedule(known.schedule, &zone, faults))?;

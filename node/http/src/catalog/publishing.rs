@@ -9,6 +9,8 @@ use axum::extract::State;
 use axum::response::Response;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use marquee_state::organizations::Grant;
+use marquee_services::catalog::CatalogWriter;
 use marquee_formats::forms::EventForm;
 use marquee_ledger::EventId;
 use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX};
@@ -20,8 +22,8 @@ use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::events::EventBody;
-use crate::catalog::organizer_access::{catalog_writer, created_response, updated_response, validate_form};
-use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList, Pagination};
+use crate::catalog::organizer_access::{created_response, updated_response, validate_form};
+use crate::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination};
 use crate::routing::Routes;
 use crate::{App, Problem, routes};
 
@@ -82,13 +84,13 @@ struct PublicationForm {
 )]
 async fn list_drafts(
     State(app): State<App>,
-    caller: Caller,
+    Access(grant): Access,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<EventBody>>, Problem> {
-    let (by, after) = (catalog_writer(&app, &caller)?.actor(), page.decode_cursor::<EventId>()?);
+    let after = page.decode_cursor::<EventId>()?;
     let ids: Vec<EventId> = {
         let catalog = app.replica.catalog_cache().read();
-        let own = catalog.drafts().filter(|draft| by.operator || draft.stamp.owner == by.account);
+        let own = catalog.drafts().filter(|draft| grant.covers(draft.stamp.owner, None));
         own.map(|draft| draft.id).filter(|id| Some(*id) > after).take(page.limit + 1).collect()
     };
     let (shown, more) = ids.split_at(ids.len().min(page.limit));
@@ -106,11 +108,11 @@ async fn list_drafts(
 )]
 async fn create_draft(
     State(app): State<App>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
     Json(form): Json<EventForm>,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let facts = validate_form(|faults| form.validate(None, faults))?;
     let created = writer.create(key.key(), Action::create_events(vec![(form.key, facts)], true)).await?;
     let id = created.event().ok_or_else(|| Problem::unexpected(&created))?;
@@ -128,11 +130,11 @@ async fn create_draft(
 )]
 async fn publish_drafts(
     State(app): State<App>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
     Json(form): Json<PublicationForm>,
 ) -> Result<axum::Json<PagedList<EventBody>>, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     if !(1..=EVENT_BATCH_MAX).contains(&form.events.len()) {
         return Err(Problem::invalid("/events", &format!("must be between 1 and {EVENT_BATCH_MAX}")));
     }
@@ -159,10 +161,10 @@ async fn publish_drafts(
 async fn unschedule_publication(
     State(app): State<App>,
     Id(id): Id<EventId>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
 ) -> Result<Response, Problem> {
-    submit_event_change(&app, &caller, &key, id, PublicationAction::Schedule([id].into(), None)).await
+    submit_event_change(&app, &grant, &key, id, PublicationAction::Schedule([id].into(), None)).await
 }
 
 /// Replace a draft's preview link
@@ -176,10 +178,10 @@ async fn unschedule_publication(
 async fn renew_preview_link(
     State(app): State<App>,
     Id(id): Id<EventId>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
 ) -> Result<Response, Problem> {
-    submit_event_change(&app, &caller, &key, id, PublicationAction::RenewPreview(id, PreviewKey::random()))
+    submit_event_change(&app, &grant, &key, id, PublicationAction::RenewPreview(id, PreviewKey::random()))
         .await
 }
 
@@ -195,10 +197,10 @@ async fn renew_preview_link(
 async fn begin_promotion(
     State(app): State<App>,
     Id(id): Id<EventId>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
 ) -> Result<Response, Problem> {
-    submit_event_change(&app, &caller, &key, id, PublicationAction::Promote(id, true)).await
+    submit_event_change(&app, &grant, &key, id, PublicationAction::Promote(id, true)).await
 }
 
 /// Stop promoting an event
@@ -210,20 +212,20 @@ async fn begin_promotion(
 async fn end_promotion(
     State(app): State<App>,
     Id(id): Id<EventId>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
 ) -> Result<Response, Problem> {
-    submit_event_change(&app, &caller, &key, id, PublicationAction::Promote(id, false)).await
+    submit_event_change(&app, &grant, &key, id, PublicationAction::Promote(id, false)).await
 }
 
 async fn submit_event_change(
     app: &App,
-    caller: &Caller,
+    grant: &Grant,
     key: &IdempotencyKey,
     id: EventId,
     act: PublicationAction,
 ) -> Result<Response, Problem> {
-    catalog_writer(app, caller)?.write(key.key(), Action::Programme(act)).await?;
+    CatalogWriter::for_grant(&app.replica, grant).write(key.key(), Action::Programme(act)).await?;
     let body = EventBody::load(app, id, None)?;
     Ok(updated_response(body.version, body))
 }

@@ -4,6 +4,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
+use marquee_services::catalog::CatalogWriter;
 use marquee_formats::drawing::Drawing;
 use marquee_formats::import::pointer_line_column;
 use marquee_formats::pretix::{self, ImportedSeatingPlan, LostFeatures};
@@ -18,8 +19,8 @@ use utoipa_axum::routes;
 
 use crate::catalog::halls::{HallBody, SeatMapQuery, run_blocking};
 use crate::catalog::layout_cache::{HallLayoutCache, LayoutFormat, SerializedLayout};
-use crate::catalog::organizer_access::{catalog_writer, created_response, updated_response};
-use crate::extract::{Caller, Id, IdempotencyKey, IfMatch, IfNoneMatch, Query, RawBody, parse_json};
+use crate::catalog::organizer_access::{created_response, updated_response};
+use crate::extract::{Access, Id, IdempotencyKey, IfMatch, IfNoneMatch, Query, RawBody, parse_json};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::{App, kinds, routes};
@@ -153,13 +154,13 @@ async fn export_seating_plan(
 async fn replace_seating_plan(
     State(app): State<App>,
     Id(id): Id<HallId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: IfMatch,
     key: IdempotencyKey,
     Query(query): Query<DryRunQuery>,
     RawBody(body): RawBody,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let plan = parse_plan(body).await?;
     if query.dry_run {
         return Ok(axum::Json(PlanPreview::from(plan)).into_response());
@@ -185,12 +186,12 @@ async fn replace_seating_plan(
 async fn create_hall_from_plan(
     State(app): State<App>,
     Id(venue): Id<VenueId>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
     Query(called): Query<PlanImportQuery>,
     RawBody(body): RawBody,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let plan = parse_plan(body).await?;
     if called.dry_run {
         return Ok((StatusCode::OK, axum::Json(PlanPreview::from(plan))).into_response());

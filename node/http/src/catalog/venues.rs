@@ -4,6 +4,7 @@ use axum::Extension;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::Response;
+use marquee_services::catalog::CatalogWriter;
 use marquee_formats::forms::VenueForm;
 use marquee_ledger::VenueId;
 use marquee_search::matching;
@@ -22,9 +23,9 @@ use crate::api::timestamps::format_timestamp;
 use crate::catalog::events::{EventBody, EventQuery, list_events};
 use crate::catalog::images::ImageBody;
 use crate::catalog::organizer_access::{
-    catalog_writer, check_key_unchanged, created_response, expected_version, updated_response, validate_form,
+    check_key_unchanged, created_response, expected_version, updated_response, validate_form,
 };
-use crate::extract::{Caller, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Pagination, Query};
+use crate::extract::{Access, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Pagination, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::web::shared_cache::{ListCache, versioned_response};
@@ -350,11 +351,11 @@ async fn list_theater_movies(
 )]
 async fn create_venue(
     State(app): State<App>,
-    caller: Caller,
+    Access(grant): Access,
     key: IdempotencyKey,
     Json(form): Json<VenueForm>,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let facts = validate_form(|faults| form.validate(faults))?;
     let created =
         writer.create(key.key(), Action::CreateVenue { number: None, key: form.key, facts }).await?;
@@ -373,12 +374,12 @@ async fn create_venue(
 async fn update_venue(
     State(app): State<App>,
     Id(id): Id<VenueId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: IfMatch,
     key: IdempotencyKey,
     Json(form): Json<VenueForm>,
 ) -> Result<Response, Problem> {
-    let writer = catalog_writer(&app, &caller)?;
+    let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let known = VenueBody::load(&app, id)?;
     let facts = validate_form(|faults| {
         check_key_unchanged(form.key.as_deref(), known.told.key.as_deref(), faults);
@@ -400,11 +401,11 @@ async fn update_venue(
 async fn delete_venue(
     State(app): State<App>,
     Id(id): Id<VenueId>,
-    caller: Caller,
+    Access(grant): Access,
     if_match: Option<IfMatch>,
     key: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
     let delete = Action::DeleteVenue { venue: id, version: expected_version(if_match) };
-    catalog_writer(&app, &caller)?.write(key.key(), delete).await?;
+    CatalogWriter::for_grant(&app.replica, &grant).write(key.key(), delete).await?;
     Ok(StatusCode::NO_CONTENT)
 }

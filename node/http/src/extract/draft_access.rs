@@ -1,4 +1,4 @@
-//! Lets public routes return a draft to its owner and to operators only.
+//! Lets public routes return a draft to the members of its organization and to operators only.
 
 use std::convert::Infallible;
 
@@ -6,13 +6,13 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
-use marquee_ledger::{AccountId, EventId, PerformanceId};
+use marquee_state::organizations::{Permission, Resource};
+use marquee_ledger::{EventId, PerformanceId};
 
 use super::Caller;
-use crate::catalog::organizer_access::catalog_writer;
 use crate::{App, routing};
 
-/// Whether the path's `{id}` names a draft event, or a performance of one, that the caller may edit. The
+/// Whether the path's `{id}` names a draft event, or a performance of one, that the caller may see. The
 /// caller is authenticated only if the id belongs to a draft.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct DraftAccess(pub(crate) bool);
@@ -40,19 +40,18 @@ impl FromRequestParts<App> for DraftAccess {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Infallible> {
-        let Some(owner) = draft_owner(parts, app) else { return Ok(Self(false)) };
-        let by = Caller::authenticate(parts, app)
-            .and_then(|caller| catalog_writer(app, &caller))
-            .map(|writer| writer.actor());
-        Ok(Self(by.is_ok_and(|by| by.operator || by.account == owner)))
+        let Some(draft) = draft_in_path(parts, app) else { return Ok(Self(false)) };
+        let grant = Caller::authenticate(parts, app)
+            .and_then(|caller| app.authorize(&caller, Permission::View, Resource::Event(draft)));
+        Ok(Self(grant.is_ok()))
     }
 }
 
-fn draft_owner(parts: &Parts, app: &App) -> Option<AccountId> {
+fn draft_in_path(parts: &Parts, app: &App) -> Option<EventId> {
     parts.headers.get(header::AUTHORIZATION).or_else(|| parts.headers.get(header::COOKIE))?;
     let id = routing::find_route(&parts.method, parts.uri.path())?.id?;
     let catalog = app.replica.catalog_cache().read();
     let of_performance = || Some(catalog.performance_or_draft(id.parse().ok()?)?.event);
     let event = id.parse::<EventId>().ok().or_else(of_performance)?;
-    Some(catalog.draft(event)?.stamp.owner)
+    Some(catalog.draft(event)?.id)
 }

@@ -7,6 +7,7 @@
 //! | [`Pagination`] | `limit` and `cursor` of a list |
 //! | [`Json<T>`], [`RawBody`] | the body |
 //! | [`Caller`] | the caller of an API route |
+//! | [`Access`] | the authorization of an organization's member |
 //! | [`PageCaller`] | the visitor of a web page |
 //! | `IdempotencyKey` | the key that makes a retry safe |
 //! | [`IfMatch`] | the version that a write applies to |
@@ -14,6 +15,7 @@
 //! | [`StorefrontUrl`] | the URL of the node that the customer connected to |
 //! | [`ClientIp`] | the client's IP address |
 
+mod access;
 mod body;
 mod caller;
 mod conditional;
@@ -27,6 +29,8 @@ mod storefront;
 
 #[doc(hidden)]
 pub use crate::compat::extract::*;
+pub(crate) use access::acting_organization;
+pub use access::{Access, ORGANIZATION_COOKIE, ORGANIZATION_HEADER};
 pub(crate) use body::{BatchJson, UploadLimit, read_body};
 pub use body::{Json, RawBody, parse_json};
 pub use caller::{Caller, ClientIp, VerifiedClaims};

@@ -1,13 +1,15 @@
-//! Announcements from organizers to ticket holders. They are stored with the organizer's account, so the
-//! leader of the account's Raft group handles these requests.
+//! Announcements from organizers to ticket holders. They are stored in the organization's shard, so the
+//! leader of that shard's Raft group handles these requests.
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use marquee_services::access;
+use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_cluster::replica::Failure;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{EventId, PerformanceId};
+use marquee_ledger::{AccountId, EventId, PerformanceId};
 use marquee_services::messaging::announcements;
-use marquee_state::accounts::{EmailAddress, Role};
+use marquee_state::accounts::{EmailAddress};
 use marquee_state::messages::announcements::TEXT_CHARS_MAX;
 use marquee_state::messages::{Announcement, AnnouncementContent, Refusal};
 use marquee_state::sanitize::strip_invisible;
@@ -94,10 +96,8 @@ pub fn validate_announcement(
     let showing =
         app.selling.performance_details(performance).ok_or_else(|| Problem::not_found("performance"))?;
     let event = &showing.event;
-    if event.stamp.owner != by.account && !by.roles.contains(Role::Operator) {
-        tracing::info!(account = %by.account, event = %event.id, "announcement rejected: the event belongs to another organizer");
-        return Err(Problem::forbidden("this belongs to another organizer"));
-    }
+    let resource = if form.all_dates { Resource::Event(event.id) } else { Resource::Performance(performance) };
+    access::authorize(&app.replica, by, Permission::ContactCustomers, resource)?;
     let text = strip_invisible(&form.text).trim().to_owned();
     if !(1..=TEXT_CHARS_MAX).contains(&text.chars().count()) {
         return Err(Problem::invalid("/text", &format!("must have 1 to {TEXT_CHARS_MAX} characters")));
@@ -106,7 +106,7 @@ pub fn validate_announcement(
         Some(address) => address
             .parse::<EmailAddress>()
             .map_err(|error| Problem::invalid("/reply_to", &error.to_string()))?,
-        None => app.accounts().read(by, by.account)?.email,
+        None => default_reply_to(app, by, event.id)?,
     };
     let mut performances = vec![performance];
     if form.all_dates {
@@ -114,6 +114,27 @@ pub fn validate_announcement(
             .extend(upcoming_performances(app, event.id).into_iter().filter(|other| *other != performance));
     }
     Ok(AnnouncementContent { event: event.id, performances, text, reply_to })
+}
+
+/// Returns the owner under which the caller's messages about a resource are stored.
+pub(super) fn message_owner(app: &App, by: &VerifiedClaims, about: Resource) -> AccountId {
+    about.message_owner(&app.replica.catalog_cache().read(), by.account)
+}
+
+/// Returns the reply-to e-mail address for a message that names none: an organizer's own, or for other members
+/// the organization's contact.
+///
+/// # Errors
+/// `invalid` if the organization has no contact e-mail address.
+pub fn default_reply_to(app: &App, by: &VerifiedClaims, event: EventId) -> Result<EmailAddress, Problem> {
+    let owner = message_owner(app, by, Resource::Event(event));
+    if owner == by.account {
+        return Ok(app.accounts().read(by, by.account)?.email);
+    }
+    let record = app.replica.catalog_cache().read().organizations().get(OrganizationId::from_owner(owner)).cloned();
+    record.and_then(|record| record.profile.contact_email.parse().ok()).ok_or_else(|| {
+        Problem::invalid("/reply_to", "is required, because the organization has no contact e-mail address")
+    })
 }
 
 /// Queues the announcement. Repeating the call with the same id sends it only once.
@@ -126,7 +147,8 @@ pub async fn queue_announcement(
     id: u128,
     announced: AnnouncementContent,
 ) -> Result<(), Problem> {
-    announcements::announce(&app.replica, by.account, id, announced).await?.map_err(|refusal| match refusal {
+    let owner = message_owner(app, by, Resource::Event(announced.event));
+    announcements::announce(&app.replica, owner, id, announced).await?.map_err(|refusal| match refusal {
         Refusal::EnoughToday => Problem::new(kinds::ANNOUNCED_ENOUGH).detail(refusal.to_string()),
         Refusal::TooMany
         | Refusal::TooLong
@@ -147,7 +169,8 @@ pub fn load_announcements(
     by: &VerifiedClaims,
     performance: PerformanceId,
 ) -> Result<Vec<Announcement>, Failure> {
-    let mut written = app.replica.snapshot()?.messages().announcements(by.account)?;
+    let owner = message_owner(app, by, Resource::Performance(performance));
+    let mut written = app.replica.snapshot()?.messages().announcements(owner)?;
     written.retain(|announcement| announcement.announced.performances.contains(&performance));
     Ok(written)
 }
@@ -164,7 +187,7 @@ async fn list_announcements(
     Id(performance): Id<PerformanceId>,
     caller: Caller,
 ) -> Result<axum::Json<PagedList<AnnouncementBody>>, Problem> {
-    let by = caller.require(Role::Organizer)?;
+    let by = caller.account()?;
     let items = load_announcements(&app, by, performance)?.into_iter().map(AnnouncementBody::from).collect();
     Ok(axum::Json(PagedList::new(items, None::<()>)))
 }
@@ -187,7 +210,7 @@ async fn announce_for_performance(
     idempotency: IdempotencyKey,
     Json(form): Json<AnnouncementForm>,
 ) -> Result<StatusCode, Problem> {
-    let by = caller.require(Role::Organizer)?;
+    let by = caller.account()?;
     let announced = validate_announcement(&app, by, performance, &form)?;
     let mut id = [0; 16];
     id.copy_from_slice(&idempotency.derive_secret("announcement")[..16]);

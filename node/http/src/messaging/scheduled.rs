@@ -1,15 +1,17 @@
 //! Scheduled messages, sent to ticket holders at a set time before or after each performance. They are stored
-//! with the organizer's account, so the leader of the account's Raft group handles these requests.
+//! in the organization's shard, so the leader of that shard's Raft group handles these requests.
 
 use std::collections::BTreeSet;
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
+use marquee_services::access;
+use marquee_state::organizations::{Denial, Permission, Resource};
 use marquee_cluster::replica::Failure;
 use marquee_formats::datetime;
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::messaging::scheduled;
-use marquee_state::accounts::{EmailAddress, Role};
+use marquee_state::accounts::{EmailAddress};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::messages::announcements::TEXT_CHARS_MAX;
@@ -22,7 +24,7 @@ use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList, VerifiedClaims};
-use crate::messaging::announcements::require_email_enabled;
+use crate::messaging::announcements::{default_reply_to, message_owner, require_email_enabled};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::{App, kinds, routes};
@@ -176,12 +178,15 @@ pub fn validate_message(
         Some(address) => address
             .parse::<EmailAddress>()
             .map_err(|error| Problem::invalid("/reply_to", &error.to_string()))?,
-        None => app.accounts().read(by, by.account)?.email,
+        None => default_reply_to(app, by, event)?,
     };
     let performance = form.performance_id.as_deref().map(str::parse::<PerformanceId>).transpose();
     let performance = performance.map_err(|error| Problem::invalid("/performance_id", &error.to_string()))?;
+    match access::authorize(&app.replica, by, Permission::ContactCustomers, Resource::Event(event)) {
+        Err(Denial::UnknownResource) => return Err(Problem::not_found("event")),
+        decided => decided?,
+    };
     let catalog = app.replica.catalog_cache().read();
-    require_event_owner(&catalog, by, event)?;
     let is_ours = |id| catalog.performance_or_draft(id).is_some_and(|performance| performance.event == event);
     if !performance.is_none_or(is_ours) {
         return Err(Problem::not_found("performance"));
@@ -197,15 +202,6 @@ pub fn validate_message(
     }
     let (days, categories) = (form.days, form.categories.clone());
     Ok(ScheduledMessageSpec { event, performance, days, minute, readers, categories, text, reply_to })
-}
-
-fn require_event_owner(catalog: &CatalogIndex, by: &VerifiedClaims, event: EventId) -> Result<(), Problem> {
-    let event = catalog.event_or_draft(event).ok_or_else(|| Problem::not_found("event"))?;
-    if event.stamp.owner == by.account || by.roles.contains(Role::Operator) {
-        return Ok(());
-    }
-    tracing::info!(account = %by.account, event = %event.id, "scheduled message rejected: the event belongs to another organizer");
-    Err(Problem::forbidden("this belongs to another organizer"))
 }
 
 fn parse_time_of_day(text: &str) -> Result<u16, String> {
@@ -226,7 +222,8 @@ pub async fn save_message(
     id: u128,
     timed: ScheduledMessageSpec,
 ) -> Result<(), Problem> {
-    scheduled::save_scheduled_message(&app.replica, by.account, id, timed).await?.map_err(|refusal| {
+    let owner = message_owner(app, by, Resource::Event(timed.event));
+    scheduled::save_scheduled_message(&app.replica, owner, id, timed).await?.map_err(|refusal| {
         match refusal {
             Refusal::EnoughTimed => Problem::new(kinds::MESSAGES_ENOUGH).detail(refusal.to_string()),
             Refusal::TooMany
@@ -249,7 +246,8 @@ pub fn load_messages(
     by: &VerifiedClaims,
     event: EventId,
 ) -> Result<Vec<ScheduledMessage>, Failure> {
-    let mut written = app.replica.snapshot()?.messages().scheduled_messages(by.account)?;
+    let owner = message_owner(app, by, Resource::Event(event));
+    let mut written = app.replica.snapshot()?.messages().scheduled_messages(owner)?;
     written.retain(|message| message.timed.event == event);
     written.sort_by_key(|message| (message.timed.days, message.timed.minute, message.id));
     Ok(written)
@@ -279,7 +277,8 @@ pub async fn remove_message(
     by: &VerifiedClaims,
     message: &ScheduledMessage,
 ) -> Result<(), Problem> {
-    Ok(scheduled::delete_scheduled_message(&app.replica, by.account, message.id).await?)
+    let owner = message_owner(app, by, Resource::Event(message.timed.event));
+    Ok(scheduled::delete_scheduled_message(&app.replica, owner, message.id).await?)
 }
 
 fn render_message(app: &App, message: &ScheduledMessage) -> ScheduledMessageBody {
@@ -304,7 +303,7 @@ async fn list_scheduled_messages(
     Id(event): Id<EventId>,
     caller: Caller,
 ) -> Result<axum::Json<PagedList<ScheduledMessageBody>>, Problem> {
-    let by = caller.require(Role::Organizer)?;
+    let by = caller.account()?;
     let items = load_messages(&app, by, event)?.iter().map(|message| render_message(&app, message)).collect();
     Ok(axum::Json(PagedList::new(items, None::<()>)))
 }
@@ -329,7 +328,7 @@ async fn create_scheduled_message(
     idempotency: IdempotencyKey,
     Json(form): Json<ScheduledMessageForm>,
 ) -> Result<(StatusCode, axum::Json<ScheduledMessageBody>), Problem> {
-    let by = caller.require(Role::Organizer)?;
+    let by = caller.account()?;
     let timed = validate_message(&app, by, event, &form)?;
     let mut id = [0; 16];
     id.copy_from_slice(&idempotency.derive_secret("timed message")[..16]);
@@ -355,7 +354,7 @@ async fn update_scheduled_message(
     caller: Caller,
     Json(form): Json<ScheduledMessageForm>,
 ) -> Result<axum::Json<ScheduledMessageBody>, Problem> {
-    let by = caller.require(Role::Organizer)?;
+    let by = caller.account()?;
     let (event, id) = parse_message_path(path)?;
     let timed = validate_message(&app, by, event, &form)?;
     let message = find_message(&app, by, event, &id)?;
@@ -375,7 +374,7 @@ async fn delete_scheduled_message(
     path: Path<(String, String)>,
     caller: Caller,
 ) -> Result<StatusCode, Problem> {
-    let by = caller.require(Role::Organizer)?;
+    let by = caller.account()?;
     let (event, id) = parse_message_path(path)?;
     remove_message(&app, by, &find_message(&app, by, event, &id)?).await?;
     Ok(StatusCode::NO_CONTENT)

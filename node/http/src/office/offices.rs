@@ -138,7 +138,7 @@ async fn list_offices(
         let id = OfficeId::for_venue(venue.id.partition());
         let replica = app.replica.replica_for(Partition::Venue(id.partition()));
         let clerk = replica.map_or(Ok(None), |replica| staff::clerk_by_account(&replica, id, claims))?;
-        if clerk.is_some() || staff::may_manage_offices(claims, &venue) {
+        if clerk.is_some() || staff::is_office_manager(&app.replica, claims, &venue) {
             items.push(OfficeSummary { id, venue: VenueReference::new(&venue) });
         }
         if items.len() == page.limit {

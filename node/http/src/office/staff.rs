@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
+use marquee_state::organizations::{Permission, Resource};
 use marquee_ledger::office::member::{ClerkPermissions, Member, OfficeRole};
 use marquee_ledger::{OfficeId, VenueId};
 use marquee_services::office::staff;
@@ -53,13 +54,12 @@ pub(crate) fn parse_member_key(headers: &HeaderMap) -> Option<MemberKey> {
 }
 
 impl StaffCredentials {
-    pub(crate) fn from_request_headers(headers: &HeaderMap, caller: &Caller) -> Result<Self, Problem> {
+    pub(crate) fn from_request_headers(app: &App, headers: &HeaderMap, caller: &Caller) -> Result<Self, Problem> {
         if let Some(key) = parse_member_key(headers) {
             return Ok(Self::Key(key));
         }
-        let role =
-            if caller.account()?.roles.contains(Role::Organizer) { Role::Organizer } else { Role::BoxOffice };
-        Ok(Self::Account(*caller.require(role)?))
+        let claims = caller.account()?;
+        Ok(Self::Account(if app.is_seller(claims) { *claims } else { *caller.require(Role::BoxOffice)? }))
     }
 
     /// Checks that the caller may do `work` at `office`, and returns their identity there.
@@ -77,7 +77,7 @@ impl StaffCredentials {
                 Some(member)
             }
             Self::Key(_of_another) => None,
-            Self::Account(claims) if staff::may_manage_offices(claims, &*office_venue(app, office)?) => {
+            Self::Account(claims) if staff::is_office_manager(&app.replica, claims, &*office_venue(app, office)?) => {
                 let name = claims.account.to_string();
                 return Ok(AuthorizedStaff { name, duty: None, permissions: ClerkPermissions::ALL });
             }
@@ -122,7 +122,7 @@ impl FromRequestParts<App> for StaffCredentials {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         let caller = Caller::authenticate(parts, app)?;
-        Self::from_request_headers(&parts.headers, &caller)
+        Self::from_request_headers(app, &parts.headers, &caller)
     }
 }
 
@@ -133,10 +133,7 @@ pub(super) fn office_venue(app: &App, office: OfficeId) -> Result<Arc<Venue>, Pr
 
 /// Checks that the caller manages the box office's venue.
 pub(super) fn require_manager(app: &App, caller: &Caller, office: OfficeId) -> Result<(), Problem> {
-    match staff::may_manage_offices(caller.account()?, &*office_venue(app, office)?) {
-        true => Ok(()),
-        false => Err(Problem::forbidden("the venue belongs to another organizer")),
-    }
+    app.authorize(caller, Permission::ManageBoxOffice, Resource::Venue(office_venue(app, office)?.id)).map(drop)
 }
 
 /// A box office id parsed from a path. A venue id is also accepted, and means that venue's own box office.

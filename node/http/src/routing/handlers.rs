@@ -13,7 +13,7 @@ use utoipa::openapi::{OpenApi, RefOr, Schema};
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 
 use super::{AccessRule, BodyLimit, Route};
-use crate::extract::{Caller, PageCaller, UploadLimit, read_body};
+use crate::extract::{Access, Caller, PageCaller, UploadLimit, read_body};
 use crate::web::{csrf, large_bodies, staleness};
 use crate::{App, Problem};
 
@@ -147,17 +147,22 @@ async fn auth_middleware(
 /// Checks that the caller may use the route.
 ///
 /// # Errors
-/// `unauthenticated` for guests; `forbidden` for accounts without the role.
+/// `unauthenticated` for guests; `forbidden` for accounts without the role or permission.
 pub(crate) async fn authorize(app: &App, route: &Route, parts: &mut Parts) -> Result<(), Problem> {
     let caller = match parts.extensions.get::<PageCaller>() {
         Some(caller) => *caller.caller(),
         None => Caller::authenticate(parts, app)?,
     };
     match (route.who, route.who.required_role()) {
+        (AccessRule::Organizer, _) => {
+            let access = Access::check(app, route, &caller, parts)?;
+            parts.extensions.insert(access);
+            Ok(())
+        }
         (_, Some(role)) => caller.require(role).map(drop),
         (AccessRule::SignedIn, None) => caller.account().map(drop),
         (AccessRule::Staff, None) => {
-            crate::office::staff::StaffCredentials::from_request_headers(&parts.headers, &caller).map(drop)
+            crate::office::staff::StaffCredentials::from_request_headers(app, &parts.headers, &caller).map(drop)
         }
         (_, None) => Ok(()),
     }

@@ -59,7 +59,7 @@ pub enum RoutingRule {
     FullNode,
     /// The leader for the venue or account of the path's `{id}`.
     Id,
-    /// The leader for the session's account.
+    /// The leader for the session's account or, on a route for members, for their organization.
     Session,
     /// The leader of the group that stores all events, which belong to no venue.
     Events,
@@ -80,8 +80,8 @@ pub enum RoutingRule {
     Door,
 }
 
-/// The authorization that a route requires. Ownership of the resource is checked later, by the handler or its
-/// service.
+/// The authorization that a route requires. For [`Organizer`](Self::Organizer), the guard also checks the route's
+/// permission for the resource in the path. Otherwise the handler or its service checks the resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AccessRule {
     /// No authentication required.
@@ -90,7 +90,7 @@ pub enum AccessRule {
     Holder,
     /// Any signed-in account.
     SignedIn,
-    /// An organizer, for their own resources.
+    /// A member of the organization that owns the resource, with the route's permission.
     Organizer,
     /// Box office staff: a member key, or the account of a clerk or of the venue's organizer.
     Staff,
@@ -101,7 +101,8 @@ pub enum AccessRule {
 }
 
 impl AccessRule {
-    /// Returns the required role, or `None` if no single role is required.
+    /// Returns the required role, or `None` if no single role is required. Membership in an organization
+    /// replaces the organizer role.
     #[must_use]
     pub const fn required_role(self) -> Option<Role> {
         match self {
@@ -177,6 +178,15 @@ fn build_path_index() -> matchit::Router<Vec<&'static Route>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn routes_for_members_declare_a_sufficient_permission() {
+        for route in routes::ALL {
+            assert!(route.who != AccessRule::Organizer || route.permission.is_some(), "{route:?}");
+            let is_read_only = route.permission.is_some_and(Permission::is_read_only);
+            assert!(route.method.is_safe() || !is_read_only, "{route:?}");
+        }
+    }
 
     #[test]
     fn every_route_matches_its_own_path() {

@@ -4,26 +4,28 @@
 //! with forged routing data is rejected by the node that handles it.
 
 use axum::http::{HeaderMap, header};
+use marquee_state::organizations::Resource;
 use marquee_ledger::{
     AccountId, AllotmentId, EventId, HallId, HoldId, OfficeId, OrderId, PerformanceId, TicketId, TillId,
     VenueId,
 };
 use marquee_services::accounts::signed_links::AccountLink;
 use marquee_services::selling::codes::TicketClaims;
-use marquee_state::accounts::{AccessTokens, EmailAddress, RefreshToken, shard_of};
+use marquee_state::accounts::{EmailAddress, RefreshToken, Role, shard_of};
 use marquee_state::partition::Partition;
 use serde_json::Value;
 
-use super::{RouteMatch, RoutingRule};
+use crate::extract::acting_organization;
+use super::{AccessRule, RouteMatch, RoutingRule};
 use crate::office::staff::parse_member_key;
-use crate::{routes, web::cookies};
+use crate::{App, routes, web::cookies};
 
 /// The parts of a request that determine its partition.
 pub(crate) struct RoutingInput<'r> {
     pub(crate) found: RouteMatch<'r>,
     pub(crate) headers: &'r HeaderMap,
     pub(crate) body: &'r [u8],
-    pub(crate) tokens: &'r AccessTokens,
+    pub(crate) app: &'r App,
 }
 
 impl RoutingRule {
@@ -42,6 +44,7 @@ impl RoutingInput<'_> {
                 "me" => self.account_shard(),
                 id => partition_of_id(id),
             },
+            RoutingRule::Session if self.found.route.who == AccessRule::Organizer => self.organization_shard(),
             RoutingRule::Session => self.account_shard(),
             RoutingRule::FullNode => Some(Partition::Directory),
             RoutingRule::Events => Some(Partition::Venue(0)),
@@ -77,14 +80,34 @@ impl RoutingInput<'_> {
 
     /// Returns the shard of the account in the request's token or cookies, even if they have expired.
     fn account_shard(&self) -> Option<Partition> {
+        self.account().map(|account| Partition::Shard(account.partition()))
+    }
+
+    /// Returns the shard that stores the webhooks or messages of the caller's organization.
+    fn organization_shard(&self) -> Option<Partition> {
+        let account = self.account()?;
+        // An expired token still shows the roles, so check it as of time 0.
+        let claims = self.access_token().and_then(|token| self.app.tokens.check(token, 0).ok());
+        let is_organizer = claims.map(|claims| claims.roles.may_act_as(Role::Organizer));
+        let catalog = self.app.replica.catalog_cache().read();
+        let owner = match self.found.id.and_then(Resource::from_id) {
+            Some(resource) => resource.message_owner(&catalog, account),
+            None => acting_organization(&catalog, self.headers, account, is_organizer).ok()?.owner(),
+        };
+        Some(Partition::Shard(owner.partition()))
+    }
+
+    fn access_token(&self) -> Option<&str> {
         let bearer = self.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
         let bearer = bearer.and_then(|value| value.split_once(' ')).map(|(_scheme, token)| token.trim());
-        let token = bearer.or_else(|| cookies::get(self.headers, cookies::ACCESS_TOKEN_COOKIE));
-        let account = token.and_then(|token| self.tokens.unverified_account(token)).or_else(|| {
+        bearer.or_else(|| cookies::get(self.headers, cookies::ACCESS_TOKEN_COOKIE))
+    }
+
+    fn account(&self) -> Option<AccountId> {
+        self.access_token().and_then(|token| self.app.tokens.unverified_account(token)).or_else(|| {
             let refresh = cookies::get(self.headers, cookies::REFRESH_TOKEN_COOKIE)?;
             Some(refresh.parse::<RefreshToken>().ok()?.account)
-        });
-        account.map(|account| Partition::Shard(account.partition()))
+        })
     }
 
     /// Returns the first ticket in a scan or a batch of scans.

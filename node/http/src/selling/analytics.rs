@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use jiff::civil::Date;
+use marquee_state::organizations::{Grant, OrganizationId, Resource};
 use marquee_cluster::reports::sales::DayRange;
 use marquee_formats::datetime::{self, ParseDateTimeError};
 use marquee_ledger::sales_totals::{Day, DaySales};
@@ -11,7 +12,6 @@ use marquee_ledger::{AccountId, Currency, EventId};
 use marquee_services::selling::reports::analysis::{
     SalesAnalysis, add_daily_sales, date_to_day, day_to_date,
 };
-use marquee_state::accounts::Role;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use serde::{Deserialize, Serialize};
@@ -19,7 +19,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::catalog::venues::{invalid_param, non_empty_param};
-use crate::extract::{Caller, Query};
+use crate::extract::{Access, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::{App, kinds, routes};
@@ -169,6 +169,14 @@ impl OrganizerScope {
         let events = catalog.events_all().filter(|event| is_theirs(event.stamp.owner));
         events.flat_map(|event| catalog.performances_of(event.id)).cloned().collect()
     }
+
+    /// Returns those [`performances`](Self::performances) that are at the venues to which the caller is limited.
+    #[must_use]
+    pub fn performances_for(self, grant: &Grant, catalog: &CatalogIndex, event: Option<EventId>) -> Vec<Arc<Performance>> {
+        let mut performances = self.performances(catalog, event);
+        performances.retain(|shown| grant.is_within_venue_limit(catalog, Resource::Performance(shown.id)));
+        performances
+    }
 }
 
 /// Get sales analytics
@@ -182,22 +190,20 @@ impl OrganizerScope {
 )]
 async fn read_analytics(
     State(app): State<App>,
-    caller: Caller,
+    Access(grant): Access,
     Query(query): Query<AnalyticsQuery>,
 ) -> Result<axum::Json<AnalyticsBody>, Problem> {
-    let signed = caller.require(Role::Organizer)?;
-    let is_operator = signed.roles.contains(Role::Operator);
     let whose = match non_empty_param(&query.organizer) {
         Some(text) => {
-            let named: AccountId =
-                text.parse().map_err(|wrong| invalid_param("organizer", &format!("{wrong}")))?;
-            if !is_operator && named != signed.account {
+            let named = text.parse().map(OrganizationId::owner).or_else(|_other_kind| text.parse::<AccountId>());
+            let named = named.map_err(|wrong| invalid_param("organizer", &format!("{wrong}")))?;
+            if !grant.covers(named, None) {
                 return Err(Problem::forbidden("only operators can view the sales of other organizers"));
             }
             OrganizerScope::Of(named)
         }
-        None if is_operator => OrganizerScope::All,
-        None => OrganizerScope::Of(signed.account),
+        None if grant.is_operator() => OrganizerScope::All,
+        None => OrganizerScope::Of(grant.organization.owner()),
     };
     let event = non_empty_param(&query.event).map(str::parse::<EventId>).transpose();
     let event = event.map_err(|wrong| invalid_param("event", &format!("{wrong}")))?;
@@ -217,7 +223,7 @@ async fn read_analytics(
                 return Err(Problem::forbidden("this event belongs to another organizer"));
             }
         }
-        whose.performances(&catalog, event)
+        whose.performances_for(&grant, &catalog, event)
     };
     let analysis = app.selling.analyze_sales(&performances, period).await?;
     let wanted = |known: &Currency| currency.is_none_or(|wanted| wanted == *known);

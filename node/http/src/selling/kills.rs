@@ -2,18 +2,17 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use marquee_state::organizations::{Permission, Resource};
 use marquee_cluster::replica::Failure;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::{Command, PerformanceId, Request};
 use marquee_services::catalog::REASON_CHARS_MAX;
 use marquee_services::selling::hall::SeatIdPrefix;
-use marquee_state::catalog::entity::Performance;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
-use crate::catalog::organizer_access::catalog_writer;
 use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;
@@ -73,7 +72,7 @@ async fn list_killed_seats(
     Id(id): Id<PerformanceId>,
     caller: Caller,
 ) -> Result<axum::Json<PagedList<KilledSeats>>, Problem> {
-    let tag = require_performance_owner(&app, &caller, id)?;
+    let tag = authorize_performance(&app, &caller, Permission::View, id)?;
     let snapshot = app.replica.snapshot()?;
     let killed = snapshot.ledger()?.killed_seats(id).map_err(Failure::from)?;
     let items = killed.into_iter().map(|killed| KilledSeats {
@@ -99,7 +98,7 @@ async fn kill_seats(
     key: IdempotencyKey,
     Json(form): Json<KillSeatsForm>,
 ) -> Result<StatusCode, Problem> {
-    let tag = require_performance_owner(&app, &caller, performance)?;
+    let tag = authorize_performance(&app, &caller, Permission::EditCatalog, performance)?;
     if form.reason.trim().is_empty() || form.reason.chars().count() > REASON_CHARS_MAX {
         return Err(Problem::invalid("/reason", &format!("must have 1 to {REASON_CHARS_MAX} characters")));
     }
@@ -121,7 +120,7 @@ async fn revive_seats(
     key: IdempotencyKey,
     Json(form): Json<ReviveSeatsForm>,
 ) -> Result<StatusCode, Problem> {
-    let tag = require_performance_owner(&app, &caller, performance)?;
+    let tag = authorize_performance(&app, &caller, Permission::EditCatalog, performance)?;
     let command = Command::Revive { performance, seats: parse_seat_ids(tag, &form.seats)? };
     submit_command(&app, &key, command).await
 }
@@ -131,19 +130,16 @@ async fn submit_command(app: &App, key: &IdempotencyKey, command: Command) -> Re
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Checks that the caller owns the performance or is an operator, and returns the prefix of its seat ids.
-pub(super) fn require_performance_owner(
+/// Checks that the caller has a permission for the performance, and returns the prefix of its seat ids.
+pub(super) fn authorize_performance(
     app: &App,
     caller: &Caller,
+    permission: Permission,
     id: PerformanceId,
 ) -> Result<SeatIdPrefix, Problem> {
-    let by = catalog_writer(app, caller)?.actor();
-    let index = app.replica.catalog_cache().read();
-    let performance: &Performance =
-        index.performance_or_draft(id).ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))?;
-    if performance.stamp.owner != by.account && !by.operator {
-        return Err(marquee_state::catalog::Refusal::NotYours.into());
-    }
+    let performance = app.replica.catalog_cache().read().performance_or_draft(id).cloned();
+    let performance = performance.ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))?;
+    app.authorize(caller, permission, Resource::Performance(id))?;
     Ok(SeatIdPrefix::new(performance.hall, performance.seat_map_version))
 }
 

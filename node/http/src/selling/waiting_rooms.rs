@@ -2,6 +2,7 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use marquee_state::organizations::Permission;
 use marquee_cluster::queue::{RoomMode, RoomStatus};
 use marquee_cluster::replica::Failure;
 use marquee_cluster::waiting_room::publish_status;
@@ -14,7 +15,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::kills::require_performance_owner;
+use super::kills::authorize_performance;
 use super::queue::WaitingRoomBody;
 use crate::extract::{Caller, Id, IdempotencyKey, Json};
 use crate::problem::Problem;
@@ -65,7 +66,7 @@ async fn read_room(
     Id(id): Id<PerformanceId>,
     caller: Caller,
 ) -> Result<axum::Json<WaitingRoomBody>, Problem> {
-    require_performance_owner(&app, &caller, id)?;
+    authorize_performance(&app, &caller, Permission::View, id)?;
     render_room(&app, publish_status(&app.replica, id)?)
 }
 
@@ -143,7 +144,7 @@ pub async fn schedule_room(
         return Err(Problem::invalid("/performance_ids", &detail));
     }
     for (index, other) in others.iter().enumerate() {
-        require_performance_owner(app, caller, *other)?;
+        authorize_performance(app, caller, Permission::EditCatalog, *other)?;
         if other.partition() != id.partition() {
             return Err(Problem::invalid(&format!("/performance_ids/{index}"), "must be at the same venue"));
         }
@@ -194,12 +195,12 @@ async fn submit_room_command(
     key: Option<RequestKey>,
     command: RoomCommand,
 ) -> Result<Option<RoomStatus>, Problem> {
-    require_performance_owner(app, caller, id)?;
+    authorize_performance(app, caller, Permission::EditCatalog, id)?;
     let room = app.replica.snapshot()?.ledger()?.waiting_room(id).map_err(Failure::from)?;
     let mut others = room.map(|room| room.performances).unwrap_or_default();
     others.retain(|other| *other != id);
     for other in &others {
-        require_performance_owner(app, caller, *other)?;
+        authorize_performance(app, caller, Permission::EditCatalog, *other)?;
     }
     let request = Request { key, command: Command::Room(id, Box::new(command)) };
     let result = app.replica.submit_ledger(request).await?.result;

@@ -320,12 +320,12 @@ fn requested_venue(server: &GroupServer, request: &HttpRequest) -> u32 {
     else {
         return 0;
     };
-    let (body, tokens) = (request.body.as_ref(), &server.app.tokens);
+    let (body, app) = (request.body.as_ref(), &server.app);
     // Headers are used only to route by session, which never yields a venue, so omit them.
     let headers = HeaderMap::new();
     let found = routing::find_route(&method, target.path());
     found
-        .and_then(|found| RoutingInput { found, headers: &headers, body, tokens }.partition())
+        .and_then(|found| RoutingInput { found, headers: &headers, body, app }.partition())
         .map_or(0, Partition::venue)
 }
 

@@ -1,13 +1,13 @@
-//! Organizers' webhook endpoints. They are stored with the organizer's account, so the leader of the
-//! account's Raft group handles these requests.
+//! Organizers' webhook endpoints. They are stored in the organization's shard, so the leader of that
+//! shard's Raft group handles these requests.
 
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
+use marquee_state::organizations::{Grant, OrganizationId, Permission, Resource};
 use marquee_config::AllowedEndpoints;
 use marquee_services::webhooks::{EndpointPatch, Error, WebhookEndpoints};
-use marquee_state::accounts::Role;
 use marquee_state::sanitize::strip_invisible;
 use marquee_state::webhooks::command::URL_BYTES_MAX;
 use marquee_state::webhooks::{
@@ -20,7 +20,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination};
+use crate::extract::{Access, Caller, IdempotencyKey, Json, PagedList, Pagination};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::{App, kinds, routes};
@@ -208,16 +208,24 @@ pub const fn allowed_destinations(receivers: AllowedEndpoints) -> Option<Destina
     }
 }
 
-/// Returns the webhook service for the caller, who must be an organizer.
+/// Returns the webhook service for an organizer's own organization.
 ///
 /// # Errors
 /// `forbidden` without the organizer role; `not-found` if webhooks are disabled.
 pub fn organizer_webhooks<'a>(app: &'a App, caller: &Caller) -> Result<WebhookEndpoints<'a>, Problem> {
-    let by = caller.require(Role::Organizer)?;
+    let own = Resource::Organization(OrganizationId::from_owner(caller.account()?.account));
+    organization_webhooks(app, &app.authorize(caller, Permission::ManageWebhooks, own)?)
+}
+
+/// Returns the webhook service for the organization of an authorized caller.
+///
+/// # Errors
+/// `not-found` if webhooks are disabled.
+pub fn organization_webhooks<'a>(app: &'a App, grant: &Grant) -> Result<WebhookEndpoints<'a>, Problem> {
     if allowed_destinations(app.settings.cluster.webhooks.receivers).is_none() {
         return Err(Problem::new(kinds::NOT_FOUND).detail("webhooks are disabled in the configuration"));
     }
-    Ok(WebhookEndpoints::for_account(&app.replica, by.account))
+    Ok(WebhookEndpoints::for_account(&app.replica, grant.organization.owner()))
 }
 
 /// Validates and normalizes an endpoint URL.
@@ -255,9 +263,9 @@ pub fn parse_event_types(words: &[String]) -> Result<WebhookEventTypes, Problem>
 )]
 async fn list_endpoints(
     State(app): State<App>,
-    caller: Caller,
+    Access(grant): Access,
 ) -> Result<axum::Json<PagedList<EndpointBody>>, Problem> {
-    let items = organizer_webhooks(&app, &caller)?.list()?.into_iter().map(EndpointBody::from).collect();
+    let items = organization_webhooks(&app, &grant)?.list()?.into_iter().map(EndpointBody::from).collect();
     Ok(axum::Json(PagedList::new(items, None::<()>)))
 }
 
@@ -272,7 +280,7 @@ async fn list_endpoints(
 )]
 async fn create_endpoint(
     State(app): State<App>,
-    caller: Caller,
+    Access(grant): Access,
     idempotency: IdempotencyKey,
     Json(form): Json<EndpointForm>,
 ) -> Result<Response, Problem> {
@@ -284,7 +292,7 @@ async fn create_endpoint(
     let mut id = [0; 16];
     id.copy_from_slice(&idempotency.derive_secret("endpoint")[..16]);
     let secret = Secret(marquee_state::keys::random_bytes());
-    let added = organizer_webhooks(&app, &caller)?
+    let added = organization_webhooks(&app, &grant)?
         .add(EndpointId(u128::from_be_bytes(id)), url, wanted, secret)
         .await?;
     let location = format!("{}/{}", routes::WEBHOOK_ENDPOINTS.path, added.id);
@@ -302,9 +310,9 @@ async fn create_endpoint(
 async fn read_endpoint(
     State(app): State<App>,
     Path(id): Path<String>,
-    caller: Caller,
+    Access(grant): Access,
 ) -> Result<axum::Json<EndpointBody>, Problem> {
-    Ok(axum::Json(organizer_webhooks(&app, &caller)?.find(parse_endpoint_id(&id)?)?.into()))
+    Ok(axum::Json(organization_webhooks(&app, &grant)?.find(parse_endpoint_id(&id)?)?.into()))
 }
 
 /// Update a webhook endpoint
@@ -317,7 +325,7 @@ async fn read_endpoint(
 async fn update_endpoint(
     State(app): State<App>,
     Path(id): Path<String>,
-    caller: Caller,
+    Access(grant): Access,
     Json(patch): Json<EndpointPatchBody>,
 ) -> Result<axum::Json<EndpointBody>, Problem> {
     let changes = EndpointPatch {
@@ -325,7 +333,7 @@ async fn update_endpoint(
         kinds: patch.kinds.as_deref().map(parse_event_types).transpose()?,
         is_on: patch.enabled,
     };
-    Ok(axum::Json(organizer_webhooks(&app, &caller)?.change(parse_endpoint_id(&id)?, changes).await?.into()))
+    Ok(axum::Json(organization_webhooks(&app, &grant)?.change(parse_endpoint_id(&id)?, changes).await?.into()))
 }
 
 /// Delete a webhook endpoint
@@ -340,9 +348,9 @@ async fn update_endpoint(
 async fn delete_endpoint(
     State(app): State<App>,
     Path(id): Path<String>,
-    caller: Caller,
+    Access(grant): Access,
 ) -> Result<StatusCode, Problem> {
-    organizer_webhooks(&app, &caller)?.remove(parse_endpoint_id(&id)?).await?;
+    organization_webhooks(&app, &grant)?.remove(parse_endpoint_id(&id)?).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -357,11 +365,11 @@ async fn delete_endpoint(
 async fn rotate_secret(
     State(app): State<App>,
     Path(id): Path<String>,
-    caller: Caller,
+    Access(grant): Access,
     idempotency: IdempotencyKey,
 ) -> Result<axum::Json<EndpointBody>, Problem> {
     let secret = Secret(idempotency.derive_secret("webhooks"));
-    let endpoint = organizer_webhooks(&app, &caller)?.rotate_secret(parse_endpoint_id(&id)?, secret).await?;
+    let endpoint = organization_webhooks(&app, &grant)?.rotate_secret(parse_endpoint_id(&id)?, secret).await?;
     Ok(axum::Json(EndpointBody::with_secret(endpoint)))
 }
 
@@ -376,9 +384,9 @@ async fn rotate_secret(
 async fn send_test_event(
     State(app): State<App>,
     Path(id): Path<String>,
-    caller: Caller,
+    Access(grant): Access,
 ) -> Result<StatusCode, Problem> {
-    organizer_webhooks(&app, &caller)?.send_test_event(parse_endpoint_id(&id)?).await?;
+    organization_webhooks(&app, &grant)?.send_test_event(parse_endpoint_id(&id)?).await?;
     Ok(StatusCode::ACCEPTED)
 }
 
@@ -394,10 +402,10 @@ async fn send_test_event(
 async fn list_deliveries(
     State(app): State<App>,
     Path(id): Path<String>,
-    caller: Caller,
+    Access(grant): Access,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<DeliveryBody>>, Problem> {
-    let webhooks = organizer_webhooks(&app, &caller)?;
+    let webhooks = organization_webhooks(&app, &grant)?;
     let mut told = webhooks.delivery_log(
         parse_endpoint_id(&id)?,
         page.decode_cursor::<DeliveryCursor>()?,
@@ -423,11 +431,11 @@ async fn list_deliveries(
 async fn replay_delivery(
     State(app): State<App>,
     Path((id, delivery)): Path<(String, String)>,
-    caller: Caller,
+    Access(grant): Access,
 ) -> Result<StatusCode, Problem> {
     let unknown = |_no_id| Problem::from(Error::Refused(Refusal::UnknownDelivery));
     let delivery: DeliveryId = delivery.parse().map_err(unknown)?;
-    organizer_webhooks(&app, &caller)?.replay(parse_endpoint_id(&id)?, delivery).await?;
+    organization_webhooks(&app, &grant)?.replay(parse_endpoint_id(&id)?, delivery).await?;
     Ok(StatusCode::ACCEPTED)
 }
 
@@ -442,14 +450,14 @@ async fn replay_delivery(
 async fn replay_deliveries_since(
     State(app): State<App>,
     Path(id): Path<String>,
-    caller: Caller,
+    Access(grant): Access,
     Json(form): Json<ReplayForm>,
 ) -> Result<(StatusCode, axum::Json<ReplayResultBody>), Problem> {
     let since: Timestamp = form.since.parse().map_err(|_no_instant| {
         Problem::invalid("/since", "must be a timestamp such as 2026-12-05T19:30:00Z")
     })?;
     let since_ms = u64::try_from(since.as_millisecond()).unwrap_or_default();
-    let count = organizer_webhooks(&app, &caller)?.replay_since(parse_endpoint_id(&id)?, since_ms).await?;
+    let count = organization_webhooks(&app, &grant)?.replay_since(parse_endpoint_id(&id)?, since_ms).await?;
     Ok((StatusCode::ACCEPTED, axum::Json(ReplayResultBody { count })))
 }
 

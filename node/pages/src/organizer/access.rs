@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use marquee_services::access::is_allowed;
+use marquee_state::organizations::{Authority, Grant, OrganizationId, Permission, Resource};
 use marquee_http::Problem;
-use marquee_http::catalog::organizer_access;
 use marquee_ledger::{AccountId, EventId, OrderId, PerformanceId, VenueId};
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::selling::PerformanceDetails;
@@ -22,19 +23,25 @@ pub(super) struct OrganizerContext {
     pub(super) visit: PageContext,
     pub(super) say: Localizer,
     pub(super) writer: CatalogWriter,
+    /// The caller's authorization for the route and the resource in its path.
+    pub(super) grant: Grant,
+    /// The route's permission.
+    permission: Permission,
     /// Whether the caller acts as a support agent, with access to all orders.
     pub(super) helps: bool,
 }
 
 impl OrganizerContext {
-    /// Requires the organizer or operator role.
+    /// Takes the authorization from the route's guard.
     ///
     /// # Errors
-    /// `unauthenticated` for guests, who are redirected to sign in; `forbidden` for other accounts.
+    /// `forbidden` if the route is not one for an organization's members.
     pub(super) fn authorize(visit: PageContext) -> Result<Self, Problem> {
-        let writer = organizer_access::catalog_writer(&visit.app, visit.caller.caller())?;
+        let access = visit.access.as_deref().cloned();
+        let (grant, permission) = access.ok_or_else(|| Problem::forbidden("this page is for organizers"))?;
+        let writer = CatalogWriter::for_grant(&visit.app.replica, &grant);
         let say = Localizer::new(&visit);
-        Ok(Self { visit, say, writer, helps: false })
+        Ok(Self { visit, say, writer, grant, permission, helps: false })
     }
 
     /// Authorizes a request to an order page. Under `/support`, it requires the support role instead.
@@ -48,7 +55,9 @@ impl OrganizerContext {
         let account = visit.caller.caller().require(Role::Support)?.account;
         // Support agents own nothing in the catalog.
         let writer = CatalogWriter::new(visit.app.replica.clone(), account, false);
-        Ok(Self { say: Localizer::new(&visit), visit, writer, helps: true })
+        let grant = Grant { account, organization: OrganizationId::from_owner(account), authority: Authority::Support };
+        let permission = Permission::ViewOrders;
+        Ok(Self { say: Localizer::new(&visit), visit, writer, grant, permission, helps: true })
     }
 
     /// Returns whether the caller acts as a support agent, with access to all orders.
@@ -83,35 +92,41 @@ impl OrganizerContext {
 
     /// Returns whether the caller may see objects that belong to `owner`. Operators see all.
     pub(super) fn can_access(&self, owner: AccountId) -> bool {
-        let by = self.writer.actor();
-        by.operator || by.account == owner
+        self.grant.covers(owner, None)
     }
 
-    fn check_owner(&self, owner: AccountId) -> Result<(), Problem> {
-        if self.can_access(owner) {
-            return Ok(());
-        }
-        tracing::info!(account = %self.writer.actor().account, %owner, "access denied: the page belongs to another organizer");
-        Err(Problem::forbidden("this belongs to another organizer"))
+    /// Returns whether a list may include a venue.
+    pub(super) fn can_access_venue(&self, venue: &Venue) -> bool {
+        self.grant.covers(venue.stamp.owner, Some(venue.id.partition()))
     }
 
-    /// Loads a venue, checking ownership.
+    /// Returns whether the caller has a permission for a resource, which may be another organization's.
+    pub(super) fn is_allowed(&self, permission: Permission, resource: Resource) -> bool {
+        let replica = &self.visit.app.replica;
+        self.visit.caller.claims().is_some_and(|claims| is_allowed(replica, claims, permission, resource))
+    }
+
+    fn check_permission(&self, resource: Resource) -> Result<(), Problem> {
+        self.visit.app.authorize(self.visit.caller.caller(), self.permission, resource).map(drop)
+    }
+
+    /// Loads a venue, checking the route's permission.
     pub(super) fn load_venue(&self, id: VenueId) -> Result<Arc<Venue>, Problem> {
         let venue = self.visit.app.replica.catalog_cache().read().venue(id).cloned();
         let venue = venue.ok_or_else(|| Problem::not_found("venue"))?;
-        self.check_owner(venue.stamp.owner)?;
+        self.check_permission(Resource::Venue(id))?;
         Ok(venue)
     }
 
-    /// Loads an event or draft, checking ownership.
+    /// Loads an event or draft, checking the route's permission.
     pub(super) fn load_event(&self, id: EventId) -> Result<Arc<Event>, Problem> {
         let event = self.visit.app.replica.catalog_cache().read().event_or_draft(id).cloned();
         let event = event.ok_or_else(|| Problem::not_found("event"))?;
-        self.check_owner(event.stamp.owner)?;
+        self.check_permission(Resource::Event(id))?;
         Ok(event)
     }
 
-    /// Loads a performance, checking ownership of its event.
+    /// Loads a performance, checking the route's permission.
     pub(super) fn load_performance(&self, id: PerformanceId) -> Result<PerformanceDetails, Problem> {
         let showing = self
             .visit
@@ -119,7 +134,7 @@ impl OrganizerContext {
             .selling
             .performance_details_or_draft(id)
             .ok_or_else(|| Problem::not_found("performance"))?;
-        self.check_owner(showing.event.stamp.owner)?;
+        self.check_permission(Resource::Performance(id))?;
         Ok(showing)
     }
 
@@ -130,7 +145,7 @@ impl OrganizerContext {
         let showing =
             self.visit.app.selling.performance_details(proved.order.performance).ok_or_else(unknown)?;
         if !self.helps {
-            self.check_owner(showing.event.stamp.owner)?;
+            self.check_permission(Resource::sale(&proved.order))?;
         }
         // An organizer may also be the buyer. On these pages they act as the seller.
         let standing = self.visit.app.selling.order_role(&proved.order, &self.visit.credentials());

@@ -83,8 +83,8 @@ pub(super) async fn show_announcements(
     announcements::require_email_enabled(&desk.visit.app)?;
     let showing = desk.load_performance(id)?;
     let by = desk.visit.caller.caller().account()?;
-    // If the account no longer exists, the organizer has to enter a reply-to e-mail address.
-    let reply_to = desk.visit.app.accounts().read(by, by.account).map(|account| account.email.to_string());
+    // Without a default, the organizer has to enter a reply-to e-mail address.
+    let reply_to = announcements::default_reply_to(&desk.visit.app, by, showing.event.id).map(|email| email.to_string());
     let form =
         AnnouncementDraftForm { reply_to: reply_to.unwrap_or_default(), ..AnnouncementDraftForm::default() };
     desk.visit.render(&AnnouncementPage { is_sent: done.is_some(), ..build_page(&desk, &showing, form)? })

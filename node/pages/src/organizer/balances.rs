@@ -135,10 +135,10 @@ pub(super) fn balances_path(venue: VenueId) -> String {
 /// Returns the link and name of each of the caller's own venues that has an open balance. Omits a venue whose
 /// home node does not respond in time.
 pub(super) async fn venues_with_open_balances(desk: &OrganizerContext) -> Vec<(String, String)> {
-    let (replica, account) = (&desk.visit.app.replica, desk.writer.actor().account);
+    let (replica, owner) = (&desk.visit.app.replica, desk.grant.organization.owner());
     let venues: Vec<(VenueId, String)> = {
         let catalog = replica.catalog_cache().read();
-        let own = catalog.venues_all().filter(|venue| venue.stamp.owner == account);
+        let own = catalog.venues_all().filter(|venue| venue.stamp.owner == owner && desk.can_access_venue(venue));
         own.take(NOTICE_VENUES_MAX).map(|venue| (venue.id, venue.facts.name.clone())).collect()
     };
     let checks = venues.into_iter().map(|(id, name)| async move {

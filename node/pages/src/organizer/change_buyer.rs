@@ -82,7 +82,7 @@ pub(super) async fn submit_buyer_change(
         let status = if seen.is_empty() { StatusCode::OK } else { StatusCode::CONFLICT };
         return desk.visit.render_with_status(status, &page);
     }
-    let by = desk.writer.actor().account;
+    let by = desk.grant.account;
     let (key, secret) = (posted.idempotency_key(), posted.derive_token());
     let done = change_buyer(&desk.visit.app, (key, secret), id, (buyer, reason), Some(by)).await;
     match filled.record_result(done, first_pointer_segment)? {

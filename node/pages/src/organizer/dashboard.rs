@@ -170,7 +170,7 @@ fn build_checklist(desk: &OrganizerContext, is_on_sale: bool) -> Option<SetupChe
         return None;
     }
     let catalog = desk.visit.app.replica.catalog_cache().read();
-    let venue = catalog.venues_all().find(|venue| desk.can_access(venue.stamp.owner));
+    let venue = catalog.venues_all().find(|venue| desk.can_access_venue(venue));
     let hall = venue.and_then(|venue| catalog.halls_of(venue.id).next());
     let event = catalog.events_and_drafts().find(|event| desk.can_access(event.stamp.owner));
     Some(SetupChecklist {

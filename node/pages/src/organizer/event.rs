@@ -121,8 +121,7 @@ pub(super) async fn show_event(
             Ok(from_ms) => (from_ms.unwrap_or_else(|| shown.default_start_ms(say.now_ms())), None),
             Err(()) => (shown.default_start_ms(say.now_ms()), Some(say.t("org-filter-from-fault"))),
         };
-        let own = |owner| desk.can_access(owner);
-        let has_hall = catalog.halls().any(|hall| own(hall.stamp.owner));
+        let has_hall = catalog.halls().any(|hall| desk.grant.may_schedule_in(&catalog, hall.id));
         (
             performance_table::select_performances(
                 &catalog,

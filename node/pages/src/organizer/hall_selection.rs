@@ -51,7 +51,7 @@ impl SelectedHall {
     pub(super) fn from_form(desk: &OrganizerContext, fields: &FormValues) -> Result<Self, Problem> {
         let id = fields.get("hall").parse::<HallId>().map_err(|_no_id| Problem::new(kinds::UNKNOWN_HALL))?;
         let stage = Self::load(desk, id, None).ok_or_else(|| Problem::new(kinds::UNKNOWN_HALL))?;
-        if !desk.can_access(stage.hall.stamp.owner) {
+        if !may_schedule_in(desk, id) {
             return Err(Problem::forbidden("the hall belongs to another organizer"));
         }
         Ok(stage)
@@ -68,7 +68,7 @@ impl SelectedHall {
     /// Returns the caller's halls as options.
     fn dropdown_options(desk: &OrganizerContext) -> Vec<FieldOption> {
         let catalog = desk.visit.app.replica.catalog_cache().read();
-        let own = catalog.halls().filter(|hall| desk.can_access(hall.stamp.owner));
+        let own = catalog.halls().filter(|hall| desk.grant.may_schedule_in(&catalog, hall.id));
         let mut choices: Vec<FieldOption> = own
             .map(|hall| {
                 let facts = catalog.venue(hall.venue).map(|venue| &venue.facts);
@@ -85,6 +85,10 @@ impl SelectedHall {
     pub(super) fn price_categories(&self) -> &[PriceCategory] {
         self.hall.map_summary(self.version).map_or(&[], |map| &map.categories)
     }
+}
+
+fn may_schedule_in(desk: &OrganizerContext, hall: HallId) -> bool {
+    desk.grant.may_schedule_in(&desk.visit.app.replica.catalog_cache().read(), hall)
 }
 
 /// Returns a form's initial hall and terms: those of the event's last performance, or the defaults. The hall
@@ -110,7 +114,7 @@ fn initial_hall_and_fields(
         catalog.performances_of(event).last().cloned()
     };
     let stage_of = |id: HallId| {
-        SelectedHall::load(desk, id, None).filter(|stage| desk.can_access(stage.hall.stamp.owner))
+        SelectedHall::load(desk, id, None).filter(|_stage| may_schedule_in(desk, id))
     };
     let like = last.as_ref().filter(|last| wanted.is_none_or(|wanted| wanted == last.hall));
     let (stage, mut fields) = match like.and_then(|last| Some((last, stage_of(last.hall)?))) {

@@ -2,6 +2,7 @@
 
 use askama::Template;
 use axum::response::Response;
+use marquee_state::organizations::{Permission, Resource};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_http::api::display_text::{distinct_hall_name, format_venue};
 use marquee_http::extract::{Id, StorefrontUrl};
@@ -126,7 +127,7 @@ pub(super) async fn resend_or_stop_email(
     let wanted = letters.iter().find(|letter| letter.draft.id.to_string() == posted.form.letter);
     let wanted = wanted.ok_or_else(|| Problem::not_found("order"))?;
     if posted.form.what == "stop" {
-        tracing::info!(order = %id, letter = %wanted.draft.id, by = %desk.writer.actor().account, "stopping a queued e-mail");
+        tracing::info!(order = %id, letter = %wanted.draft.id, by = %desk.grant.account, "stopping a queued e-mail");
         email_delivery::cancel_email(replica, wanted).await?;
     } else {
         email_delivery::resend_email(replica, wanted).await?;
@@ -147,7 +148,7 @@ pub(super) async fn undo_scan(
     let ticket = posted.form.get("ticket").parse::<TicketId>().ok().filter(|ticket| ticket.order() == id);
     let scan = posted.form.get("scan").parse::<u128>().ok();
     let (ticket, scan) = ticket.zip(scan).ok_or_else(|| Problem::not_found("ticket"))?;
-    let by = desk.writer.actor().account.to_string();
+    let by = desk.grant.account.to_string();
     let undo = ScanUndo { ticket, performance: proved.order.performance, key: Some(scan), by };
     door::undo_scan(&desk.visit.app.replica, None, undo).await?;
     Ok(redirect_to(&desk.order_path(id)))
@@ -217,6 +218,7 @@ pub(super) async fn show_order(
         .iter()
         .enumerate()
         .any(|(index, scans)| order.permits(Action::Cancel, Party::Buyer, index, scans.is_used()).is_ok());
+    let can_edit = desk.grant.has(Permission::EditOrders);
     let page = OrderPage {
         frame: desk.order_page_layout(),
         trail: desk.order_breadcrumbs(&showing, &when),
@@ -244,12 +246,13 @@ pub(super) async fn show_order(
         balances: open_balances(&desk, order),
         door_note: note.text,
         history: history.entries().into_iter().map(|entry| (at(entry.at_ms), entry)).collect(),
-        can_undo_scans: !desk.is_support_agent() && desk.can_access(showing.venue.stamp.owner),
+        can_undo_scans: !desk.is_support_agent() && can_edit && desk.is_allowed(Permission::EditOrders, Resource::Venue(showing.venue.id)),
         receipt: proved.receipt.as_ref().map(|receipt| receipt.index.to_string()),
-        refund_href: can_refund(order).then(|| format!("{}/refund", desk.order_path(id))),
-        buyer_href: (order.status == OrderStatus::Booked).then(|| format!("{}/buyer", desk.order_path(id))),
+        refund_href: (can_refund(order) && desk.grant.has(Permission::Refund)).then(|| format!("{}/refund", desk.order_path(id))),
+        buyer_href: (can_edit && order.status == OrderStatus::Booked).then(|| format!("{}/buyer", desk.order_path(id))),
         letters: letters.collect(),
-        link: booking_url(order, &storefront),
+        // A guest's link shows the ticket codes and can cancel the order.
+        link: if can_edit { booking_url(order, &storefront) } else { String::new() },
         when,
     };
     desk.visit.render(&page)

@@ -66,8 +66,9 @@ pub(super) async fn search_orders(
     match resolve_order_number(&desk, &q).await? {
         Some(order) => Ok(redirect_to(&format!("/organizer/orders/{order}"))),
         None => {
-            let by = desk.writer.actor();
-            let found = desk.visit.app.selling.search_orders(&q, (!by.operator).then_some(by.account)).await;
+            let owner = desk.grant.organization.owner();
+            let mut found = desk.visit.app.selling.search_orders(&q, (!desk.is_operator()).then_some(owner)).await;
+            found.orders.retain(|order| desk.grant.covers(owner, Some(order.performance.partition())));
             let page = OrdersPage {
                 frame: desk.visit.layout(NavItem::Organize),
                 trail: vec![Breadcrumb::dashboard(&desk.say)],

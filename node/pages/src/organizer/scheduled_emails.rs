@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
+use marquee_http::messaging::announcements::default_reply_to;
 use marquee_http::extract::{Id, Query};
 use marquee_http::messaging::scheduled::{
     self, ScheduledMessageForm, audience_name, event_price_categories, format_time_of_day,
@@ -93,7 +94,7 @@ pub(super) async fn list_scheduled_emails(
     let (app, by) = (&desk.visit.app, desk.visit.caller.caller().account()?);
     let fields = if asked.change.is_empty() {
         // If the account no longer exists, the organizer has to enter a reply-to e-mail address.
-        let reply_to = app.accounts().read(by, by.account).map(|account| account.email.to_string());
+        let reply_to = default_reply_to(app, by, id).map(|email| email.to_string());
         FormValues::from_pairs([
             ("reply_to", reply_to.unwrap_or_default()),
             ("days", "1".to_owned()),

@@ -120,7 +120,7 @@ pub(super) async fn submit_settlement(
     let mut filled = FormState::from_submission(&posted);
     if let Some((action, reason)) = parse_form(order, chosen, &mut filled) {
         // Do not check the balance first, so that a repeated submission gets the original response.
-        let settlement = DebtSettlement { order: id, action, reason, by: desk.writer.actor().account };
+        let settlement = DebtSettlement { order: id, action, reason, by: desk.grant.account };
         let done = desk.visit.app.selling.settle_debt(posted.idempotency_key(), settlement).await;
         if filled.record_result(done, first_pointer_segment)?.is_some() {
             return Ok(redirect_to(&desk.order_path(id)));

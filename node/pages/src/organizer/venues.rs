@@ -83,7 +83,7 @@ pub(super) async fn list_venues(visit: PageContext, page: Pagination) -> Result<
     let say = desk.say;
     let (venues, more) = {
         let catalog = desk.visit.app.replica.catalog_cache().read();
-        let own = catalog.venues_all().filter(|venue| desk.can_access(venue.stamp.owner)).skip(skip);
+        let own = catalog.venues_all().filter(|venue| desk.can_access_venue(venue)).skip(skip);
         let own: Vec<_> = own.take(PAGE_SIZE + 1).collect();
         let cards = own.iter().take(PAGE_SIZE).map(|venue| {
             let maps = catalog.halls_of(venue.id).map(|hall| hall.map_summary(hall.latest_map_version()));

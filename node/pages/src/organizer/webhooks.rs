@@ -9,7 +9,7 @@ use jiff::tz::TimeZone;
 use marquee_http::Problem;
 use marquee_http::extract::Query;
 use marquee_http::webhooks::endpoints::{
-    organizer_webhooks, parse_endpoint_id, parse_event_types, validate_url,
+    organization_webhooks, parse_endpoint_id, parse_event_types, validate_url,
 };
 use marquee_services::webhooks::{EndpointPatch, WebhookEndpoints};
 use marquee_state::webhooks::{
@@ -117,7 +117,7 @@ pub(super) async fn add_endpoint(
         let (url, kinds) =
             (validate_url(&desk.visit.app, &form.get("url"))?, parse_event_types(&form.get_all("kinds"))?);
         let (id, secret) = (EndpointId(posted.derive_token().0), Secret(marquee_state::keys::random_bytes()));
-        Ok(organizer_webhooks(&desk.visit.app, desk.visit.caller.caller())?
+        Ok(organization_webhooks(&desk.visit.app, &desk.grant)?
             .add(id, url, kinds, secret)
             .await?)
     };
@@ -141,7 +141,7 @@ pub(super) async fn show_endpoint(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     let endpoint =
-        organizer_webhooks(&desk.visit.app, desk.visit.caller.caller())?.find(parse_endpoint_id(&id)?)?;
+        organization_webhooks(&desk.visit.app, &desk.grant)?.find(parse_endpoint_id(&id)?)?;
     desk.visit.render(&build_endpoint_page(&desk, &endpoint, &asked)?)
 }
 
@@ -153,7 +153,7 @@ pub(super) async fn submit_endpoint_action(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     let id = parse_endpoint_id(&id)?;
-    let webhooks = organizer_webhooks(&desk.visit.app, desk.visit.caller.caller())?;
+    let webhooks = organization_webhooks(&desk.visit.app, &desk.grant)?;
     if posted.form.contains("secret") {
         let endpoint = webhooks.rotate_secret(id, Secret(posted.derive_secret())).await?;
         let secret = Some(format_secret(&endpoint.secret.0));
@@ -220,7 +220,7 @@ fn build_list_page(
     problem: Option<ProblemView>,
     form: &FormValues,
 ) -> Result<EndpointListPage, Problem> {
-    let endpoints = organizer_webhooks(&desk.visit.app, desk.visit.caller.caller())?.list()?;
+    let endpoints = organization_webhooks(&desk.visit.app, &desk.grant)?.list()?;
     let typed = form.get_all("kinds");
     // A blank form has all event types selected.
     let is_chosen =
@@ -241,7 +241,7 @@ fn build_endpoint_page(
     endpoint: &Endpoint,
     asked: &EndpointPageQuery,
 ) -> Result<EndpointPage, Problem> {
-    let webhooks = organizer_webhooks(&desk.visit.app, desk.visit.caller.caller())?;
+    let webhooks = organization_webhooks(&desk.visit.app, &desk.grant)?;
     let mut told =
         webhooks.delivery_log(endpoint.id, parse_delivery_cursor(&asked.before), DELIVERIES_PER_PAGE + 1)?;
     let has_more = told.len() > DELIVERIES_PER_PAGE;

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use askama::Template;
 use axum::http::{Uri, header};
 use axum::response::Response;
+use marquee_state::organizations::Permission;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{format_line_item, format_order_refund_terms};
 use marquee_http::extract::Id;
@@ -119,6 +120,7 @@ fn build_page(
     problem: Option<&Problem>,
 ) -> Result<CancelPage, Problem> {
     let (proved, standing) = load_visible_order(visit, id)?;
+    visit.app.authorize_seller(visit.caller.caller(), Permission::Refund, &proved.order, standing)?;
     let order = &proved.order;
     let selling = &visit.app.selling;
     let showing =
@@ -268,7 +270,8 @@ pub(crate) async fn cancel_tickets(
     Id(id): Id<OrderId>,
     posted: PostedForm<CancelForm>,
 ) -> Result<Response, Problem> {
-    let (_proved, standing) = load_visible_order(&visit, id)?;
+    let (proved, standing) = load_visible_order(&visit, id)?;
+    visit.app.authorize_seller(visit.caller.caller(), Permission::Refund, &proved.order, standing)?;
     let tickets: Result<Vec<TicketId>, _> = posted.form.tickets.split_whitespace().map(str::parse).collect();
     let tickets = tickets.map_err(|_no_id| Problem::not_found("ticket"))?;
     // The service treats an empty list as all tickets, which an empty form never intends.

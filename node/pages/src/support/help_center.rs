@@ -5,6 +5,7 @@ use std::time::Duration;
 use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
+use marquee_state::organizations::Permission;
 use marquee_http::api::display_text::{format_order_refund_terms, format_venue};
 use marquee_http::extract::{Id, Query};
 use marquee_http::{Problem, kinds};
@@ -194,7 +195,8 @@ pub(crate) async fn resend_tickets(
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let (proved, _standing) = load_visible_order(&visit, id)?;
+    let (proved, standing) = load_visible_order(&visit, id)?;
+    visit.app.authorize_seller(visit.caller.caller(), Permission::EditOrders, &proved.order, standing)?;
     if !visit.app.settings.cluster.mail.is_enabled() {
         return Err(Problem::new(kinds::NOT_FOUND));
     }

@@ -102,7 +102,7 @@ pub(super) async fn show_queue(
     page: Pagination,
 ) -> Result<Response, Problem> {
     let by = *visit.caller.caller().account()?;
-    let Some(reach) = AgentScope::from_roles(by.account, by.roles) else {
+    let Some(reach) = AgentScope::from_claims(&visit.app.replica, &by) else {
         return Ok(redirect_to("/conversations"));
     };
     // A booking number leads straight to the order, whether or not it has a conversation.

@@ -199,7 +199,10 @@ async fn to_error_page(asked: OriginalRequest, visit: Option<PageContext>, respo
     }
     let (parts, body) = response.into_parts();
     let Some(document) = read_problem_document(body).await else { return parts.status.into_response() };
-    if parts.status == StatusCode::UNAUTHORIZED && document.code == "unauthenticated" {
+    if document.code == "two-factor-required" {
+        return Redirect::to("/account/two-factor").into_response();
+    }
+    if matches!(document.code.as_str(), "unauthenticated" | "session-too-old") {
         let back = if asked.method == Method::GET { asked.path.as_str() } else { "/" };
         let then: String = form_urlencoded::byte_serialize(back.as_bytes()).collect();
         return Redirect::to(&format!("/sign-in?then={then}")).into_response();

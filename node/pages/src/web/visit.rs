@@ -11,7 +11,9 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use data_encoding::BASE64URL_NOPAD;
 use futures_util::Stream;
-use marquee_http::extract::{Caller, ETag, IfNoneMatch, PageCaller, RawBody, StorefrontUrl};
+use marquee_http::routing::find_route;
+use marquee_state::organizations::{Grant, Permission};
+use marquee_http::extract::{Access, Caller, ETag, IfNoneMatch, PageCaller, RawBody, StorefrontUrl};
 use marquee_http::web::cookies::{self, VisitorId};
 use marquee_http::web::csrf;
 use marquee_http::web::streaming::{self, HeaderFooter};
@@ -33,6 +35,8 @@ use crate::{web::assets, web::style_sheets};
 pub(crate) struct PageContext {
     pub(crate) app: App,
     pub(crate) caller: PageCaller,
+    /// On an organizer page, the visitor's authorization and the route's permission.
+    pub(crate) access: Option<Box<(Grant, Permission)>>,
     /// Identifies the browser. It survives signing in, so holds placed as a guest stay accessible.
     visitor: Option<VisitorId>,
     /// A guest's access token for the booking or conversation at this path.
@@ -77,6 +81,8 @@ pub(crate) struct PageLayout {
     pub(crate) operator: bool,
     /// Whether to link to the organizer pages.
     pub(crate) organizer: bool,
+    /// On an organizer page, the visitor's authorization.
+    grant: Option<Grant>,
     /// Name of the seller. Empty if it is not configured.
     pub(crate) seller: String,
     /// Age of this node's data, if it is stale enough to warn about.
@@ -145,6 +151,12 @@ impl PageLayout {
         self.texts.cut_with(key, name, value)
     }
 
+    /// Returns whether the member's role has the permission for the organizer page with this route path.
+    pub(crate) fn may_open(&self, path: &str) -> bool {
+        let permission = find_route(&Method::GET, path).and_then(|found| found.route.permission);
+        permission.is_some_and(|permission| self.grant.as_ref().is_none_or(|grant| grant.has(permission)))
+    }
+
     /// Returns the style sheet that all pages include.
     pub(crate) fn shared_style_sheet(&self) -> &'static str {
         style_sheets::shared_style_sheet()
@@ -181,14 +193,15 @@ impl PageContext {
         self.texts
     }
 
-    /// Returns the signed-in account if it has the organizer role.
+    /// Returns the signed-in account if it may use the organizer pages.
     fn organizer_id(&self) -> Option<AccountId> {
         let signed = self.caller.claims()?;
-        signed.roles.may_act_as(Role::Organizer).then_some(signed.account)
+        self.app.is_seller(signed).then_some(signed.account)
     }
 
     /// Builds the layout data for a page.
     pub(crate) fn layout(&self, here: NavItem) -> PageLayout {
+        let organizer = self.organizer_id();
         PageLayout {
             assets: assets::url_prefix(),
             address: format!("{}{}", self.front, self.path),
@@ -197,15 +210,16 @@ impl PageContext {
             csrf: self.csrf.clone(),
             signed_in: self.caller.claims().is_some(),
             is_told: self.caller.claims().is_some() && self.app.settings.cluster.mail.is_enabled(),
-            person: self.organizer_id().map(|account| account.to_string()),
+            person: organizer.map(|account| account.to_string()),
             other_nodes: self.app.siblings.has_peers(&self.app.geo),
             operator: self.caller.claims().is_some_and(|signed| signed.roles.contains(Role::Operator)),
-            organizer: self.organizer_id().is_some(),
+            organizer: organizer.is_some(),
+            grant: self.access.as_ref().map(|access| access.0.clone()),
             seller: self.app.settings.cluster.seller.name.clone(),
             support: self
                 .caller
                 .claims()
-                .is_some_and(|signed| AgentScope::from_roles(signed.account, signed.roles).is_some()),
+                .is_some_and(|signed| AgentScope::from_claims(&self.app.replica, signed).is_some()),
             stale: staleness::stale_data_age(&self.app).map(|age| format_age(self.texts, age)),
             preview: self.preview.as_ref().map(|preview| preview.banner.clone()),
             here: match here {
@@ -462,6 +476,10 @@ impl FromRequestParts<App> for PageContext {
         let Ok(has) = IfNoneMatch::from_request_parts(parts, app).await;
         let path = parts.uri.path().to_owned();
         Ok(Self {
+            access: parts.extensions.get::<Access>().and_then(|Access(grant)| {
+                let permission = find_route(&parts.method, parts.uri.path())?.route.permission?;
+                Some(Box::new((grant.clone(), permission)))
+            }),
             app: app.clone(),
             caller,
             visitor,

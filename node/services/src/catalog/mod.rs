@@ -11,6 +11,8 @@ pub mod reviews;
 #[doc(hidden)]
 pub use crate::compat::catalog::*;
 use jiff::{Timestamp, ZonedDateTime};
+use marquee_state::catalog::images::ImageOwner;
+use marquee_state::organizations::{Grant, OrganizationId, Resource, is_hall_shared_with};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::terms::{DEFAULT_DURATION_MS, HallOccupancy, Rescheduling};
 use marquee_ledger::{AccountId, EventId, PerformanceId, RequestKey};
@@ -35,11 +37,13 @@ pub const REASON_CHARS_MAX: usize = 1_000;
 /// new start at the latest.
 const FULL_REFUND_WINDOW_MS: u64 = 14 * 24 * 60 * 60 * 1_000;
 
-/// Writes to the catalog on behalf of an account.
+/// Writes to the catalog on behalf of an organization or an operator.
 #[derive(Clone)]
 pub struct CatalogWriter {
     replica: Replica,
     by: Actor,
+    /// The member's authorization, whose venue limit applies to every write.
+    grant: Option<Grant>,
 }
 
 /// The reason a catalog write failed.
@@ -71,10 +75,19 @@ impl CatalogWriter {
     /// Creates a writer for `account`. An operator may also change what others own.
     #[must_use]
     pub const fn new(replica: Replica, account: AccountId, operator: bool) -> Self {
-        Self { replica, by: Actor { account, operator } }
+        Self { replica, by: Actor { account, operator }, grant: None }
     }
 
-    /// Returns the account on whose behalf this writes.
+    /// Creates a writer for an authorized caller. A member writes for the organization, and an operator in their
+    /// own name.
+    #[must_use]
+    pub fn for_grant(replica: &Replica, grant: &Grant) -> Self {
+        let operator = grant.is_operator();
+        let account = if operator { grant.account } else { grant.organization.owner() };
+        Self { replica: replica.clone(), by: Actor { account, operator }, grant: Some(grant.clone()) }
+    }
+
+    /// Returns the owner on whose behalf this writes. For a member, that is the organization, not the person.
     #[must_use]
     pub const fn actor(&self) -> Actor {
         self.by
@@ -92,6 +105,7 @@ impl CatalogWriter {
     /// If the action is invalid or rejected, or there is no response. Only in the last case may it have been
     /// applied.
     pub async fn write(&self, key: Option<RequestKey>, mut action: Action) -> Result<Outcome, WriteError> {
+        let by = self.authorize(&action)?;
         let mut faults = FieldFaults::default();
         validate_action(&mut action, &mut faults);
         if let Action::CreatePerformance { offer, .. } | Action::UpdatePerformance { offer, .. } = &action {
@@ -101,7 +115,7 @@ impl CatalogWriter {
         self.check_quotas(quotas::added_by(&action))?;
         self.omit_empty_formats(&mut action);
         let action = self.complete_action(key, action).await?;
-        let (context, command) = (self.replica.context(), Command { by: self.by, action });
+        let (context, command) = (self.replica.context(), Command { by, action });
         let is_own_group =
             context.owning_group(Catalog::partition(&command), self.replica.id()) == self.replica.id();
         let answer = self.replica.submit_catalog(key, command).await?;
@@ -119,6 +133,26 @@ impl CatalogWriter {
             }
             answered => Ok(answered?),
         }
+    }
+
+    /// Checks the member's venue limit, and returns the command's actor. The state machine checks ownership.
+    fn authorize(&self, action: &Action) -> Result<Actor, Refusal> {
+        let catalog = self.replica.catalog_cache().read();
+        let organization = OrganizationId::from_owner(self.by.account);
+        if let Some(grant) = &self.grant
+            && !affected_resources(action, organization)
+                .into_iter()
+                .all(|resource| grant.is_within_venue_limit(&catalog, resource))
+        {
+            tracing::info!(account = %grant.account, "catalog write denied: the caller is limited to other venues");
+            return Err(Refusal::NotYours);
+        }
+        // The venue's group does not store the shares. For a guest's own event in a shared hall, the command
+        // therefore waives the state machine's ownership checks. The performance still belongs to the guest.
+        let is_guest = matches!(action, Action::CreatePerformance { event, hall, .. }
+            if Resource::Event(*event).organization(&catalog) == Some(organization)
+                && is_hall_shared_with(&catalog, *hall, organization));
+        Ok(Actor { operator: self.by.operator || is_guest, ..self.by })
     }
 
     /// Checks that the account may store this much more data. Operators are exempt.
@@ -332,6 +366,23 @@ pub fn full_refund_deadline_ms(starts_at_ms: u64, now_ms: u64) -> u64 {
 /// venue number.
 const fn placement_key(key: RequestKey) -> RequestKey {
     RequestKey { id: key.id ^ 0x706c_6163_656d_656e_7400, body: key.body }
+}
+
+/// Returns the resources that a member's venue limit must cover for an action.
+fn affected_resources(action: &Action, organization: OrganizationId) -> Vec<Resource> {
+    let resource = match action {
+        Action::CreateVenue { .. } | Action::Transfer(_) => Resource::Organization(organization),
+        Action::UpdateVenue { venue, .. } | Action::DeleteVenue { venue, .. } | Action::CreateHall { venue, .. } => Resource::Venue(*venue),
+        Action::RenameHall { hall, .. } | Action::PutSeatMap { hall, .. } | Action::DeleteHall { hall, .. } | Action::CreatePerformance { hall, .. } => Resource::Hall(*hall),
+        Action::UpdatePerformance { performance, .. } | Action::Reschedule { performance, .. } | Action::CancelPerformance { performance, .. } | Action::DeletePerformance { performance, .. } => Resource::Performance(*performance),
+        Action::UpdateEvent { event, .. } | Action::DeleteEvent { event, .. } | Action::EditPictures { of: ImageOwner::Event(event), .. } | Action::Programme(PublicationAction::RenewPreview(event, _) | PublicationAction::Promote(event, _)) => Resource::Event(*event),
+        Action::EditPictures { of: ImageOwner::Venue(venue), .. } => Resource::Venue(*venue),
+        Action::Programme(PublicationAction::Publish(events) | PublicationAction::Schedule(events, _)) => {
+            return events.iter().copied().map(Resource::Event).collect();
+        }
+        Action::CreateEvents { .. } | Action::Programme(_) => Resource::AnyVenueOf(organization),
+    };
+    vec![resource]
 }
 
 fn validate_action(action: &mut Action, faults: &mut FieldFaults) {

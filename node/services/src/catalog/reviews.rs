@@ -1,5 +1,6 @@
 //! Authorization and commands for event reviews.
 
+use marquee_state::organizations::{Permission, Resource};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{AccountId, EventId, OrderId};
@@ -8,6 +9,7 @@ use marquee_state::partition::Partition;
 use marquee_state::reviews::command::{Command, Outcome, Refusal};
 use marquee_state::reviews::entity::{Review, Stars};
 
+use crate::access;
 use crate::selling::order_lists::GROUP_TIMEOUT;
 
 /// The batch size for reading an account's orders.
@@ -91,9 +93,8 @@ pub async fn set_reply(
     number: u64,
     text: Option<String>,
 ) -> Result<Review, Error> {
-    let owner = event_owner(replica, event)?;
-    if owner != by.account && !by.roles.may_act_as(Role::Operator) {
-        tracing::info!(account = %by.account, %event, "review reply denied: the caller does not own the event");
+    event_owner(replica, event)?;
+    if access::authorize(replica, by, Permission::ContactCustomers, Resource::Event(event)).is_err() {
         return Err(Error::Forbidden("only the event's organizer can reply to its reviews"));
     }
     replica.submit_reviews(Command::Answer { event, number, text }).await??;

@@ -5,6 +5,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
+use marquee_state::organizations::{Permission, Resource};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::OfficeId;
 use marquee_ledger::command::Secret;
@@ -14,6 +15,7 @@ use marquee_state::accounts::passwords::{Password, PasswordCheck, PasswordHash};
 use marquee_state::accounts::{Claims, PasswordHasher, Role};
 use marquee_state::catalog::entity::Venue;
 
+use crate::access;
 use crate::accounts;
 #[doc(hidden)]
 pub use crate::compat::office::staff::*;
@@ -113,7 +115,15 @@ pub fn office_venue(replica: &Replica, office: OfficeId) -> Option<Arc<Venue>> {
     replica.catalog_cache().read().venues_all().find(|venue| venue.id.partition() == office.venue()).cloned()
 }
 
-/// Returns whether an account may manage a venue's offices. The venue's organizer and operators may.
+/// Returns whether the caller may manage a venue's offices and work in them.
+#[must_use]
+pub fn is_office_manager(replica: &Replica, claims: &Claims, venue: &Venue) -> bool {
+    access::is_allowed(replica, claims, Permission::ManageBoxOffice, Resource::Venue(venue.id))
+}
+
+/// Returns whether an account is an operator or the organizer who created the venue. It ignores teams and
+/// security policies, so use [`is_office_manager`] instead.
+#[doc(hidden)]
 #[must_use]
 pub fn may_manage_offices(claims: &Claims, venue: &Venue) -> bool {
     claims.roles.contains(Role::Operator)

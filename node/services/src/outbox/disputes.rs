@@ -5,15 +5,17 @@
 
 use std::sync::atomic::Ordering;
 
+use marquee_state::organizations::{OrganizationId, Permission, is_notified_about};
 use marquee_cluster::queries::messages::RecipientLanguageQuery;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::order::GatewayRefundState;
-use marquee_ledger::{AccountId, OrderId};
+use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::levels;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 use marquee_state::partition::Partition;
 
+use crate::organizations::recipients;
 use super::Outbox;
 use crate::messaging::queueing::{is_feature_level_error, queue_messages};
 
@@ -62,17 +64,29 @@ impl Outbox {
         let Some(order) = self.fetch_order(id).await? else { return Ok(()) };
         let owner = replica.catalog_cache().read().event(order.event).map(|event| event.stamp.owner);
         let Some(owner) = owner else { return Ok(()) };
-        let Some((to, language)) = self.organizer_contact(owner).await? else { return Ok(()) };
         let cause = [b"dispute".as_slice(), &id.0.to_be_bytes(), name.as_bytes(), &[stage]];
-        let draft = MessageDraft {
-            id: MessageId::from_cause(&to, &cause),
-            to,
-            account: Some(owner),
-            language,
-            about: MessageSubject::Dispute { order: id, name: name.to_owned(), act },
-            performance: Some(order.performance),
-        };
-        queue_messages(replica, vec![draft]).await
+        let mut drafts = Vec::new();
+        for member in self.members_to_alert(owner, &order) {
+            let Some((to, language)) = self.organizer_contact(member).await? else { continue };
+            drafts.push(MessageDraft {
+                id: MessageId::from_cause(&to, &cause),
+                to,
+                account: Some(member),
+                language,
+                about: MessageSubject::Dispute { order: id, name: name.to_owned(), act },
+                performance: Some(order.performance),
+            });
+        }
+        queue_messages(replica, drafts).await
+    }
+
+    /// Returns the members of the order's organization who handle its disputes and failed refunds.
+    pub(super) fn members_to_alert(&self, owner: AccountId, order: &Order) -> Vec<AccountId> {
+        let (organization, venue) = (OrganizationId::from_owner(owner), order.performance.partition());
+        let mut members = recipients(&self.0.replica, organization, Permission::SettleBalances);
+        let catalog = self.0.replica.catalog_cache().read();
+        members.retain(|member| is_notified_about(&catalog, organization, *member, Some(venue)));
+        members
     }
 
     /// Returns an organizer's e-mail address and language, or `None` if the account was deleted.

@@ -16,6 +16,7 @@ use super::notifications::{NotificationContent, NotificationTask};
 use crate::messaging::queueing::{MessageFanout, SHARD_TIMEOUT, UnresponsiveShards};
 
 /// An alert that is not queued yet.
+#[derive(Clone, Copy)]
 struct PendingAlert<'o> {
     /// The number of the notice's task.
     task: u64,
@@ -41,7 +42,11 @@ impl Outbox {
             let event = pending.order.event;
             let owner = replica.catalog_cache().read().event_or_draft(event).map(|event| event.stamp.owner);
             match owner {
-                Some(owner) => by_organizer.entry(owner).or_default().push(pending),
+                Some(owner) => {
+                    for member in self.members_to_alert(owner, pending.order) {
+                        by_organizer.entry(member).or_default().push(pending);
+                    }
+                }
                 // This node's catalog is behind.
                 None => _ = left.insert(pending.task),
             }

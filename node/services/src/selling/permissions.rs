@@ -1,5 +1,6 @@
 //! Authorization for viewing and changing orders and tickets.
 
+use marquee_state::organizations::{Permission, Principal, Resource, authorize};
 use marquee_ledger::command::{CancellingParty, Secret};
 use marquee_ledger::order::{Ticket, TicketStatus, TicketTransfer};
 use marquee_ledger::rules::{Action, Party};
@@ -24,7 +25,7 @@ pub struct CallerCredentials {
 pub enum OrderRole {
     /// The order's buyer.
     Buyer,
-    /// The event's organizer, or an operator.
+    /// A member of the event's organization, or an operator. A change also needs the member's permission.
     Seller,
     /// Support staff.
     Support,
@@ -110,7 +111,7 @@ impl SalesService {
         self.staff_role(order, asker)
     }
 
-    /// Returns whether the caller may see an order's history and settle its open balance. An organizer may even
+    /// Returns whether the caller acts for the seller, and so may see an order's history. An organizer may even
     /// if they bought the order, because the money is theirs. A support agent may not.
     #[must_use]
     pub fn may_manage_order(&self, order: &Order, asker: &CallerCredentials) -> bool {
@@ -127,14 +128,25 @@ impl SalesService {
         if roles.contains(Role::Operator) {
             return Some(OrderRole::Seller);
         }
-        let owns_event = || {
-            let catalog = self.0.replica.catalog_cache().read();
-            catalog.event(order.event).is_some_and(|event| event.stamp.owner == account)
-        };
-        if roles.contains(Role::Organizer) && owns_event() {
+        if self.has_seller_permission(order, account, roles, Permission::ViewOrders) {
             return Some(OrderRole::Seller);
         }
         roles.contains(Role::Support).then_some(OrderRole::Support)
+    }
+
+    /// The credentials do not include the session's age, so this does not check the policy's limit on it.
+    fn has_seller_permission(&self, order: &Order, account: AccountId, roles: Roles, permission: Permission) -> bool {
+        let principal = Principal { account, roles, has_second_factor: roles.has_second_factor(), session_age_ms: 0 };
+        authorize(&self.0.replica.catalog_cache().read(), &principal, permission, Resource::sale(order)).is_ok()
+    }
+
+    /// Returns whether a caller with this role may see an order's codes. A code admits its bearer, so members who
+    /// only read orders may not.
+    fn may_see_codes(&self, order: &Order, role: OrderRole, asker: &CallerCredentials) -> bool {
+        role != OrderRole::Seller
+            || asker.account.is_some_and(|(account, roles)| {
+                roles.may_act_as(Role::Support) || self.has_seller_permission(order, account, roles, Permission::EditOrders)
+            })
     }
 
     /// Returns the caller's role on a ticket, or `None` if they may not know that it exists.
@@ -164,7 +176,7 @@ impl SalesService {
     pub(super) fn may_see_ticket_code(&self, order: &Order, index: usize, asker: &CallerCredentials) -> bool {
         let party = match order.tickets.get(index) {
             Some(ticket) if is_holder(order, ticket, asker) => Some(Party::Holder),
-            Some(ticket) if ticket.gift.is_none() => self.order_role(order, asker).map(OrderRole::party),
+            Some(ticket) if ticket.gift.is_none() => self.order_role(order, asker).filter(|role| self.may_see_codes(order, *role, asker)).map(OrderRole::party),
             Some(_) | None => None,
         };
         // A used ticket keeps its code, because the door may admit it again.

@@ -8,14 +8,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use marquee_state::organizations::{OrganizationId, Permission, is_notified_about};
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::ConversationId;
+use marquee_ledger::{AccountId, ConversationId};
 use marquee_state::accounts::{Account, EmailAddress};
 use marquee_state::machine::CommitListener;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 use marquee_state::support::{Author, Command, Conversation};
 use tokio::sync::Notify;
 
+use crate::organizations::recipients;
 use super::requester_email;
 use crate::messaging::queueing::{is_feature_level_error, queue_messages};
 
@@ -85,38 +87,35 @@ async fn queue_emails(replica: &Replica, conversation: Conversation, number: u16
     let said = replica.snapshot()?.support().conversation_message(conversation.id, number)?;
     let at_ms = said.as_ref().map_or(0, |said| said.at_ms);
     let is_question = said.is_some_and(|said| said.by == Author::Requester);
-    let helper = if is_question { responsible_agent(replica, &conversation).await? } else { None };
+    let helpers = if is_question { responsible_agents(replica, &conversation) } else { Vec::new() };
     if !is_question || number == 1 {
         queue_messages(replica, vec![email_to_requester(&conversation, to, number, at_ms)]).await?;
     }
-    match helper {
-        Some(helper) => {
-            match queue_messages(replica, vec![email_to_agent(&conversation, helper, number, at_ms)]).await {
-                // The agent's group is at an older feature level. They still see the message in the support
-                // queue.
-                Err(failure) if is_feature_level_error(&failure) => Ok(()),
-                told => told,
-            }
+    for helper in helpers {
+        let Some(helper) = replica.context().account(replica.id(), helper).await? else { continue };
+        match queue_messages(replica, vec![email_to_agent(&conversation, helper, number, at_ms)]).await {
+            // The agent's group is at an older feature level. They still see the message in the support queue.
+            Err(failure) if is_feature_level_error(&failure) => {}
+            queued => queued?,
         }
-        None => Ok(()),
     }
+    Ok(())
 }
 
-/// Returns the conversation's assignee, or else the organizer of its event. Returns `None` if that is the
+/// Returns the conversation's assignee, or else the members who answer for its event's organization. Omits the
 /// requester.
-async fn responsible_agent(
-    replica: &Replica,
-    conversation: &Conversation,
-) -> Result<Option<Account>, Failure> {
-    let organizer = || {
+fn responsible_agents(replica: &Replica, conversation: &Conversation) -> Vec<AccountId> {
+    let members = || {
+        let owner = replica.catalog_cache().read().event(conversation.event?)?.stamp.owner;
+        let organization = OrganizationId::from_owner(owner);
+        let mut members = recipients(replica, organization, Permission::ContactCustomers);
         let catalog = replica.catalog_cache().read();
-        conversation.event.and_then(|event| Some(catalog.event(event)?.stamp.owner))
+        members.retain(|member| is_notified_about(&catalog, organization, *member, None));
+        Some(members)
     };
-    let helper = conversation.assignee.or_else(organizer);
-    match helper.filter(|helper| conversation.requester.account != Some(*helper)) {
-        Some(helper) => Ok(replica.context().account(replica.id(), helper).await?),
-        None => Ok(None),
-    }
+    let mut agents = conversation.assignee.map(|assignee| vec![assignee]).or_else(members).unwrap_or_default();
+    agents.retain(|agent| conversation.requester.account != Some(*agent));
+    agents
 }
 
 fn email_to_requester(conversation: &Conversation, to: EmailAddress, line: u16, at_ms: u64) -> MessageDraft {

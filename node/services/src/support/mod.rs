@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_cluster::queries::orders::OrdersByIdQuery;
 use marquee_cluster::queries::support::{
     AccountConversationsQuery, ConversationById, ConversationSearchPage, ConversationSearchQuery,
@@ -29,6 +30,7 @@ use marquee_state::support::{
     Author, Conversation, ConversationStatus, QueueCursor, Requester, SupportMessage,
 };
 
+use crate::access;
 #[doc(hidden)]
 pub use crate::compat::support::*;
 use crate::selling::permissions::CallerCredentials;
@@ -74,12 +76,12 @@ impl From<Refusal> for Error {
 pub enum AgentScope {
     /// All conversations.
     All,
-    /// The conversations about this account's events.
+    /// The conversations about this organization's events.
     Own(AccountId),
 }
 
 impl AgentScope {
-    /// Returns the scope that these roles grant, or `None` if the account is not an agent.
+    /// Returns the scope that these roles grant without a membership, or `None` if the account is not an agent.
     #[must_use]
     pub fn from_roles(account: AccountId, roles: Roles) -> Option<Self> {
         if roles.may_act_as(Role::Support) {
@@ -89,11 +91,17 @@ impl AgentScope {
         }
     }
 
-    fn includes(self, replica: &Replica, conversation: &Conversation) -> bool {
-        let Self::Own(seller) = self else { return true };
-        let catalog = replica.catalog_cache().read();
-        let event = conversation.event.and_then(|event| catalog.event(event));
-        event.is_some_and(|event| event.stamp.owner == seller)
+    /// Returns the caller's scope. For a member, it is the first organization whose conversations they may answer.
+    /// Conversations are not stored by venue, so members who are limited to venues have none.
+    #[must_use]
+    pub fn from_claims(replica: &Replica, by: &Claims) -> Option<Self> {
+        if by.roles.may_act_as(Role::Support) {
+            return Some(Self::All);
+        }
+        let own = by.roles.contains(Role::Organizer).then_some(OrganizationId::from_owner(by.account));
+        let mut candidates = Vec::from_iter(own);
+        candidates.extend(replica.catalog_cache().read().organizations().of_member(by.account).map(|record| record.id));
+        candidates.into_iter().find(|id| may_answer_for(replica, by, *id)).map(|id| Self::Own(id.owner()))
     }
 
     /// Returns whether the agent may read a message. Organizers see only their own internal notes, because
@@ -104,6 +112,10 @@ impl AgentScope {
             (Self::All, _) | (Self::Own(_), Author::Requester | Author::Agent(_)) => true,
         }
     }
+}
+
+fn may_answer_for(replica: &Replica, by: &Claims, organization: OrganizationId) -> bool {
+    access::is_allowed(replica, by, Permission::ContactCustomers, Resource::Organization(organization))
 }
 
 /// Opens a conversation. If it is about an order, that order's organizer can handle it too.
@@ -175,13 +187,17 @@ pub async fn read_as_agent(
     id: ConversationId,
     by: &Claims,
 ) -> Result<ConversationThread, Error> {
-    let reach = AgentScope::from_roles(by.account, by.roles).ok_or(Error::Forbidden)?;
+    let reach = AgentScope::from_claims(replica, by).ok_or(Error::Forbidden)?;
     let mut said = fetch_conversation(replica, id).await?;
-    if !reach.includes(replica, &said.conversation) {
+    if reach == AgentScope::All {
+        return Ok(said);
+    }
+    let seller = said.conversation.event.and_then(|event| Resource::Event(event).organization(&replica.catalog_cache().read()));
+    if !seller.is_some_and(|seller| may_answer_for(replica, by, seller)) {
         tracing::info!(account = %by.account, conversation = %id, "conversation access denied: it is about another organizer's event");
         return Err(Error::Unknown);
     }
-    said.lines.retain(|line| reach.may_read(line));
+    said.lines.retain(|line| AgentScope::Own(by.account).may_read(line));
     Ok(said)
 }
 
@@ -302,7 +318,7 @@ pub async fn list_for_agent(
     by: &Claims,
     mut wish: ConversationSearchQuery,
 ) -> Result<SupportQueuePage, Error> {
-    wish.seller = match AgentScope::from_roles(by.account, by.roles).ok_or(Error::Forbidden)? {
+    wish.seller = match AgentScope::from_claims(replica, by).ok_or(Error::Forbidden)? {
         AgentScope::All => None,
         AgentScope::Own(account) => Some(account),
     };

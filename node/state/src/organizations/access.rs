@@ -1,8 +1,8 @@
 //! The one check of whether a caller may act on something that an organization owns.
 
-use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
+use marquee_ledger::{AccountId, EventId, HallId, Order, OrganizationId, PerformanceId, VenueId};
 
-use super::entity::{Membership, OrganizationStatus, SecurityPolicy};
+use super::entity::{Membership, OrganizationStatus, SecurityPolicy, VenueShare};
 use super::permissions::{MemberRole, Permission};
 use crate::accounts::{Claims, Role, Roles};
 use crate::catalog::CatalogIndex;
@@ -64,6 +64,8 @@ pub enum Authority {
     Member(Membership),
     /// As an operator, who may do everything.
     Operator,
+    /// As the platform's support staff, who help with any order but own nothing in the catalog.
+    Support,
 }
 
 /// A successful authorization.
@@ -90,6 +92,9 @@ impl Grant {
         match &self.authority {
             Authority::Member(membership) => membership.role.has(permission),
             Authority::Operator => true,
+            Authority::Support => {
+                MemberRole::Support.has(permission) || matches!(permission, Permission::SettleBalances)
+            }
         }
     }
 
@@ -101,8 +106,46 @@ impl Grant {
                 owner == self.organization.owner() && venue.is_none_or(|venue| membership.covers(venue))
             }
             Authority::Operator => true,
+            Authority::Support => false,
         }
     }
+
+    /// Returns whether the principal's venue limit, if any, allows changing a resource.
+    #[must_use]
+    pub fn is_within_venue_limit(&self, catalog: &CatalogIndex, resource: Resource) -> bool {
+        let Authority::Member(membership) = &self.authority else { return true };
+        resource.is_covered_by(catalog, membership, Permission::EditCatalog)
+    }
+
+    /// Returns whether the principal may schedule performances in a hall: one of its organization's, or one
+    /// that is shared with it.
+    #[must_use]
+    pub fn may_schedule_in(&self, catalog: &CatalogIndex, id: HallId) -> bool {
+        let owner = if is_hall_shared_with(catalog, id, self.organization) {
+            Some(self.organization.owner())
+        } else {
+            catalog.hall(id).map(|hall| hall.stamp.owner)
+        };
+        owner.is_some_and(|owner| self.covers(owner, Some(id.partition())))
+    }
+}
+
+/// Returns whether the owner of a hall's venue lets `guest` schedule performances there.
+#[must_use]
+pub fn is_hall_shared_with(catalog: &CatalogIndex, id: HallId, guest: OrganizationId) -> bool {
+    let Some(venue) = catalog.hall(id).map(|hall| hall.venue) else { return false };
+    let host = Resource::Venue(venue).organization(catalog).and_then(|host| catalog.organizations().get(host));
+    host.is_some_and(|host| host.shares.contains(&VenueShare { venue, guest }))
+}
+
+/// Returns whether an account that an organization notifies may hear about a venue, or about all venues if
+/// `venue` is `None`.
+#[must_use]
+pub fn is_notified_about(catalog: &CatalogIndex, id: OrganizationId, account: AccountId, venue: Option<u32>) -> bool {
+    let Some(record) = catalog.organizations().get(id) else { return id.owner() == account };
+    record.memberships().any(|(member, access)| {
+        member == account && venue.map_or(access.venues.is_empty(), |venue| access.covers(venue))
+    })
 }
 
 /// The reason why access was denied.
@@ -194,6 +237,33 @@ fn membership_of(catalog: &CatalogIndex, principal: &Principal, id: Organization
 }
 
 impl Resource {
+    /// Parses the id of an organization, venue, hall, event or performance.
+    #[must_use]
+    pub fn from_id(id: &str) -> Option<Self> {
+        let resource = id.parse().map(Self::Organization);
+        resource
+            .or_else(|_other_kind| id.parse().map(Self::Venue))
+            .or_else(|_other_kind| id.parse().map(Self::Hall))
+            .or_else(|_other_kind| id.parse().map(Self::Event))
+            .or_else(|_other_kind| id.parse().map(Self::Performance))
+            .ok()
+    }
+
+    /// Returns the resource for an order and its tickets.
+    #[must_use]
+    pub const fn sale(order: &Order) -> Self {
+        Self::Sale { event: order.event, venue: order.performance.partition() }
+    }
+
+    /// Returns the owner under which an account's announcements and scheduled messages about this resource are
+    /// stored: the resource's organization for its members, and otherwise the account, such as an operator.
+    #[must_use]
+    pub fn message_owner(self, catalog: &CatalogIndex, account: AccountId) -> AccountId {
+        let id = self.organization(catalog);
+        let joined = catalog.organizations().of_member(account).find(|record| Some(record.id) == id);
+        joined.map_or(account, |record| record.id.owner())
+    }
+
     /// Returns the organization that owns the resource.
     #[must_use]
     pub fn organization(self, catalog: &CatalogIndex) -> Option<OrganizationId> {
@@ -203,7 +273,9 @@ impl Resource {
             Self::Hall(id) => catalog.hall(id)?.stamp.owner,
             Self::Event(event) | Self::Sale { event, .. } => catalog.event_or_draft(event)?.stamp.owner,
             Self::Performance(id) => {
-                catalog.event_or_draft(catalog.performance_or_draft(id)?.event)?.stamp.owner
+                let performance = catalog.performance_or_draft(id)?;
+                // The event is stored in another group, so it can reach this node later.
+                catalog.event_or_draft(performance.event).map_or(performance.stamp.owner, |event| event.stamp.owner)
             }
         };
         Some(OrganizationId::from_owner(owner))
@@ -215,7 +287,7 @@ impl Resource {
         }
         match self {
             Self::Organization(_) => permission == Permission::View,
-            Self::AnyVenueOf(_) => true,
+            Self::AnyVenueOf(_) => !permission.is_organization_wide(),
             Self::Venue(id) => membership.covers(id.partition()),
             Self::Hall(id) => membership.covers(id.partition()),
             Self::Performance(id) => membership.covers(id.partition()),

@@ -9,6 +9,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 pub(crate) use body::{IMAGE_ROLES, ImageBody};
 use body::{ImageImportForm, ImageOrderForm, ImagePatch, ImageUploadQuery};
+use marquee_services::catalog::CatalogWriter;
 use marquee_cluster::images::ReplicateError;
 use marquee_services::catalog::images::{AddImageError, Album, InvalidImage};
 use marquee_state::catalog::images::ImageOwner;
@@ -17,8 +18,7 @@ pub(crate) use serving::{is_image_path, serve_image};
 use utoipa_axum::router::UtoipaMethodRouter;
 use utoipa_axum::routes;
 
-use crate::catalog::organizer_access::catalog_writer;
-use crate::extract::{Caller, IdempotencyKey, Json, PagedList, Query, RawBody};
+use crate::extract::{Access, IdempotencyKey, Json, PagedList, Query, RawBody};
 use crate::routing::{self, Route, Routes};
 use crate::{App, Problem, kinds, routes};
 
@@ -60,7 +60,8 @@ impl FromRequestParts<App> for EditableAlbum {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
-        let writer = catalog_writer(app, &Caller::authenticate(parts, app)?)?;
+        let Access(grant) = Access::from_request_parts(parts, app).await?;
+        let writer = CatalogWriter::for_grant(&app.replica, &grant);
         let path = parts.uri.path();
         let id = routing::find_route(&parts.method, path).and_then(|found| found.id).unwrap_or_default();
         let of = match path.starts_with(routes::VENUES.path) {

@@ -2,6 +2,7 @@
 
 use axum::extract::State;
 use axum::http::HeaderMap;
+use marquee_state::organizations::Permission;
 use marquee_ledger::command::{BuyerChange, Secret};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{AccountId, Order, OrderId, RequestKey};
@@ -89,6 +90,7 @@ pub(super) async fn patch_buyer(
 ) -> Result<axum::Json<OrderBody>, Problem> {
     let asker = guest_tokens::caller_credentials(&caller, &headers);
     let (proved, standing) = load_authorized_order(&app, id, &asker)?;
+    app.authorize_seller(&caller, Permission::EditOrders, &proved.order, standing)?;
     if !standing.may_act_for_seller() {
         tracing::info!(order = %id, account = ?caller.account_id(), "buyer change rejected: the caller is not the organizer or support");
         return Err(Problem::forbidden(

@@ -1,10 +1,11 @@
 //! Routes that settle owed refunds and invoices, and that list a venue's open balances and used returns.
 
 use axum::extract::{Path, State};
+use marquee_state::organizations::{Permission, Resource};
 use marquee_ledger::debts::{DebtAction, DebtKind, DebtSettlement};
 use marquee_ledger::order::{OrderAction, RefundId};
 use marquee_ledger::{BookingNumber, Order, OrderId, PerformanceId, RequestKey, VenueId};
-use marquee_services::selling::permissions::CallerCredentials;
+use marquee_services::selling::permissions::{CallerCredentials, OrderRole};
 use marquee_state::accounts::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -256,10 +257,14 @@ async fn settle(
 ) -> Result<axum::Json<OrderBody>, Problem> {
     let signed = caller.account()?;
     let (asker, by) = (CallerCredentials::from_claims(signed), signed.account);
-    let (found, _role) = load_authorized_order(app, order, &asker)?;
+    let (found, role) = load_authorized_order(app, order, &asker)?;
     if !app.selling.may_manage_order(&found.order, &asker) {
         tracing::info!(%order, account = %by, "settlement rejected: the caller is not the organizer or support");
         return Err(Problem::forbidden("only the event's organizer and support can settle an open balance"));
+    }
+    // Support staff settle only orders that they did not buy, so on their own order they need the permission.
+    if !signed.roles.may_act_as(Role::Support) || role == OrderRole::Buyer {
+        app.authorize(caller, Permission::SettleBalances, Resource::sale(&found.order))?;
     }
     app.selling.settle_debt(key, DebtSettlement { order, action, reason, by }).await?;
     order_response(app, order, &asker)
@@ -267,18 +272,17 @@ async fn settle(
 
 fn authorize_venue(app: &App, caller: &Caller, id: VenueId) -> Result<CallerCredentials, Problem> {
     let signed = caller.account()?;
-    let owner = app.replica.catalog_cache().read().venue(id).map(|venue| venue.stamp.owner);
-    let owner = owner.ok_or_else(|| Problem::not_found("venue"))?;
-    let is_owner = owner == signed.account && signed.roles.contains(Role::Organizer);
-    if is_owner || signed.roles.may_act_as(Role::Support) {
-        return Ok(CallerCredentials::from_claims(signed));
+    if app.replica.catalog_cache().read().venue(id).is_none() {
+        return Err(Problem::not_found("venue"));
     }
-    tracing::info!(venue = %id, account = %signed.account, "access denied: the caller is not the venue's organizer or support");
-    Err(Problem::forbidden("only the venue's organizer and support can list its orders"))
+    if !signed.roles.may_act_as(Role::Support) {
+        app.authorize(caller, Permission::ViewOrders, Resource::Venue(id))?;
+    }
+    Ok(CallerCredentials::from_claims(signed))
 }
 
-/// Renders those of the first `limit` orders that the caller may manage: an operator can schedule another
-/// organizer's event at the venue. A further order shows that there is another page.
+/// Renders those of the first `limit` orders that the caller may manage: another organization's
+/// event can play at the venue. A further order shows that there is another page.
 fn render_page<T>(
     app: &App,
     asker: &CallerCredentials,

@@ -13,6 +13,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use body::OrderBody;
 pub use body::{OrderRenderer, TicketBody, ticket_link};
+use marquee_state::organizations::Permission;
 use marquee_ledger::command::{Cancellation, HoldRequest, OrderRequest, PaymentChoice};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{EventId, HoldId, OrderId, PerformanceId, TicketId};
@@ -324,7 +325,8 @@ async fn cancel_booking(
     Json(body): Json<CancelTicketsForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
     let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (_order, standing) = load_authorized_order(&app, id, &asker)?;
+    let (found, standing) = load_authorized_order(&app, id, &asker)?;
+    app.authorize_seller(&caller, Permission::Refund, &found.order, standing)?;
     let tickets = match body.tickets {
         // The ledger treats an empty list as all tickets.
         Some(none) if none.is_empty() => {
@@ -364,7 +366,8 @@ async fn refund_booking(
     Json(body): Json<RefundForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
     let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (_order, standing) = load_authorized_order(&app, id, &asker)?;
+    let (found, standing) = load_authorized_order(&app, id, &asker)?;
+    app.authorize_seller(&caller, Permission::Refund, &found.order, standing)?;
     if !standing.may_act_for_seller() {
         tracing::info!(order = %id, account = ?caller.account_id(), "refund rejected: the caller is not the organizer or support");
         return Err(Problem::forbidden("only the event's organizer and support can issue refunds"));

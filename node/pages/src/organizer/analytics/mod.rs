@@ -221,7 +221,7 @@ impl ReportRequest {
             let performances = whose.performances(&catalog(), Some(event.id));
             (ReportScope::Event(event), performances)
         } else {
-            (ReportScope::All, whose.performances(&catalog(), None))
+            (ReportScope::All, whose.performances_for(&desk.grant, &catalog(), None))
         };
         let usual = if matches!(subject, ReportScope::All) { DEFAULT_PERIOD_DAYS } else { 0 };
         let zone = performances.last().map_or(TimeZone::UTC, |last| catalog().time_zone(last.venue));

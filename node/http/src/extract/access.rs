@@ -1,0 +1,183 @@
+//! Authorization of an organization's members, for the routes with [`AccessRule::Organizer`](crate::routing::AccessRule).
+
+use axum::extract::FromRequestParts;
+use axum::http::HeaderMap;
+use axum::http::request::Parts;
+use marquee_ledger::{AccountId, AllotmentId, HallId, OfficeId, Order, OrderId, PerformanceId, VenueId};
+use marquee_services::access;
+use marquee_services::office::staff::office_venue;
+use marquee_services::selling::permissions::OrderRole;
+use marquee_state::accounts::{Claims, Role};
+use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
+use marquee_state::organizations::{Denial, Grant, OrganizationId, Permission, Resource};
+
+use super::Caller;
+use crate::routing::{Route, RoutingRule, find_route};
+use crate::web::cookies;
+use crate::{App, Problem, kinds, routes};
+
+/// The header with which an API client selects one of the caller's organizations.
+pub const ORGANIZATION_HEADER: &str = "marquee-organization";
+/// The cookie with which a browser selects one of the visitor's organizations.
+pub const ORGANIZATION_COOKIE: &str = "organization";
+
+/// The caller's authorization for the route's permission and the resource in its path.
+///
+/// If this node's catalog copy lacks that resource, the grant is for the acting organization. A handler must
+/// therefore either write through a [`CatalogWriter`](marquee_services::catalog::CatalogWriter), or call
+/// [`App::authorize`] for the object that it loads.
+#[derive(Debug, Clone)]
+pub struct Access(pub Grant);
+
+impl FromRequestParts<App> for Access {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, _app: &App) -> Result<Self, Problem> {
+        parts.extensions.get::<Self>().cloned().ok_or_else(|| missing_permission(parts))
+    }
+}
+
+fn missing_permission(parts: &Parts) -> Problem {
+    tracing::error!(path = parts.uri.path(), "request rejected: the route table declares no permission");
+    Problem::new(kinds::INTERNAL)
+}
+
+impl Access {
+    /// Authorizes a request to a route for members.
+    pub(crate) fn check(app: &App, route: &Route, caller: &Caller, parts: &Parts) -> Result<Self, Problem> {
+        let claims = caller.account()?;
+        if !app.is_seller(claims) {
+            caller.require(Role::Organizer)?;
+        }
+        let permission = route.permission.ok_or_else(|| missing_permission(parts))?;
+        let id = find_route(&parts.method, parts.uri.path()).and_then(|found| found.id).unwrap_or_default();
+        if let Some(resource) = resource_in_path(app, permission, id) {
+            match access::authorize(&app.replica, claims, permission, resource) {
+                Err(Denial::UnknownResource) => {}
+                Err(Denial::NotAMember) if returns_only_own_data(route) => {}
+                decided => return Ok(Self(decided?)),
+            }
+        }
+        let is_organizer = claims.roles.may_act_as(Role::Organizer);
+        let acting = acting_organization(
+            &app.replica.catalog_cache().read(),
+            &parts.headers,
+            claims.account,
+            Some(is_organizer),
+        )?;
+        let grant = app.authorize(caller, permission, Resource::AnyVenueOf(acting))?;
+        if venue_number(id).is_some_and(|venue| !grant.covers(acting.owner(), Some(venue))) {
+            tracing::info!(account = %claims.account, id, "access denied: the caller is limited to other venues");
+            return Err(Denial::Venue.into());
+        }
+        Ok(Self(grant))
+    }
+}
+
+/// Returns whether the route may name another organization's resource, because it only selects among the
+/// caller's own data: messages about an event, or the balances of a performance in a shared hall.
+fn returns_only_own_data(route: &Route) -> bool {
+    route.decider == RoutingRule::Session || route.index == routes::ORGANIZER_BALANCES.index
+}
+
+fn resource_in_path(app: &App, permission: Permission, id: &str) -> Option<Resource> {
+    // The box office belongs to the venue, also for a guest's performance.
+    if permission == Permission::ManageBoxOffice {
+        let venue = office_venue(&app.replica, OfficeId::for_venue(venue_number(id)?))?;
+        return Some(Resource::Venue(venue.id));
+    }
+    match id.parse::<OrderId>() {
+        Ok(order) => Some(Resource::sale(&app.selling.order_with_receipt(order).ok()??.order)),
+        Err(_other_kind) => Resource::from_id(id),
+    }
+}
+
+/// Returns the number of the venue that an id belongs to.
+fn venue_number(id: &str) -> Option<u32> {
+    let number = id.parse().map(VenueId::partition);
+    number
+        .or_else(|_other_kind| id.parse().map(HallId::partition))
+        .or_else(|_other_kind| id.parse().map(PerformanceId::partition))
+        .or_else(|_other_kind| id.parse().map(AllotmentId::partition))
+        .or_else(|_other_kind| id.parse().map(OfficeId::venue))
+        .ok()
+}
+
+/// Returns the organization for a request that names no resource: the one in the header, else the one in the
+/// cookie, else the account's own or first one. The result is not authorized yet.
+///
+/// `is_organizer` is `None` if the request has no access token that shows the account's roles.
+pub(crate) fn acting_organization(
+    catalog: &CatalogIndex,
+    headers: &HeaderMap,
+    account: AccountId,
+    is_organizer: Option<bool>,
+) -> Result<OrganizationId, Problem> {
+    if let Some(named) = headers.get(ORGANIZATION_HEADER) {
+        return named.to_str().ok().and_then(|id| id.trim().parse().ok()).ok_or_else(|| {
+            Problem::new(kinds::INVALID_HEADER).detail("Marquee-Organization must be an organization's id")
+        });
+    }
+    let own = OrganizationId::from_owner(account);
+    let has_own = is_organizer.unwrap_or_else(|| catalog.usage(account) != CatalogUsage::default());
+    let joined = catalog.organizations().of_member(account).map(|record| record.id).filter(|id| *id != own);
+    let choices: Vec<OrganizationId> = has_own.then_some(own).into_iter().chain(joined).collect();
+    // The cookie outlasts a membership, and may have been set for another account.
+    let selected = cookies::get(headers, ORGANIZATION_COOKIE).and_then(|id| id.parse::<OrganizationId>().ok());
+    Ok(selected.filter(|id| choices.contains(id)).or_else(|| choices.first().copied()).unwrap_or(own))
+}
+
+impl App {
+    /// Checks that the caller has a permission for a resource. Do not hold the catalog's lock during the call.
+    ///
+    /// # Errors
+    /// `unauthenticated` for guests; otherwise the problem for the [`Denial`].
+    pub fn authorize(
+        &self,
+        caller: &Caller,
+        permission: Permission,
+        resource: Resource,
+    ) -> Result<Grant, Problem> {
+        Ok(access::authorize(&self.replica, caller.account()?, permission, resource)?)
+    }
+
+    /// Checks that a caller who acts as an order's seller has a permission. Buyers and support staff pass.
+    ///
+    /// # Errors
+    /// See [`authorize`](Self::authorize).
+    pub fn authorize_seller(
+        &self,
+        caller: &Caller,
+        permission: Permission,
+        order: &Order,
+        role: OrderRole,
+    ) -> Result<(), Problem> {
+        if role != OrderRole::Seller || caller.account()?.roles.may_act_as(Role::Support) {
+            return Ok(());
+        }
+        self.authorize(caller, permission, Resource::sale(order)).map(drop)
+    }
+
+    /// Returns whether the account is an organizer, an operator or a member of an organization.
+    #[must_use]
+    pub fn is_seller(&self, claims: &Claims) -> bool {
+        if claims.roles.may_act_as(Role::Organizer) {
+            return true;
+        }
+        let catalog = self.replica.catalog_cache().read();
+        let mut joined = catalog.organizations().of_member(claims.account);
+        joined.any(|record| record.id.owner() != claims.account)
+    }
+}
+
+impl From<Denial> for Problem {
+    fn from(denial: Denial) -> Self {
+        let kind = match denial {
+            Denial::UnknownResource => kinds::NOT_FOUND,
+            Denial::NotAMember | Denial::Role(_) | Denial::Venue | Denial::Pending => kinds::FORBIDDEN,
+            Denial::SecondFactor => kinds::TWO_FACTOR_REQUIRED,
+            Denial::SessionTooOld => kinds::SESSION_TOO_OLD,
+        };
+        Self::new(kind).detail(denial.to_string())
+    }
+}
