@@ -62,7 +62,7 @@ pub(super) enum ExportCommand {
 pub(super) struct ExportArgs {
     #[command(flatten)]
     folder: DataDirArgs,
-    /// E-mail address of the organizer account that owns the data.
+    /// Organization id, or e-mail address of the organizer account, that owns the data.
     #[arg(long, value_name = "EMAIL")]
     owner: String,
     /// Output file. Default: standard output.

@@ -143,7 +143,7 @@ enum Command {
         given: import::ImportParamArgs,
         #[command(flatten)]
         folder: DataDirArgs,
-        /// E-mail address of the organizer account that will own the imported entries.
+        /// Organization id, or e-mail address of the organizer account, that will own the imported entries.
         #[arg(long, value_name = "EMAIL")]
         owner: String,
         /// Update existing entries that differ, instead of leaving them unchanged.

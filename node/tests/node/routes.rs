@@ -47,7 +47,8 @@ fn render_routes_page() -> String {
             AccessRule::Support => "support",
             AccessRule::Operator => "operator",
         };
-        let who = route.permission.map_or_else(|| who.to_owned(), |permission| format!("{who} (`{permission:?}`)"));
+        let who =
+            route.permission.map_or_else(|| who.to_owned(), |permission| format!("{who} (`{permission:?}`)"));
         let decider = match decider {
             RoutingRule::Copy => "any node, from its catalog copy",
             RoutingRule::Anywhere => "any node",
@@ -168,7 +169,8 @@ async fn every_route_enforces_its_declared_access() {
 #[test]
 fn owners_are_not_compared_with_callers() {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut paths = ["http/src", "pages/src", "services/src", "cluster/src"].map(|path| root.join(path)).to_vec();
+    let mut paths =
+        ["http/src", "pages/src", "services/src", "cluster/src"].map(|path| root.join(path)).to_vec();
     let mut found = Vec::new();
     while let Some(path) = paths.pop() {
         if path.is_dir() {
@@ -176,9 +178,13 @@ fn owners_are_not_compared_with_callers() {
         } else if path.extension().is_some_and(|extension| extension == "rs") {
             let text = std::fs::read_to_string(&path).unwrap();
             let compares = |line: &&str| {
-                line.contains("stamp.owner") && line.contains("account") && (line.contains("==") || line.contains("!="))
+                line.contains("stamp.owner")
+                    && line.contains("account")
+                    && (line.contains("==") || line.contains("!="))
             };
-            found.extend(text.lines().filter(compares).map(|_line| path.strip_prefix(root).unwrap().to_owned()));
+            found.extend(
+                text.lines().filter(compares).map(|_line| path.strip_prefix(root).unwrap().to_owned()),
+            );
         }
     }
     // `may_manage_offices` is a released function that no route uses.

@@ -5,17 +5,17 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
-use marquee_state::organizations::Grant;
-use marquee_services::catalog::CatalogWriter;
 use marquee_formats::datetime::{self, ParseDateTimeError};
 use marquee_formats::forms::EventForm;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_search::matching;
+use marquee_services::catalog::CatalogWriter;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX, Outcome};
 use marquee_state::catalog::entity::{Event, Performance};
 use marquee_state::catalog::query::{CursorPosition, EventCursor, EventFilter, TimeBound};
 use marquee_state::catalog::{CreatedEntity, EventKind};
+use marquee_state::organizations::Grant;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -163,7 +163,7 @@ impl EventBody {
         }
     }
 
-    /// Loads an event for the caller. A draft is reported as unknown unless the caller may edit it.
+    /// Loads an event for the caller. A draft is reported as unknown unless the caller may see it.
     fn load_visible(
         app: &App,
         id: EventId,

@@ -15,9 +15,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::catalog::layout_cache::{HallLayoutCache, LayoutFormat, SerializedLayout};
-use crate::catalog::organizer_access::{
-    created_response, expected_version, updated_response, validate_form,
-};
+use crate::catalog::organizer_access::{created_response, expected_version, updated_response, validate_form};
 use crate::extract::{Access, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;

@@ -2,10 +2,10 @@
 
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_services::catalog::CatalogWriter;
 use marquee_state::accounts::Role;
 use marquee_state::catalog::validation::FieldFaults;
+use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use serde::Serialize;
 
 use crate::App;

@@ -123,12 +123,13 @@ pub(crate) fn acting_organization(
     let joined = catalog.organizations().of_member(account).map(|record| record.id).filter(|id| *id != own);
     let choices: Vec<OrganizationId> = has_own.then_some(own).into_iter().chain(joined).collect();
     // The cookie outlasts a membership, and may have been set for another account.
-    let selected = cookies::get(headers, ORGANIZATION_COOKIE).and_then(|id| id.parse::<OrganizationId>().ok());
+    let selected =
+        cookies::get(headers, ORGANIZATION_COOKIE).and_then(|id| id.parse::<OrganizationId>().ok());
     Ok(selected.filter(|id| choices.contains(id)).or_else(|| choices.first().copied()).unwrap_or(own))
 }
 
 impl App {
-    /// Checks that the caller has a permission for a resource. Do not hold the catalog's lock during the call.
+    /// Checks that the caller has a permission for a resource.
     ///
     /// # Errors
     /// `unauthenticated` for guests; otherwise the problem for the [`Denial`].

@@ -6,8 +6,8 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
-use marquee_state::organizations::{Permission, Resource};
 use marquee_ledger::{EventId, PerformanceId};
+use marquee_state::organizations::{Permission, Resource};
 
 use super::Caller;
 use crate::{App, routing};

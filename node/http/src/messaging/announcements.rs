@@ -3,15 +3,15 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_services::access;
-use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_cluster::replica::Failure;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, PerformanceId};
+use marquee_services::access;
 use marquee_services::messaging::announcements;
-use marquee_state::accounts::{EmailAddress};
+use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::announcements::TEXT_CHARS_MAX;
 use marquee_state::messages::{Announcement, AnnouncementContent, Refusal};
+use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_state::sanitize::strip_invisible;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -96,7 +96,8 @@ pub fn validate_announcement(
     let showing =
         app.selling.performance_details(performance).ok_or_else(|| Problem::not_found("performance"))?;
     let event = &showing.event;
-    let resource = if form.all_dates { Resource::Event(event.id) } else { Resource::Performance(performance) };
+    let resource =
+        if form.all_dates { Resource::Event(event.id) } else { Resource::Performance(performance) };
     access::authorize(&app.replica, by, Permission::ContactCustomers, resource)?;
     let text = strip_invisible(&form.text).trim().to_owned();
     if !(1..=TEXT_CHARS_MAX).contains(&text.chars().count()) {
@@ -131,7 +132,8 @@ pub fn default_reply_to(app: &App, by: &VerifiedClaims, event: EventId) -> Resul
     if owner == by.account {
         return Ok(app.accounts().read(by, by.account)?.email);
     }
-    let record = app.replica.catalog_cache().read().organizations().get(OrganizationId::from_owner(owner)).cloned();
+    let record =
+        app.replica.catalog_cache().read().organizations().get(OrganizationId::from_owner(owner)).cloned();
     record.and_then(|record| record.profile.contact_email.parse().ok()).ok_or_else(|| {
         Problem::invalid("/reply_to", "is required, because the organization has no contact e-mail address")
     })

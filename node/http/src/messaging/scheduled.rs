@@ -5,18 +5,18 @@ use std::collections::BTreeSet;
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
-use marquee_services::access;
-use marquee_state::organizations::{Denial, Permission, Resource};
 use marquee_cluster::replica::Failure;
 use marquee_formats::datetime;
 use marquee_ledger::{EventId, PerformanceId};
+use marquee_services::access;
 use marquee_services::messaging::scheduled;
-use marquee_state::accounts::{EmailAddress};
+use marquee_state::accounts::EmailAddress;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::messages::announcements::TEXT_CHARS_MAX;
 use marquee_state::messages::scheduled::{DAY_OFFSET_RANGE, PRICE_CATEGORIES_MAX};
 use marquee_state::messages::{MessageAudience, MessageId, Refusal, ScheduledMessage, ScheduledMessageSpec};
+use marquee_state::organizations::{Denial, Permission, Resource};
 use marquee_state::sanitize::strip_invisible;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -223,8 +223,8 @@ pub async fn save_message(
     timed: ScheduledMessageSpec,
 ) -> Result<(), Problem> {
     let owner = message_owner(app, by, Resource::Event(timed.event));
-    scheduled::save_scheduled_message(&app.replica, owner, id, timed).await?.map_err(|refusal| {
-        match refusal {
+    scheduled::save_scheduled_message(&app.replica, owner, id, timed).await?.map_err(
+        |refusal| match refusal {
             Refusal::EnoughTimed => Problem::new(kinds::MESSAGES_ENOUGH).detail(refusal.to_string()),
             Refusal::TooMany
             | Refusal::TooLong
@@ -233,8 +233,8 @@ pub async fn save_message(
             | Refusal::EnoughCodes
             | Refusal::OverQuota { .. }
             | Refusal::LongLine => Problem::new(kinds::INVALID).detail(refusal.to_string()),
-        }
-    })
+        },
+    )
 }
 
 /// Returns the caller's scheduled messages for an event, in sending order.

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
-use marquee_state::organizations::{Permission, Resource};
 use marquee_ledger::office::member::{ClerkPermissions, Member, OfficeRole};
 use marquee_ledger::{OfficeId, VenueId};
 use marquee_services::office::staff;
 use marquee_services::office::staff::MemberKey;
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::catalog::entity::Venue;
+use marquee_state::organizations::{Permission, Resource};
 
 use super::fields::NAME_CHARS_MAX;
 use crate::extract::Caller;
@@ -54,7 +54,11 @@ pub(crate) fn parse_member_key(headers: &HeaderMap) -> Option<MemberKey> {
 }
 
 impl StaffCredentials {
-    pub(crate) fn from_request_headers(app: &App, headers: &HeaderMap, caller: &Caller) -> Result<Self, Problem> {
+    pub(crate) fn from_request_headers(
+        app: &App,
+        headers: &HeaderMap,
+        caller: &Caller,
+    ) -> Result<Self, Problem> {
         if let Some(key) = parse_member_key(headers) {
             return Ok(Self::Key(key));
         }
@@ -77,7 +81,9 @@ impl StaffCredentials {
                 Some(member)
             }
             Self::Key(_of_another) => None,
-            Self::Account(claims) if staff::is_office_manager(&app.replica, claims, &*office_venue(app, office)?) => {
+            Self::Account(claims)
+                if staff::is_office_manager(&app.replica, claims, &*office_venue(app, office)?) =>
+            {
                 let name = claims.account.to_string();
                 return Ok(AuthorizedStaff { name, duty: None, permissions: ClerkPermissions::ALL });
             }
@@ -133,7 +139,8 @@ pub(super) fn office_venue(app: &App, office: OfficeId) -> Result<Arc<Venue>, Pr
 
 /// Checks that the caller manages the box office's venue.
 pub(super) fn require_manager(app: &App, caller: &Caller, office: OfficeId) -> Result<(), Problem> {
-    app.authorize(caller, Permission::ManageBoxOffice, Resource::Venue(office_venue(app, office)?.id)).map(drop)
+    app.authorize(caller, Permission::ManageBoxOffice, Resource::Venue(office_venue(app, office)?.id))
+        .map(drop)
 }
 
 /// A box office id parsed from a path. A venue id is also accepted, and means that venue's own box office.

@@ -162,7 +162,8 @@ pub(crate) async fn authorize(app: &App, route: &Route, parts: &mut Parts) -> Re
         (_, Some(role)) => caller.require(role).map(drop),
         (AccessRule::SignedIn, None) => caller.account().map(drop),
         (AccessRule::Staff, None) => {
-            crate::office::staff::StaffCredentials::from_request_headers(app, &parts.headers, &caller).map(drop)
+            crate::office::staff::StaffCredentials::from_request_headers(app, &parts.headers, &caller)
+                .map(drop)
         }
         (_, None) => Ok(()),
     }

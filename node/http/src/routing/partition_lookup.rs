@@ -4,7 +4,6 @@
 //! with forged routing data is rejected by the node that handles it.
 
 use axum::http::{HeaderMap, header};
-use marquee_state::organizations::Resource;
 use marquee_ledger::{
     AccountId, AllotmentId, EventId, HallId, HoldId, OfficeId, OrderId, PerformanceId, TicketId, TillId,
     VenueId,
@@ -12,11 +11,12 @@ use marquee_ledger::{
 use marquee_services::accounts::signed_links::AccountLink;
 use marquee_services::selling::codes::TicketClaims;
 use marquee_state::accounts::{EmailAddress, RefreshToken, Role, shard_of};
+use marquee_state::organizations::Resource;
 use marquee_state::partition::Partition;
 use serde_json::Value;
 
-use crate::extract::acting_organization;
 use super::{AccessRule, RouteMatch, RoutingRule};
+use crate::extract::acting_organization;
 use crate::office::staff::parse_member_key;
 use crate::{App, routes, web::cookies};
 
@@ -44,7 +44,9 @@ impl RoutingInput<'_> {
                 "me" => self.account_shard(),
                 id => partition_of_id(id),
             },
-            RoutingRule::Session if self.found.route.who == AccessRule::Organizer => self.organization_shard(),
+            RoutingRule::Session if self.found.route.who == AccessRule::Organizer => {
+                self.organization_shard()
+            }
             RoutingRule::Session => self.account_shard(),
             RoutingRule::FullNode => Some(Partition::Directory),
             RoutingRule::Events => Some(Partition::Venue(0)),

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use jiff::civil::Date;
-use marquee_state::organizations::{Grant, OrganizationId, Resource};
 use marquee_cluster::reports::sales::DayRange;
 use marquee_formats::datetime::{self, ParseDateTimeError};
 use marquee_ledger::sales_totals::{Day, DaySales};
@@ -14,6 +13,7 @@ use marquee_services::selling::reports::analysis::{
 };
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
+use marquee_state::organizations::{Grant, OrganizationId, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -170,9 +170,14 @@ impl OrganizerScope {
         events.flat_map(|event| catalog.performances_of(event.id)).cloned().collect()
     }
 
-    /// Returns those [`performances`](Self::performances) that are at the venues to which the caller is limited.
+    /// Returns the [`performances`](Self::performances) in scope that the caller's venue limit allows.
     #[must_use]
-    pub fn performances_for(self, grant: &Grant, catalog: &CatalogIndex, event: Option<EventId>) -> Vec<Arc<Performance>> {
+    pub fn performances_for(
+        self,
+        grant: &Grant,
+        catalog: &CatalogIndex,
+        event: Option<EventId>,
+    ) -> Vec<Arc<Performance>> {
         let mut performances = self.performances(catalog, event);
         performances.retain(|shown| grant.is_within_venue_limit(catalog, Resource::Performance(shown.id)));
         performances
@@ -195,7 +200,8 @@ async fn read_analytics(
 ) -> Result<axum::Json<AnalyticsBody>, Problem> {
     let whose = match non_empty_param(&query.organizer) {
         Some(text) => {
-            let named = text.parse().map(OrganizationId::owner).or_else(|_other_kind| text.parse::<AccountId>());
+            let named =
+                text.parse().map(OrganizationId::owner).or_else(|_other_kind| text.parse::<AccountId>());
             let named = named.map_err(|wrong| invalid_param("organizer", &format!("{wrong}")))?;
             if !grant.covers(named, None) {
                 return Err(Problem::forbidden("only operators can view the sales of other organizers"));

@@ -2,12 +2,12 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_state::organizations::{Permission, Resource};
 use marquee_cluster::replica::Failure;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::{Command, PerformanceId, Request};
 use marquee_services::catalog::REASON_CHARS_MAX;
 use marquee_services::selling::hall::SeatIdPrefix;
+use marquee_state::organizations::{Permission, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;

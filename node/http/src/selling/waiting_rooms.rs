@@ -2,7 +2,6 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_state::organizations::Permission;
 use marquee_cluster::queue::{RoomMode, RoomStatus};
 use marquee_cluster::replica::Failure;
 use marquee_cluster::waiting_room::publish_status;
@@ -11,6 +10,7 @@ use marquee_ledger::waiting_room::{
     ADMISSIONS_PER_MINUTE_RANGE, MESSAGE_CHARS_MAX, RoomCommand, RoomSettings, SHARING_PERFORMANCES_MAX,
 };
 use marquee_ledger::{Command, PerformanceId, Refusal, Request, RequestKey};
+use marquee_state::organizations::Permission;
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;

@@ -103,8 +103,7 @@ async fn dispatch_in_cluster(front: &GroupServer, servers: &Arc<GroupServers>, r
             Ok(body) => body,
             Err(problem) => return problem.into_response(),
         };
-    let asked =
-        routing::RoutingInput { found, headers: &parts.headers, body: &body, app: &front.app };
+    let asked = routing::RoutingInput { found, headers: &parts.headers, body: &body, app: &front.app };
     let forms = asked.sign_in_email_variants();
     match asked.partition() {
         None => handle_locally(front, Request::from_parts(parts, Body::from(body))).await,

@@ -5,9 +5,9 @@ use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
-use marquee_state::organizations::{Grant, OrganizationId, Permission, Resource};
 use marquee_config::AllowedEndpoints;
 use marquee_services::webhooks::{EndpointPatch, Error, WebhookEndpoints};
+use marquee_state::organizations::{Grant, OrganizationId, Permission, Resource};
 use marquee_state::sanitize::strip_invisible;
 use marquee_state::webhooks::command::URL_BYTES_MAX;
 use marquee_state::webhooks::{
@@ -333,7 +333,9 @@ async fn update_endpoint(
         kinds: patch.kinds.as_deref().map(parse_event_types).transpose()?,
         is_on: patch.enabled,
     };
-    Ok(axum::Json(organization_webhooks(&app, &grant)?.change(parse_endpoint_id(&id)?, changes).await?.into()))
+    Ok(axum::Json(
+        organization_webhooks(&app, &grant)?.change(parse_endpoint_id(&id)?, changes).await?.into(),
+    ))
 }
 
 /// Delete a webhook endpoint
@@ -369,7 +371,8 @@ async fn rotate_secret(
     idempotency: IdempotencyKey,
 ) -> Result<axum::Json<EndpointBody>, Problem> {
     let secret = Secret(idempotency.derive_secret("webhooks"));
-    let endpoint = organization_webhooks(&app, &grant)?.rotate_secret(parse_endpoint_id(&id)?, secret).await?;
+    let endpoint =
+        organization_webhooks(&app, &grant)?.rotate_secret(parse_endpoint_id(&id)?, secret).await?;
     Ok(axum::Json(EndpointBody::with_secret(endpoint)))
 }
 

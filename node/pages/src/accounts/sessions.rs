@@ -52,9 +52,12 @@ pub(crate) struct RedirectQuery {
 /// Shows the sign-in form.
 pub(crate) async fn show_sign_in(
     visit: PageContext,
+    uri: axum::http::Uri,
     Query(RedirectQuery { then }): Query<RedirectQuery>,
 ) -> Result<Response, Problem> {
-    if visit.caller.claims().is_some() {
+    // With `again`, a security policy has rejected the visitor's session as too old.
+    let is_renewal = uri.query().is_some_and(|query| query.split('&').any(|parameter| parameter == "again"));
+    if visit.caller.claims().is_some() && !is_renewal {
         return Ok(redirect_to(safe_redirect_path(&then)));
     }
     visit.render(&SignInPage {

@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use marquee_services::access::is_allowed;
-use marquee_state::organizations::{Authority, Grant, OrganizationId, Permission, Resource};
 use marquee_http::Problem;
 use marquee_ledger::{AccountId, EventId, OrderId, PerformanceId, VenueId};
+use marquee_services::access::is_allowed;
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::orders::OrderWithReceipt;
 use marquee_services::selling::permissions::OrderRole;
 use marquee_state::accounts::Role;
 use marquee_state::catalog::entity::{Event, Venue};
+use marquee_state::organizations::{Authority, Grant, OrganizationId, Permission, Resource};
 use marquee_texts::FormattedTime;
 
 use super::super::web::visit::{NavItem, PageContext, PageLayout};
@@ -55,7 +55,11 @@ impl OrganizerContext {
         let account = visit.caller.caller().require(Role::Support)?.account;
         // Support agents own nothing in the catalog.
         let writer = CatalogWriter::new(visit.app.replica.clone(), account, false);
-        let grant = Grant { account, organization: OrganizationId::from_owner(account), authority: Authority::Support };
+        let grant = Grant {
+            account,
+            organization: OrganizationId::from_owner(account),
+            authority: Authority::Support,
+        };
         let permission = Permission::ViewOrders;
         Ok(Self { say: Localizer::new(&visit), visit, writer, grant, permission, helps: true })
     }

@@ -84,7 +84,8 @@ pub(super) async fn show_announcements(
     let showing = desk.load_performance(id)?;
     let by = desk.visit.caller.caller().account()?;
     // Without a default, the organizer has to enter a reply-to e-mail address.
-    let reply_to = announcements::default_reply_to(&desk.visit.app, by, showing.event.id).map(|email| email.to_string());
+    let reply_to =
+        announcements::default_reply_to(&desk.visit.app, by, showing.event.id).map(|email| email.to_string());
     let form =
         AnnouncementDraftForm { reply_to: reply_to.unwrap_or_default(), ..AnnouncementDraftForm::default() };
     desk.visit.render(&AnnouncementPage { is_sent: done.is_some(), ..build_page(&desk, &showing, form)? })

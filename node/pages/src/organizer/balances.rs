@@ -138,7 +138,8 @@ pub(super) async fn venues_with_open_balances(desk: &OrganizerContext) -> Vec<(S
     let (replica, owner) = (&desk.visit.app.replica, desk.grant.organization.owner());
     let venues: Vec<(VenueId, String)> = {
         let catalog = replica.catalog_cache().read();
-        let own = catalog.venues_all().filter(|venue| venue.stamp.owner == owner && desk.can_access_venue(venue));
+        let own =
+            catalog.venues_all().filter(|venue| venue.stamp.owner == owner && desk.can_access_venue(venue));
         own.take(NOTICE_VENUES_MAX).map(|venue| (venue.id, venue.facts.name.clone())).collect()
     };
     let checks = venues.into_iter().map(|(id, name)| async move {

@@ -113,9 +113,7 @@ fn initial_hall_and_fields(
         let catalog = desk.visit.app.replica.catalog_cache().read();
         catalog.performances_of(event).last().cloned()
     };
-    let stage_of = |id: HallId| {
-        SelectedHall::load(desk, id, None).filter(|_stage| may_schedule_in(desk, id))
-    };
+    let stage_of = |id: HallId| SelectedHall::load(desk, id, None).filter(|_stage| may_schedule_in(desk, id));
     let like = last.as_ref().filter(|last| wanted.is_none_or(|wanted| wanted == last.hall));
     let (stage, mut fields) = match like.and_then(|last| Some((last, stage_of(last.hall)?))) {
         Some((last, stage)) => {

@@ -2,7 +2,6 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_state::organizations::{Permission, Resource};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_http::api::display_text::{distinct_hall_name, format_venue};
 use marquee_http::extract::{Id, StorefrontUrl};
@@ -17,6 +16,7 @@ use marquee_services::messaging::email_delivery;
 use marquee_services::office::{door, read_ledger};
 use marquee_services::selling::permissions::{OrderRole, TicketRole};
 use marquee_state::messages::{MessageStatus, MessageSubject};
+use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
@@ -246,10 +246,14 @@ pub(super) async fn show_order(
         balances: open_balances(&desk, order),
         door_note: note.text,
         history: history.entries().into_iter().map(|entry| (at(entry.at_ms), entry)).collect(),
-        can_undo_scans: !desk.is_support_agent() && can_edit && desk.is_allowed(Permission::EditOrders, Resource::Venue(showing.venue.id)),
+        can_undo_scans: !desk.is_support_agent()
+            && can_edit
+            && desk.is_allowed(Permission::EditOrders, Resource::Venue(showing.venue.id)),
         receipt: proved.receipt.as_ref().map(|receipt| receipt.index.to_string()),
-        refund_href: (can_refund(order) && desk.grant.has(Permission::Refund)).then(|| format!("{}/refund", desk.order_path(id))),
-        buyer_href: (can_edit && order.status == OrderStatus::Booked).then(|| format!("{}/buyer", desk.order_path(id))),
+        refund_href: (can_refund(order) && desk.grant.has(Permission::Refund))
+            .then(|| format!("{}/refund", desk.order_path(id))),
+        buyer_href: (can_edit && order.status == OrderStatus::Booked)
+            .then(|| format!("{}/buyer", desk.order_path(id))),
         letters: letters.collect(),
         // A guest's link shows the ticket codes and can cancel the order.
         link: if can_edit { booking_url(order, &storefront) } else { String::new() },

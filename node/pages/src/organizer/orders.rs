@@ -67,7 +67,8 @@ pub(super) async fn search_orders(
         Some(order) => Ok(redirect_to(&format!("/organizer/orders/{order}"))),
         None => {
             let owner = desk.grant.organization.owner();
-            let mut found = desk.visit.app.selling.search_orders(&q, (!desk.is_operator()).then_some(owner)).await;
+            let mut found =
+                desk.visit.app.selling.search_orders(&q, (!desk.is_operator()).then_some(owner)).await;
             found.orders.retain(|order| desk.grant.covers(owner, Some(order.performance.partition())));
             let page = OrdersPage {
                 frame: desk.visit.layout(NavItem::Organize),

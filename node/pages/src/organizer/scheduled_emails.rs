@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_http::messaging::announcements::default_reply_to;
 use marquee_http::extract::{Id, Query};
+use marquee_http::messaging::announcements::default_reply_to;
 use marquee_http::messaging::scheduled::{
     self, ScheduledMessageForm, audience_name, event_price_categories, format_time_of_day,
 };

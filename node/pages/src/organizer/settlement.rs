@@ -11,6 +11,7 @@ use marquee_ledger::order::RefundId;
 use marquee_ledger::rules::DisputeState;
 use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::selling::PerformanceDetails;
+use marquee_state::organizations::Permission;
 use marquee_state::sanitize::strip_invisible;
 
 use super::super::web::error_pages::ProblemView;
@@ -58,7 +59,8 @@ pub(super) struct SettlementLink {
 pub(super) fn open_balances(desk: &OrganizerContext, order: &Order) -> Vec<OpenBalance> {
     let say = &desk.say;
     let balance = |kind: &'static str, key: &str, amount: i64, since_ms: u64, actions: &[DebtAction]| {
-        let links = actions.iter().map(|action| SettlementLink {
+        let permitted = actions.iter().filter(|_action| desk.grant.has(Permission::SettleBalances));
+        let links = permitted.map(|action| SettlementLink {
             action: *action,
             href: settlement_path(desk, order.id, *action),
             label: say.t(text_keys(*action).0),

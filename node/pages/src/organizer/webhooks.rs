@@ -117,9 +117,7 @@ pub(super) async fn add_endpoint(
         let (url, kinds) =
             (validate_url(&desk.visit.app, &form.get("url"))?, parse_event_types(&form.get_all("kinds"))?);
         let (id, secret) = (EndpointId(posted.derive_token().0), Secret(marquee_state::keys::random_bytes()));
-        Ok(organization_webhooks(&desk.visit.app, &desk.grant)?
-            .add(id, url, kinds, secret)
-            .await?)
+        Ok(organization_webhooks(&desk.visit.app, &desk.grant)?.add(id, url, kinds, secret).await?)
     };
     match added.await {
         Ok(endpoint) => {
@@ -140,8 +138,7 @@ pub(super) async fn show_endpoint(
     Query(asked): Query<EndpointPageQuery>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let endpoint =
-        organization_webhooks(&desk.visit.app, &desk.grant)?.find(parse_endpoint_id(&id)?)?;
+    let endpoint = organization_webhooks(&desk.visit.app, &desk.grant)?.find(parse_endpoint_id(&id)?)?;
     desk.visit.render(&build_endpoint_page(&desk, &endpoint, &asked)?)
 }
 

@@ -5,7 +5,6 @@ use std::borrow::Cow;
 use askama::Template;
 use axum::http::{Uri, header};
 use axum::response::Response;
-use marquee_state::organizations::Permission;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{format_line_item, format_order_refund_terms};
 use marquee_http::extract::Id;
@@ -16,6 +15,7 @@ use marquee_ledger::rules::{Action, Prohibition};
 use marquee_ledger::{Order, OrderId, TicketId};
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::permissions::OrderRole;
+use marquee_state::organizations::Permission;
 use marquee_texts::Texts;
 use serde::Deserialize;
 

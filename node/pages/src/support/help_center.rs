@@ -5,13 +5,13 @@ use std::time::Duration;
 use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
-use marquee_state::organizations::Permission;
 use marquee_http::api::display_text::{format_order_refund_terms, format_venue};
 use marquee_http::extract::{Id, Query};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::{Order, OrderId};
 use marquee_services::messaging::email_delivery;
 use marquee_services::selling::order_lists::OrderFilter;
+use marquee_state::organizations::Permission;
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 

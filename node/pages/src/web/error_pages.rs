@@ -205,7 +205,8 @@ async fn to_error_page(asked: OriginalRequest, visit: Option<PageContext>, respo
     if matches!(document.code.as_str(), "unauthenticated" | "session-too-old") {
         let back = if asked.method == Method::GET { asked.path.as_str() } else { "/" };
         let then: String = form_urlencoded::byte_serialize(back.as_bytes()).collect();
-        return Redirect::to(&format!("/sign-in?then={then}")).into_response();
+        let again = if document.code == "session-too-old" { "&again" } else { "" };
+        return Redirect::to(&format!("/sign-in?then={then}{again}")).into_response();
     }
     // An ended session has no page context to render with, so return the problem's detail as plain text. It
     // explains how to sign in again.

@@ -11,9 +11,8 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use data_encoding::BASE64URL_NOPAD;
 use futures_util::Stream;
-use marquee_http::routing::find_route;
-use marquee_state::organizations::{Grant, Permission};
 use marquee_http::extract::{Access, Caller, ETag, IfNoneMatch, PageCaller, RawBody, StorefrontUrl};
+use marquee_http::routing::find_route;
 use marquee_http::web::cookies::{self, VisitorId};
 use marquee_http::web::csrf;
 use marquee_http::web::streaming::{self, HeaderFooter};
@@ -24,6 +23,7 @@ use marquee_ledger::{AccountId, ConversationId, HoldId, OrderId, PerformanceId, 
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::support::AgentScope;
 use marquee_state::accounts::{Account, Role};
+use marquee_state::organizations::{Grant, Permission};
 use marquee_texts::{Countable, Language, LinkedText, Texts};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;

@@ -11,8 +11,6 @@ pub mod reviews;
 #[doc(hidden)]
 pub use crate::compat::catalog::*;
 use jiff::{Timestamp, ZonedDateTime};
-use marquee_state::catalog::images::ImageOwner;
-use marquee_state::organizations::{Grant, OrganizationId, Resource, is_hall_shared_with};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::terms::{DEFAULT_DURATION_MS, HallOccupancy, Rescheduling};
 use marquee_ledger::{AccountId, EventId, PerformanceId, RequestKey};
@@ -21,9 +19,11 @@ use marquee_state::catalog::command::{
     Action, Actor, Command, CreatedEntity, Outcome, PerformanceOffer, Refusal,
 };
 use marquee_state::catalog::entity::{Performance, Schedule, VenueDetails};
+use marquee_state::catalog::images::ImageOwner;
 use marquee_state::catalog::publication::PublicationAction;
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
 use marquee_state::catalog::{Catalog, SeatMap};
+use marquee_state::organizations::{Grant, OrganizationId, Resource, is_hall_shared_with};
 use marquee_state::part::Part as _;
 use marquee_state::partition::Partition;
 use marquee_state::sanitize::strip_invisible_in_place;
@@ -372,10 +372,23 @@ const fn placement_key(key: RequestKey) -> RequestKey {
 fn affected_resources(action: &Action, organization: OrganizationId) -> Vec<Resource> {
     let resource = match action {
         Action::CreateVenue { .. } | Action::Transfer(_) => Resource::Organization(organization),
-        Action::UpdateVenue { venue, .. } | Action::DeleteVenue { venue, .. } | Action::CreateHall { venue, .. } => Resource::Venue(*venue),
-        Action::RenameHall { hall, .. } | Action::PutSeatMap { hall, .. } | Action::DeleteHall { hall, .. } | Action::CreatePerformance { hall, .. } => Resource::Hall(*hall),
-        Action::UpdatePerformance { performance, .. } | Action::Reschedule { performance, .. } | Action::CancelPerformance { performance, .. } | Action::DeletePerformance { performance, .. } => Resource::Performance(*performance),
-        Action::UpdateEvent { event, .. } | Action::DeleteEvent { event, .. } | Action::EditPictures { of: ImageOwner::Event(event), .. } | Action::Programme(PublicationAction::RenewPreview(event, _) | PublicationAction::Promote(event, _)) => Resource::Event(*event),
+        Action::UpdateVenue { venue, .. }
+        | Action::DeleteVenue { venue, .. }
+        | Action::CreateHall { venue, .. } => Resource::Venue(*venue),
+        Action::RenameHall { hall, .. }
+        | Action::PutSeatMap { hall, .. }
+        | Action::DeleteHall { hall, .. }
+        | Action::CreatePerformance { hall, .. } => Resource::Hall(*hall),
+        Action::UpdatePerformance { performance, .. }
+        | Action::Reschedule { performance, .. }
+        | Action::CancelPerformance { performance, .. }
+        | Action::DeletePerformance { performance, .. } => Resource::Performance(*performance),
+        Action::UpdateEvent { event, .. }
+        | Action::DeleteEvent { event, .. }
+        | Action::EditPictures { of: ImageOwner::Event(event), .. }
+        | Action::Programme(
+            PublicationAction::RenewPreview(event, _) | PublicationAction::Promote(event, _),
+        ) => Resource::Event(*event),
         Action::EditPictures { of: ImageOwner::Venue(venue), .. } => Resource::Venue(*venue),
         Action::Programme(PublicationAction::Publish(events) | PublicationAction::Schedule(events, _)) => {
             return events.iter().copied().map(Resource::Event).collect();

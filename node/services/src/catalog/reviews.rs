@@ -1,10 +1,10 @@
 //! Authorization and commands for event reviews.
 
-use marquee_state::organizations::{Permission, Resource};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{AccountId, EventId, OrderId};
 use marquee_state::accounts::{self, Claims, PersonName, Role};
+use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
 use marquee_state::reviews::command::{Command, Outcome, Refusal};
 use marquee_state::reviews::entity::{Review, Stars};

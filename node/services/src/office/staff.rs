@@ -5,7 +5,6 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use marquee_state::organizations::{Permission, Resource};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::OfficeId;
 use marquee_ledger::command::Secret;
@@ -14,6 +13,7 @@ use marquee_ledger::office::member::{Member, OfficeRole};
 use marquee_state::accounts::passwords::{Password, PasswordCheck, PasswordHash};
 use marquee_state::accounts::{Claims, PasswordHasher, Role};
 use marquee_state::catalog::entity::Venue;
+use marquee_state::organizations::{Permission, Resource};
 
 use crate::access;
 use crate::accounts;

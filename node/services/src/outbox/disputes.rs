@@ -5,7 +5,6 @@
 
 use std::sync::atomic::Ordering;
 
-use marquee_state::organizations::{OrganizationId, Permission, is_notified_about};
 use marquee_cluster::queries::messages::RecipientLanguageQuery;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::order::GatewayRefundState;
@@ -13,11 +12,12 @@ use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::levels;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
+use marquee_state::organizations::{OrganizationId, Permission, is_notified_about};
 use marquee_state::partition::Partition;
 
-use crate::organizations::recipients;
 use super::Outbox;
 use crate::messaging::queueing::{is_feature_level_error, queue_messages};
+use crate::organizations::recipients;
 
 /// The language for a recipient who has never been e-mailed.
 const DEFAULT_LANGUAGE: &str = "en";

@@ -1,11 +1,11 @@
 //! Authorization for viewing and changing orders and tickets.
 
-use marquee_state::organizations::{Permission, Principal, Resource, authorize};
 use marquee_ledger::command::{CancellingParty, Secret};
 use marquee_ledger::order::{Ticket, TicketStatus, TicketTransfer};
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{AccountId, Order};
 use marquee_state::accounts::{Claims, Role, Roles};
+use marquee_state::organizations::{Permission, Principal, Resource, authorize};
 
 use super::SalesService;
 
@@ -135,9 +135,17 @@ impl SalesService {
     }
 
     /// The credentials do not include the session's age, so this does not check the policy's limit on it.
-    fn has_seller_permission(&self, order: &Order, account: AccountId, roles: Roles, permission: Permission) -> bool {
-        let principal = Principal { account, roles, has_second_factor: roles.has_second_factor(), session_age_ms: 0 };
-        authorize(&self.0.replica.catalog_cache().read(), &principal, permission, Resource::sale(order)).is_ok()
+    fn has_seller_permission(
+        &self,
+        order: &Order,
+        account: AccountId,
+        roles: Roles,
+        permission: Permission,
+    ) -> bool {
+        let principal =
+            Principal { account, roles, has_second_factor: roles.has_second_factor(), session_age_ms: 0 };
+        authorize(&self.0.replica.catalog_cache().read(), &principal, permission, Resource::sale(order))
+            .is_ok()
     }
 
     /// Returns whether a caller with this role may see an order's codes. A code admits its bearer, so members who
@@ -145,7 +153,8 @@ impl SalesService {
     fn may_see_codes(&self, order: &Order, role: OrderRole, asker: &CallerCredentials) -> bool {
         role != OrderRole::Seller
             || asker.account.is_some_and(|(account, roles)| {
-                roles.may_act_as(Role::Support) || self.has_seller_permission(order, account, roles, Permission::EditOrders)
+                roles.may_act_as(Role::Support)
+                    || self.has_seller_permission(order, account, roles, Permission::EditOrders)
             })
     }
 
@@ -176,7 +185,10 @@ impl SalesService {
     pub(super) fn may_see_ticket_code(&self, order: &Order, index: usize, asker: &CallerCredentials) -> bool {
         let party = match order.tickets.get(index) {
             Some(ticket) if is_holder(order, ticket, asker) => Some(Party::Holder),
-            Some(ticket) if ticket.gift.is_none() => self.order_role(order, asker).filter(|role| self.may_see_codes(order, *role, asker)).map(OrderRole::party),
+            Some(ticket) if ticket.gift.is_none() => self
+                .order_role(order, asker)
+                .filter(|role| self.may_see_codes(order, *role, asker))
+                .map(OrderRole::party),
             Some(_) | None => None,
         };
         // A used ticket keeps its code, because the door may admit it again.

@@ -8,18 +8,18 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use marquee_state::organizations::{OrganizationId, Permission, is_notified_about};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::{AccountId, ConversationId};
 use marquee_state::accounts::{Account, EmailAddress};
 use marquee_state::machine::CommitListener;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
+use marquee_state::organizations::{OrganizationId, Permission, is_notified_about};
 use marquee_state::support::{Author, Command, Conversation};
 use tokio::sync::Notify;
 
-use crate::organizations::recipients;
 use super::requester_email;
 use crate::messaging::queueing::{is_feature_level_error, queue_messages};
+use crate::organizations::recipients;
 
 /// The batch size for pending e-mails.
 const READ_BATCH_SIZE: usize = 100;
@@ -113,7 +113,8 @@ fn responsible_agents(replica: &Replica, conversation: &Conversation) -> Vec<Acc
         members.retain(|member| is_notified_about(&catalog, organization, *member, None));
         Some(members)
     };
-    let mut agents = conversation.assignee.map(|assignee| vec![assignee]).or_else(members).unwrap_or_default();
+    let mut agents =
+        conversation.assignee.map(|assignee| vec![assignee]).or_else(members).unwrap_or_default();
     agents.retain(|agent| conversation.requester.account != Some(*agent));
     agents
 }

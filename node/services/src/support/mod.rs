@@ -13,7 +13,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_cluster::queries::orders::OrdersByIdQuery;
 use marquee_cluster::queries::support::{
     AccountConversationsQuery, ConversationById, ConversationSearchPage, ConversationSearchQuery,
@@ -24,6 +23,7 @@ use marquee_ledger::{AccountId, ConversationId, OrderId, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::accounts::{Claims, EmailAddress, Role, Roles};
 use marquee_state::directory::SHARD_COUNT;
+use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_state::partition::Partition;
 use marquee_state::support::command::{Command, OpenConversation, Outcome, Refusal};
 use marquee_state::support::{
@@ -100,7 +100,9 @@ impl AgentScope {
         }
         let own = by.roles.contains(Role::Organizer).then_some(OrganizationId::from_owner(by.account));
         let mut candidates = Vec::from_iter(own);
-        candidates.extend(replica.catalog_cache().read().organizations().of_member(by.account).map(|record| record.id));
+        candidates.extend(
+            replica.catalog_cache().read().organizations().of_member(by.account).map(|record| record.id),
+        );
         candidates.into_iter().find(|id| may_answer_for(replica, by, *id)).map(|id| Self::Own(id.owner()))
     }
 
@@ -192,7 +194,10 @@ pub async fn read_as_agent(
     if reach == AgentScope::All {
         return Ok(said);
     }
-    let seller = said.conversation.event.and_then(|event| Resource::Event(event).organization(&replica.catalog_cache().read()));
+    let seller = said
+        .conversation
+        .event
+        .and_then(|event| Resource::Event(event).organization(&replica.catalog_cache().read()));
     if !seller.is_some_and(|seller| may_answer_for(replica, by, seller)) {
         tracing::info!(account = %by.account, conversation = %id, "conversation access denied: it is about another organizer's event");
         return Err(Error::Unknown);

@@ -285,6 +285,108 @@ fn only_the_owner_or_an_operator_can_modify() {
 }
 
 #[test]
+fn authorization_follows_roles_venue_limits_policies_and_shares() {
+    use crate::accounts::{Role, Roles};
+    use crate::organizations::{
+        Denial, Member, MemberRole, Membership, Organization, OrganizationId, OrganizationProfile,
+        OrganizationStatus, Permission, Principal, Resource, SecurityPolicy, VenueShare, authorize,
+    };
+
+    let (mut bench, venue, hall, event, performance) = oakland_fixture();
+    let second = bench.create_venue("Roxy", "Oakland", "94612", (37.8, -122.2), "America/Los_Angeles");
+    let mut catalog = super::cache::CatalogIndex::default();
+    let principal = |account, role| Principal {
+        account,
+        roles: Roles::default().with(role),
+        has_second_factor: false,
+        session_age_ms: 10,
+    };
+    let (founder, guest) =
+        (principal(OWNER.account, Role::Organizer), principal(STRANGER.account, Role::Organizer));
+    let [reader, limited] = [8, 9].map(|id| principal(AccountId(id), Role::Customer));
+    let [id, guest_id] = [OWNER.account, STRANGER.account].map(OrganizationId::from_owner);
+    let denial = |catalog: &super::cache::CatalogIndex, by: Principal, permission, resource| {
+        authorize(catalog, &by, permission, resource).err()
+    };
+    assert_eq!(
+        denial(&catalog, founder, Permission::View, Resource::Event(event)),
+        Some(Denial::UnknownResource)
+    );
+
+    {
+        let copy = bench.copy.read();
+        let venues = copy.venues_all().cloned().map(Change::Venue);
+        let halls = copy.halls().cloned().map(Change::Hall);
+        let events = copy.events_all().cloned().map(Change::Event);
+        let performances = copy.performances_of(event).cloned().map(Change::Performance);
+        venues.chain(halls).chain(events).chain(performances).for_each(|change| catalog.apply_change(change));
+    }
+    let edit = Permission::EditCatalog;
+    let dismissed = principal(OWNER.account, Role::Customer);
+    assert_eq!(denial(&catalog, founder, edit, Resource::Hall(hall)), None);
+    assert_eq!(denial(&catalog, dismissed, edit, Resource::Hall(hall)), Some(Denial::NotAMember));
+    assert_eq!(denial(&catalog, guest, Permission::View, Resource::Event(event)), Some(Denial::NotAMember));
+    assert_eq!(
+        denial(&catalog, principal(OPERATOR.account, Role::Operator), edit, Resource::Event(event)),
+        None
+    );
+    let guest_grant = authorize(&catalog, &guest, edit, Resource::AnyVenueOf(guest_id)).unwrap();
+    assert!(!guest_grant.may_schedule_in(&catalog, hall));
+
+    let member = |by: Principal, role, venues| Member {
+        account: by.account,
+        membership: Membership { role, venues },
+        joined_ms: 0,
+    };
+    let record = Organization {
+        id,
+        version: 1,
+        created_ms: 0,
+        status: OrganizationStatus::Active,
+        profile: OrganizationProfile::default(),
+        members: vec![
+            member(reader, MemberRole::ReadOnly, Vec::new()),
+            member(limited, MemberRole::Manager, vec![second]),
+        ],
+        api_keys: Vec::new(),
+        policy: SecurityPolicy::default(),
+        payout_account: None,
+        fee: None,
+        shares: vec![VenueShare { venue, guest: guest_id }],
+    };
+    catalog.organizations.insert(Arc::new(record.clone()));
+    assert!(guest_grant.may_schedule_in(&catalog, hall));
+    let sale = Resource::Sale { event, venue: venue.partition() };
+    for (by, permission, resource, expected) in [
+        (reader, Permission::ViewOrders, sale, None),
+        (reader, Permission::Refund, sale, Some(Denial::Role(MemberRole::ReadOnly))),
+        (limited, edit, Resource::Venue(second), None),
+        (limited, Permission::View, Resource::Event(event), None),
+        (limited, edit, Resource::Event(event), Some(Denial::Venue)),
+        (limited, edit, Resource::Performance(performance), Some(Denial::Venue)),
+        (limited, Permission::ViewOrders, sale, Some(Denial::Venue)),
+        (limited, Permission::ManageWebhooks, Resource::AnyVenueOf(id), Some(Denial::Venue)),
+        (guest, edit, Resource::Hall(hall), Some(Denial::NotAMember)),
+    ] {
+        assert_eq!(denial(&catalog, by, permission, resource), expected, "{permission:?} {resource:?}");
+    }
+    assert_eq!(Resource::Event(event).message_owner(&catalog, reader.account), OWNER.account);
+    assert_eq!(Resource::Event(event).message_owner(&catalog, guest.account), guest.account);
+
+    let policy =
+        |requires_second_factor, session_max_ms| SecurityPolicy { requires_second_factor, session_max_ms };
+    for (status, policy, expected) in [
+        (OrganizationStatus::Active, policy(true, None), Some(Denial::SecondFactor)),
+        (OrganizationStatus::Active, policy(false, Some(9)), Some(Denial::SessionTooOld)),
+        (OrganizationStatus::Pending, policy(false, None), Some(Denial::Pending)),
+        (OrganizationStatus::Suspended, policy(false, Some(10)), None),
+    ] {
+        catalog.organizations.insert(Arc::new(Organization { status, policy, ..record.clone() }));
+        assert_eq!(denial(&catalog, limited, edit, Resource::Venue(second)), expected);
+    }
+}
+
+#[test]
 fn entities_with_performances_cannot_be_deleted() {
     let (mut bench, venue, hall, event, performance) = oakland_fixture();
     let remove_venue = || Action::DeleteVenue { venue, version: None };

@@ -134,14 +134,20 @@ impl Grant {
 #[must_use]
 pub fn is_hall_shared_with(catalog: &CatalogIndex, id: HallId, guest: OrganizationId) -> bool {
     let Some(venue) = catalog.hall(id).map(|hall| hall.venue) else { return false };
-    let host = Resource::Venue(venue).organization(catalog).and_then(|host| catalog.organizations().get(host));
+    let host =
+        Resource::Venue(venue).organization(catalog).and_then(|host| catalog.organizations().get(host));
     host.is_some_and(|host| host.shares.contains(&VenueShare { venue, guest }))
 }
 
 /// Returns whether an account that an organization notifies may hear about a venue, or about all venues if
 /// `venue` is `None`.
 #[must_use]
-pub fn is_notified_about(catalog: &CatalogIndex, id: OrganizationId, account: AccountId, venue: Option<u32>) -> bool {
+pub fn is_notified_about(
+    catalog: &CatalogIndex,
+    id: OrganizationId,
+    account: AccountId,
+    venue: Option<u32>,
+) -> bool {
     let Some(record) = catalog.organizations().get(id) else { return id.owner() == account };
     record.memberships().any(|(member, access)| {
         member == account && venue.map_or(access.venues.is_empty(), |venue| access.covers(venue))
@@ -275,7 +281,9 @@ impl Resource {
             Self::Performance(id) => {
                 let performance = catalog.performance_or_draft(id)?;
                 // The event is stored in another group, so it can reach this node later.
-                catalog.event_or_draft(performance.event).map_or(performance.stamp.owner, |event| event.stamp.owner)
+                catalog
+                    .event_or_draft(performance.event)
+                    .map_or(performance.stamp.owner, |event| event.stamp.owner)
             }
         };
         Some(OrganizationId::from_owner(owner))

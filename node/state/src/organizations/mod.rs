@@ -9,7 +9,9 @@ mod entity;
 mod index;
 mod permissions;
 
-pub use access::{Authority, Denial, Grant, Principal, Resource, authorize, is_hall_shared_with, is_notified_about};
+pub use access::{
+    Authority, Denial, Grant, Principal, Resource, authorize, is_hall_shared_with, is_notified_about,
+};
 pub use entity::{
     ApiKey, Member, Membership, Organization, OrganizationProfile, OrganizationStatus, PayoutAccount,
     PlatformFee, SecurityPolicy, VenueShare,

@@ -69,7 +69,14 @@ impl Permission {
     /// Returns whether the action affects all venues, so that members who are limited to venues never have it.
     #[must_use]
     pub const fn is_organization_wide(self) -> bool {
-        matches!(self, Self::ManageWebhooks | Self::EditProfile | Self::ManagePayouts | Self::ManageTeam | Self::ViewAuditLog)
+        matches!(
+            self,
+            Self::ManageWebhooks
+                | Self::EditProfile
+                | Self::ManagePayouts
+                | Self::ManageTeam
+                | Self::ViewAuditLog
+        )
     }
 
     /// Returns whether an organization has this permission before an operator approves it.

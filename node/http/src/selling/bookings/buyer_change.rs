@@ -2,10 +2,10 @@
 
 use axum::extract::State;
 use axum::http::HeaderMap;
-use marquee_state::organizations::Permission;
 use marquee_ledger::command::{BuyerChange, Secret};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{AccountId, Order, OrderId, RequestKey};
+use marquee_state::organizations::Permission;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

@@ -1,12 +1,12 @@
 //! Routes that settle owed refunds and invoices, and that list a venue's open balances and used returns.
 
 use axum::extract::{Path, State};
-use marquee_state::organizations::{Permission, Resource};
 use marquee_ledger::debts::{DebtAction, DebtKind, DebtSettlement};
 use marquee_ledger::order::{OrderAction, RefundId};
 use marquee_ledger::{BookingNumber, Order, OrderId, PerformanceId, RequestKey, VenueId};
 use marquee_services::selling::permissions::{CallerCredentials, OrderRole};
 use marquee_state::accounts::Role;
+use marquee_state::organizations::{Permission, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
