@@ -10,8 +10,8 @@ use crate::quotas::VisitorQuotas;
 use crate::tills::{self, TillDevices};
 use crate::{
     Accounts, ArchiveSettings, CatalogQuotas, CredentialLifetimes, Dns, Http, Limits, Logging, Mail, Node,
-    NodeNetwork, Payments, Planning, PublicUrl, Region, RegionName, RelaySettings, Replication, Retention,
-    SalesDefaults, Seller, Storage, Wallets, Webhooks, regions,
+    NodeNetwork, OrganizationSettings, Payments, Planning, PublicUrl, Region, RegionName, RelaySettings,
+    Replication, Retention, SalesDefaults, Seller, Storage, Wallets, Webhooks, regions,
 };
 
 /// The complete configuration of a node.
@@ -48,6 +48,8 @@ pub struct Cluster {
     pub catalog: CatalogQuotas,
     /// Authentication of customers and organizers.
     pub accounts: Accounts,
+    /// Sign-up of organizations, and the operator's fee.
+    pub organizations: OrganizationSettings,
     /// The payment gateway.
     pub payments: Payments,
     /// E-mail delivery.
@@ -120,6 +122,7 @@ impl Settings {
             .chain(tills::validation_rules(&self.tills))
             .chain(cluster.selling.validation_rules())
             .chain(cluster.accounts.validation_rules())
+            .chain(cluster.organizations.validation_rules())
             .chain(cluster.payments.validation_rules())
             .chain(cluster.mail.validation_rules())
             .chain(cluster.relay.validation_rules(&cluster.mail))

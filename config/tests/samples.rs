@@ -60,6 +60,7 @@ fn production_sample_lists_every_setting() {
         "cluster.mail",
         "cluster.relay",
         "cluster.visitor_quotas",
+        "cluster.organizations",
         "cluster.webhooks",
         "cluster.wallets",
         "cluster.wallets.apple",

@@ -13,6 +13,7 @@ use marquee_ledger::{AccountId, EventId, FatalError, Order, OrderId, Performance
 use marquee_replication::{GroupId, Level, NodeId};
 use marquee_state::accounts::event_lists::EventList;
 use marquee_state::accounts::{Account, EmailAddress, Follow, Revocations, shard_of};
+use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::{CatalogCache, CreatedEntity, Outcome};
 use marquee_state::directory::{DIRECTORY_GROUP, SHARD_COUNT, SharedDirectoryView};
 use marquee_state::levels;
@@ -547,9 +548,7 @@ impl NodeContext {
     /// time, because the feed may be disconnected.
     pub async fn await_catalog_update(&self, outcome: &Outcome) {
         let Outcome::Created(made) = outcome else { return };
-        let mut changes = self.spread.changes();
-        let has = || {
-            let index = self.copy.read();
+        let has_all = |index: &CatalogIndex| {
             made.iter().all(|created| match created {
                 CreatedEntity::Venue(id) => index.venue(*id).is_some(),
                 CreatedEntity::Hall(id) => index.hall(*id).is_some(),
@@ -557,6 +556,13 @@ impl NodeContext {
                 CreatedEntity::Performance(id) => index.performance_or_draft(*id).is_some(),
             })
         };
+        self.await_catalog(&has_all).await;
+    }
+
+    /// Waits a short time for the local catalog to satisfy `condition`.
+    pub async fn await_catalog(&self, condition: &(dyn Fn(&CatalogIndex) -> bool + Sync)) {
+        let mut changes = self.spread.changes();
+        let has = || condition(&self.copy.read());
         let waited = tokio::time::timeout(CACHE_SYNC_TIMEOUT, async {
             while !has() {
                 if changes.changed().await.is_err() {

@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use marquee_ledger::{EventId, HallId, PerformanceId, VenueId};
+use marquee_ledger::{EventId, HallId, OrganizationId, PerformanceId, VenueId};
 use marquee_replication::GroupId;
 use marquee_replication::feed::{
     EphemeralObject, Feed, FeedKey, FeedObject, FeedSink, FeedState, FeedVersion,
@@ -50,6 +50,7 @@ mod kind {
     pub(super) const EVENT: u8 = 4;
     pub(super) const PERFORMANCE: u8 = 5;
     pub(super) const RATING: u8 = 6;
+    pub(super) const ORGANIZATION: u8 = 7;
     pub(super) const NODE: u8 = 20;
     pub(super) const GROUP: u8 = 21;
     pub(super) const PLACEMENT: u8 = 22;
@@ -582,6 +583,8 @@ fn key_for_change(change: &PublicChange) -> Option<FeedKey> {
             Of::Performance(performance) => feed_key(kind::PERFORMANCE, performance.id.0),
             Of::PerformanceGone(id) => feed_key(kind::PERFORMANCE, id.0),
             Of::Rating(event, _) => feed_key(kind::RATING, event.0),
+            Of::Organization(record) => feed_key(kind::ORGANIZATION, record.id.0),
+            Of::OrganizationGone(id) => feed_key(kind::ORGANIZATION, id.0),
         },
         PublicChange::Directory(change) => match change {
             directory::Change::Node(node) => feed_key(kind::NODE, u128::from(node.id.0)),
@@ -610,12 +613,14 @@ fn is_deletion(change: &PublicChange) -> bool {
             | Of::HallGone(_)
             | Of::SeatMapGone(..)
             | Of::EventGone(_)
+            | Of::OrganizationGone(_)
             | Of::PerformanceGone(_) => true,
             Of::Venue(_)
             | Of::Hall(_)
             | Of::SeatMap(..)
             | Of::Event(_)
             | Of::Performance(_)
+            | Of::Organization(_)
             | Of::Rating(..) => false,
         },
         PublicChange::Directory(_) | PublicChange::SessionEnded { .. } => false,
@@ -633,10 +638,12 @@ fn encode_change(change: &PublicChange) -> Option<Bytes> {
             Of::Event(event) => Some(encode(&**event)),
             Of::Performance(performance) => Some(encode(&**performance)),
             Of::Rating(_, summary) => Some(encode(summary)),
+            Of::Organization(record) => Some(encode(&**record)),
             Of::VenueGone(_)
             | Of::HallGone(_)
             | Of::SeatMapGone(..)
             | Of::EventGone(_)
+            | Of::OrganizationGone(_)
             | Of::PerformanceGone(_) => None,
         },
         PublicChange::Directory(change) => Some(match change {
@@ -679,6 +686,8 @@ fn decode_change(key: &FeedKey, body: Option<&Bytes>) -> Option<PublicChange> {
         (kind::PERFORMANCE, None) => catalog(Of::PerformanceGone(PerformanceId(id_from_key(key)?))),
         (kind::RATING, Some(body)) => catalog(Of::Rating(EventId(id_from_key(key)?), decode(body)?)),
         (kind::RATING, None) => catalog(Of::Rating(EventId(id_from_key(key)?), RatingSummary::default())),
+        (kind::ORGANIZATION, Some(body)) => catalog(Of::Organization(Arc::new(decode(body)?))),
+        (kind::ORGANIZATION, None) => catalog(Of::OrganizationGone(OrganizationId(id_from_key(key)?))),
         (kind::NODE, Some(body)) => directory(directory::Change::Node(Arc::new(decode(body)?))),
         (kind::GROUP, Some(body)) => directory(directory::Change::Group(Arc::new(decode(body)?))),
         (kind::PLACEMENT, Some(body)) => directory(directory::Change::Placement(decode(body)?)),

@@ -91,6 +91,14 @@ kinds! {
         "Reload the page and submit the form again.";
 
     // Accounts.
+    UNKNOWN_ORGANIZATION = 404 "unknown-organization", "Organization not found",
+        "Use an id from GET /v1/organizations.";
+    LAST_OWNER = 409 "last-owner", "The organization needs an owner",
+        "Make another member an owner first.";
+    ORGANIZATION_LIMIT = 409 "organization-limit", "A limit on organizations is reached",
+        "Remove members, invitations, API keys or shares that are no longer needed.";
+    ORGANIZATION_CONFLICT = 409 "organization-conflict", "The change conflicts with the organization's state",
+        "See \"detail\", and read the organization again.";
     UNKNOWN_ACCOUNT = 404 "unknown-account", "Account not found",
         "Check the id.";
     LISTS_FULL = 409 "lists-full", "List limit reached",
@@ -171,6 +179,8 @@ kinds! {
     NOT_ON_SALE_YET = 409 "not-on-sale-yet", "Tickets are not on sale yet",
         "Try again at the time in \"from\".";
     SALE_OVER = 409 "sale-over", "Ticket sales have ended", "Choose another performance.";
+    SALES_SUSPENDED = 409 "sales-suspended", "The organizer's sales are suspended",
+        "Contact the operator. Existing tickets stay valid.";
     SALES_PAUSED = 409 "sales-paused", "Online sales and refunds are paused after a restore",
         "Try again later with a new idempotency key. The box office still sells tickets.";
     WAITING_ROOM = 429 "waiting-room", "This sale has a waiting room",

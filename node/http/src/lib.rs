@@ -31,6 +31,7 @@ pub mod kinds;
 pub mod messaging;
 pub mod monitor;
 pub mod office;
+pub mod organizations;
 pub mod problem;
 pub mod routes;
 pub mod routing;
@@ -58,6 +59,7 @@ use marquee_replication::{GroupId, NodeId};
 use marquee_services::accounts::AccountService;
 use marquee_services::catalog::images::ImageService;
 use marquee_services::forecast::scaling::DemandPeaks;
+use marquee_services::organizations::OrganizationService;
 use marquee_services::outbox::Outbox;
 use marquee_services::search::SearchService;
 use marquee_services::selling::SalesService;
@@ -182,6 +184,12 @@ impl App {
     pub fn accounts(&self) -> AccountService<'_> {
         let settings = &self.settings.cluster.accounts;
         AccountService::new(&self.replica, &self.tokens, &self.passwords, &self.request_secret, settings)
+    }
+
+    /// Returns the service for organizations.
+    #[must_use]
+    pub fn organizations(&self) -> OrganizationService<'_> {
+        OrganizationService::new(&self.replica, &self.settings.cluster.organizations, &self.request_secret)
     }
 
     /// Returns the current Unix time in milliseconds, from the same clock that timestamps this node's

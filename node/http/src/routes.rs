@@ -179,6 +179,28 @@ routes! {
     GET    "/v1/accounts/me/bookings"                        FullNode      SignedIn  Usual Small => MY_BOOKINGS;
     GET    "/v1/accounts/me/tickets"                         FullNode      SignedIn  Usual Small => MY_TICKETS;
 
+    // Organizations, their teams and their API keys.
+    GET    "/v1/organizations"                                FullNode      SignedIn  Usual Small => ORGANIZATIONS;
+    POST   "/v1/organizations"                                FullNode      SignedIn  Usual Small => ORGANIZATIONS_POST;
+    GET    "/v1/organizations/{id}"                           FullNode      Organizer(View) Usual Small => ORGANIZATION;
+    PATCH  "/v1/organizations/{id}"                           FullNode      Organizer(EditProfile) Usual Small => ORGANIZATION_PATCH;
+    PUT    "/v1/organizations/{id}/policy"                    FullNode      Organizer(ManageTeam) Usual Small => ORGANIZATION_POLICY_PUT;
+    GET    "/v1/organizations/{id}/members"                   FullNode      Organizer(View) Usual Small => ORGANIZATION_MEMBERS;
+    PUT    "/v1/organizations/{id}/members/{member}"          FullNode      Organizer(ManageTeam) Usual Small => ORGANIZATION_MEMBER_PUT;
+    DELETE "/v1/organizations/{id}/members/{member}"          FullNode      Organizer(View) Usual Small => ORGANIZATION_MEMBER_DELETE;
+    GET    "/v1/organizations/{id}/invitations"               Events        Organizer(ManageTeam) Usual Small => ORGANIZATION_INVITATIONS;
+    POST   "/v1/organizations/{id}/invitations"               FullNode      Organizer(ManageTeam) Usual Small => ORGANIZATION_INVITATIONS_POST;
+    DELETE "/v1/organizations/{id}/invitations/{invitation}"  FullNode      Organizer(ManageTeam) Usual Small => ORGANIZATION_INVITATION_DELETE;
+    GET    "/v1/organizations/{id}/api-keys"                  FullNode      Organizer(ManageTeam) Usual Small => ORGANIZATION_API_KEYS;
+    POST   "/v1/organizations/{id}/api-keys"                  FullNode      Organizer(ManageTeam) Usual Small => ORGANIZATION_API_KEYS_POST;
+    DELETE "/v1/organizations/{id}/api-keys/{key}"            FullNode      Organizer(ManageTeam) Usual Small => ORGANIZATION_API_KEY_DELETE;
+    POST   "/v1/organizations/{id}/shares"                    FullNode      Organizer(EditCatalog) Usual Small => ORGANIZATION_SHARES_POST;
+    DELETE "/v1/organizations/{id}/shares/{venue}/{guest}"    FullNode      Organizer(EditCatalog) Usual Small => ORGANIZATION_SHARE_DELETE;
+    PUT    "/v1/organizations/{id}/status"                    FullNode      Operator  Usual Small => ORGANIZATION_STATUS_PUT;
+    PUT    "/v1/organizations/{id}/fee"                       FullNode      Operator  Usual Small => ORGANIZATION_FEE_PUT;
+    DELETE "/v1/organizations/{id}/fee"                       FullNode      Operator  Usual Small => ORGANIZATION_FEE_DELETE;
+    POST   "/v1/invitations/acceptance"                       FullNode      SignedIn  Usual Small => INVITATION_ACCEPTANCE;
+
     // Webhook endpoints of organizers.
     GET    "/v1/webhook-endpoints"                            Session       Organizer(ManageWebhooks) Usual Small => WEBHOOK_ENDPOINTS;
     POST   "/v1/webhook-endpoints"                            Session       Organizer(ManageWebhooks) Usual Small => WEBHOOK_ENDPOINTS_POST;

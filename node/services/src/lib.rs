@@ -7,6 +7,7 @@
 //! | Side effects | [`outbox`] (charges, refunds and other tasks after a commit), [`webhooks`] (organizers' endpoints) |
 //! | Catalog | [`catalog`] (validated writes), [`catalog::publishing`] (scheduled drafts), [`catalog::images`], [`catalog::reviews`], [`search`] (search and recommendations) |
 //! | Accounts | [`accounts`], [`accounts::email_change`] (e-mail verification), [`accounts::recovery`] (password resets and lost bookings), [`accounts::signed_links`] (signed account links), [`accounts::new_device_alerts`], [`support`] (support conversations) |
+//! | Organizations | [`organizations`] (profiles, teams, API keys, suspension) |
 //! | Notifications | [`messaging::reminders`], [`messaging::follower_notifications`] (follower updates), [`messaging::announcements`] and [`messaging::scheduled`] (organizers' immediate and scheduled messages), [`selling::waitlist`], [`messaging::email_preferences`] |
 //! | Delivery | [`messaging::queueing`] (queues messages in recipients' shards), [`messaging::email_delivery`] (e-mail), [`messaging::sms_and_push`] (SMS and push), [`messaging::bounces`] (bounces and complaints) |
 //! | Statistics and checks | [`selling::sales_totals`], [`selling::view_counts`] (seat map views), [`forecast`] (demand at on-sales), [`selling::consistency_check`] |
@@ -18,6 +19,7 @@ mod compat;
 pub mod forecast;
 pub mod messaging;
 pub mod office;
+pub mod organizations;
 pub mod outbox;
 pub mod search;
 pub mod selling;

@@ -42,6 +42,7 @@ mod multi_node;
 mod nearest_node;
 mod notifications;
 mod openapi_conformance;
+mod organizations;
 mod organizer;
 mod page_cache;
 mod page_session;

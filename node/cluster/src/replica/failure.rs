@@ -81,6 +81,7 @@ pub(super) fn unexpected_answer(answer: &Answer, group: GroupId) -> Failure {
         | Answer::Directory(_)
         | Answer::Reviews(_)
         | Answer::Messages(_)
+        | Answer::Organizations(_)
         | Answer::Shards(_)
         | Answer::Support(_)
         | Answer::Wallets(_)

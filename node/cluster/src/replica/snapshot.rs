@@ -6,7 +6,9 @@ use marquee_ledger::LedgerSnapshot;
 use marquee_ledger::read::Reader;
 use marquee_state::machine::{self, PublicChange, parts_journal_name};
 use marquee_state::shards::ShardStates;
-use marquee_state::{accounts, catalog, directory, messages, reviews, support, wallets, webhooks};
+use marquee_state::{
+    accounts, catalog, directory, messages, organizations, reviews, support, wallets, webhooks,
+};
 use redb::ReadTransaction;
 
 use super::Failure;
@@ -90,6 +92,12 @@ impl Snapshot {
     #[must_use]
     pub fn messages(&self) -> messages::Snapshot<'_> {
         messages::Snapshot::new(self.transaction(), self.0.namespace())
+    }
+
+    /// Returns a reader for organizations, for data that the in-memory catalog lacks.
+    #[must_use]
+    pub fn organizations(&self) -> organizations::Snapshot<'_> {
+        organizations::Snapshot::new(self.transaction(), self.0.namespace())
     }
 
     /// Returns a reader for support conversations.

@@ -340,6 +340,7 @@ impl From<service::Error> for Problem {
             Error::RefreshInvalid => Self::new(kinds::REFRESH_INVALID),
             Error::LinkOver => Self::new(kinds::LINK_OVER),
             Error::LinkOfAnother => Self::new(kinds::LINK_OF_ANOTHER),
+            Error::LastOwner => Self::new(kinds::LAST_OWNER).detail(detail),
             Error::Sells { event, .. } => {
                 Self::new(kinds::STILL_SELLING).detail(detail).with_extension("event", event.to_string())
             }

@@ -69,6 +69,7 @@ fn api_routes(app: &App) -> Routes {
         .merge(crate::selling::waiting_rooms::router(app))
         .merge(wallets::router(app))
         .merge(endpoints::router(app))
+        .merge(crate::organizations::router(app))
         .merge(export::router(app))
         .merge(support::router(app))
         .merge(venues::router(app))

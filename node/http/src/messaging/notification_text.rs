@@ -181,6 +181,12 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
             lines: Vec::new(),
             path: Some("/bookings".to_owned()),
         },
+        MessageSubject::Invitation { .. } => RenderedNotification {
+            kind: "invitation",
+            title: texts.t("email-invitation").into_owned(),
+            lines: Vec::new(),
+            path: None,
+        },
         MessageSubject::Address { .. } => RenderedNotification {
             kind: "address",
             title: texts.t("letter-address").into_owned(),

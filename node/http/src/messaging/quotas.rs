@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use marquee_config::VisitorQuotas;
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{PerformanceId, RequestKey, TicketId};
+use marquee_ledger::{AccountId, PerformanceId, RequestKey, TicketId};
 use marquee_services::messaging::quotas;
 use marquee_state::accounts::{Account, EmailAddress};
 use marquee_state::messages::phone::PhoneNumber;
@@ -64,6 +64,14 @@ impl<'a> Quotas<'a> {
         // The sender is identified by mailbox, which stays the same if the account is deleted and created again.
         let (sender, max) = (mailbox(&account.email), settings(app).email_changes_per_account);
         all.add(QuotaKind::AccountMessages, "email_changes_per_account", sender.as_bytes(), 1, max);
+        all
+    }
+
+    /// Returns the quotas for an invitation to an organization.
+    #[must_use]
+    pub fn for_invitation(app: &'a App, sender: AccountId) -> Self {
+        let (mut all, max) = (Self::none(app), app.settings.cluster.organizations.invitations_per_account);
+        all.add(QuotaKind::AccountMessages, "invitations_per_account", &sender.0.to_be_bytes(), 1, max);
         all
     }
 

@@ -276,7 +276,9 @@ impl SeatResolver {
         let tag = self.map.id_prefix();
         let refusal = match not_done {
             SalesError::Refused(refusal) => refusal,
-            not_asked @ (SalesError::TooMuchUnpaid(_) | SalesError::Failed(_)) => return not_asked.into(),
+            not_asked @ (SalesError::TooMuchUnpaid(_) | SalesError::Suspended | SalesError::Failed(_)) => {
+                return not_asked.into();
+            }
         };
         let by_id = if let Refusal::SeatsTaken { seats } = &refusal {
             let ids: Vec<_> = seats.iter().map(|seat| tag.seat_id(*seat).to_string()).collect();
@@ -304,6 +306,7 @@ impl From<SalesError> for Problem {
                 .detail(refused.to_string())
                 .with_extension("max", refused.max)
                 .retry_after(refused.wait),
+            SalesError::Suspended => Self::new(kinds::SALES_SUSPENDED),
             SalesError::Failed(failure) => failure.into(),
         }
     }

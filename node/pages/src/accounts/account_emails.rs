@@ -1,10 +1,12 @@
-//! Account security e-mails: e-mail address verification and changes, and sign-in alerts.
+//! Account security e-mails: e-mail address verification and changes, sign-in alerts, and invitations to organizations.
 
 use jiff::tz::TimeZone;
 use marquee_http::messaging::notification_text::describe_device;
+use marquee_ledger::OrganizationId;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_state::accounts::UserAgent;
 use marquee_state::messages::{Message, MessageSubject};
+use marquee_state::organizations::command::INVITATION_LIFETIME_MS;
 use marquee_texts::Texts;
 
 use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer};
@@ -30,6 +32,9 @@ impl MessageComposer {
                     "letter-address-change-foot",
                 ],
             ),
+            MessageSubject::Invitation { organization, invitation } => {
+                return self.compose_invitation(texts, *organization, *invitation, message.written_ms);
+            }
             MessageSubject::SignIn { agent } => {
                 return Some(self.compose_sign_in_alert(texts, agent, message.written_ms));
             }
@@ -53,6 +58,37 @@ impl MessageComposer {
             action: Some((texts.t(does).into_owned(), page)),
             foot: texts.t(foot).into_owned(),
             ..EmailContent::with_title(texts, texts.t(title).into_owned())
+        })
+    }
+
+    /// Composes an invitation to an organization's team. Returns `None` if it has expired.
+    fn compose_invitation(
+        &self,
+        texts: Texts,
+        id: OrganizationId,
+        invitation: u128,
+        at_ms: u64,
+    ) -> Option<EmailContent> {
+        let name = self
+            .0
+            .replica
+            .catalog_cache()
+            .read()
+            .organizations()
+            .get(id)
+            .map(|record| record.profile.name.clone());
+        // The feed may not have delivered the record yet.
+        let name = name.unwrap_or_else(|| self.0.settings.cluster.seller.name.clone());
+        let page = format!(
+            "{}/invitations/{}",
+            self.0.public_url,
+            self.0.organizations().invitation_token(id, invitation)
+        );
+        (self.0.now_ms() < at_ms + INVITATION_LIFETIME_MS).then(|| EmailContent {
+            paragraphs: vec![texts.with("email-invitation-text", "organization", name)],
+            action: Some((texts.t("email-invitation-action").into_owned(), page)),
+            foot: texts.t("email-invitation-foot").into_owned(),
+            ..EmailContent::with_title(texts, texts.t("email-invitation").into_owned())
         })
     }
 

@@ -103,6 +103,7 @@ impl EmailComposer for MessageComposer {
                     Ok((!is_over).then(|| (self.compose_password_reset(texts, &link), Vec::new())))
                 }
                 MessageSubject::Address { .. }
+                | MessageSubject::Invitation { .. }
                 | MessageSubject::AddressChange { .. }
                 | MessageSubject::SignIn { .. } => {
                     Ok(self.compose_account_email(texts, message).map(|words| (words, Vec::new())))

@@ -343,6 +343,7 @@ fn email_kind_label(say: &Localizer, about: &MessageSubject) -> String {
         | MessageSubject::AddressChange { .. }
         | MessageSubject::SignIn { .. }
         | MessageSubject::WaitlistCancelled
+        | MessageSubject::Invitation { .. }
         | MessageSubject::Question { .. } => return String::new(),
     })
 }

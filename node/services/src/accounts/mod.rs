@@ -31,7 +31,7 @@ use marquee_state::accounts::user_agent::UserAgent;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::keys::SecretKey;
 use marquee_state::partition::Partition;
-use marquee_state::{messages, reviews, support};
+use marquee_state::{messages, organizations, reviews, support};
 use zeroize::Zeroizing;
 
 use crate::accounts::signed_links::{AccountLink, LinkAction};
@@ -87,6 +87,9 @@ pub enum Error {
         /// The event's title.
         title: String,
     },
+    /// The account cannot be deleted because it is the last owner of an organization that has other members.
+    #[error("the account is the last owner of an organization that has other members")]
+    LastOwner,
     /// The caller is not allowed to do this, for the given reason.
     #[error("{0}")]
     Forbidden(&'static str),
@@ -571,11 +574,11 @@ impl<'a> AccountService<'a> {
     }
 
     /// Deletes an account and all of its personal data. Users can delete their own with their password,
-    /// support staff can delete customers, and operators can delete anyone. An account with upcoming
-    /// performances cannot be deleted.
+    /// support staff can delete customers, and operators can delete anyone. The last owner of an organization
+    /// with upcoming performances or other members cannot be deleted.
     ///
     /// # Errors
-    /// [`Error::Forbidden`], [`Error::PasswordWrong`], [`Error::Sells`].
+    /// [`Error::Forbidden`], [`Error::PasswordWrong`], [`Error::Sells`], [`Error::LastOwner`].
     pub async fn delete(
         &self,
         by: &Claims,
@@ -593,7 +596,7 @@ impl<'a> AccountService<'a> {
                 None
             }
         };
-        self.check_no_upcoming_events(id)?;
+        let closed = Box::pin(self.leave_organizations(id)).await?;
         // Delete related data first, because the e-mail address is unknown once the account is gone.
         match self.replica.submit_support(None, support::Command::Forget { account: id }).await {
             Ok(Ok(_forgotten)) => {}
@@ -611,7 +614,9 @@ impl<'a> AccountService<'a> {
         for address in std::iter::once(account.email).chain(next).chain(left) {
             queueing::delete_account_messages(self.replica, address, id).await?;
         }
-        webhooks::delete_account_endpoints(self.replica, id).await?;
+        for owner in closed {
+            webhooks::delete_account_endpoints(self.replica, owner).await?;
+        }
         match self
             .replica
             .submit_accounts(None, Command::Delete { account: id, version: None, credential })
@@ -625,6 +630,32 @@ impl<'a> AccountService<'a> {
             Err(Refusal::CredentialChanged) => Err(Error::PasswordWrong),
             Err(refusal) => Err(refusal.into()),
         }
+    }
+
+    /// Removes an account from all teams. Returns the owner ids of the organizations that end with it.
+    async fn leave_organizations(&self, id: AccountId) -> Result<Vec<AccountId>, Error> {
+        let (is_member, closed) = {
+            let catalog = self.replica.catalog_cache().read();
+            let index = catalog.organizations();
+            let owned = index.of_member(id).filter(|record| record.is_last_owner(id));
+            let mut closed: Vec<_> = owned.map(|record| record.id.owner()).collect();
+            if index
+                .get(organizations::OrganizationId::from_owner(id))
+                .is_none_or(|own| own.members.is_empty())
+            {
+                closed.push(id);
+            }
+            let is_member = index.of_member(id).next().is_some();
+            (is_member, closed)
+        };
+        closed.iter().try_for_each(|owner| self.check_no_upcoming_events(*owner))?;
+        if is_member {
+            let forget = organizations::Command::ForgetAccount(id);
+            crate::organizations::submit(self.replica, None, forget)
+                .await?
+                .map_err(|_last_owner| Error::LastOwner)?;
+        }
+        Ok(closed)
     }
 
     fn check_no_upcoming_events(&self, id: AccountId) -> Result<(), Error> {

@@ -22,6 +22,7 @@ use marquee_state::partition::Partition;
 
 #[doc(hidden)]
 pub use crate::compat::office::*;
+use crate::organizations::suspension;
 use crate::selling::SalesError;
 
 /// Executes an office action on the leader of the office's group, and returns its outcome if it has one.
@@ -31,6 +32,11 @@ pub async fn submit_action(
     office: OfficeId,
     act: OfficeCommand,
 ) -> Result<Option<OfficeOutcome>, SalesError> {
+    let is_suspended = suspension::performance_sold_by(&act)
+        .is_some_and(|performance| suspension::is_suspended(&replica.catalog_cache().read(), performance));
+    if is_suspended {
+        Box::pin(suspension::refuse_unless_retry(replica, key, office.partition())).await?;
+    }
     let outcome = replica
         .submit_ledger(Request { key, command: Command::Office(office, Box::new(act)) })
         .await?

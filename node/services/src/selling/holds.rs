@@ -7,6 +7,7 @@ use marquee_ledger::{AccountId, Command, Hold, HoldId, Order, Outcome, Performan
 
 use super::unpaid_limit::{ClientNetwork, CountedRequest, SeatRequest};
 use super::{SalesError, SalesService, unexpected_outcome};
+use crate::organizations::suspension;
 
 impl SalesService {
     /// Places a hold. The seats count toward the unpaid-seat limit of the client's network; `from` is `None`
@@ -34,7 +35,7 @@ impl SalesService {
         request: HoldRequest,
         pass: Option<RoomPass>,
     ) -> Result<PlacedHold, SalesError> {
-        self.check_published(&request)?;
+        self.check_on_sale(key, request.performance).await?;
         let asked = self.count_unpaid_seats(from, key, &request)?;
         let outcome =
             self.submit_counted(asked.as_ref(), key, Command::Hold(request).with_pass(pass)).await?;
@@ -45,13 +46,40 @@ impl SalesService {
         Ok(held)
     }
 
-    /// Rejects a request for a draft event, or for an event that this node does not know yet and that may be
-    /// a draft.
-    pub(super) fn check_published(&self, request: &HoldRequest) -> Result<(), Refusal> {
-        let catalog = self.0.replica.catalog_cache().read();
-        let known = catalog.performance_or_draft(request.performance);
-        let is_hidden = known.is_some_and(|known| catalog.event(known.event).is_none());
-        if is_hidden { Err(Refusal::UnknownPerformance) } else { Ok(()) }
+    /// Rejects a request for a draft event, for an event that this node does not know yet and that may be a draft,
+    /// or for a suspended organization's event.
+    pub(super) async fn check_on_sale(
+        &self,
+        key: Option<RequestKey>,
+        performance: PerformanceId,
+    ) -> Result<(), SalesError> {
+        {
+            let catalog = self.0.replica.catalog_cache().read();
+            if catalog
+                .performance_or_draft(performance)
+                .is_some_and(|known| catalog.event(known.event).is_none())
+            {
+                return Err(Refusal::UnknownPerformance.into());
+            }
+            if !suspension::is_suspended(&catalog, performance) {
+                return Ok(());
+            }
+        }
+        Box::pin(suspension::refuse_unless_retry(&self.0.replica, key, performance.partition())).await
+    }
+
+    /// Rejects an order for a suspended organization's hold. A retry passes, because its hold no longer exists.
+    pub(super) fn check_hold_not_suspended(&self, hold: HoldId) -> Result<(), SalesError> {
+        let catalog = self.0.replica.catalog_cache();
+        let has_suspended = catalog.read().organizations().has_suspended();
+        if has_suspended
+            && self
+                .find_hold(hold)?
+                .is_some_and(|hold| suspension::is_suspended(&catalog.read(), hold.performance))
+        {
+            return Err(SalesError::Suspended);
+        }
+        Ok(())
     }
 
     /// Counts a request toward its network's unpaid-seat limit. Returns `None` if it is exempt.

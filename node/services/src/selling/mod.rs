@@ -88,6 +88,9 @@ pub enum SalesError {
     /// The caller's network is over its unpaid-seat limit. No command was submitted.
     #[error(transparent)]
     TooMuchUnpaid(#[from] UnpaidLimitExceeded),
+    /// The operator has suspended the seller. No command was submitted.
+    #[error("the organizer's sales are suspended")]
+    Suspended,
     /// The group failed or did not respond.
     #[error(transparent)]
     Failed(#[from] Failure),
@@ -97,7 +100,7 @@ impl SalesError {
     /// Returns whether the command may have been applied despite the error.
     const fn may_have_applied(&self) -> bool {
         match self {
-            Self::Refused(_) | Self::TooMuchUnpaid(_) => false,
+            Self::Refused(_) | Self::TooMuchUnpaid(_) | Self::Suspended => false,
             Self::Failed(failure) => match failure {
                 Failure::OutcomeUnknown | Failure::Broken(_) | Failure::Store(_) => true,
                 Failure::Overloaded

@@ -43,6 +43,7 @@ impl SalesService {
         request: OrderRequest,
     ) -> Result<OrderId, SalesError> {
         let (hold, secret) = (request.hold, request.secret);
+        self.check_hold_not_suspended(hold)?;
         let pending = self.0.replica.context().traces.begin_order(secret);
         let outcome = match self.submit(key, Command::PlaceOrder(request)).await {
             // A retry with a different idempotency key learns whether the first attempt created an order.
@@ -89,7 +90,7 @@ impl SalesService {
         payment: PaymentChoice,
         pass: Option<RoomPass>,
     ) -> Result<OrderId, SalesError> {
-        self.check_published(&hold)?;
+        self.check_on_sale(key, hold.performance).await?;
         let (asked, performance) = (self.count_unpaid_seats(from, key, &hold)?, hold.performance);
         let pending = self.0.replica.context().traces.begin_order(hold.secret);
         let command = Command::Buy { hold, buyer, payment }.with_pass(pass);

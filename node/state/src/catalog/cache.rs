@@ -90,7 +90,9 @@ impl CatalogCache {
                 | Change::PerformanceGone(_)
                 | Change::SeatMap(..)
                 | Change::SeatMapGone(..)
-                | Change::Rating(..) => {}
+                | Change::Rating(..)
+                | Change::Organization(_)
+                | Change::OrganizationGone(_) => {}
             }
             door.push(change);
         }
@@ -427,6 +429,8 @@ impl CatalogIndex {
             }
             Change::PerformanceGone(id) => self.remove_performance(id),
             Change::Rating(event, summary) => self.set_rating(event, summary),
+            Change::Organization(organization) => self.organizations.insert(organization),
+            Change::OrganizationGone(id) => self.organizations.remove(id),
         }
     }
 
@@ -455,7 +459,11 @@ impl CatalogIndex {
                     self.dirty.venues.insert(gone.venue);
                 }
             }
-            Change::HallGone(_) | Change::SeatMap(..) | Change::SeatMapGone(..) => {}
+            Change::HallGone(_)
+            | Change::SeatMap(..)
+            | Change::SeatMapGone(..)
+            | Change::Organization(_)
+            | Change::OrganizationGone(_) => {}
         }
     }
 

@@ -474,6 +474,10 @@ pub enum Change {
     PerformanceGone(PerformanceId),
     /// An event's review summary changed.
     Rating(EventId, RatingSummary),
+    /// An organization was created or updated.
+    Organization(Arc<crate::organizations::Organization>),
+    /// An organization no longer exists, because an earlier state was restored.
+    OrganizationGone(marquee_ledger::OrganizationId),
 }
 
 impl CreatedEntity {

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
 use data_encoding::HEXLOWER;
-use marquee_ledger::{EventId, VenueId};
+use marquee_ledger::{EventId, OrganizationId, VenueId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -29,6 +29,9 @@ pub enum ImageOwner {
     /// A venue.
     #[stored(since = 8)]
     Venue(VenueId),
+    /// An organization, whose only image is its logo. It is changed through the profile.
+    #[stored(since = 11)]
+    Organization(OrganizationId),
 }
 
 /// An edit to a list of images. Only one image can have a given role, such as poster. Assigning the role to
@@ -76,11 +79,11 @@ pub struct ImageIndex {
 pub struct InvalidImageHash;
 
 impl ImageOwner {
-    /// Returns the venue number, or 0 for an event, which belongs to no venue.
+    /// Returns the venue number, or 0 for an event or organization, which belongs to no venue.
     #[must_use]
     pub fn partition(self) -> u32 {
         match self {
-            Self::Event(_) => 0,
+            Self::Event(_) | Self::Organization(_) => 0,
             Self::Venue(venue) => venue.partition(),
         }
     }
@@ -162,7 +165,8 @@ impl ImageIndex {
 
     /// Iterates over the events and venues that reference a file.
     pub fn owners(&self, hash: ImageHash) -> impl Iterator<Item = ImageOwner> {
-        let all = (hash, ImageOwner::Event(EventId(0)))..=(hash, ImageOwner::Venue(VenueId(u128::MAX)));
+        let all = (hash, ImageOwner::Event(EventId(0)))
+            ..=(hash, ImageOwner::Organization(OrganizationId(u128::MAX)));
         self.uses.range(all).map(|(_hash, user)| *user)
     }
 
@@ -172,6 +176,10 @@ impl ImageIndex {
             Change::Venue(venue) => (ImageOwner::Venue(venue.id), &venue.pictures),
             Change::EventGone(id) => (ImageOwner::Event(*id), &[]),
             Change::VenueGone(id) => (ImageOwner::Venue(*id), &[]),
+            Change::Organization(record) => {
+                (ImageOwner::Organization(record.id), record.profile.logo.as_slice())
+            }
+            Change::OrganizationGone(id) => (ImageOwner::Organization(*id), &[]),
             Change::Hall(_)
             | Change::HallGone(_)
             | Change::SeatMap(..)

@@ -39,6 +39,7 @@ pub use crate::compat::machine::*;
 use crate::directory::{Directory, ShardOccupancy};
 use crate::levels;
 use crate::messages::Messages;
+use crate::organizations::Organizations;
 use crate::part::EntryContext;
 use crate::partition::Partition;
 use crate::reviews::Reviews;
@@ -96,6 +97,7 @@ impl GroupStateMachine {
                 directory: Directory::new(&namespace).into(),
                 reviews: Reviews::new(&namespace).into(),
                 messages: Messages::new(&namespace).into(),
+                organizations: Organizations::new(&namespace).into(),
                 shards: Shards::new(&namespace).into(),
                 support: Support::new(&namespace).into(),
                 wallets: Wallets::new(&namespace).into(),

@@ -14,7 +14,10 @@ use super::PublicChange;
 use super::placements::PlacementTracker;
 use crate::part::{CommandResult, EntryContext, Part};
 use crate::partition::Partition;
-use crate::{accounts, catalog, directory, levels, messages, reviews, shards, support, wallets, webhooks};
+use crate::{
+    accounts, catalog, directory, levels, messages, organizations, reviews, shards, support, wallets,
+    webhooks,
+};
 
 /// A part and the changes that the current log entry has made to it.
 pub(super) struct PartWithChanges<P: Part> {
@@ -267,6 +270,14 @@ parts! {
     /// A command or answer of the shards part. All its commands are idempotent.
     #[stored(since = 10)]
     shards::Shards(shards::Command)
+    /// A command or answer of the organizations part.
+    #[stored(since = 11, fields = 2)]
+    organizations::Organizations {
+        /// The idempotency key, which makes retries safe.
+        key: Option<RequestKey>,
+        /// The command to apply.
+        command: organizations::Command,
+    }
 }
 
 fn wrong_part_error() -> FatalError {

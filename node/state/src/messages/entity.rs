@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_ledger::order::GatewayRefundState;
-use marquee_ledger::{AccountId, ConversationId, OrderId, PerformanceId};
+use marquee_ledger::{AccountId, ConversationId, OrderId, OrganizationId, PerformanceId};
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
@@ -178,6 +178,14 @@ pub enum MessageSubject {
         /// The problem with the refund.
         alert: RefundAlert,
     },
+    /// An invitation to join an organization's team.
+    #[stored(since = 11, fields = 2)]
+    Invitation {
+        /// The inviting organization.
+        organization: OrganizationId,
+        /// The invitation's id, from which the link's token is derived.
+        invitation: u128,
+    },
 }
 
 /// A category of messages with a daily limit per recipient. Each category is counted separately.
@@ -194,7 +202,7 @@ pub enum RateLimitCategory {
     SignIns,
     /// Waitlist notifications.
     Returns,
-    /// Ticket transfer offers. Any ticket holder can trigger them.
+    /// Ticket transfer offers and invitations to organizations. Strangers can trigger them.
     Offers,
     /// Notifications of new questions, for support agents.
     Helping,
@@ -240,6 +248,7 @@ impl MessageSubject {
             | Self::Dispute { .. }
             | Self::RefundAlert { .. } => None,
             Self::Returned | Self::WaitlistCancelled => Some(RateLimitCategory::Returns),
+            Self::Invitation { .. } => Some(RateLimitCategory::Offers),
             Self::Question { .. } => Some(RateLimitCategory::Helping),
         }
     }
@@ -296,6 +305,7 @@ impl MessageSubject {
             | Self::SignIn { .. }
             | Self::Returned
             | Self::RefundAlert { .. }
+            | Self::Invitation { .. }
             | Self::Question { .. } => false,
         }
     }
@@ -317,6 +327,7 @@ impl MessageSubject {
             | Self::Returned
             | Self::WaitlistCancelled
             | Self::RefundAlert { .. }
+            | Self::Invitation { .. }
             | Self::Question { .. } => None,
         }
     }
@@ -334,6 +345,7 @@ impl MessageSubject {
             | Self::AddressChange { .. }
             | Self::SignIn { .. }
             | Self::RefundAlert { .. }
+            | Self::Invitation { .. }
             | Self::Question { .. } => None,
             Self::Reminder(_) => Some(Topic::Reminders),
             Self::Announcement { .. } => Some(Topic::Announcements),

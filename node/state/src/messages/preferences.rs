@@ -142,6 +142,7 @@ impl NotificationKind {
             | MessageSubject::Address { .. }
             | MessageSubject::AddressChange { .. }
             | MessageSubject::SignIn { .. }
+            | MessageSubject::Invitation { .. }
             | MessageSubject::Question { .. } => None,
         }
     }

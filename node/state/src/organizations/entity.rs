@@ -21,7 +21,7 @@ pub struct Organization {
     pub status: OrganizationStatus,
     /// The details that buyers see.
     pub profile: OrganizationProfile,
-    /// The team. At least one member is an owner.
+    /// The team. At least one member is an owner, unless the last member's account was deleted.
     pub members: Vec<Member>,
     /// The API keys that have not been revoked.
     pub api_keys: Vec<ApiKey>,
@@ -33,6 +33,47 @@ pub struct Organization {
     pub fee: Option<PlatformFee>,
     /// The other organizations that may schedule performances in this one's halls.
     pub shares: Vec<VenueShare>,
+}
+
+impl Organization {
+    /// Returns an active organization with one owner and version 0, which means that it is not stored yet.
+    pub(super) fn new(id: OrganizationId, owner: AccountId) -> Self {
+        Self {
+            id,
+            version: 0,
+            created_ms: id.millis(),
+            status: OrganizationStatus::Active,
+            profile: OrganizationProfile::default(),
+            members: vec![Member { account: owner, membership: Membership::OWNER, joined_ms: id.millis() }],
+            api_keys: Vec::new(),
+            policy: SecurityPolicy::default(),
+            payout_account: None,
+            fee: None,
+            shares: Vec::new(),
+        }
+    }
+
+    /// Returns an organizer's own organization as it is before its first change.
+    #[must_use]
+    pub fn implicit(id: OrganizationId, name: String) -> Self {
+        Self {
+            profile: OrganizationProfile { name, ..OrganizationProfile::default() },
+            ..Self::new(id, id.owner())
+        }
+    }
+
+    /// Looks up a member by account. API keys are not members.
+    #[must_use]
+    pub fn member(&self, account: AccountId) -> Option<&Member> {
+        self.members.iter().find(|member| member.account == account)
+    }
+
+    /// Returns whether `account` is the only owner.
+    #[must_use]
+    pub fn is_last_owner(&self, account: AccountId) -> bool {
+        let owners = self.members.iter().filter(|member| member.membership.role == MemberRole::Owner);
+        owners.map(|member| member.account).eq([account])
+    }
 }
 
 /// The operator's decision about an organization.
@@ -47,6 +88,27 @@ pub enum OrganizationStatus {
     /// Makes no new sales. Everything else, including refunds and admission, continues.
     #[stored(since = 11)]
     Suspended,
+}
+
+impl OrganizationStatus {
+    /// Every status.
+    pub const ALL: [Self; 3] = [Self::Pending, Self::Active, Self::Suspended];
+
+    /// Returns the name of the status in the API.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Pending => "pending",
+            Self::Active => "active",
+            Self::Suspended => "suspended",
+        }
+    }
+
+    /// Parses the name of a status.
+    #[must_use]
+    pub fn from_name(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|status| status.name() == name)
+    }
 }
 
 /// An organization's public details. An empty text means that the detail is not set.

@@ -13,6 +13,7 @@ pub struct OrganizationIndex {
     by_id: BTreeMap<OrganizationId, Arc<Organization>>,
     /// The organizations of each member and API key.
     by_member: BTreeSet<(AccountId, OrganizationId)>,
+    suspended: BTreeSet<OrganizationId>,
 }
 
 impl OrganizationIndex {
@@ -46,14 +47,28 @@ impl OrganizationIndex {
         self.get(id).map_or(OrganizationStatus::Active, |organization| organization.status)
     }
 
+    /// Returns whether any organization is suspended. If none is, a sale needs no further check.
+    #[must_use]
+    pub fn has_suspended(&self) -> bool {
+        !self.suspended.is_empty()
+    }
+
     /// Adds or replaces a record.
     pub fn insert(&mut self, organization: Arc<Organization>) {
         let id = organization.id;
-        if let Some(previous) = self.by_id.remove(&id) {
-            previous.memberships().for_each(|(member, _access)| _ = self.by_member.remove(&(member, id)));
+        self.remove(id);
+        if organization.status == OrganizationStatus::Suspended {
+            self.suspended.insert(id);
         }
         self.by_member.extend(organization.memberships().map(|(member, _access)| (member, id)));
         self.by_id.insert(id, organization);
+    }
+
+    pub(crate) fn remove(&mut self, id: OrganizationId) {
+        self.suspended.remove(&id);
+        if let Some(previous) = self.by_id.remove(&id) {
+            previous.memberships().for_each(|(member, _access)| _ = self.by_member.remove(&(member, id)));
+        }
     }
 }
 

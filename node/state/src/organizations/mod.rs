@@ -5,17 +5,27 @@
 //! the organizer role owns an organization with the same id, whether or not a record of it is stored.
 
 mod access;
+pub mod command;
 mod entity;
 mod index;
+mod part;
 mod permissions;
+mod profile;
+mod tables;
+#[cfg(test)]
+mod tests;
 
 pub use access::{
     Authority, Denial, Grant, Principal, Resource, authorize, is_hall_shared_with, is_notified_about,
 };
+pub use command::{Command, Edit, Invitation, Outcome, Refusal};
 pub use entity::{
     ApiKey, Member, Membership, Organization, OrganizationProfile, OrganizationStatus, PayoutAccount,
     PlatformFee, SecurityPolicy, VenueShare,
 };
 pub use index::OrganizationIndex;
 pub use marquee_ledger::OrganizationId;
+pub use part::Organizations;
 pub use permissions::{MemberRole, Permission};
+pub use profile::ProfileField;
+pub use tables::Snapshot;

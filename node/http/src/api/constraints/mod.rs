@@ -7,6 +7,7 @@
 
 mod drawings;
 mod offices;
+mod organizations;
 mod parameters;
 mod schemas;
 
@@ -28,6 +29,7 @@ pub(crate) fn add_openapi_constraints(document: &mut Value) -> Result<(), String
         .into_iter()
         .chain(drawings::drawing_constraints())
         .chain(offices::box_office_constraints())
+        .chain(organizations::organization_constraints())
     {
         let known = &mut document["components"]["schemas"][schema];
         let Value::Object(fields) = fields else { return Err(format!("{schema} has no fields")) };

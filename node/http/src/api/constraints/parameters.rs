@@ -3,8 +3,8 @@
 use std::ops::RangeInclusive;
 
 use marquee_ledger::ids::{
-    AccountId, AllotmentId, ConversationId, EventId, HallId, HoldId, OrderId, PerformanceId, TicketId,
-    TillId, VenueId,
+    AccountId, AllotmentId, ConversationId, EventId, HallId, HoldId, OrderId, OrganizationId, PerformanceId,
+    TicketId, TillId, VenueId,
 };
 use marquee_search::document::Kind;
 use marquee_search::query::{PAGE_SIZE_MAX as RESULTS_MAX, RADIUS_KM_MAX as SEARCH_KM_MAX};
@@ -14,6 +14,7 @@ use marquee_state::accounts::follows::PERFORMER_CHARS_MAX;
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::entity::Aid;
 use marquee_state::catalog::validation::{KEY_CHARS_MAX, TEXT_CHARS_MAX};
+use marquee_state::organizations::OrganizationStatus;
 use marquee_state::support::ConversationStatus;
 use serde_json::{Value, json};
 
@@ -86,6 +87,9 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "message" => matching_pattern("msg_[0-9a-f]{32}", "msg_8f0000000000000000000000000000a1"),
         "name" => non_blank_line(TEXT_CHARS_MAX),
         "key" => non_blank_line(KEY_CHARS_MAX),
+        "status" if is(&routes::ORGANIZATIONS) => {
+            one_of(OrganizationStatus::ALL.map(OrganizationStatus::name))
+        }
         "state" if is(&routes::SUPPORT) => one_of(ConversationStatus::ALL.iter().map(|state| state.as_str())),
         "x-hold-token" | "x-order-token" | "x-ticket-token" | "x-conversation-token" => token_constraint(),
         "If-Match" => matching_pattern(r#"(\*|(W/)?"[0-9]+(-[0-9a-f]+)?")"#, "\"1\""),
@@ -106,6 +110,7 @@ fn path_id_constraint(path: &str) -> Option<Value> {
         "sessions" => matching_pattern("ses_[0-9a-f]{32}", "ses_0197f3a0b2c44d5e8f90a1b2c3d4e5f6"),
         "events" | "movies" => prefixed_id(EventId::PREFIX),
         "venues" | "theaters" => prefixed_id(VenueId::PREFIX),
+        "organizations" => prefixed_id(OrganizationId::PREFIX),
         "halls" => prefixed_id(HallId::PREFIX),
         "performances" => prefixed_id(PerformanceId::PREFIX),
         "tills" => prefixed_id(TillId::PREFIX),

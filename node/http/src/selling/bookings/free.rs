@@ -75,7 +75,7 @@ pub(super) async fn buy_unless_free(
     } else {
         Ok(None)
     };
-    if matches!(result, Ok(None) | Err(SalesError::Refused(_)))
+    if matches!(result, Ok(None) | Err(SalesError::Refused(_) | SalesError::Suspended))
         && let Err(error) = app.selling.release_hold(None, held.hold, secret).await
     {
         tracing::debug!(hold = %held.hold, ?error, "failed to release an unused hold; it will expire");

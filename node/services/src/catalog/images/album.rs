@@ -43,6 +43,7 @@ impl Album {
         let copied = AlbumSnapshot::await_version(&writer, of, 1).await.ok_or(match of {
             ImageOwner::Event(_) => Refusal::UnknownEvent,
             ImageOwner::Venue(_) => Refusal::UnknownVenue,
+            ImageOwner::Organization(_) => Refusal::UnknownPicture,
         })?;
         if copied.owner != writer.actor().account && !writer.actor().operator {
             return Err(Refusal::NotYours.into());
@@ -68,7 +69,7 @@ impl Album {
     pub const fn role_by_shape(&self, master: &MasterImage) -> ImageRole {
         match self.of {
             ImageOwner::Event(_) if master.height >= master.width => ImageRole::Poster,
-            ImageOwner::Event(_) | ImageOwner::Venue(_) => ImageRole::Hero,
+            ImageOwner::Event(_) | ImageOwner::Venue(_) | ImageOwner::Organization(_) => ImageRole::Hero,
         }
     }
 
@@ -186,6 +187,7 @@ impl AlbumSnapshot {
                 let venue = index.venue(id)?;
                 (&venue.stamp, &venue.pictures, Vec::new())
             }
+            ImageOwner::Organization(_) => return None,
         };
         Some(Self { owner: stamp.owner, version: stamp.version, pictures: pictures.clone(), performers })
     }

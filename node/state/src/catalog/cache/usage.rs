@@ -39,6 +39,14 @@ impl CatalogIndex {
         self.usage.get(&owner).copied().unwrap_or_default()
     }
 
+    /// Iterates over the owners of everything in the catalog.
+    pub fn owners(&self) -> impl Iterator<Item = AccountId> {
+        self.usage
+            .iter()
+            .filter(|(_owner, usage)| **usage != CatalogUsage::default())
+            .map(|(owner, _usage)| *owner)
+    }
+
     /// Applies a change, and updates the usage of the changed entity's owner.
     pub(in crate::catalog) fn apply_change(&mut self, change: Change) {
         let entity = CountedEntity::changed_by(&change);
@@ -96,7 +104,11 @@ impl CountedEntity {
             Change::EventGone(id) => Self::Event(*id),
             Change::Performance(performance) => Self::Performance(performance.id),
             Change::PerformanceGone(id) => Self::Performance(*id),
-            Change::SeatMap(..) | Change::SeatMapGone(..) | Change::Rating(..) => return None,
+            Change::SeatMap(..)
+            | Change::SeatMapGone(..)
+            | Change::Rating(..)
+            | Change::Organization(_)
+            | Change::OrganizationGone(_) => return None,
         })
     }
 }

@@ -25,6 +25,7 @@ impl ApplyContext<'_, '_> {
                 self.tables.venues.put(id.0, &venue)?;
                 self.changes.push(Change::Venue(Arc::new(venue)));
             }
+            ImageOwner::Organization(_) => return Err(crate::catalog::Refusal::UnknownPicture.into()),
         }
         Ok(Outcome::Updated { version })
     }

@@ -1,0 +1,47 @@
+//! Constraints on the request bodies of organizations.
+
+use marquee_ledger::{OrganizationId, VenueId};
+use marquee_services::organizations::{FEE_BASIS_POINTS_MAX, SESSION_MINUTES_RANGE};
+use marquee_state::catalog::validation::{DESCRIPTION_CHARS_MAX, TEXT_CHARS_MAX};
+use marquee_state::organizations::MemberRole;
+use marquee_state::organizations::command::MEMBER_VENUES_MAX;
+use serde_json::{Value, json};
+
+use super::{
+    array_of, at_most, email_constraint, matching_pattern, non_blank_line, number_range, one_of,
+    optional_line, optional_text, prefixed_id,
+};
+
+/// Returns the field constraints of each schema, by schema name.
+pub(super) fn organization_constraints() -> Vec<(&'static str, Value)> {
+    let (name, line) = (|| non_blank_line(TEXT_CHARS_MAX), || optional_line(TEXT_CHARS_MAX));
+    let role = || one_of(MemberRole::ALL.map(MemberRole::name));
+    let venues = || array_of(0..=MEMBER_VENUES_MAX, prefixed_id(VenueId::PREFIX));
+    vec![
+        ("OrganizationForm", json!({"name": name()})),
+        (
+            "OrganizationPatch",
+            json!({
+                "name": name(), "legal_name": line(), "tax_number": line(), "street_address": line(),
+                "contact_email": line(), "contact_phone": line(), "terms": optional_text(DESCRIPTION_CHARS_MAX),
+                "color": matching_pattern("(#[0-9A-Fa-f]{6})?", "#1a2b3c"),
+            }),
+        ),
+        ("OrganizationPolicy", json!({"session_max_minutes": number_range(SESSION_MINUTES_RANGE)})),
+        (
+            "OrganizationFee",
+            json!({"basis_points": at_most(FEE_BASIS_POINTS_MAX), "fixed": at_most(u32::MAX)}),
+        ),
+        (
+            "OrganizationShare",
+            json!({"venue_id": prefixed_id(VenueId::PREFIX), "organization_id": prefixed_id(OrganizationId::PREFIX)}),
+        ),
+        ("OrganizationStatusForm", json!({"status": one_of(["active", "suspended"])})),
+        ("MembershipForm", json!({"role": role(), "venues": venues()})),
+        ("InvitationForm", json!({"email": email_constraint(), "role": role(), "venues": venues()})),
+        (
+            "ApiKeyForm",
+            json!({"name": name(), "role": role(), "venues": venues(), "expires_at": {"format": "date-time"}}),
+        ),
+    ]
+}

@@ -1,0 +1,477 @@
+//! Organizations: profiles, policies, venue shares and the operator's decisions.
+
+mod api_keys;
+mod team;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::extract::{FromRequestParts, Path, State};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::Response;
+use futures_util::future::try_join_all;
+use marquee_ledger::{OrganizationId, RequestKey, VenueId};
+use marquee_services::organizations::{Error, fee_for};
+use marquee_state::accounts::{Claims, Role};
+use marquee_state::organizations::{
+    Edit, Organization, OrganizationStatus, PlatformFee, ProfileField, Refusal, SecurityPolicy, VenueShare,
+};
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+use utoipa_axum::routes;
+
+use crate::accounts::second_factor;
+use crate::api::created::created_response;
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination, Query};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::{App, kinds, routes};
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::ORGANIZATIONS, routes!(list_organizations))
+        .api_route(&routes::ORGANIZATIONS_POST, routes!(create_organization))
+        .api_route(&routes::ORGANIZATION, routes!(read_organization))
+        .api_route(&routes::ORGANIZATION_PATCH, routes!(update_organization))
+        .api_route(&routes::ORGANIZATION_POLICY_PUT, routes!(set_security_policy))
+        .api_route(&routes::ORGANIZATION_SHARES_POST, routes!(share_venue))
+        .api_route(&routes::ORGANIZATION_SHARE_DELETE, routes!(unshare_venue))
+        .api_route(&routes::ORGANIZATION_STATUS_PUT, routes!(set_organization_status))
+        .api_route(&routes::ORGANIZATION_FEE_PUT, routes!(set_organization_fee))
+        .api_route(&routes::ORGANIZATION_FEE_DELETE, routes!(reset_organization_fee))
+        .merge(team::router(app))
+        .merge(api_keys::router(app))
+}
+
+/// A request about the existing organization in the path. The route's guard has checked the caller's permission.
+struct OrganizationRequest {
+    app: App,
+    by: Claims,
+    record: Arc<Organization>,
+    parameters: BTreeMap<String, String>,
+}
+
+impl FromRequestParts<App> for OrganizationRequest {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
+        let unknown = || Problem::new(kinds::UNKNOWN_ORGANIZATION);
+        let by = *Caller::from_request_parts(parts, app).await?.account()?;
+        let path = Path::<BTreeMap<String, String>>::from_request_parts(parts, app).await;
+        let Path(parameters) = path.map_err(|_not_utf8| unknown())?;
+        let id: OrganizationId = parameters.get("id").and_then(|id| id.parse().ok()).ok_or_else(unknown)?;
+        let record = app.organizations().find(Some(&by), id).await?;
+        Ok(Self { app: app.clone(), by, record, parameters })
+    }
+}
+
+impl OrganizationRequest {
+    fn parameter(&self, name: &str) -> &str {
+        self.parameters.get(name).map_or("", String::as_str)
+    }
+
+    async fn change(&self, key: Option<RequestKey>, edit: Edit) -> Result<Arc<Organization>, Problem> {
+        Ok(Box::pin(self.app.organizations().change(key, Some(&self.by), self.record.id, edit)).await?)
+    }
+
+    async fn change_and_show(&self, key: Option<RequestKey>, edit: Edit) -> OrganizationResult {
+        let record = self.change(key, edit).await?;
+        Ok(axum::Json(OrganizationBody::new(&self.app, &self.by, &record)))
+    }
+
+    fn refuse_api_key(&self) -> Result<(), Problem> {
+        let is_key = self.record.api_keys.iter().any(|key| key.id == self.by.account);
+        if is_key { Err(Error::Refused(Refusal::NotByApiKey).into()) } else { Ok(()) }
+    }
+
+    /// Admits a sensitive change: the caller must be a person, with a fresh code if the account has a second factor.
+    async fn confirm(&self, headers: &HeaderMap, key: Option<RequestKey>) -> Result<(), Problem> {
+        self.refuse_api_key()?;
+        // The account and the organization may share a journal, so the two commands need different keys.
+        let key = key.map(|key| RequestKey { id: key.id.rotate_left(64), ..key });
+        Box::pin(second_factor::confirm(&self.app, &self.by, second_factor::code_from(headers), key)).await
+    }
+}
+
+impl From<Error> for Problem {
+    fn from(error: Error) -> Self {
+        let detail = error.to_string();
+        let refusal = match error {
+            Error::Refused(refusal) => refusal,
+            Error::Invalid(faults) => return Self::invalid_fields(faults),
+            Error::CallerLacksSecondFactor => return Self::new(kinds::FORBIDDEN).detail(detail),
+            Error::Replica(failure) => return failure.into(),
+        };
+        Self::new(match refusal {
+            Refusal::LimitedOwner => return Self::invalid("/venues", &detail),
+            Refusal::UnknownOrganization => kinds::UNKNOWN_ORGANIZATION,
+            Refusal::UnknownMember | Refusal::UnknownApiKey | Refusal::UnknownInvitation => kinds::NOT_FOUND,
+            Refusal::InvitationOver => kinds::LINK_OVER,
+            Refusal::OtherEmail => kinds::LINK_OF_ANOTHER,
+            Refusal::NotAllowed | Refusal::NotByApiKey => kinds::FORBIDDEN,
+            Refusal::LastOwner => kinds::LAST_OWNER,
+            Refusal::AlreadyMember | Refusal::NotApproved | Refusal::PayoutAccountTaken => {
+                kinds::ORGANIZATION_CONFLICT
+            }
+            Refusal::TooManyMembers
+            | Refusal::TooManyInvitations
+            | Refusal::TooManyApiKeys
+            | Refusal::TooManyShares
+            | Refusal::TooManyOrganizations => kinds::ORGANIZATION_LIMIT,
+        })
+        .detail(detail)
+    }
+}
+
+type OrganizationResult = Result<axum::Json<OrganizationBody>, Problem>;
+
+/// Details of a new organization.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct OrganizationForm {
+    /// The name that buyers see.
+    #[schema(example = "Riverside Theater")]
+    name: String,
+}
+
+/// Profile fields to update. An empty string clears a field, except the name.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct OrganizationPatch {
+    /// The name that buyers see.
+    name: Option<String>,
+    /// The registered name of the legal entity.
+    legal_name: Option<String>,
+    /// The tax or VAT number.
+    tax_number: Option<String>,
+    /// The street address, on one line.
+    street_address: Option<String>,
+    /// The e-mail address for customers' questions.
+    contact_email: Option<String>,
+    /// The phone number for customers' questions.
+    contact_phone: Option<String>,
+    /// The terms of sale, as plain text.
+    terms: Option<String>,
+    /// The brand color, such as `#1a2b3c`.
+    color: Option<String>,
+}
+
+/// Requirements for members' sessions.
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = OrganizationPolicy)]
+struct PolicyBody {
+    /// Whether members need two-factor authentication.
+    requires_second_factor: bool,
+    /// How long after signing in a session has access. Null means as long as the session lasts.
+    session_max_minutes: Option<u64>,
+}
+
+/// The operator's share of each charge on a connected account.
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = OrganizationFee)]
+struct FeeBody {
+    /// The share of the total, in hundredths of a percent.
+    basis_points: u32,
+    /// The amount per order, in minor units of the order's currency.
+    fixed: u32,
+}
+
+/// Permission for another organization to schedule performances at a venue.
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = OrganizationShare)]
+struct ShareBody {
+    /// The shared venue.
+    #[schema(value_type = String)]
+    venue_id: VenueId,
+    /// The organization that may schedule there.
+    #[schema(value_type = String)]
+    organization_id: OrganizationId,
+}
+
+/// The operator's decision about an organization.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct OrganizationStatusForm {
+    /// `active` approves or reinstates the organization. `suspended` stops its new sales.
+    status: String,
+}
+
+/// A seller with its team.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Organization)]
+struct OrganizationBody {
+    /// Unique id of the organization.
+    id: String,
+    /// `pending`, `active` or `suspended`.
+    status: &'static str,
+    /// The caller's role; null for an operator who is not a member.
+    role: Option<&'static str>,
+    /// Creation time.
+    created_at: String,
+    /// The name that buyers see.
+    name: String,
+    /// The registered name of the legal entity.
+    legal_name: String,
+    /// The tax or VAT number.
+    tax_number: String,
+    /// The street address.
+    street_address: String,
+    /// The e-mail address for customers' questions.
+    contact_email: String,
+    /// The phone number for customers' questions.
+    contact_phone: String,
+    /// The terms of sale.
+    terms: String,
+    /// The brand color, such as `#1a2b3c`.
+    color: Option<String>,
+    /// Requirements for members' sessions.
+    policy: PolicyBody,
+    /// The fee that applies: the organization's own, or else the default.
+    fee: FeeBody,
+    /// The venues that the organization shares with others.
+    shares: Vec<ShareBody>,
+}
+
+impl OrganizationBody {
+    fn new(app: &App, by: &Claims, record: &Organization) -> Self {
+        let (profile, fee) = (record.profile.clone(), fee_for(record, &app.settings.cluster.organizations));
+        let membership = record.memberships().find(|(id, _access)| *id == by.account);
+        let share = |share: &VenueShare| ShareBody { venue_id: share.venue, organization_id: share.guest };
+        Self {
+            id: record.id.to_string(),
+            status: record.status.name(),
+            role: membership.map(|(_id, membership)| membership.role.name()),
+            created_at: format_timestamp(record.created_ms),
+            name: profile.name,
+            legal_name: profile.legal_name,
+            tax_number: profile.tax_number,
+            street_address: profile.street_address,
+            contact_email: profile.contact_email,
+            contact_phone: profile.contact_phone,
+            terms: profile.terms,
+            color: profile.color.map(|color| format!("#{color:06x}")),
+            policy: PolicyBody {
+                requires_second_factor: record.policy.requires_second_factor,
+                session_max_minutes: record.policy.session_max_ms.map(|ms| ms / 60_000),
+            },
+            fee: FeeBody { basis_points: fee.basis_points, fixed: fee.fixed },
+            shares: record.shares.iter().map(share).collect(),
+        }
+    }
+}
+
+/// Parses a color such as `#1a2b3c`. An empty text means no color.
+///
+/// # Errors
+/// `invalid` for any other text.
+pub fn parse_color(text: &str) -> Result<Option<u32>, Problem> {
+    if text.is_empty() {
+        return Ok(None);
+    }
+    let digits = text
+        .strip_prefix('#')
+        .filter(|digits| digits.len() == 6 && digits.bytes().all(|byte| byte.is_ascii_hexdigit()));
+    let color = digits.and_then(|digits| u32::from_str_radix(digits, 16).ok());
+    color.map(Some).ok_or_else(|| Problem::invalid("/color", "must be a color such as #1a2b3c"))
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct OrganizationFilter {
+    /// For operators: list every organization, not only your own.
+    all: Option<bool>,
+    /// Only organizations with this status: `pending`, `active` or `suspended`.
+    status: Option<String>,
+}
+
+/// List your organizations
+///
+/// An organizer's list includes the organization that owns the account's venues and events.
+#[utoipa::path(
+    get, path = routes::ORGANIZATIONS.path, tag = "organizing", params(OrganizationFilter, Pagination),
+    responses((status = 200, description = "The organizations, oldest first", body = PagedList<OrganizationBody>)),
+)]
+async fn list_organizations(
+    State(app): State<App>,
+    caller: Caller,
+    Query(filter): Query<OrganizationFilter>,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<OrganizationBody>>, Problem> {
+    let (by, service) = (caller.account()?, app.organizations());
+    let unknown =
+        || Problem::new(kinds::INVALID_QUERY).detail("status: must be pending, active or suspended");
+    let status = filter.status.filter(|name| !name.is_empty());
+    let status = status.map(|name| OrganizationStatus::from_name(&name).ok_or_else(unknown)).transpose()?;
+    let ids = if filter.all == Some(true) {
+        caller.require(Role::Operator)?;
+        service.all_ids()
+    } else {
+        service.ids_of(by)
+    };
+    let after = page.decode_cursor::<OrganizationId>()?;
+    let mut ids: Vec<_> = {
+        let catalog = app.replica.catalog_cache().read();
+        let is_listed = |id: &OrganizationId| {
+            Some(*id) > after && status.is_none_or(|status| catalog.organizations().status(*id) == status)
+        };
+        ids.into_iter().filter(is_listed).take(page.limit + 1).collect()
+    };
+    let next = (ids.len() > page.limit).then(|| ids[page.limit - 1]);
+    ids.truncate(page.limit);
+    let lookups: Vec<_> = ids.into_iter().map(|id| service.find(Some(by), id)).collect();
+    let records = try_join_all(lookups).await?;
+    let items = records.iter().map(|record| OrganizationBody::new(&app, by, record)).collect();
+    Ok(axum::Json(PagedList::new(items, next)))
+}
+
+/// Create an organization
+///
+/// You become its owner. Unless sign-up is open, it waits for an operator's approval before it can sell.
+#[utoipa::path(
+    post, path = routes::ORGANIZATIONS_POST.path, tag = "organizing", request_body = OrganizationForm,
+    responses((status = 201, description = "The organization", body = OrganizationBody)),
+)]
+async fn create_organization(
+    State(app): State<App>,
+    caller: Caller,
+    key: IdempotencyKey,
+    Json(form): Json<OrganizationForm>,
+) -> Result<Response, Problem> {
+    let by = caller.account()?;
+    let record = app.organizations().create(key.key(), by, vec![ProfileField::Name(form.name)]).await?;
+    let location = format!("{}/{}", routes::ORGANIZATIONS.path, record.id);
+    created_response(location, &OrganizationBody::new(&app, by, &record))
+}
+
+/// Get an organization
+#[utoipa::path(
+    get, path = routes::ORGANIZATION.path, tag = "organizing",
+    params(("id" = String, Path, description = "The organization")),
+    responses((status = 200, description = "The organization", body = OrganizationBody)),
+)]
+async fn read_organization(request: OrganizationRequest) -> axum::Json<OrganizationBody> {
+    axum::Json(OrganizationBody::new(&request.app, &request.by, &request.record))
+}
+
+/// Update an organization's profile
+#[utoipa::path(
+    patch, path = routes::ORGANIZATION_PATCH.path, tag = "organizing", request_body = OrganizationPatch,
+    params(("id" = String, Path, description = "The organization")),
+    responses((status = 200, description = "The updated organization", body = OrganizationBody)),
+)]
+async fn update_organization(
+    request: OrganizationRequest,
+    Json(patch): Json<OrganizationPatch>,
+) -> OrganizationResult {
+    let fields = [
+        patch.name.map(ProfileField::Name),
+        patch.legal_name.map(ProfileField::LegalName),
+        patch.tax_number.map(ProfileField::TaxNumber),
+        patch.street_address.map(ProfileField::StreetAddress),
+        patch.contact_email.map(ProfileField::ContactEmail),
+        patch.contact_phone.map(ProfileField::ContactPhone),
+        patch.terms.map(ProfileField::Terms),
+        patch.color.as_deref().map(parse_color).transpose()?.map(ProfileField::Color),
+    ];
+    request.change_and_show(None, Edit::Profile(fields.into_iter().flatten().collect())).await
+}
+
+/// Set an organization's security policy
+///
+/// To require two-factor authentication, you must have signed in with it.
+#[utoipa::path(
+    put, path = routes::ORGANIZATION_POLICY_PUT.path, tag = "organizing", request_body = PolicyBody,
+    params(("id" = String, Path, description = "The organization")),
+    responses((status = 200, description = "The updated organization", body = OrganizationBody)),
+)]
+async fn set_security_policy(
+    request: OrganizationRequest,
+    headers: HeaderMap,
+    Json(form): Json<PolicyBody>,
+) -> OrganizationResult {
+    request.confirm(&headers, None).await?;
+    let session_max_ms = form.session_max_minutes.map(|minutes| minutes.saturating_mul(60_000));
+    let policy = SecurityPolicy { requires_second_factor: form.requires_second_factor, session_max_ms };
+    request.change_and_show(None, Edit::Policy(policy)).await
+}
+
+/// Share a venue with another organization
+///
+/// The other organization can then schedule its own events in the venue's halls.
+#[utoipa::path(
+    post, path = routes::ORGANIZATION_SHARES_POST.path, tag = "organizing", request_body = ShareBody,
+    params(("id" = String, Path, description = "The organization that owns the venue")),
+    responses((status = 200, description = "The organization with its shares", body = OrganizationBody)),
+)]
+async fn share_venue(
+    request: OrganizationRequest,
+    key: IdempotencyKey,
+    Json(form): Json<ShareBody>,
+) -> OrganizationResult {
+    let share = VenueShare { venue: form.venue_id, guest: form.organization_id };
+    request.change_and_show(key.key(), Edit::Share(share)).await
+}
+
+/// Stop sharing a venue
+///
+/// Performances that are already scheduled stay on sale.
+#[utoipa::path(
+    delete, path = routes::ORGANIZATION_SHARE_DELETE.path, tag = "organizing",
+    params(
+        ("id" = String, Path, description = "The organization that owns the venue"),
+        ("venue" = String, Path, description = "The venue"),
+        ("guest" = String, Path, description = "The other organization"),
+    ),
+    responses((status = 204, description = "The venue is not shared with the other organization")),
+)]
+async fn unshare_venue(request: OrganizationRequest) -> Result<StatusCode, Problem> {
+    let venue = request.parameter("venue").parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_VENUE))?;
+    let guest =
+        request.parameter("guest").parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_ORGANIZATION))?;
+    request.change(None, Edit::Unshare(VenueShare { venue, guest })).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Approve, suspend or reinstate an organization
+///
+/// Suspension stops new sales only. Refunds and admission continue.
+#[utoipa::path(
+    put, path = routes::ORGANIZATION_STATUS_PUT.path, tag = "organizing", request_body = OrganizationStatusForm,
+    params(("id" = String, Path, description = "The organization")),
+    responses((status = 200, description = "The updated organization", body = OrganizationBody)),
+)]
+async fn set_organization_status(
+    request: OrganizationRequest,
+    Json(form): Json<OrganizationStatusForm>,
+) -> OrganizationResult {
+    let status = OrganizationStatus::from_name(&form.status);
+    let status = status.ok_or_else(|| Problem::invalid("/status", "must be active or suspended"))?;
+    request.change_and_show(None, Edit::Status(status)).await
+}
+
+/// Set an organization's fee
+#[utoipa::path(
+    put, path = routes::ORGANIZATION_FEE_PUT.path, tag = "organizing", request_body = FeeBody,
+    params(("id" = String, Path, description = "The organization")),
+    responses((status = 200, description = "The updated organization", body = OrganizationBody)),
+)]
+async fn set_organization_fee(request: OrganizationRequest, Json(form): Json<FeeBody>) -> OrganizationResult {
+    let fee = PlatformFee { basis_points: form.basis_points, fixed: form.fixed };
+    request.change_and_show(None, Edit::Fee(Some(fee))).await
+}
+
+/// Return an organization to the default fee
+#[utoipa::path(
+    delete, path = routes::ORGANIZATION_FEE_DELETE.path, tag = "organizing",
+    params(("id" = String, Path, description = "The organization")),
+    responses((status = 204, description = "The default fee applies")),
+)]
+async fn reset_organization_fee(request: OrganizationRequest) -> Result<StatusCode, Problem> {
+    request.change(None, Edit::Fee(None)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}

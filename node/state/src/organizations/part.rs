@@ -1,0 +1,323 @@
+//! The organizations part of the state machine.
+//!
+//! A command edits a copy of the record, and stores it only after every check has passed.
+
+use std::sync::Arc;
+
+use marquee_ledger::{AccountId, FatalError, OrganizationId, TableVisitor};
+use marquee_schema::{Level, Stored as _};
+use redb::{ReadTransaction, WriteTransaction};
+
+use super::command::{
+    API_KEYS_MAX, Command, Edit, INVITATION_LIFETIME_MS, INVITATIONS_MAX, Invitation, KEY_USE_INTERVAL_MS,
+    MEMBERS_MAX, ORGANIZATIONS_PER_ACCOUNT_MAX, Outcome, Refusal, SHARES_MAX,
+};
+use super::entity::{ApiKey, Member, Membership, Organization, OrganizationProfile, OrganizationStatus};
+use super::permissions::{MemberRole, Permission};
+use super::tables::{Snapshot, TableNames, Tables};
+use crate::accounts::EmailAddress;
+use crate::catalog;
+use crate::directory::TokenHash;
+use crate::machine::PublicChange;
+use crate::part::{CommandResult, EntryContext, Part};
+use crate::partition::Partition;
+
+/// The organizations of the cluster.
+pub struct Organizations {
+    names: TableNames,
+}
+
+impl Organizations {
+    /// The partition that owns all organizations, as it owns all events.
+    pub const PARTITION: Partition = Partition::Venue(0);
+
+    /// Creates the part with its tables under `namespace`.
+    #[must_use]
+    pub fn new(namespace: &str) -> Self {
+        Self { names: TableNames::new(namespace) }
+    }
+}
+
+impl Part for Organizations {
+    type Command = Command;
+    type Outcome = Outcome;
+    type Refusal = Refusal;
+    type Change = Arc<Organization>;
+
+    fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Self::Change>) -> Result<(), FatalError> {
+        all.extend(self.names.load(state)?);
+        Ok(())
+    }
+
+    fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+        self.names.visit_tables(visitor)
+    }
+
+    fn apply(
+        &mut self,
+        entry: &mut EntryContext<'_>,
+        command: &Command,
+        changes: &mut Vec<Self::Change>,
+    ) -> Result<CommandResult<Self>, FatalError> {
+        let mut context = ApplyContext {
+            tables: Tables::open(entry.state, &self.names)?,
+            now_ms: entry.at.now_ms,
+            changes,
+            outcome: Outcome { versions: Vec::new(), api_key: None },
+        };
+        match context.apply(command) {
+            Ok(()) => Ok(Ok(context.outcome)),
+            Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
+            Err(ApplyError::Fatal(error)) => Err(error),
+        }
+    }
+
+    fn partition(_command: &Command) -> Partition {
+        Self::PARTITION
+    }
+
+    fn level(command: &Command) -> Level {
+        command.required_level()
+    }
+
+    fn tell(&mut self, change: Self::Change, _now_ms: u64) -> Option<PublicChange> {
+        Some(public_change(change))
+    }
+
+    fn news(state: &ReadTransaction, namespace: &str) -> Result<Vec<PublicChange>, FatalError> {
+        Ok(Snapshot::new(state, namespace).all()?.into_iter().map(public_change).collect())
+    }
+
+    fn may_repeat(command: &Command) -> bool {
+        matches!(command, Command::ForgetAccount(_))
+    }
+}
+
+fn public_change(record: Arc<Organization>) -> PublicChange {
+    PublicChange::Catalog(catalog::Change::Organization(record))
+}
+
+#[derive(Debug, thiserror::Error)]
+enum ApplyError {
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    #[error(transparent)]
+    Fatal(#[from] FatalError),
+}
+
+struct ApplyContext<'t, 'c> {
+    tables: Tables<'t>,
+    now_ms: u64,
+    changes: &'c mut Vec<Arc<Organization>>,
+    outcome: Outcome,
+}
+
+impl ApplyContext<'_, '_> {
+    fn apply(&mut self, command: &Command) -> Result<(), ApplyError> {
+        match command {
+            Command::Create { owner, status, profile } => {
+                self.check_may_join(*owner)?;
+                let id = OrganizationId::from_owner(self.tables.next_id(self.now_ms, owner.partition())?);
+                let mut record = Organization { status: *status, ..Organization::new(id, *owner) };
+                profile.iter().for_each(|field| field.apply_to(&mut record.profile));
+                self.store(record, Vec::new())
+            }
+            Command::Change { organization, implicit_name, by, edit } => {
+                let implicit =
+                    || implicit_name.clone().map(|name| Organization::implicit(*organization, name));
+                let mut record =
+                    self.tables.get(*organization)?.or_else(implicit).ok_or(Refusal::UnknownOrganization)?;
+                if let Some(by) = by {
+                    check_permission(&record, *by, edit)?;
+                }
+                let mut invitations = self.tables.invitations(*organization, self.now_ms)?;
+                self.edit(&mut record, &mut invitations, *by, edit)?;
+                self.store(record, invitations)
+            }
+            Command::Accept { organization, hash, account, email } => {
+                self.accept(*organization, hash, *account, email)
+            }
+            Command::ForgetAccount(account) => self.forget_account(*account),
+        }
+    }
+
+    fn edit(
+        &mut self,
+        record: &mut Organization,
+        invitations: &mut Vec<Invitation>,
+        by: Option<AccountId>,
+        edit: &Edit,
+    ) -> Result<(), ApplyError> {
+        let now_ms = self.now_ms;
+        match edit {
+            Edit::Profile(fields) => fields.iter().for_each(|field| field.apply_to(&mut record.profile)),
+            Edit::Policy(policy) => record.policy = *policy,
+            Edit::Invite { id, hash, email, membership } => {
+                check_membership(membership)?;
+                invitations.retain(|open| open.email.folded() != email.folded());
+                ensure(record.members.len() < MEMBERS_MAX, Refusal::TooManyMembers)?;
+                ensure(invitations.len() < INVITATIONS_MAX, Refusal::TooManyInvitations)?;
+                self.tables.delete_expired_invitations(now_ms)?;
+                let (email, membership) = (email.clone(), membership.clone());
+                let expires_ms = now_ms + INVITATION_LIFETIME_MS;
+                invitations.push(Invitation { id: *id, hash: *hash, email, membership, by, expires_ms });
+            }
+            Edit::RevokeInvitation(id) => {
+                ensure(invitations.iter().any(|open| open.id == *id), Refusal::UnknownInvitation)?;
+                invitations.retain(|open| open.id != *id);
+            }
+            Edit::SetMembership(account, membership) => {
+                check_membership(membership)?;
+                let stays_owner = membership.role == MemberRole::Owner;
+                ensure(stays_owner || !record.is_last_owner(*account), Refusal::LastOwner)?;
+                let member = record.members.iter_mut().find(|member| member.account == *account);
+                member.ok_or(Refusal::UnknownMember)?.membership.clone_from(membership);
+            }
+            Edit::RemoveMember(account) => {
+                ensure(record.member(*account).is_some(), Refusal::UnknownMember)?;
+                ensure(!record.is_last_owner(*account), Refusal::LastOwner)?;
+                record.members.retain(|member| member.account != *account);
+            }
+            Edit::CreateApiKey { name, hash, membership, expires_ms } => {
+                check_membership(membership)?;
+                ensure(record.api_keys.len() < API_KEYS_MAX, Refusal::TooManyApiKeys)?;
+                let id = self.tables.next_id(now_ms, record.id.partition())?;
+                self.outcome.api_key = Some(id);
+                record.api_keys.push(ApiKey {
+                    id,
+                    name: name.clone(),
+                    hash: *hash,
+                    membership: membership.clone(),
+                    created_ms: now_ms,
+                    expires_ms: *expires_ms,
+                    last_used_ms: None,
+                });
+            }
+            Edit::RevokeApiKey(id) => {
+                ensure(record.api_keys.iter().any(|key| key.id == *id), Refusal::UnknownApiKey)?;
+                record.api_keys.retain(|key| key.id != *id);
+            }
+            Edit::RecordKeyUse(id) => {
+                let key =
+                    record.api_keys.iter_mut().find(|key| key.id == *id).ok_or(Refusal::UnknownApiKey)?;
+                if key.last_used_ms.is_none_or(|last_ms| last_ms + KEY_USE_INTERVAL_MS <= now_ms) {
+                    key.last_used_ms = Some(now_ms);
+                }
+            }
+            Edit::Share(share) if record.shares.contains(share) => {}
+            Edit::Share(share) => {
+                ensure(record.shares.len() < SHARES_MAX, Refusal::TooManyShares)?;
+                record.shares.push(*share);
+            }
+            Edit::Unshare(share) => record.shares.retain(|known| known != share),
+            Edit::Status(status) => {
+                let is_pending = record.status == OrganizationStatus::Pending;
+                ensure(!is_pending || *status != OrganizationStatus::Suspended, Refusal::NotApproved)?;
+                record.status = *status;
+            }
+            Edit::Fee(fee) => record.fee = *fee,
+            Edit::PayoutAccount(payout) => {
+                if let Some(payout) = payout {
+                    let owner = self.tables.payout_owner(payout)?;
+                    ensure(owner.is_none_or(|owner| owner == record.id), Refusal::PayoutAccountTaken)?;
+                }
+                record.payout_account.clone_from(payout);
+            }
+        }
+        Ok(())
+    }
+
+    fn accept(
+        &mut self,
+        id: OrganizationId,
+        hash: &TokenHash,
+        account: AccountId,
+        email: &EmailAddress,
+    ) -> Result<(), ApplyError> {
+        let mut record = self.tables.get(id)?.ok_or(Refusal::InvitationOver)?;
+        let mut invitations = self.tables.invitations(id, self.now_ms)?;
+        let position =
+            invitations.iter().position(|open| open.hash == *hash).ok_or(Refusal::InvitationOver)?;
+        let invitation = invitations.remove(position);
+        ensure(invitation.email.folded() == email.folded(), Refusal::OtherEmail)?;
+        ensure(record.member(account).is_none(), Refusal::AlreadyMember)?;
+        ensure(record.members.len() < MEMBERS_MAX, Refusal::TooManyMembers)?;
+        self.check_may_join(account)?;
+        record.members.push(Member { account, membership: invitation.membership, joined_ms: self.now_ms });
+        self.store(record, invitations)
+    }
+
+    fn forget_account(&mut self, account: AccountId) -> Result<(), ApplyError> {
+        let mut records = Vec::new();
+        for id in self.tables.organizations_of(account)? {
+            records.extend(self.tables.get(id)?);
+        }
+        let is_needed = |record: &Organization| record.is_last_owner(account) && record.members.len() > 1;
+        ensure(!records.iter().any(is_needed), Refusal::LastOwner)?;
+        for mut record in records {
+            let mut invitations = self.tables.invitations(record.id, self.now_ms)?;
+            record.members.retain(|member| member.account != account);
+            if record.members.is_empty() {
+                record.status = OrganizationStatus::Suspended;
+                record.api_keys.clear();
+                record.shares.clear();
+                invitations.clear();
+                // An organizer's own organization is named after the person.
+                if record.id.owner() == account {
+                    record.profile = OrganizationProfile::default();
+                }
+            }
+            self.store(record, invitations)?;
+        }
+        Ok(())
+    }
+
+    fn check_may_join(&self, account: AccountId) -> Result<(), ApplyError> {
+        let count = self.tables.organizations_of(account)?.len();
+        Ok(ensure(count < ORGANIZATIONS_PER_ACCOUNT_MAX, Refusal::TooManyOrganizations)?)
+    }
+
+    /// Stores a record with its invitations, and publishes it if it has changed.
+    fn store(
+        &mut self,
+        mut record: Organization,
+        mut invitations: Vec<Invitation>,
+    ) -> Result<(), ApplyError> {
+        let is_owner = |account| {
+            record.member(account).is_some_and(|member| member.membership.role == MemberRole::Owner)
+        };
+        invitations.retain(|open| open.by.is_none_or(is_owner));
+        self.tables.put_invitations(record.id, &invitations)?;
+        let before = self.tables.get(record.id)?;
+        let is_changed = before.as_ref() != Some(&record);
+        record.version += u64::from(is_changed);
+        self.outcome.versions.push((record.id, record.version));
+        if is_changed {
+            self.tables.put(before.as_ref(), &record)?;
+            self.changes.push(Arc::new(record));
+        }
+        Ok(())
+    }
+}
+
+fn check_permission(record: &Organization, by: AccountId, edit: &Edit) -> Result<(), Refusal> {
+    let (_id, membership) =
+        record.memberships().find(|(id, _access)| *id == by).ok_or(Refusal::NotAllowed)?;
+    let permission = edit.permission().ok_or(Refusal::NotAllowed)?;
+    if matches!(permission, Permission::ManageTeam | Permission::ManagePayouts) {
+        ensure(record.member(by).is_some(), Refusal::NotByApiKey)?;
+    }
+    let is_leaving = *edit == Edit::RemoveMember(by);
+    ensure(
+        is_leaving || (membership.role.has(permission) && membership.venues.is_empty()),
+        Refusal::NotAllowed,
+    )
+}
+
+fn check_membership(membership: &Membership) -> Result<(), Refusal> {
+    ensure(membership.role != MemberRole::Owner || membership.venues.is_empty(), Refusal::LimitedOwner)
+}
+
+const fn ensure(condition: bool, otherwise: Refusal) -> Result<(), Refusal> {
+    if condition { Ok(()) } else { Err(otherwise) }
+}

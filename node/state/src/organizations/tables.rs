@@ -1,0 +1,202 @@
+//! The tables of the organizations part.
+//!
+//! | table | key | value |
+//! |---|---|---|
+//! | `organizations_records` | organization id | [`Organization`] |
+//! | `organizations_invitations` | organization id | its open [`Invitation`]s, oldest first |
+//! | `organizations_members` | account id, organization id | none; indexes the teams |
+//! | `organizations_payout_accounts` | gateway, the gateway's account id | organization id |
+//! | `organizations_counter` | none | the number of ids issued |
+//!
+//! All table names are prefixed with the group's namespace. The tables are created with the first command. A group
+//! below feature level 11 therefore has none, so older nodes can still install its snapshots.
+
+use std::sync::Arc;
+
+use marquee_ledger::record::{decode, encode};
+use marquee_ledger::{AccountId, FatalError, OrganizationId, TableVisitor};
+use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle as _, WriteTransaction};
+
+use super::command::Invitation;
+use super::entity::{Organization, PayoutAccount};
+use crate::tables::read_table;
+
+type RecordBytes = &'static [u8];
+type PayoutKey = (&'static str, &'static str);
+
+/// Set in the counter of every id issued here. Accounts count up from zero, so they never get the same id.
+const COUNTER_FLAG: u64 = 1 << 39;
+
+pub(super) struct TableNames {
+    records: String,
+    invitations: String,
+    members: String,
+    payout_accounts: String,
+    counter: String,
+}
+
+impl TableNames {
+    pub(super) fn new(namespace: &str) -> Self {
+        let name = |table: &str| format!("{namespace}/organizations_{table}");
+        Self {
+            records: name("records"),
+            invitations: name("invitations"),
+            members: name("members"),
+            payout_accounts: name("payout_accounts"),
+            counter: name("counter"),
+        }
+    }
+
+    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.records))?;
+        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.invitations))?;
+        visitor.table::<(u128, u128), ()>(TableDefinition::new(&self.members))?;
+        visitor.table::<PayoutKey, u128>(TableDefinition::new(&self.payout_accounts))?;
+        visitor.table::<(), u64>(TableDefinition::new(&self.counter))
+    }
+
+    /// Reads all records without creating a table.
+    pub(super) fn load(&self, state: &WriteTransaction) -> Result<Vec<Arc<Organization>>, FatalError> {
+        if !state.list_tables()?.any(|table| table.name() == self.records) {
+            return Ok(Vec::new());
+        }
+        decode_all(&state.open_table(TableDefinition::<u128, RecordBytes>::new(&self.records))?)
+    }
+}
+
+fn decode_all(records: &impl ReadableTable<u128, RecordBytes>) -> Result<Vec<Arc<Organization>>, FatalError> {
+    records.iter()?.map(|row| decode::<Organization>(row?.1.value()).map(Arc::new)).collect()
+}
+
+/// The tables, open for writing.
+pub(super) struct Tables<'t> {
+    records: Table<'t, u128, RecordBytes>,
+    invitations: Table<'t, u128, RecordBytes>,
+    members: Table<'t, (u128, u128), ()>,
+    payout_accounts: Table<'t, PayoutKey, u128>,
+    counter: Table<'t, (), u64>,
+}
+
+impl<'t> Tables<'t> {
+    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
+        Ok(Self {
+            records: state.open_table(TableDefinition::new(&names.records))?,
+            invitations: state.open_table(TableDefinition::new(&names.invitations))?,
+            members: state.open_table(TableDefinition::new(&names.members))?,
+            payout_accounts: state.open_table(TableDefinition::new(&names.payout_accounts))?,
+            counter: state.open_table(TableDefinition::new(&names.counter))?,
+        })
+    }
+
+    pub(super) fn get(&self, id: OrganizationId) -> Result<Option<Organization>, FatalError> {
+        self.records.get(id.0)?.map(|record| decode(record.value())).transpose()
+    }
+
+    /// Stores a record, and updates the indexes. `before` is the record that it replaces.
+    pub(super) fn put(
+        &mut self,
+        before: Option<&Organization>,
+        record: &Organization,
+    ) -> Result<(), FatalError> {
+        let id = record.id.0;
+        for member in before.into_iter().flat_map(|before| &before.members) {
+            self.members.remove((member.account.0, id))?;
+        }
+        for member in &record.members {
+            self.members.insert((member.account.0, id), ())?;
+        }
+        if let Some(payout) = &record.payout_account {
+            self.payout_accounts.insert((payout.gateway.as_str(), payout.account.as_str()), id)?;
+        }
+        self.records.insert(id, encode(record).as_slice())?;
+        Ok(())
+    }
+
+    pub(super) fn organizations_of(&self, account: AccountId) -> Result<Vec<OrganizationId>, FatalError> {
+        let rows = self.members.range((account.0, 0)..=(account.0, u128::MAX))?;
+        rows.map(|row| Ok(OrganizationId(row?.0.value().1))).collect()
+    }
+
+    pub(super) fn payout_owner(&self, payout: &PayoutAccount) -> Result<Option<OrganizationId>, FatalError> {
+        let owner = self.payout_accounts.get((payout.gateway.as_str(), payout.account.as_str()))?;
+        Ok(owner.map(|owner| OrganizationId(owner.value())))
+    }
+
+    pub(super) fn invitations(&self, id: OrganizationId, now_ms: u64) -> Result<Vec<Invitation>, FatalError> {
+        open_invitations(&self.invitations, id, now_ms)
+    }
+
+    pub(super) fn put_invitations(
+        &mut self,
+        id: OrganizationId,
+        open: &[Invitation],
+    ) -> Result<(), FatalError> {
+        if open.is_empty() {
+            self.invitations.remove(id.0)?;
+        } else {
+            self.invitations.insert(id.0, encode(open).as_slice())?;
+        }
+        Ok(())
+    }
+
+    /// Deletes the expired invitations of all organizations, with their e-mail addresses.
+    pub(super) fn delete_expired_invitations(&mut self, now_ms: u64) -> Result<(), FatalError> {
+        let mut outdated = Vec::new();
+        for row in self.invitations.iter()? {
+            let (id, record) = row?;
+            let stored: Vec<Invitation> = decode(record.value())?;
+            if stored.iter().any(|invitation| invitation.expires_ms <= now_ms) {
+                outdated.push(OrganizationId(id.value()));
+            }
+        }
+        for id in outdated {
+            let open = self.invitations(id, now_ms)?;
+            self.put_invitations(id, &open)?;
+        }
+        Ok(())
+    }
+
+    /// Returns an id for an organization or an API key that no account has.
+    pub(super) fn next_id(&mut self, now_ms: u64, shard: u32) -> Result<AccountId, FatalError> {
+        let count = self.counter.get(())?.map_or(0, |count| count.value()) + 1;
+        self.counter.insert((), count)?;
+        Ok(AccountId::from_parts(now_ms, shard, COUNTER_FLAG | count))
+    }
+}
+
+fn open_invitations(
+    table: &impl ReadableTable<u128, RecordBytes>,
+    id: OrganizationId,
+    now_ms: u64,
+) -> Result<Vec<Invitation>, FatalError> {
+    let Some(record) = table.get(id.0)? else { return Ok(Vec::new()) };
+    let mut invitations: Vec<Invitation> = decode(record.value())?;
+    invitations.retain(|invitation| invitation.expires_ms > now_ms);
+    Ok(invitations)
+}
+
+/// A read-only view of the organizations as of one commit. Reads fail only on a storage error.
+pub struct Snapshot<'s> {
+    state: &'s ReadTransaction,
+    names: TableNames,
+}
+
+impl<'s> Snapshot<'s> {
+    /// Creates a view of the organizations in the group with this namespace.
+    #[must_use]
+    pub fn new(state: &'s ReadTransaction, namespace: &str) -> Self {
+        Self { state, names: TableNames::new(namespace) }
+    }
+
+    /// Returns all records, oldest first.
+    pub fn all(&self) -> Result<Vec<Arc<Organization>>, FatalError> {
+        let table = read_table::<u128, RecordBytes>(self.state, &self.names.records)?;
+        table.map_or(Ok(Vec::new()), |table| decode_all(&table))
+    }
+
+    /// Returns an organization's invitations that are open at `now_ms`, oldest first.
+    pub fn invitations(&self, id: OrganizationId, now_ms: u64) -> Result<Vec<Invitation>, FatalError> {
+        let table = read_table::<u128, RecordBytes>(self.state, &self.names.invitations)?;
+        table.map_or(Ok(Vec::new()), |table| open_invitations(&table, id, now_ms))
+    }
+}

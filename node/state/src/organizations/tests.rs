@@ -1,0 +1,185 @@
+//! Tests of the organizations part.
+
+use marquee_ledger::{AccountId, LogPosition, VenueId};
+use redb::{Database, ReadableDatabase as _};
+
+use super::command::{INVITATION_LIFETIME_MS, ORGANIZATIONS_PER_ACCOUNT_MAX};
+use super::*;
+use crate::levels;
+use crate::part::{EntryContext, NoDependencies, Part};
+
+const ANN: AccountId = AccountId::from_parts(1, 3, 1);
+const BOB: AccountId = AccountId::from_parts(1, 4, 2);
+const EVE: AccountId = AccountId::from_parts(1, 5, 3);
+/// Ann's own organization, which has no record at first.
+const THEATER: OrganizationId = OrganizationId::from_owner(ANN);
+
+struct Fixture {
+    state: Database,
+    part: Organizations,
+    /// The published records.
+    index: OrganizationIndex,
+    now_ms: u64,
+}
+
+fn role(role: MemberRole) -> Membership {
+    Membership { role, venues: Vec::new() }
+}
+
+fn email(account: AccountId) -> crate::accounts::EmailAddress {
+    format!("{account}@example.com").parse().unwrap()
+}
+
+fn token_hash(account: AccountId) -> [u8; 32] {
+    [account.partition() as u8; 32]
+}
+
+fn change(by: Option<AccountId>, edit: Edit) -> Command {
+    Command::Change { organization: THEATER, implicit_name: Some("Ann".to_owned()), by, edit: Box::new(edit) }
+}
+
+fn invite(account: AccountId, membership: Membership) -> Edit {
+    Edit::Invite { id: account.0, hash: token_hash(account), email: email(account), membership }
+}
+
+fn accept(invited: AccountId, account: AccountId) -> Command {
+    Command::Accept { organization: THEATER, hash: token_hash(invited), account, email: email(account) }
+}
+
+impl Fixture {
+    fn new() -> Self {
+        let state = Database::builder().create_with_backend(redb::backends::InMemoryBackend::new()).unwrap();
+        Self { state, part: Organizations::new("g1"), index: OrganizationIndex::default(), now_ms: 1_000 }
+    }
+
+    fn apply(&mut self, command: &Command) -> Result<Outcome, Refusal> {
+        let (write, mut changes) = (self.state.begin_write().unwrap(), Vec::new());
+        let (at, level) = (LogPosition { index: self.now_ms, now_ms: self.now_ms }, levels::LATEST);
+        let mut entry =
+            EntryContext { state: &write, at, level, sales: &mut NoDependencies, residents: &NoDependencies };
+        let answer = self.part.apply(&mut entry, command, &mut changes).unwrap();
+        write.commit().unwrap();
+        assert!(answer.is_ok() || changes.is_empty(), "a refused command changes nothing");
+        changes.into_iter().for_each(|record| self.index.insert(record));
+        answer
+    }
+
+    fn edit(&mut self, by: AccountId, edit: Edit) -> Result<(), Refusal> {
+        self.apply(&change(Some(by), edit)).map(drop)
+    }
+
+    fn add_member(&mut self, account: AccountId, membership: Membership) {
+        self.edit(ANN, invite(account, membership)).unwrap();
+        self.apply(&accept(account, account)).unwrap();
+    }
+}
+
+#[test]
+fn nothing_is_stored_below_feature_level_11() {
+    let mut fixture = Fixture::new();
+    let write = fixture.state.begin_write().unwrap();
+    fixture.part.open(&write, &mut Vec::new()).unwrap();
+    assert_eq!(write.list_tables().unwrap().count(), 0);
+    assert_eq!(Organizations::level(&Command::ForgetAccount(ANN)), levels::ORGANIZATIONS);
+}
+
+#[test]
+fn last_owner_cannot_leave_be_demoted_or_be_deleted() {
+    let mut fixture = Fixture::new();
+    fixture.add_member(BOB, role(MemberRole::Manager));
+    assert_eq!(fixture.edit(ANN, Edit::RemoveMember(ANN)), Err(Refusal::LastOwner));
+    assert_eq!(
+        fixture.edit(ANN, Edit::SetMembership(ANN, role(MemberRole::Finance))),
+        Err(Refusal::LastOwner)
+    );
+    assert_eq!(fixture.apply(&Command::ForgetAccount(ANN)), Err(Refusal::LastOwner));
+    let limited = Membership { role: MemberRole::Owner, venues: vec![VenueId(1)] };
+    assert_eq!(fixture.edit(ANN, Edit::SetMembership(BOB, limited)), Err(Refusal::LimitedOwner));
+    assert_eq!(fixture.edit(BOB, Edit::RemoveMember(BOB)), Ok(()));
+    fixture.apply(&Command::ForgetAccount(ANN)).unwrap();
+    let closed = fixture.index.get(THEATER).unwrap();
+    assert_eq!((closed.status, closed.profile.name.as_str()), (OrganizationStatus::Suspended, ""));
+}
+
+#[test]
+fn of_two_owners_who_remove_each_other_only_the_first_succeeds() {
+    let mut fixture = Fixture::new();
+    fixture.add_member(BOB, Membership::OWNER);
+    fixture.edit(BOB, invite(EVE, Membership::OWNER)).unwrap();
+    assert_eq!(fixture.edit(ANN, Edit::RemoveMember(BOB)), Ok(()));
+    assert_eq!(fixture.edit(BOB, Edit::RemoveMember(ANN)), Err(Refusal::NotAllowed));
+    assert_eq!(fixture.apply(&accept(EVE, EVE)), Err(Refusal::InvitationOver), "Bob's invitation has ended");
+}
+
+#[test]
+fn invitation_works_once_for_its_email_address_until_it_expires() {
+    let mut fixture = Fixture::new();
+    fixture.edit(ANN, invite(BOB, role(MemberRole::Support))).unwrap();
+    assert_eq!(fixture.apply(&accept(BOB, EVE)), Err(Refusal::OtherEmail));
+    fixture.apply(&accept(BOB, BOB)).unwrap();
+    fixture.edit(ANN, Edit::RemoveMember(BOB)).unwrap();
+    assert_eq!(fixture.apply(&accept(BOB, BOB)), Err(Refusal::InvitationOver));
+    fixture.edit(ANN, invite(EVE, role(MemberRole::Support))).unwrap();
+    fixture.now_ms += INVITATION_LIFETIME_MS;
+    assert_eq!(fixture.apply(&accept(EVE, EVE)), Err(Refusal::InvitationOver));
+}
+
+#[test]
+fn api_key_cannot_manage_the_team_or_payouts() {
+    let mut fixture = Fixture::new();
+    let create = Edit::CreateApiKey {
+        name: "CRM".to_owned(),
+        hash: [1; 32],
+        membership: Membership::OWNER,
+        expires_ms: None,
+    };
+    let key = fixture.apply(&change(Some(ANN), create.clone())).unwrap().api_key.unwrap();
+    for edit in [create, invite(EVE, Membership::OWNER), Edit::PayoutAccount(None)] {
+        assert_eq!(fixture.edit(key, edit), Err(Refusal::NotByApiKey));
+    }
+    assert_eq!(fixture.edit(key, Edit::Profile(vec![ProfileField::Color(Some(7))])), Ok(()));
+    assert_eq!(fixture.edit(ANN, Edit::Fee(None)), Err(Refusal::NotAllowed));
+}
+
+#[test]
+fn gateway_account_belongs_to_one_organization_and_accounts_have_a_limit() {
+    let mut fixture = Fixture::new();
+    let create = Command::Create { owner: BOB, status: OrganizationStatus::Pending, profile: Vec::new() };
+    let ids: Vec<_> = (0..ORGANIZATIONS_PER_ACCOUNT_MAX)
+        .map(|_nth| fixture.apply(&create).unwrap().versions[0].0)
+        .collect();
+    assert_eq!(fixture.apply(&create), Err(Refusal::TooManyOrganizations));
+    let payout = PayoutAccount { gateway: "stripe".to_owned(), account: "acct_1".to_owned(), is_ready: true };
+    let connect = Edit::PayoutAccount(Some(payout));
+    fixture.edit(ANN, connect.clone()).unwrap();
+    fixture.edit(ANN, Edit::PayoutAccount(None)).unwrap();
+    let other =
+        Command::Change { organization: ids[0], implicit_name: None, by: Some(BOB), edit: Box::new(connect) };
+    assert_eq!(fixture.apply(&other), Err(Refusal::PayoutAccountTaken));
+}
+
+#[test]
+fn random_team_changes_keep_an_owner_and_publish_the_stored_record() {
+    let (mut fixture, mut changed) = (Fixture::new(), 0);
+    fixture.add_member(BOB, Membership::OWNER);
+    for step in 0..500_u32 {
+        let random = *blake3::hash(&step.to_be_bytes()).as_bytes();
+        let [by, account] = [0, 1].map(|nth| [ANN, BOB, EVE][usize::from(random[nth]) % 3]);
+        let membership = role([MemberRole::Owner, MemberRole::Manager][usize::from(random[2]) % 2]);
+        let command = match random[3] % 4 {
+            0 => change(Some(by), invite(account, membership)),
+            1 => accept(account, account),
+            2 => change(Some(by), Edit::SetMembership(account, membership)),
+            _ => change(Some(by), Edit::RemoveMember(account)),
+        };
+        changed += u32::from(fixture.apply(&command).is_ok());
+        let stored = Snapshot::new(&fixture.state.begin_read().unwrap(), "g1").all().unwrap().remove(0);
+        assert_eq!(fixture.index.get(THEATER), Some(&stored), "step {step}");
+        assert!(stored.members.iter().any(|member| member.membership == Membership::OWNER), "step {step}");
+        assert!(stored.members.iter().filter(|member| member.account == account).count() <= 1, "step {step}");
+    }
+    assert!(changed > 50, "only {changed} commands succeeded");
+    let mut reloaded = Vec::new();
+    fixture.part.open(&fixture.state.begin_write().unwrap(), &mut reloaded).unwrap();
+    assert_eq!(reloaded.first(), fixture.index.get(THEATER));
+}

@@ -1,0 +1,106 @@
+//! Organizations through the API: sign-up, teams, API keys and suspension.
+
+use marquee_ledger::OrganizationId;
+use marquee_node::accounts::Role;
+use marquee_services::organizations::api_keys;
+use serde_json::{Value, json};
+
+use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::test_node::TestResponse;
+
+async fn call(show: &SalesFixture, bearer: &str, method: &str, path: &str, body: Value) -> TestResponse {
+    show.send(method, &format!("/v1/{path}"), &[("authorization", bearer)], &body).await
+}
+
+async fn call_ok(show: &SalesFixture, bearer: &str, method: &str, path: &str, body: Value) -> Value {
+    let response = call(show, bearer, method, path, body).await;
+    assert!(response.status.is_success(), "{method} {path}: {response:?}");
+    if response.body.is_empty() { Value::Null } else { response.json() }
+}
+
+#[tokio::test]
+async fn an_organization_is_approved_and_gets_a_team_and_an_api_key() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let (ann, bob) =
+        (show.sign_up("ann@example.com", "Ann").await, show.sign_up("bob@example.com", "Bob").await);
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
+    let created = call_ok(&show, &ann, "POST", "organizations", json!({"name": " Riverside "})).await;
+    assert_eq!((&created["name"], &created["status"]), (&json!("Riverside"), &json!("pending")));
+    let path = |rest: &str| format!("organizations/{}{rest}", created["id"].as_str().unwrap());
+    let pending =
+        call_ok(&show, &operator, "GET", "organizations?all=true&status=pending", Value::Null).await;
+    assert_eq!(pending["items"][0]["id"], created["id"]);
+    call_ok(&show, &operator, "PUT", &path("/status"), json!({"status": "active"})).await;
+    call_ok(&show, &operator, "PUT", &path("/fee"), json!({"basis_points": 250, "fixed": 30})).await;
+    call_ok(&show, &ann, "PATCH", &path(""), json!({"color": "#1A2B3C"})).await;
+    let read = call_ok(&show, &ann, "GET", &path(""), Value::Null).await;
+    assert_eq!((&read["color"], &read["fee"]["fixed"]), (&json!("#1a2b3c"), &json!(30)));
+    call_ok(&show, &operator, "DELETE", &path("/fee"), Value::Null).await;
+    call(&show, &ann, "PUT", &path("/policy"), json!({"requires_second_factor": true}))
+        .await
+        .assert_problem(403, "forbidden");
+    call_ok(&show, &ann, "PUT", &path("/policy"), json!({"requires_second_factor": false})).await;
+
+    let invite = json!({"email": "bob@example.com", "role": "support"});
+    let first = call_ok(&show, &ann, "POST", &path("/invitations"), invite.clone()).await;
+    let revoke = path(&format!("/invitations/{}", first["id"].as_str().unwrap()));
+    call_ok(&show, &ann, "DELETE", &revoke, Value::Null).await;
+    assert_eq!(call_ok(&show, &ann, "GET", &path("/invitations"), Value::Null).await["items"], json!([]));
+    let second = call_ok(&show, &ann, "POST", &path("/invitations"), invite).await;
+    let token = json!({"token": second["url"].as_str().unwrap().rsplit('/').next()});
+    assert_eq!(call_ok(&show, &bob, "POST", "invitations/acceptance", token).await["role"], "support");
+    let members = call_ok(&show, &bob, "GET", &path("/members"), Value::Null).await;
+    let [owner, member] =
+        [0, 1].map(|nth| path(&format!("/members/{}", members["items"][nth]["id"].as_str().unwrap())));
+    call(&show, &bob, "DELETE", &owner, Value::Null).await.assert_problem(403, "forbidden");
+    call(&show, &ann, "DELETE", &owner, Value::Null).await.assert_problem(409, "last-owner");
+    call_ok(&show, &ann, "PUT", &member, json!({"role": "finance"})).await;
+    call_ok(&show, &bob, "DELETE", &path("/members/me"), Value::Null).await;
+
+    let (keys, headers) =
+        (format!("/v1/{}", path("/api-keys")), [("authorization", ann.as_str()), ("idempotency-key", "1")]);
+    let form = json!({"name": "CRM", "role": "read_only"});
+    let key = show.post(&keys, &headers, &form).await.json();
+    assert_eq!(show.post(&keys, &headers, &form).await.json(), key, "a retry returns the same key");
+    let listed = call_ok(&show, &ann, "GET", &path("/api-keys"), Value::Null).await;
+    assert_eq!((&listed["items"][0]["id"], &listed["items"][0]["key"]), (&key["id"], &Value::Null));
+    let is_valid =
+        |text: &str| api_keys::verify(&show.house.app.replica.catalog_cache().read(), text, 0).is_some();
+    let text = key["key"].as_str().unwrap();
+    assert!(is_valid(text) && !is_valid(&text[..text.len() - 1]));
+    call_ok(&show, &ann, "DELETE", &path(&format!("/api-keys/{}", key["id"].as_str().unwrap())), Value::Null)
+        .await;
+    assert!(!is_valid(text));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn an_organizers_own_organization_shares_a_venue_and_is_suspended() {
+    let show = SalesFixture::open().await;
+    let (organizer, operator) =
+        (show.bearer(ORGANIZER, &[Role::Organizer]), show.bearer(STRANGER, &[Role::Operator]));
+    let own = format!("organizations/{}", OrganizationId::from_owner(ORGANIZER));
+    assert_eq!(
+        call_ok(&show, &organizer, "GET", "organizations", Value::Null).await["items"][0]["role"],
+        "owner"
+    );
+    let guest = call_ok(&show, &operator, "POST", "organizations", json!({"name": "Touring"})).await;
+    let venues = call_ok(&show, &organizer, "GET", "venues", Value::Null).await;
+    let (venue, guest) = (venues["items"][0]["id"].as_str().unwrap(), guest["id"].as_str().unwrap());
+    let share = json!({"venue_id": venue, "organization_id": guest});
+    assert_eq!(
+        call_ok(&show, &organizer, "POST", &format!("{own}/shares"), share.clone()).await["shares"][0],
+        share
+    );
+    call_ok(&show, &organizer, "DELETE", &format!("{own}/shares/{venue}/{guest}"), Value::Null).await;
+
+    let (status, holds) = (format!("{own}/status"), show.performance_path("holds"));
+    let seats = json!({"seats": [show.seat_id(1).await]});
+    let held = show.hold(&[0]).await;
+    call_ok(&show, &operator, "PUT", &status, json!({"status": "suspended"})).await;
+    show.post(&holds, &[("idempotency-key", "1")], &seats).await.assert_problem(409, "sales-suspended");
+    show.book(&held, "pm_card_visa").await.assert_problem(409, "sales-suspended");
+    call_ok(&show, &operator, "PUT", &status, json!({"status": "active"})).await;
+    show.hold(&[1]).await;
+    show.close().await;
+}
