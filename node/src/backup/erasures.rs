@@ -21,6 +21,7 @@ use marquee_replication::{CommittedEntry, GroupId, Restoration};
 use marquee_state::accounts::{self, Account, Accounts, EmailAddress};
 use marquee_state::machine::{Command, RegisteredPart as _, decode_command, encode_command};
 use marquee_state::messages::{self, MailboxId, MessageId, Messages};
+use marquee_state::organizations::{self, Organizations};
 use marquee_state::reviews::{self, Reviews};
 use marquee_state::support::{self, Support};
 use marquee_state::webhooks::{self, Webhooks};
@@ -291,6 +292,7 @@ fn apply_everywhere(
 fn deletion_commands(stored: Account) -> Vec<Command> {
     let account = stored.id;
     let mut commands = vec![
+        Organizations::command(None, organizations::Command::ForgetAccount(account)),
         Support::command(None, support::Command::Forget { account }),
         Webhooks::command(None, webhooks::Command::Forget { account }),
     ];
