@@ -35,6 +35,16 @@ pub(super) async fn assert_gateway_contract<B: GatewayFixture>(bench: &B) {
     assert_refunds_idempotent_and_capped(gateway, &paid).await;
 }
 
+/// Checks a gateway that acts on a connected account. Returns the payment, of which 1,000 are refunded.
+pub(super) async fn assert_account_contract<B: GatewayFixture>(gateway: &dyn PaymentGateway) -> Intent {
+    let paid = assert_charge_is_idempotent(gateway, B::PAYING).await;
+    assert_decline_is_not_an_error(gateway, B::DECLINED).await;
+    assert_payment_lookup(gateway, &paid).await;
+    assert_cancel_keeps_paid_intent(gateway, &paid).await;
+    assert_refunds_idempotent_and_capped(gateway, &paid).await;
+    paid
+}
+
 pub(super) fn euros(minor: i64) -> Money {
     Money { minor, currency: "EUR".into() }
 }

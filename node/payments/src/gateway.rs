@@ -1,6 +1,6 @@
 //! The trait that every gateway implements, and its request, response and error types.
 
-use std::{fmt, time::Duration};
+use std::{fmt, sync::Arc, time::Duration};
 
 use axum::http::HeaderMap;
 use futures_util::future::BoxFuture;
@@ -8,6 +8,8 @@ use jiff::{Timestamp, tz::TimeZone};
 use marquee_outbound::WebhookError;
 use marquee_retry::Backoff;
 use serde::{Deserialize, Serialize};
+
+use crate::{AccountRequest, AccountScope, ConnectedAccount, OnboardingRequest, WebhookDelivery};
 
 /// The result of a gateway call. The future is boxed so that gateways can be used as
 /// `Arc<dyn PaymentGateway>`.
@@ -125,8 +127,41 @@ pub trait PaymentGateway: Send + Sync + 'static {
         None
     }
 
+    /// Returns a gateway whose calls act on a connected account, or `None` if there are no connected accounts.
+    fn for_account(&self, _scope: AccountScope) -> Option<Arc<dyn PaymentGateway>> {
+        None
+    }
+
+    /// Creates a connected account. Repeating the request within a day returns the same account.
+    fn create_account(&self, _request: AccountRequest) -> GatewayFuture<'_, ConnectedAccount> {
+        Box::pin(async { Err(GatewayError::no_connected_accounts()) })
+    }
+
+    /// Returns the URL of the gateway's onboarding page. It grants access to the seller's details and expires within
+    /// minutes, so redirect to it and never store or e-mail it.
+    fn onboarding_link(&self, _request: OnboardingRequest) -> GatewayFuture<'_, String> {
+        Box::pin(async { Err(GatewayError::no_connected_accounts()) })
+    }
+
+    /// Returns the current state of a connected account.
+    fn account(&self, _account: String) -> GatewayFuture<'_, ConnectedAccount> {
+        Box::pin(async { Err(GatewayError::no_connected_accounts()) })
+    }
+
+    /// Like [`webhook`](Self::webhook), and includes the events of connected accounts.
+    fn webhook_delivery(
+        &self,
+        headers: &HeaderMap,
+        body: &[u8],
+        now: Timestamp,
+    ) -> Result<WebhookDelivery, WebhookError> {
+        let events = self.webhook(headers, body, now)?.into_iter().map(|event| (None, event)).collect();
+        Ok(WebhookDelivery { events, accounts: Vec::new() })
+    }
+
     /// Verifies a webhook's signature and its timestamp against `now`, then parses its events. Omits events
-    /// about payments that Marquee did not create. The caller must deduplicate by [`GatewayEvent::id`].
+    /// of connected accounts, and those about payments that Marquee did not create. The caller must deduplicate by
+    /// [`GatewayEvent::id`].
     fn webhook(
         &self,
         headers: &HeaderMap,
@@ -175,7 +210,7 @@ gateway_ids! {
 }
 
 /// An amount in the ISO 4217 minor units of its currency (JPY 500 is ¥500, USD 500 is $5.00).
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Money {
     /// The amount in minor units.
     pub minor: i64,
@@ -221,7 +256,7 @@ pub struct FormCspSources {
 }
 
 /// The parameters of [`PaymentGateway::charge`].
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChargeRequest {
     /// The idempotency key: the order's id, or a value derived from it for a further attempt. At most 255
     /// characters.
@@ -277,7 +312,7 @@ pub enum PollSubject {
 }
 
 /// The parameters of [`PaymentGateway::refund`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RefundRequest {
     /// The refund's idempotency key, which also identifies it in events.
     pub key: String,
@@ -292,7 +327,7 @@ pub struct RefundRequest {
 }
 
 /// A payment intent: the gateway's record of a payment.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Intent {
     /// The gateway's id.
     pub id: IntentId,
@@ -316,7 +351,7 @@ pub struct PaymentRecord {
 }
 
 /// The status of a payment. `Succeeded`, `Failed` and `Canceled` are final.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum IntentStatus {
     /// The payment is being processed, or is authorized but not captured. Poll again later.
     Processing,
@@ -339,7 +374,7 @@ pub enum IntentStatus {
 }
 
 /// The gateway's record of a refund.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refund {
     /// The gateway's id.
     pub id: RefundId,
@@ -355,7 +390,7 @@ pub struct Refund {
 
 /// The status of a refund. `Succeeded` can still become `Failed`, because a bank may return the money days
 /// later.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RefundStatus {
     /// The refund is in progress.
     Pending,
@@ -441,7 +476,7 @@ pub enum EventKind {
 }
 
 /// The reason a gateway call failed. Each variant indicates whether money may have moved.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub enum GatewayError {
     /// The request may have been executed (timeout, lost connection or 5xx). Retry with the same key.
     #[error("no valid response from the gateway, so the outcome is unknown: {reason}")]

@@ -14,9 +14,10 @@ use parking_lot::Mutex;
 use tokio::{sync::Semaphore, time::Instant};
 
 use super::{
-    BreakerState, ChargeRequest, Dispute, DisputeId, DomainStatus, EventId, EventPage, GatewayError,
-    GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent, IntentId, Money, PaymentForm, PaymentGateway,
-    PaymentRecord, PollSubject, PurchaseDetails, Refund, RefundId, RefundRequest, WebhookError,
+    AccountRequest, AccountScope, BreakerState, ChargeRequest, ConnectedAccount, Dispute, DisputeId,
+    DomainStatus, EventId, EventPage, GatewayError, GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent,
+    IntentId, Money, OnboardingRequest, PaymentForm, PaymentGateway, PaymentRecord, PollSubject,
+    PurchaseDetails, Refund, RefundId, RefundRequest, WebhookDelivery, WebhookError,
     call_metrics::CallMetrics,
     rate_limiter::{AdaptiveRateLimiter, Demand},
 };
@@ -65,7 +66,7 @@ enum Endpoint {
     Refund,
     ListRefunds,
     ReadRefund,
-    /// Disputes, events and domains, which are rarely called.
+    /// Disputes, events, domains and connected accounts, which are rarely called.
     Other,
 }
 
@@ -114,6 +115,11 @@ struct EndpointLimits {
 /// refunds, because the account's overall limit may be the cause.
 pub struct GuardedGateway {
     inner: Arc<dyn PaymentGateway>,
+    shared: Arc<SharedLimits>,
+}
+
+/// The state that the gateways of the operator's account and of all connected accounts share.
+struct SharedLimits {
     failures: Mutex<Option<FailureStreak>>,
     endpoints: [EndpointLimits; Endpoint::COUNT],
     /// Bounds the concurrent calls other than charges.
@@ -135,8 +141,7 @@ impl GuardedGateway {
     /// Wraps `inner` with the given limits.
     pub fn new(inner: Arc<dyn PaymentGateway>, options: GuardOptions) -> Self {
         let quarter = options.in_flight_max.div_ceil(4);
-        Self {
-            inner,
+        let shared = SharedLimits {
             failures: Mutex::new(None),
             endpoints: std::array::from_fn(|_index| EndpointLimits {
                 places: Semaphore::new(options.in_flight_max + options.waiting_max),
@@ -151,29 +156,30 @@ impl GuardedGateway {
                 probe_timeout: None,
             })),
             metrics: OnceLock::new(),
-        }
+        };
+        Self { inner, shared: Arc::new(shared) }
     }
 
     /// Reports the duration and outcome of later calls to `recorder`. Only the first recorder takes effect.
     pub fn register_metrics(&self, recorder: &dyn metrics::Recorder) {
-        self.metrics.get_or_init(|| CallMetrics::register(recorder, &Endpoint::LABELS));
+        self.shared.metrics.get_or_init(|| CallMetrics::register(recorder, &Endpoint::LABELS));
     }
 
     /// Returns the circuit breaker's state, for metrics and operators.
     pub fn breaker(&self) -> BreakerState {
-        self.breaker.lock().state()
+        self.shared.breaker.lock().state()
     }
 
     /// Returns how long the gateway has been down, if it is. Unlike the breaker, this needs only a few calls.
     pub fn outage(&self) -> Option<Duration> {
-        let FailureStreak { count, first, last } = (*self.failures.lock())?;
+        let FailureStreak { count, first, last } = (*self.shared.failures.lock())?;
         (count >= OUTAGE_FAILURES_MIN && last - first >= OUTAGE_DURATION_MIN).then(|| first.elapsed())
     }
 
     /// Makes a read-only call if the last call failed and no other has followed, so that an [outage](Self::outage)
     /// is confirmed or ends without buyers. A working gateway is never probed.
     pub async fn probe_after_failure(&self) {
-        let streak = *self.failures.lock();
+        let streak = *self.shared.failures.lock();
         if streak.is_some_and(|streak| streak.last.elapsed() >= PROBE_INTERVAL) {
             // `call` records the outcome.
             _ = self.intent(IntentId::new(PROBE_INTENT)).await;
@@ -181,7 +187,7 @@ impl GuardedGateway {
     }
 
     fn record_outcome(&self, outcome: CallOutcome) {
-        let (now, mut failures) = (Instant::now(), self.failures.lock());
+        let (now, mut failures) = (Instant::now(), self.shared.failures.lock());
         let (count, first) = (*failures).map_or((0, now), |streak| (streak.count, streak.first));
         let streak = FailureStreak { count: count.saturating_add(1), first, last: now };
         *failures = (outcome == CallOutcome::Failed).then_some(streak);
@@ -193,7 +199,7 @@ impl GuardedGateway {
         let peers: Vec<BTreeMap<usize, Demand>> =
             peers.iter().filter_map(|report| serde_json::from_str(report).ok()).collect();
         let mut report = BTreeMap::new();
-        for (index, limits) in self.endpoints.iter().enumerate() {
+        for (index, limits) in self.shared.endpoints.iter().enumerate() {
             let others: Vec<Demand> = peers.iter().filter_map(|peer| peer.get(&index).copied()).collect();
             let own = limits.pace.lock().exchange_demand(Instant::now(), &others);
             if own.calls > 0 {
@@ -206,7 +212,7 @@ impl GuardedGateway {
 
     /// Makes the call once the limits and the breaker allow it, and records its outcome.
     async fn call<T>(&self, endpoint: Endpoint, call: GatewayFuture<'_, T>) -> Result<T, GatewayError> {
-        let limits = &self.endpoints[endpoint as usize];
+        let limits = &self.shared.endpoints[endpoint as usize];
         let Ok(_place) = limits.places.try_acquire() else {
             return Err(GatewayError::Busy { retry_after: None });
         };
@@ -215,26 +221,26 @@ impl GuardedGateway {
             None
         } else {
             let own = limits.share.acquire().await.expect("the semaphore is never closed");
-            Some((own, self.shared_by_others.acquire().await.expect("the semaphore is never closed")))
+            Some((own, self.shared.shared_by_others.acquire().await.expect("the semaphore is never closed")))
         };
-        let _turn = self.turns.acquire().await.expect("the semaphore is never closed");
+        let _turn = self.shared.turns.acquire().await.expect("the semaphore is never closed");
         let now = Instant::now();
         let turn = limits.pace.lock().reserve_slot(now);
         let begin = turn.map_err(|wait| GatewayError::Busy { retry_after: Some(wait) })?;
         if begin > now {
             tokio::time::sleep_until(begin).await;
         }
-        let attempt = BreakerAttempt::begin(&self.breaker)?;
+        let attempt = BreakerAttempt::begin(&self.shared.breaker)?;
         let started = Instant::now();
         let result = call.await;
-        if let Some(metrics) = self.metrics.get() {
+        if let Some(metrics) = self.shared.metrics.get() {
             metrics.record(endpoint as usize, started.elapsed(), result.as_ref().err());
         }
         match &result {
             Err(GatewayError::Busy { retry_after }) => {
                 limits.pace.lock().record_rejection(Instant::now(), *retry_after);
                 if endpoint.is_charge() {
-                    let polls = &self.endpoints[Endpoint::ReadRefund as usize];
+                    let polls = &self.shared.endpoints[Endpoint::ReadRefund as usize];
                     polls.pace.lock().record_rejection(Instant::now(), *retry_after);
                 }
             }
@@ -329,6 +335,31 @@ impl PaymentGateway for GuardedGateway {
 
     fn register_domain(&self, domain: String) -> GatewayFuture<'_, DomainStatus> {
         Box::pin(self.call(Endpoint::Other, self.inner.register_domain(domain)))
+    }
+
+    fn for_account(&self, scope: AccountScope) -> Option<Arc<dyn PaymentGateway>> {
+        Some(Arc::new(Self { inner: self.inner.for_account(scope)?, shared: Arc::clone(&self.shared) }))
+    }
+
+    fn create_account(&self, request: AccountRequest) -> GatewayFuture<'_, ConnectedAccount> {
+        Box::pin(self.call(Endpoint::Other, self.inner.create_account(request)))
+    }
+
+    fn onboarding_link(&self, request: OnboardingRequest) -> GatewayFuture<'_, String> {
+        Box::pin(self.call(Endpoint::Other, self.inner.onboarding_link(request)))
+    }
+
+    fn account(&self, account: String) -> GatewayFuture<'_, ConnectedAccount> {
+        Box::pin(self.call(Endpoint::Other, self.inner.account(account)))
+    }
+
+    fn webhook_delivery(
+        &self,
+        headers: &HeaderMap,
+        body: &[u8],
+        now: Timestamp,
+    ) -> Result<WebhookDelivery, WebhookError> {
+        self.inner.webhook_delivery(headers, body, now)
     }
 
     fn form(&self, amount: &Money) -> Option<PaymentForm> {

@@ -23,6 +23,7 @@ const RESPONSE_BYTES_MAX: usize = 1 << 20;
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Sends requests to a gateway or a webhook endpoint.
+#[derive(Clone)]
 pub(super) struct HttpClient {
     inner: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
     deadline: Duration,

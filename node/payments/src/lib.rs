@@ -18,6 +18,9 @@
 //! In a browser, customers enter their payment details in the gateway's embedded [form](PaymentForm), or on
 //! the gateway's hosted page if the form is unavailable.
 //!
+//! A seller can have its own connected account. [`for_account`](PaymentGateway::for_account) returns a gateway that
+//! makes the same calls on that account, and [`RelayedGateway`] has another node make them.
+//!
 //! Every error reports what is known about the call's outcome ([`GatewayError::outcome`]): *unknown* must be
 //! retried with the same key, *not done* may be retried later, and *refused* is final.
 //!
@@ -32,6 +35,7 @@
 //! through Marquee: `method` is a token issued by the gateway. Secrets are kept in [`Secret`], which cannot
 //! be printed.
 
+mod accounts;
 mod call_metrics;
 mod compat;
 mod currency;
@@ -39,6 +43,7 @@ mod gateway;
 mod guarded;
 pub mod http;
 mod rate_limiter;
+mod relay;
 pub mod sandbox;
 pub mod stripe;
 mod trace_headers;
@@ -48,6 +53,7 @@ mod contract_tests;
 
 #[doc(hidden)]
 pub use crate::compat::*;
+pub use accounts::{AccountRequest, AccountScope, ConnectedAccount, OnboardingRequest, WebhookDelivery};
 pub use gateway::{
     ChargeRequest, Dispute, DisputeId, DisputeStatus, DomainStatus, EventId, EventKind, EventPage,
     FailureOutcome, FormCspSources, GatewayError, GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent,
@@ -59,4 +65,5 @@ pub use http::InvalidOptions;
 use marquee_outbound::signature;
 pub use marquee_outbound::{InvalidWebhookSecret, Secret, StandardWebhook, WebhookError};
 pub use marquee_retry::BreakerState;
+pub use relay::{RelayTransport, RelayedCall, RelayedGateway};
 pub use trace_headers::TraceHeaders;

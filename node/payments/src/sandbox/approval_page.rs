@@ -98,7 +98,7 @@ async fn submit_decision(
 
 /// Returns whether the form was submitted from this origin. A request with neither `Sec-Fetch-Site` nor
 /// `Origin` is accepted: it does not come from a browser, so the form token is sufficient.
-fn is_same_origin(headers: &HeaderMap) -> bool {
+pub(super) fn is_same_origin(headers: &HeaderMap) -> bool {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     if let Some(site) = text("sec-fetch-site") {
         return site == "same-origin";
@@ -160,18 +160,18 @@ fn render_not_found(texts: Texts) -> Response {
     render_notice(texts, StatusCode::NOT_FOUND, "bank-unknown", "bank-unknown-words")
 }
 
-fn render_notice(texts: Texts, status: StatusCode, title: &str, text: &str) -> Response {
+pub(super) fn render_notice(texts: Texts, status: StatusCode, title: &str, text: &str) -> Response {
     secure_html_response(status, "", &ApprovalPage { texts, title, text, payment: None })
 }
 
 /// Selects the browser's language. Like a real bank, the page does not know the language chosen in the shop.
-fn browser_texts(headers: &HeaderMap) -> Texts {
+pub(super) fn browser_texts(headers: &HeaderMap) -> Texts {
     Texts::for_language(Language::negotiate(headers, None))
 }
 
 /// Renders a page with security headers. Chrome also applies `form-action` to the *redirect* after a form, so
 /// the policy includes the shop's origin.
-fn secure_html_response(status: StatusCode, shop_origin: &str, page: &ApprovalPage<'_>) -> Response {
+pub(super) fn secure_html_response(status: StatusCode, shop_origin: &str, page: &impl Template) -> Response {
     let policy = format!(
         "default-src 'none'; style-src 'self'; form-action 'self' {shop_origin}; base-uri 'none'; frame-ancestors 'none'"
     );

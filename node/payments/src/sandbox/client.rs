@@ -1,6 +1,6 @@
 //! The sandbox as a [`PaymentGateway`].
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use axum::http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header};
 use bytes::Bytes;
@@ -10,15 +10,17 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use super::records::url_origin;
 use super::wire::{
-    CaptureMode, DisputeState, DisputeView, ErrorBody, ErrorDetail, EventPayload, EventView, IntentBody,
-    IntentState, IntentView, ListResponse, METADATA_HEADER, PaymentRecordView, RefundBody, RefundState,
-    RefundView, WebhookBody,
+    ACCOUNT_HEADER, AccountState, AccountView, CaptureMode, DisputeState, DisputeView, ErrorBody,
+    ErrorDetail, EventPayload, EventView, FEE_HEADER, IntentBody, IntentState, IntentView, LinkBody,
+    LinkView, ListResponse, METADATA_HEADER, PaymentRecordView, RefundBody, RefundState, RefundView,
+    WebhookBody,
 };
 use crate::{
-    ChargeRequest, Dispute, DisputeId, DisputeStatus, EventId, EventKind, EventPage, FormCspSources,
-    GatewayError, GatewayEvent, GatewayFuture, Intent, IntentId, IntentStatus, InvalidOptions, Money,
-    PaymentForm, PaymentGateway, PaymentRecord, PurchaseDetails, Refund, RefundId, RefundRequest,
-    RefundStatus, Secret, StandardWebhook, WebhookError,
+    AccountRequest, AccountScope, ChargeRequest, ConnectedAccount, Dispute, DisputeId, DisputeStatus,
+    EventId, EventKind, EventPage, FormCspSources, GatewayError, GatewayEvent, GatewayFuture, Intent,
+    IntentId, IntentStatus, InvalidOptions, Money, OnboardingRequest, PaymentForm, PaymentGateway,
+    PaymentRecord, PurchaseDetails, Refund, RefundId, RefundRequest, RefundStatus, Secret, StandardWebhook,
+    WebhookDelivery, WebhookError,
     gateway::validate_path_segment,
     http::{HttpClient, bearer_header, parse_base_url},
 };
@@ -42,13 +44,16 @@ pub struct ClientOptions {
 }
 
 /// The gateway adapter for a sandbox [`Server`](super::Server).
+#[derive(Clone)]
 pub struct Client {
     http: HttpClient,
     deadline: Duration,
     base_url: String,
     public_url: String,
     authorization: HeaderValue,
-    webhooks: StandardWebhook,
+    webhooks: Arc<StandardWebhook>,
+    /// The connected account that calls act on; `None` for the operator's.
+    scope: Option<AccountScope>,
 }
 
 impl Client {
@@ -60,7 +65,8 @@ impl Client {
             base_url: parse_base_url(&options.base_url)?,
             public_url: parse_base_url(options.public_url.as_ref().unwrap_or(&options.base_url))?,
             authorization: bearer_header(&options.api_key)?,
-            webhooks: StandardWebhook::new(&options.webhook_secret)?,
+            webhooks: Arc::new(StandardWebhook::new(&options.webhook_secret)?),
+            scope: None,
         })
     }
 
@@ -94,6 +100,10 @@ impl Client {
             .header(header::AUTHORIZATION, self.authorization.clone());
         if let Some(key) = key {
             request = request.header("idempotency-key", key);
+        }
+        if let Some(scope) = &self.scope {
+            request =
+                request.header(ACCOUNT_HEADER, scope.account.as_str()).header(FEE_HEADER, scope.fee_minor);
         }
         if !metadata.is_empty() {
             request = request.header(METADATA_HEADER, metadata);
@@ -244,7 +254,40 @@ impl PaymentGateway for Client {
             let next =
                 listed.data.last().map(|event| EventId::new(event.id.clone())).filter(|_last| !is_last);
             let recent = listed.data.into_iter().filter(|event| event.created_ms >= since.as_millisecond());
-            Ok(EventPage { events: recent.map(Into::into).collect(), unreadable: Vec::new(), next })
+            Ok(EventPage {
+                events: recent.filter_map(to_payment_event).collect(),
+                unreadable: Vec::new(),
+                next,
+            })
+        })
+    }
+
+    fn for_account(&self, scope: AccountScope) -> Option<Arc<dyn PaymentGateway>> {
+        Some(Arc::new(Self { scope: Some(scope), ..self.clone() }))
+    }
+
+    fn create_account(&self, request: AccountRequest) -> GatewayFuture<'_, ConnectedAccount> {
+        Box::pin(async move {
+            let key = request.idempotency_key();
+            Ok(self
+                .post::<AccountView>("/v1/accounts", Some(&key), "", &serde_json::Map::new())
+                .await?
+                .into())
+        })
+    }
+
+    fn onboarding_link(&self, request: OnboardingRequest) -> GatewayFuture<'_, String> {
+        Box::pin(async move {
+            let path = format!("/v1/accounts/{}/link", validate_path_segment(&request.account)?);
+            let body = LinkBody { return_url: request.return_url };
+            Ok(self.post::<LinkView>(&path, None, "", &body).await?.url)
+        })
+    }
+
+    fn account(&self, account: String) -> GatewayFuture<'_, ConnectedAccount> {
+        Box::pin(async move {
+            let path = format!("/v1/accounts/{}", validate_path_segment(&account)?);
+            Ok(self.get::<AccountView>(&path).await?.into())
         })
     }
 
@@ -267,10 +310,27 @@ impl PaymentGateway for Client {
         body: &[u8],
         now: Timestamp,
     ) -> Result<Vec<GatewayEvent>, WebhookError> {
+        Ok(self.webhook_delivery(headers, body, now)?.into_operator_events())
+    }
+
+    fn webhook_delivery(
+        &self,
+        headers: &HeaderMap,
+        body: &[u8],
+        now: Timestamp,
+    ) -> Result<WebhookDelivery, WebhookError> {
         self.webhooks.verify(headers, body, now)?;
         let delivery: WebhookBody<EventView> =
             serde_json::from_slice(body).map_err(WebhookError::Malformed)?;
-        Ok(delivery.data.into_iter().map(Into::into).collect())
+        let mut parsed = WebhookDelivery::default();
+        for mut event in delivery.data {
+            if let EventPayload::Account(view) = &event.subject {
+                parsed.accounts.push(view.clone().into());
+            }
+            let account = event.account.take();
+            parsed.events.extend(to_payment_event(event).map(|event| (account, event)));
+        }
+        Ok(parsed)
     }
 }
 
@@ -318,30 +378,35 @@ impl From<DisputeView> for Dispute {
     }
 }
 
-impl From<EventView> for GatewayEvent {
-    fn from(event: EventView) -> Self {
-        let id = EventId::new(event.id);
-        match event.subject {
-            EventPayload::Intent(view) => Self {
-                id,
-                kind: EventKind::Intent(to_intent_status(&view)),
-                intent: IntentId::new(view.id),
-                order: Some(view.order),
-            },
-            EventPayload::Refund(view) => Self {
-                id,
-                intent: IntentId::new(view.intent.clone()),
-                order: Some(view.order.clone()),
-                kind: EventKind::Refund(view.into()),
-            },
-            EventPayload::Dispute(view) => Self {
-                id,
-                intent: IntentId::new(view.intent.clone()),
-                order: Some(view.order.clone()),
-                kind: EventKind::Dispute(view.into()),
-            },
-        }
+impl From<AccountView> for ConnectedAccount {
+    fn from(view: AccountView) -> Self {
+        Self { id: view.id, is_ready: view.status == AccountState::Ready }
     }
+}
+
+fn to_payment_event(event: EventView) -> Option<GatewayEvent> {
+    let id = EventId::new(event.id);
+    Some(match event.subject {
+        EventPayload::Intent(view) => GatewayEvent {
+            id,
+            kind: EventKind::Intent(to_intent_status(&view)),
+            intent: IntentId::new(view.id),
+            order: Some(view.order),
+        },
+        EventPayload::Refund(view) => GatewayEvent {
+            id,
+            intent: IntentId::new(view.intent.clone()),
+            order: Some(view.order.clone()),
+            kind: EventKind::Refund(view.into()),
+        },
+        EventPayload::Dispute(view) => GatewayEvent {
+            id,
+            intent: IntentId::new(view.intent.clone()),
+            order: Some(view.order.clone()),
+            kind: EventKind::Dispute(view.into()),
+        },
+        EventPayload::Account(_) => return None,
+    })
 }
 
 fn to_intent_status(view: &IntentView) -> IntentStatus {

@@ -17,15 +17,16 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use super::{
     Faults, approval_page,
     faults::Fault,
-    form,
+    form, onboarding,
     records::{KEY_BYTES_MAX, NewIntent, NewRefund, Rejection},
     server::ServerState,
-    state::constant_time_eq,
+    state::{accounts::scoped_key, constant_time_eq},
     wire::{
-        CaptureBody, DisputeBody, ErrorBody, ErrorDetail, IntentBody, ListResponse, METADATA_HEADER,
-        RefundBody,
+        ACCOUNT_HEADER, AccountState, CaptureBody, DisputeBody, ErrorBody, ErrorDetail, FEE_HEADER,
+        IntentBody, LinkBody, ListResponse, METADATA_HEADER, RefundBody,
     },
 };
+use crate::AccountScope;
 
 const BODY_BYTES_MAX: usize = 64 * 1024;
 const METADATA_BYTES_MAX: usize = 20_000;
@@ -42,17 +43,23 @@ pub(super) fn router(shared: Arc<ServerState>) -> Router {
         .route("/v1/refunds/{id}", get(refund_status))
         .route("/v1/disputes/{id}", get(get_dispute))
         .route("/v1/events", get(list_events))
+        .route("/v1/accounts", post(create_account))
+        .route("/v1/accounts/{id}", get(get_account))
+        .route("/v1/accounts/{id}/link", post(create_link))
+        .layer(from_fn_with_state(Arc::clone(&shared), isolate_accounts))
         .layer(from_fn_with_state(Arc::clone(&shared), inject_faults));
     let control = Router::new()
         .route("/control/intents/{id}/complete", post(complete_intent))
         .route("/control/intents/{id}/dispute", post(set_dispute))
         .route("/control/intents/{id}/refund", post(refund_manually))
         .route("/control/refunds/{id}/fail", post(fail_refund))
+        .route("/control/accounts/{id}", post(set_account_status))
         .route("/control/faults", post(set_faults))
         .route("/control/stats", get(stats));
     api.merge(control)
         .layer(from_fn_with_state(Arc::clone(&shared), authorize))
         .merge(approval_page::router())
+        .merge(onboarding::router())
         .merge(form::router())
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
         .with_state(shared)
@@ -64,7 +71,8 @@ async fn charge(State(shared): State<Arc<ServerState>>, headers: HeaderMap, body
         Err(response) => return response,
     };
     let result = idempotency_key(&headers).and_then(|key| {
-        let new = NewIntent { metadata: metadata(&headers), ..NewIntent::parse(body)? };
+        let new =
+            NewIntent { metadata: metadata(&headers), scope: scope(&headers), ..NewIntent::parse(body)? };
         shared.with_state(|book, now_ms| book.charge(now_ms, key, new))
     });
     json_response(result)
@@ -75,9 +83,16 @@ struct OrderQuery {
     order: String,
 }
 
-async fn list_intents(State(shared): State<Arc<ServerState>>, Query(of): Query<OrderQuery>) -> Response {
-    Json(ListResponse { data: shared.with_state(|book, _| book.intents_for_order(&of.order)) })
-        .into_response()
+async fn list_intents(
+    State(shared): State<Arc<ServerState>>,
+    headers: HeaderMap,
+    Query(of): Query<OrderQuery>,
+) -> Response {
+    let mut data = shared.with_state(|book, _| book.intents_for_order(&of.order));
+    data.retain(|view| {
+        view.connected.as_ref().map(|connected| connected.account.as_str()) == account(&headers)
+    });
+    Json(ListResponse { data }).into_response()
 }
 
 async fn get_intent(State(shared): State<Arc<ServerState>>, Path(id): Path<String>) -> Response {
@@ -107,7 +122,8 @@ async fn refund(State(shared): State<Arc<ServerState>>, headers: HeaderMap, body
         Err(response) => return response,
     };
     let result = idempotency_key(&headers).and_then(|key| {
-        let new = NewRefund { metadata: metadata(&headers), ..NewRefund::parse(body)? };
+        let new =
+            NewRefund { metadata: metadata(&headers), scope: scope(&headers), ..NewRefund::parse(body)? };
         shared.with_state(|book, now_ms| book.refund(now_ms, key, new))
     });
     json_response(result)
@@ -118,8 +134,13 @@ struct RefundKeyQuery {
     key: String,
 }
 
-async fn list_refunds(State(shared): State<Arc<ServerState>>, Query(of): Query<RefundKeyQuery>) -> Response {
-    let found = shared.with_state(|book, _| book.refund_by_key(&of.key));
+async fn list_refunds(
+    State(shared): State<Arc<ServerState>>,
+    headers: HeaderMap,
+    Query(of): Query<RefundKeyQuery>,
+) -> Response {
+    let found =
+        shared.with_state(|book, _| book.refund_by_key(&scoped_key(scope(&headers).as_ref(), &of.key)));
     Json(ListResponse { data: found.into_iter().collect::<Vec<_>>() }).into_response()
 }
 
@@ -133,10 +154,54 @@ struct EventsQuery {
     limit: Option<usize>,
 }
 
-async fn list_events(State(shared): State<Arc<ServerState>>, Query(query): Query<EventsQuery>) -> Response {
+async fn list_events(
+    State(shared): State<Arc<ServerState>>,
+    headers: HeaderMap,
+    Query(query): Query<EventsQuery>,
+) -> Response {
     let limit = query.limit.unwrap_or(100).min(EVENTS_LISTED_MAX);
-    let events = shared.with_state(|book, _| book.events_after(query.after.as_deref(), limit));
+    let events =
+        shared.with_state(|book, _| book.events_after(account(&headers), query.after.as_deref(), limit));
     Json(ListResponse { data: events.iter().map(AsRef::as_ref).collect::<Vec<_>>() }).into_response()
+}
+
+async fn create_account(State(shared): State<Arc<ServerState>>, headers: HeaderMap) -> Response {
+    json_response(
+        idempotency_key(&headers).and_then(|key| shared.with_state(|book, _| book.create_account(key))),
+    )
+}
+
+async fn get_account(State(shared): State<Arc<ServerState>>, Path(id): Path<String>) -> Response {
+    json_response(shared.with_state(|book, _| book.account(&id)))
+}
+
+async fn create_link(
+    State(shared): State<Arc<ServerState>>,
+    Path(id): Path<String>,
+    body: Bytes,
+) -> Response {
+    match parse_body::<LinkBody>(&body) {
+        Ok(body) => json_response(shared.with_state(|book, _| book.onboarding_link(&id, body.return_url))),
+        Err(response) => response,
+    }
+}
+
+#[derive(Deserialize)]
+struct AccountStatusBody {
+    status: AccountState,
+}
+
+async fn set_account_status(
+    State(shared): State<Arc<ServerState>>,
+    Path(id): Path<String>,
+    body: Bytes,
+) -> Response {
+    match parse_body::<AccountStatusBody>(&body) {
+        Ok(body) => {
+            json_response(shared.with_state(|book, now_ms| book.set_account_status(now_ms, &id, body.status)))
+        }
+        Err(response) => response,
+    }
 }
 
 async fn complete_intent(State(shared): State<Arc<ServerState>>, Path(id): Path<String>) -> Response {
@@ -201,6 +266,21 @@ async fn authorize(State(shared): State<Arc<ServerState>>, request: Request, nex
     }
 }
 
+/// Rejects a request for an invalid connected account, or whose path names a record of another account.
+async fn isolate_accounts(State(shared): State<Arc<ServerState>>, request: Request, next: Next) -> Response {
+    let checked = match (account(request.headers()), request.uri().path().split('/').nth(3)) {
+        (None, None) => Ok(()),
+        (account, id) => shared.with_state(|book, _| {
+            account.map(|account| book.account(account)).transpose()?;
+            book.check_owner(account, id.unwrap_or_default())
+        }),
+    };
+    match checked {
+        Ok(()) => next.run(request).await,
+        Err(rejection) => json_response(Err::<(), _>(rejection)),
+    }
+}
+
 /// Injects the configured faults.
 async fn inject_faults(State(shared): State<Arc<ServerState>>, request: Request, next: Next) -> Response {
     let (latency, fault) = {
@@ -256,6 +336,16 @@ fn idempotency_key(headers: &HeaderMap) -> Result<&str, Rejection> {
         .and_then(|key| key.to_str().ok())
         .filter(|key| !key.is_empty() && key.len() <= KEY_BYTES_MAX)
         .ok_or(Rejection::InvalidKey)
+}
+
+fn account(headers: &HeaderMap) -> Option<&str> {
+    headers.get(ACCOUNT_HEADER).map(|value| value.to_str().unwrap_or_default())
+}
+
+fn scope(headers: &HeaderMap) -> Option<AccountScope> {
+    let account = account(headers)?.to_owned();
+    let fee = headers.get(FEE_HEADER).and_then(|value| value.to_str().ok()?.parse().ok());
+    Some(AccountScope { account, fee_minor: fee.unwrap_or(0) })
 }
 
 /// Returns a request's metadata, or an empty text if it is missing or too long.

@@ -35,6 +35,9 @@
 //! | `POST /v1/refunds` | `{intent, order, amount_minor, currency, reason}`; at most the captured amount |
 //! | `GET /v1/refunds/{id}`, `GET /v1/refunds?key=` | one refund, by id or by idempotency key |
 //! | `GET /v1/events?after=&limit=` | recent events, oldest first |
+//! | `POST /v1/accounts`, `GET /v1/accounts/{id}` | creates a connected account; returns it |
+//! | `POST /v1/accounts/{id}/link` | `{return_url}`: returns the `url` of the onboarding page |
+//! | `POST /control/accounts/{id}` | `{status: "onboarding" \| "ready" \| "disconnected"}`: changes a connected account |
 //! | `POST /control/intents/{id}/complete` | settles a `processing` or `requires_action` intent immediately |
 //! | `POST /control/intents/{id}/dispute`, `GET /v1/disputes/{id}` | `{status: "open" \| "won" \| "lost"}`: simulates a dispute, with any order of statuses; returns it |
 //! | `POST /control/intents/{id}/refund` | `{amount_minor?}`: simulates a refund made in the gateway's dashboard |
@@ -44,6 +47,12 @@
 //! | `GET /pay/{id}/{token}` | the approval page of `card_two_step` |
 //! | `GET /form.js`, `GET /form` | the embeddable card form |
 //!
+//! # Connected accounts
+//!
+//! With the header `X-Account`, a request acts on a connected account. No account sees the intents, refunds, disputes,
+//! events or idempotency keys of another. `X-Application-Fee` is the operator's fee on a charge, in minor units; on a
+//! refund, it returns the fee pro rata. An account from before a restart counts as ready.
+//!
 //! # Webhooks
 //!
 //! Webhooks are signed per [Standard Webhooks](https://www.standardwebhooks.com). One delivery contains *all*
@@ -51,7 +60,8 @@
 //!
 //! ```text
 //! {"type": "events", "timestamp": …, "data": [
-//!   {"id", "type": "intent.updated" | "refund.updated" | "dispute.updated", "created_ms", "object": {…}}, …]}
+//!   {"id", "type": "intent.updated" | "refund.updated" | "dispute.updated" | "account.updated",
+//!    "created_ms", "account"?, "object": {…}}, …]}
 //! ```
 //!
 //! An event is emitted when an intent settles or is authorized and awaits capture, and at each step of a
@@ -72,6 +82,7 @@ mod deliveries;
 mod faults;
 mod form;
 mod handlers;
+mod onboarding;
 mod records;
 mod server;
 mod settings;

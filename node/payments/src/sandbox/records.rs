@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::http::{StatusCode, Uri};
 
 use super::wire::{CaptureMode, DisputeState, ErrorDetail, IntentBody, IntentState, RefundBody, RefundState};
-use crate::{HOSTED_PAGE_METHOD, currency};
+use crate::{AccountScope, HOSTED_PAGE_METHOD, accounts::ACCOUNT_INVALID, currency};
 
 /// The test cards, described in the `sandbox` module's documentation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,6 +47,7 @@ pub(super) struct NewIntent {
     pub(super) capture: CaptureMode,
     pub(super) return_url: String,
     pub(super) metadata: Box<str>,
+    pub(super) scope: Option<AccountScope>,
 }
 
 /// A hash of a request body, which distinguishes a retry from a different request with the same key.
@@ -77,6 +78,7 @@ impl NewIntent {
             capture: body.capture,
             return_url: body.return_url,
             metadata: Box::default(),
+            scope: None,
         })
     }
 }
@@ -89,6 +91,7 @@ pub(super) struct NewRefund {
     pub(super) amount_minor: i64,
     pub(super) currency: String,
     pub(super) metadata: Box<str>,
+    pub(super) scope: Option<AccountScope>,
 }
 
 impl NewRefund {
@@ -103,6 +106,7 @@ impl NewRefund {
             amount_minor: body.amount_minor,
             currency: body.currency,
             metadata: Box::default(),
+            scope: None,
         })
     }
 }
@@ -135,6 +139,10 @@ pub(super) struct IntentRecord {
     pub(super) metadata: Box<str>,
     /// The numbers of its refunds, oldest first.
     pub(super) refunds: Vec<u64>,
+    /// The connected account and the operator's fee.
+    pub(super) scope: Option<Box<AccountScope>>,
+    /// The part of `refunded_minor` for which the fee is returned.
+    pub(super) refunded_with_fee_minor: i64,
 }
 
 impl IntentRecord {
@@ -165,6 +173,7 @@ pub(super) struct RefundRecord {
     pub(super) amount_minor: i64,
     pub(super) currency: String,
     pub(super) status: RefundState,
+    pub(super) returns_fee: bool,
     pub(super) metadata: Box<str>,
     pub(super) timer: Option<TimerKey>,
 }
@@ -204,6 +213,10 @@ pub(super) enum Rejection {
     AmountTooLarge { left_minor: i64 },
     #[error("the intent is in another currency")]
     CurrencyMismatch,
+    #[error("the connected account does not exist or is disconnected")]
+    AccountInvalid,
+    #[error("the seller has not completed onboarding")]
+    AccountNotReady,
 }
 
 impl Rejection {
@@ -224,6 +237,8 @@ impl Rejection {
             Self::NotOpen => "not_open",
             Self::AmountTooLarge { .. } => "amount_too_large",
             Self::CurrencyMismatch => "currency_mismatch",
+            Self::AccountInvalid => ACCOUNT_INVALID,
+            Self::AccountNotReady => "account_not_ready",
         }
     }
 
@@ -238,6 +253,8 @@ impl Rejection {
             | Self::InvalidOrder
             | Self::InvalidReturnUrl
             | Self::AmountTooLarge { .. }
+            | Self::AccountInvalid
+            | Self::AccountNotReady
             | Self::CurrencyMismatch => StatusCode::UNPROCESSABLE_ENTITY,
         }
     }

@@ -1,12 +1,16 @@
 //! The sandbox's state: intents, refunds, events and timers. It has no clock or I/O. The caller passes the
 //! time and takes the events to deliver.
 
+#[path = "state_accounts.rs"]
+pub(super) mod accounts;
+
 use std::{
     collections::{BTreeMap, HashMap, VecDeque},
     sync::Arc,
     time::Duration,
 };
 
+use self::accounts::{AccountRecord, scoped_key};
 use super::{
     bounded_store::BoundedStore,
     records::{IntentRecord, NewIntent, NewRefund, RefundRecord, Rejection, TestCardKind, TimerKey},
@@ -28,6 +32,7 @@ pub(super) struct SandboxState {
     intents: BoundedStore<IntentRecord>,
     latest_of_order: HashMap<Arc<str>, u64>,
     refunds: BoundedStore<RefundRecord>,
+    accounts: BoundedStore<AccountRecord>,
     events: VecDeque<Arc<EventView>>,
     undelivered: VecDeque<Arc<EventView>>,
     /// The pending timers. Each intent or refund has at most one, which is removed when the record is
@@ -58,6 +63,7 @@ impl SandboxState {
             intents: BoundedStore::new(setup.limits.intents),
             latest_of_order: HashMap::new(),
             refunds: BoundedStore::new(setup.limits.intents),
+            accounts: BoundedStore::new(setup.limits.intents),
             events: VecDeque::new(),
             undelivered: VecDeque::new(),
             timers: BTreeMap::new(),
@@ -69,12 +75,20 @@ impl SandboxState {
 
     /// Creates and confirms an intent, or returns the one already created with `key`.
     pub(super) fn charge(&mut self, now_ms: i64, key: &str, new: NewIntent) -> Result<IntentView, Rejection> {
+        let key = scoped_key(new.scope.as_ref(), key);
+        let key: &str = &key;
         if let Some(number) = self.intents.number_for_key(key) {
             let record = self.intents.get(number).ok_or(Rejection::NoSuchIntent)?;
-            if record.fingerprint != new.fingerprint || record.metadata != new.metadata {
+            if record.fingerprint != new.fingerprint
+                || record.metadata != new.metadata
+                || record.scope.as_deref() != new.scope.as_ref()
+            {
                 return Err(Rejection::KeyReused);
             }
             return Ok(self.charge_response(number, record));
+        }
+        if let Some(scope) = &new.scope {
+            self.check_charge_scope(scope, new.amount_minor)?;
         }
 
         // From here on nothing fails.
@@ -97,6 +111,8 @@ impl SandboxState {
             return_url: (new.card == TestCardKind::TwoStep).then(|| new.return_url.into()),
             metadata: new.metadata,
             refunds: Vec::new(),
+            scope: new.scope.map(Box::new),
+            refunded_with_fee_minor: 0,
         };
         self.intents.push(key, record);
         self.stats.intents += 1;
@@ -213,11 +229,13 @@ impl SandboxState {
 
     /// Creates a refund, or returns the one already created with `key`.
     pub(super) fn refund(&mut self, now_ms: i64, key: &str, new: NewRefund) -> Result<RefundView, Rejection> {
-        if let Some(number) = self.refunds.number_for_key(key) {
+        let stored_key = scoped_key(new.scope.as_ref(), key);
+        if let Some(number) = self.refunds.number_for_key(&stored_key) {
             let record = self.refunds.get(number).ok_or(Rejection::NoSuchRefund)?;
             let same = record.fingerprint == new.fingerprint && record.metadata == new.metadata;
             return if same { Ok(self.refund_view(number, record)) } else { Err(Rejection::KeyReused) };
         }
+        self.check_owner(new.scope.as_ref().map(|scope| scope.account.as_str()), &new.intent)?;
         let intent = self.intent_number(&new.intent)?;
         let record = self.intents.get(intent).ok_or(Rejection::NoSuchIntent)?;
         if record.status != IntentState::Succeeded {
@@ -233,12 +251,17 @@ impl SandboxState {
 
         // From here on nothing fails.
         let fails = record.card == TestCardKind::RefundFails;
-        self.update_intent(intent, |record| record.refunded_minor += new.amount_minor);
+        let returns_fee = new.scope.as_ref().is_some_and(|scope| scope.fee_minor > 0);
+        self.update_intent(intent, |record| {
+            record.refunded_minor += new.amount_minor;
+            record.refunded_with_fee_minor += if returns_fee { new.amount_minor } else { 0 };
+        });
         self.evict_refund_if_full();
         let key: Arc<str> = Arc::from(key);
         let number = self.refunds.push(
-            Arc::clone(&key),
+            Arc::from(&*stored_key),
             RefundRecord {
+                returns_fee,
                 fingerprint: new.fingerprint,
                 intent,
                 intent_id: new.intent,
@@ -339,6 +362,11 @@ impl SandboxState {
         let (order, currency) = (record.order.to_string(), record.currency.clone());
         let left_minor = record.captured_minor - record.refunded_minor;
         let amount_minor = amount_minor.unwrap_or(left_minor);
+        // A refund from the seller's dashboard leaves the fee with the operator.
+        let scope = record
+            .scope
+            .as_ref()
+            .map(|scope| crate::AccountScope { account: scope.account.clone(), fee_minor: 0 });
         let new = NewRefund::parse(RefundBody {
             intent: id.to_owned(),
             order,
@@ -347,7 +375,7 @@ impl SandboxState {
             reason: "by hand".to_owned(),
         })?;
         let key = format!("by-hand-{}", self.stats.refunds);
-        self.refund(now_ms, &key, new)
+        self.refund(now_ms, &key, NewRefund { scope, ..new })
     }
 
     /// Returns the approval page of a `card_two_step` intent if `token` is valid.
@@ -365,12 +393,23 @@ impl SandboxState {
         Ok(self.page_token(purpose, self.intent_number(id)?))
     }
 
-    /// Returns up to `limit` events after `id`, oldest first. Starts at the oldest retained event if `id` is
+    /// Returns up to `limit` of an account's events after `id`, oldest first. Starts at the oldest retained event if `id` is
     /// not found.
-    pub(super) fn events_after(&self, id: Option<&str>, limit: usize) -> Vec<Arc<EventView>> {
+    pub(super) fn events_after(
+        &self,
+        account: Option<&str>,
+        id: Option<&str>,
+        limit: usize,
+    ) -> Vec<Arc<EventView>> {
         let seen = id.and_then(|id| self.events.iter().position(|event| event.id == id));
         let from = seen.map_or(0, |place| place + 1);
-        self.events.iter().skip(from).take(limit).cloned().collect()
+        self.events
+            .iter()
+            .skip(from)
+            .filter(|event| event.account.as_deref() == account)
+            .take(limit)
+            .cloned()
+            .collect()
     }
 
     /// Fires the timers that are due at `now_ms`.
@@ -433,9 +472,12 @@ impl SandboxState {
     fn finish_refund(&mut self, now_ms: i64, number: u64, end: RefundState) {
         let Some(record) = self.refunds.get_mut(number) else { return };
         record.status = end;
-        let (intent, amount_minor) = (record.intent, record.amount_minor);
+        let (intent, amount_minor, returns_fee) = (record.intent, record.amount_minor, record.returns_fee);
         if end == RefundState::Failed {
-            self.update_intent(intent, |record| record.refunded_minor -= amount_minor);
+            self.update_intent(intent, |record| {
+                record.refunded_minor -= amount_minor;
+                record.refunded_with_fee_minor -= if returns_fee { amount_minor } else { 0 };
+            });
             self.stats.refunded_minor -= amount_minor;
         }
         self.emit_refund_event(now_ms, number);
@@ -500,7 +542,8 @@ impl SandboxState {
 
     fn emit_event(&mut self, now_ms: i64, subject: EventPayload) {
         let id = format!("evt_{}_{}", self.setup.run, self.stats.events);
-        let event = Arc::new(EventView { id, created_ms: now_ms, subject });
+        let event =
+            Arc::new(EventView { id, created_ms: now_ms, account: self.event_account(&subject), subject });
         self.stats.events += 1;
         if self.events.len() >= self.setup.limits.events {
             self.events.pop_front();
@@ -544,6 +587,7 @@ impl SandboxState {
             refunded_minor: record.refunded_minor,
             status: record.status,
             action_url,
+            connected: record.connected_view(),
             failure: record.failure(),
         }
     }

@@ -52,6 +52,7 @@ fn take_event_statuses(book: &mut SandboxState) -> Vec<String> {
     let statuses = |event: &Arc<EventView>| match &event.subject {
         EventPayload::Intent(view) => name(serde_json::to_value(view.status).unwrap()),
         EventPayload::Refund(view) => format!("refund {}", name(serde_json::to_value(view.status).unwrap())),
+        EventPayload::Account(view) => view.id.clone(),
         EventPayload::Dispute(view) => {
             format!("dispute {}", name(serde_json::to_value(view.status).unwrap()))
         }
@@ -114,7 +115,7 @@ fn redelivered_event_keeps_its_id() {
     let first = book.take_event_batch();
     book.fire_due_timers(500);
     assert_eq!(book.take_event_batch(), first);
-    assert_eq!(book.events_after(None, 10).len(), 1, "it is listed once");
+    assert_eq!(book.events_after(None, None, 10).len(), 1, "it is listed once");
 }
 
 #[test]
@@ -228,9 +229,9 @@ fn undelivered_events_are_bounded() {
         (book.take_event_batch().len(), book.take_event_batch().len(), book.has_undelivered()),
         (2, 1, false)
     );
-    let listed = book.events_after(None, 10);
+    let listed = book.events_after(None, None, 10);
     assert_eq!(listed.len(), 2);
-    assert_eq!(book.events_after(Some(&listed[0].id), 10), listed[1..]);
+    assert_eq!(book.events_after(None, Some(&listed[0].id), 10), listed[1..]);
 }
 
 #[test]

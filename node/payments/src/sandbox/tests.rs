@@ -22,6 +22,8 @@ use crate::{
     http::{HttpClient, HttpResponse},
 };
 
+mod connected_accounts;
+
 const API_KEY: &str = "sk_sandbox";
 const WEBHOOK_SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 /// The timeout after which a test fails, far longer than any step takes.

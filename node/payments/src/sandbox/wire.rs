@@ -5,6 +5,44 @@ use serde::{Deserialize, Serialize};
 /// The header with the metadata of a charge or refund. An older server ignores it, but would reject a new field.
 pub(super) const METADATA_HEADER: &str = "x-metadata";
 
+/// The header with the connected account that a request acts on.
+pub(super) const ACCOUNT_HEADER: &str = "x-account";
+/// The header with the operator's fee, in minor units.
+pub(super) const FEE_HEADER: &str = "x-application-fee";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum AccountState {
+    Onboarding,
+    Ready,
+    Disconnected,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct AccountView {
+    pub(super) id: String,
+    pub(super) status: AccountState,
+}
+
+/// The body of `POST /v1/accounts/{id}/link`.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct LinkBody {
+    pub(super) return_url: String,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct LinkView {
+    pub(super) url: String,
+}
+
+/// The connected account of an intent, and the operator's fee on it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ConnectedView {
+    pub(super) account: String,
+    pub(super) fee_minor: i64,
+    pub(super) fee_refunded_minor: i64,
+}
+
 /// The response to `GET /v1/intents/{id}/record`.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct PaymentRecordView {
@@ -85,6 +123,8 @@ pub(super) struct IntentView {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) action_url: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) connected: Option<Box<ConnectedView>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) failure: Option<ErrorDetail>,
 }
 
@@ -148,6 +188,8 @@ pub(super) struct ListResponse<T> {
 pub(super) struct EventView {
     pub(super) id: String,
     pub(super) created_ms: i64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) account: Option<String>,
     #[serde(flatten)]
     pub(super) subject: EventPayload,
 }
@@ -161,6 +203,8 @@ pub(super) enum EventPayload {
     Refund(RefundView),
     #[serde(rename = "dispute.updated")]
     Dispute(DisputeView),
+    #[serde(rename = "account.updated")]
+    Account(AccountView),
 }
 
 /// The body of a webhook. It is generic so that events can be serialized by reference.

@@ -30,6 +30,15 @@ fn conversion_rule(currency: &str) -> ConversionRule {
     }
 }
 
+/// Returns the number of minor units that Stripe needs every amount in the currency to be a multiple of.
+pub fn amount_step(currency: &str) -> u32 {
+    match conversion_rule(currency) {
+        ConversionRule::LastDigitZero => 10,
+        ConversionRule::HundredOfOurs => 100,
+        ConversionRule::AsIso | ConversionRule::HundredthOfOurs | ConversionRule::Refused => 1,
+    }
+}
+
 /// The minimum charge per currency, in minor units. An account that settles in another currency may have a
 /// higher minimum.
 const MINIMUM_CHARGES: &[(&str, i64)] = &[

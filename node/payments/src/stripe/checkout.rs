@@ -56,6 +56,7 @@ impl Stripe {
         let name = details.map_or(&request.order, |details| &details.title);
         let language = details.and_then(|details| Language::by_tag(&details.language));
         let description = details.map(|details| describe(details, language.unwrap_or(Language::English)));
+        let fee = self.application_fee(&request.amount)?;
         let come_back = format!("{}?back=yes", request.return_url);
         let mut form = vec![
             ("mode", "payment"),
@@ -77,6 +78,7 @@ impl Stripe {
             form.push(("locale", stripe_locale(language)));
         }
         form.extend(excluded_method_fields());
+        form.extend(fee.as_deref().map(|fee| ("payment_intent_data[application_fee_amount]", fee)));
         form.extend(parts.iter().map(|(key, value)| (key.as_str(), value.as_str())));
         let answer = self.post_session(&request.key, &form).await?;
         self.session_to_intent(error_for_charge(request, &answer)?.json()?).await

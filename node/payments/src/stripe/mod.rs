@@ -19,6 +19,7 @@
 //! | refund | `POST /v1/refunds` with `metadata[order]`, `[key]` and `[reason]`; `requires_action` is `Pending`, `canceled` is `Failed` |
 //! | metadata | `metadata[recovery_0]` and following: see `metadata` |
 //! | find a refund | `GET /v1/refunds` of the intent, by `metadata[key]` |
+//! | connected accounts | `/v1/accounts`, `/v1/account_links`, and the same calls with `Stripe-Account`: see `connect` |
 //!
 //! Cards, wallets and instant bank payments are offered as enabled in the Stripe account. Methods that settle
 //! days later, such as vouchers and direct debits, are excluded (see `methods`), because seats cannot be held
@@ -43,17 +44,21 @@
 
 mod amount;
 mod checkout;
+mod connect;
 mod metadata;
 mod methods;
 mod webhook;
 mod wire;
 
-pub use amount::check_price;
+pub use amount::{amount_step, check_price};
 
 #[cfg(test)]
 mod tests;
 
-use std::{sync::atomic::AtomicBool, time::Duration};
+use std::{
+    sync::{Arc, atomic::AtomicBool},
+    time::Duration,
+};
 
 use axum::http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header};
 use bytes::Bytes;
@@ -62,15 +67,15 @@ use http_body_util::Full;
 use jiff::Timestamp;
 use marquee_retry::Backoff;
 
-use self::webhook::EventError;
 use self::wire::{
     DisputeObject, DomainObject, ErrorBody, EventList, IntentObject, RefundList, RefundObject, SearchResult,
 };
 use super::{
-    ChargeRequest, Dispute, DisputeId, DomainStatus, EventId, EventPage, FormCspSources, GatewayError,
-    GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent, IntentId, IntentStatus, InvalidOptions, Money,
-    PaymentForm, PaymentGateway, PaymentRecord, PollSubject, PurchaseDetails, Refund, RefundId,
-    RefundRequest, Secret, WebhookError,
+    AccountRequest, AccountScope, ChargeRequest, ConnectedAccount, Dispute, DisputeId, DomainStatus, EventId,
+    EventPage, FormCspSources, GatewayError, GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent,
+    IntentId, IntentStatus, InvalidOptions, Money, OnboardingRequest, PaymentForm, PaymentGateway,
+    PaymentRecord, PollSubject, PurchaseDetails, Refund, RefundId, RefundRequest, Secret, WebhookDelivery,
+    WebhookError,
     gateway::validate_path_segment,
     http::{HttpClient, HttpResponse, bearer_header, parse_base_url},
 };
@@ -127,6 +132,7 @@ impl StripeOptions {
 }
 
 /// The Stripe gateway adapter.
+#[derive(Clone)]
 pub struct Stripe {
     http: HttpClient,
     base_url: String,
@@ -134,7 +140,12 @@ pub struct Stripe {
     webhook_secret: Secret,
     publishable_key: Option<String>,
     /// Whether Stripe has rejected `managed_payments` as an unknown parameter.
-    lacks_managed_payments: AtomicBool,
+    lacks_managed_payments: Arc<AtomicBool>,
+    connect_webhook_secret: Option<Secret>,
+    /// Whether the API key moves real money.
+    is_live: bool,
+    /// The connected account that calls act on; `None` for the operator's.
+    scope: Option<AccountScope>,
 }
 
 impl Stripe {
@@ -146,7 +157,12 @@ impl Stripe {
             authorization: bearer_header(&options.api_key)?,
             webhook_secret: options.webhook_secret.clone(),
             publishable_key: options.publishable_key.clone(),
-            lacks_managed_payments: AtomicBool::new(false),
+            lacks_managed_payments: Arc::default(),
+            connect_webhook_secret: None,
+            is_live: ["sk_live_", "rk_live_"]
+                .iter()
+                .any(|prefix| options.api_key.expose().starts_with(prefix)),
+            scope: None,
         })
     }
 
@@ -180,6 +196,9 @@ impl Stripe {
         if let Some(key) = key {
             request = request.header("idempotency-key", key);
         }
+        if let Some(scope) = &self.scope {
+            request = request.header("stripe-account", validate_path_segment(&scope.account)?);
+        }
         if !body.is_empty() {
             let form = HeaderValue::from_static("application/x-www-form-urlencoded");
             request = request.header(header::CONTENT_TYPE, form);
@@ -187,7 +206,11 @@ impl Stripe {
         let request = request
             .body(Full::new(Bytes::from(body)))
             .map_err(|error| GatewayError::refused("invalid_request", error.to_string()))?;
-        self.http.call_gateway(request).await
+        let answer = self.http.call_gateway(request).await?;
+        if self.scope.is_some() {
+            connect::reject_forbidden(&answer)?;
+        }
+        Ok(answer)
     }
 
     /// Returns a page of a payment's refunds, newest first.
@@ -249,6 +272,7 @@ impl PaymentGateway for Stripe {
             let parts = metadata::to_fields("metadata", &text);
             let amount = amount::to_stripe(&request.amount)?.to_string();
             let currency = request.amount.currency.to_ascii_lowercase();
+            let fee = self.application_fee(&request.amount)?;
             let mut form = vec![
                 ("amount", amount.as_str()),
                 ("currency", &currency),
@@ -267,6 +291,7 @@ impl PaymentGateway for Stripe {
                 form.push(("payment_method", &request.method));
             }
             form.extend(excluded_method_fields());
+            form.extend(fee.as_deref().map(|fee| ("application_fee_amount", fee)));
             form.extend(parts.iter().map(|(key, value)| (key.as_str(), value.as_str())));
             let answer = self.post("/v1/payment_intents", Some(&request.key), &form).await?;
             if answer.status != StatusCode::PAYMENT_REQUIRED {
@@ -342,6 +367,9 @@ impl PaymentGateway for Stripe {
                 ("metadata[key]", &request.key),
                 ("metadata[reason]", &reason),
             ];
+            if self.fee_minor().is_some() {
+                form.push(("refund_application_fee", "true"));
+            }
             form.extend(parts.iter().map(|(key, value)| (key.as_str(), value.as_str())));
             let answer = self.post("/v1/refunds", Some(&request.key), &form).await?;
             error_for_status(&answer)?.json::<RefundObject>()?.try_into()
@@ -487,19 +515,38 @@ impl PaymentGateway for Stripe {
         })
     }
 
+    fn for_account(&self, scope: AccountScope) -> Option<Arc<dyn PaymentGateway>> {
+        Some(Arc::new(Self { scope: Some(scope), ..self.clone() }))
+    }
+
+    fn create_account(&self, request: AccountRequest) -> GatewayFuture<'_, ConnectedAccount> {
+        Box::pin(self.post_account(request))
+    }
+
+    fn onboarding_link(&self, request: OnboardingRequest) -> GatewayFuture<'_, String> {
+        Box::pin(self.post_account_link(request))
+    }
+
+    fn account(&self, account: String) -> GatewayFuture<'_, ConnectedAccount> {
+        Box::pin(self.fetch_account(account))
+    }
+
+    fn webhook_delivery(
+        &self,
+        headers: &HeaderMap,
+        body: &[u8],
+        now: Timestamp,
+    ) -> Result<WebhookDelivery, WebhookError> {
+        self.read_delivery(headers, body, now)
+    }
+
     fn webhook(
         &self,
         headers: &HeaderMap,
         body: &[u8],
         now: Timestamp,
     ) -> Result<Vec<GatewayEvent>, WebhookError> {
-        webhook::verify(&self.webhook_secret, headers, body, now)?;
-        match webhook::parse_event(body) {
-            Ok(event) => Ok(event.into_iter().collect()),
-            Err(EventError::Malformed(error)) => Err(WebhookError::Malformed(error)),
-            // A redelivery would have the same status. It has been logged, and reconciliation lists the event.
-            Err(EventError::UnknownStatus(_)) => Ok(Vec::new()),
-        }
+        Ok(self.read_delivery(headers, body, now)?.into_operator_events())
     }
 }
 

@@ -35,23 +35,24 @@ pub(super) fn verify(
             let mac = hmac_sha256(secret.expose().as_bytes(), &[timestamp.as_bytes(), b".", body]);
             mac.verify_slice(&tag).is_ok()
         });
-    if !genuine {
+    // A node that relays its gateway calls has no secret, and anyone can sign with an empty one.
+    if !genuine || secret.expose().is_empty() {
         return Err(WebhookError::Forged);
     }
     check_timestamp(signed_at_s, now)
 }
 
 #[derive(Deserialize)]
-struct Event<T> {
+pub(super) struct Event<T> {
     id: String,
     #[serde(rename = "type")]
     kind: String,
-    data: EventData<T>,
+    pub(super) data: EventData<T>,
 }
 
 #[derive(Deserialize)]
-struct EventData<T> {
-    object: T,
+pub(super) struct EventData<T> {
+    pub(super) object: T,
 }
 
 /// The reason an event cannot be used.

@@ -1,0 +1,78 @@
+//! Connected accounts: sellers' own gateway accounts, on which the operator's key makes charges.
+
+use crate::{GatewayError, GatewayEvent};
+
+/// The error code for a connected account that does not exist or has revoked the operator's access.
+pub(super) const ACCOUNT_INVALID: &str = "account_invalid";
+
+/// The parameters of [`PaymentGateway::for_account`](crate::PaymentGateway::for_account).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AccountScope {
+    /// The gateway's id for the connected account.
+    pub account: String,
+    /// The operator's fee on the payment, in minor units. A charge collects it, and a refund returns it pro rata.
+    pub fee_minor: i64,
+}
+
+/// The parameters of [`PaymentGateway::create_account`](crate::PaymentGateway::create_account).
+#[derive(Clone, PartialEq, Eq)]
+pub struct AccountRequest {
+    /// The id of the seller's organization.
+    pub organization: String,
+    /// The e-mail address that onboarding suggests.
+    pub email: String,
+}
+
+impl AccountRequest {
+    pub(super) fn idempotency_key(&self) -> String {
+        let hash = blake3::hash(self.email.as_bytes());
+        format!("account-{}-{}", self.organization, data_encoding::HEXLOWER.encode(&hash.as_bytes()[..8]))
+    }
+}
+
+/// The parameters of [`PaymentGateway::onboarding_link`](crate::PaymentGateway::onboarding_link).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OnboardingRequest {
+    /// The gateway's id for the connected account.
+    pub account: String,
+    /// The absolute URL to which the seller returns, whether or not onboarding is complete.
+    pub return_url: String,
+    /// The absolute URL to which an expired or used link redirects. It should create another link.
+    pub refresh_url: String,
+}
+
+/// The state of a connected account.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConnectedAccount {
+    /// The gateway's id.
+    pub id: String,
+    /// Whether onboarding is complete and the account accepts charges.
+    pub is_ready: bool,
+}
+
+/// The verified contents of a webhook request.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct WebhookDelivery {
+    /// Each event with its connected account, or with `None` for the operator's account. A seller controls the
+    /// metadata in its account, so an event counts only for an order that was placed on the same account.
+    pub events: Vec<(Option<String>, GatewayEvent)>,
+    /// The connected accounts that changed, with their state at the time of the change.
+    pub accounts: Vec<ConnectedAccount>,
+}
+
+impl WebhookDelivery {
+    pub(super) fn into_operator_events(self) -> Vec<GatewayEvent> {
+        self.events.into_iter().filter_map(|(account, event)| account.is_none().then_some(event)).collect()
+    }
+}
+
+impl GatewayError {
+    /// Returns whether the connected account does not exist or has revoked the operator's access.
+    pub fn is_account_unavailable(&self) -> bool {
+        matches!(self, Self::Refused { code, .. } if code == ACCOUNT_INVALID)
+    }
+
+    pub(super) fn no_connected_accounts() -> Self {
+        Self::refused("not_offered", "this gateway has no connected accounts")
+    }
+}

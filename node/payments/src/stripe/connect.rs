@@ -1,0 +1,145 @@
+//! Stripe Connect, with direct charges: <https://docs.stripe.com/connect/direct-charges>.
+//!
+//! A connected account has the full Stripe dashboard, pays Stripe's fees, and is not the operator's liability. Calls on
+//! its behalf use the operator's key and the header `Stripe-Account`.
+
+use axum::http::{HeaderMap, StatusCode};
+use jiff::Timestamp;
+use serde::Deserialize;
+
+use super::webhook::{self, Event, EventError};
+use super::wire::ErrorBody;
+use super::{Stripe, amount, error_for_status};
+use crate::{
+    AccountRequest, ConnectedAccount, GatewayError, Money, OnboardingRequest, Secret, WebhookDelivery,
+    WebhookError, accounts::ACCOUNT_INVALID, gateway::validate_path_segment, http::HttpResponse,
+};
+
+/// An Account.
+#[derive(Deserialize)]
+struct AccountObject {
+    id: String,
+    #[serde(default)]
+    charges_enabled: bool,
+    #[serde(default)]
+    details_submitted: bool,
+}
+
+impl From<AccountObject> for ConnectedAccount {
+    fn from(object: AccountObject) -> Self {
+        Self { id: object.id, is_ready: object.charges_enabled && object.details_submitted }
+    }
+}
+
+/// An Account Link.
+#[derive(Deserialize)]
+struct LinkObject {
+    url: String,
+}
+
+/// The fields of an Event that identify its source.
+#[derive(Deserialize)]
+struct EventSource {
+    #[serde(rename = "type")]
+    kind: String,
+    account: Option<String>,
+    livemode: Option<bool>,
+}
+
+impl Stripe {
+    /// Also accepts webhooks with the signing secret of the endpoint for connected accounts.
+    #[must_use]
+    pub fn with_connect_webhook_secret(self, secret: Secret) -> Self {
+        Self { connect_webhook_secret: Some(secret), ..self }
+    }
+
+    pub(super) async fn post_account(
+        &self,
+        request: AccountRequest,
+    ) -> Result<ConnectedAccount, GatewayError> {
+        let form = [
+            ("controller[stripe_dashboard][type]", "full"),
+            ("controller[fees][payer]", "account"),
+            ("controller[losses][payments]", "stripe"),
+            ("email", request.email.as_str()),
+            ("metadata[organization]", request.organization.as_str()),
+        ];
+        let answer = self.post("/v1/accounts", Some(&request.idempotency_key()), &form).await?;
+        Ok(error_for_status(reject_forbidden(&answer)?)?.json::<AccountObject>()?.into())
+    }
+
+    pub(super) async fn post_account_link(&self, request: OnboardingRequest) -> Result<String, GatewayError> {
+        let form = [
+            ("account", request.account.as_str()),
+            ("type", "account_onboarding"),
+            ("return_url", request.return_url.as_str()),
+            ("refresh_url", request.refresh_url.as_str()),
+        ];
+        let answer = self.post("/v1/account_links", None, &form).await?;
+        Ok(error_for_status(reject_forbidden(&answer)?)?.json::<LinkObject>()?.url)
+    }
+
+    pub(super) async fn fetch_account(&self, account: String) -> Result<ConnectedAccount, GatewayError> {
+        let answer = self.get(&format!("/v1/accounts/{}", validate_path_segment(&account)?)).await?;
+        Ok(error_for_status(reject_forbidden(&answer)?)?.json::<AccountObject>()?.into())
+    }
+
+    /// Returns the operator's fee in Stripe's units, or `None` if there is none. Stripe requires a positive amount.
+    pub(super) fn application_fee(&self, total: &Money) -> Result<Option<String>, GatewayError> {
+        let Some(minor) = self.fee_minor() else { return Ok(None) };
+        Ok(Some(amount::to_stripe(&Money { minor, currency: total.currency.clone() })?.to_string()))
+    }
+
+    pub(super) fn fee_minor(&self) -> Option<i64> {
+        self.scope.as_ref().map(|scope| scope.fee_minor).filter(|fee| *fee > 0)
+    }
+
+    pub(super) fn read_delivery(
+        &self,
+        headers: &HeaderMap,
+        body: &[u8],
+        now: Timestamp,
+    ) -> Result<WebhookDelivery, WebhookError> {
+        let is_connect_endpoint =
+            match (webhook::verify(&self.webhook_secret, headers, body, now), &self.connect_webhook_secret) {
+                (Err(WebhookError::Forged), Some(secret)) => {
+                    webhook::verify(secret, headers, body, now).map(|()| true)?
+                }
+                (verified, _) => verified.map(|()| false)?,
+            };
+        let EventSource { kind, account, livemode } =
+            serde_json::from_slice(body).map_err(WebhookError::Malformed)?;
+        let mut delivery = WebhookDelivery::default();
+        // A live Connect endpoint also receives the accounts' test events: <https://docs.stripe.com/connect/webhooks>.
+        if (self.is_live && livemode == Some(false)) || (is_connect_endpoint && account.is_none()) {
+            return Ok(delivery);
+        }
+        if kind == "account.updated" && account.is_some() {
+            let event: Event<AccountObject> =
+                serde_json::from_slice(body).map_err(WebhookError::Malformed)?;
+            delivery.accounts.push(event.data.object.into());
+            return Ok(delivery);
+        }
+        match webhook::parse_event(body) {
+            Ok(event) => delivery.events.extend(event.map(|event| (account, event))),
+            Err(EventError::Malformed(error)) => return Err(WebhookError::Malformed(error)),
+            // A redelivery would have the same status. It has been logged, and reconciliation lists the event.
+            Err(EventError::UnknownStatus(_)) => {}
+        }
+        Ok(delivery)
+    }
+}
+
+/// Fails if Stripe denies access to a connected account. Unlike a rejected API key, this concerns one seller only and
+/// must not open the circuit breaker.
+pub(super) fn reject_forbidden(answer: &HttpResponse) -> Result<&HttpResponse, GatewayError> {
+    if answer.status.is_client_error()
+        && let Ok(ErrorBody { error }) = answer.json::<ErrorBody>()
+        && (answer.status == StatusCode::FORBIDDEN || error.code() == ACCOUNT_INVALID)
+    {
+        // Stripe's message quotes part of the key, and a buyer may see this error.
+        tracing::warn!(reason = %error.message(), "Stripe denied access to a connected account; check the account and the key's permissions");
+        return Err(GatewayError::refused(ACCOUNT_INVALID, "The seller's Stripe account is not accessible."));
+    }
+    Ok(answer)
+}
