@@ -30,6 +30,10 @@ pub struct Payments {
     pub apple_pay_file: Option<PathBuf>,
     /// The secret that the gateway signs its webhooks with.
     pub webhook_secret: Option<SecretSource>,
+    /// The signing secret of Stripe's webhook endpoint for connected accounts.
+    pub connect_webhook_secret: Option<SecretSource>,
+    /// On a confined box office: whether a full node makes all gateway calls, so that this node needs no secrets.
+    pub via_full_node: bool,
     /// Timeout for a gateway call, after which the call is retried. Default: 10 s.
     #[serde(with = "crate::duration")]
     pub timeout: Duration,
@@ -57,6 +61,8 @@ impl Default for Payments {
             publishable_key: None,
             apple_pay_file: None,
             webhook_secret: None,
+            connect_webhook_secret: None,
+            via_full_node: false,
             timeout: Duration::from_secs(10),
             calls_in_flight: 256,
         }
@@ -73,7 +79,7 @@ impl Payments {
         [
             rule(
                 "cluster.payments.gateway",
-                !is_stripe || has_secrets,
+                !is_stripe || has_secrets || self.via_full_node,
                 "the stripe gateway needs api_key and webhook_secret",
             ),
             rule(

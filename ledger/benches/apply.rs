@@ -368,6 +368,7 @@ fn order_command(outcome: Outcome) -> Command {
             method: "card_ok".to_owned(),
             return_url: String::new(),
             seller: String::new(),
+            connected: None,
         },
     })
 }

@@ -6,6 +6,7 @@ use serde::Deserialize;
 use crate::command::PaymentChoice;
 #[doc(hidden)]
 pub use crate::compat::change::*;
+use crate::connected_charge::ConnectedCharge;
 use crate::ids::{AccountId, OrderId, PerformanceId};
 use crate::layout::SeatIndex;
 use crate::lost_payments::Purchase;
@@ -309,6 +310,10 @@ pub enum OutboxTask {
         #[stored(since = 9)]
         #[serde(default)]
         fees: i64,
+        /// The account on which the order was charged, or `None` for the operator's.
+        #[stored(since = 11)]
+        #[serde(default)]
+        connected: Option<Box<ConnectedCharge>>,
     },
     /// Adds an order to the index of an account that bought it or holds one of its tickets. That index may be
     /// in another group. Completed by [`FinishTasks`](crate::Command::FinishTasks).

@@ -6,6 +6,7 @@ use serde::Deserialize;
 use crate::change::VenueChange;
 #[doc(hidden)]
 pub use crate::compat::command::*;
+use crate::connected_charge::ConnectedCharge;
 use crate::debts::DebtSettlement;
 use crate::erasure::Erasure;
 use crate::gateway_calls::GatewayCall;
@@ -633,6 +634,10 @@ pub struct PaymentChoice {
     #[stored(since = 5)]
     #[serde(default)]
     pub seller: String,
+    /// The seller's own gateway account, or `None` for the operator's. Requires feature level 11.
+    #[stored(since = 11)]
+    #[serde(default)]
+    pub connected: Option<Box<ConnectedCharge>>,
 }
 
 /// State of a payment as reported by the gateway.

@@ -62,6 +62,7 @@ pub mod change;
 pub mod command;
 mod compat;
 mod compiled_layout;
+pub mod connected_charge;
 pub mod debts;
 pub mod erasure;
 mod error;

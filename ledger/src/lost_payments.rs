@@ -8,6 +8,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::{PricedSeat, Secret};
+use crate::connected_charge::ConnectedCharge;
 use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::money::Money;
 use crate::order::{Buyer, Order, Refund, RefundId};
@@ -30,6 +31,10 @@ pub struct Purchase {
     pub secret: Secret,
     /// The seller of record, as shown to the buyer.
     pub seller: String,
+    /// The seller's own gateway account, or `None` for the operator's.
+    #[stored(since = 11)]
+    #[serde(default)]
+    pub connected: Option<Box<ConnectedCharge>>,
 }
 
 /// A refund at the gateway that the ledger may lack.

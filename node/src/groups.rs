@@ -253,6 +253,9 @@ impl GroupManager {
         let outbox = Outbox::new(replica.clone(), resources.gateways.clone(), door);
         outbox.set_metadata_secret(resources.shared.request_secret.as_slice());
         outbox.set_cluster_tag(resources.shared.form_secret.as_slice());
+        if resources.shared.net.as_ref().is_some_and(|net| net.belonging.is_confined()) {
+            outbox.relay_gateway_calls(resources.shared.settings.cluster.payments.via_full_node);
+        }
         if resources.post.is_some() {
             outbox.enable_dispute_emails();
         }

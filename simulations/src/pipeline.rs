@@ -199,6 +199,7 @@ impl Stadium {
                 method: "card_ok".to_owned(),
                 return_url: String::new(),
                 seller: String::new(),
+                connected: None,
             },
         };
         let Outcome::Ordered { order, total, .. } = propose(replica, Some(keys.next()), buy).await? else {

@@ -87,6 +87,7 @@ impl LedgerEntry<'_> {
             method: String::new(),
             return_url: String::new(),
             seller: purchase.seller.clone(),
+            connected: purchase.connected.clone(),
         };
         let mut order = new_order(id, purchase, &terms, &choice, id.millis());
         if terms.ticket_limit > 0 {

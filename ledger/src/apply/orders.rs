@@ -27,6 +27,7 @@ impl LedgerEntry<'_> {
         }
         self.check_sales_open(hold.performance.partition())?;
         check_buyer(&request.buyer)?;
+        check_account(&request.payment)?;
         let now_ms = self.at.now_ms;
         let offer = &self.inventory(hold.performance)?.offer;
         match offer.status {
@@ -50,6 +51,7 @@ impl LedgerEntry<'_> {
         pass: Option<&RoomPass>,
     ) -> CommandResult {
         check_buyer(buyer)?;
+        check_account(payment)?;
         let mut granted = self.validate_hold(request)?;
         let owner_holds = self.check_pass(request.performance, pass, &mut granted)?;
         let limit = TicketLimitRule::from_terms(&self.inventory(request.performance)?.offer.terms);
@@ -90,6 +92,10 @@ impl LedgerEntry<'_> {
         let now_ms = self.at.now_ms;
         let terms = &self.inventory_mut(hold.performance)?.offer.terms;
         let payment_ms = terms.payment_ms;
+        let mut connected = payment.connected.clone();
+        if let Some(connected) = &mut connected {
+            connected.fee = connected.fee_on(quote(&hold.places).total);
+        }
         let purchase = Purchase {
             performance: hold.performance,
             layout_version: terms.layout_version,
@@ -98,6 +104,7 @@ impl LedgerEntry<'_> {
             buyer: buyer.clone(),
             secret: hold.secret,
             seller: payment.seller.clone(),
+            connected,
         };
         let mut order = new_order(id, &purchase, terms, payment, now_ms);
         let total = Money { amount: order.total, currency: order.currency };
@@ -114,7 +121,7 @@ impl LedgerEntry<'_> {
             set_booked(&mut order);
             self.notify_buyer(&order, OrderNotice::Booked)?;
         } else {
-            let (choice, email) = (payment.clone(), buyer.email.clone());
+            let (choice, email) = (order.choice.clone(), buyer.email.clone());
             let purchase = (self.level >= levels::ROLLBACK_EPOCHS).then(|| Box::new(purchase));
             order.charge_task =
                 Some(self.add_task(OutboxTask::Charge { order: id, total, choice, email, purchase })?);
@@ -161,6 +168,14 @@ impl LedgerEntry<'_> {
     }
 }
 
+/// Rejects an order whose seller the proposing node could not determine.
+fn check_account(payment: &PaymentChoice) -> Result<(), Refusal> {
+    if payment.account() == Some("") {
+        return Err(Refusal::Invalid("the seller's gateway account is not known yet; try again".to_owned()));
+    }
+    Ok(())
+}
+
 /// Marks an order as booked and its tickets as valid.
 pub(super) fn set_booked(order: &mut Order) {
     order.status = OrderStatus::Booked;
@@ -185,7 +200,7 @@ pub(super) fn new_order(
         secret: purchase.secret,
         placed_at_ms: now_ms,
         status: OrderStatus::AwaitingPayment,
-        choice: payment.clone(),
+        choice: PaymentChoice { connected: purchase.connected.clone(), ..payment.clone() },
         payment: PaymentStatus::Pending,
         intent: None,
         currency: terms.currency,

@@ -387,6 +387,7 @@ impl LedgerEntry<'_> {
             epoch: refund.epoch,
             void_tickets,
             fees,
+            connected: order.choice.connected.clone(),
         })?);
         Ok(())
     }

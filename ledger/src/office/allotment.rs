@@ -293,6 +293,7 @@ impl CounterSale {
                 method: self.method.clone(),
                 return_url: String::new(),
                 seller: self.seller.clone(),
+                connected: None,
             },
             payment,
             intent: Some(self.reference.clone()),

@@ -264,6 +264,7 @@ pub(crate) fn sandbox_payment() -> PaymentChoice {
         method: "card_ok".to_owned(),
         return_url: String::new(),
         seller: String::new(),
+        connected: None,
     }
 }
 

@@ -53,6 +53,7 @@ pub fn admit_request(
             decode_command(command).is_some_and(|command| sender.allows_command(&command))
         }
         RpcRequest::Query(ref query) => sender.allows_query(query),
+        RpcRequest::Gateway { order, .. } => office.covers_partition(order.partition()),
         RpcRequest::WhoIsHome | RpcRequest::WatchSeats { .. } => true,
         RpcRequest::Reconcile { .. } | RpcRequest::Drill { .. } => false,
     };

@@ -316,6 +316,7 @@ mod tests {
                 method: String::new(),
                 return_url: String::new(),
                 seller: String::new(),
+                connected: None,
             },
             payment: if is_paid { PaymentStatus::Captured { at_ms: 1 } } else { PaymentStatus::Pending },
             intent: Some("p1".to_owned()),

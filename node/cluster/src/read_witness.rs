@@ -39,6 +39,7 @@ pub(crate) fn begins_with_barrier(request: &RpcRequest) -> bool {
         RpcRequest::Command(_)
         | RpcRequest::WhoIsHome
         | RpcRequest::Reconcile { .. }
+        | RpcRequest::Gateway { .. }
         | RpcRequest::Drill { .. } => false,
     }
 }

@@ -62,6 +62,13 @@ pub enum RpcRequest {
         /// The number of the venue to take over.
         venue: u32,
     },
+    /// A payment gateway call that a full node makes for a confined box office. The reply is a [`Reply::Answer`].
+    Gateway {
+        /// The only order that the call may concern.
+        order: OrderId,
+        /// The call, as the payment gateway's client encodes it.
+        call: Bytes,
+    },
     /// Streams a performance's seat availability and all changes to it, until the sender disconnects.
     WatchSeats {
         /// The performance to watch.

@@ -19,9 +19,9 @@ if (method) method.value = "hosted";
 if (place) show().catch(() => (place.hidden = true));
 
 async function show() {
-  const { script, function: name, key, amount, currency, excluded } = place.dataset;
+  const { script, function: name, key, account, amount, currency, excluded } = place.dataset;
   await new Promise((resolve, reject) => document.head.append(make("script", { src: script, onload: resolve, onerror: reject })));
-  const gateway = window[name](key);
+  const gateway = window[name](key, account ? { stripeAccount: account } : undefined);
   const elements = gateway.elements({
     mode: "payment",
     amount: Number(amount),

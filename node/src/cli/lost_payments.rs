@@ -57,7 +57,11 @@ async fn submit(
     payment: &LostPaymentBody,
     action: &str,
 ) -> Result<PaymentRecoveryBody, CliError> {
-    let form = json!({"intent": payment.intent, "action": action});
+    let mut form = json!({"intent": payment.intent, "action": action});
+    // Older nodes reject the field.
+    if let Some(account) = &payment.account {
+        form["account"] = json!(account);
+    }
     client.request_json("POST", "/v1/payments/recovery", Some(&form)).await
 }
 

@@ -311,6 +311,7 @@ struct ReconciliationResult {
     events: usize,
     orders: usize,
     unread: usize,
+    failed_accounts: BTreeSet<String>,
     unreadable: Vec<String>,
     differences: Vec<DiscrepancyBody>,
     legacy_faults: Vec<LegacyFaultBody>,
@@ -374,6 +375,7 @@ async fn fetch_reconciliation(
         all.events += part.events;
         all.orders += part.orders;
         all.unread += part.unread;
+        all.failed_accounts.extend(part.failed_accounts);
         all.unreadable.extend(part.unreadable);
         all.legacy_faults.extend(part.legacy_faults);
         all.lost_payments.extend(part.lost_payments);
@@ -418,6 +420,9 @@ fn format_differences(result: &ReconciliationResult, plan: bool) -> String {
              not respond. Try again.\n"
         ),
     };
+    for account in &result.failed_accounts {
+        silent.push_str(&format!("Connected account not compared completely: {account}\n"));
+    }
     for event in unreadable {
         silent.push_str(&format!("Unreadable event, review at the gateway: {event}\n"));
     }

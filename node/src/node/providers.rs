@@ -37,13 +37,17 @@ pub(crate) fn build_gateways(payments: &Payments) -> Result<(Gateways, Arc<Guard
             ("sandbox", Arc::new(client))
         }
         GatewayKind::Stripe => {
-            // Configuration validation guarantees that both secrets are set.
+            // Configuration validation guarantees that both secrets are set, unless a full node makes the calls.
             let mut options =
                 StripeOptions::new(read(&payments.api_key, "")?, read(&payments.webhook_secret, "")?);
             options.deadline = payments.timeout;
             options.publishable_key.clone_from(&payments.publishable_key);
             options.base_url = url.unwrap_or(options.base_url);
-            ("stripe", Arc::new(Stripe::new(&options)?))
+            let mut stripe = Stripe::new(&options)?;
+            if payments.connect_webhook_secret.is_some() {
+                stripe = stripe.with_connect_webhook_secret(read(&payments.connect_webhook_secret, "")?);
+            }
+            ("stripe", Arc::new(stripe))
         }
     };
     let guard = GuardOptions { in_flight_max: payments.calls_in_flight as usize, ..GuardOptions::default() };

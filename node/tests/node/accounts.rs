@@ -570,6 +570,7 @@ async fn place_free_order(house: &TestNode, account: AccountId) -> OrderId {
         method: "card_ok".to_owned(),
         return_url: String::new(),
         seller: String::new(),
+        connected: None,
     };
     apply_ledger_command(house, Command::DefineLayout { hall, version: 1, layout }).await;
     apply_ledger_command(house, Command::OpenPerformance { performance, terms }).await;

@@ -123,6 +123,7 @@ impl ReplicaFixture {
             method: "card_ok".to_owned(),
             return_url: String::new(),
             seller: String::new(),
+            connected: None,
         };
         let order = OrderRequest { hold, secret, buyer, payment };
         let ordered = self.apply_ledger_command(marquee_ledger::Command::PlaceOrder(order)).await;

@@ -46,7 +46,9 @@ impl LocalHandler for LocalRpcHandler {
                 RpcRequest::Reconcile { right } => {
                     rpc_handlers::handle_reconcile(replica.as_ref(), right).into()
                 }
-                RpcRequest::Http(_) | RpcRequest::WatchSeats { .. } => Reply::Nothing.into(),
+                RpcRequest::Http(_) | RpcRequest::WatchSeats { .. } | RpcRequest::Gateway { .. } => {
+                    Reply::Nothing.into()
+                }
             }
         }
         .boxed()

@@ -486,6 +486,7 @@ pub(super) fn order_command(hold: HoldId, claim: u128, card: &str) -> Command {
         method: card.to_owned(),
         return_url: "https://tickets.example/".to_owned(),
         seller: String::new(),
+        connected: None,
     };
     Command::PlaceOrder(OrderRequest { hold, secret: Secret(claim), buyer, payment })
 }

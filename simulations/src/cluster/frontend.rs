@@ -333,7 +333,7 @@ impl LocalHandler for LocalRpcHandler {
                 }
                 RpcRequest::Http(request) => get_seat(replica, &request.target).await,
                 // Live seat maps are streamed to browsers, which are not simulated.
-                RpcRequest::WatchSeats { .. } => Reply::Nothing,
+                RpcRequest::WatchSeats { .. } | RpcRequest::Gateway { .. } => Reply::Nothing,
             }
             .into()
         }

@@ -257,7 +257,8 @@ async fn sell_ticket(
     let (email, name) = (format!("drill-{number}@example.invalid"), format!("Drill {number}"));
     let buyer = Buyer { account: None, email, name, language: String::new() };
     let (gateway, method) = ("drill".to_owned(), "drill".to_owned());
-    let payment = PaymentChoice { gateway, method, return_url: String::new(), seller: String::new() };
+    let payment =
+        PaymentChoice { gateway, method, return_url: String::new(), seller: String::new(), connected: None };
     let room = at.snapshot()?.ledger()?.waiting_room(*performance)?;
     if room.is_some() {
         // The fake buyer has no pass. The drill works on a copy, so the real room is unaffected.
@@ -297,6 +298,7 @@ impl LocalHandler for DrillRpcHandler {
                 | RpcRequest::WhoIsHome
                 | RpcRequest::Reconcile { .. }
                 | RpcRequest::Drill { .. }
+                | RpcRequest::Gateway { .. }
                 | RpcRequest::WatchSeats { .. } => rpc_handlers::not_leader_reply(replica.as_ref()),
             })
         })

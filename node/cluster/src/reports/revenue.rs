@@ -183,6 +183,7 @@ mod tests {
             method: String::new(),
             return_url: String::new(),
             seller: String::new(),
+            connected: None,
         };
         let bought = submit_command(replica, Command::Buy { hold, buyer, payment }).await;
         let Outcome::Ordered { order, total, .. } = bought else { panic!("{bought:?}") };

@@ -24,6 +24,9 @@ pub struct LostPaymentBody {
     pub order_id: OrderId,
     /// The gateway's payment id.
     pub intent: String,
+    /// The connected account that has the payment. Omitted for the operator's account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub account: Option<String>,
     /// The captured amount.
     pub amount: MoneyBody,
     /// The part that has been refunded.
@@ -42,6 +45,7 @@ impl LostPaymentBody {
         Self {
             order_id: lost.order,
             intent: lost.intent.to_string(),
+            account: lost.connected().map(|connected| connected.account.clone()),
             amount: MoneyBody::new(lost.paid.amount, lost.paid.currency),
             refunded: MoneyBody::new(lost.refunded, lost.paid.currency),
             buyer: purchase
@@ -79,6 +83,8 @@ pub(super) struct PaymentRecoveryForm {
     /// The gateway's payment id.
     #[schema(example = "pi_3MtwBwLkdIwHu7ix28a3tqPa")]
     intent: String,
+    /// The `account` of the lost payment, if it has one.
+    account: Option<String>,
     /// Whether to rebook or refund the payment.
     action: RecoveryAction,
 }
@@ -110,7 +116,11 @@ pub(super) async fn recover_payment(
 ) -> Result<axum::Json<PaymentRecoveryBody>, Problem> {
     let by = *caller.require(Role::Operator)?;
     let (intent, rebooks) = (IntentId::new(form.intent.as_str()), form.action == RecoveryAction::Rebook);
-    let outcome = match app.outbox.recover_payment(app.selling.gateway_name(), intent, rebooks).await {
+    let outcome = match app
+        .outbox
+        .recover_account_payment(app.selling.gateway_name(), form.account.as_deref(), intent, rebooks)
+        .await
+    {
         Ok(outcome) => outcome,
         Err(RecoveryError::Gateway(error)) if error.is_unknown_payment() => {
             return Err(Problem::not_found("payment").detail("the gateway has no payment with this id"));

@@ -263,6 +263,9 @@ pub struct ReconciliationBody {
     pub legacy_faults: Vec<LegacyFaultBody>,
     /// Number of events skipped because the gateway or an order's leader did not respond. Retry if not 0.
     pub unread: usize,
+    /// Connected accounts that could not be compared completely. They also count toward `unread`.
+    #[serde(default)]
+    pub failed_accounts: Vec<String>,
     /// Gateway events that could not be parsed, each as its id followed by the reason. They need manual review.
     #[serde(default)]
     pub unreadable: Vec<String>,
@@ -355,6 +358,7 @@ async fn reconcile_payments(
         covers_restore: restore_point_ms.map(|point_ms| since_ms <= point_ms),
         legacy_faults: compared.legacy_faults.into_iter().map(LegacyFaultBody::from).collect(),
         unread: compared.unread,
+        failed_accounts: compared.failed_accounts,
         unreadable: compared.unreadable,
         next: compared.next.map(|next| next.to_string()),
     }))

@@ -143,6 +143,13 @@ impl LocalHandler for GroupServers {
                 RpcRequest::Drill { venue } => {
                     rpc_handlers::handle_drill(self.local_replica(group).as_ref(), venue).await.into()
                 }
+                RpcRequest::Gateway { order, call } => {
+                    let Some(server) = self.server(group) else {
+                        return rpc_handlers::not_leader_reply(None).into();
+                    };
+                    let response = server.app.outbox.handle_relayed_call(order, &call).boxed().await;
+                    Reply::Answer(response.into()).into()
+                }
                 RpcRequest::WatchSeats { performance, after } => {
                     let Some(server) = self.server(group) else {
                         return rpc_handlers::not_leader_reply(None).into();

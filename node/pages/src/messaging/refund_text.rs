@@ -124,6 +124,7 @@ mod tests {
                 method: method.to_owned(),
                 return_url: String::new(),
                 seller: String::new(),
+                connected: None,
             },
             payment: PaymentStatus::Captured { at_ms: 0 },
             intent: None,

@@ -64,6 +64,8 @@ struct CheckoutPage {
     name: String,
     /// The gateway's embedded payment form.
     form: Option<PaymentForm>,
+    /// The connected account for which the form collects the payment details.
+    payment_account: Option<String>,
     /// Name of the seller.
     seller: String,
     policy: String,
@@ -196,6 +198,7 @@ async fn build_page(
     let venue = format_venue(&showing);
     let total = texts.money(hold.total(), sale.currency);
     let seats = held_seats(hold, &hall, &sale.concessions);
+    let (payment_account, seller) = selling.connected_seller(hold.performance).unzip();
     Ok(CheckoutPage {
         frame: visit.layout(NavItem::Events),
         hold: id.to_string(),
@@ -225,7 +228,8 @@ async fn build_page(
             .app
             .outbox
             .payment_form(selling.gateway_name(), Money { amount: hold.total(), currency: sale.currency }),
-        seller: selling.seller_name(),
+        payment_account,
+        seller: seller.unwrap_or_else(|| selling.seller_name()),
         policy: cancellation_policy_text(texts, &showing, now_ms),
         problem: problem.map(ProblemView::new),
         request: random_token(),
@@ -355,7 +359,7 @@ async fn build_order_request(
     let buyer = Buyer { language, ..buyer };
     let (method, return_url) = (form.method.clone(), storefront.bookings_url());
     let seller = visit.app.selling.seller_name();
-    let payment = PaymentChoice { gateway: gateway.to_owned(), method, return_url, seller };
+    let payment = PaymentChoice { gateway: gateway.to_owned(), method, return_url, seller, connected: None };
     Ok(OrderRequest { hold: id, secret: hold.secret, buyer, payment })
 }
 

@@ -16,7 +16,7 @@ use marquee_cluster::workers::BusyGuard;
 use marquee_ledger::command::{PaymentChoice, PaymentResult};
 use marquee_ledger::migration::GatewayResult;
 use marquee_ledger::order::OrderStatus;
-use marquee_ledger::{BookingNumber, Money, OrderId};
+use marquee_ledger::{BookingNumber, Money, Order, OrderId};
 use marquee_payments::{
     ChargeRequest, FailureOutcome, GatewayError, HOSTED_PAGE_METHOD, Intent, IntentId, IntentStatus,
     PaymentGateway, PollSubject, PurchaseDetails,
@@ -78,7 +78,9 @@ impl Outbox {
         calls: &mut CallAttempts,
         (busy, capture): (&mut Option<BusyGuard<'o>>, &mut Option<InFlightGuard<'o>>),
     ) -> Option<PaymentResult> {
-        let Some(gateway) = self.0.gateways.get(&task.choice.gateway).cloned() else {
+        let Some(gateway) =
+            self.task_client(task.order, &task.choice.gateway, task.choice.connected.as_deref())
+        else {
             let gateway = &task.choice.gateway;
             tracing::error!(order = %task.order, gateway, "declining an order: its payment gateway is not configured");
             return Some(declined("gateway_unknown", "This way to pay is not offered any more."));
@@ -113,7 +115,7 @@ impl Outbox {
             }
             // Once the search lag has passed, any earlier charge is visible to `find`.
             let is_seen = in_doubt.is_none_or(|since| since.elapsed() > gateway.search_lag());
-            let call = self.0.asking.begin(task.order);
+            let call = self.0.asking.begin(task.order, task.choice.account());
             let answer = self
                 .charge_or_poll(&*gateway, (task, &request, details.as_deref()), known.as_ref(), standing)
                 .await;
@@ -256,6 +258,10 @@ impl Outbox {
     /// Describes an order for the gateway's hosted page. Boxed, because most charge tasks have no details.
     fn purchase_details(&self, order: OrderId) -> Option<Box<PurchaseDetails>> {
         let order = self.0.replica.snapshot().and_then(|state| Ok(state.ledger()?.order(order)?)).ok()??;
+        self.describe_purchase(&order)
+    }
+
+    pub(super) fn describe_purchase(&self, order: &Order) -> Option<Box<PurchaseDetails>> {
         let catalog = self.0.replica.catalog_cache().read();
         let performance = catalog.performance_or_draft(order.performance)?;
         Some(Box::new(PurchaseDetails {
@@ -263,7 +269,7 @@ impl Outbox {
             starts_at_ms: performance.schedule.starts_at_ms,
             zone: catalog.time_zone(performance.venue),
             booking_number: BookingNumber::from(order.id).to_string(),
-            language: order.buyer.language,
+            language: order.buyer.language.clone(),
         }))
     }
 

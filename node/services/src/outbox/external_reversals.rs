@@ -13,6 +13,7 @@ use marquee_payments::{
 
 use super::call_log::format_refund_status;
 use super::charges::to_payment_result;
+use super::merchants::Merchant;
 use super::reconciliation::LookupError;
 use super::refund_matching::find_by_key;
 use super::{Outbox, refunds};
@@ -21,11 +22,11 @@ impl Outbox {
     /// Records a refund's current state in the ledger. Returns `false` if this must be retried.
     pub(super) async fn record_refund(
         &self,
-        gateway: &str,
+        merchant: Merchant<'_>,
         refund: RefundId,
         event: Option<&EventId>,
     ) -> bool {
-        let Some(known) = self.0.gateways.get(gateway) else { return true };
+        let Some(known) = self.client(merchant) else { return true };
         let refund = match known.refund_status(refund).await {
             Ok(refund) => refund,
             Err(error) => return is_permanent_error(&error, "a refund"),
@@ -33,6 +34,10 @@ impl Outbox {
         let key = refund.key.as_deref().unwrap_or_default();
         let mut own = refunds::parse_idempotency_key(key);
         if let Some((id, _number)) = own {
+            match self.is_merchant_of(merchant, id).await {
+                Ok(true) => {}
+                other => return other.is_ok(),
+            }
             match self.fetch_recording_order(id).await {
                 Ok(Some(order)) if find_by_key(&order, key).is_some() => {}
                 // A recovered refund is stored like one from the dashboard.
@@ -47,7 +52,7 @@ impl Outbox {
         let Some((order, number)) = own else {
             let Some(act) = to_refund_state(&refund.status) else { return true };
             return self
-                .record_reversal(gateway, refund.intent, (refund.id.as_str(), &refund.amount, act))
+                .record_reversal(merchant, refund.intent, (refund.id.as_str(), &refund.amount, act))
                 .await;
         };
         if let Some(result) = refunds::to_refund_result(&refund.status) {
@@ -63,39 +68,43 @@ impl Outbox {
     }
 
     /// Records a dispute's current state in the ledger. Returns `false` if this must be retried.
-    pub(super) async fn record_dispute(&self, gateway: &str, dispute: DisputeId) -> bool {
-        let Some(known) = self.0.gateways.get(gateway) else { return true };
+    pub(super) async fn record_dispute(&self, merchant: Merchant<'_>, dispute: DisputeId) -> bool {
+        let Some(known) = self.client(merchant) else { return true };
         let dispute = match known.dispute(dispute).await {
             Ok(dispute) => dispute,
             Err(error) => return is_permanent_error(&error, "a dispute"),
         };
         let Some(act) = to_dispute_state(dispute.status) else { return true };
-        self.record_reversal(gateway, dispute.intent, (dispute.id.as_str(), &dispute.amount, act)).await
+        self.record_reversal(merchant, dispute.intent, (dispute.id.as_str(), &dispute.amount, act)).await
     }
 
     /// Records a refund or dispute against a payment. Settles the payment first, because its own event may
     /// have been lost.
     async fn record_reversal(
         &self,
-        gateway: &str,
+        merchant: Merchant<'_>,
         payment: IntentId,
         (name, amount, act): (&str, &Money, GatewayRefundState),
     ) -> bool {
-        let Some(known) = self.0.gateways.get(gateway) else { return true };
+        let Some(known) = self.client(merchant) else { return true };
         let intent = match known.intent(payment).await {
             Ok(intent) => intent,
             Err(error) => return is_permanent_error(&error, "a payment"),
         };
         let Ok(order) = intent.order.parse::<OrderId>() else { return true };
+        match self.is_merchant_of(merchant, order).await {
+            Ok(true) => {}
+            other => return other.is_ok(),
+        }
         if amount.currency != intent.amount.currency {
-            tracing::error!(%order, gateway, name, ?amount, "refund or dispute not recorded: its currency differs from the payment's; check it at the \
+            tracing::error!(%order, gateway = merchant.gateway, name, ?amount, "refund or dispute not recorded: its currency differs from the payment's; check it at the \
              gateway");
             return true;
         }
         if intent.status == IntentStatus::Succeeded {
             self.settle_payment(order, to_payment_result(&intent)).await;
         }
-        tracing::info!(%order, gateway, name, ?amount, ?act, "recording a refund or dispute from the gateway");
+        tracing::info!(%order, gateway = merchant.gateway, name, ?amount, ?act, "recording a refund or dispute from the gateway");
         let (intent, told) = (intent.id.to_string(), name.to_owned());
         let news = GatewayResult::AtGateway { intent, name: told, amount: amount.minor, act };
         if let Err(refusal) = self.report_gateway_result(order, news).await {
@@ -108,10 +117,10 @@ impl Outbox {
     /// Returns the order that an intent pays, if it is a Marquee order.
     pub(super) async fn order_for_intent(
         &self,
-        gateway: &str,
+        merchant: Merchant<'_>,
         intent: &IntentId,
     ) -> Result<Option<OrderId>, GatewayError> {
-        let Some(known) = self.0.gateways.get(gateway) else { return Ok(None) };
+        let Some(known) = self.client(merchant) else { return Ok(None) };
         Ok(known.intent(intent.clone()).await?.order.parse().ok())
     }
 }

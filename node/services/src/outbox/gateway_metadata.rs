@@ -86,6 +86,7 @@ mod tests {
             buyer: Buyer::default(),
             secret: Secret(u128::MAX / 3),
             seller: String::new(),
+            connected: None,
         };
         let (order, key) = (OrderId(3), [1; 32]);
         let text = encode_purchase(order, &purchase, Some(&key));

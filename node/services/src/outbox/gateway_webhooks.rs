@@ -13,11 +13,13 @@ use jiff::Timestamp;
 use marquee_cluster::migration::conflicts::{OwningLedger, ledger_for_order};
 use marquee_cluster::replica::Failure;
 use marquee_ledger::order::PaymentStatus;
-use marquee_ledger::{Order, OrderId};
+use marquee_ledger::{Order, OrderId, OrganizationId};
 use marquee_payments::{EventKind, GatewayEvent, IntentId, IntentStatus, WebhookError};
+use marquee_state::organizations::PayoutAccount;
 use marquee_state::partition::Partition;
 
 use super::call_log::format_intent_status;
+use super::merchants::Merchant;
 use super::{FinalPaymentStatus, Outbox, charges};
 
 /// The number of events from one webhook request that are processed concurrently, so that they share log
@@ -56,21 +58,48 @@ impl Outbox {
         headers: &HeaderMap,
         body: &[u8],
     ) -> Result<(), GatewayWebhookError> {
+        self.handle_delivery(gateway, headers, body).await.map(drop)
+    }
+
+    /// Like [`handle_webhook`](Self::handle_webhook), and returns the payout accounts that the delivery reports as
+    /// ready although their organizations do not. The caller must store them.
+    ///
+    /// # Errors
+    /// If the delivery is invalid, in which case none of it was used, or if it must be redelivered.
+    pub async fn handle_delivery(
+        &self,
+        gateway: &str,
+        headers: &HeaderMap,
+        body: &[u8],
+    ) -> Result<Vec<(OrganizationId, PayoutAccount)>, GatewayWebhookError> {
         let known = self.0.gateways.get(gateway).ok_or(GatewayWebhookError::UnknownGateway)?;
-        let mut events = known.webhook(headers, body, Timestamp::now())?;
-        events.retain(|event| {
-            !payment_report(event).is_some_and(|(order, end)| self.try_skip_event(order, end, &event.intent))
+        let mut delivery = known.webhook_delivery(headers, body, Timestamp::now())?;
+        delivery.events.retain(|(account, event)| {
+            let merchant = Merchant { gateway, account: account.as_deref() };
+            !payment_report(event)
+                .is_some_and(|(order, end)| self.try_skip_event(merchant, order, end, &event.intent))
         });
-        let known = stream::iter(events)
-            .map(|event| self.handle_webhook_event(gateway, event))
+        let known = stream::iter(delivery.events)
+            .map(|(account, event)| async move {
+                self.handle_webhook_event(Merchant { gateway, account: account.as_deref() }, event).await
+            })
             .buffer_unordered(MAX_CONCURRENT_EVENTS);
-        let all = known.fold(true, |all, is_known| async move { all && is_known }).await;
-        if all { Ok(()) } else { Err(GatewayWebhookError::NotYet) }
+        if !known.fold(true, |all, is_known| async move { all && is_known }).await {
+            return Err(GatewayWebhookError::NotYet);
+        }
+        // An account never becomes unready again, because its seller's orders would then go to the operator's account.
+        let mut ready = Vec::new();
+        for changed in delivery.accounts.iter().filter(|changed| changed.is_ready) {
+            let stored = self.payout_accounts(gateway).into_iter();
+            let waiting = stored.filter(|(_id, payout)| payout.account == changed.id && !payout.is_ready);
+            ready.extend(waiting.map(|(id, payout)| (id, PayoutAccount { is_ready: true, ..payout })));
+        }
+        Ok(ready)
     }
 
     /// Like [`handle_gateway_event`](Self::handle_gateway_event), but skips a payment result that the ledger has or
     /// is about to get.
-    pub(super) async fn handle_webhook_event(&self, gateway: &str, event: GatewayEvent) -> bool {
+    pub(super) async fn handle_webhook_event(&self, merchant: Merchant<'_>, event: GatewayEvent) -> bool {
         if let Some((order, end)) = payment_report(&event) {
             let recorded = self.await_recorded_result(order, event.intent.as_str());
             if let Ok(Some(recorded)) = tokio::time::timeout(CHARGE_RESPONSE_WAIT, recorded).await
@@ -79,13 +108,19 @@ impl Outbox {
                 return true;
             }
         }
-        Box::pin(self.handle_gateway_event(gateway, event)).await
+        Box::pin(self.handle_gateway_event(merchant, event)).await
     }
 
     /// Returns whether this outbox has reported the result, or has a call in flight that will learn it.
-    fn try_skip_event(&self, order: OrderId, end: FinalPaymentStatus, intent: &IntentId) -> bool {
+    fn try_skip_event(
+        &self,
+        merchant: Merchant<'_>,
+        order: OrderId,
+        end: FinalPaymentStatus,
+        intent: &IntentId,
+    ) -> bool {
         // A capture is marked as settled before its call ends, so this order of checks leaves no gap.
-        self.0.asking.try_skip_webhook(order, end, intent) || self.is_settled(order, end)
+        self.0.asking.try_skip_webhook(order, merchant.account, end, intent) || self.is_settled(order, end)
     }
 
     /// Waits until the ledger has the response to an order's charge. Returns the final result of the payment
@@ -117,19 +152,23 @@ impl Outbox {
     }
 
     /// Reports an event to the ledger. Returns `false` if the event must be redelivered.
-    pub(super) async fn handle_gateway_event(&self, gateway: &str, event: GatewayEvent) -> bool {
+    pub(super) async fn handle_gateway_event(&self, merchant: Merchant<'_>, event: GatewayEvent) -> bool {
         let report = payment_report(&event);
         match event.kind {
             EventKind::Intent(_) => {
                 let Some((order, end)) = report else {
-                    tracing::warn!(gateway, event = %event.id, "ignoring a gateway event without a Marquee order id");
+                    tracing::warn!(gateway = merchant.gateway, event = %event.id, "ignoring a gateway event without a Marquee order id");
                     return true;
                 };
-                if self.try_skip_event(order, end, &event.intent) {
+                if self.try_skip_event(merchant, order, end, &event.intent) {
                     return true;
                 }
+                match self.is_merchant_of(merchant, order).await {
+                    Ok(true) => {}
+                    other => return other.is_ok(),
+                }
                 // The event may be stale and has no amount, so fetch the intent.
-                let Some(known) = self.0.gateways.get(gateway) else { return true };
+                let Some(known) = self.client(merchant) else { return true };
                 match known.intent(event.intent).await {
                     Ok(intent) => {
                         let result = charges::to_payment_result(&intent);
@@ -151,9 +190,9 @@ impl Outbox {
                 }
             }
             EventKind::Refund(refund) => {
-                return self.record_refund(gateway, refund.id, Some(&event.id)).await;
+                return self.record_refund(merchant, refund.id, Some(&event.id)).await;
             }
-            EventKind::Dispute(dispute) => return self.record_dispute(gateway, dispute.id).await,
+            EventKind::Dispute(dispute) => return self.record_dispute(merchant, dispute.id).await,
         }
         true
     }

@@ -26,8 +26,8 @@ pub(super) enum SkippedWebhook {
     NotCaptured,
 }
 
-/// For each order, the result of the webhooks that were skipped during its call.
-type SkippedWebhooks = HashMap<OrderId, Option<SkippedWebhook>>;
+/// For each order, its connected account and the result of the webhooks that were skipped during its call.
+type SkippedWebhooks = HashMap<OrderId, (Option<String>, Option<SkippedWebhook>)>;
 
 /// The set of orders with a gateway call in flight.
 pub(super) struct InFlightCalls {
@@ -49,28 +49,31 @@ pub(super) struct InFlightGuard<'a> {
 
 impl InFlightCalls {
     /// Marks a call for `order` as in flight.
-    pub(super) fn begin(&self, order: OrderId) -> InFlightGuard<'_> {
-        self.shard(order).lock().insert(order, None);
+    pub(super) fn begin(&self, order: OrderId, account: Option<&str>) -> InFlightGuard<'_> {
+        self.shard(order).lock().insert(order, (account.map(str::to_owned), None));
         InFlightGuard { asking: self, order }
     }
 
-    /// Returns whether a webhook for `order` should be skipped because a call is in flight, and if so flags
-    /// that call.
+    /// Returns whether a webhook for `order` should be skipped because a call is in flight on the same account,
+    /// and if so flags that call.
     pub(super) fn try_skip_webhook(
         &self,
         order: OrderId,
+        account: Option<&str>,
         reported: FinalPaymentStatus,
         intent: &IntentId,
     ) -> bool {
         let mut shard = self.shard(order).lock();
-        shard.get_mut(&order).is_some_and(|skipped| {
-            if reported == FinalPaymentStatus::Captured {
-                *skipped = Some(SkippedWebhook::Captured(intent.clone()));
-            } else if skipped.is_none() {
-                *skipped = Some(SkippedWebhook::NotCaptured);
-            }
-            true
-        })
+        shard.get_mut(&order).filter(|call| call.0.as_deref() == account).is_some_and(
+            |(_account, skipped)| {
+                if reported == FinalPaymentStatus::Captured {
+                    *skipped = Some(SkippedWebhook::Captured(intent.clone()));
+                } else if skipped.is_none() {
+                    *skipped = Some(SkippedWebhook::NotCaptured);
+                }
+                true
+            },
+        )
     }
 
     fn shard(&self, order: OrderId) -> &Mutex<SkippedWebhooks> {
@@ -82,7 +85,7 @@ impl InFlightGuard<'_> {
     /// Ends the call, and returns the result of the webhooks that were skipped during it, if any.
     pub(super) fn finish(self) -> Option<SkippedWebhook> {
         let skipped = self.asking.shard(self.order).lock().remove(&self.order);
-        skipped.flatten()
+        skipped?.1
     }
 }
 
@@ -120,14 +123,15 @@ mod tests {
         use FinalPaymentStatus::{Captured, Declined};
         let (asking, intent) = (InFlightCalls::default(), IntentId::new("pi_0"));
         let (one, two) = (OrderId(1 << 8), OrderId(2 << 8));
-        let skip = |order, reported| asking.try_skip_webhook(order, reported, &intent);
-        let call = asking.begin(one);
+        let skip = |order, reported| asking.try_skip_webhook(order, None, reported, &intent);
+        let call = asking.begin(one, None);
         assert!(!skip(two, Captured));
+        assert!(!asking.try_skip_webhook(one, Some("acct_other"), Captured, &intent));
         assert!(skip(one, Captured) && skip(one, Declined));
         let capture = SkippedWebhook::Captured(intent.clone());
         assert_eq!(call.finish(), Some(capture), "a late decline does not hide the capture");
         assert!(!skip(one, Captured));
-        assert_eq!(asking.begin(one).finish(), None, "a new call starts unflagged");
+        assert_eq!(asking.begin(one, None).finish(), None, "a new call starts unflagged");
     }
 
     #[test]

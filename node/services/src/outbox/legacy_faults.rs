@@ -11,6 +11,7 @@ use marquee_ledger::order::Refund;
 use marquee_payments::{DisputeId, EventId};
 
 use super::Outbox;
+use super::merchants::Merchant;
 use super::paid_order_check::{MAX_CONCURRENT_CHECKS, unless_refused};
 use super::reconciliation::{Discrepancy, DiscrepancyKind, LegacyFinding, LookupError, ReconciliationPage};
 
@@ -86,14 +87,16 @@ impl Outbox {
         found: &LegacyOrder,
         repairs: bool,
     ) -> Result<Option<Discrepancy>, LookupError> {
-        let Some(known) = self.0.gateways.get(gateway) else { return Ok(None) };
+        // These orders are older than connected accounts.
+        let merchant = Merchant::operator(gateway);
+        let Some(known) = self.client(merchant) else { return Ok(None) };
         let (order, mut intent) = (found.order, None);
         for name in &found.chargebacks {
             let Some(dispute) = unless_refused(order, known.dispute(DisputeId::new(name.as_str())).await)?
             else {
                 continue;
             };
-            if repairs && !self.record_dispute(gateway, dispute.id).await {
+            if repairs && !self.record_dispute(merchant, dispute.id).await {
                 return Err(LookupError);
             }
             intent = Some(dispute.intent);

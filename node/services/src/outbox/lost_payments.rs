@@ -4,6 +4,7 @@
 //! the operator's decision. It comes second, because a lost refund may have freed its seats.
 
 use marquee_cluster::replica::Failure;
+use marquee_ledger::connected_charge::ConnectedCharge;
 use marquee_ledger::lost_payments::{GatewayRefund, PaymentRecovery, Purchase};
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{Command, Money, OrderId, Outcome, Refusal, Request};
@@ -12,6 +13,7 @@ use marquee_payments::{
     PaymentRecord, RefundRequest, RefundStatus,
 };
 
+use super::merchants::Merchant;
 use super::{Outbox, gateway_metadata, refunds};
 
 /// A captured payment whose order the ledger does not have, and that is not fully refunded.
@@ -28,6 +30,14 @@ pub struct LostPayment {
     /// The buyer and the seats; `None` if a group below feature level 9 made the charge.
     pub purchase: Option<Purchase>,
     refunds: Vec<GatewayRefund>,
+}
+
+impl LostPayment {
+    /// Returns the connected account that has the payment, with the operator's fee.
+    #[must_use]
+    pub fn connected(&self) -> Option<&ConnectedCharge> {
+        self.purchase.as_ref()?.connected.as_deref()
+    }
 }
 
 /// The result of rebooking or refunding a lost payment.
@@ -82,14 +92,29 @@ impl Outbox {
         intent: IntentId,
         rebooks: bool,
     ) -> Result<RecoveryOutcome, RecoveryError> {
-        let Some(known) = self.0.gateways.get(gateway) else { return Ok(RecoveryOutcome::NotLost) };
-        let Some(lost) = self.to_lost_payment(&known.payment_record(intent).await?) else {
+        self.recover_account_payment(gateway, None, intent, rebooks).await
+    }
+
+    /// Like [`recover_payment`](Self::recover_payment), on a connected account if `account` is set.
+    ///
+    /// # Errors
+    /// If the gateway or a group does not respond.
+    pub async fn recover_account_payment(
+        &self,
+        gateway: &str,
+        account: Option<&str>,
+        intent: IntentId,
+        rebooks: bool,
+    ) -> Result<RecoveryOutcome, RecoveryError> {
+        let merchant = Merchant { gateway, account };
+        let Some(known) = self.client(merchant) else { return Ok(RecoveryOutcome::NotLost) };
+        let Some(lost) = self.to_lost_payment(merchant, &known.payment_record(intent).await?) else {
             return Ok(RecoveryOutcome::NotLost);
         };
         if self.fetch_order(lost.order).await?.is_some() {
             return Ok(RecoveryOutcome::NotLost);
         }
-        let obstacle = match self.submit_recovery(gateway, &lost, rebooks).await? {
+        let obstacle = match self.submit_recovery(merchant, &lost, rebooks).await? {
             Some(Ok(Outcome::Ordered { status: OrderStatus::Booked, .. })) => {
                 return Ok(RecoveryOutcome::Rebooked);
             }
@@ -101,14 +126,15 @@ impl Outbox {
         if rebooks {
             return Ok(obstacle);
         }
-        refund_directly(&**known, &lost).await?;
+        let client = self.order_client(gateway, lost.connected()).unwrap_or(known);
+        refund_directly(&*client, &lost).await?;
         Ok(RecoveryOutcome::RefundedAtGateway)
     }
 
     /// Returns the ledger's response, or `None` if the payment does not name its seats.
     async fn submit_recovery(
         &self,
-        gateway: &str,
+        merchant: Merchant<'_>,
         lost: &LostPayment,
         rebooks: bool,
     ) -> Result<Option<Result<Outcome, Refusal>>, Failure> {
@@ -123,7 +149,7 @@ impl Outbox {
         let command = Command::RecoverPayment(Box::new(PaymentRecovery {
             order: lost.order,
             purchase,
-            gateway: gateway.to_owned(),
+            gateway: merchant.gateway.to_owned(),
             intent: lost.intent.to_string(),
             paid: lost.paid,
             refunds: lost.refunds.clone(),
@@ -137,17 +163,17 @@ impl Outbox {
     /// recorded. Returns whether the caller must report [`TicketsUnknown`](super::DiscrepancyKind::TicketsUnknown).
     pub(super) async fn replay_dispute(
         &self,
-        gateway: &str,
+        merchant: Merchant<'_>,
         id: OrderId,
         intent: &IntentId,
         dispute: DisputeId,
     ) -> bool {
-        let Some(known) = self.0.gateways.get(gateway) else { return false };
-        let recovery = self.recover_refunds(&**known, id, intent).await;
+        let Some(known) = self.client(merchant) else { return false };
+        let recovery = self.recover_refunds(&*known, id, intent).await;
         if recovery == RefundRecovery::Failed {
             return false;
         }
-        self.record_dispute(gateway, dispute).await;
+        self.record_dispute(merchant, dispute).await;
         // A chargeback cancels all tickets. If the order cannot be read, report it, because no later run will.
         recovery == RefundRecovery::TicketsUnknown && self.is_booked(id).await.unwrap_or(true)
     }
@@ -205,8 +231,12 @@ impl Outbox {
     }
 
     /// Describes a payment whose order may be lost. Returns `None` if the gateway holds no money for a Marquee order,
-    /// or if another cluster made the charge.
-    pub(super) fn to_lost_payment(&self, record: &PaymentRecord) -> Option<LostPayment> {
+    /// if another cluster made the charge, or if a connected account names another seller's performance.
+    pub(super) fn to_lost_payment(
+        &self,
+        merchant: Merchant<'_>,
+        record: &PaymentRecord,
+    ) -> Option<LostPayment> {
         let intent = &record.intent;
         let order: OrderId = intent.order.parse().ok()?;
         let paid = Money { amount: intent.amount.minor, currency: intent.amount.currency.parse().ok()? };
@@ -215,6 +245,17 @@ impl Outbox {
             refunds.iter().filter(|refund| !refund.has_failed).map(|refund| refund.amount).sum();
         let text = gateway_metadata::strip_tag(self.cluster_tag(), &record.metadata)?;
         let purchase = gateway_metadata::decode_purchase(order, text, self.0.metadata_key.get());
+        let connected = purchase.as_ref().and_then(|purchase| purchase.connected.as_deref());
+        if connected.map(|connected| connected.account.as_str()) != merchant.account {
+            return None;
+        }
+        // A seller can edit the metadata in its account.
+        if let Some((purchase, connected)) = purchase.as_ref().zip(connected)
+            && !(self.sells_performance(merchant, purchase.performance)
+                && (0..=paid.amount).contains(&connected.fee))
+        {
+            return None;
+        }
         (intent.status == IntentStatus::Succeeded && refunded < paid.amount).then(|| LostPayment {
             order,
             intent: intent.id.clone(),

@@ -20,6 +20,8 @@
 //! | `polling` | waits between polls of a payment or refund |
 //! | `gateway_webhooks` | handles the gateway's webhooks |
 //! | `external_reversals` | records the refunds and disputes that the gateway reports |
+//! | `merchants` | selects the gateway account of each call, and onboards connected accounts |
+//! | `relay` | makes gateway calls for confined box offices |
 //! | `call_log` | logs gateway responses for troubleshooting |
 //! | `disputes` | e-mails organizers about disputes |
 //! | `reconciliation`, `paid_order_check` | reconcile the gateway's events with the ledger, and paid orders with the gateway |
@@ -43,6 +45,7 @@ mod hold_extension;
 mod in_flight;
 mod legacy_faults;
 mod lost_payments;
+mod merchants;
 mod notifications;
 mod organizer_webhooks;
 mod paid_order_check;
@@ -51,6 +54,7 @@ mod reconciliation;
 mod refund_alerts;
 mod refund_matching;
 mod refunds;
+mod relay;
 mod task_channel;
 #[cfg(test)]
 mod tests;
@@ -73,8 +77,9 @@ use marquee_cluster::workers::Worker;
 use marquee_ledger::change::{OrderNotice, OutboxTask, TicketNotice};
 use marquee_ledger::migration::{GatewayResult, MigrationAction, MigrationStep};
 use marquee_ledger::{Command, Money, OrderId, Outcome, PerformanceId, Refusal, Request};
-use marquee_payments::{DomainStatus, GatewayError, PaymentForm, PaymentGateway, TraceHeaders};
+use marquee_payments::{PaymentForm, PaymentGateway, TraceHeaders};
 use marquee_retry::{Backoff, Delays, jitter};
+pub use merchants::Onboarding;
 use notifications::NotificationTask;
 pub use reconciliation::{Discrepancy, DiscrepancyKind, LegacyFinding, ReconciliationPage};
 pub use task_channel::TaskChannel;
@@ -103,6 +108,9 @@ struct Inner {
     /// Reports the health of the dispatcher and of the tasks that it starts.
     worker: Worker,
     gateways: Gateways,
+    /// Whether a full node makes the gateway calls for orders on connected accounts, and on the operator's.
+    relays_connected: AtomicBool,
+    relays_operator: AtomicBool,
     metadata_key: OnceLock<gateway_metadata::MetadataKey>,
     cluster_tag: OnceLock<String>,
     settled: SettledPayments,
@@ -173,6 +181,8 @@ impl Outbox {
             worker: replica.register_worker(TASKS_WORKER_NAME),
             replica,
             gateways,
+            relays_connected: AtomicBool::new(false),
+            relays_operator: AtomicBool::new(false),
             metadata_key: OnceLock::new(),
             cluster_tag: OnceLock::new(),
             settled: SettledPayments::default(),
@@ -241,20 +251,6 @@ impl Outbox {
         // These loops are canceled on stop, because each may be waiting for a ledger response that will never
         // come.
         self.0.work.load().tracker.spawn(self.stop_token().run_until_cancelled_owned(supervised));
-    }
-
-    /// Registers a domain with a gateway, so that payment wallets are offered on it.
-    ///
-    /// # Errors
-    /// If the gateway is not configured, rejects the request or does not respond.
-    pub async fn register_domain(&self, gateway: &str, domain: String) -> Result<DomainStatus, GatewayError> {
-        match self.0.gateways.get(gateway) {
-            Some(known) => known.register_domain(domain).await,
-            None => Err(GatewayError::Refused {
-                code: "gateway_unknown".to_owned(),
-                message: format!("the gateway {gateway} is not configured"),
-            }),
-        }
     }
 
     /// Returns a gateway's embeddable payment form, if it has one.
@@ -425,13 +421,23 @@ impl Outbox {
                 epoch,
                 ref void_tickets,
                 fees,
+                ref connected,
             } => {
                 let metadata = void_tickets
                     .as_deref()
                     .map(|tickets| gateway_metadata::encode_cancellations(tickets, fees))
                     .unwrap_or_default();
-                let (gateway, intent) = (gateway.clone(), intent.clone());
-                let task = refunds::RefundTask { order, refund, amount, gateway, intent, epoch, metadata };
+                let (gateway, intent, connected) = (gateway.clone(), intent.clone(), connected.clone());
+                let task = refunds::RefundTask {
+                    order,
+                    refund,
+                    amount,
+                    gateway,
+                    connected,
+                    intent,
+                    epoch,
+                    metadata,
+                };
                 Box::pin(self.refund(task, asked)).await;
             }
             OutboxTask::IndexOrder { account, order } => {

@@ -16,6 +16,7 @@ use marquee_payments::{
 };
 
 use super::external_reversals::{to_dispute_state, to_refund_state};
+use super::merchants::Merchant;
 use super::reconciliation::{Discrepancy, DiscrepancyKind, LookupError, ReconciliationPage};
 use super::{Outbox, legacy_faults, refunds};
 
@@ -62,15 +63,30 @@ impl Outbox {
         orders.truncate(PAGE_SIZE);
         orders.retain(|order| order.choice.gateway == gateway);
         let count = orders.len();
-        let compared = stream::iter(orders).map(|order| self.reconcile_order(gateway, order, repairs));
-        let mut differences = Vec::new();
-        for found in compared.buffered(MAX_CONCURRENT_CHECKS).collect::<Vec<_>>().await {
+        let compared = stream::iter(orders).map(|order| async move {
+            let account = order.choice.account().map(str::to_owned);
+            (account, self.reconcile_order(gateway, order, repairs).await)
+        });
+        let (mut differences, mut failed_accounts) = (Vec::new(), Vec::new());
+        for (account, found) in compared.buffered(MAX_CONCURRENT_CHECKS).collect::<Vec<_>>().await {
             match found {
                 Ok(found) => differences.extend(found),
-                Err(LookupError) => unread += 1,
+                Err(LookupError) => {
+                    unread += 1;
+                    failed_accounts.extend(account);
+                }
             }
         }
-        ReconciliationPage { orders: count, differences, unread, next, ..ReconciliationPage::default() }
+        failed_accounts.sort();
+        failed_accounts.dedup();
+        ReconciliationPage {
+            orders: count,
+            differences,
+            unread,
+            failed_accounts,
+            next,
+            ..ReconciliationPage::default()
+        }
     }
 
     async fn reconcile_order(
@@ -79,27 +95,28 @@ impl Outbox {
         order: Order,
         repairs: bool,
     ) -> Result<Vec<Discrepancy>, LookupError> {
-        let (Some(known), Some(intent)) = (self.0.gateways.get(gateway), &order.intent) else {
+        let merchant = Merchant { gateway, account: order.choice.account() };
+        let (Some(known), Some(intent)) = (self.client(merchant), &order.intent) else {
             return Ok(Vec::new());
         };
         let (id, intent) = (order.id, IntentId::new(intent.as_str()));
-        let found = compare_with_gateway(&**known, &order, &intent).await?;
+        let found = compare_with_gateway(&*known, &order, &intent).await?;
         let (mut remaining, mut has_unknown_tickets) = (None, false);
         if repairs && found.iter().any(|finding| finding.1.is_some()) {
             for finding in &found {
                 match &finding.1 {
                     Some(Outdated::Refund(refund)) => {
-                        _ = self.record_refund(gateway, refund.clone(), None).await
+                        _ = self.record_refund(merchant, refund.clone(), None).await
                     }
                     Some(Outdated::Dispute(dispute)) => {
                         has_unknown_tickets |=
-                            self.replay_dispute(gateway, id, &intent, dispute.clone()).await;
+                            self.replay_dispute(merchant, id, &intent, dispute.clone()).await;
                     }
                     None => {}
                 }
             }
             let repaired = self.fetch_order(id).await.ok().flatten().ok_or(LookupError)?;
-            remaining = Some(compare_with_gateway(&**known, &repaired, &intent).await?);
+            remaining = Some(compare_with_gateway(&*known, &repaired, &intent).await?);
         }
         let differences = found.iter().map(|finding| Discrepancy {
             order: id,
@@ -221,7 +238,9 @@ pub(super) fn unless_refused<T>(
 ) -> Result<Option<T>, LookupError> {
     match result {
         Ok(found) => Ok(Some(found)),
-        Err(error) if error.outcome() == FailureOutcome::Refused => Ok(None),
+        Err(error) if error.outcome() == FailureOutcome::Refused && !error.is_account_unavailable() => {
+            Ok(None)
+        }
         Err(error) => {
             tracing::debug!(%order, %error, "failed to compare an order with the gateway");
             Err(LookupError)

@@ -5,7 +5,7 @@
 //! event that the ledger already has changes nothing, and a missing one is applied as if its webhook had
 //! arrived. Afterwards, each paid order is looked up at the gateway (`paid_order_check`). Last, all orders
 //! are checked for faults that earlier releases left (`legacy_faults`). Payments and refunds that a rollback lost
-//! need more than their events (`lost_payments`).
+//! need more than their events (`lost_payments`). Each connected account has its own events, which follow the operator's.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ use marquee_cluster::queries::orders::OrdersByIdQuery;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::debts::LegacyFault;
 use marquee_ledger::order::{GatewayRefundState, PaymentStatus, RefundStatus};
-use marquee_ledger::{Order, OrderId};
+use marquee_ledger::{Order, OrderId, OrganizationId};
 use marquee_payments::{
     DisputeStatus, EventId, EventKind, FailureOutcome, GatewayError, GatewayEvent, IntentId, IntentStatus,
     RefundStatus as Standing,
@@ -24,11 +24,14 @@ use marquee_replication::GroupId;
 use marquee_state::partition::Partition;
 
 use super::lost_payments::RefundRecovery;
+use super::merchants::Merchant;
 use super::paid_order_check::unless_refused;
 use super::{LostPayment, Outbox, legacy_faults, refund_matching, refunds};
 
 /// The number of events compared concurrently.
 const MAX_CONCURRENT_CHECKS: usize = 16;
+/// Begins the cursor of a connected account's events. Its organization and the last event, if any, follow.
+const ACCOUNT_CURSOR_PREFIX: &str = "account_";
 
 /// The result of reconciling one page.
 #[derive(Debug, Default)]
@@ -46,6 +49,8 @@ pub struct ReconciliationPage {
     /// The number of items that could not be compared, because the gateway or an order's group did not
     /// respond.
     pub unread: usize,
+    /// The connected accounts that could not be compared completely. They also count toward `unread`.
+    pub failed_accounts: Vec<String>,
     /// The gateway's events that could not be parsed, each as its id followed by the reason.
     pub unreadable: Vec<String>,
     /// The cursor of the next page; `None` on the last page.
@@ -112,7 +117,7 @@ impl Outbox {
     /// the pages after those check all orders for legacy faults.
     ///
     /// # Errors
-    /// If the gateway does not return its events.
+    /// If the gateway does not return the events of the operator's account.
     pub async fn reconcile(
         &self,
         gateway: &str,
@@ -120,18 +125,60 @@ impl Outbox {
         after: Option<EventId>,
         mends: bool,
     ) -> Result<ReconciliationPage, GatewayError> {
-        let Some(known) = self.0.gateways.get(gateway) else { return Ok(ReconciliationPage::default()) };
+        if !self.0.gateways.contains_key(gateway) {
+            return Ok(ReconciliationPage::default());
+        }
         if let Some(after) = after.as_ref().and_then(|after| after.as_str().parse().ok()) {
             return Ok(self.compare_paid_orders(gateway, after, mends).await);
         }
         if let Some(after) = after.as_ref().and_then(legacy_faults::parse_cursor) {
             return Ok(self.find_legacy_faults(gateway, after, mends).await);
         }
+        let accounts = self.payout_accounts(gateway);
+        let position = after.as_ref().and_then(parse_account_cursor);
+        let current = position.as_ref().map(|(organization, _after)| *organization);
+        let mut page = match position {
+            None => self.reconcile_events(Merchant::operator(gateway), since, after, mends).await?,
+            Some((organization, after)) => match accounts.iter().find(|(id, _payout)| *id == organization) {
+                Some((_id, payout)) => {
+                    let merchant = Merchant { gateway, account: Some(&payout.account) };
+                    let mut page = match self.reconcile_events(merchant, since, after, mends).await {
+                        Ok(page) => page,
+                        Err(error) => {
+                            tracing::warn!(account = %payout.account, %error, "failed to list a connected account's events; reconciliation skips it");
+                            ReconciliationPage { unread: 1, ..ReconciliationPage::default() }
+                        }
+                    };
+                    page.failed_accounts.extend((page.unread > 0).then(|| payout.account.clone()));
+                    page.next = page.next.map(|next| account_cursor(organization, next.as_str()));
+                    page
+                }
+                None => ReconciliationPage::default(),
+            },
+        };
+        if page.next.is_none() {
+            let since_ms = u64::try_from(since.as_millisecond()).unwrap_or(0);
+            let following = accounts.iter().find(|(id, payout)| payout.is_ready && Some(*id) > current);
+            page.next = Some(match following {
+                Some((id, _payout)) => account_cursor(*id, ""),
+                None => EventId::new(OrderId::from_parts(since_ms, 0, 0).to_string()),
+            });
+        }
+        Ok(page)
+    }
+
+    /// Compares one page of an account's events. The result's cursor is the gateway's.
+    async fn reconcile_events(
+        &self,
+        merchant: Merchant<'_>,
+        since: Timestamp,
+        after: Option<EventId>,
+        mends: bool,
+    ) -> Result<ReconciliationPage, GatewayError> {
+        let Some(known) = self.client(merchant) else { return Ok(ReconciliationPage::default()) };
         let page = known.events(since, after).await?;
-        let since_ms = u64::try_from(since.as_millisecond()).unwrap_or(0);
-        let first_order = || EventId::new(OrderId::from_parts(since_ms, 0, 0).to_string());
         let events = page.events.len();
-        let compared = stream::iter(page.events).map(|event| self.reconcile_event(gateway, event, mends));
+        let compared = stream::iter(page.events).map(|event| self.reconcile_event(merchant, event, mends));
         let compared: Vec<_> = compared.buffered(MAX_CONCURRENT_CHECKS).collect().await;
         let unread = compared.iter().filter(|found| found.is_err()).count();
         // One payment, refund or dispute has several events, so deduplicate.
@@ -140,14 +187,13 @@ impl Outbox {
             lost_payments.extend(lost.map(|lost| (lost.intent.clone(), lost)));
             differences.insert(difference);
         }
-        let next = page.next.or_else(|| Some(first_order()));
         Ok(ReconciliationPage {
             events,
             differences: differences.into_iter().collect(),
             lost_payments: lost_payments.into_values().collect(),
             unread,
             unreadable: page.unreadable,
-            next,
+            next: page.next,
             ..ReconciliationPage::default()
         })
     }
@@ -155,11 +201,11 @@ impl Outbox {
     /// Returns the difference if the ledger is missing an event, after applying the event if `mends` is set.
     async fn reconcile_event(
         &self,
-        gateway: &str,
+        merchant: Merchant<'_>,
         event: GatewayEvent,
         mends: bool,
     ) -> Result<Option<EventFinding>, LookupError> {
-        let Some(known) = self.0.gateways.get(gateway) else { return Ok(None) };
+        let Some(known) = self.client(merchant) else { return Ok(None) };
         let own_refund = match &event.kind {
             EventKind::Refund(refund) => {
                 let key = refund.key.as_deref().filter(|key| refunds::parse_idempotency_key(key).is_some());
@@ -175,7 +221,7 @@ impl Outbox {
         let named = event.order.as_deref().and_then(|order| order.parse().ok());
         let order = match named {
             Some(order) => order,
-            None => match self.order_for_intent(gateway, &event.intent).await {
+            None => match self.order_for_intent(merchant, &event.intent).await {
                 Ok(Some(order)) => order,
                 // The gateway account may also serve another shop.
                 Ok(None) => return Ok(None),
@@ -194,11 +240,14 @@ impl Outbox {
         let Some(stored) = read().await? else {
             let Some(record) = unless_refused(order, known.payment_record(event.intent.clone()).await)?
             else {
-                return Ok(Some((difference(told, false), None)));
+                return Ok(merchant.account.is_none().then(|| (difference(told, false), None)));
             };
-            let lost = self.to_lost_payment(&record);
+            let lost = self.to_lost_payment(merchant, &record);
             return Ok(lost.map(|lost| (difference(DiscrepancyKind::Paid, false), Some(lost))));
         };
+        if stored.choice.account() != merchant.account {
+            return Ok(None);
+        }
         let is_lost_refund = own_refund.is_some_and(|(key, name)| {
             refund_matching::find_by_key(&stored, key).is_none() && !stored.has_gateway_entry(name)
         });
@@ -208,11 +257,11 @@ impl Outbox {
         let has_unknown_tickets = if !mends {
             false
         } else if let EventKind::Dispute(dispute) = &event.kind {
-            self.replay_dispute(gateway, order, &event.intent, dispute.id.clone()).await
+            self.replay_dispute(merchant, order, &event.intent, dispute.id.clone()).await
         } else if is_lost_refund {
-            self.recover_refunds(&**known, order, &event.intent).await == RefundRecovery::TicketsUnknown
+            self.recover_refunds(&*known, order, &event.intent).await == RefundRecovery::TicketsUnknown
         } else {
-            self.handle_gateway_event(gateway, event.clone()).await;
+            self.handle_gateway_event(merchant, event.clone()).await;
             false
         };
         if has_unknown_tickets {
@@ -237,6 +286,15 @@ impl Outbox {
         let found = context.query(group, OrdersByIdQuery(vec![id])).await?;
         Ok(found.into_iter().map(|(order, _receipt)| order).next())
     }
+}
+
+fn account_cursor(organization: OrganizationId, after: &str) -> EventId {
+    EventId::new(format!("{ACCOUNT_CURSOR_PREFIX}{}_{after}", organization.0))
+}
+
+fn parse_account_cursor(cursor: &EventId) -> Option<(OrganizationId, Option<EventId>)> {
+    let (organization, after) = cursor.as_str().strip_prefix(ACCOUNT_CURSOR_PREFIX)?.split_once('_')?;
+    Some((OrganizationId(organization.parse().ok()?), (!after.is_empty()).then(|| EventId::new(after))))
 }
 
 /// Returns the money movement that an event reports, if any.

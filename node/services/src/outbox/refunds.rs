@@ -15,6 +15,7 @@ use std::time::Duration;
 use marquee_cluster::replica::Failure;
 use marquee_cluster::trace::BOOKING_TARGET;
 use marquee_cluster::workers::BusyGuard;
+use marquee_ledger::connected_charge::ConnectedCharge;
 use marquee_ledger::migration::GatewayResult;
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::order::{GatewayRefundState, RefundId};
@@ -43,6 +44,7 @@ pub(super) struct RefundTask {
     pub(super) refund: RefundId,
     pub(super) amount: Money,
     pub(super) gateway: String,
+    pub(super) connected: Option<Box<ConnectedCharge>>,
     pub(super) intent: String,
     pub(super) epoch: u64,
     pub(super) metadata: String,
@@ -81,7 +83,7 @@ impl Outbox {
         calls: &mut CallAttempts,
         busy: &mut Option<BusyGuard<'o>>,
     ) -> Option<Result<(), String>> {
-        let Some(gateway) = self.0.gateways.get(&task.gateway).cloned() else {
+        let Some(gateway) = self.task_client(task.order, &task.gateway, task.connected.as_deref()) else {
             tracing::error!(order = %task.order, gateway = task.gateway, "refund failed: its payment gateway is not configured");
             return Some(Err(format!("the gateway {} is not configured", task.gateway)));
         };

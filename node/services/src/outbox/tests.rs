@@ -17,8 +17,10 @@ use marquee_payments::{
 use marquee_state::machine::CommitListener as _;
 use parking_lot::Mutex;
 
+use super::merchants::Merchant;
 use super::*;
 
+mod connected_accounts;
 mod faults;
 mod gateway_webhooks;
 mod legacy;
@@ -27,6 +29,7 @@ mod reversals;
 mod rollbacks;
 mod waiting;
 
+const OPERATOR: Merchant<'static> = Merchant::operator("forgetful");
 const VENUE: u32 = 7;
 const PERFORMANCE: PerformanceId = PerformanceId::from_parts(1, VENUE, 1);
 const START_MS: u64 = 1_000_000_000;
@@ -86,6 +89,10 @@ struct MockGatewayState {
     hides_charges: bool,
     /// The metadata of charges and refunds, by idempotency key.
     metadata: BTreeMap<String, String>,
+    /// The connected accounts, each with a state of its own.
+    accounts: BTreeMap<String, Arc<NonIdempotentGateway>>,
+    /// The fee of the latest client for this account.
+    fee_minor: i64,
 }
 
 impl NonIdempotentGateway {
@@ -209,6 +216,12 @@ impl PaymentGateway for NonIdempotentGateway {
     fn poll_schedule(&self, _subject: marquee_payments::PollSubject) -> Backoff {
         let default = Backoff::exponential(RetryBackoff::INITIAL_DELAY, RetryBackoff::MAX_DELAY);
         self.0.lock().poll_schedule.unwrap_or(default)
+    }
+
+    fn for_account(&self, scope: marquee_payments::AccountScope) -> Option<Arc<dyn PaymentGateway>> {
+        let account = Arc::clone(self.0.lock().accounts.entry(scope.account).or_default());
+        account.0.lock().fee_minor = scope.fee_minor;
+        Some(account)
     }
 
     fn has_app_approvals(&self) -> bool {
@@ -373,6 +386,7 @@ impl<G: PaymentGateway + Default> OutboxFixture<G> {
             method: "card".to_owned(),
             return_url: String::new(),
             seller: String::new(),
+            connected: None,
         };
         let bought = self.submit(Command::Buy { hold, buyer, payment }).await;
         let Outcome::Ordered { order, .. } = bought else { panic!("{bought:?}") };

@@ -25,6 +25,7 @@ pub mod live;
 pub mod mirror;
 pub mod order_lists;
 pub mod orders;
+pub(crate) mod payouts;
 pub mod permissions;
 pub mod reports;
 pub mod retention;
@@ -70,6 +71,8 @@ struct SalesServiceInner {
     halls: HallMapCache,
     keys: Arc<TicketKeys>,
     gateway: GatewayKind,
+    /// The settings with the operator's default fee.
+    organizations: marquee_config::OrganizationSettings,
     /// The seller's name from the settings.
     seller: String,
     /// Whether e-mail is enabled.
@@ -158,6 +161,7 @@ impl SalesService {
             halls: HallMapCache::new(),
             keys,
             gateway: settings.payments.gateway,
+            organizations: settings.organizations.clone(),
             seller: settings.seller.name.clone(),
             writes: settings.mail.is_enabled(),
             counts: RevenueCache::default(),

@@ -40,8 +40,9 @@ impl SalesService {
     pub async fn place_order(
         &self,
         key: Option<RequestKey>,
-        request: OrderRequest,
+        mut request: OrderRequest,
     ) -> Result<OrderId, SalesError> {
+        self.choose_account_for_hold(&mut request.payment, request.hold)?;
         let (hold, secret) = (request.hold, request.secret);
         self.check_hold_not_suspended(hold)?;
         let pending = self.0.replica.context().traces.begin_order(secret);
@@ -87,10 +88,11 @@ impl SalesService {
         key: Option<RequestKey>,
         hold: HoldRequest,
         buyer: Buyer,
-        payment: PaymentChoice,
+        mut payment: PaymentChoice,
         pass: Option<RoomPass>,
     ) -> Result<OrderId, SalesError> {
         self.check_on_sale(key, hold.performance).await?;
+        self.choose_account(&mut payment, Some(hold.performance));
         let (asked, performance) = (self.count_unpaid_seats(from, key, &hold)?, hold.performance);
         let pending = self.0.replica.context().traces.begin_order(hold.secret);
         let command = Command::Buy { hold, buyer, payment }.with_pass(pass);

@@ -81,6 +81,7 @@ fn secrets(settings: &Settings) -> Vec<(String, SecretSource)> {
         (STORAGE_KEY, storage_key),
         ("cluster.payments.api_key", cluster.payments.api_key.clone()),
         ("cluster.payments.webhook_secret", cluster.payments.webhook_secret.clone()),
+        ("cluster.payments.connect_webhook_secret", cluster.payments.connect_webhook_secret.clone()),
         (DKIM_KEY, cluster.mail.dkim.as_ref().map(|dkim| dkim.key.clone())),
         ("cluster.mail.webhook_secret", cluster.mail.webhook_secret.clone()),
         ("cluster.relay.secret", cluster.relay.secret.clone()),

@@ -12,6 +12,9 @@ use crate::node::{OpenError, build_email_sender, build_gateways};
 /// Lists the gateway's latest events, which needs the API key and changes nothing.
 pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
     let payments = &target.settings.cluster.payments;
+    if payments.via_full_node {
+        return Vec::new();
+    }
     let unreachable = |detail: String| {
         let fix = match payments.gateway {
             GatewayKind::Sandbox => {

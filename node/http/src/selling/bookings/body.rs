@@ -66,6 +66,13 @@ pub(crate) struct OrderBody {
     /// Name of the seller.
     #[serde(skip_serializing_if = "Option::is_none")]
     seller: Option<String>,
+    /// The operator's fee on an order that was charged on the seller's own gateway account. Visible to the event's
+    /// organizer and support.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    platform_fee: Option<MoneyBody>,
+    /// The part of `platform_fee` that refunds have returned to the seller.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    platform_fee_refunded: Option<MoneyBody>,
     /// Status of the payment.
     payment: PaymentBody,
     /// The order's tickets.
@@ -278,6 +285,8 @@ impl<'a> OrderRenderer<'a> {
         let cancellable_tickets = cancellable.iter().map(|index| order.id.ticket(*index as u8)).collect();
         let tickets = (0..).zip(&order.tickets);
         let tickets = tickets.map(|(index, ticket)| self.render_ticket(order, index, ticket, &door, asker));
+        let is_captured = matches!(order.payment, PaymentStatus::Captured { .. });
+        let connected = order.choice.connected.as_deref().filter(|_connected| is_for_seller && is_captured);
         Ok(OrderBody {
             id: order.id,
             number: BookingNumber::from(order.id).to_string(),
@@ -294,6 +303,8 @@ impl<'a> OrderRenderer<'a> {
             amount_due: order.is_on_invoice().then(|| money(order.receivable())),
             amount_owed: (owed > 0).then(|| money(owed)),
             seller: Some(order.choice.seller.clone()).filter(|seller| !seller.is_empty()),
+            platform_fee: connected.map(|connected| money(connected.fee)),
+            platform_fee_refunded: connected.map(|_connected| money(order.refunded_platform_fee())),
             payment: render_payment(&order.payment),
             tickets: tickets.collect(),
             refunds: render_refunds(order, is_for_seller),

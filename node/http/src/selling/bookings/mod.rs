@@ -501,7 +501,7 @@ fn validate_payment_method(
         ));
     }
     let (gateway, seller) = (gateway.to_owned(), app.selling.seller_name());
-    Ok(PaymentChoice { gateway, method: wish.method, return_url: at.bookings_url(), seller })
+    Ok(PaymentChoice { gateway, method: wish.method, return_url: at.bookings_url(), seller, connected: None })
 }
 
 /// Returns the language for the buyer's e-mails.

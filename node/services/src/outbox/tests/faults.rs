@@ -296,7 +296,7 @@ impl FaultScenario {
 async fn deliver_all_events(stage: &OutboxFixture<FaultyGateway>) {
     for event in stage.gateway.events().into_iter().flat_map(|event| [event.clone(), event]) {
         // An event that fails is delivered again in the next round.
-        _ = stage.outbox.handle_gateway_event("forgetful", event).await;
+        _ = stage.outbox.handle_gateway_event(OPERATOR, event).await;
     }
 }
 

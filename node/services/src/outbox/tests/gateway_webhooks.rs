@@ -35,7 +35,7 @@ fn other_node(stage: &Fixture) -> Outbox {
 async fn early_webhook_at_another_node_costs_no_call_and_no_command() {
     let (stage, order, gate) = charge_in_flight(IntentStatus::Succeeded).await;
     let (other, commands) = (other_node(&stage), stage.replica.status().commands);
-    let mut webhook = Box::pin(other.handle_webhook_event("forgetful", success_event(order)));
+    let mut webhook = Box::pin(other.handle_webhook_event(OPERATOR, success_event(order)));
     assert_eq!(webhook.as_mut().now_or_never(), None);
     gate.notify_one();
     // Yield instead of sleeping, so that virtual time stands still while the store commits.
@@ -50,7 +50,7 @@ async fn early_webhook_at_another_node_costs_no_call_and_no_command() {
 #[tokio::test(start_paused = true)]
 async fn webhook_settles_a_charge_whose_response_never_arrives() {
     let (stage, order, _gate) = charge_in_flight(IntentStatus::Succeeded).await;
-    assert!(other_node(&stage).handle_webhook_event("forgetful", success_event(order)).await);
+    assert!(other_node(&stage).handle_webhook_event(OPERATOR, success_event(order)).await);
     assert_eq!(stage.order(order).status, OrderStatus::Booked);
     stage.close().await;
 }
@@ -60,7 +60,7 @@ async fn capture_that_overtakes_a_decline_is_booked() {
     let failed = IntentStatus::Failed { code: "card_declined".to_owned(), message: String::new() };
     let (stage, order, gate) = charge_in_flight(failed).await;
     stage.gateway.0.lock().charges[0].status = IntentStatus::Succeeded;
-    assert!(stage.outbox.handle_gateway_event("forgetful", success_event(order)).await);
+    assert!(stage.outbox.handle_gateway_event(OPERATOR, success_event(order)).await);
     gate.notify_one();
     let settled = stage.await_order(order, |order| order.charge_task.is_none()).await;
     assert_eq!(settled.status, OrderStatus::Booked);
@@ -71,7 +71,7 @@ async fn capture_that_overtakes_a_decline_is_booked() {
 async fn capture_during_a_rejected_call_is_booked_although_no_search_finds_it() {
     let (stage, order, gate) = charge_in_flight(IntentStatus::Succeeded).await;
     stage.gateway.0.lock().hides_charges = true;
-    assert!(stage.outbox.handle_gateway_event("forgetful", success_event(order)).await);
+    assert!(stage.outbox.handle_gateway_event(OPERATOR, success_event(order)).await);
     gate.notify_one();
     let settled = stage.await_order(order, |order| order.charge_task.is_none()).await;
     assert_eq!((settled.status, stage.gateway.0.lock().charges.len()), (OrderStatus::Booked, 1));

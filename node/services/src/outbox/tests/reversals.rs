@@ -127,7 +127,7 @@ async fn stale_refund_event_is_not_trusted() {
     let stale = Refund { status: RefundStatus::Succeeded, ..stage.gateway.0.lock().refunds[0].clone() };
     let (id, intent) = (marquee_payments::EventId::new("evt_1"), stale.intent.clone());
     let event = GatewayEvent { id, intent, order: None, kind: EventKind::Refund(stale) };
-    assert!(stage.outbox.handle_gateway_event("forgetful", event).await);
+    assert!(stage.outbox.handle_gateway_event(OPERATOR, event).await);
     assert_eq!(stage.order(order).debts()[0].kind, DebtKind::Failed);
     stage.close().await;
 }

@@ -30,7 +30,7 @@ async fn event_of_a_lost_refund_does_not_settle_a_new_one() {
             order: None,
             kind: EventKind::Refund(refund),
         };
-        assert!(stage.outbox.handle_gateway_event("forgetful", event).await);
+        assert!(stage.outbox.handle_gateway_event(OPERATOR, event).await);
         assert_eq!(stage.order(order).refunds[0].status, expected);
     }
     stage.close().await;

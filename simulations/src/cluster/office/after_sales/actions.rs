@@ -74,6 +74,7 @@ impl Workload {
             method: card.to_owned(),
             return_url: "https://tickets.example/".to_owned(),
             seller: String::new(),
+            connected: None,
         };
         let Outcome::Ordered { order, .. } =
             self.apply(Command::Buy { hold, buyer: guest(claim), payment }).await?

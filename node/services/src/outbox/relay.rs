@@ -1,0 +1,110 @@
+//! Gateway calls that a full node makes for a confined box office, which must not hold the operator's API key.
+//!
+//! The calls go to the leader of the directory's group. [Admission](marquee_cluster::admission) has checked that the
+//! order's venue is the box office's. The box office controls its own ledger, so the order's account is not trusted: a
+//! charge must be on the seller's current account, and any other call must concern a payment that names the order.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use marquee_cluster::leader_client::RpcError;
+use marquee_cluster::rpc::{Reply, RpcRequest};
+use marquee_ledger::connected_charge::ConnectedCharge;
+use marquee_ledger::{Money, OrderId};
+use marquee_payments::{
+    GatewayError, HOSTED_PAGE_METHOD, PaymentGateway, RelayTransport, RelayedCall, RelayedGateway,
+};
+use marquee_state::directory::DIRECTORY_GROUP;
+use tokio::time::Instant;
+
+use super::Outbox;
+use super::charges::to_gateway_money;
+use super::merchants::Merchant;
+
+/// The timeout of a relayed call, which may take several calls to the gateway.
+const RELAY_TIMEOUT: Duration = Duration::from_secs(60);
+
+impl Outbox {
+    /// Has a full node make the gateway calls for orders on connected accounts, and for all other orders too if
+    /// `includes_operator` is set. Call it before the outbox starts.
+    pub fn relay_gateway_calls(&self, includes_operator: bool) {
+        self.0.relays_connected.store(true, Ordering::Relaxed);
+        self.0.relays_operator.store(includes_operator, Ordering::Relaxed);
+    }
+
+    /// Returns the client for an order's charge or refund task, or `None` if the gateway is not configured.
+    pub(super) fn task_client(
+        &self,
+        order: OrderId,
+        gateway: &str,
+        connected: Option<&ConnectedCharge>,
+    ) -> Option<Arc<dyn PaymentGateway>> {
+        let relays = if connected.is_some() { &self.0.relays_connected } else { &self.0.relays_operator };
+        if !relays.load(Ordering::Relaxed) {
+            return self.order_client(gateway, connected);
+        }
+        let leaders = Arc::clone(&self.0.replica.context().home_client);
+        let transport: RelayTransport = Box::new(move |call| {
+            let (leaders, request) = (Arc::clone(&leaders), RpcRequest::Gateway { order, call: call.into() });
+            Box::pin(async move {
+                let response = match leaders
+                    .send(DIRECTORY_GROUP, &request, Instant::now() + RELAY_TIMEOUT, false)
+                    .await
+                {
+                    Ok(response) => response,
+                    Err(RpcError::NobodyHome(_)) => {
+                        return Err(GatewayError::Unreachable {
+                            reason: "no full node is reachable".to_owned(),
+                        });
+                    }
+                    Err(RpcError::Unknown | RpcError::Undecided(_)) => return Err(no_response()),
+                };
+                if let Reply::Answer(bytes) = response.reply {
+                    Ok(bytes.to_vec())
+                } else {
+                    Err(no_response())
+                }
+            })
+        });
+        Some(Arc::new(RelayedGateway::new(self.client(Merchant::operator(gateway))?, transport)))
+    }
+
+    /// Makes a gateway call for a box office's order, and returns the encoded response.
+    pub async fn handle_relayed_call(&self, id: OrderId, call: &[u8]) -> Vec<u8> {
+        self.try_relayed_call(id, call).await.unwrap_or_else(RelayedCall::error_response)
+    }
+
+    async fn try_relayed_call(&self, id: OrderId, call: &[u8]) -> Result<Vec<u8>, GatewayError> {
+        let call = RelayedCall::decode(call).ok_or_else(|| rejection("the call is malformed"))?;
+        // The box office retries, because this node's view of the order or of the catalog may lag.
+        let retry = |reason: &str| GatewayError::Unreachable { reason: reason.to_owned() };
+        let order = self.fetch_order(id).await.ok().flatten().filter(|order| order.id == id);
+        let order = order.ok_or_else(|| retry("the full node cannot read the order"))?;
+        let choice = &order.choice;
+        let client = self.order_client(&choice.gateway, choice.connected.as_deref());
+        let client = client.ok_or_else(|| rejection("the full node uses another payment gateway"))?;
+        let mut details = None;
+        if let RelayedCall::Charge(request, _metadata) = &call {
+            let merchant = Merchant { gateway: &choice.gateway, account: choice.account() };
+            if !self.sells_performance(merchant, order.performance) {
+                return Err(retry("the order is not on its seller's gateway account"));
+            }
+            if request.amount != to_gateway_money(Money { amount: order.total, currency: order.currency }) {
+                return Err(rejection("the amount is not the order's total"));
+            }
+            if request.method == HOSTED_PAGE_METHOD {
+                details = self.describe_purchase(&order).map(|details| *details);
+            }
+        }
+        Ok(call.execute(&*client, &id.to_string(), details).await)
+    }
+}
+
+fn no_response() -> GatewayError {
+    GatewayError::Unknown { reason: "the full node did not respond to the relayed call".to_owned() }
+}
+
+fn rejection(message: &str) -> GatewayError {
+    GatewayError::Refused { code: "relay_rejected".to_owned(), message: message.to_owned() }
+}
