@@ -2,17 +2,14 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_cluster::queries::branches::VenueBranchesQuery;
 use marquee_ledger::office::allotment::{
-    Allotment, AllotmentCommand, AllotmentSeats, AllotmentStatus, AutoAllotmentRule, Branch, BranchCommand,
-    SeatShare,
+    Allotment, AllotmentSeats, AllotmentStatus, AutoAllotmentRule, Branch, SeatShare,
 };
-use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::{AllotmentId, OfficeId, OrderId, PerformanceId, VenueId};
 use marquee_replication::{GroupId, NodeId};
-use marquee_services::office::{read_ledger, submit_action};
+use marquee_services::office::allotments::{self, Recall};
+use marquee_services::office::read_ledger;
 use marquee_state::accounts::Role;
-use marquee_state::directory;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -294,14 +291,8 @@ async fn upsert_branch(
         limit: form.limit,
         rule: form.rule.map(|rule| rule.to_rule()).transpose()?,
     };
-    let known = replica
-        .context()
-        .query_venue(replica.id(), office.venue(), &VenueBranchesQuery(office.venue()))
-        .await?;
-    let known =
-        known.into_iter().find_map(|(id, known)| id.group().filter(|_group| known.name == branch.name));
+    let usual = allotments::default_branch_group(replica, office.venue(), &branch.name).await?;
     let view = replica.context().views.current();
-    let usual = known.map_or_else(|| view.group_of_venue(office.venue()), |group| GroupId(group.into()));
     let group = form.node.map_or(Some(usual), |name| {
         view.members().find(|node| node.facts.name == name.trim()).map(|node| GroupId(node.id.0))
     });
@@ -312,22 +303,12 @@ async fn upsert_branch(
         // A box office node may belong to another organizer, so only an operator may choose one.
         caller.require(Role::Operator)?;
     }
-    let outcome = submit_action(
-        replica,
-        None,
-        office,
-        OfficeCommand::Venue(AllotmentCommand::Name(group.0 as u32, branch.clone())),
-    )
-    .await?;
+    let id = allotments::register_branch(replica, office, group, branch.clone()).await?;
     if view.office_of(group).is_some_and(|confined| !confined.covers_partition(office.venue())) {
         caller.require(Role::Operator)?;
-        replica
-            .submit_directory(None, directory::Command::Entrust { venue: office.venue(), to: group })
-            .await??;
+        allotments::entrust_venue(replica, office.venue(), group).await??;
     }
-    let Some(OfficeOutcome::Branch(id)) = outcome else { return Err(Problem::unexpected(&outcome)) };
-    submit_action(replica, None, id, OfficeCommand::Branch(BranchCommand::Found(branch.name.clone())))
-        .await?;
+    allotments::open_branch(replica, id, branch.name.clone()).await?;
     Ok(axum::Json(BranchBody::new(&app, (id, branch))))
 }
 
@@ -375,16 +356,10 @@ async fn allot_seats(
             return Err(Problem::invalid("", "specify exactly one of \"seats\" and \"share\""));
         }
     };
-    let allot = AllotmentCommand::Allot {
-        branch: form.branch_id,
-        performance,
-        block,
-        back_ms_before: return_lead_ms(form.back_minutes_before)?,
-    };
-    let outcome = submit_action(&app.replica, key.key(), performance.office(), OfficeCommand::Venue(allot))
+    let back_ms_before = return_lead_ms(form.back_minutes_before)?;
+    let id = allotments::allot(&app.replica, key.key(), form.branch_id, performance, block, back_ms_before)
         .await
         .map_err(|not_done| shop.error_to_problem(not_done))?;
-    let Some(OfficeOutcome::Allotted(id)) = outcome else { return Err(Problem::unexpected(&outcome)) };
     Ok((StatusCode::CREATED, AllotmentBody::load(&app, id)?))
 }
 
@@ -404,14 +379,14 @@ async fn recall_allotment(
 ) -> Result<axum::Json<AllotmentBody>, Problem> {
     let office = OfficeId::for_venue(id.partition());
     require_manager(&app, &caller, office)?;
-    let command = if form.write_off {
-        AllotmentCommand::WriteOff(id)
+    let how = if form.write_off {
+        Recall::WriteOff
     } else if form.accept_loss {
         tracing::warn!(%id, by = ?caller.account_id(), "seizing an allotment without the branch's confirmation; unreported sales may conflict");
-        AllotmentCommand::Seize(id)
+        Recall::Seize
     } else {
-        AllotmentCommand::Recall(id)
+        Recall::Request
     };
-    submit_action(&app.replica, None, office, OfficeCommand::Venue(command)).await?;
+    allotments::recall(&app.replica, id, how).await?;
     AllotmentBody::load(&app, id)
 }

@@ -2,18 +2,19 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_cluster::reports::order_search::{Keywords, OrderSearchQuery, START_CURSOR, search_orders};
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
-use marquee_ledger::office::till::{DeskCommand, DoorNote, Reservation};
-use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
+use marquee_ledger::office::OfficeRefusal;
+use marquee_ledger::office::till::{DoorNote, Reservation};
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::quote::{Payout, full_refund_quote};
 use marquee_ledger::rules::{Action, DisputeState, Party};
 use marquee_ledger::{
     BookingNumber, Currency, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId,
 };
-use marquee_services::office::reservations::CallReason;
-use marquee_services::office::{has_after_sales_rules, read_ledger, submit_action};
+use marquee_services::office::reservations::{self, CallReason, OpenReservation};
+use marquee_services::office::search::{self, Matches};
+use marquee_services::office::tills::Clerk;
+use marquee_services::office::{door, read_ledger};
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
@@ -290,59 +291,43 @@ fn run_booking_search(
     texts: Texts,
 ) -> Result<BookingSearchResults, Problem> {
     let (text, after) = (sought.q.as_deref().unwrap_or_default(), page.decode_cursor()?);
-    let mut found = BookingSearchResults { items: Vec::new(), reservations: Vec::new(), next: None };
-    let mut orders = Vec::new();
-    if let Some(number) = text.parse::<BookingNumber>().ok().filter(|number| number.venue == office.venue()) {
-        orders =
-            read_ledger(&app.replica, |ledger| ledger.orders(ledger.order_by_number(number)?.as_slice()))?;
-    }
-    if let Some(performance) =
-        sought.performance_id.filter(|performance| orders.is_empty() && performance.office() == office)
-    {
-        let wish = OrderSearchQuery {
-            performances: vec![performance],
-            after: after.unwrap_or(START_CURSOR),
-            words: Keywords::new(text),
-            limit: page.limit,
-        };
-        let some = search_orders(&app.replica.snapshot()?.ledger()?, &wish)?;
-        (orders, found.next) =
-            (some.orders, some.next.and_then(|next| crate::extract::encode_cursor(next.1)));
-        if after.is_none() {
-            found.reservations = load_reservations(app, performance, texts)?;
-            found.reservations.retain(|kept| wish.words.matches_contact(&kept.name, &kept.phone));
+    let performance = sought.performance_id.filter(|performance| performance.office() == office);
+    let (found, next) = match (search::by_number(&app.replica, office, text)?, performance) {
+        (Some(found), _) => (found, None),
+        (None, Some(performance)) => {
+            if after.is_none() {
+                SeatResolver::for_published(app, performance)?;
+            }
+            search::in_performance(&app.replica, performance, text, after, page.limit)?
         }
-    }
-    for order in orders
-        .iter()
-        .filter(|order| order.tickets.iter().all(|ticket| ticket.status != TicketStatus::Pending))
-    {
-        found.items.push(OfficeBooking::new(app, order, texts, &[])?);
-    }
-    Ok(found)
+        (None, None) => (Matches::default(), None),
+    };
+    let items = found.orders.iter().map(|order| OfficeBooking::new(app, order, texts, &[]));
+    let reservations = found.reservations.into_iter().map(|open| ReservationBody::new(app, open, texts));
+    Ok(BookingSearchResults {
+        items: items.collect::<Result<_, _>>()?,
+        reservations: reservations.collect::<Result<_, _>>()?,
+        next: next.and_then(crate::extract::encode_cursor),
+    })
 }
 
-fn load_reservations(
-    app: &App,
-    performance_id: PerformanceId,
-    texts: Texts,
-) -> Result<Vec<ReservationBody>, Problem> {
-    let shop = SeatResolver::for_published(app, performance_id)?;
-    let showing = app.selling.performance_details(performance_id);
-    let open = read_ledger(&app.replica, |ledger| ledger.reservations(performance_id))?.into_iter();
-    let bodies = open.map(|(id, Reservation { name, phone, .. }, hold)| ReservationBody {
-        id,
-        performance_id,
-        name,
-        phone,
-        expires_at: format_timestamp(hold.expires_at_ms),
-        call_reason: showing
-            .as_ref()
-            .and_then(|showing| CallReason::for_reservation(showing, id))
-            .map(CallReason::name),
-        places: hold.places.iter().map(|place| OfficeSeat::new(&shop, texts, place)).collect(),
-    });
-    Ok(bodies.collect())
+impl ReservationBody {
+    fn new(app: &App, open: OpenReservation, texts: Texts) -> Result<Self, Problem> {
+        let (id, Reservation { name, phone, .. }, hold) = open;
+        let shop = SeatResolver::for_published(app, hold.performance)?;
+        let showing = app.selling.performance_details(hold.performance);
+        Ok(Self {
+            id,
+            performance_id: hold.performance,
+            name,
+            phone,
+            expires_at: format_timestamp(hold.expires_at_ms),
+            call_reason: showing
+                .and_then(|showing| CallReason::for_reservation(&showing, id))
+                .map(CallReason::name),
+            places: hold.places.iter().map(|place| OfficeSeat::new(&shop, texts, place)).collect(),
+        })
+    }
 }
 
 /// Set a door note or block a booking
@@ -363,12 +348,8 @@ async fn set_door_note(
     let clerk = who.authorize(&app, office, StaffPermission::Counter)?;
     let note =
         DoorNote { text: validate_line(&form.note, "/note", TEXT_CHARS_MAX)?, is_blocked: form.is_blocked };
-    let command = if has_after_sales_rules(&app.replica, office) {
-        DeskCommand::SetNote { order: id, note, clerk: clerk.name, permissions: clerk.permissions }
-    } else {
-        DeskCommand::Note(id, note)
-    };
-    submit_action(&app.replica, None, office, OfficeCommand::Desk(command)).await?;
+    door::set_note(&app.replica, id, note, Clerk { name: clerk.name, permissions: clerk.permissions })
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -395,19 +376,12 @@ async fn create_reservation(
         phone: validate_line(&form.phone.unwrap_or_default(), "/phone", NAME_CHARS_MAX)?,
         until_ms_before: minutes_to_ms(form.until_minutes_before.unwrap_or(30), "/until_minutes_before")?,
     };
-    let reserve = DeskCommand::Reserve {
-        performance,
-        selection: shop.resolve_selection(&form.selection)?,
-        reservation,
-        secret: guest_tokens::new_secret(&key),
-    };
-    let outcome = submit_action(&app.replica, key.key(), performance.office(), OfficeCommand::Desk(reserve))
+    let (selection, secret) = (shop.resolve_selection(&form.selection)?, guest_tokens::new_secret(&key));
+    let made = reservations::reserve(&app.replica, key.key(), performance, selection, reservation, secret)
         .await
-        .map_err(|not_done| shop.error_to_problem(not_done))?;
-    let made = load_reservations(&app, performance, texts)?
-        .into_iter()
-        .find(|kept| outcome == Some(OfficeOutcome::Reserved(kept.id)));
-    Ok((StatusCode::CREATED, axum::Json(made.ok_or_else(Problem::hold_expired)?)))
+        .map_err(|not_done| shop.error_to_problem(not_done))?
+        .ok_or_else(Problem::hold_expired)?;
+    Ok((StatusCode::CREATED, axum::Json(ReservationBody::new(&app, made, texts)?)))
 }
 
 /// Release a reservation
@@ -424,6 +398,6 @@ async fn release_reservation(
 ) -> Result<StatusCode, Problem> {
     let office = OfficeId::for_venue(id.partition());
     who.authorize(&app, office, StaffPermission::Counter)?;
-    submit_action(&app.replica, key.key(), office, OfficeCommand::Desk(DeskCommand::Release(id))).await?;
+    reservations::release(&app.replica, key.key(), id).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -3,11 +3,9 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_ledger::office::allotment::BranchCommand;
-use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
+use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::{AllotmentId, OrderId, PerformanceId};
-use marquee_services::office::branches::return_allotment_action;
-use marquee_services::office::{read_ledger, submit_action};
+use marquee_services::office::{allotments, read_ledger};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -147,13 +145,7 @@ async fn return_allotment(
     Json(form): Json<ReturnAllotmentForm>,
 ) -> Result<StatusCode, Problem> {
     who.authorize(&app, branch, StaffPermission::Look)?;
-    submit_action(
-        &app.replica,
-        None,
-        branch,
-        OfficeCommand::Branch(return_allotment_action(&app.replica, form.allotment_id)),
-    )
-    .await?;
+    allotments::give_back(&app.replica, branch, form.allotment_id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -175,15 +167,9 @@ async fn sell_as_reseller(
 ) -> Result<(StatusCode, axum::Json<OfficeBooking>), Problem> {
     who.authorize(&app, branch, StaffPermission::Reselling)?;
     let (sale, shop) = form.to_sale(&app, &key, texts)?;
-    let outcome = submit_action(
-        &app.replica,
-        key.key(),
-        branch,
-        OfficeCommand::Branch(BranchCommand::Resell(Box::new(sale))),
-    )
-    .await
-    .map_err(|not_done| shop.error_to_problem(not_done))?;
-    let Some(OfficeOutcome::Resold(order)) = outcome else { return Err(Problem::unexpected(&outcome)) };
+    let order = allotments::resell(&app.replica, key.key(), branch, sale)
+        .await
+        .map_err(|not_done| shop.error_to_problem(not_done))?;
     Ok((StatusCode::CREATED, axum::Json(OfficeBooking::load_with_codes(&app, branch, order, texts)?)))
 }
 
@@ -203,12 +189,6 @@ async fn void_reseller_sale(
     Json(form): Json<VoidSaleForm>,
 ) -> Result<StatusCode, Problem> {
     who.authorize(&app, branch, StaffPermission::Reselling)?;
-    submit_action(
-        &app.replica,
-        key.key(),
-        branch,
-        OfficeCommand::Branch(BranchCommand::Void(form.booking_id)),
-    )
-    .await?;
+    allotments::void_resale(&app.replica, key.key(), branch, form.booking_id).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -9,12 +9,10 @@ use futures_util::future::join_all;
 use marquee_cluster::workers::Worker;
 use marquee_config::{CashDrawer, TillDevices};
 use marquee_ledger::TillId;
-use marquee_ledger::office::OfficeCommand;
-use marquee_ledger::office::till::{ReceiptEvent, Tender, TillCommand};
+use marquee_ledger::office::till::{ReceiptEvent, Tender};
 use marquee_print::escpos;
 use marquee_services::office::printer::{Printer, PrinterFault};
-use marquee_services::office::{read_ledger, signer, submit_action};
-use marquee_services::selling::SalesError;
+use marquee_services::office::{read_ledger, signer, tills};
 use marquee_texts::{Language, Texts};
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -165,7 +163,7 @@ impl TillWorker<'_> {
                 )
                 .await
                 {
-                    Ok(signature) => self.record_in_ledger(TillCommand::Signed(number, signature)).await?,
+                    Ok(signature) => tills::mark_signed(&app.replica, till, number, signature).await?,
                     Err(error) => {
                         self.troubles.is_signer_silent = true;
                         if !was_silent {
@@ -211,21 +209,10 @@ impl TillWorker<'_> {
         if let Err(fault) = printer.print(&bytes).await {
             return Ok(Some(fault));
         }
-        self.record_in_ledger(TillCommand::Printed(number)).await?;
+        tills::mark_printed(&self.app.replica, self.till, number).await?;
         if opens_drawer && self.devices.drawer == CashDrawer::Sensed {
             self.troubles.is_drawer_stuck = !printer.has_drawer_moved().await;
         }
         Ok(None)
-    }
-
-    async fn record_in_ledger(&self, done: TillCommand) -> Result<(), SalesError> {
-        submit_action(
-            &self.app.replica,
-            None,
-            self.till.office(),
-            OfficeCommand::Till(self.till.number(), done),
-        )
-        .await
-        .map(drop)
     }
 }

@@ -2,12 +2,10 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_ledger::office::OfficeCommand;
-use marquee_ledger::office::door::{AdmissionRules, DoorCommand};
+use marquee_ledger::office::door::AdmissionRules;
 use marquee_ledger::office::till::LATE_SALE_WINDOW_MS;
 use marquee_ledger::{PerformanceId, Refusal};
-use marquee_services::office::{office_level, read_ledger, submit_action};
-use marquee_state::levels;
+use marquee_services::office::door;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -108,9 +106,7 @@ async fn read_door_rules(
     if of.performance_id.is_some_and(|performance| performance.office() != id) {
         return Err(Refusal::UnknownPerformance.into());
     }
-    let mut rules = read_ledger(&app.replica, |ledger| ledger.door_rules(id, of.performance_id))?;
-    rules.has_default_closing &= office_level(&app.replica, id) >= levels::END_BASED_WINDOWS;
-    Ok(axum::Json(rules.into()))
+    Ok(axum::Json(door::rules(&app.replica, id, of.performance_id)?.into()))
 }
 
 /// Set the door rules
@@ -152,15 +148,9 @@ async fn put_door_rules(
         entries: form.entries,
         has_reentry: form.has_reentry,
         gates: gates.collect::<Result<_, _>>()?,
-        has_default_closing: follows_end && office_level(&app.replica, id) >= levels::END_BASED_WINDOWS,
+        has_default_closing: follows_end,
         is_per_day: form.is_per_day,
     };
-    submit_action(
-        &app.replica,
-        None,
-        id,
-        OfficeCommand::Door(DoorCommand::SetRules(of.performance_id, rules)),
-    )
-    .await?;
+    door::set_rules(&app.replica, id, of.performance_id, rules).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -4,11 +4,12 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_ledger::OfficeId;
-use marquee_ledger::office::member::{ClerkPermission, ClerkPermissions, MemberCommand, OfficeRole};
-use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
+use marquee_ledger::command::Secret;
+use marquee_ledger::office::OfficeRefusal;
+use marquee_ledger::office::member::{ClerkPermission, ClerkPermissions, OfficeRole};
 use marquee_services::accounts;
-use marquee_services::office::staff::{MemberKey, hash_secret};
-use marquee_services::office::{read_ledger, staff, submit_action};
+use marquee_services::office::staff::MemberKey;
+use marquee_services::office::{members, read_ledger, staff};
 use marquee_state::accounts::passwords::Password;
 use marquee_state::accounts::{EmailAddress, Role};
 use serde::{Deserialize, Serialize};
@@ -226,14 +227,9 @@ async fn add_member(
         }
         MemberRole::Reseller => (OfficeRole::Reseller, Some(guest_tokens::new_secret(&key))),
     };
-    let enrol = MemberCommand::Enrol {
-        name: name.clone(),
-        duty: duty.clone(),
-        invitation: secret.map(hash_secret),
-        permissions,
-    };
-    let outcome = submit_action(&app.replica, key.key(), office, OfficeCommand::Member(enrol)).await?;
-    let Some(OfficeOutcome::Member(number)) = outcome else { return Err(Problem::unexpected(&outcome)) };
+    let number =
+        members::add(&app.replica, key.key(), office, name.clone(), duty.clone(), permissions, secret)
+            .await?;
     let setup = secret
         .map(|secret| build_setup_code(&app, MemberKey { office, member: number, secret }))
         .transpose()?;
@@ -303,8 +299,7 @@ async fn set_permissions(
     Json(form): Json<PermissionsForm>,
 ) -> Result<StatusCode, Problem> {
     require_manager(&app, &caller, id)?;
-    let change = MemberCommand::SetPermissions(number, parse_permissions(&form.permissions)?);
-    submit_action(&app.replica, None, id, OfficeCommand::Member(change)).await?;
+    members::set_permissions(&app.replica, id, number, parse_permissions(&form.permissions)?).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -322,7 +317,7 @@ async fn remove_member(
     caller: Caller,
 ) -> Result<StatusCode, Problem> {
     require_manager(&app, &caller, id)?;
-    submit_action(&app.replica, None, id, OfficeCommand::Member(MemberCommand::Dismiss(number))).await?;
+    members::remove(&app.replica, id, number).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -369,7 +364,7 @@ async fn set_up_device(
     let invitation =
         form.code.trim().parse::<MemberKey>().ok().filter(|invitation| invitation.office == office);
     let invitation = invitation.ok_or(OfficeRefusal::InvitationSpent)?;
-    issue_key(&app, &key, office, invitation.member, Some(hash_secret(invitation.secret))).await
+    issue_key(&app, &key, office, invitation.member, Some(invitation.secret)).await
 }
 
 async fn issue_key(
@@ -377,23 +372,11 @@ async fn issue_key(
     key: &IdempotencyKey,
     office: OfficeId,
     member: u64,
-    invitation: Option<u128>,
+    invitation: Option<Secret>,
 ) -> Result<(StatusCode, axum::Json<MemberKeyBody>), Problem> {
-    let secret = guest_tokens::new_secret(key);
-    submit_action(
-        &app.replica,
-        key.key(),
-        office,
-        OfficeCommand::Member(MemberCommand::SignIn { member, invitation, key: hash_secret(secret) }),
-    )
-    .await?;
-    Ok((
-        StatusCode::CREATED,
-        axum::Json(MemberKeyBody {
-            key: MemberKey { office, member, secret }.to_string(),
-            office_id: office,
-        }),
-    ))
+    let issued = MemberKey { office, member, secret: guest_tokens::new_secret(key) };
+    members::issue_key(&app.replica, key.key(), issued, invitation).await?;
+    Ok((StatusCode::CREATED, axum::Json(MemberKeyBody { key: issued.to_string(), office_id: office })))
 }
 
 /// Revoke the current member key
@@ -408,14 +391,8 @@ async fn revoke_key(
     who: StaffCredentials,
 ) -> Result<StatusCode, Problem> {
     who.authorize(&app, id, StaffPermission::Look)?;
-    if let StaffCredentials::Key(MemberKey { member, secret, .. }) = who {
-        submit_action(
-            &app.replica,
-            None,
-            id,
-            OfficeCommand::Member(MemberCommand::SignOut { member, key: hash_secret(secret) }),
-        )
-        .await?;
+    if let StaffCredentials::Key(key) = who {
+        members::revoke_key(&app.replica, key).await?;
     }
     Ok(StatusCode::NO_CONTENT)
 }

@@ -7,15 +7,14 @@ use data_encoding::HEXLOWER;
 use marquee_cluster::replica::Failure;
 use marquee_formats::csv_escape::escape_formulas;
 use marquee_formats::{amount, csv_table};
-use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::till::{
-    Receipt, ReceiptAnnotations, ReceiptEvent, ReceiptLines, Session, Tender, TillCommand,
+    Receipt, ReceiptAnnotations, ReceiptEvent, ReceiptLines, Session, Tender,
 };
 use marquee_ledger::quote::quote;
-use marquee_ledger::{BookingNumber, Currency, Money, Order, OrderId, PerformanceId, TillId};
+use marquee_ledger::{BookingNumber, Currency, Order, OrderId, PerformanceId, TillId};
 use marquee_print::receipt;
-use marquee_services::office::terminal::CardResult;
-use marquee_services::office::{read_ledger, submit_action, terminal};
+use marquee_services::office::read_ledger;
+use marquee_services::office::tills::{self, CardSettlement};
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -207,7 +206,7 @@ impl TillReceiptBody {
             returned: None,
             sums: None,
             difference: None,
-            card_due: card_amount_due(app, till, number)?,
+            card_due: tills::card_amount_due(&app.replica, till, number)?,
             card_approval: card,
             signature,
             hash,
@@ -345,11 +344,6 @@ pub(super) fn load_receipt(
         .ok_or_else(|| Problem::not_found("receipt"))
 }
 
-pub(super) fn card_amount_due(app: &App, till: TillId, number: u64) -> Result<Option<i64>, Failure> {
-    let unpaid = read_ledger(&app.replica, |ledger| ledger.till(till))?.unpaid;
-    Ok(unpaid.iter().find(|unpaid| unpaid.receipt == number).map(|unpaid| unpaid.amount))
-}
-
 /// List a till's receipts
 #[utoipa::path(
     get, operation_id = "receipts", path = routes::TILL_RECEIPTS.path, tag = "box office",
@@ -457,40 +451,17 @@ async fn settle_card_payment(
     Json(form): Json<SettleCardForm>,
 ) -> Result<axum::Json<CardPaymentResult>, Problem> {
     let clerk = who.authorize(&app, till.office(), StaffPermission::Counter)?.name;
-    let due = card_amount_due(&app, till, number)?;
-    let (receipt, endorsed) = load_receipt(&app, till, number)?;
-    let Some(amount) = due else {
-        return Ok(axum::Json(CardPaymentResult {
-            result: if endorsed.card.is_some() { "approved" } else { "void" },
-        }));
-    };
-    let result =
-        match (form.is_confirmed, configured_devices(&app, till).and_then(|devices| devices.terminal)) {
-            (true, _) => CardResult::Approved(clerk),
-            (false, Some(kind)) => {
-                terminal::request_payment(
-                    kind,
-                    &format!("{till}/{number}/{amount}"),
-                    Money { amount, currency: receipt.currency },
-                )
-                .await
-            }
-            (false, None) => CardResult::Silent,
-        };
-    let result = match result {
-        CardResult::Approved(approval) => {
-            submit_action(
-                &app.replica,
-                None,
-                till.office(),
-                OfficeCommand::Till(till.number(), TillCommand::Paid(number, amount, approval)),
-            )
-            .await?;
+    let terminal = configured_devices(&app, till).and_then(|devices| devices.terminal);
+    let confirmed_by = form.is_confirmed.then_some(clerk);
+    let settlement = tills::settle_card_payment(&app.replica, till, number, confirmed_by, terminal).await?;
+    let result = match settlement.ok_or_else(|| Problem::not_found("receipt"))? {
+        CardSettlement::Approved => {
             app.devices.wake_workers();
             "approved"
         }
-        CardResult::Declined => "declined",
-        CardResult::Silent => "silent",
+        CardSettlement::Declined => "declined",
+        CardSettlement::Silent => "silent",
+        CardSettlement::Void => "void",
     };
     Ok(axum::Json(CardPaymentResult { result }))
 }
@@ -509,12 +480,6 @@ async fn skip_print(
     who: StaffCredentials,
 ) -> Result<StatusCode, Problem> {
     who.authorize(&app, till.office(), StaffPermission::Counter)?;
-    submit_action(
-        &app.replica,
-        None,
-        till.office(),
-        OfficeCommand::Till(till.number(), TillCommand::Printed(number)),
-    )
-    .await?;
+    tills::mark_printed(&app.replica, till, number).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -3,14 +3,11 @@
 
 use axum::http::StatusCode;
 use axum::http::request::Parts;
-use marquee_ledger::office::member::ClerkPermissions;
-use marquee_ledger::office::till::{
-    DeviceJob, Operation, RequestedSeats, Return, Sale, Tender, TillCommand, TillTransaction,
-};
-use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::office::till::{Operation, RequestedSeats, Return, Sale, Tender, TillTransaction};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId, TillId};
-use marquee_services::office::{has_after_sales_rules, read_ledger, submit_action};
+use marquee_services::office::read_ledger;
+use marquee_services::office::tills::{self, Clerk};
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -234,26 +231,15 @@ impl axum::extract::FromRequestParts<App> for TillContext {
 impl TillContext {
     async fn submit_operation(self, operation: Operation, shop: Option<SeatResolver>) -> ReceiptResponse {
         let Self { app, till, clerk, key, texts } = self;
-        let job = configured_devices(&app, till).map_or_else(DeviceJob::default, |devices| DeviceJob {
-            signs: devices.signer.is_some(),
-            prints: devices.printer.map(|_address| texts.language().tag().to_owned()),
-        });
-        let permissions = if has_after_sales_rules(&app.replica, till.office()) {
-            clerk.permissions
-        } else {
-            ClerkPermissions::default()
-        };
-        let ring = OfficeCommand::Till(
-            till.number(),
-            TillCommand::Ring { clerk: clerk.name, operation, job, permissions },
-        );
-        let outcome = submit_action(&app.replica, key.key(), till.office(), ring).await.map_err(
-            |not_done| match &shop {
-                Some(shop) => shop.error_to_problem(not_done),
-                None => not_done.into(),
-            },
-        )?;
-        let Some(OfficeOutcome::Receipt(number)) = outcome else { return Err(Problem::unexpected(&outcome)) };
+        let clerk = Clerk { name: clerk.name, permissions: clerk.permissions };
+        let (devices, language) = (configured_devices(&app, till), texts.language().tag());
+        let number =
+            tills::submit_operation(&app.replica, key.key(), till, clerk, operation, devices, language)
+                .await
+                .map_err(|not_done| match &shop {
+                    Some(shop) => shop.error_to_problem(not_done),
+                    None => not_done.into(),
+                })?;
         app.devices.wake_workers();
         Ok((StatusCode::CREATED, axum::Json(TillReceiptBody::load_with_booking(&app, till, number, texts)?)))
     }
@@ -339,8 +325,7 @@ async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) 
             order: back.booking_id,
             tickets: back.ticket_ids,
             reason,
-            frees_used_seats: back.free_used_seats
-                && has_after_sales_rules(&at.app.replica, at.till.office()),
+            frees_used_seats: back.free_used_seats,
         })
     });
     at.submit_operation(

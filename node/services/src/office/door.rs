@@ -1,20 +1,23 @@
-//! Door scanning: verifies ticket codes, and encrypts guest names for scanners, which may get lost.
+//! Door scanning: stores door rules and notes, verifies ticket codes, and encrypts guest names for scanners, which
+//! may get lost.
 
 use data_encoding::BASE64URL_NOPAD;
 use jiff::tz::TimeZone;
-use marquee_cluster::replica::Replica;
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::office::closing::CLOSING_AFTER_END_MS;
-use marquee_ledger::office::door::{Denial, DoorCommand, Scan, ScanResult, ScanUndo};
+use marquee_ledger::office::door::{AdmissionRules, Denial, DoorCommand, Scan, ScanResult, ScanUndo};
+use marquee_ledger::office::till::{DeskCommand, DoorNote};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{OfficeId, PerformanceId, RequestKey};
+use marquee_ledger::{OfficeId, OrderId, PerformanceId, RequestKey};
 use marquee_state::catalog::entity::Schedule;
 use marquee_state::catalog::validation::DURATION_MINUTES_RANGE;
 use marquee_state::levels;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::digest::{SHA256, digest};
 
-use super::{office_level, staff};
+use super::tills::Clerk;
+use super::{has_after_sales_rules, office_level, read_ledger, staff, submit_action};
 #[doc(hidden)]
 pub use crate::compat::office::door::*;
 use crate::selling::codes::{TicketClaims, TicketKeys};
@@ -26,6 +29,46 @@ use crate::webhooks::delivery::timestamp_from_ms;
 const ADMISSION_WINDOW_MS: u64 = 12 * 3_600_000;
 /// The local hour at which a new day begins at the door.
 const DAY_START_HOUR: i8 = 6;
+
+/// Returns the door rules in effect for a performance, or the venue's default rules for `None`.
+pub fn rules(
+    replica: &Replica,
+    office: OfficeId,
+    performance: Option<PerformanceId>,
+) -> Result<AdmissionRules, Failure> {
+    let mut rules = read_ledger(replica, |ledger| ledger.door_rules(office, performance))?;
+    rules.has_default_closing &= office_level(replica, office) >= levels::END_BASED_WINDOWS;
+    Ok(rules)
+}
+
+/// Replaces the door rules of a performance, or the venue's default rules for `None`.
+pub async fn set_rules(
+    replica: &Replica,
+    office: OfficeId,
+    performance: Option<PerformanceId>,
+    mut rules: AdmissionRules,
+) -> Result<(), SalesError> {
+    rules.has_default_closing &= office_level(replica, office) >= levels::END_BASED_WINDOWS;
+    submit_action(replica, None, office, OfficeCommand::Door(DoorCommand::SetRules(performance, rules)))
+        .await
+        .map(drop)
+}
+
+/// Replaces an order's note for door staff, which may block its tickets.
+pub async fn set_note(
+    replica: &Replica,
+    order: OrderId,
+    note: DoorNote,
+    clerk: Clerk,
+) -> Result<(), SalesError> {
+    let office = OfficeId::for_venue(order.partition());
+    let command = if has_after_sales_rules(replica, office) {
+        DeskCommand::SetNote { order, note, clerk: clerk.name, permissions: clerk.permissions }
+    } else {
+        DeskCommand::Note(order, note)
+    };
+    submit_action(replica, None, office, OfficeCommand::Desk(command)).await.map(drop)
+}
 
 /// Verifies a ticket code and returns its claims, if it belongs to this office's venue.
 pub fn verify_ticket_code(keys: &TicketKeys, office: OfficeId, code: &str) -> Result<TicketClaims, Denial> {
@@ -117,7 +160,7 @@ async fn submit_door_command(
     office: OfficeId,
     command: DoorCommand,
 ) -> Result<ScanResult, SalesError> {
-    let outcome = super::submit_action(replica, key, office, OfficeCommand::Door(command)).await?;
+    let outcome = submit_action(replica, key, office, OfficeCommand::Door(command)).await?;
     if let Some(OfficeOutcome::Scanned(verdict)) = outcome {
         Ok(verdict)
     } else {

@@ -1,16 +1,24 @@
 //! Box office services, independent of HTTP. The rules are in the [ledger](marquee_ledger::office).
 //!
-//! [`staff`] authenticates office members. [`door`] verifies ticket codes and encrypts guest names for
-//! scanners. [`reservations`] determines which customers to call. [`branches`] synchronizes a branch with its
-//! venue. A till's devices are its [`printer`], its card [`terminal`] and a fiscal [`signer`].
+//! - Access: [`staff`] authenticates office members, and [`members`] manages them and their keys.
+//! - Counter: [`tills`], [`search`], and [`reservations`]. A till's devices are its [`printer`], its card
+//!   [`terminal`] and a fiscal [`signer`].
+//! - Door: [`door`] verifies ticket codes, records scans and stores door rules and notes.
+//! - Branches: [`allotments`] has the requests of a venue and its branches, and [`branches`] synchronizes them.
+//!
+//! The caller authorizes a request before it calls a service.
 
+pub mod allotments;
 pub mod branches;
 pub mod door;
+pub mod members;
 pub mod printer;
 pub mod reservations;
+pub mod search;
 pub mod signer;
 pub mod staff;
 pub mod terminal;
+pub mod tills;
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};

@@ -1,10 +1,39 @@
-//! Determines which customers with a reservation staff should call. A reservation has no e-mail address, so
-//! its customer gets no notification.
+//! Makes and releases reservations, and determines which of their customers staff should call. A reservation has
+//! no e-mail address, so its customer gets no notification.
 
-use marquee_ledger::HoldId;
+use marquee_cluster::replica::Replica;
+use marquee_ledger::command::{Secret, Selection};
+use marquee_ledger::office::till::{DeskCommand, Reservation};
+use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{Hold, HoldId, OfficeId, PerformanceId, RequestKey};
 
-use crate::selling::PerformanceDetails;
+use super::{read_ledger, submit_action};
+use crate::selling::{PerformanceDetails, SalesError};
+
+/// An open reservation: its id, its customer and the hold on its seats.
+pub type OpenReservation = (HoldId, Reservation, Hold);
+
+/// Reserves seats without payment. Returns `None` if the request is a retry and the reservation has ended since.
+pub async fn reserve(
+    replica: &Replica,
+    key: Option<RequestKey>,
+    performance: PerformanceId,
+    selection: Selection,
+    reservation: Reservation,
+    secret: Secret,
+) -> Result<Option<OpenReservation>, SalesError> {
+    let reserve = DeskCommand::Reserve { performance, selection, reservation, secret };
+    let outcome = submit_action(replica, key, performance.office(), OfficeCommand::Desk(reserve)).await?;
+    let open = read_ledger(replica, |ledger| ledger.reservations(performance))?;
+    Ok(open.into_iter().find(|(id, ..)| outcome == Some(OfficeOutcome::Reserved(*id))))
+}
+
+/// Cancels a reservation and puts its seats back on sale.
+pub async fn release(replica: &Replica, key: Option<RequestKey>, id: HoldId) -> Result<(), SalesError> {
+    let office = OfficeId::for_venue(id.partition());
+    submit_action(replica, key, office, OfficeCommand::Desk(DeskCommand::Release(id))).await.map(drop)
+}
 
 /// A change since a reservation was made that its customer needs to know about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,0 +1,126 @@
+//! Till operations, card payments and the progress of device jobs.
+
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_config::{TerminalKind, TillDevices};
+use marquee_ledger::office::member::ClerkPermissions;
+use marquee_ledger::office::till::{DeviceJob, Operation, Receipt, ReceiptAnnotations, TillCommand};
+use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::{Money, RequestKey, TillId};
+
+use super::terminal::{self, CardResult};
+use super::{has_after_sales_rules, read_ledger, submit_action};
+use crate::selling::{SalesError, unexpected_outcome};
+
+/// The clerk who performs an operation.
+#[derive(Debug, Clone)]
+pub struct Clerk {
+    /// The name that receipts and order histories record.
+    pub name: String,
+    /// The ledger checks the operation against these.
+    pub permissions: ClerkPermissions,
+}
+
+/// The state of a receipt's card payment after an attempt to settle it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CardSettlement {
+    /// The payment is recorded as approved.
+    Approved,
+    /// The terminal declined the card. The payment is still pending.
+    Declined,
+    /// The terminal did not respond, or the till has none. The payment is still pending.
+    Silent,
+    /// Nothing is due and nothing was paid.
+    Void,
+}
+
+/// Performs an operation and returns the number of its receipt. If the till has `devices`, the receipt is queued
+/// for signing, and for printing in `language`.
+pub async fn submit_operation(
+    replica: &Replica,
+    key: Option<RequestKey>,
+    till: TillId,
+    mut clerk: Clerk,
+    mut operation: Operation,
+    devices: Option<&TillDevices>,
+    language: &str,
+) -> Result<u64, SalesError> {
+    let job = devices.map_or_else(DeviceJob::default, |devices| DeviceJob {
+        signs: devices.signer.is_some(),
+        prints: devices.printer.map(|_address| language.to_owned()),
+    });
+    if !has_after_sales_rules(replica, till.office()) {
+        clerk.permissions = ClerkPermissions::default();
+        if let Operation::Trade(trade) = &mut operation
+            && let Some(back) = &mut trade.back
+        {
+            back.frees_used_seats = false;
+        }
+    }
+    let ring = TillCommand::Ring { clerk: clerk.name, operation, job, permissions: clerk.permissions };
+    let outcome =
+        submit_action(replica, key, till.office(), OfficeCommand::Till(till.number(), ring)).await?;
+    let Some(OfficeOutcome::Receipt(number)) = outcome else { return Err(unexpected_outcome(&outcome)) };
+    Ok(number)
+}
+
+/// Returns the pending card amount of a receipt in minor units; negative for a refund.
+pub fn card_amount_due(replica: &Replica, till: TillId, number: u64) -> Result<Option<i64>, Failure> {
+    let unpaid = read_ledger(replica, |ledger| ledger.till(till))?.unpaid;
+    Ok(unpaid.iter().find(|unpaid| unpaid.receipt == number).map(|unpaid| unpaid.amount))
+}
+
+/// Settles a receipt's card payment: as confirmed by the clerk `confirmed_by`, or else through the terminal. It is
+/// safe to repeat. Returns `None` if the receipt does not exist.
+pub async fn settle_card_payment(
+    replica: &Replica,
+    till: TillId,
+    number: u64,
+    confirmed_by: Option<String>,
+    terminal: Option<TerminalKind>,
+) -> Result<Option<CardSettlement>, SalesError> {
+    // Read the amount first, so that a concurrent approval is not mistaken for a void.
+    let due = card_amount_due(replica, till, number)?;
+    let Some((Receipt { currency, .. }, ReceiptAnnotations { card, .. })) =
+        read_ledger(replica, |ledger| ledger.till_receipt(till, number))?
+    else {
+        return Ok(None);
+    };
+    let Some(amount) = due else {
+        return Ok(Some(if card.is_some() { CardSettlement::Approved } else { CardSettlement::Void }));
+    };
+    let result = match (confirmed_by, terminal) {
+        (Some(clerk), _) => CardResult::Approved(clerk),
+        (None, Some(kind)) => {
+            terminal::request_payment(kind, &format!("{till}/{number}/{amount}"), Money { amount, currency })
+                .await
+        }
+        (None, None) => CardResult::Silent,
+    };
+    Ok(Some(match result {
+        CardResult::Approved(approval) => {
+            record(replica, till, TillCommand::Paid(number, amount, approval)).await?;
+            CardSettlement::Approved
+        }
+        CardResult::Declined => CardSettlement::Declined,
+        CardResult::Silent => CardSettlement::Silent,
+    }))
+}
+
+/// Stores a receipt's fiscal signature.
+pub async fn mark_signed(
+    replica: &Replica,
+    till: TillId,
+    number: u64,
+    signature: String,
+) -> Result<(), SalesError> {
+    record(replica, till, TillCommand::Signed(number, signature)).await
+}
+
+/// Removes a receipt from the print queue.
+pub async fn mark_printed(replica: &Replica, till: TillId, number: u64) -> Result<(), SalesError> {
+    record(replica, till, TillCommand::Printed(number)).await
+}
+
+async fn record(replica: &Replica, till: TillId, command: TillCommand) -> Result<(), SalesError> {
+    submit_action(replica, None, till.office(), OfficeCommand::Till(till.number(), command)).await.map(drop)
+}
