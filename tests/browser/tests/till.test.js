@@ -310,6 +310,28 @@ test("a reservation is collected by name, blocked, listed for the door, and exch
   assert.deepEqual([exchange.kind, exchange.amount, exchange.returned.places], ["exchange", 1000, sold.places.slice(1)]);
 });
 
+test("a customer is found in another performance, and a taken seat opens its booking", async () => {
+  await organizer("POST", `/v1/performances/${date.id}/reservations`, { selection: { best_available: { quantity: 1 } }, name: "Imani", phone: "312 555 0188" });
+  await find(ada, "3125550188");
+  await shows(ada.getByTestId("basket"), "May 1, 2099");
+  assert.equal((await ring(ada, "\n\n")).sold.performance_id, date.id);
+  await ring(ada, "v\n");
+
+  const pickSeat = () => ada.getByRole("application").press("Enter");
+  await ada.getByRole("application").press("ArrowRight");
+  await pickSeat();
+  await type(ada, "rRavi\n");
+  await shows(ada, "Ravi: reserved");
+  await pickSeat();
+  await press(top(ada), "Collect");
+  const { booking } = await ring(ada, "\n\n");
+  await pickSeat();
+  await shows(top(ada), booking.number);
+  await shows(top(ada), "Jun 1, 2099");
+  await press(top(ada), "Close");
+  await ring(ada, "v\n");
+});
+
 test("what an organizer refunds of a counter's sale is owed until a till pays it", async () => {
   await type(ada, "1\n");
   await ada.getByText("Add customer details").click();

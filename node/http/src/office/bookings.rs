@@ -1,5 +1,7 @@
 //! Bookings and reservations for counter and door staff.
 
+use std::collections::BTreeSet;
+
 use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
@@ -24,7 +26,7 @@ use utoipa_axum::routes;
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
 use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Id, IdempotencyKey, Json, Pagination, Query};
+use crate::extract::{Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
 use crate::routing::Routes;
 use crate::selling::bookings::validate_line;
 use crate::selling::selection::{SeatResolver, SeatSelectionBody};
@@ -131,23 +133,41 @@ struct ReservationBody {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = OfficeFinds)]
 struct BookingSearchResults {
-    /// Bookings that are or were paid, oldest first.
+    /// Bookings that are or were paid, oldest first within a performance.
     items: Vec<OfficeBooking>,
-    /// All matching reservations. Returned on the first page only.
+    /// Matching reservations. All those of a performance are on the page that starts searching it.
     reservations: Vec<ReservationBody>,
-    /// The cursor of the next page.
+    /// The performances of this page's bookings and reservations.
+    performances: Vec<MatchedPerformance>,
+    /// The cursor of the next page. A page may have a cursor although it has no matches.
     next: Option<String>,
+}
+
+/// The performance of a search result.
+#[derive(Debug, Serialize, ToSchema)]
+struct MatchedPerformance {
+    #[schema(value_type = String)]
+    id: PerformanceId,
+    /// Title of the event.
+    title: String,
+    /// The hall's name.
+    hall: String,
+    starts_at: String,
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct BookingSearchQuery {
-    /// The performance to search in. Not needed for a booking number.
+    /// The performance to search in, or to search first with `all_performances`. Not needed for a booking number.
     #[param(value_type = Option<String>)]
     performance_id: Option<PerformanceId>,
-    /// A booking number, or words from a name, e-mail address or seat. Omit it to list all bookings, such as
-    /// for a door list.
+    /// A booking number, or words from a name, e-mail address, seat or a reservation's phone number. Omit it
+    /// to list all bookings, such as for a door list.
     q: Option<String>,
+    /// Whether to search the venue's upcoming performances, and then those of the last 30 days.
+    all_performances: Option<bool>,
+    /// Returns only the booking or reservation that has this seat in `performance_id`. `q` is then ignored.
+    seat_id: Option<String>,
 }
 
 /// Door instructions for a booking.
@@ -290,25 +310,66 @@ fn run_booking_search(
     page: &Pagination,
     texts: Texts,
 ) -> Result<BookingSearchResults, Problem> {
-    let (text, after) = (sought.q.as_deref().unwrap_or_default(), page.decode_cursor()?);
-    let performance = sought.performance_id.filter(|performance| performance.office() == office);
-    let (found, next) = match (search::by_number(&app.replica, office, text)?, performance) {
-        (Some(found), _) => (found, None),
-        (None, Some(performance)) => {
-            if after.is_none() {
-                SeatResolver::for_published(app, performance)?;
-            }
-            search::in_performance(&app.replica, performance, text, after, page.limit)?
-        }
-        (None, None) => (Matches::default(), None),
-    };
+    let (found, next) = find_matches(app, office, sought, page)?;
+    let ids: BTreeSet<_> = (found.orders.iter().map(|order| order.performance))
+        .chain(found.reservations.iter().map(|(_id, _customer, hold)| hold.performance))
+        .collect();
+    let performances = ids.into_iter().filter_map(|id| {
+        let showing = app.selling.performance_details_or_draft(id)?;
+        Some(MatchedPerformance {
+            id,
+            title: display_text::title_with_formats(texts, &showing),
+            hall: showing.hall.name.clone(),
+            starts_at: format_timestamp(showing.performance.schedule.starts_at_ms),
+        })
+    });
     let items = found.orders.iter().map(|order| OfficeBooking::new(app, order, texts, &[]));
     let reservations = found.reservations.into_iter().map(|open| ReservationBody::new(app, open, texts));
     Ok(BookingSearchResults {
         items: items.collect::<Result<_, _>>()?,
         reservations: reservations.collect::<Result<_, _>>()?,
-        next: next.and_then(crate::extract::encode_cursor),
+        performances: performances.collect(),
+        next,
     })
+}
+
+/// Runs the kind of search that the query asks for, and returns the matches with the next page's cursor.
+fn find_matches(
+    app: &App,
+    office: OfficeId,
+    sought: &BookingSearchQuery,
+    page: &Pagination,
+) -> Result<(Matches, Option<String>), Problem> {
+    let (replica, text) = (&app.replica, sought.q.as_deref().unwrap_or_default());
+    let performance = sought.performance_id.filter(|performance| performance.office() == office);
+    if let Some(seat) = &sought.seat_id {
+        let performance = performance.ok_or_else(|| Problem::not_found("performance"))?;
+        let seat = SeatResolver::for_published(app, performance)?.map.seat_index(seat);
+        return Ok((
+            search::by_seat(replica, performance, seat.ok_or_else(|| Problem::not_found("seat"))?)?,
+            None,
+        ));
+    }
+    if sought.all_performances == Some(true) {
+        let cursor = page.decode_cursor()?;
+        let (found, next) = match search::by_number(replica, office, text)? {
+            Some(found) => (found, None),
+            None => search::in_venue(replica, office, performance, text, cursor, page.limit)?,
+        };
+        return Ok((found, next.and_then(encode_cursor)));
+    }
+    let after = page.decode_cursor::<OrderId>()?;
+    let (found, next) = match (search::by_number(replica, office, text)?, performance) {
+        (Some(found), _) => (found, None),
+        (None, Some(performance)) => {
+            if after.is_none() {
+                SeatResolver::for_published(app, performance)?;
+            }
+            search::in_performance(replica, performance, text, after, page.limit)?
+        }
+        (None, None) => (Matches::default(), None),
+    };
+    Ok((found, next.and_then(encode_cursor)))
 }
 
 impl ReservationBody {

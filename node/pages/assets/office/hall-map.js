@@ -11,7 +11,7 @@ import { money } from "../words.js";
 import { button, row } from "./forms.js";
 
 /** @import { Place } from "./shapes.js" */
-/** @typedef {{pick: (place: Place) => void, change: () => void, reset: () => void}} Listeners `reset`: the hall has another plan */
+/** @typedef {{pick: (place: Place) => void, pickTaken?: (place: Place) => void, change: () => void, reset: () => void}} Listeners `reset`: the hall has another plan */
 
 /** Browsers give a stream up that was refused, as it is by a node that starts. */
 const REOPEN_MS = 5_000;
@@ -49,7 +49,7 @@ export class HallMap {
       section: (seat) => [hall.section(seat).name, t("seats-free", { count: hall.freeOfSection[hall.row(seat).section] })],
     };
     this.chart = new Chart(this.element.firstChild, hall, describe, () => true, {
-      pick: (seat) => hall.isFree(seat) && on.pick(this.#atSeat(seat)),
+      pick: (seat) => (hall.isFree(seat) ? on.pick : on.pickTaken)?.(this.#atSeat(seat)),
       area: (area) => on.pick(this.#inArea(area)),
       look: () => {},
       say: announcer(this.spoken),

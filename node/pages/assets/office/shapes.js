@@ -60,6 +60,7 @@
  * @property {string} id
  * @property {string} number
  * @property {string} performance_id
+ * @property {string} [performanceLabel] added by the till's search
  * @property {string} name
  * @property {string} tender
  * @property {string} currency
@@ -75,8 +76,8 @@
 
 /** @typedef {{place_id: string, place: string, kind: string, price: number}} Priced */
 /** @typedef {Priced & {id: string, name: string, is_valid: boolean, is_printable: boolean, entries: number}} Ticket */
-/** @typedef {{booking_id: string, booking_number: string, places: Priced[], amount: number, used: number}} Traded */
-/** @typedef {{id: string, name: string, phone: string, expires_at: string, call_reason: ?string, places: Priced[]}} Reservation */
+/** @typedef {{booking_id: string, booking_number: string, performance_id: string, places: Priced[], amount: number, used: number}} Traded */
+/** @typedef {{id: string, performance_id: string, performanceLabel?: string, name: string, phone: string, expires_at: string, call_reason: ?string, places: Priced[]}} Reservation */
 /** @typedef {{currency: string} & Record<"number" | "float" | "moved" | "cash" | "card" | "invoice" | "drawer", number>} Sums */
 /** @typedef {{percent: number, rows?: string, section?: string}} Share */
 /** @typedef {{share: Share, days_ahead?: number, back_minutes_before?: number}} StandingRule */

@@ -43,7 +43,7 @@ export class BasketPanel {
     this.list.replaceChildren(
       ...(back?.tickets ?? []).map(({ place, price }) => fixed(place, [t("till-taken-back"), isOnline && t("till-back-online", { amount: this.#money(price) })], isOnline ? 0 : 0 - price)),
       ...(back?.booking.owed ? [fixed(t("till-owed"), [back.booking.number], -back.booking.owed)] : []),
-      ...(reservation?.places ?? []).map(({ place, kind, price }) => fixed(place, [kind, reservation?.name], price)),
+      ...(reservation?.places ?? []).map(({ place, kind, price }) => fixed(place, [kind, reservation?.name, reservation?.performanceLabel], price)),
       ...lines.map((line) => this.#line(line)),
       ...(back && !sells ? [make("li", {}, aside(t("till-exchange-hint")))] : []),
     );

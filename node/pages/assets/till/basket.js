@@ -102,7 +102,7 @@ export class Basket {
   trade({ name, email, reason, freeSeats }) {
     const places = this.reservation ? { reservation_id: this.reservation.id } : { selection: this.selection() };
     return {
-      sale: this.sells ? { performance_id: this.date?.id, ...places, name, email } : undefined,
+      sale: this.sells ? { performance_id: this.reservation?.performance_id ?? this.date?.id, ...places, name, email } : undefined,
       return: this.back ? { booking_id: this.back.booking.id, ticket_ids: this.back.tickets.map(({ id }) => id), reason, free_used_seats: Boolean(freeSeats) } : undefined,
     };
   }

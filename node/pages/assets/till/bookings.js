@@ -6,34 +6,77 @@ import { aside, button, check, closeDialogs, count, counted, dialog, entry, expl
 import { language, t, texts } from "../texts.js";
 import { money, tickets } from "../words.js";
 
-/** @import { Booking, Office, Performance, Reservation, Ticket } from "../office/shapes.js" */
+/** @import { Booking, Office, Performance, Place, Reservation, Ticket } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
 
 /** So long after the last letter the node is asked. */
 const PAUSE_MS = 200;
 
-/** Finds by name within the date that is sold, and by number among all. @param {Counter} counter */
+/** Results per request. */
+const PAGE_SIZE = 20;
+/** A request scans a bounded number of orders. After this many requests, the clerk decides whether to search further. */
+const PAGES_MAX = 5;
+
+/** Searches all performances, starting with the selected one. Without search words, lists the selected one. @param {Counter} counter */
 export function findBookings(counter) {
-  const { till: { connection, office }, basket: { date } } = counter;
-  const search = field(t("till-find-what"), "q", { hint: date && t("till-find-hint", { date: dateWords(office, date) }) });
-  const found = make("div", { "data-testid": "found" });
+  const { basket: { date } } = counter;
+  const search = field(t("till-find-what"), "q", { hint: t("till-find-hint") });
+  const found = make("div", { class: "stack-s", "data-testid": "found" });
   let [searches, later] = [0, 0];
-  const find = async () => {
+  /** @param {HTMLElement[]} [entries] the results so far @param {string} [cursor] */
+  const find = async (entries = [], cursor = "") => {
     clearTimeout(later);
-    const nth = ++searches;
-    const query = new URLSearchParams({ q: search.querySelector("input").value.trim(), limit: "20", ...(date && { performance_id: date.id }) });
-    const shown = await connection.read(`/v1/offices/${office.id}/bookings?${query}`).then(({ items, reservations, next }) => [
-      lines([...reservations.map((kept) => reservationEntry(counter, kept, find)), ...items.map((booking) => bookingEntry(counter, booking))], t("till-nothing-found")),
-      aside(next && t("till-find-more")),
-    ], (error) => [notice("bad", explain(error))]);
-    if (nth === searches) found.replaceChildren(...shown);
+    const [nth, wanted] = [++searches, entries.length + PAGE_SIZE];
+    const q = search.querySelector("input").value.trim();
+    try {
+      for (let pages = 1; ; pages++) {
+        const page = await readMatches(counter, { q, limit: String(PAGE_SIZE), all_performances: String(q !== ""), ...(date && { performance_id: date.id }), ...(cursor && { cursor }) });
+        if (nth !== searches || !found.isConnected) return;
+        entries.push(...page.reservations.map((kept) => reservationEntry(counter, kept, () => find())), ...page.items.map((booking) => bookingEntry(counter, booking)));
+        cursor = page.next;
+        if (!cursor || entries.length >= wanted || pages === PAGES_MAX) break;
+      }
+      const further = cursor ? [aside(t("till-find-more")), button(t("till-find-further"), () => find(entries, cursor))] : [];
+      found.replaceChildren(lines(entries, t("till-nothing-found")), ...further);
+    } catch (error) {
+      if (nth === searches) found.replaceChildren(notice("bad", explain(error)));
+    }
   };
   search.addEventListener("input", () => {
     clearTimeout(later);
-    later = window.setTimeout(find, PAUSE_MS);
+    later = window.setTimeout(() => find(), PAUSE_MS);
   });
   dialog(t("till-find"), [search, found], { isWide: true }).addEventListener("submit", () => find().then(() => found.querySelector("button")?.focus()));
   find();
+}
+
+/** Opens the booking or reservation that has a seat in the selected performance. @param {Counter} counter @param {Place} seat */
+export async function showSeatOwner(counter, seat) {
+  try {
+    const { items: [booking], reservations: [reservation] } = await readMatches(counter, { performance_id: counter.basket.date?.id, seat_id: seat.id });
+    // After a double click, or if the clerk has moved on.
+    if (document.querySelector("dialog[open]")) return;
+    if (booking) showBooking(counter, booking);
+    else if (reservation) dialog(seat.words, [lines([reservationEntry(counter, reservation, closeDialogs)], "")], { isWide: true });
+    else counter.tell("warn", t("till-seat-no-booking", { place: seat.words }));
+  } catch (error) {
+    counter.tell("bad", explain(error));
+  }
+}
+
+/**
+ * Reads a page of search results, and adds the description of its performance to each.
+ * @param {Counter} counter
+ * @param {Record<string, string>} query
+ * @returns {Promise<{items: Booking[], reservations: Reservation[], next: ?string}>}
+ */
+async function readMatches({ till: { connection, office } }, query) {
+  const page = await connection.read(`/v1/offices/${office.id}/bookings?${new URLSearchParams(query)}`);
+  for (const match of [...page.items, ...page.reservations]) {
+    const performance = page.performances?.find(({ id }) => id === match.performance_id);
+    match.performanceLabel = performance && dateWords(office, performance);
+  }
+  return page;
 }
 
 /** Keeps the basket's places unpaid. @param {Counter} counter */
@@ -82,7 +125,7 @@ function reservationEntry(counter, reservation, changed) {
     submit: t("till-release"), look: "danger", act: () => connection.call("DELETE", `/v1/reservations/${reservation.id}`).then(changed),
   });
   const call = reservation.call_reason && texts.word("till-call", reservation.call_reason);
-  return entry(reservation.name, [tickets(reservation.places.length), !isCancelled && reservedWords(office, reservation), reservation.phone, call],
+  return entry(reservation.name, [reservation.performanceLabel, tickets(reservation.places.length), !isCancelled && reservedWords(office, reservation), reservation.phone, call],
     ...(isCancelled ? [] : [button(t("till-collect"), () => toBasket(counter, () => counter.basket.collect(reservation)))]),
     button(t("till-release"), release));
 }
@@ -91,7 +134,7 @@ function reservationEntry(counter, reservation, changed) {
 function bookingEntry(counter, booking) {
   const valid = booking.tickets.filter((ticket) => ticket.is_valid);
   const details = [
-    booking.name && booking.number, valid.length > 0 ? tickets(valid.length) : t("till-cancelled"), valid[0]?.place,
+    booking.performanceLabel, booking.name && booking.number, valid.length > 0 ? tickets(valid.length) : t("till-cancelled"), valid[0]?.place,
     booking.is_disputed && t("till-disputed"), booking.invoice_due > 0 && invoiceWords(booking),
     booking.is_blocked && t("till-blocked"), booking.owed && `${t("till-owed")}: ${money(booking.owed, booking.currency)}`,
   ];
@@ -110,7 +153,6 @@ function showBooking(counter, booking) {
   const mayReturn = till.may("refund") || till.may("void");
   const lacksUsed = !till.may("return_used") && booking.tickets.some((ticket) => ticket.is_valid && ticket.entries > 0);
   const missing = mayReturn ? lacksUsed && "return_used" : "refund";
-  const date = counter.dates.find(({ id }) => id === booking.performance_id);
   const takeBack = (/** @type {Ticket[]} */ chosen) => toBasket(counter, () => counter.basket.takeBack(booking, chosen));
   const boxes = booking.tickets.map(({ id, place, kind, name, price, entries, is_valid: isValid }) => {
     const words = [place, kind, money(price, booking.currency), name !== booking.name && name, !isValid && t("till-cancelled"), entries > 0 && t("till-used")];
@@ -130,7 +172,7 @@ function showBooking(counter, booking) {
   actions[1].disabled = !mayReturn;
   actions[0].autofocus = true;
   dialog(booking.name || booking.number, [
-    aside(booking.number, date && dateWords(counter.till.office, date), texts.word("till-tender", booking.tender)),
+    aside(booking.number, booking.performanceLabel, texts.word("till-tender", booking.tender)),
     till.awaitsCard(booking.id) ? notice("warn", t("office-refused-cards-open")) : null,
     booking.is_disputed ? notice("bad", t("office-refused-payment-disputed")) : null,
     booking.invoice_due > 0 ? notice("warn", invoiceWords(booking)) : null,

@@ -106,13 +106,14 @@ export class Counter {
   /** @param {Receipt | Reservation} answer @param {boolean} isFresh @param {HTMLDialogElement[]} askers */
   #done(answer, isFresh, askers) {
     for (const asker of askers) asker.close();
-    const places = "places" in answer ? answer.places : answer.sold?.places;
+    const taken = "places" in answer ? answer : answer.sold;
     if ("places" in answer || answer.tender) {
       closeDialogs();
       this.basket.clear();
     }
     if ("places" in answer || answer.kind === "closing") this.panel.forgetReceipt();
-    this.seating.source?.taken((places ?? []).map((place) => place.place_id));
+    // A collected reservation may be for another performance in the same hall.
+    if (taken && taken.performance_id === this.basket.date?.id) this.seating.source?.taken(taken.places.map((place) => place.place_id));
     if ("places" in answer) return this.tell("good", `${answer.name}: ${reservedWords(this.till.office, answer)}`);
     if (answer.kind === "handout") this.tell("good", `${texts.word("till-kind", answer.kind)}: ${answer.note}`);
     else if (answer.kind === "closing") showClosing(this.till, answer);

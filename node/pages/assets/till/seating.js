@@ -6,6 +6,7 @@ import { button, dialog, explain, field, mistake, notice, row, select } from "..
 import { HallMap } from "../office/hall-map.js";
 import { t } from "../texts.js";
 import { list } from "../words.js";
+import { showSeatOwner } from "./bookings.js";
 import { keep } from "./connection.js";
 import { Stock } from "./stock.js";
 
@@ -46,7 +47,10 @@ export class Seating {
     this.where.replaceChildren(new Option(t("till-anywhere"), ""));
     this.places.replaceChildren(date?.is_cancelled ? notice("warn", t("till-called-off-words")) : "");
     if (!date || date.is_cancelled) return;
-    const on = { pick: (/** @type {Place} */ place) => this.#pick(place), change: () => this.dropGone(), reset: () => this.open(date) };
+    const on = {
+      pick: (/** @type {Place} */ place) => this.#pick(place), pickTaken: (/** @type {Place} */ place) => showSeatOwner(this.counter, place),
+      change: () => this.dropGone(), reset: () => this.open(date),
+    };
     try {
       const source = till.office.branch === null
         ? new HallMap(date.id, await till.connection.read(`/v1/performances/${date.id}/seats`), on)
@@ -68,8 +72,9 @@ export class Seating {
 
   /** Shows the basket's places as chosen. */
   mark() {
-    const { lines, reservation } = this.counter.basket;
-    this.source?.choose(reservation?.places.map((place) => place.place_id) ?? lines.map(({ id }) => id));
+    const { date, lines, reservation } = this.counter.basket;
+    const reserved = reservation?.performance_id === date?.id ? reservation?.places : null;
+    this.source?.choose(reserved?.map((place) => place.place_id) ?? lines.map(({ id }) => id));
   }
 
   /** Lets go of places that were sold elsewhere. Two tills are proposed the same best seats, so the slower one gets the next best. */

@@ -3,11 +3,27 @@
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::order_search::{Keywords, OrderSearchQuery, START_CURSOR, search_orders};
+use marquee_ledger::change::SeatStatus;
+use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::{BookingNumber, OfficeId, Order, OrderId, PerformanceId};
+use marquee_state::catalog::validation::DURATION_MINUTES_RANGE;
 
-use super::read_ledger;
 use super::reservations::OpenReservation;
+use super::{read_ledger, staff};
+
+/// How long after its end a performance is still part of a venue-wide search: 30 days.
+const RECENT_MS: u64 = 30 * 24 * 3_600_000;
+/// Maximum number of performances that one page of a venue-wide search reads.
+const PERFORMANCES_PER_PAGE_MAX: usize = 500;
+
+/// A performance's position in a venue-wide search: 0 for the preferred, 1 for an upcoming and 2 for a past
+/// performance, then the distance of its start in milliseconds, then its id.
+pub type SearchPosition = (u8, u64, PerformanceId);
+
+/// Where a venue-wide search continues: the time of its first page, which fixes the order of the performances, the
+/// next performance, and the last order scanned in it if that performance has been started.
+pub type VenueCursor = (u64, SearchPosition, Option<OrderId>);
 
 /// The results of a search.
 #[derive(Debug, Default)]
@@ -54,7 +70,101 @@ pub fn in_performance(
     let ledger = snapshot.ledger()?;
     let page = search_orders(&ledger, &query)?;
     let mut reservations = if after.is_none() { ledger.reservations(performance)? } else { Vec::new() };
-    reservations
-        .retain(|(_id, customer, _hold)| query.words.matches_contact(&customer.name, &customer.phone));
+    reservations.retain(|open| is_match(&query.words, open));
     Ok((Matches::new(page.orders, reservations), page.next.map(|next| next.1)))
+}
+
+/// Returns a page of matches from the `preferred` performance, then the venue's upcoming performances, then its
+/// recent ones. A page reads a bounded number of orders and performances, so it may be empty and still have a cursor.
+pub fn in_venue(
+    replica: &Replica,
+    office: OfficeId,
+    preferred: Option<PerformanceId>,
+    text: &str,
+    cursor: Option<VenueCursor>,
+    limit: usize,
+) -> Result<(Matches, Option<VenueCursor>), Failure> {
+    let (now_ms, first, after) = cursor.unwrap_or_else(|| (replica.now_ms(), (0, 0, PerformanceId(0)), None));
+    let mut positions = search_positions(replica, office, preferred, now_ms);
+    positions.retain(|position| *position >= first);
+    // The cursor's performance may have been rescheduled since.
+    let after = after.filter(|_order| positions.first() == Some(&first));
+
+    let (words, snapshot) = (Keywords::new(text), replica.snapshot()?);
+    let ledger = snapshot.ledger()?;
+    let (mut performances, mut reservations) = (Vec::new(), Vec::new());
+    for &(_, _, performance) in positions.iter().take(PERFORMANCES_PER_PAGE_MAX) {
+        // A performance's reservations are on the page that starts it.
+        if after.is_none() || !performances.is_empty() {
+            reservations
+                .extend(ledger.reservations(performance)?.into_iter().filter(|open| is_match(&words, open)));
+        }
+        performances.push(performance);
+        if reservations.len() >= limit {
+            break;
+        }
+    }
+    let query = OrderSearchQuery { performances, after: after.unwrap_or(START_CURSOR), words, limit };
+    let page = search_orders(&ledger, &query)?;
+    let stopped_in =
+        page.next.and_then(|(last, _order)| query.performances.iter().position(|id| *id == last));
+    if let Some(index) = stopped_in {
+        reservations
+            .retain(|(_id, _customer, hold)| query.performances[..=index].contains(&hold.performance));
+    }
+    let next = positions
+        .get(stopped_in.unwrap_or(query.performances.len()))
+        .map(|position| (now_ms, *position, page.next.map(|(_performance, order)| order)));
+    Ok((Matches::new(page.orders, reservations), next))
+}
+
+/// Returns the order or reservation that has a seat, if there is one.
+pub fn by_seat(replica: &Replica, performance: PerformanceId, seat: SeatIndex) -> Result<Matches, Failure> {
+    read_ledger(replica, |ledger| {
+        Ok(match ledger.seat_owner(performance, seat)? {
+            Some((SeatStatus::Booked, owner)) => {
+                Matches::new(ledger.order(OrderId(owner))?.into_iter().collect(), Vec::new())
+            }
+            Some((SeatStatus::Held, owner)) => {
+                let mut reservations = ledger.reservations(performance)?;
+                reservations.retain(|(id, ..)| id.0 == owner);
+                Matches::new(Vec::new(), reservations)
+            }
+            Some((SeatStatus::Free | SeatStatus::Killed, _)) | None => Matches::default(),
+        })
+    })
+}
+
+fn is_match(words: &Keywords, (_id, customer, _hold): &OpenReservation) -> bool {
+    words.matches_contact(&customer.name, &customer.phone)
+}
+
+/// Returns the performances of a venue-wide search that began at `now_ms`, in the order in which they are searched.
+fn search_positions(
+    replica: &Replica,
+    office: OfficeId,
+    preferred: Option<PerformanceId>,
+    now_ms: u64,
+) -> Vec<SearchPosition> {
+    let Some(venue) = staff::office_venue(replica, office) else { return Vec::new() };
+    let recent_ms = now_ms.saturating_sub(RECENT_MS);
+    let longest_ms = u64::from(*DURATION_MINUTES_RANGE.end()) * 60_000;
+    let mut positions = Vec::new();
+    for performance in
+        replica.catalog_cache().read().upcoming_at_venue(venue.id, recent_ms.saturating_sub(longest_ms))
+    {
+        let starts_at_ms = performance.schedule.starts_at_ms;
+        let rank = if preferred == Some(performance.id) {
+            0
+        } else if starts_at_ms >= now_ms {
+            1
+        } else if performance.schedule.known_end_ms().unwrap_or(starts_at_ms) >= recent_ms {
+            2
+        } else {
+            continue;
+        };
+        positions.push((rank, starts_at_ms.abs_diff(now_ms), performance.id));
+    }
+    positions.sort_unstable();
+    positions
 }

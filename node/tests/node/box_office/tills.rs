@@ -70,6 +70,58 @@ async fn till_session_sells_closes_and_exports() {
 }
 
 #[tokio::test]
+async fn search_finds_customers_in_all_performances_and_by_seat() {
+    let (show, office, _organizer, clerk) = set_up_box_office(Settings::default()).await;
+    let (selected, other) = (show.performance, show.other_performance);
+    let (mut bookings, mut reservations) = (Vec::new(), Vec::new());
+    for (performance, phone) in [(selected, "030 111222"), (other, "0171 555 01 23")] {
+        for _sale in 0..2 {
+            bookings.push(clerk.sell(office, performance, 1).await);
+        }
+        let form =
+            json!({"selection": {"best_available": {"quantity": 1}}, "name": "Jo Muller", "phone": phone});
+        reservations.push(clerk.post(&format!("performances/{performance}/reservations"), form).await);
+    }
+    let mut sale = best_seats_sale(other, 1);
+    (sale["name"], sale["email"]) = (json!("Noor"), json!("noor@example.com"));
+    let noor = clerk.post(&till_path(office, "/trades"), json!({"sale": sale, "tender": "cash"})).await;
+
+    let path = format!("offices/{office}/bookings?performance_id={selected}");
+    let everywhere = format!("{path}&all_performances=true");
+    assert_eq!(clerk.get(&format!("{path}&q=noor")).await["items"], json!([]));
+    let found = clerk.get(&format!("{everywhere}&q=noor%40example.com")).await;
+    assert_eq!(found["items"][0]["id"], noor["booking"]["id"]);
+    assert_eq!(found["performances"][0]["hall"], "Studio");
+    let found = clerk.get(&format!("{everywhere}&q=%2B491715550123")).await;
+    assert_eq!(found["reservations"], json!([reservations[1]]));
+
+    // Every page size returns each match once, the selected performance's first.
+    for limit in 1..=3 {
+        let (mut ids, mut reserved, mut cursor) = (Vec::new(), Vec::new(), String::new());
+        loop {
+            let page = clerk.get(&format!("{everywhere}&q=muller&limit={limit}{cursor}")).await;
+            ids.extend(page["items"].as_array().unwrap().iter().map(|item| item["id"].clone()));
+            reserved.extend(page["reservations"].as_array().unwrap().iter().cloned());
+            let Some(next) = page["next"].as_str() else { break };
+            cursor = format!("&cursor={next}");
+        }
+        assert_eq!(ids, bookings.iter().map(|booking| booking["id"].clone()).collect::<Vec<_>>());
+        assert_eq!(reserved, reservations);
+    }
+
+    let at_seat = |place: &Value| format!("{path}&seat_id={}", expect_str(&place["place_id"]));
+    assert_eq!(clerk.get(&at_seat(&bookings[1]["tickets"][0])).await["items"][0]["id"], bookings[1]["id"]);
+    let reserved_seat = at_seat(&reservations[0]["places"][0]);
+    assert_eq!(clerk.get(&reserved_seat).await["reservations"], json!([reservations[0]]));
+    clerk
+        .send_ok("DELETE", &format!("reservations/{}", expect_str(&reservations[0]["id"])), Value::Null)
+        .await;
+    assert_eq!(clerk.get(&reserved_seat).await["reservations"], json!([]));
+    clerk.send("GET", &format!("{path}&seat_id=none"), Value::Null).await.assert_problem(422, "unknown-seat");
+    show.close().await;
+}
+
+#[tokio::test]
 async fn till_is_restricted_to_its_offices_staff() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
     let rival = OfficeClient { bearer: show.bearer(STRANGER, &[Role::Organizer, Role::BoxOffice]), ..clerk };

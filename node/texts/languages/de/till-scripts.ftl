@@ -80,9 +80,11 @@ till-unprinted = Belege, die auf den Druck warten: { $count }
 till-print-here = Beleg { $number } über den Browser drucken
 
 till-find = Buchung suchen
-till-find-what = Name, Platz oder Buchungsnummer
-till-find-hint = Buchungsnummern gelten für alle Termine. Die Suche nach Name oder Platz gilt nur für { $date }.
+till-find-what = Name, E-Mail, Telefon, Platz oder Buchungsnummer
+till-find-hint = Durchsucht alle kommenden Termine und die letzten 30 Tage. Telefonnummern finden nur Reservierungen.
 till-find-more = Es kann weitere geben. Tippen Sie, um sie einzugrenzen.
+till-find-further = Weitersuchen
+till-seat-no-booking = Für { $place } gibt es keine Buchung oder Reservierung. Der Platz liegt in einem Warenkorb oder ist nicht im Verkauf.
 till-nothing-found = Nichts gefunden.
 till-show = Ansehen
 till-hand-out = Tickets drucken

@@ -82,9 +82,11 @@ till-unprinted = Receipts waiting to print: { $count }
 till-print-here = Print receipt { $number } from the browser
 
 till-find = Find booking
-till-find-what = Name, seat or booking number
-till-find-hint = Booking numbers work for any performance. Name and seat searches cover { $date } only.
+till-find-what = Name, e-mail, phone, seat or booking number
+till-find-hint = Searches all upcoming performances and the last 30 days. Phone numbers find reservations only.
 till-find-more = There may be more results. Type to narrow the search.
+till-find-further = Search further
+till-seat-no-booking = { $place } has no booking or reservation. It is held by a customer or off sale.
 till-nothing-found = Nothing found.
 till-show = Show
 till-hand-out = Print tickets

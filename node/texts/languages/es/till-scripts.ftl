@@ -80,9 +80,11 @@ till-unprinted = Recibos pendientes de imprimir: { $count }
 till-print-here = Imprimir el recibo { $number } con el navegador
 
 till-find = Buscar reserva
-till-find-what = Nombre, butaca o número de reserva
-till-find-hint = Los números de reserva se buscan en todas las funciones; los nombres y las butacas, solo en { $date }.
+till-find-what = Nombre, correo, teléfono, butaca o número de reserva
+till-find-hint = Busca en todas las próximas funciones y en los últimos 30 días. El teléfono solo encuentra reservas sin pagar.
 till-find-more = Puede haber más. Escriba para acotar.
+till-find-further = Seguir buscando
+till-seat-no-booking = { $place } no tiene ninguna reserva. La butaca está retenida por un cliente o fuera de venta.
 till-nothing-found = No se ha encontrado nada.
 till-show = Ver
 till-hand-out = Imprimir entradas
