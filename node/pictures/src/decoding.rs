@@ -7,7 +7,7 @@ use image::metadata::Orientation;
 use image::{ColorType, DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits};
 
 use crate::pixels::Pixels;
-use crate::{DECODED_BYTES_MAX, InvalidImage, MEGAPIXELS_MAX, containers};
+use crate::{DECODED_BYTES_MAX, InvalidImage, MEGAPIXELS_MAX, cmyk, containers};
 
 const PIXELS_MAX: u64 = MEGAPIXELS_MAX * 1_000_000;
 /// Maximum size of metadata after decompression. A larger color profile is ignored.
@@ -31,7 +31,8 @@ pub(crate) fn decode(upload: &[u8], (width_max, height_max): (u32, u32)) -> Resu
     let mut decoder = reader.into_decoder()?;
     let (width, height) = decoder.dimensions();
     let pixel_count = u64::from(width) * u64::from(height);
-    let bits = peak_bits_per_pixel(decoder.color_type(), containers::working_bits_per_pixel(format, upload));
+    let working_bits = containers::working_bits_per_pixel(format, upload);
+    let bits = peak_bits_per_pixel(decoder.color_type(), working_bits);
     if pixel_count > PIXELS_MAX || pixel_count * bits / 8 > DECODED_BYTES_MAX {
         return Err(InvalidImage::TooManyPixels);
     }
@@ -60,6 +61,13 @@ pub(crate) fn decode(upload: &[u8], (width_max, height_max): (u32, u32)) -> Resu
     );
     // Scale before rotating, so that only the small image is copied.
     let bounds = if is_on_its_side { (height_max, width_max) } else { (width_max, height_max) };
+    if format == ImageFormat::Jpeg
+        && pixel_count * (cmyk::BITS_PER_PIXEL + working_bits) / 8 <= DECODED_BYTES_MAX
+        && let Some(profile) = &profile
+        && let Some(pixels) = cmyk::decode(upload, profile, (width, height), bounds)
+    {
+        return Ok(pixels.with_orientation(orientation));
+    }
     let image = DynamicImage::from_decoder(decoder)?;
     drop(file);
     let mut pixels = Pixels::new(image).shrink_to_fit(bounds).with_orientation(orientation);

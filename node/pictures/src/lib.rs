@@ -9,6 +9,7 @@
 //! catalog. Callers must limit concurrency.
 
 mod cache;
+mod cmyk;
 mod compat;
 mod containers;
 mod decoding;

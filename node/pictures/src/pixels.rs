@@ -44,13 +44,8 @@ impl Pixels {
     }
 
     /// Scales the image down to fit the given size.
-    pub(crate) fn shrink_to_fit(self, (width_max, height_max): (u32, u32)) -> Self {
-        let (width, height) = self.size();
-        let scale = (f64::from(width_max) / f64::from(width)).min(f64::from(height_max) / f64::from(height));
-        if scale >= 1.0 {
-            return self;
-        }
-        let [width, height] = [width, height].map(|side| ((f64::from(side) * scale).round() as u32).max(1));
+    pub(crate) fn shrink_to_fit(self, bounds: (u32, u32)) -> Self {
+        let Some((width, height)) = fitted_size(self.size(), bounds) else { return self };
         match self {
             Self::Opaque(image) => Self::Opaque(resize_image(image, width, height)),
             Self::Translucent(mut image) => {
@@ -123,9 +118,19 @@ impl Pixels {
     }
 }
 
+/// Returns the size at which an image fits the bounds, or `None` if it already does.
+pub(crate) fn fitted_size(
+    (width, height): (u32, u32),
+    (width_max, height_max): (u32, u32),
+) -> Option<(u32, u32)> {
+    let scale = (f64::from(width_max) / f64::from(width)).min(f64::from(height_max) / f64::from(height));
+    let scaled = |side: u32| ((f64::from(side) * scale).round() as u32).max(1);
+    (scale < 1.0).then(|| (scaled(width), scaled(height)))
+}
+
 /// Resizes an image. The Catmull-Rom filter needs 16 bytes per pixel, so a large image is first averaged down
 /// to twice the target size.
-fn resize_image<P: Pixel<Subpixel = u8> + 'static>(
+pub(crate) fn resize_image<P: Pixel<Subpixel = u8> + 'static>(
     mut image: ImageBuffer<P, Vec<u8>>,
     width: u32,
     height: u32,
