@@ -5,10 +5,13 @@
 //! zone. Entries are identified by `UID`, so importing one with a new time reschedules its performance.
 //!
 //! Cancelled entries are skipped with a note. If some entries have the event's title, entries with other
-//! titles are skipped in the same way. A recurring entry must have an end, and yields one performance per
-//! occurrence (`repeats`). An occurrence that has its own entry uses that entry instead.
+//! titles are skipped in the same way. A recurring entry yields one performance per occurrence
+//! (`recurrence`). An occurrence that has its own entry uses that entry instead. When a series changes, its
+//! dates are matched to the existing performances (`series`).
 
-mod recurrence;
+mod entry;
+pub(crate) mod recurrence;
+mod series;
 mod vtimezone;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,14 +27,12 @@ use marquee_state::catalog::entity::{Event, Performance, VenueDetails};
 use marquee_state::catalog::validation;
 use marquee_state::quoted::QuotedText;
 
+use self::entry::CalendarEntry;
 #[doc(hidden)]
 pub use crate::compat::calendar::*;
 use crate::forms::TermsForm;
-use crate::import::builder::{
-    FilePosition, ImportBuilder, ImportContext, ParsedPerformance, format_local_time,
-};
+use crate::import::builder::{FilePosition, ImportBuilder, ImportContext};
 use crate::import::{CheckedImport, Diagnostic};
-use crate::sale_status::SkipReason;
 use crate::time_zones;
 
 /// Maximum length of a performance key, in characters.
@@ -71,25 +72,25 @@ pub fn read(
     reader: ImportContext<'_>,
 ) -> Result<CheckedImport, Vec<Diagnostic>> {
     let mut intake = ImportBuilder::new(reader, file);
-    let spot = |line: usize, field: &str| FilePosition { line, column: 1, field: field.to_owned() };
     let event = intake.resolve_event(&given.event);
     let hall = intake.resolve_hall(&given.hall);
     let (event, hall) = match (event, hall) {
         (Ok(event), Ok(hall)) => (event, hall),
         (event, hall) => {
             let words = [event.err(), hall.err()];
-            words.into_iter().flatten().for_each(|words| intake.add_error(&spot(1, ""), words));
+            words.into_iter().flatten().for_each(|words| intake.add_error(&position(1, ""), words));
             return intake.finish();
         }
     };
     let Some(terms) = given.terms.clone().or_else(|| intake.default_terms(event, hall)) else {
-        intake.add_error(&spot(1, ""), "calendar files contain no prices: specify a currency and prices");
+        intake.add_error(&position(1, ""), "calendar files contain no prices: specify a currency and prices");
         return intake.finish();
     };
     let lines = parse_lines(text);
     if !lines.first().is_some_and(|line| line.name == "BEGIN" && line.value.eq_ignore_ascii_case("VCALENDAR"))
     {
-        intake.add_error(&spot(1, ""), "this is not an iCalendar file: it must begin with BEGIN:VCALENDAR");
+        intake
+            .add_error(&position(1, ""), "this is not an iCalendar file: it must begin with BEGIN:VCALENDAR");
         return intake.finish();
     }
     let titles: Vec<&str> =
@@ -98,39 +99,44 @@ pub fn read(
     // Choose how entry titles are matched against the event's title. A venue's full calendar also lists other
     // shows, whose titles may contain this one. So match exactly if any entry matches exactly, and by
     // substring otherwise.
-    let is_it: fn(&str, &str) -> bool = match titles.iter().any(|other| is_same_title(&title, other)) {
+    let is_it: TitleFilter = match titles.iter().any(|other| is_same_title(&title, other)) {
         true => is_same_title,
         false => is_similar_title,
     };
     let others: BTreeSet<String> = titles.iter().map(|other| fold(other)).collect();
-    let title = match titles.iter().any(|other| is_it(&title, other)) {
-        true => Some(title),
+    let title_filter = match titles.iter().any(|other| is_it(&title, other)) {
+        true => Some(is_it),
         false if others.len() > 1 => {
             let words = format!(
                 "no entry has the title {}: specify the event that these entries belong to",
                 QuotedText(&title)
             );
-            intake.add_error(&spot(1, "SUMMARY"), words);
+            intake.add_error(&position(1, "SUMMARY"), words);
             return intake.finish();
         }
-        false => {
-            if let Some(other) = titles.first() {
-                let words = format!("{} is imported as the event {}", QuotedText(other), QuotedText(&title));
-                intake.add_note(&spot(1, "SUMMARY"), words);
-            }
-            None
-        }
+        false => None,
     };
     let entries = parse_entries(&lines);
     if entries.is_empty() {
-        intake.add_error(&spot(1, ""), "the calendar has no entry (VEVENT)");
+        intake.add_error(&position(1, ""), "the calendar has no entry (VEVENT)");
     }
     let clocks =
         CalendarTimeZones { venue: intake.time_zone(hall).clone(), own: vtimezone::parse_time_zones(&lines) };
-    let apart = entries.iter().filter_map(|entry| entry.overridden_occurrence(&clocks)).collect();
-    let programme = CalendarContext { event, title, is_it, hall, terms, clocks, apart };
-    entries.iter().for_each(|entry| entry.import(&programme, &mut intake));
+    let is_floating = |line: &&ContentLine| {
+        line.name == "DTSTART" && line.parameters.is_empty() && !line.value.ends_with(['Z', 'z'])
+    };
+    if let Some(line) = lines.iter().find(|line| line.name == "X-WR-TIMEZONE")
+        && entries.iter().any(|entry| entry.lines.iter().any(is_floating))
+    {
+        let words = "is ignored: times without a time zone are local to the venue";
+        intake.add_note(&position(line.number, &line.name), words);
+    }
+    entry::import(&entries, &CalendarContext { event, title_filter, hall, terms, clocks }, &mut intake);
     intake.finish()
+}
+
+fn position(line: usize, field: &str) -> FilePosition {
+    FilePosition { line, column: 1, field: field.to_owned() }
 }
 
 fn parse_entries(lines: &[ContentLine]) -> Vec<CalendarEntry<'_>> {
@@ -184,199 +190,21 @@ fn parse_line(number: usize, line: &str) -> Option<ContentLine> {
 /// Context shared by all entries: event, hall, sale terms and time zones.
 struct CalendarContext {
     event: usize,
-    /// The event's title, if entries are filtered by title.
-    title: Option<String>,
-    /// Compares the event's title with an entry's title.
-    is_it: fn(&str, &str) -> bool,
+    /// `None` if entries are imported whatever their title.
+    title_filter: Option<TitleFilter>,
     hall: usize,
     terms: TermsForm,
     clocks: CalendarTimeZones,
-    /// `UID` and timestamp of each occurrence that is overridden by its own entry.
-    apart: BTreeSet<(String, u64)>,
 }
 
-/// Included and excluded occurrences of a recurring entry.
-type Occurrences = (Vec<String>, Vec<String>);
+/// Compares the event's title with an entry's title.
+type TitleFilter = fn(&str, &str) -> bool;
 
 /// Time zones used to interpret the calendar's times.
 struct CalendarTimeZones {
     venue: TimeZone,
     /// Time zones that the file defines in `VTIMEZONE` components.
     own: BTreeMap<String, TimeZone>,
-}
-
-/// A `VEVENT` with its lines.
-struct CalendarEntry<'l> {
-    start: usize,
-    lines: Vec<&'l ContentLine>,
-}
-
-impl CalendarEntry<'_> {
-    fn import(&self, programme: &CalendarContext, intake: &mut ImportBuilder<'_>) {
-        let spot = |line: usize, field: &str| FilePosition { line, column: 1, field: field.to_owned() };
-        let summary = self.property("SUMMARY").map_or("", |line| &*line.value);
-        let title = QuotedText(summary);
-        // iCalendar has no "postponed" status, so look for a status word in the entry's title.
-        let own = &intake.event_facts(programme.event).title;
-        let marked =
-            SkipReason::find_in_title(summary).filter(|_why| SkipReason::find_in_title(own).is_none());
-        let is_it = if marked.is_some() { is_similar_title } else { programme.is_it };
-        if programme.title.as_ref().is_some_and(|title| !is_it(title, summary)) {
-            return intake.add_note(
-                &spot(self.start, "SUMMARY"),
-                format!("{title} is a different event and was skipped"),
-            );
-        }
-        let key = self.performance_key();
-        if let Some(why) =
-            self.property("STATUS").and_then(|line| SkipReason::from_status(&line.value)).or(marked)
-        {
-            let words = why
-                .skip_message(summary, key.as_deref().and_then(|key| intake.find_scheduled_performance(key)));
-            return intake.add_note(&spot(self.start, "STATUS"), words);
-        }
-        let Some(line) = self.property("DTSTART") else {
-            return intake.add_error(&spot(self.start, "DTSTART"), "the entry has no start time");
-        };
-        let clocks = &programme.clocks;
-        let starts = match self.occurrences(line, clocks) {
-            Ok(None) => local_start(line, &line.value, clocks).map(|starts_at| vec![(starts_at, key)]),
-            Ok(Some((dates, left_out))) => {
-                let on_sale = |date: &String| {
-                    let known = self
-                        .occurrence_key(Some(date))
-                        .and_then(|key| intake.find_scheduled_performance(&key))?;
-                    Some(format!(
-                        "{title} does not take place on {date} but is still on sale as {known}: cancel \
-                         it on its page to refund all buyers"
-                    ))
-                };
-                let told: Vec<String> = left_out.iter().filter_map(on_sale).collect();
-                told.into_iter().for_each(|words| intake.add_note(&spot(self.start, "EXDATE"), words));
-                dates
-                    .iter()
-                    .filter(|date| !self.is_overridden(line, date, programme))
-                    .map(|date| {
-                        Ok((local_start(line, date, clocks)?, self.occurrence_key(Some(date.as_str()))))
-                    })
-                    .collect()
-            }
-            Err((line, words)) => return intake.add_error(&spot(line.number, &line.name), words),
-        };
-        let starts = match starts {
-            Ok(starts) => starts,
-            Err(words) => return intake.add_error(&spot(line.number, "DTSTART"), words),
-        };
-        let id = self.property("UID").and_then(|line| line.value.parse().ok());
-        for (starts_at, key) in starts {
-            let CalendarContext { event, hall, terms, .. } = programme;
-            let key = key.filter(|_key| id.is_none());
-            let (event, hall, terms) = (*event, *hall, terms.clone());
-            let wanted =
-                ParsedPerformance { id, key, event, hall, starts_at, terms, ..ParsedPerformance::default() };
-            for fault in intake.add_performance(wanted).err().unwrap_or_default() {
-                let field = match fault.pointer.as_str() {
-                    "/starts_at" | "/key" => "DTSTART".to_owned(),
-                    "/id" => "UID".to_owned(),
-                    _terms => fault.pointer,
-                };
-                intake.add_error(&spot(line.number, &field), fault.detail);
-            }
-        }
-    }
-
-    /// Returns the included and excluded occurrences in the format of `DTSTART`, or `None` if the entry does
-    /// not recur.
-    fn occurrences(
-        &self,
-        start: &ContentLine,
-        clocks: &CalendarTimeZones,
-    ) -> Result<Option<Occurrences>, (&ContentLine, String)> {
-        let rule = self.property("RRULE");
-        let Some(first) = rule.or_else(|| self.property("RDATE")) else { return Ok(None) };
-        let at_of = |line: &ContentLine, text: &str| to_unix_ms(line, text, clocks).ok();
-        let is_utc = start.value.ends_with(['Z', 'z']);
-        let Some(begin) = parse_date_time(&start.value) else { return Ok(None) };
-        let written = |date: civil::DateTime| {
-            format!("{}{}", date.strftime("%Y%m%dT%H%M%S"), if is_utc { "Z" } else { "" })
-        };
-        let mut dates = match rule {
-            Some(rule) => {
-                // `UNTIL` is either a date-time or a date in the entry's time zone.
-                let is_until = |date: civil::DateTime, until: &str| match parse_date_time(until) {
-                    Some(_time) => at_of(start, &written(date)) <= at_of(start, until),
-                    None => date.strftime("%Y%m%d").to_string().as_str() <= until,
-                };
-                let dates =
-                    recurrence::expand_rule(&rule.value, begin, is_until).map_err(|words| (rule, words))?;
-                dates.into_iter().map(written).collect()
-            }
-            None => vec![start.value.clone()],
-        };
-        for line in self.lines.iter().filter(|line| line.name == "RDATE") {
-            for more in line.value.split(',') {
-                let Some(at_ms) = at_of(line, more) else {
-                    return Err((
-                        *line,
-                        format!("{} is not a valid time: use the format 20261205T193000", QuotedText(more)),
-                    ));
-                };
-                if dates.len() < recurrence::OCCURRENCES_MAX
-                    && !dates.iter().any(|date| at_of(start, date) == Some(at_ms))
-                {
-                    // Convert to the entry's time zone, like the other occurrences.
-                    let zone =
-                        resolve_time_zone(start, &start.value, clocks).map_err(|words| (first, words))?;
-                    let ms = i64::try_from(at_ms).unwrap_or(i64::MAX);
-                    let stamp = jiff::Timestamp::from_millisecond(ms).unwrap_or(jiff::Timestamp::MAX);
-                    dates.push(written(zone.to_datetime(stamp)));
-                }
-            }
-        }
-        let exceptions = self.lines.iter().filter(|line| line.name == "EXDATE");
-        let exceptions = exceptions.flat_map(|line| line.value.split(',').map(move |but| (line, but)));
-        let (mut instants, mut days) = (BTreeSet::new(), Vec::new());
-        for (line, but) in exceptions.filter(|(_line, but)| !but.is_empty()) {
-            match at_of(line, but) {
-                Some(at_ms) => _ = instants.insert(at_ms),
-                None => days.push(but),
-            }
-        }
-        let is_left_out = |date: &String| {
-            at_of(start, date).is_some_and(|at_ms| instants.contains(&at_ms))
-                || days.iter().any(|day| date.starts_with(day))
-        };
-        let (left_out, dates) = dates.into_iter().partition(is_left_out);
-        Ok(Some((dates, left_out)))
-    }
-
-    /// Returns whether an occurrence is overridden by its own entry.
-    fn is_overridden(&self, start: &ContentLine, date: &str, programme: &CalendarContext) -> bool {
-        let uid = self.property("UID").map(|line| line.value.clone());
-        let at_ms = to_unix_ms(start, date, &programme.clocks).ok();
-        uid.zip(at_ms).is_some_and(|date| programme.apart.contains(&date))
-    }
-
-    /// Returns the `UID` and timestamp of the occurrence that this entry overrides.
-    fn overridden_occurrence(&self, clocks: &CalendarTimeZones) -> Option<(String, u64)> {
-        let line = self.property("RECURRENCE-ID")?;
-        Some((self.property("UID")?.value.clone(), to_unix_ms(line, &line.value, clocks).ok()?))
-    }
-
-    /// Returns the performance key: the `UID`, followed by the `RECURRENCE-ID` if there is one.
-    fn performance_key(&self) -> Option<String> {
-        self.occurrence_key(self.property("RECURRENCE-ID").map(|line| line.value.as_str()))
-    }
-
-    fn occurrence_key(&self, date: Option<&str>) -> Option<String> {
-        let uid = self.property("UID").map(|line| line.value.trim()).filter(|uid| !uid.is_empty())?;
-        let date = date.map_or_else(String::new, |date| format!("/{date}"));
-        Some(format!("{uid}{date}")).filter(|key| key.chars().count() <= KEY_CHARS_MAX)
-    }
-
-    fn property(&self, name: &str) -> Option<&ContentLine> {
-        self.lines.iter().find(|line| line.name == name).copied()
-    }
 }
 
 fn is_same_title(title: &str, other: &str) -> bool {
@@ -422,9 +250,10 @@ fn to_unix_ms(line: &ContentLine, text: &str, clocks: &CalendarTimeZones) -> Res
     validation::parse_instant(&time.to_string(), &zone)
 }
 
-/// Returns an entry's start in the venue's local time, in the format that [`validation::parse_instant`] parses.
-fn local_start(line: &ContentLine, text: &str, clocks: &CalendarTimeZones) -> Result<String, String> {
-    Ok(format_local_time(to_unix_ms(line, text, clocks)?, &clocks.venue))
+/// Converts Unix milliseconds to the wall-clock time in `zone`.
+pub(crate) fn local_time(at_ms: u64, zone: &TimeZone) -> civil::DateTime {
+    let at = i64::try_from(at_ms).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
+    zone.to_datetime(at.unwrap_or(jiff::Timestamp::MAX))
 }
 
 /// Creates an empty calendar.
@@ -488,6 +317,11 @@ fn utc_from_ms(ms: u64) -> DateTime<Utc> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::import::builder::format_local_time;
+
+    fn local_start(line: &ContentLine, text: &str, clocks: &CalendarTimeZones) -> Result<String, String> {
+        Ok(format_local_time(to_unix_ms(line, text, clocks)?, &clocks.venue))
+    }
 
     #[test]
     fn ambiguous_local_time_means_first_occurrence() {

@@ -611,7 +611,11 @@ impl CsvParser<'_> {
 
 /// Splits a list such as `captions; sign_language`.
 fn split_list(text: &str) -> Vec<String> {
-    text.split([';', ',', '\n']).map(str::trim).filter(|word| !word.is_empty()).map(str::to_owned).collect()
+    text.split([';', ',', '\n', '\r'])
+        .map(str::trim)
+        .filter(|word| !word.is_empty())
+        .map(str::to_owned)
+        .collect()
 }
 
 /// Maps a validation error to its column name.
@@ -644,7 +648,7 @@ type ParsedPrices = (Vec<String>, Vec<PriceForm>);
 pub fn parse_prices(text: &str, currency: &str) -> Result<ParsedPrices, String> {
     let mut concessions: Vec<String> = Vec::new();
     let mut prices = Vec::new();
-    for item in text.split([';', '\n']).map(str::trim).filter(|item| !item.is_empty()) {
+    for item in text.split([';', '\n', '\r']).map(str::trim).filter(|item| !item.is_empty()) {
         let (what, amount) = item.rsplit_once(['=', ':']).ok_or_else(|| {
             format!(
                 "{} is not a valid price: write stalls=45.00, and separate prices with semicolons",

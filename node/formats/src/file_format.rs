@@ -20,7 +20,7 @@ pub enum ImportFormat {
     Pretix,
     /// Events as schema.org JSON-LD.
     JsonLd,
-    /// Performances as CSV.
+    /// Performances as CSV, or as a workbook that was converted to CSV.
     Csv,
     /// Performances of one event as iCalendar.
     Calendar,
@@ -28,7 +28,7 @@ pub enum ImportFormat {
 
 /// Error for an unknown format name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("write one of: catalog pretix jsonld csv ics")]
+#[error("write one of: catalog pretix jsonld csv xlsx ics")]
 pub struct UnknownFormat;
 
 impl FromStr for ImportFormat {
@@ -39,7 +39,7 @@ impl FromStr for ImportFormat {
             "catalog" => Ok(Self::Catalog),
             "pretix" => Ok(Self::Pretix),
             "jsonld" | "json-ld" => Ok(Self::JsonLd),
-            "csv" | "tsv" => Ok(Self::Csv),
+            "csv" | "tsv" | "xlsx" => Ok(Self::Csv),
             "ics" | "ical" => Ok(Self::Calendar),
             _ => Err(UnknownFormat),
         }

@@ -5,6 +5,7 @@
 //! | pretix seating plans ([`pretix`]) | halls | halls |
 //! | schema.org JSON-LD ([`jsonld`]) | events and performances | events with their performances |
 //! | CSV ([`csv_table`]) | performances | performances |
+//! | `.xlsx` workbooks, read as CSV ([`import::ImportInput`]) | performances | |
 //! | iCalendar ([`calendar`]) | performances of one event | performances |
 //!
 //! Each parser returns either validated catalog data or all errors with their positions. Parsers never write
@@ -30,5 +31,6 @@ pub mod numbers;
 pub mod pretix;
 mod sale_status;
 mod time_zones;
+mod workbook;
 #[doc(hidden)]
 pub use crate::compat::*;

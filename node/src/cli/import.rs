@@ -7,16 +7,17 @@ use std::process::ExitCode;
 
 use clap::Args;
 use marquee_config::Settings;
-use marquee_formats::file_format::{self, ImportFormat, ImportParams};
-use marquee_formats::import::builder::ImportContext;
+use marquee_formats::file_format::{ImportFormat, ImportParams};
 use marquee_formats::import::{
-    CheckedImport, Diagnostic, Encoding, ImageImportReport, ObjectCounts, PerformancePreview, Plan,
-    PlannedAction, Report, SourceFile, check,
+    CheckedImport, Confirmation, Diagnostic, Encoding, ImportFailure, ImportInput, ImportOptions,
+    ImportOutcome, Importer, ObjectCounts, PerformanceChange, PerformancePreview, PlannedAction, Report,
+    SourceFile, check,
 };
 use marquee_formats::jsonld::parse_terms;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_services::catalog::CatalogWriter;
 use marquee_state::accounts::{EmailAddress, Role};
+use marquee_state::quoted::QuotedText;
 use serde::Serialize;
 
 use super::{CliError, build_runtime, output};
@@ -33,6 +34,7 @@ pub(super) struct ImportArgs {
     pub(super) given: ImportParams,
     pub(super) owner: String,
     pub(super) update: bool,
+    pub(super) move_sold: bool,
     pub(super) draft: bool,
     pub(super) dry_run: bool,
     pub(super) json: bool,
@@ -74,7 +76,7 @@ impl ImportParamArgs {
 }
 
 #[derive(Serialize)]
-struct ImportOutput {
+struct ImportOutput<'o> {
     dry_run: bool,
     /// Skipped input, each item with its position in the file.
     notes: Vec<String>,
@@ -86,7 +88,11 @@ struct ImportOutput {
     pictures_added: Option<usize>,
     /// For a dry run, every performance in the file as it was parsed.
     #[serde(skip_serializing_if = "Option::is_none")]
-    understood: Option<Vec<PerformancePreview>>,
+    understood: Option<Vec<&'o PerformancePreview>>,
+    /// Ids of the performances that remain on sale although the file does not schedule them.
+    missing: Vec<String>,
+    /// Ids of the performances with sales that move only with `--move-sold`.
+    unconfirmed: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -98,29 +104,18 @@ struct CountsOutput {
 }
 
 pub(super) fn run(settings: Settings, wanted: &ImportArgs) -> Result<ExitCode, CliError> {
-    let mut sources = Vec::new();
-    for (source, guess) in SourceFile::read_with_encoding(&wanted.file, wanted.encoding)? {
-        // Print the guessed encoding before any parse errors, because a wrong guess may have caused them.
-        if let Some(guess) = guess {
-            output::notice(&format!(
-                "{} is not UTF-8; reading it as {guess} (override with --encoding)",
-                source.name
-            ));
-        }
-        sources.push(source);
+    let mut input = ImportInput::from_path(&wanted.file, wanted.format, wanted.encoding)?;
+    // Print the guessed encoding before any parse errors, because a wrong guess may have caused them.
+    for (name, guess) in std::mem::take(&mut input.guessed_encodings) {
+        output::notice(&format!("{name} is not UTF-8; reading it as {guess} (override with --encoding)"));
     }
-    let format =
-        wanted.format.or_else(|| sources.first().map(ImportFormat::detect)).unwrap_or(ImportFormat::Catalog);
     marquee_search::places::geonames::load(&settings.storage.data_dir)?;
     // A catalog document is self-contained, so validate it before opening the node.
-    let own =
-        (format == ImportFormat::Catalog).then(|| validate_documents(&sources, &settings)).transpose()?;
+    let documents =
+        input.check_documents(&settings.cluster.selling).map(map_validation_errors).transpose()?;
     build_runtime()?.block_on(async {
         let node = Node::open(settings, SocketAddr::from(([127, 0, 0, 1], 0))).await?;
-        let done = match &own {
-            Some(checked) => apply_import(&node, checked, wanted).await,
-            None => import_third_party(&node, &sources, format, wanted).await,
-        };
+        let done = import_files(&node, &input, documents, wanted).await;
         node.close().await?;
         done
     })
@@ -128,40 +123,38 @@ pub(super) fn run(settings: Settings, wanted: &ImportArgs) -> Result<ExitCode, C
 
 /// Imports the demo catalog for an organizer, skipping entries that already exist.
 pub(super) async fn import_demo_catalog(node: &Node, owner: &str) -> Result<(), CliError> {
-    let settings = &node.app().settings;
-    let checked = validate_documents(&SourceFile::demo(), settings)?;
-    let by = find_organizer(node, owner).await?;
-    let replica = &node.app().replica;
-    let plan = Plan::new(&checked, replica, by, replica.now_ms(), &settings.cluster.selling, false)?;
-    let bar = output::progress(0, "demo catalog");
-    let result = plan
-        .execute(&catalog_writer(node, by), &|progress| {
-            bar.set_length(progress.total as u64);
-            bar.set_position(progress.done as u64);
-        })
-        .await;
-    bar.finish_and_clear();
-    result?;
+    let checked = map_validation_errors(check(&SourceFile::demo(), &node.app().settings.cluster.selling))?;
+    let writer = catalog_writer(node, find_organizer(node, owner).await?);
+    let importer = Importer { images: None, ..importer(node, &writer) };
+    run_with_progress(importer, &checked, &ImportOptions::default(), "demo catalog").await?;
     Ok(())
 }
 
-/// Imports a third-party format. It refers to existing catalog entries, so validation needs an open node.
-async fn import_third_party(
+async fn import_files(
     node: &Node,
-    sources: &[SourceFile],
-    format: ImportFormat,
+    input: &ImportInput,
+    documents: Option<CheckedImport>,
     wanted: &ImportArgs,
 ) -> Result<ExitCode, CliError> {
-    let owner = find_organizer(node, &wanted.owner).await?;
-    let (replica, selling) = (&node.app().replica, &node.app().settings.cluster.selling);
-    let reader = ImportContext { replica, owner, now_ms: replica.now_ms(), selling };
-    let checked =
-        map_validation_errors(file_format::parse_files(sources, format, &wanted.given, reader, selling))?;
-    apply_import(node, &checked, wanted).await
-}
-
-fn validate_documents(sources: &[SourceFile], settings: &Settings) -> Result<CheckedImport, CliError> {
-    map_validation_errors(check(sources, &settings.cluster.selling))
+    let writer = catalog_writer(node, find_organizer(node, &wanted.owner).await?);
+    let importer = importer(node, &writer);
+    let checked = documents.map_or_else(|| input.check(&wanted.given, importer.context()), Ok);
+    if checked.is_err() {
+        input.notes.iter().for_each(|note| output::notice(&note.to_string()));
+    }
+    let checked = map_validation_errors(checked)?;
+    let options = ImportOptions {
+        update: wanted.update,
+        draft: wanted.draft,
+        dry_run: wanted.dry_run,
+        confirmed: if wanted.move_sold { Confirmation::All } else { Confirmation::Identified },
+    };
+    let outcome = run_with_progress(importer, &checked, &options, "importing").await?;
+    if wanted.dry_run && !wanted.json {
+        print_steps(&outcome);
+    }
+    print_report(&outcome, wanted);
+    Ok(ExitCode::SUCCESS)
 }
 
 fn map_validation_errors(checked: Result<CheckedImport, Vec<Diagnostic>>) -> Result<CheckedImport, CliError> {
@@ -178,38 +171,35 @@ fn map_validation_errors(checked: Result<CheckedImport, Vec<Diagnostic>>) -> Res
     })
 }
 
-async fn apply_import(
-    node: &Node,
+async fn run_with_progress(
+    importer: Importer<'_>,
     checked: &CheckedImport,
-    wanted: &ImportArgs,
-) -> Result<ExitCode, CliError> {
-    let by = find_organizer(node, &wanted.owner).await?;
-    let replica = &node.app().replica;
-    let selling = &node.app().settings.cluster.selling;
-    let plan = Plan::new(checked, replica, by, replica.now_ms(), selling, wanted.update)?;
-    let plan = if wanted.draft { plan.into_drafts(replica) } else { Ok(plan) };
-    let plan = plan.map_err(|words| CliError::usage(format!("--draft: {words}; nothing was imported")))?;
-    if wanted.dry_run {
-        let report = plan.preview();
-        if !wanted.json {
-            print_steps(&plan);
-        }
-        print_report(&report, &plan, ImageImportReport::default(), checked, wanted);
-        return Ok(ExitCode::SUCCESS);
-    }
-    let bar = output::progress(0, "importing");
-    let result = plan
-        .execute(&catalog_writer(node, by), &|progress| {
+    options: &ImportOptions,
+    label: &'static str,
+) -> Result<ImportOutcome, CliError> {
+    let bar = output::progress(0, label);
+    let result = importer
+        .run(checked, options, &|progress| {
             bar.set_length(progress.total as u64);
             bar.set_position(progress.done as u64);
         })
         .await;
     bar.finish_and_clear();
-    let report = result?;
-    let pictures =
-        checked.import_pictures(&catalog_writer(node, by), &node.app().pictures, wanted.update).await;
-    print_report(&report, &plan, pictures, checked, wanted);
-    Ok(ExitCode::SUCCESS)
+    result.map_err(|failure| match failure {
+        ImportFailure::Published(words) => CliError::usage(format!("--draft: {words}; nothing was imported")),
+        ImportFailure::Read(failure) => failure.into(),
+        ImportFailure::Write(error) => error.into(),
+    })
+}
+
+fn importer<'n>(node: &'n Node, writer: &'n CatalogWriter) -> Importer<'n> {
+    let app = node.app();
+    Importer {
+        writer,
+        sales: &app.selling,
+        selling: &app.settings.cluster.selling,
+        images: Some(&app.pictures),
+    }
 }
 
 fn catalog_writer(node: &Node, by: AccountId) -> CatalogWriter {
@@ -241,21 +231,26 @@ pub(super) async fn find_organizer(node: &Node, email: &str) -> Result<AccountId
     }
 }
 
-fn print_steps(plan: &Plan<'_>) {
-    let steps = || plan.steps().filter(|(_kind, _key, step)| *step != PlannedAction::Nothing);
-    let mut understood = plan.performance_previews();
-    for (kind, key, step) in steps().take(LISTED_STEPS_MAX) {
-        let word = match step {
+fn print_steps(outcome: &ImportOutcome) {
+    let steps = || outcome.changes.iter().filter(|change| change.action != PlannedAction::Nothing);
+    for change in steps().take(LISTED_STEPS_MAX) {
+        let word = match change.action {
             PlannedAction::Create => "create",
             PlannedAction::Update => "update",
             PlannedAction::Leave => "leave",
             PlannedAction::Nothing => "keep",
         };
-        output::line(&format!("  {word:<6} {kind:<11} {key}"));
-        if kind == "performance"
-            && let Some(found) = understood.find(|found| found.key == key)
-        {
-            found.to_string().lines().for_each(|line| output::line(&format!("         {line}")));
+        output::line(&format!("  {word:<6} {:<11} {}", change.kind, change.key));
+        if let Some(performance) = &change.performance {
+            performance
+                .preview
+                .to_string()
+                .lines()
+                .for_each(|line| output::line(&format!("         {line}")));
+            if let Some(previous) = &performance.previous_starts_at {
+                let sales = if performance.has_sales { ", with sales" } else { "" };
+                output::line(&format!("         currently at {previous}{sales}"));
+            }
         }
     }
     let more = steps().count().saturating_sub(LISTED_STEPS_MAX);
@@ -264,16 +259,30 @@ fn print_steps(plan: &Plan<'_>) {
     }
 }
 
-fn print_report(
-    report: &Report,
-    plan: &Plan<'_>,
-    pictures: ImageImportReport,
-    checked: &CheckedImport,
-    wanted: &ImportArgs,
-) {
-    let notes: Vec<String> =
-        checked.notes().iter().map(Diagnostic::to_string).chain(pictures.failed).collect();
-    let pictures_added = Some(pictures.added).filter(|added| *added > 0);
+fn print_report(outcome: &ImportOutcome, wanted: &ImportArgs) {
+    let report = &outcome.report;
+    let performances = || outcome.changes.iter().filter_map(|change| change.performance.as_ref());
+    let unconfirmed: Vec<&PerformanceChange> =
+        performances().filter(|change| change.needs_confirmation).collect();
+    let mut notes: Vec<String> = outcome.notes.iter().map(Diagnostic::to_string).collect();
+    notes.extend(unconfirmed.iter().map(|change| {
+        format!(
+            "{} has sales and stays on sale at {}: confirm its move to {} with --update --move-sold",
+            QuotedText(&change.preview.title),
+            change.previous_starts_at.as_deref().unwrap_or_default(),
+            change.preview.starts_at
+        )
+    }));
+    notes.extend(outcome.missing.iter().map(|missing| {
+        format!(
+            "the file does not schedule {} at {}, which is still on sale as {}",
+            QuotedText(&missing.title),
+            missing.starts_at,
+            missing.id
+        )
+    }));
+    notes.extend_from_slice(&outcome.images.failed);
+    let pictures_added = Some(outcome.images.added).filter(|added| *added > 0);
     if wanted.json {
         return output::json(&ImportOutput {
             dry_run: wanted.dry_run,
@@ -283,7 +292,9 @@ fn print_report(
             left: report.left.into(),
             unchanged: report.unchanged.into(),
             pictures_added,
-            understood: wanted.dry_run.then(|| plan.performance_previews().collect()),
+            understood: wanted.dry_run.then(|| performances().map(|change| &change.preview).collect()),
+            missing: outcome.missing.iter().map(|missing| missing.id.to_string()).collect(),
+            unconfirmed: unconfirmed.iter().filter_map(|change| change.id).map(|id| id.to_string()).collect(),
         });
     }
     notes.iter().for_each(|note| output::line(note));

@@ -117,7 +117,7 @@ enum Command {
     /// Import venues, events and performances into a stopped node.
     ///
     /// Supported formats are a Marquee catalog document, a pretix seating plan (with `--venue`, and `--hall`
-    /// for its name), schema.org events as JSON-LD or in a web page, a CSV table of performances, and an
+    /// for its name), schema.org events as JSON-LD or in a web page, a CSV or .xlsx table of performances, and an
     /// iCalendar file of one event's performances (with `--event` and `--hall`). Prices missing from the file
     /// come from `--currency` and `--prices`, or from the event's most recent prices.
     ///
@@ -133,7 +133,7 @@ enum Command {
     Import {
         /// The file to import, or a directory of catalog documents.
         file: PathBuf,
-        /// File format: catalog, pretix, jsonld, csv or ics. Default: detected from the name and content.
+        /// File format: catalog, pretix, jsonld, csv, xlsx or ics. Default: detected from the name and content.
         #[arg(long, value_name = "FORMAT")]
         format: Option<ImportFormat>,
         /// Text encoding, such as windows-1252. Default: detected automatically.
@@ -149,6 +149,9 @@ enum Command {
         /// Update existing entries that differ, instead of leaving them unchanged.
         #[arg(long)]
         update: bool,
+        /// When a calendar series has changed, also move its performances that have sales.
+        #[arg(long, requires = "update")]
+        move_sold: bool,
         /// Create the events as drafts, to be published from the organizer's pages.
         #[arg(long)]
         draft: bool,
@@ -515,10 +518,32 @@ fn execute(command: Command) -> Result<ExitCode, CliError> {
         Command::Join(arguments) => setup::join(&arguments),
         Command::Serve { config, check, stop_with_input } => serve::run(&config, check, stop_with_input),
         Command::Edge(arguments) => edge::run(arguments),
-        Command::Import { file, format, encoding, given, folder, owner, update, draft, dry_run, json } => {
+        Command::Import {
+            file,
+            format,
+            encoding,
+            given,
+            folder,
+            owner,
+            update,
+            move_sold,
+            draft,
+            dry_run,
+            json,
+        } => {
             let given = given.into_params()?;
-            let wanted =
-                import::ImportArgs { file, format, encoding, given, owner, update, draft, dry_run, json };
+            let wanted = import::ImportArgs {
+                file,
+                format,
+                encoding,
+                given,
+                owner,
+                update,
+                move_sold,
+                draft,
+                dry_run,
+                json,
+            };
             import::run(folder.settings()?, &wanted)
         }
         Command::Backup {

@@ -390,7 +390,7 @@ async fn calendars_and_json_ld_become_performances() {
             "DTSTART: TZID \"Nowhere/Else\" is not an IANA time zone",
         ),
         ("DTSTART:20300310T023000", 5, "DTSTART: there is no 2030-03-10T02:30:00"),
-        ("DTSTART:21991205T193000\r\nRRULE:FREQ=DAILY", 6, "RRULE: repeats"),
+        ("DTSTART:21991205T193000\r\nRRULE:FREQ=DAILY;COUNT=9999", 6, "RRULE: repeats"),
         ("SUMMARY:x", 3, "DTSTART: the entry has no start time"),
     ] {
         let told = error_messages(parse_import(&show.house, "d.ics", &entry(inner), &given));

@@ -1,9 +1,10 @@
 //! Importing real-world files: spreadsheet tables, third-party calendars and prices written as text.
 
 use marquee_config::SalesDefaults;
+use marquee_node::catalog::service::CatalogWriter;
 use marquee_node::formats::file_format::ImportParams;
 use marquee_node::formats::jsonld::parse_terms;
-use marquee_node::import::Plan;
+use marquee_node::import::{Confirmation, ImportInput, ImportOptions, ImportOutcome, Importer, Plan};
 use serde_json::json;
 
 use crate::documents::{error_messages, parse_import, run_import};
@@ -134,6 +135,49 @@ async fn calendars_support_recurrence_and_custom_time_zones() {
     );
     let text = calendar(&(zone + &entry("DTSTART;TZID=GMT:21980717T200000")));
     assert_eq!(plan_performances(&show, "c.ics", &text, &given).0, ["2198-07-17T12:00"]);
+    show.close().await;
+}
+
+/// Imports calendar entries with the `UID` "run", and updates existing performances.
+async fn import_series(show: &SalesFixture, entries: &[&str], confirmed: Confirmation) -> ImportOutcome {
+    let entries: Vec<_> =
+        entries.iter().map(|lines| format!("BEGIN:VEVENT\nUID:run\n{lines}\nEND:VEVENT\n")).collect();
+    let text = format!("BEGIN:VCALENDAR\n{}END:VCALENDAR\n", entries.concat());
+    let (app, given) = (&show.house.app, import_defaults(show).await);
+    let (writer, selling) =
+        (CatalogWriter::new(app.replica.clone(), ORGANIZER, false), SalesDefaults::default());
+    let importer = Importer { writer: &writer, sales: &app.selling, selling: &selling, images: None };
+    let input = ImportInput::from_bytes("run.ics", text.as_bytes(), None, None).unwrap();
+    let checked = input.check(&given, importer.context()).unwrap();
+    let options = ImportOptions { update: true, confirmed, ..ImportOptions::default() };
+    importer.run(&checked, &options, &|_progress| ()).await.unwrap()
+}
+
+#[tokio::test]
+async fn changed_series_is_moved_or_listed() {
+    let show = SalesFixture::open().await;
+    let counts = |outcome: &ImportOutcome| {
+        let report = outcome.report;
+        [report.created, report.updated, report.left].map(|counts| counts.performances)
+    };
+    let weekly = ["DTSTART:21980405T200000\nRRULE:FREQ=WEEKLY;COUNT=3", "DTSTART;VALUE=DATE:20190503"];
+    assert_eq!(counts(&import_series(&show, &weekly, Confirmation::default()).await), [3, 0, 0]);
+
+    // A day later and a week shorter.
+    let later = "DTSTART:21980406T200000\nRRULE:FREQ=WEEKLY;COUNT=2";
+    let moved = import_series(&show, &[later], Confirmation::default()).await;
+    assert_eq!(counts(&moved), [0, 2, 0]);
+    assert_eq!(moved.missing.last().unwrap().starts_at, "2198-04-19T20:00");
+    assert_eq!(counts(&import_series(&show, &[later], Confirmation::default()).await), [0, 0, 0]);
+
+    // Both dates begin an hour later, and the first has a hold.
+    let first = moved.changes.iter().find_map(|change| change.performance.as_ref()?.id).unwrap();
+    let seat = show.seat_map().await["seats"][0]["id"].clone();
+    let hold = show.post(&format!("/v1/performances/{first}/holds"), &[], &json!({"seats": [seat]})).await;
+    assert_eq!(hold.status, 201, "{hold:?}");
+    let range = "RECURRENCE-ID;RANGE=THISANDFUTURE:21980406T200000\nDTSTART:21980406T210000";
+    assert_eq!(counts(&import_series(&show, &[later, range], Confirmation::Identified).await), [0, 1, 1]);
+    assert_eq!(counts(&import_series(&show, &[later, range], Confirmation::All).await), [0, 1, 0]);
     show.close().await;
 }
 

@@ -1,13 +1,13 @@
 //! Imports, from the bytes of a file to the plan. The first byte of the input selects the format.
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::io::Write;
 
 use marquee_config::SalesDefaults;
-use marquee_formats::file_format::{ImportFormat, ImportParams, parse_files};
+use marquee_formats::file_format::{ImportFormat, ImportParams};
 use marquee_formats::import::builder::ImportContext;
 use marquee_formats::import::diagnostic::DIAGNOSTICS_MAX;
-use marquee_formats::import::{Plan, SourceFile, check};
+use marquee_formats::import::{ImportInput, Plan, SourceFile, check};
 use marquee_formats::jsonld::{DetailLevel, build_graph};
 use marquee_formats::{calendar, csv_table, pretix};
 
@@ -31,11 +31,21 @@ const RECURRING_CALENDAR: &str = "BEGIN:VCALENDAR\nBEGIN:VTIMEZONE\nTZID:Local\n
 /// Spreadsheet conventions that exports do not use.
 const SPREADSHEET: &str = "title;hall;date;time;currency;prices\n\
     Twelfth Night;main;13/6/2027;7:30 PM;USD;\"floor=$25; balcony=45,00\"\n";
+/// The cell types of a workbook, with the styles and strings that [`build_workbook`] needs.
+const WORKSHEET: &str = r#"<worksheet><si><t>date</t></si>
+    <numFmts><numFmt numFmtId="164" formatCode="d.m.yy\ h:mm"/></numFmts><cellXfs><xf/><xf numFmtId="164"/></cellXfs>
+    <row r="1"><c r="A1" t="s"><v>0</v></c><c t="inlineStr"><is><t>price</t></is></c><c t="str"><v>currency</v></c></row>
+    <row><c s="1"><v>46551.8125</v></c><c><f>5*5</f><v>25</v></c><c t="str"><v>USD</v></c></row>
+    <mergeCell ref="C2:C3"/></worksheet>"#;
 
 pub(crate) fn run(input: &[u8]) -> bool {
     let Some((tag, bytes)) = input.split_first() else { return false };
-    let Ok((source, _guess)) = SourceFile::decode(Path::new("input"), bytes, None) else { return false };
-    _ = ImportFormat::detect(&source);
+    let format = FORMATS[usize::from(*tag) % FORMATS.len()];
+    // Mutations of a ZIP archive rarely pass its checksums, so wrap a worksheet in a valid workbook.
+    let workbook = bytes.starts_with(b"<worksheet").then(|| build_workbook(bytes));
+    let bytes = workbook.as_deref().unwrap_or(bytes);
+    let Ok(input) = ImportInput::from_bytes("input", bytes, Some(format), None) else { return false };
+    _ = ImportFormat::detect(&input.sources[0]);
 
     let (replica, selling) = (&CATALOG.replica, &SalesDefaults::default());
     let context = ImportContext { replica, owner: OWNER, now_ms: NOW_MS, selling };
@@ -45,7 +55,7 @@ pub(crate) fn run(input: &[u8]) -> bool {
         event: Some("play".to_owned()),
         ..ImportParams::default()
     };
-    match parse_files(&[source], FORMATS[usize::from(*tag) % FORMATS.len()], &params, context, selling) {
+    match input.check(&params, context) {
         Ok(checked) => {
             for (name, map) in checked.halls() {
                 serde_json::to_vec(&pretix::write(name, map)).expect("an accepted hall must be exportable");
@@ -58,6 +68,26 @@ pub(crate) fn run(input: &[u8]) -> bool {
             false
         }
     }
+}
+
+/// Builds a workbook in which one XML part serves as the sheet, the styles and the shared strings.
+fn build_workbook(xml: &[u8]) -> Vec<u8> {
+    let links = ["worksheet", "styles", "sharedStrings"]
+        .map(|kind| format!(r#"<Relationship Id="{kind}" Type="{kind}" Target="part.xml"/>"#))
+        .concat();
+    let mut zip = rawzip::ZipArchiveWriter::new(Vec::new());
+    for (name, bytes) in [
+        ("xl/workbook.xml", br#"<sheet name="Season" id="worksheet"/>"#.as_slice()),
+        ("xl/_rels/workbook.xml.rels", links.as_bytes()),
+        ("xl/part.xml", xml),
+    ] {
+        let (mut file, config) = zip.new_file(name).start().unwrap();
+        let mut content = config.wrap(&mut file);
+        content.write_all(bytes).unwrap();
+        let (_file, descriptor) = content.finish().unwrap();
+        file.finish(descriptor).unwrap();
+    }
+    zip.finish().unwrap()
 }
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
@@ -82,9 +112,11 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         (ImportFormat::JsonLd, format!("<html><script type=\"application/ld+json\">{graph}</script></html>")),
         (ImportFormat::Csv, csv_table::write(&catalog, std::slice::from_ref(performance))),
         (ImportFormat::Csv, SPREADSHEET.to_owned()),
+        (ImportFormat::Csv, WORKSHEET.to_owned()),
         (ImportFormat::Calendar, exported.to_string()),
         (ImportFormat::Calendar, RECURRING_CALENDAR.to_owned()),
     ];
     let tag = |format: ImportFormat| FORMATS.iter().position(|known| *known == format).unwrap() as u8;
-    files.into_iter().map(|(format, text)| tagged(tag(format), text)).collect()
+    let archive = tagged(tag(ImportFormat::Csv), build_workbook(WORKSHEET.as_bytes()));
+    files.into_iter().map(|(format, text)| tagged(tag(format), text)).chain([archive]).collect()
 }

@@ -1,12 +1,34 @@
-//! Expands bounded daily, weekly, monthly and yearly recurrence rules.
+//! Expands daily, weekly, monthly and yearly recurrence rules.
 
 use jiff::ToSpan;
 use jiff::civil::{Date, DateTime, Weekday};
 
 /// Maximum number of occurrences per entry.
-pub(super) const OCCURRENCES_MAX: usize = 2_000;
-/// Occurrences more than this many days after the start are ignored.
-const HORIZON_DAYS: usize = 20 * 366;
+pub(crate) const OCCURRENCES_MAX: usize = 2_000;
+/// A rule with an end is expanded for this many days after its start.
+const BOUNDED_HORIZON_DAYS: i32 = 20 * 366;
+/// A rule without an end is expanded for this many days after its start or today, whichever is later.
+const ENDLESS_HORIZON_DAYS: i32 = 366;
+/// Maximum length of a rule, which bounds the work per day.
+const RULE_BYTES_MAX: usize = 1_000;
+
+/// The occurrences of a rule.
+pub(crate) struct Expansion {
+    /// The occurrences in order. A rule without an end omits past ones.
+    pub(crate) dates: Vec<DateTime>,
+    /// The last day that was expanded, if the rule continues after it.
+    horizon: Option<Date>,
+}
+
+impl Expansion {
+    /// Returns a note for the user if the rule was cut off.
+    pub(crate) fn horizon_note(&self) -> Option<String> {
+        let horizon = self.horizon?;
+        Some(format!(
+            "the series is imported up to {horizon}: set an end date, or import the file again later to add more"
+        ))
+    }
+}
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Frequency {
@@ -26,18 +48,25 @@ struct RecurrenceRule {
     /// weekday.
     days: Vec<(i8, Weekday)>,
     first_of_week: Weekday,
+    /// `BYSETPOS` values: the positions to keep among the days of each period, negative from the end.
+    positions: Vec<i16>,
 }
 
-/// Returns all occurrences, including `start`. `is_until` tests whether an occurrence is at or before
-/// `UNTIL`.
+/// Expands a rule. With `includes_start`, `start` is an occurrence even if the rule does not match it, as in
+/// iCalendar. `is_until` tests whether an occurrence is at or before `UNTIL`.
 ///
 /// # Errors
-/// Returns a message if the rule has no end, has too many occurrences or is unsupported.
-pub(super) fn expand_rule(
+/// Returns a message if the rule has too many occurrences or is unsupported.
+pub(crate) fn expand_rule(
     rule: &str,
     start: DateTime,
-    is_until: impl Fn(DateTime, &str) -> bool,
-) -> Result<Vec<DateTime>, String> {
+    today: Date,
+    includes_start: bool,
+    is_until: &dyn Fn(DateTime, &str) -> bool,
+) -> Result<Expansion, String> {
+    if rule.len() > RULE_BYTES_MAX {
+        return Err(format!("the recurrence rule is longer than {RULE_BYTES_MAX} bytes"));
+    }
     let (mut count, mut until) = (None, None);
     let mut read = RecurrenceRule {
         pace: Frequency::Daily,
@@ -46,6 +75,7 @@ pub(super) fn expand_rule(
         month_days: Vec::new(),
         days: Vec::new(),
         first_of_week: Weekday::Monday,
+        positions: Vec::new(),
     };
     for part in rule.split(';').filter(|part| !part.trim().is_empty()) {
         let other = || {
@@ -76,6 +106,7 @@ pub(super) fn expand_rule(
             "BYDAY" => {
                 read.days = value.split(',').map(parse_weekday).collect::<Option<_>>().ok_or_else(other)?
             }
+            "BYSETPOS" => read.positions = parse_numbers(value).ok_or_else(other)?,
             "WKST" => read.first_of_week = parse_weekday(value).ok_or_else(other)?.1,
             _more => return Err(other()),
         }
@@ -90,29 +121,33 @@ pub(super) fn expand_rule(
                 .to_owned(),
         );
     }
-    if count.is_none() && until.is_none() {
-        return Err("repeats without an end: set an end date, or add a separate entry for each performance"
-            .to_owned());
-    }
-    let mut dates = vec![start];
-    let ahead = start
-        .date()
-        .series(1.day())
-        .skip(1)
-        .take(HORIZON_DAYS)
-        .filter(|day| read.occurs_on(*day, start.date()));
-    for date in ahead.map(|day| day.to_datetime(start.time())) {
-        if count.is_some_and(|count| dates.len() >= count)
-            || until.as_deref().is_some_and(|until| !is_until(date, until))
-        {
-            break;
+    let is_endless = count.is_none() && until.is_none();
+    let from = if is_endless { start.date().max(today) } else { start.date() };
+    let horizon_days = if is_endless { ENDLESS_HORIZON_DAYS } else { BOUNDED_HORIZON_DAYS };
+    let horizon = from.saturating_add(horizon_days.days());
+    let is_after_end = |date: DateTime| until.as_deref().is_some_and(|until| !is_until(date, until));
+    let mut dates = if includes_start { vec![start] } else { Vec::new() };
+    let (mut period, mut length) = read.period_of(from);
+    while period <= horizon {
+        for day in read.days_in_period(period, length, start.date()) {
+            let date = day.to_datetime(start.time());
+            if day < from || day > horizon || (includes_start && date == start) {
+                continue;
+            }
+            if count.is_some_and(|count| dates.len() >= count) || is_after_end(date) {
+                return Ok(Expansion { dates, horizon: None });
+            }
+            if dates.len() == OCCURRENCES_MAX {
+                return Err(format!("repeats more than {OCCURRENCES_MAX} times: set an earlier end date"));
+            }
+            dates.push(date);
         }
-        if dates.len() == OCCURRENCES_MAX {
-            return Err(format!("repeats more than {OCCURRENCES_MAX} times: set an earlier end date"));
-        }
-        dates.push(date);
+        let Ok(next) = period.checked_add(i32::from(length).days()) else { break };
+        (period, length) = read.period_of(next);
     }
-    Ok(dates)
+    let has_ended =
+        count.is_some_and(|count| dates.len() >= count) || is_after_end(horizon.to_datetime(start.time()));
+    Ok(Expansion { dates, horizon: (!has_ended).then_some(horizon) })
 }
 
 /// Normalizes an `UNTIL` date or date-time. Some applications include `-` and `:`, which iCalendar omits.
@@ -124,7 +159,7 @@ fn normalize_until(text: &str) -> Option<String> {
     (is_day && (time.is_empty() || is_time)).then_some(end)
 }
 
-fn parse_numbers(text: &str) -> Option<Vec<i8>> {
+fn parse_numbers<T: std::str::FromStr>(text: &str) -> Option<Vec<T>> {
     text.split(',').map(|number| number.trim().parse().ok()).collect()
 }
 
@@ -146,6 +181,30 @@ fn parse_weekday(text: &str) -> Option<(i8, Weekday)> {
 }
 
 impl RecurrenceRule {
+    /// Returns the first day and the number of days of the day, week, month or year that contains `day`.
+    fn period_of(&self, day: Date) -> (Date, i16) {
+        match self.pace {
+            Frequency::Daily => (day, 1),
+            Frequency::Weekly => (self.week_start(day), 7),
+            Frequency::Monthly => (day.first_of_month(), i16::from(day.days_in_month())),
+            Frequency::Yearly => (day.first_of_year(), day.days_in_year()),
+        }
+    }
+
+    /// Returns the days with an occurrence among the `length` days from `first`.
+    fn days_in_period(&self, first: Date, length: i16, start: Date) -> Vec<Date> {
+        let days = (0..length).filter_map(|nth| first.checked_add(i32::from(nth).days()).ok());
+        let days: Vec<Date> = days.filter(|day| self.occurs_on(*day, start)).collect();
+        // A period has at most 366 days.
+        let count = days.len() as i16;
+        let is_kept = |nth: i16| {
+            self.positions.is_empty()
+                || self.positions.contains(&nth)
+                || self.positions.contains(&(nth - count - 1))
+        };
+        days.into_iter().zip(1_i16..).filter(|(_day, nth)| is_kept(*nth)).map(|(day, _nth)| day).collect()
+    }
+
     /// Returns whether the rule has an occurrence on `day`.
     fn occurs_on(&self, day: Date, start: Date) -> bool {
         let months = i32::from(day.year() - start.year()) * 12 + i32::from(day.month() - start.month());
@@ -193,9 +252,17 @@ mod tests {
 
     fn expand_to_strings(rule: &str, start: &str) -> Result<Vec<String>, String> {
         let start: DateTime = start.parse().unwrap();
-        let dates =
-            expand_rule(rule, start, |date, until| date.strftime("%Y%m%d").to_string().as_str() <= until)?;
+        let is_until = |date: DateTime, until: &str| date.strftime("%Y%m%d").to_string().as_str() <= until;
+        let dates = expand_rule(rule, start, start.date(), true, &is_until)?.dates;
         Ok(dates.into_iter().map(|date| date.strftime("%m-%d").to_string()).collect())
+    }
+
+    #[test]
+    fn endless_rule_is_expanded_for_a_year_from_today() {
+        let (start, today) = ("2001-04-01T20:00".parse().unwrap(), Date::constant(2030, 1, 1));
+        let expansion = expand_rule("FREQ=DAILY", start, today, false, &|_date, _until| true).unwrap();
+        assert_eq!((expansion.dates[0].date(), expansion.dates.len()), (today, 367));
+        assert!(expansion.horizon_note().unwrap().contains("up to 2031-01-02"));
     }
 
     #[test]
@@ -211,14 +278,14 @@ mod tests {
             ("FREQ=MONTHLY;COUNT=3;BYDAY=-1FR", "04-01 04-30 05-28"),
             ("FREQ=MONTHLY;COUNT=3;BYMONTHDAY=-1", "04-01 04-30 05-31"),
             ("FREQ=MONTHLY;COUNT=2", "04-01 05-01"),
+            ("FREQ=MONTHLY;COUNT=3;BYDAY=TH;BYSETPOS=1", "04-01 05-06 06-03"),
+            ("FREQ=MONTHLY;COUNT=4;BYDAY=MO,TU,WE,TH,FR;BYSETPOS=1,-1", "04-01 04-30 05-03 05-31"),
             ("FREQ=YEARLY;COUNT=2", "04-01 04-01"),
         ] {
             assert_eq!(expand_to_strings(rule, "2027-04-01T20:00").unwrap().join(" "), dates, "{rule}");
         }
         for (rule, words) in [
-            ("FREQ=DAILY", "repeats without an end"),
             ("FREQ=HOURLY;COUNT=3", "not supported (FREQ=HOURLY)"),
-            ("FREQ=MONTHLY;COUNT=3;BYSETPOS=1", "not supported (BYSETPOS=1)"),
             ("FREQ=DAILY;COUNT=9999", "more than 2000 times"),
             ("FREQ=DAILY;INTERVAL=0;COUNT=3", "not supported"),
         ] {

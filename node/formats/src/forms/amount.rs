@@ -94,7 +94,7 @@ pub(crate) fn currency_from_word(word: &str) -> Option<String> {
 /// Returns the code of the currency that the first price in a list identifies unambiguously: `45 €`,
 /// `stalls=CHF 45; floor=30`.
 pub(crate) fn currency_from_prices(prices: &str) -> Option<String> {
-    let amount = prices.split([';', '\n']).next()?.rsplit(['=', ':']).next()?;
+    let amount = prices.split([';', '\n', '\r']).next()?.rsplit(['=', ':']).next()?;
     normalize_to_ascii(amount)
         .split(|letter: char| letter.is_ascii_digit() || " .,-".contains(letter))
         .find_map(currency_from_word)

@@ -31,7 +31,7 @@ use crate::forms::TermsForm;
 /// Maximum length of a performance key, in characters.
 const KEY_CHARS_MAX: usize = 200;
 /// Maximum number of performances per file.
-const PERFORMANCES_MAX: usize = 100_000;
+pub(crate) const PERFORMANCES_MAX: usize = 100_000;
 
 /// Context of an import.
 #[derive(Clone, Copy)]
@@ -78,6 +78,16 @@ pub struct ParsedPerformance {
     pub on_sale_from: Option<String>,
     /// Sale terms.
     pub terms: TermsForm,
+}
+
+/// An existing performance that has one of the owner's keys.
+#[derive(Debug)]
+pub(crate) struct StoredPerformance {
+    pub(crate) id: PerformanceId,
+    pub(crate) key: String,
+    pub(crate) at_ms: u64,
+    /// Whether it is upcoming and not cancelled.
+    pub(crate) is_on_sale: bool,
 }
 
 /// Collects and validates the contents of one file.
@@ -376,6 +386,31 @@ impl<'k> ImportBuilder<'k> {
             catalog.upcoming_for_event(event, at_ms).take_while(|other| other.schedule.starts_at_ms == at_ms);
         then.find(|other| other.hall == known && other.status == PerformanceStatus::Scheduled)
             .map(|found| found.id)
+    }
+
+    /// Returns the owner's keyed performances of an event in a hall, by start time.
+    pub(crate) fn stored_performances(&self, event: usize, hall: usize) -> Vec<StoredPerformance> {
+        let Some(event) = self.checked.events[event].known else { return Vec::new() };
+        let catalog = self.reader.replica.catalog_cache().read();
+        let own = catalog.performances_of(event).filter(|stored| {
+            Some(stored.hall) == self.checked.halls[hall].known && stored.stamp.owner == self.reader.owner
+        });
+        own.filter_map(|stored| {
+            let at_ms = stored.schedule.starts_at_ms;
+            let is_on_sale = stored.status == PerformanceStatus::Scheduled && at_ms > self.reader.now_ms;
+            Some(StoredPerformance { id: stored.id, key: stored.stamp.key.clone()?, at_ms, is_on_sale })
+        })
+        .collect()
+    }
+
+    /// Records that a performance was matched to its new date by a guess.
+    pub(crate) fn mark_inferred_move(&mut self, id: PerformanceId) {
+        self.checked.inferred_moves.insert(id);
+    }
+
+    /// Counts a performance that was skipped because it is in the past.
+    pub(crate) const fn count_past_performance(&mut self) {
+        self.over += 1;
     }
 
     /// Adds a hall that the file defines.

@@ -1,6 +1,6 @@
 //! Validates catalog documents, producing either all errors or data that is ready for planning.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jiff::civil::Date;
@@ -38,6 +38,8 @@ pub struct CheckedImport {
     pub(super) images: ImageUrls,
     pub(super) performances: Vec<CheckedPerformance>,
     pub(super) notes: Vec<Diagnostic>,
+    /// Existing performances that were matched to a new date by proximity, not by an identifier.
+    pub(super) inferred_moves: BTreeSet<PerformanceId>,
 }
 
 #[derive(Debug)]

@@ -61,7 +61,7 @@ impl CheckedImport {
         pictures: &ImageService,
         update: bool,
     ) -> ImageImportReport {
-        let imports = stream::iter(&self.images.0).map(|(of, url)| async move {
+        let imports = self.images.0.iter().map(|(of, url)| async move {
             let (key, found) = self.resolve_image_owner(*of, writer);
             let imported = match found {
                 Some(of) => {
@@ -72,14 +72,23 @@ impl CheckedImport {
             imported
                 .map_err(|why| format!("skipped the image {} of {}: {why}", QuotedText(url), QuotedText(key)))
         });
+        // Collect the futures first: a stream that holds the closure would not be `Send`.
+        let imports: Vec<_> = imports.collect();
         let mut report = ImageImportReport::default();
-        for imported in imports.buffered(MAX_CONCURRENT_UPLOADS).collect::<Vec<_>>().await {
+        for imported in stream::iter(imports).buffered(MAX_CONCURRENT_UPLOADS).collect::<Vec<_>>().await {
             match imported {
                 Ok(is_added) => report.added += usize::from(is_added),
                 Err(words) => report.failed.push(words),
             }
         }
         report
+    }
+
+    /// Reports every image as skipped.
+    pub(super) fn skip_images(&self) -> ImageImportReport {
+        let skip =
+            |url: &String| format!("skipped the image {}: this import downloads no images", QuotedText(url));
+        ImageImportReport { added: 0, failed: self.images.0.values().map(skip).collect() }
     }
 
     /// Returns the key of the event or venue, and its id if it is in the catalog.

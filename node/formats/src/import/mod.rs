@@ -32,6 +32,8 @@
 //! 3. [`Plan::new`] compares the result with the catalog.
 //! 4. [`Plan::execute`] creates the missing objects.
 //!
+//! [`ImportInput`] performs the first two steps for any format, and [`Importer`] the last two.
+//!
 //! Objects are identified by their owner's keys, so imports are idempotent. An existing object that differs
 //! is left unchanged unless an update is requested. A performance has the key `event/hall/start`. One with a
 //! relative start is not moved while it is in the future. Once it has started, the next import creates a new
@@ -43,6 +45,8 @@ pub mod diagnostic;
 mod document;
 mod encoding;
 pub(crate) mod images;
+mod importer;
+mod input;
 mod locate;
 mod plan;
 pub mod source;
@@ -54,6 +58,11 @@ pub use check::{CheckedImport, check};
 pub use diagnostic::Diagnostic;
 pub use encoding::{Encoding, UnknownEncoding};
 pub use images::ImageImportReport;
+pub use importer::{Confirmation, ImportFailure, ImportOptions, ImportOutcome, Importer};
+pub use input::ImportInput;
 pub use locate::pointer_line_column;
-pub use plan::{ImportError, ObjectCounts, PerformancePreview, Plan, PlannedAction, Progress, Report};
+pub use plan::{
+    ImportError, MissingPerformance, ObjectCounts, PerformanceChange, PerformancePreview, Plan,
+    PlannedAction, PlannedChange, Progress, Report,
+};
 pub use source::{SourceError, SourceFile};

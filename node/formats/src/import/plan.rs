@@ -1,5 +1,6 @@
 //! Plans an import by comparing it with the catalog, and applies the plan.
 
+mod changes;
 mod preview;
 
 use std::fmt;
@@ -18,6 +19,7 @@ use marquee_state::catalog::entity::{
 use marquee_state::catalog::{CreatedEntity, EntityKind, Outcome, Refusal};
 use marquee_state::quoted::QuotedText;
 
+pub use self::changes::{MissingPerformance, PerformanceChange, PlannedChange};
 pub use self::preview::PerformancePreview;
 use super::check::{CheckedImport, CheckedPerformance};
 use crate::forms::TermsForm;
@@ -54,6 +56,10 @@ struct PlannedPerformance {
     standing: CatalogComparison<PerformanceId>,
     key: String,
     offer: PerformanceOffer,
+    /// Start of the existing performance.
+    stored_start_ms: Option<u64>,
+    has_sales: bool,
+    needs_confirmation: bool,
 }
 
 /// The action planned for one object.
@@ -175,7 +181,7 @@ impl<'c> Plan<'c> {
         let catalog = replica.catalog_cache().read();
         let events = self.events.iter().map(|standing| self.action_for(*standing)).enumerate();
         let dates = self.checked.performances.iter().zip(&self.performances);
-        let dates = dates.map(|(checked, planned)| (checked.event, self.action_for(planned.standing)));
+        let dates = dates.map(|(checked, planned)| (checked.event, self.action_for_performance(planned)));
         for (event, step) in events.chain(dates) {
             if let PlannedAction::Create | PlannedAction::Update = step
                 && let CatalogComparison::Same(id) | CatalogComparison::Differs(id) = self.events[event]
@@ -203,7 +209,7 @@ impl<'c> Plan<'c> {
             events.map(|(event, standing)| ("event", event.key.as_str(), self.action_for(*standing)));
         let performances = self.performances.iter();
         let performances = performances
-            .map(|planned| ("performance", planned.key.as_str(), self.action_for(planned.standing)));
+            .map(|planned| ("performance", planned.key.as_str(), self.action_for_performance(planned)));
         venues.chain(halls).chain(events).chain(performances)
     }
 
@@ -400,7 +406,7 @@ impl<'c> Plan<'c> {
                     .await
                     .map(|_made| ())
             }
-            CatalogComparison::Differs(performance) if self.update => {
+            CatalogComparison::Differs(performance) if self.update && !planned.needs_confirmation => {
                 let action = Action::UpdatePerformance { performance, version: None, offer };
                 what.update(writer, action).await
             }
@@ -489,8 +495,16 @@ impl CatalogLookup<'_> {
                 offer.schedule = found.schedule;
             }
         }
+        let stored_start_ms = found.as_ref().map(|found| found.schedule.starts_at_ms);
         let compared = found.map(|found| (found.id, self.is_offer_unchanged(&offer, &found, &summary)));
-        Ok(PlannedPerformance { standing: to_comparison(compared), key, offer })
+        Ok(PlannedPerformance {
+            standing: to_comparison(compared),
+            key,
+            offer,
+            stored_start_ms,
+            has_sales: false,
+            needs_confirmation: false,
+        })
     }
 
     /// Returns whether another performance occupies the hall around that time.

@@ -10,8 +10,10 @@ use super::encoding::Encoding;
 #[doc(hidden)]
 pub use crate::compat::import::source::*;
 
-/// Magic bytes of ZIP archives (`.xlsx`, `.ods`, `.numbers`), legacy Office files and PDFs.
-const BINARY_FILE_SIGNATURES: [&[u8]; 3] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0", b"%PDF-"];
+/// Magic bytes of ZIP archives, such as `.xlsx`, `.ods` and `.numbers` files.
+pub(super) const ZIP_SIGNATURE: &[u8] = b"PK\x03\x04";
+/// Magic bytes of ZIP archives, legacy or encrypted Office files, and PDFs.
+const BINARY_FILE_SIGNATURES: [&[u8]; 3] = [ZIP_SIGNATURE, b"\xd0\xcf\x11\xe0", b"%PDF-"];
 /// Maximum file size, in bytes.
 pub const FILE_BYTES_MAX: u64 = 64 << 20;
 
@@ -42,10 +44,18 @@ pub enum SourceError {
         path: PathBuf,
     },
     /// The file is not text.
-    #[error("{} is a workbook, an archive or a PDF: save its table as \"CSV UTF-8\", and import that", path.display())]
+    #[error("{} is not a text file: save its table as .xlsx without a password or as \"CSV UTF-8\", and import that", path.display())]
     NoText {
         /// The file.
         path: PathBuf,
+    },
+    /// The file is a ZIP archive, but no readable `.xlsx` workbook within the limits.
+    #[error("cannot import {}: {reason}", path.display())]
+    Workbook {
+        /// The file.
+        path: PathBuf,
+        /// The problem and how to fix it.
+        reason: String,
     },
     /// The file is too large.
     #[error("{} has {bytes} bytes, but the limit is {FILE_BYTES_MAX}: split it", path.display())]
@@ -114,12 +124,7 @@ impl SourceFile {
     }
 
     fn read_file(path: &Path, named: Option<Encoding>) -> Result<(Self, Option<Encoding>), SourceError> {
-        let io = |source| SourceError::Io { path: path.to_owned(), source };
-        let bytes = fs::metadata(path).map_err(io)?.len();
-        if bytes > FILE_BYTES_MAX {
-            return Err(SourceError::TooLarge { path: path.to_owned(), bytes });
-        }
-        Self::decode(path, &fs::read(path).map_err(io)?, named)
+        Self::decode(path, &read_bytes(path)?, named)
     }
 
     /// Decodes the contents of the file at `path`, in the `named` encoding if there is one. Also returns the
@@ -135,11 +140,40 @@ impl SourceFile {
         if BINARY_FILE_SIGNATURES.iter().any(|mark| bytes.starts_with(mark)) {
             return Err(SourceError::NoText { path: path.to_owned() });
         }
+        let repaired = repair_folded_utf8(bytes);
+        let bytes = repaired.as_deref().unwrap_or(bytes);
         let known = named.or_else(|| Encoding::detect_unicode(bytes));
         let encoding = known.unwrap_or_else(|| Encoding::guess_code_page(bytes));
         let source = Self { name: path.display().to_string(), text: encoding.decode(bytes) };
         Ok((source, known.is_none().then_some(encoding)))
     }
+}
+
+/// Reads a file after checking its size.
+pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>, SourceError> {
+    let io = |source| SourceError::Io { path: path.to_owned(), source };
+    let bytes = fs::metadata(path).map_err(io)?.len();
+    if bytes > FILE_BYTES_MAX {
+        return Err(SourceError::TooLarge { path: path.to_owned(), bytes });
+    }
+    fs::read(path).map_err(io)
+}
+
+/// Moves iCalendar line folds that split a UTF-8 character (RFC 5545, 3.1) to the end of that character, which
+/// preserves line numbers. Returns `None` unless this turns invalid UTF-8 into valid UTF-8.
+fn repair_folded_utf8(bytes: &[u8]) -> Option<Vec<u8>> {
+    if str::from_utf8(bytes).is_ok() {
+        return None;
+    }
+    let mut repaired = bytes.to_vec();
+    for at in 0..bytes.len() {
+        if let [b'\n', b' ' | b'\t', rest @ ..] = &bytes[at..] {
+            let continuation = rest.iter().take(3).take_while(|byte| **byte & 0xc0 == 0x80).count();
+            let fold = if bytes[..at].ends_with(b"\r") { at - 1 } else { at };
+            repaired[fold..at + 2 + continuation].rotate_right(continuation);
+        }
+    }
+    str::from_utf8(&repaired).is_ok().then_some(repaired)
 }
 
 #[cfg(test)]
@@ -156,6 +190,7 @@ mod tests {
         };
         assert_eq!(read(b"Caf\xe9", "").unwrap(), ("Café".to_owned(), "windows-1252".parse().ok()));
         assert_eq!(read(b"Caf\x8e", "macintosh").unwrap(), ("Café".to_owned(), None));
+        assert_eq!(read(b"a\xe2\r\n \x80\x94b", "").unwrap(), ("a—\n b".to_owned(), None));
         assert!(matches!(read(b"PK\x03\x04", ""), Err(SourceError::NoText { .. })));
     }
 

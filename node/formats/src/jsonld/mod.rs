@@ -13,13 +13,15 @@
 //!   (`stalls/child` for a non-default concession), or one price applies to all seats. If the offers cannot
 //!   be mapped to categories, the caller's prices are used.
 //! - An entry with a `previousStartDate` reschedules the performance that had that start.
-//! - An entry without a `startDate` creates an event without performances. If its identifier is already in
+//! - An `eventSchedule` yields one performance per date, and takes precedence over `startDate`.
+//! - An entry with neither creates an event without performances. If its identifier is already in
 //!   the catalog, it refers to that event.
 //! - In files exported by Marquee, `@id` identifies the performance.
 
 mod event_details;
 mod html;
 mod read;
+mod schedule;
 mod screening;
 mod write;
 

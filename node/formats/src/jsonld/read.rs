@@ -15,9 +15,9 @@ use serde_json::Value;
 
 use super::super::csv_table::{move_default_first, parse_prices};
 use super::super::json_node::JsonNode;
-use super::event_details;
 use super::html::{extract_json_ld, is_html_page};
 use super::write::accessibility_feature;
+use super::{event_details, schedule};
 use crate::amount::parse_minor_units;
 use crate::datetime;
 use crate::forms::TermsForm;
@@ -232,13 +232,21 @@ fn read_event(
         let words = format!("{} is a part of {} and was skipped", QuotedText(&part_name), QuotedText(&name));
         add_note(text, &part, words, intake);
     }
-    let Some(starts) = node.get("startDate") else { return };
+    let schedules = node.get("eventSchedule").and_then(|property| match schedule::parse(&property, node) {
+        Ok(schedules) => Some(schedules),
+        Err(why) => {
+            add_note(text, &property, format!("the eventSchedule was skipped because {why}"), intake);
+            None
+        }
+    });
+    let Some(starts) = node.get(if schedules.is_some() { "eventSchedule" } else { "startDate" }) else {
+        return;
+    };
     let status = node.get("eventStatus").map(|status| status.get("@id").unwrap_or(status));
     if let Some(why) = status.and_then(|status| SkipReason::from_status(status.value.as_str()?)) {
         let words = why.skip_message(&name, find_existing_performance(node, event, given, intake));
         return add_note(text, &starts, words, intake);
     }
-    let Some(starts_at) = starts.text(faults) else { return };
     let Some(hall) = resolve_hall(node, given, intake, faults) else { return };
     let Some(mut terms) = resolve_terms(text, node, (event, hall), given, intake, faults) else { return };
     terms.formats = super::screening::read_formats(node);
@@ -253,26 +261,38 @@ fn read_event(
             intake,
         );
     }
-    let doors_minutes = read_doors_minutes(node, &starts_at, intake.time_zone(hall));
-    // In our own exports, `@id` ends with the performance id.
-    let id = node.get("@id").and_then(|node| node.value.as_str()?.rsplit('/').next()?.parse().ok());
-    let starts_at = all_day_date(node).filter(|_day| id.is_none()).unwrap_or(starts_at);
-    let id = id.or_else(|| find_rescheduled_performance(node, (event, hall), &starts_at, intake));
-    let on_sale_from = node
-        .get("offers")
-        .and_then(|offers| read_sale_start(&offers, intake.time_zone(hall), intake.now_ms()));
-    let wanted = ParsedPerformance {
-        id,
-        event,
-        hall,
-        starts_at,
-        terms,
-        doors_minutes,
-        on_sale_from,
-        ..ParsedPerformance::default()
+    let zone = intake.time_zone(hall).clone();
+    let on_sale_from = node.get("offers").and_then(|offers| read_sale_start(&offers, &zone, intake.now_ms()));
+    let (id, dates) = if let Some(schedules) = schedules {
+        let expanded = schedule::expand(&schedules, &zone, intake.now_ms());
+        let Some((dates, notes)) = faults.ok_or_record(&starts.pointer, expanded) else { return };
+        notes.into_iter().for_each(|words| add_note(text, &starts, words, intake));
+        (None, dates)
+    } else {
+        let Some(starts_at) = starts.text(faults) else { return };
+        // In our own exports, `@id` ends with the performance id.
+        let id: Option<PerformanceId> =
+            node.get("@id").and_then(|node| node.value.as_str()?.rsplit('/').next()?.parse().ok());
+        let starts_at = all_day_date(node).filter(|_day| id.is_none()).unwrap_or(starts_at);
+        let id = id.or_else(|| find_rescheduled_performance(node, (event, hall), &starts_at, intake));
+        (id, BTreeSet::from([starts_at]))
     };
-    if let Err(list) = intake.add_performance(wanted) {
-        list.into_iter().for_each(|fault| faults.add(pointer_for_field(node, &fault.pointer), fault.detail));
+    for starts_at in dates {
+        let wanted = ParsedPerformance {
+            id,
+            event,
+            hall,
+            doors_minutes: read_doors_minutes(node, &starts_at, &zone),
+            starts_at,
+            terms: terms.clone(),
+            on_sale_from: on_sale_from.clone(),
+            ..ParsedPerformance::default()
+        };
+        if let Err(list) = intake.add_performance(wanted) {
+            list.into_iter()
+                .for_each(|fault| faults.add(pointer_for_field(node, &fault.pointer), fault.detail));
+            break;
+        }
     }
 }
 

@@ -1,0 +1,135 @@
+//! Previews or applies a validated import on an open node.
+
+use std::collections::BTreeSet;
+
+use marquee_cluster::replica::Failure;
+use marquee_config::SalesDefaults;
+use marquee_ledger::PerformanceId;
+use marquee_services::catalog::CatalogWriter;
+use marquee_services::catalog::images::ImageService;
+use marquee_services::selling::SalesService;
+
+use super::builder::ImportContext;
+use super::{
+    CheckedImport, Diagnostic, ImageImportReport, ImportError, MissingPerformance, Plan, PlannedChange,
+    Progress, Report,
+};
+
+/// The services that an import uses. The caller must have authorized the writer's account.
+#[derive(Clone, Copy)]
+pub struct Importer<'n> {
+    /// Writes for the owner of the imported objects.
+    pub writer: &'n CatalogWriter,
+    /// Finds the performances that have sales.
+    pub sales: &'n SalesService,
+    /// Default sale settings.
+    pub selling: &'n SalesDefaults,
+    /// Downloads the images that the file links to. With `None`, no URL is fetched and each is reported.
+    pub images: Option<&'n ImageService>,
+}
+
+/// Controls what an import may change.
+#[derive(Debug, Clone, Default)]
+pub struct ImportOptions {
+    /// Overwrite existing objects that differ from the file.
+    pub update: bool,
+    /// Create events as drafts.
+    pub draft: bool,
+    /// Write nothing.
+    pub dry_run: bool,
+    /// The performances with sales that `update` may change.
+    pub confirmed: Confirmation,
+}
+
+/// The performances with sold or held seats whose change the user has confirmed.
+#[derive(Debug, Clone)]
+pub enum Confirmation {
+    /// These performances. The default is none.
+    Only(BTreeSet<PerformanceId>),
+    /// Those that the file identifies, but not those that the import matched to a nearby date of their series.
+    Identified,
+    /// All of them.
+    All,
+}
+
+impl Default for Confirmation {
+    fn default() -> Self {
+        Self::Only(BTreeSet::new())
+    }
+}
+
+/// The changes that an import made, or would make in a dry run.
+#[derive(Debug)]
+pub struct ImportOutcome {
+    /// Numbers of objects by action.
+    pub report: Report,
+    /// One entry for each object in the file.
+    pub changes: Vec<PlannedChange>,
+    /// Performances from earlier imports that remain on sale although the file does not schedule them.
+    pub missing: Vec<MissingPerformance>,
+    /// Guesses and skipped input.
+    pub notes: Vec<Diagnostic>,
+    /// Added and skipped images.
+    pub images: ImageImportReport,
+}
+
+/// The reason a validated import failed.
+#[derive(Debug, thiserror::Error)]
+pub enum ImportFailure {
+    /// Drafts were requested, but the import would change a published event. Nothing was written.
+    #[error("{0}")]
+    Published(String),
+    /// The node's data could not be read. Nothing was written.
+    #[error(transparent)]
+    Read(#[from] Failure),
+    /// A write failed. Earlier writes are kept.
+    #[error(transparent)]
+    Write(#[from] ImportError),
+}
+
+impl<'n> Importer<'n> {
+    /// Returns the context for [`ImportInput::check`](super::ImportInput::check).
+    #[must_use]
+    pub fn context(&self) -> ImportContext<'n> {
+        let replica = self.writer.replica();
+        ImportContext {
+            replica,
+            owner: self.writer.actor().account,
+            now_ms: replica.now_ms(),
+            selling: self.selling,
+        }
+    }
+
+    /// Compares the import with the catalog and, unless this is a dry run, applies it.
+    ///
+    /// # Errors
+    /// Stops at the first failure. Running the import again resumes it.
+    pub async fn run(
+        &self,
+        checked: &CheckedImport,
+        options: &ImportOptions,
+        progress: &(dyn Fn(Progress) + Send + Sync),
+    ) -> Result<ImportOutcome, ImportFailure> {
+        let context = self.context();
+        let mut plan =
+            Plan::new(checked, context.replica, context.owner, context.now_ms, self.selling, options.update)?;
+        plan.protect_sales(self.sales, &options.confirmed)?;
+        if options.draft {
+            plan = plan.into_drafts(context.replica).map_err(ImportFailure::Published)?;
+        }
+        let mut outcome = ImportOutcome {
+            report: plan.preview(),
+            changes: plan.changes(),
+            missing: plan.missing_performances(context),
+            notes: checked.notes().to_vec(),
+            images: if self.images.is_some() { ImageImportReport::default() } else { checked.skip_images() },
+        };
+        if !options.dry_run {
+            Box::pin(plan.execute(self.writer, progress)).await?;
+            if let Some(images) = self.images {
+                outcome.images = Box::pin(checked.import_pictures(self.writer, images, options.update)).await;
+            }
+        }
+        Ok(outcome)
+    }
+}

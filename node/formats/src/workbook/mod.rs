@@ -1,0 +1,247 @@
+//! Converts the program in an `.xlsx` workbook (ECMA-376) to CSV, so that both formats share one parser.
+//!
+//! Line numbers of the CSV text equal the sheet's row numbers. Memory use depends only on the limits in this
+//! module, never on a size that the file declares.
+
+mod number_format;
+mod package;
+mod sheet;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+use marquee_state::quoted::QuotedText;
+
+use self::number_format::NumberFormat;
+use self::package::{Package, Xml, attribute, walk};
+use crate::csv_table::has_header_row;
+
+/// Maximum number of sheets.
+const SHEETS_MAX: usize = 256;
+/// Maximum number of cells in a sheet's used range, and of shared strings.
+const CELLS_MAX: usize = 1_000_000;
+/// Maximum number of cell styles, number formats or relationships. Excel allows 65,490 styles.
+const DEFINITIONS_MAX: usize = 100_000;
+
+/// One sheet as CSV.
+#[derive(Debug)]
+pub(crate) struct Table {
+    pub(crate) csv: String,
+    /// Notes for the user, each with its row number.
+    pub(crate) notes: Vec<(usize, String)>,
+}
+
+/// The parts of a workbook that cells refer to.
+#[derive(Default)]
+struct CellContext {
+    strings: Vec<String>,
+    /// The number format of each cell style.
+    styles: Vec<NumberFormat>,
+    /// Whether serial dates count from 1904 instead of 1900.
+    is_1904: bool,
+}
+
+struct SheetEntry {
+    name: String,
+    is_hidden: bool,
+    relationship: String,
+}
+
+/// A link from one part of the package to another.
+struct Relationship {
+    id: String,
+    /// The last segment of the type's URL, such as `worksheet`.
+    kind: String,
+    path: String,
+}
+
+/// Reads the first visible sheet that has a header row, or else the first visible sheet with any values.
+///
+/// # Errors
+/// Returns a message if the file is no workbook, is damaged or exceeds a limit.
+pub(crate) fn read(bytes: &[u8]) -> Result<Table, String> {
+    let mut package = Package::open(bytes)?;
+    let root = read_relationships(&mut package, "")?;
+    let main = find_path(&root, "officeDocument").unwrap_or("xl/workbook.xml");
+    let mut context = CellContext::default();
+    let workbook = package.read(main)?.unwrap_or_default();
+    let sheets = read_sheet_list(&workbook, &mut context)?;
+    drop(workbook);
+    if sheets.is_empty() {
+        return Err("it is not an .xlsx workbook: save its table as .xlsx or as \"CSV UTF-8\"".to_owned());
+    }
+    let links = read_relationships(&mut package, main)?;
+    if let Some(path) = find_path(&links, "sharedStrings") {
+        context.strings = read_shared_strings(&package.read(path)?.unwrap_or_default())?;
+    }
+    if let Some(path) = find_path(&links, "styles") {
+        context.styles = read_styles(&package.read(path)?.unwrap_or_default())?;
+    }
+    let mut chosen = None;
+    for (nth, entry) in sheets.iter().enumerate().filter(|(_nth, entry)| !entry.is_hidden) {
+        let link = links.iter().find(|link| link.id == entry.relationship && link.kind == "worksheet");
+        let Some(link) = link else { continue };
+        let xml = package.read(&link.path)?.ok_or_else(|| damaged("a sheet is missing"))?;
+        let table = sheet::read(&xml, &context)?;
+        if has_header_row(&table.csv) {
+            chosen = Some((nth, table));
+            break;
+        }
+        if chosen.is_none() && !table.csv.is_empty() {
+            chosen = Some((nth, table));
+        }
+    }
+    let (chosen, mut table) = chosen.ok_or("it has no visible sheet with values")?;
+    if sheets.len() > 1 {
+        let others = sheets.iter().enumerate().filter(|(nth, _entry)| *nth != chosen);
+        let others = others.map(|(_nth, entry)| {
+            format!("{}{}", QuotedText(&entry.name), if entry.is_hidden { " (hidden)" } else { "" })
+        });
+        let (name, others) = (QuotedText(&sheets[chosen].name), others.collect::<Vec<_>>().join(", "));
+        table.notes.insert(0, (1, format!("read the sheet {name} and left out {others}")));
+    }
+    Ok(table)
+}
+
+fn find_path<'r>(links: &'r [Relationship], kind: &str) -> Option<&'r str> {
+    links.iter().find(|link| link.kind == kind).map(|link| link.path.as_str())
+}
+
+/// Reads the relationships of a part, or of the package itself if `part` is empty.
+fn read_relationships(package: &mut Package<'_>, part: &str) -> Result<Vec<Relationship>, String> {
+    let (folder, name) = part.split_at(part.rfind('/').map_or(0, |slash| slash + 1));
+    let xml = package.read(&format!("{folder}_rels/{name}.rels"))?.unwrap_or_default();
+    let mut links = Vec::new();
+    walk(&xml, &mut |event| {
+        if let Xml::Open(b"Relationship", tag) = event {
+            check_limit(links.len() + 1, DEFINITIONS_MAX, "parts")?;
+            let [id, kind, target] =
+                ["Id", "Type", "Target"].map(|name| attribute(tag, name).unwrap_or_default());
+            let path = target.strip_prefix('/').map_or_else(|| format!("{folder}{target}"), str::to_owned);
+            check_limit(path.len(), 255, "bytes in the name of a part")?;
+            links.push(Relationship {
+                id,
+                kind: kind.rsplit('/').next().unwrap_or_default().to_owned(),
+                path,
+            });
+        }
+        Ok(())
+    })?;
+    Ok(links)
+}
+
+fn read_sheet_list(xml: &str, context: &mut CellContext) -> Result<Vec<SheetEntry>, String> {
+    let mut sheets = Vec::new();
+    walk(xml, &mut |event| {
+        if let Xml::Open(b"workbookPr", tag) = event {
+            // Excel repeats this element in an extension, without the attribute.
+            context.is_1904 |= is_true(attribute(tag, "date1904").as_deref());
+        } else if let Xml::Open(b"sheet", tag) = event {
+            check_limit(sheets.len() + 1, SHEETS_MAX, "sheets")?;
+            sheets.push(SheetEntry {
+                name: attribute(tag, "name").unwrap_or_default().chars().take(100).collect(),
+                is_hidden: attribute(tag, "state").is_some_and(|state| state != "visible"),
+                relationship: attribute(tag, "id").unwrap_or_default(),
+            });
+        }
+        Ok(())
+    })?;
+    Ok(sheets)
+}
+
+fn read_shared_strings(xml: &str) -> Result<Vec<String>, String> {
+    let (mut strings, mut text) = (Vec::new(), CellText::default());
+    walk(xml, &mut |event| {
+        text.feed(event);
+        if let Xml::Close(b"si") = event {
+            check_limit(strings.len() + 1, CELLS_MAX, "different texts")?;
+            strings.push(text.decoded());
+        }
+        Ok(())
+    })?;
+    Ok(strings)
+}
+
+fn read_styles(xml: &str) -> Result<Vec<NumberFormat>, String> {
+    let (mut custom, mut styles) = (BTreeMap::new(), Vec::new());
+    let (mut in_formats, mut in_styles) = (false, false);
+    walk(xml, &mut |event| {
+        match event {
+            Xml::Open(b"numFmts", _) => in_formats = true,
+            Xml::Close(b"numFmts") => in_formats = false,
+            Xml::Open(b"cellXfs", _) => in_styles = true,
+            Xml::Close(b"cellXfs") => in_styles = false,
+            Xml::Open(b"numFmt", tag) if in_formats => {
+                let format = NumberFormat::parse(&attribute(tag, "formatCode").unwrap_or_default());
+                custom.insert(attribute(tag, "numFmtId").unwrap_or_default(), format);
+            }
+            Xml::Open(b"xf", tag) if in_styles => {
+                let id = attribute(tag, "numFmtId").unwrap_or_default();
+                let built_in = || NumberFormat::built_in(id.parse().unwrap_or(0));
+                styles.push(custom.get(&id).cloned().unwrap_or_else(built_in));
+            }
+            Xml::Open(..) | Xml::Close(_) | Xml::Text(_) => {}
+        }
+        check_limit(custom.len().max(styles.len()), DEFINITIONS_MAX, "styles")
+    })?;
+    Ok(styles)
+}
+
+/// Collects a cell's value, or the runs of a plain or rich string without its phonetic guides.
+#[derive(Default)]
+struct CellText {
+    text: String,
+    in_text: bool,
+    in_phonetic: bool,
+}
+
+impl CellText {
+    fn feed(&mut self, event: Xml<'_>) {
+        match event {
+            Xml::Open(b"c" | b"si", _) => self.text.clear(),
+            Xml::Open(b"t" | b"v", _) => self.in_text = true,
+            Xml::Close(b"t" | b"v") => self.in_text = false,
+            Xml::Open(b"rPh", _) => self.in_phonetic = true,
+            Xml::Close(b"rPh") => self.in_phonetic = false,
+            Xml::Text(text) if self.in_text && !self.in_phonetic => self.text.push_str(text),
+            Xml::Open(..) | Xml::Close(_) | Xml::Text(_) => {}
+        }
+    }
+
+    /// Returns the collected text with escapes such as `_x000D_` decoded.
+    fn decoded(&self) -> String {
+        let (mut decoded, mut rest) = (String::new(), self.text.as_str());
+        while let Some((before, after)) = rest.split_once("_x") {
+            decoded.push_str(before);
+            let digits = after.get(..5).and_then(|escape| escape.strip_suffix('_'));
+            match digits.and_then(|digits| char::from_u32(u32::from_str_radix(digits, 16).ok()?)) {
+                Some(letter) => {
+                    decoded.push(letter);
+                    rest = &after[5..];
+                }
+                None => {
+                    decoded.push_str("_x");
+                    rest = after;
+                }
+            }
+        }
+        decoded.push_str(rest);
+        decoded
+    }
+}
+
+fn is_true(value: Option<&str>) -> bool {
+    matches!(value, Some("1" | "true"))
+}
+
+fn check_limit(count: usize, max: usize, unit: &str) -> Result<(), String> {
+    if count <= max {
+        return Ok(());
+    }
+    Err(format!("it has more than {max} {unit}: copy the performances to a smaller workbook"))
+}
+
+fn damaged(cause: impl std::fmt::Display) -> String {
+    format!("it is damaged ({cause}): save it again")
+}

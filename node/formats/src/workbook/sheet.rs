@@ -1,0 +1,187 @@
+//! Reads the cells of a worksheet. Its declared dimension is ignored: programs often include empty cells in it.
+
+use std::collections::BTreeMap;
+
+use jiff::civil::DateTime;
+
+use super::number_format::NumberFormat;
+use super::package::{UNPACKED_BYTES_MAX, Xml, attribute, walk};
+use super::{CELLS_MAX, CellContext, CellText, Table, check_limit, damaged, is_true};
+
+/// Last row that may have a value.
+const ROWS_MAX: usize = 200_000;
+/// Last column that may have a value.
+const COLUMNS_MAX: usize = 1_000;
+/// Stands in for a formula that was never calculated, so that a column that needs its value reports an error.
+const NO_RESULT: &str = "(formula without a saved result)";
+
+/// Converts a worksheet to CSV.
+pub(super) fn read(xml: &str, context: &CellContext) -> Result<Table, String> {
+    let (mut grid, mut cell, mut text) = (Grid::default(), Cell::default(), CellText::default());
+    let (mut row, mut column, mut is_hidden) = (0_usize, 0_usize, false);
+    walk(xml, &mut |event| {
+        text.feed(event);
+        match event {
+            Xml::Open(b"row", tag) => {
+                row = attribute(tag, "r").and_then(|row| row.parse().ok()).unwrap_or(row.saturating_add(1));
+                (column, is_hidden) = (0, is_true(attribute(tag, "hidden").as_deref()));
+            }
+            Xml::Open(b"c", tag) => {
+                let reference = attribute(tag, "r").and_then(|reference| parse_reference(&reference));
+                (row, column) = reference.unwrap_or((row, column.saturating_add(1)));
+                cell = Cell {
+                    kind: attribute(tag, "t").unwrap_or_default(),
+                    style: attribute(tag, "s").and_then(|style| style.parse().ok()).unwrap_or(0),
+                    has_formula: false,
+                };
+            }
+            Xml::Open(b"f", _) => cell.has_formula = true,
+            Xml::Close(b"c") => {
+                let (value, is_rounded) = cell.format(text.decoded(), context)?;
+                if is_rounded {
+                    grid.note(row, "numbers are rounded to the decimal places that their cells display");
+                }
+                if value == NO_RESULT {
+                    grid.note(
+                        row,
+                        "formulas have no saved result until a spreadsheet program saves the file",
+                    );
+                }
+                if !value.trim().is_empty() {
+                    if is_hidden {
+                        grid.note(row, "hidden rows are imported too");
+                    }
+                    grid.put(row, column, value)?;
+                }
+            }
+            Xml::Open(b"mergeCell", tag) => grid.fill_merged(&attribute(tag, "ref").unwrap_or_default())?,
+            Xml::Open(..) | Xml::Close(_) | Xml::Text(_) => {}
+        }
+        Ok(())
+    })?;
+    Ok(grid.into_table())
+}
+
+#[derive(Default)]
+struct Cell {
+    /// The `t` attribute.
+    kind: String,
+    style: usize,
+    has_formula: bool,
+}
+
+impl Cell {
+    /// Returns the cell's text, and whether a number was rounded for it.
+    fn format(&self, raw: String, context: &CellContext) -> Result<(String, bool), String> {
+        if raw.is_empty() {
+            let is_missing = self.has_formula && self.kind != "str";
+            return Ok((if is_missing { NO_RESULT.to_owned() } else { raw }, false));
+        }
+        let general = NumberFormat::default();
+        let format = context.styles.get(self.style).unwrap_or(&general);
+        let text = match self.kind.as_str() {
+            "s" => {
+                let shared = raw.trim().parse::<usize>().ok().and_then(|nth| context.strings.get(nth));
+                shared.ok_or_else(|| damaged("a cell's text is missing"))?.clone()
+            }
+            "b" => (if is_true(Some(raw.trim())) { "yes" } else { "no" }).to_owned(),
+            "d" => match raw.trim_end_matches('Z').parse::<DateTime>() {
+                Ok(at) => format.format_date_time(at),
+                Err(_time_only) => raw,
+            },
+            "" | "n" => match raw.trim().parse::<f64>().ok().filter(|number| number.is_finite()) {
+                Some(number) => return Ok(format.format(number, context.is_1904)),
+                None => raw,
+            },
+            _text_or_error => raw,
+        };
+        Ok((text.trim().to_owned(), false))
+    }
+}
+
+/// The rows that have values, by row number.
+#[derive(Default)]
+struct Grid {
+    rows: BTreeMap<usize, Vec<String>>,
+    width: usize,
+    /// Number and total size of the values stored so far. Shared strings and merged cells repeat a value, so
+    /// the size of the XML does not bound these.
+    values: usize,
+    bytes: usize,
+    /// The first row and the number of cells to which each note applies.
+    notes: BTreeMap<&'static str, (usize, usize)>,
+}
+
+impl Grid {
+    fn note(&mut self, row: usize, detail: &'static str) {
+        self.notes.entry(detail).or_insert((row, 0)).1 += 1;
+    }
+
+    fn put(&mut self, row: usize, column: usize, value: String) -> Result<(), String> {
+        if row == 0 || column == 0 {
+            return Err(damaged("a cell is outside the sheet"));
+        }
+        check_limit(row, ROWS_MAX, "rows")?;
+        check_limit(column, COLUMNS_MAX, "columns")?;
+        self.width = self.width.max(column);
+        self.values += 1;
+        self.bytes += value.len();
+        check_limit(self.bytes, UNPACKED_BYTES_MAX, "bytes of text")?;
+        let cells = self.rows.entry(row).or_default();
+        cells.resize(cells.len().max(column), String::new());
+        cells[column - 1] = value;
+        check_limit(self.values.max(self.rows.len() * self.width), CELLS_MAX, "cells")
+    }
+
+    /// Repeats the value of a range such as `A2:A5` in each of its rows that has other values.
+    fn fill_merged(&mut self, range: &str) -> Result<(), String> {
+        let Some((first, last)) = range.split_once(':') else { return Ok(()) };
+        let Some(((top, column), (bottom, _right))) = parse_reference(first).zip(parse_reference(last))
+        else {
+            return Ok(());
+        };
+        let value = self.rows.get(&top).and_then(|cells| cells.get(column.checked_sub(1)?));
+        let Some(value) = value.filter(|value| !value.is_empty() && bottom > top) else { return Ok(()) };
+        let below: Vec<usize> = self.rows.range(top + 1..=bottom).map(|(row, _cells)| *row).collect();
+        if below.is_empty() {
+            return Ok(());
+        }
+        let value = value.clone();
+        for row in below {
+            self.note(top, "a merged cell's value applies to each of its rows");
+            self.put(row, column, value.clone())?;
+        }
+        Ok(())
+    }
+
+    fn into_table(self) -> Table {
+        let (mut csv, mut line) = (String::new(), 1);
+        for (row, mut cells) in self.rows {
+            csv.push_str(&"\n".repeat(row - line));
+            line = row + 1;
+            cells.resize(self.width, String::new());
+            csv.push_str(&cells.into_iter().map(quote).collect::<Vec<_>>().join(","));
+            csv.push('\n');
+        }
+        let notes = self.notes.into_iter();
+        let notes = notes.map(|(detail, (row, count))| (row, format!("{detail} (cells affected: {count})")));
+        Table { csv, notes: notes.collect() }
+    }
+}
+
+/// Quotes a CSV field if necessary. A line break becomes `\r`, which does not count as a line.
+fn quote(value: String) -> String {
+    if !value.contains([',', '"', '\r', '\n']) {
+        return value;
+    }
+    format!("\"{}\"", value.replace('"', "\"\"").replace('\n', "\r"))
+}
+
+/// Parses a reference such as `C7` into its row and column, both starting at 1.
+fn parse_reference(text: &str) -> Option<(usize, usize)> {
+    let (letters, row) = text.split_at(text.find(|letter: char| !letter.is_ascii_alphabetic())?);
+    let column = letters.bytes().fold(0_usize, |column, letter| {
+        column.saturating_mul(26).saturating_add(usize::from(letter.to_ascii_uppercase() - b'A') + 1)
+    });
+    Some((row.parse().ok()?, column))
+}
