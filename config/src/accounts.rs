@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 
 use crate::error::{ValidationRule, rule};
 use crate::{ByteSize, DomainName};
@@ -23,6 +23,13 @@ pub struct Accounts {
     /// stay signed in and keep their holds if their node fails. Default: unset, so a session is valid only on
     /// the host that created it.
     pub cookie_domain: Option<DomainName>,
+    /// Whether the support and operator roles work only for accounts with two-factor authentication.
+    /// Default: false.
+    pub staff_requires_second_factor: bool,
+    /// How long after signing in the support and operator roles work. Default: unset, so they work as long as
+    /// the session lasts.
+    #[serde(deserialize_with = "deserialize_some_duration")]
+    pub staff_session_max: Option<Duration>,
     /// Password hashing cost.
     pub password: PasswordCost,
 }
@@ -40,12 +47,18 @@ pub struct PasswordCost {
     pub parallelism: u32,
 }
 
+fn deserialize_some_duration<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Duration>, D::Error> {
+    crate::duration::deserialize(source).map(Some)
+}
+
 impl Default for Accounts {
     fn default() -> Self {
         Self {
             access_token_lifetime: Duration::from_secs(15 * 60),
             refresh_token_lifetime: Duration::from_secs(30 * 24 * 60 * 60),
             cookie_domain: None,
+            staff_requires_second_factor: false,
+            staff_session_max: None,
             password: PasswordCost::default(),
         }
     }
@@ -58,7 +71,7 @@ impl Default for PasswordCost {
 }
 
 impl Accounts {
-    pub(crate) fn validation_rules(&self) -> [ValidationRule; 5] {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 6] {
         let minute = Duration::from_secs(60);
         let access = minute..=60 * minute;
         let refresh = self.access_token_lifetime..=Duration::from_secs(366 * 24 * 60 * 60);
@@ -74,6 +87,11 @@ impl Accounts {
                 "cluster.accounts.refresh_token_lifetime",
                 refresh.contains(&self.refresh_token_lifetime),
                 "must be from access_token_lifetime to 366d",
+            ),
+            rule(
+                "cluster.accounts.staff_session_max",
+                self.staff_session_max.is_none_or(|max| max >= minute),
+                "must be at least 1m",
             ),
             rule(
                 "cluster.accounts.password.memory",

@@ -201,7 +201,8 @@ mod tests {
             (
                 "[cluster.accounts]\naccess_tokens = \"15m\"",
                 "x.toml:2:1: cluster.accounts.access_tokens: unknown setting; expected one of: \
-                 access_token_lifetime, refresh_token_lifetime, cookie_domain, password",
+                 access_token_lifetime, refresh_token_lifetime, cookie_domain, staff_requires_second_factor, \
+                 staff_session_max, password",
             ),
             (
                 "logging.format = \"xml\"",

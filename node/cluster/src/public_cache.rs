@@ -24,7 +24,8 @@ use marquee_replication::GroupId;
 use marquee_replication::feed::{
     EphemeralObject, Feed, FeedKey, FeedObject, FeedSink, FeedState, FeedVersion,
 };
-use marquee_state::accounts::{Revocations, SessionId};
+use marquee_state::accounts::revocations::SessionRoles;
+use marquee_state::accounts::{Revocations, Roles, SessionId};
 use marquee_state::catalog::{self, CatalogCache, SeatMap};
 use marquee_state::directory::{self, SharedDirectoryView};
 use marquee_state::machine::{ChangePublisher, PublicChange, PublicSnapshot};
@@ -63,6 +64,7 @@ mod kind {
     pub(super) const AVAILABILITY: u8 = 40;
     pub(super) const WAITING_ROOM: u8 = 45;
     pub(super) const SESSION: u8 = 50;
+    pub(super) const SESSION_ROLES: u8 = 51;
 }
 
 /// A performance's availability.
@@ -333,7 +335,7 @@ impl PublicCache {
                 match change {
                     PublicChange::Catalog(change) => catalog.push(change),
                     PublicChange::Directory(change) => directory.push(change),
-                    PublicChange::SessionEnded { .. } => {}
+                    PublicChange::SessionEnded { .. } | PublicChange::SessionRoles(_) => {}
                 }
             }
             for change in &directory {
@@ -395,7 +397,17 @@ impl ChangePublisher for PublicCache {
 
     fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>) {
         let head = feed_version(changes.last().map_or(0, |(index, _)| *index));
-        for (_, change) in &changes {
+        for (index, change) in &changes {
+            // A box office's group has no accounts, and must not be able to grant roles.
+            if let PublicChange::SessionRoles(SessionRoles { session, roles, until_ms }) = change
+                && let Some(feed) = self.feed.get()
+                && self.is_leader(group)
+                && self.views.current().office_of(group).is_none()
+            {
+                let (key, body) =
+                    (feed_key(kind::SESSION_ROLES, session.0), encode(&(*until_ms, roles.bits())));
+                feed.publish_ephemeral(group, key, (*until_ms, *index), body);
+            }
             if let PublicChange::SessionEnded { session, until_ms } = change
                 && let Some(feed) = self.feed.get()
                 && self.is_leader(group)
@@ -472,6 +484,13 @@ impl FeedSink for PublicCache {
                         self.rooms.store(PerformanceId(performance), update, false);
                     }
                 }
+                (kind::SESSION_ROLES, Some(session)) => {
+                    if let Some((until_ms, bits)) = decode::<(u64, u8)>(body) {
+                        let (session, roles) = (SessionId(session), Roles::from_token_bits(bits));
+                        self.revocations
+                            .replace_roles(SessionRoles { session, roles, until_ms }, (self.now_ms)());
+                    }
+                }
                 (kind::SESSION, Some(session)) => {
                     if let Some(until_ms) = decode(body) {
                         self.revocations.add(SessionId(session), until_ms, (self.now_ms)());
@@ -499,6 +518,8 @@ impl FeedSink for PublicCache {
                 };
                 ends_ms.map_or_else(is_deleted, |ends_ms| is_past(ends_ms, AVAILABILITY_RETENTION_MS))
             }
+            (kind::SESSION_ROLES, _) => decode::<(u64, u8)>(&object.body)
+                .is_some_and(|(until_ms, _roles)| is_past(until_ms, SIGN_OUT_RETENTION_MS)),
             (kind::SESSION, _) => {
                 decode::<u64>(&object.body).is_some_and(|until_ms| is_past(until_ms, SIGN_OUT_RETENTION_MS))
             }
@@ -601,7 +622,7 @@ fn key_for_change(change: &PublicChange) -> Option<FeedKey> {
             }
             directory::Change::Shards(_) => feed_key(kind::SHARDS, 0),
         },
-        PublicChange::SessionEnded { .. } => return None,
+        PublicChange::SessionEnded { .. } | PublicChange::SessionRoles(_) => return None,
     })
 }
 
@@ -623,7 +644,9 @@ fn is_deletion(change: &PublicChange) -> bool {
             | Of::Organization(_)
             | Of::Rating(..) => false,
         },
-        PublicChange::Directory(_) | PublicChange::SessionEnded { .. } => false,
+        PublicChange::Directory(_) | PublicChange::SessionEnded { .. } | PublicChange::SessionRoles(_) => {
+            false
+        }
     }
 }
 
@@ -657,7 +680,7 @@ fn encode_change(change: &PublicChange) -> Option<Bytes> {
             directory::Change::SigningKey(key) => encode(key),
             directory::Change::Shards(shards) => encode(&**shards),
         }),
-        PublicChange::SessionEnded { .. } => None,
+        PublicChange::SessionEnded { .. } | PublicChange::SessionRoles(_) => None,
     }
 }
 

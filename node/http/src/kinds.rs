@@ -75,6 +75,20 @@ kinds! {
         "Sign in again with POST /v1/sessions.";
     CREDENTIALS_WRONG = 401 "credentials-wrong", "Incorrect e-mail address or password",
         "Check both and try again.";
+    CODE_REQUIRED = 403 "code-required", "A one-time code is required",
+        "Send a code from your authenticator app or a recovery code: as code when signing in, otherwise in the Marquee-OTP header.";
+    CODE_WRONG = 403 "code-wrong", "The code is incorrect or was already used",
+        "Send the next code from your authenticator app, or an unused recovery code.";
+    TOO_MANY_CODES = 429 "too-many-codes", "Too many incorrect codes",
+        "Retry after the time in the Retry-After header, or send a recovery code.";
+    TWO_FACTOR_ENABLED = 409 "two-factor-enabled", "Two-factor authentication is already enabled",
+        "To change the authenticator app, disable it first.";
+    TWO_FACTOR_DISABLED = 409 "two-factor-disabled", "Two-factor authentication is not enabled",
+        "Enable it with POST /v1/accounts/me/two-factor.";
+    STAFF_TWO_FACTOR_REQUIRED = 403 "staff-two-factor-required", "Staff accounts require two-factor authentication",
+        "Enable it at /account/two-factor, or with POST /v1/accounts/me/two-factor.";
+    STAFF_SESSION_EXPIRED = 403 "staff-session-expired", "The session is too old for staff access",
+        "Sign in again with POST /v1/sessions.";
     LINK_OVER = 410 "link-over", "The link has expired or was already used",
         "Request a new link.";
     LINK_OF_ANOTHER = 403 "link-of-another", "The link belongs to another account",

@@ -146,6 +146,11 @@ routes! {
     DELETE "/v1/accounts/{id}"                               Id            SignedIn  Usual Small => ACCOUNT_DELETE;
     GET    "/v1/accounts/me/export"                          Session       SignedIn  Usual Small => ACCOUNT_EXPORT;
     PUT    "/v1/accounts/{id}/roles"                         Id            Operator  Usual Small => ACCOUNT_ROLES;
+    GET    "/v1/accounts/me/two-factor"                      Session       SignedIn  Usual Small => TWO_FACTOR;
+    POST   "/v1/accounts/me/two-factor"                      Session       SignedIn  Usual Small => TWO_FACTOR_POST;
+    DELETE "/v1/accounts/me/two-factor"                      Session       SignedIn  Usual Small => TWO_FACTOR_DELETE;
+    POST   "/v1/accounts/me/two-factor/recovery-codes"       Session       SignedIn  Usual Small => RECOVERY_CODES;
+    POST   "/v1/accounts/{id}/two-factor-reset"              Id            Operator  Usual Small => TWO_FACTOR_RESET;
     GET    "/v1/sessions"                                    Session       SignedIn  Usual Small => SESSIONS;
     POST   "/v1/sessions"                                    Email         Anyone    Guess Small => SESSIONS_POST;
     DELETE "/v1/sessions"                                    Session       SignedIn  Usual Small => SESSIONS_DELETE;
@@ -481,6 +486,7 @@ routes! {
     POST   "/tickets/{id}/erasure"                           Id            Holder    Usual Small => PAGE_TICKET_ERASURE_POST;
     GET    "/sign-in"                                        Anywhere      Anyone    Usual Small => PAGE_SIGN_IN;
     POST   "/sign-in"                                        Email         Anyone    Guess Small => PAGE_SIGN_IN_POST;
+    POST   "/sign-in/code"                                   AccountLink   Anyone    Usual Small => PAGE_SIGN_IN_CODE;
     GET    "/sign-up"                                        Anywhere      Anyone    Usual Small => PAGE_SIGN_UP;
     POST   "/sign-up"                                        Email         Anyone    Guess Small => PAGE_SIGN_UP_POST;
     GET    "/forgotten-password"                             Anywhere      Anyone    Usual Small => PAGE_FORGOTTEN;
@@ -501,6 +507,8 @@ routes! {
     POST   "/account/lists"                                  Session       SignedIn  Usual Small => PAGE_LISTS_POST;
     GET    "/account/export"                                 Session       SignedIn  Usual Small => PAGE_EXPORT;
     POST   "/account/password"                               Session       SignedIn  Usual Small => PAGE_PASSWORD;
+    GET    "/account/two-factor"                             Session       SignedIn  Usual Small => PAGE_TWO_FACTOR;
+    POST   "/account/two-factor"                             Session       SignedIn  Usual Small => PAGE_TWO_FACTOR_POST;
     POST   "/account/address"                                Session       SignedIn  Usual Small => PAGE_ADDRESS;
     POST   "/account/address/letter"                         Session       SignedIn  Usual Small => PAGE_ADDRESS_LETTER;
     GET    "/account/address/proof"                          Session       SignedIn  Usual Small => PAGE_PROOF;

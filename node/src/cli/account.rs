@@ -1,4 +1,4 @@
-//! `marquee account create`.
+//! `marquee account create` and `marquee account reset-two-factor`.
 
 use std::io::{IsTerminal, Read};
 use std::net::SocketAddr;
@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use marquee_config::Settings;
 use marquee_services::accounts::NewAccount;
-use marquee_services::accounts::create_account;
+use marquee_services::accounts::{create_account, second_factor};
 use marquee_state::accounts::{Account, EmailAddress, Password, PersonName, Role, Roles};
 use serde::Serialize;
 
@@ -73,6 +73,18 @@ pub(super) fn create_on_stopped_node(
         node.close().await?;
         Ok(made?)
     })
+}
+
+pub(super) fn reset_two_factor(settings: Settings, email: &str) -> Result<ExitCode, CliError> {
+    let email: EmailAddress = email.parse().map_err(|error| CliError::usage(format!("--email: {error}")))?;
+    let account = build_runtime()?.block_on(async {
+        let node = Node::open(settings, SocketAddr::from(([127, 0, 0, 1], 0))).await?;
+        let reset = Box::pin(second_factor::reset_by_email(&node.app().replica, &email)).await;
+        node.close().await?;
+        Ok::<_, CliError>(reset?)
+    })?;
+    output::line(&format!("Removed the second factor of account {account}, and ended its sessions"));
+    Ok(ExitCode::SUCCESS)
 }
 
 pub(super) fn read_password(from_stdin: bool) -> Result<String, CliError> {

@@ -233,7 +233,7 @@ enum Command {
     /// List, rotate and retire keys.
     #[command(subcommand)]
     Keys(keys::KeysCommand),
-    /// Create accounts on a stopped node.
+    /// Create and recover accounts on a stopped node.
     #[command(subcommand)]
     Account(AccountCommand),
     /// Create, join, inspect and change a cluster.
@@ -385,6 +385,17 @@ enum AccountCommand {
         /// Print the account as JSON.
         #[arg(long)]
         json: bool,
+    },
+    /// Remove an account's second factor after its device and recovery codes were lost, and end its sessions.
+    #[command(
+        after_help = "Example:\n  marquee account reset-two-factor --config node.toml --email ops@example.com"
+    )]
+    ResetTwoFactor {
+        #[command(flatten)]
+        folder: DataDirArgs,
+        /// E-mail address of the account.
+        #[arg(long)]
+        email: String,
     },
 }
 
@@ -572,6 +583,9 @@ fn execute(command: Command) -> Result<ExitCode, CliError> {
                 password_stdin,
                 json,
             )
+        }
+        Command::Account(AccountCommand::ResetTwoFactor { folder, email }) => {
+            account::reset_two_factor(folder.settings()?, &email)
         }
         Command::Storage(command) => storage::run(&command),
         Command::Keys(command) => keys::run(command),

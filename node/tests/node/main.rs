@@ -67,6 +67,7 @@ mod test_node;
 mod three_nodes;
 mod ticket_transfers;
 mod transactional_email;
+mod two_factor;
 mod unpaid_seat_limits;
 mod venue_move_levels;
 mod venue_moves;

@@ -169,7 +169,9 @@ impl TestGroup {
         let told = std::mem::take(&mut *self.news.0.lock()).into_iter();
         told.filter_map(|(stamp, change)| match change {
             PublicChange::Catalog(change) => Some((stamp, change)),
-            PublicChange::Directory(_) | PublicChange::SessionEnded { .. } => None,
+            PublicChange::Directory(_)
+            | PublicChange::SessionEnded { .. }
+            | PublicChange::SessionRoles(_) => None,
         })
         .collect()
     }

@@ -1,11 +1,13 @@
-//! Account e-mails: address confirmation and new-device alerts. They are queued in the background, so that
+//! Account e-mails: address confirmation and security alerts. They are queued in the background, so that
 //! requests do not wait.
 
 use axum::http::HeaderMap;
-use marquee_services::accounts::SessionTokens;
+use marquee_ledger::AccountId;
+use marquee_services::accounts::{SessionTokens, second_factor};
 use marquee_services::selling::unpaid_limit::ClientNetwork;
 use marquee_services::{accounts::email_change, accounts::new_device_alerts};
 use marquee_state::accounts::Account;
+use marquee_state::accounts::second_factor::{OneTimeCode, SecondFactorNotice};
 use marquee_state::levels;
 use marquee_texts::Language;
 
@@ -53,4 +55,39 @@ pub fn queue_sign_in_alert(
             tracing::warn!(account = %began.account, %failure, "failed to queue the new-device sign-in alert");
         }
     });
+}
+
+/// Queues an e-mail about a change to an account's second factor.
+pub fn queue_second_factor_notice(
+    app: &App,
+    account: AccountId,
+    notice: SecondFactorNotice,
+    read_in: Language,
+) {
+    let (replica, language) = (app.replica.clone(), email_language(app, read_in));
+    if language.is_empty() {
+        return;
+    }
+    tokio::spawn(async move {
+        if let Err(failure) = second_factor::notify_owner(&replica, account, notice, &language).await {
+            tracing::warn!(%account, %failure, "failed to queue the two-factor authentication notice");
+        }
+    });
+}
+
+/// Queues an e-mail if a sign-in used a recovery code.
+pub fn queue_recovery_code_alert(
+    app: &App,
+    signed_in: &SessionTokens,
+    code: Option<OneTimeCode>,
+    read_in: Language,
+) {
+    if signed_in.claims.roles.has_second_factor() && matches!(code, Some(OneTimeCode::Recovery(_))) {
+        queue_second_factor_notice(
+            app,
+            signed_in.claims.account,
+            SecondFactorNotice::RecoveryCodeUsed,
+            read_in,
+        );
+    }
 }

@@ -4,7 +4,9 @@ pub mod account_emails;
 pub mod export;
 pub mod follows;
 pub mod lists;
+pub mod second_factor;
 pub mod sessions;
+pub mod staff_policy;
 
 use std::str::FromStr;
 
@@ -61,6 +63,8 @@ pub(crate) struct AccountBody {
     zip: Option<String>,
     /// The account's roles.
     roles: Vec<RoleName>,
+    /// Whether signing in requires a one-time code.
+    two_factor_enabled: bool,
     #[schema(example = "2026-12-05T19:30:00Z")]
     created_at: String,
 }
@@ -233,6 +237,7 @@ async fn read_account(
     params(
         ("id" = String, Path, description = "`me` or an account's id"),
         ("If-Match" = String, Header, description = "The account's current ETag, or `*`"),
+        ("Marquee-OTP" = Option<String>, Header, description = "A one-time code, if you use two-factor authentication"),
     ),
     request_body = AccountPatchBody,
     responses((status = 200, description = "The updated account", body = AccountBody,
@@ -256,6 +261,9 @@ async fn update_account(
         language: account_emails::email_language(&app, Language::negotiate(&headers, None)),
     };
     fields.finish()?;
+    if patch.email.is_some() || patch.password.is_some() {
+        second_factor::confirm(&app, &subject.by, second_factor::code_from(&headers), None).await?;
+    }
     let accounts = app.accounts();
     let quotas = match &patch.email {
         Some(email) if subject.account == subject.by.account => {
@@ -286,7 +294,10 @@ async fn update_account(
 #[utoipa::path(
     operation_id = "delete_account",
     delete, path = routes::ACCOUNT_DELETE.path, tag = "accounts",
-    params(("id" = String, Path, description = "`me` or an account's id")),
+    params(
+        ("id" = String, Path, description = "`me` or an account's id"),
+        ("Marquee-OTP" = Option<String>, Header, description = "A one-time code, if you use two-factor authentication"),
+    ),
     request_body = AccountDeletionForm,
     responses((status = 204, description = "The account was deleted")),
 )]
@@ -294,12 +305,15 @@ async fn delete_account(
     State(app): State<App>,
     ClientIp(address): ClientIp,
     subject: TargetAccount,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
     RawBody(body): RawBody,
 ) -> Result<StatusCode, Problem> {
     let body = match body.is_empty() {
         true => AccountDeletionForm { current_password: None },
         false => parse_json(&body)?,
     };
+    second_factor::confirm(&app, &subject.by, second_factor::code_from(&headers), idempotency.key()).await?;
     let guess = match body.current_password {
         Some(_) => Some(start_password_attempt(&app, subject.by.account, address)?),
         None => None,
@@ -312,11 +326,14 @@ async fn delete_account(
 
 /// Set an account's roles
 ///
-/// For operators. Removing a role ends the account's sessions. An added role takes effect at the next token
-/// refresh. With `If-Match`, the update applies only to that version.
+/// For operators. Removing a role ends the account's sessions. An added role also applies to existing access
+/// tokens. With `If-Match`, the update applies only to that version.
 #[utoipa::path(
     put, path = routes::ACCOUNT_ROLES.path, tag = "accounts",
-    params(("id" = String, Path, description = "An account's id")),
+    params(
+        ("id" = String, Path, description = "An account's id"),
+        ("Marquee-OTP" = Option<String>, Header, description = "A one-time code, if you use two-factor authentication"),
+    ),
     request_body = RolesBody,
     responses((status = 200, description = "The updated account", body = AccountBody,
         headers(("ETag" = String, description = "The account's version")))),
@@ -325,8 +342,10 @@ async fn set_roles(
     State(app): State<App>,
     subject: TargetAccount,
     version: Option<IfMatch>,
+    headers: HeaderMap,
     Json(body): Json<RolesBody>,
 ) -> Result<Response, Problem> {
+    second_factor::confirm(&app, &subject.by, second_factor::code_from(&headers), None).await?;
     let roles = body.roles.into_iter().map(Role::from).collect();
     let version = version.and_then(IfMatch::version);
     let account = app.accounts().set_roles(&subject.by, subject.account, version, roles).await?;
@@ -372,6 +391,7 @@ pub(crate) fn account_body(account: &Account) -> AccountBody {
         name: account.name.as_str().to_owned(),
         zip: account.zip.as_ref().map(|zip| zip.as_str().to_owned()),
         roles: account.roles.iter().map(RoleName::from).collect(),
+        two_factor_enabled: account.has_second_factor,
         created_at: format_timestamp(account.created_ms),
     }
 }

@@ -4,6 +4,8 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{AppendHeaders, IntoResponse, Response};
 use marquee_services::accounts::SessionTokens;
+use marquee_services::accounts::sign_in::SessionRequest;
+use marquee_state::accounts::second_factor::OneTimeCode;
 use marquee_state::accounts::{Claims, EmailAddress, Password, RefreshToken, Session, SessionId, UserAgent};
 use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
@@ -37,6 +39,8 @@ struct SignInForm {
     #[serde(deserialize_with = "deserialize_password")]
     #[schema(value_type = String, format = Password, example = "correct horse battery staple")]
     password: Password,
+    /// A code from the authenticator app, or a recovery code. Only for accounts with two-factor authentication.
+    code: Option<String>,
 }
 
 /// A request to refresh a session's tokens.
@@ -152,6 +156,9 @@ async fn end_session(
 /// Starts a session. An account can have 20 sessions; a further one ends the least recently used. A sign-in
 /// from a new device triggers an e-mail to the account. A device is new if it lacks the cookie set by this
 /// response or, for API clients, if its user agent or network is new.
+///
+/// If the password is correct and the account uses two-factor authentication, a request without `code` fails with
+/// `code-required`.
 #[utoipa::path(
     post, path = routes::SESSIONS_POST.path, tag = "accounts",
     request_body = SignInForm,
@@ -169,10 +176,13 @@ async fn sign_in(
     let is_known = cookies::is_known_browser(&app, &headers, &folded);
     let attempt = app.limits.start_auth_attempt(&folded, address, is_known)?;
     let (key, secret) = (idempotency.key(), idempotency.derive_secret("refresh token"));
-    let signed_in = app.accounts().sign_in(key, secret, &forms, body.password, user_agent(&headers)).await;
+    let code = body.code.as_deref().and_then(OneTimeCode::parse);
+    let request = SessionRequest { key, secret, agent: user_agent(&headers), code };
+    let signed_in = app.accounts().sign_in_with(request, &forms, body.password).await;
     let signed_in = attempt.record_result(signed_in)?;
+    let language = Language::negotiate(&headers, None);
+    account_emails::queue_recovery_code_alert(&app, &signed_in, code, language);
     if !is_known {
-        let language = Language::negotiate(&headers, None);
         account_emails::queue_sign_in_alert(&app, &signed_in, (&headers, ClientIp(address)), language);
     }
     let location = (header::LOCATION, HeaderValue::from_static(routes::SESSION_CURRENT.path));

@@ -223,6 +223,12 @@ impl From<accounts::Refusal> for Problem {
             accounts::Refusal::Stale { version } => Self::new(kinds::PRECONDITION_FAILED)
                 .detail(refusal.to_string())
                 .with_extension("version", version),
+            accounts::Refusal::CodeRequired => Self::new(kinds::CODE_REQUIRED),
+            accounts::Refusal::TooManyWrongCodes { wait_ms } => {
+                Self::new(kinds::TOO_MANY_CODES).retry_after(Duration::from_millis(wait_ms))
+            }
+            accounts::Refusal::SecondFactorEnabled => Self::new(kinds::TWO_FACTOR_ENABLED),
+            accounts::Refusal::NoSecondFactor => Self::new(kinds::TWO_FACTOR_DISABLED),
             accounts::Refusal::OtherAddress => Self::new(kinds::LINK_OVER),
             accounts::Refusal::CredentialChanged => Self::new(kinds::PASSWORD_WRONG),
             // Only the outbox adds orders to an account, and it respects the limit.
@@ -336,6 +342,8 @@ impl From<service::Error> for Problem {
                 Self::new(kinds::PASSWORD_UNFIT).with_field_error("/password", unfit.to_string())
             }
             Error::CredentialsWrong => Self::new(kinds::CREDENTIALS_WRONG),
+            Error::CodeRequired(_) => Self::new(kinds::CODE_REQUIRED),
+            Error::CodeWrong => Self::new(kinds::CODE_WRONG),
             Error::PasswordWrong => Self::new(kinds::PASSWORD_WRONG),
             Error::RefreshInvalid => Self::new(kinds::REFRESH_INVALID),
             Error::LinkOver => Self::new(kinds::LINK_OVER),

@@ -53,6 +53,7 @@ fn api_routes(app: &App) -> Routes {
         .api_route(&routes::HEALTH, routes!(check_health))
         .merge(accounts::router(app))
         .merge(sessions::router(app))
+        .merge(accounts::second_factor::router(app))
         .merge(incoming::router(app))
         .merge(events::router(app))
         .merge(crate::catalog::publishing::router(app))

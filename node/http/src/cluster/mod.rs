@@ -30,6 +30,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::{FromRequestParts, Path, State};
+use axum::http::HeaderMap;
 use axum::http::request::Parts;
 pub(crate) use conflicts::CONFLICTS_LIMIT_RANGE;
 pub(crate) use hold_limits::SEATS_PER_HOLD_RANGE;
@@ -45,6 +46,7 @@ use status_types::{ChangePlanBody, ClusterStatusBody, JoinTokenBody};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
+use super::accounts::second_factor;
 use super::api::timestamps::format_timestamp;
 use super::extract::{Caller, IdempotencyKey, Json, Query, VerifiedClaims};
 use super::problem::Problem;
@@ -188,12 +190,14 @@ async fn read_cluster_status(
 /// Creates a single-use, expiring token for `marquee cluster join ADDRESS --token TOKEN`. The token is shown
 /// only once; repeating the request creates another.
 #[utoipa::path(
-    post, operation_id = "issue_token", path = routes::CLUSTER_TOKENS.path, tag = "cluster", params(PlanOnlyQuery), request_body = JoinTokenForm,
+    post, operation_id = "issue_token", path = routes::CLUSTER_TOKENS.path, tag = "cluster", request_body = JoinTokenForm,
+    params(PlanOnlyQuery, ("Marquee-OTP" = Option<String>, Header, description = "A one-time code, if you use two-factor authentication")),
     responses((status = 200, description = "The token", body = JoinTokenBody)),
 )]
 async fn issue_join_token(
     State(app): State<App>,
     caller: Caller,
+    headers: HeaderMap,
     Query(query): Query<PlanOnlyQuery>,
     Json(form): Json<JoinTokenForm>,
 ) -> Result<axum::Json<JoinTokenBody>, Problem> {
@@ -212,6 +216,8 @@ async fn issue_join_token(
         address: net.address.to_string(),
     };
     if !query.plan {
+        // Without an idempotency key, because a repeated request creates another token.
+        second_factor::confirm(&app, &by, second_factor::code_from(&headers), None).await?;
         let fingerprint = net.belonging.identity().fingerprint();
         let token = JoinToken::generate(fingerprint).map_err(|error| Problem::internal(&error))?;
         let hash = token.secret_hash();

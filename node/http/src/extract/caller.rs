@@ -14,6 +14,7 @@ use marquee_state::accounts::{Claims, Role};
 
 use super::page_caller::PageCaller;
 use crate::App;
+use crate::accounts::staff_policy;
 use crate::kinds;
 use crate::office::staff::parse_member_key;
 use crate::problem::Problem;
@@ -64,7 +65,9 @@ impl Caller {
         }
         // Every denial is logged.
         tracing::info!(account = %signed.account, %role, "access denied: the account lacks the required role");
-        Err(Problem::new(kinds::FORBIDDEN).detail(format!("this requires the role {role}")))
+        Err(staff_policy::denial(signed).unwrap_or_else(|| {
+            Problem::new(kinds::FORBIDDEN).detail(format!("this requires the role {role}"))
+        }))
     }
 
     /// Returns the identity that the per-customer hold limit is counted against. A guest without a cookie is
@@ -135,7 +138,7 @@ impl Caller {
             client_ip(parts),
             crate::routing::request_cost(&parts.method, parts.uri.path()),
         )?;
-        Ok(Self::Account(signed))
+        Ok(Self::Account(staff_policy::apply(app, signed)))
     }
 
     /// Authenticates by cookies. Browsers also send cookies with cross-site requests, so a write additionally
@@ -147,7 +150,7 @@ impl Caller {
             cookies::get(headers, cookies::ACCESS_TOKEN_COOKIE).filter(|token| !token.is_empty())
         {
             let signed = app.tokens.check(token, app.now_ms())?;
-            let caller = Self::Account(signed);
+            let caller = Self::Account(staff_policy::apply(app, signed));
             if changes {
                 csrf::check_header(app, &PageCaller::new(caller), headers)?;
             }

@@ -199,6 +199,12 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
             lines: Vec::new(),
             path: Some("/account#address".to_owned()),
         },
+        MessageSubject::SecondFactor(notice) => RenderedNotification {
+            kind: "two_factor",
+            title: texts.t(crate::accounts::second_factor::notice_title_key(*notice)).into_owned(),
+            lines: Vec::new(),
+            path: Some("/account/two-factor".to_owned()),
+        },
         MessageSubject::SignIn { agent } => RenderedNotification {
             kind: "sign_in",
             title: texts.t("letter-sign-in").into_owned(),

@@ -139,7 +139,7 @@ async fn auth_middleware(
             let token = form_urlencoded::parse(&form).find(|(name, _value)| name == "csrf");
             csrf::check_form(&app, caller, &parts, &token.map(|(_name, token)| token).unwrap_or_default())?;
         }
-        return Err(refused);
+        return Err(crate::accounts::staff_policy::explain(&parts, refused));
     }
     Ok(next.run(Request::from_parts(parts, body)).await)
 }

@@ -14,6 +14,7 @@ use marquee_services::accounts::Error;
 use marquee_state::accounts::{Claims, RefreshToken};
 
 use crate::App;
+use crate::accounts::staff_policy;
 use crate::extract::{Caller, PageCaller};
 use crate::problem::Problem;
 use crate::web::cookies::{self, VisitorId};
@@ -84,7 +85,10 @@ async fn load_session(
     let mut changed: Vec<HeaderValue> = Vec::new();
     if let Some(signed) = authenticate_cookies(app, headers, &mut changed).await? {
         app.limits.count_account_request(signed.account.0, address, cost)?;
-        return Ok(PageSession { caller: Caller::Account(signed), cookies: changed });
+        return Ok(PageSession {
+            caller: Caller::Account(staff_policy::apply(app, signed)),
+            cookies: changed,
+        });
     }
     let visitor = cookies::visitor_id(headers).unwrap_or_else(|| {
         let (visitor, cookie) = VisitorId::generate(app, is_non_browser);

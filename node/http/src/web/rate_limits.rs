@@ -15,7 +15,6 @@ use axum::http::{HeaderMap, HeaderName};
 use marquee_config::RateLimit;
 use marquee_services::accounts as service;
 pub use marquee_services::selling::unpaid_limit::ClientNetwork;
-use marquee_state::accounts::Roles;
 
 pub(crate) use self::buckets::RemainingQuota;
 pub use self::buckets::TokenBuckets;
@@ -199,7 +198,7 @@ impl RateLimiter {
     /// Accounts with a role are exempt because they sell on behalf of others, at a counter or in a call
     /// center.
     pub fn buyer_network(&self, caller: &Caller, address: IpAddr) -> Option<ClientNetwork> {
-        let sells = caller.account().is_ok_and(|signed| signed.roles != Roles::default());
+        let sells = caller.account().is_ok_and(|signed| !signed.roles.is_customer_only());
         self.limited_network(address).filter(|_network| !sells)
     }
 

@@ -21,7 +21,7 @@ const CSP_ORIGINS_MAX: usize = 16;
 
 /// Request headers that a page served by another cluster node may send.
 const ALLOWED_HEADERS: HeaderValue = HeaderValue::from_static(
-    "content-type, idempotency-key, if-match, prefer, x-csrf-token, x-hold-token, x-order-token, x-ticket-token",
+    "content-type, idempotency-key, if-match, marquee-otp, prefer, x-csrf-token, x-hold-token, x-order-token, x-ticket-token",
 );
 const ALLOWED_METHODS: HeaderValue = HeaderValue::from_static("GET, HEAD, POST, PUT, PATCH, DELETE");
 const EXPOSED_HEADERS: HeaderValue = HeaderValue::from_static("etag, location, retry-after, x-request-id");

@@ -1,6 +1,7 @@
-//! Account security e-mails: e-mail address verification and changes, sign-in alerts, and invitations to organizations.
+//! Account security e-mails: e-mail address verification and changes, sign-in alerts, two-factor notices and invitations.
 
 use jiff::tz::TimeZone;
+use marquee_http::accounts::second_factor::notice_title_key;
 use marquee_http::messaging::notification_text::describe_device;
 use marquee_ledger::OrganizationId;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
@@ -34,6 +35,17 @@ impl MessageComposer {
             ),
             MessageSubject::Invitation { organization, invitation } => {
                 return self.compose_invitation(texts, *organization, *invitation, message.written_ms);
+            }
+            MessageSubject::SecondFactor(notice) => {
+                let page = format!("{}/account/two-factor", self.0.public_url);
+                let when = texts.format_time(message.written_ms, &TimeZone::UTC, 0).text;
+                return Some(EmailContent {
+                    paragraphs: vec![texts.t("two-factor-email-words").into_owned()],
+                    facts: vec![when.into()],
+                    action: Some((texts.t("two-factor-manage").into_owned(), page)),
+                    foot: texts.t("two-factor-email-foot").into_owned(),
+                    ..EmailContent::with_title(texts, texts.t(notice_title_key(*notice)).into_owned())
+                });
             }
             MessageSubject::SignIn { agent } => {
                 return Some(self.compose_sign_in_alert(texts, agent, message.written_ms));

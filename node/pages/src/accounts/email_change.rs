@@ -5,7 +5,7 @@
 use askama::Template;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_http::accounts::{deserialize_password, start_password_attempt};
+use marquee_http::accounts::{deserialize_password, second_factor, start_password_attempt};
 use marquee_http::extract::{ClientIp, Query};
 use marquee_http::messaging::quotas::Quotas;
 use marquee_http::{Problem, accounts::account_emails, kinds};
@@ -51,6 +51,8 @@ pub(crate) struct ChangeEmailForm {
     email: String,
     #[serde(deserialize_with = "deserialize_password")]
     current_password: Password,
+    /// Only for accounts with two-factor authentication.
+    code: Option<String>,
 }
 
 /// Changes the e-mail address: after verification, or immediately if e-mail delivery is not configured.
@@ -60,9 +62,10 @@ pub(crate) async fn change_email(
     posted: PostedForm<ChangeEmailForm>,
 ) -> Result<Response, Problem> {
     let (signed, account) = load_own_account(&visit)?;
-    let ChangeEmailForm { version, email: wanted, current_password } = posted.form;
+    let ChangeEmailForm { version, email: wanted, current_password, code } = posted.form;
     let changed = async {
         let (email, network) = (parse_email(&wanted)?, visit.app.limits.limited_network(address));
+        second_factor::confirm(&visit.app, &signed, code.as_deref(), None).await?;
         let quotas = Quotas::for_email_change(&visit.app, network, &account, &email);
         let patch = AccountPatch {
             email: Some(email),

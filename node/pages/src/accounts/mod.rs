@@ -6,4 +6,5 @@ pub(crate) mod follows;
 pub(crate) mod lists;
 pub(crate) mod profile;
 pub(crate) mod recovery;
+pub(crate) mod second_factor;
 pub(crate) mod sessions;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
-use marquee_http::accounts::{deserialize_password, start_password_attempt};
+use marquee_http::accounts::{deserialize_password, second_factor, start_password_attempt};
 use marquee_http::extract::{ClientIp, Query};
 use marquee_http::messaging::notification_text::describe_device;
 use marquee_services::accounts::AccountPatch;
@@ -30,6 +30,7 @@ struct AccountPage {
     name: String,
     zip: String,
     stays: Vec<SessionView>,
+    has_second_factor: bool,
 }
 
 /// Verification state of the account's e-mail address.
@@ -87,6 +88,7 @@ fn build_page(
         problem: problem.map(ProblemView::new),
         saved,
         version: account.version,
+        has_second_factor: account.has_second_factor,
         email: display_email(&account.email),
         proof: visit.app.settings.cluster.mail.is_enabled().then(|| EmailVerificationView {
             is_proved: account.address.is_proved,
@@ -156,6 +158,8 @@ pub(crate) struct PasswordForm {
     current_password: Password,
     #[serde(deserialize_with = "deserialize_password")]
     password: Password,
+    /// Only for accounts with two-factor authentication.
+    code: Option<String>,
 }
 
 /// Changes the password.
@@ -165,8 +169,9 @@ pub(crate) async fn change_password(
     posted: PostedForm<PasswordForm>,
 ) -> Result<Response, Problem> {
     let (signed, account) = load_own_account(&visit)?;
-    let PasswordForm { version, current_password, password: wanted } = posted.form;
+    let PasswordForm { version, current_password, password: wanted, code } = posted.form;
     let saved = async {
+        second_factor::confirm(&visit.app, &signed, code.as_deref(), None).await?;
         let guess = start_password_attempt(&visit.app, signed.account, address)?;
         let patch = AccountPatch {
             password: Some(wanted),
@@ -225,6 +230,8 @@ pub(crate) async fn end_sessions(
 pub(crate) struct DeletionForm {
     #[serde(deserialize_with = "deserialize_password")]
     current_password: Password,
+    /// Only for accounts with two-factor authentication.
+    code: Option<String>,
 }
 
 /// Deletes the account.
@@ -234,8 +241,9 @@ pub(crate) async fn delete_account(
     posted: PostedForm<DeletionForm>,
 ) -> Result<Response, Problem> {
     let (signed, account) = load_own_account(&visit)?;
-    let proof = posted.form.current_password;
-    let deleted = match start_password_attempt(&visit.app, signed.account, address) {
+    let DeletionForm { current_password: proof, code } = posted.form;
+    let confirmed = second_factor::confirm(&visit.app, &signed, code.as_deref(), None).await;
+    let deleted = match confirmed.and_then(|()| start_password_attempt(&visit.app, signed.account, address)) {
         Ok(guess) => {
             guess.record_result(visit.app.accounts().delete(&signed, signed.account, Some(proof)).await)
         }

@@ -9,8 +9,12 @@ use marquee_http::accounts::sessions::{email_variants, user_agent};
 use marquee_http::extract::{ClientIp, Query};
 use marquee_http::messaging::quotas::Quotas;
 use marquee_http::web::cookies;
-use marquee_http::{App, Problem, accounts::account_emails};
-use marquee_services::accounts::{NewAccount, SessionTokens};
+use marquee_http::{App, Problem, accounts::account_emails, kinds};
+use marquee_services::accounts::sign_in::SessionRequest;
+use marquee_services::accounts::signed_links::AccountLink;
+use marquee_services::accounts::{Error, NewAccount, SessionTokens};
+use marquee_state::accounts::roles::StaffRestriction;
+use marquee_state::accounts::second_factor::OneTimeCode;
 use marquee_state::accounts::{EmailAddress, Password, PersonName, ZipCode};
 use serde::Deserialize;
 
@@ -29,6 +33,17 @@ struct SignInPage {
     email: String,
     /// Whether password reset by e-mail is available.
     sends_mail: bool,
+}
+
+/// The second step of signing in.
+#[derive(Template)]
+#[template(path = "sign_in_code.html")]
+struct CodePage {
+    frame: PageLayout,
+    problem: Option<ProblemView>,
+    then: String,
+    /// Proves that the password was correct, so that the page does not have to contain it.
+    token: String,
 }
 
 #[derive(Template)]
@@ -57,12 +72,14 @@ pub(crate) async fn show_sign_in(
 ) -> Result<Response, Problem> {
     // With `again`, a security policy has rejected the visitor's session as too old.
     let is_renewal = uri.query().is_some_and(|query| query.split('&').any(|parameter| parameter == "again"));
-    if visit.caller.claims().is_some() && !is_renewal {
+    let restriction = visit.caller.claims().and_then(|signed| signed.roles.staff_restriction());
+    let is_too_old = restriction == Some(StaffRestriction::SessionTooOld);
+    if visit.caller.claims().is_some() && !is_too_old && !is_renewal {
         return Ok(redirect_to(safe_redirect_path(&then)));
     }
     visit.render(&SignInPage {
         frame: visit.layout(NavItem::SignIn),
-        problem: None,
+        problem: is_too_old.then(|| ProblemView::new(&Problem::new(kinds::STAFF_SESSION_EXPIRED))),
         then: safe_redirect_path(&then).to_owned(),
         email: String::new(),
         sends_mail: visit.app.settings.cluster.mail.is_enabled(),
@@ -114,27 +131,102 @@ pub(crate) async fn sign_in(
         let attempt = visit.app.limits.start_auth_attempt(&folded, address, is_known)?;
         let accounts = visit.app.accounts();
         let signed_in = accounts.sign_in(None, secret, &forms, password, user_agent(&headers)).await;
-        let signed_in = attempt.record_result(signed_in)?;
-        if !is_known {
-            let by = (&headers, ClientIp(address));
-            account_emails::queue_sign_in_alert(&visit.app, &signed_in, by, visit.texts().language());
+        if let Err(Error::CodeRequired(link)) = &signed_in {
+            return attempt.record_result(Ok(())).and_then(|()| ask_for_code(&visit, link, &then));
         }
-        Ok::<_, Problem>((signed_in, folded))
+        let signed_in = attempt.record_result(signed_in)?;
+        Ok::<_, Problem>(complete_sign_in(&visit, &signed_in, (&headers, &folded), ClientIp(address), &then))
     };
     match signed_in.await {
-        Ok((signed_in, folded)) => Ok(signed_in_redirect(&visit.app, &signed_in, (&headers, &folded), &then)),
+        Err(problem) if !problem.status().is_server_error() => reject_sign_in(&visit, &problem, email, &then),
+        response => response,
+    }
+}
+
+fn reject_sign_in(
+    visit: &PageContext,
+    problem: &Problem,
+    email: String,
+    then: &str,
+) -> Result<Response, Problem> {
+    let view = match problem.code() == kinds::LINK_OVER.code {
+        true => ProblemView::with_words(problem, visit.texts().t("two-factor-start-over").into_owned()),
+        false => ProblemView::new(problem),
+    };
+    let page = SignInPage {
+        frame: visit.layout(NavItem::SignIn),
+        problem: Some(view),
+        then: safe_redirect_path(then).to_owned(),
+        email,
+        sends_mail: visit.app.settings.cluster.mail.is_enabled(),
+    };
+    visit.render_with_status(problem.status(), &page)
+}
+
+fn ask_for_code(visit: &PageContext, link: &AccountLink, then: &str) -> Result<Response, Problem> {
+    visit.render(&CodePage {
+        frame: visit.layout(NavItem::SignIn),
+        problem: None,
+        then: safe_redirect_path(then).to_owned(),
+        token: link.token(&visit.app.request_secret),
+    })
+}
+
+/// The form of the second step.
+#[derive(Deserialize)]
+pub(crate) struct CodeForm {
+    token: String,
+    code: String,
+    #[serde(default)]
+    then: String,
+}
+
+/// Finishes a sign-in with a one-time code.
+pub(crate) async fn finish_sign_in(
+    visit: PageContext,
+    address: ClientIp,
+    headers: HeaderMap,
+    posted: PostedForm<CodeForm>,
+) -> Result<Response, Problem> {
+    let secret = posted.derive_secret();
+    let CodeForm { token, code, then } = posted.form;
+    let link = AccountLink::parse_sign_in_token(&token, &visit.app.request_secret, visit.app.now_ms());
+    let code = OneTimeCode::parse(&code);
+    let request = SessionRequest { key: None, secret, agent: user_agent(&headers), code };
+    match visit.app.accounts().finish_sign_in(request, link).await.map_err(Problem::from) {
+        Ok((signed_in, email)) => {
+            account_emails::queue_recovery_code_alert(&visit.app, &signed_in, code, visit.texts().language());
+            Ok(complete_sign_in(&visit, &signed_in, (&headers, &email.folded()), address, &then))
+        }
         Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) if problem.code() == kinds::LINK_OVER.code => {
+            reject_sign_in(&visit, &problem, String::new(), &then)
+        }
         Err(problem) => {
-            let page = SignInPage {
-                frame: visit.layout(NavItem::SignIn),
-                problem: Some(ProblemView::new(&problem)),
-                then: safe_redirect_path(&then).to_owned(),
-                email,
-                sends_mail: visit.app.settings.cluster.mail.is_enabled(),
-            };
-            visit.render_with_status(problem.status(), &page)
+            let (frame, view) = (visit.layout(NavItem::SignIn), Some(ProblemView::new(&problem)));
+            let then = safe_redirect_path(&then).to_owned();
+            visit.render_with_status(problem.status(), &CodePage { frame, problem: view, then, token })
         }
     }
+}
+
+/// Alerts the owner if the browser is unknown, and redirects to `then` with the session cookies.
+fn complete_sign_in(
+    visit: &PageContext,
+    signed_in: &SessionTokens,
+    (headers, folded): (&HeaderMap, &str),
+    address: ClientIp,
+    then: &str,
+) -> Response {
+    if !cookies::is_known_browser(&visit.app, headers, folded) {
+        account_emails::queue_sign_in_alert(
+            &visit.app,
+            signed_in,
+            (headers, address),
+            visit.texts().language(),
+        );
+    }
+    signed_in_redirect(&visit.app, signed_in, (headers, folded), then)
 }
 
 /// The sign-up form.
@@ -232,7 +324,8 @@ pub(crate) async fn sign_up(
     }
 }
 
-/// Signs in after a password was set through an e-mailed link, and redirects to the account page.
+/// Signs in after a password was set through an e-mailed link, and redirects to the account page. An account with
+/// a second factor must enter a code first.
 pub(crate) async fn sign_in_after_reset(
     visit: &PageContext,
     headers: &HeaderMap,
@@ -241,8 +334,11 @@ pub(crate) async fn sign_in_after_reset(
     password: Password,
 ) -> Result<Response, Problem> {
     let (folded, accounts) = (email.folded(), visit.app.accounts());
-    let signed_in = accounts.sign_in(None, secret, &[email], password, user_agent(headers)).await?;
-    Ok(signed_in_redirect(&visit.app, &signed_in, (headers, &folded), "/account"))
+    let signed_in = accounts.sign_in(None, secret, &[email], password, user_agent(headers)).await;
+    if let Err(Error::CodeRequired(link)) = &signed_in {
+        return ask_for_code(visit, link, "/account");
+    }
+    Ok(signed_in_redirect(&visit.app, &signed_in?, (headers, &folded), "/account"))
 }
 
 /// Redirects to `then`, setting the session cookies and the cookie that marks this browser as known to the

@@ -105,6 +105,7 @@ impl EmailComposer for MessageComposer {
                 MessageSubject::Address { .. }
                 | MessageSubject::Invitation { .. }
                 | MessageSubject::AddressChange { .. }
+                | MessageSubject::SecondFactor(_)
                 | MessageSubject::SignIn { .. } => {
                     Ok(self.compose_account_email(texts, message).map(|words| (words, Vec::new())))
                 }

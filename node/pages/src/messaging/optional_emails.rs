@@ -41,6 +41,7 @@ impl MessageComposer {
             | MessageSubject::RefundAlert { .. }
             | MessageSubject::Address { .. }
             | MessageSubject::AddressChange { .. }
+            | MessageSubject::SecondFactor(_)
             | MessageSubject::SignIn { .. } => None,
             MessageSubject::Returned => {
                 draft.performance.map(|id| self.compose_waitlist_email(texts, id)).transpose()?.flatten()

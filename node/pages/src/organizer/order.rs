@@ -341,6 +341,7 @@ fn email_kind_label(say: &Localizer, about: &MessageSubject) -> String {
         | MessageSubject::RefundAlert { .. }
         | MessageSubject::Address { .. }
         | MessageSubject::AddressChange { .. }
+        | MessageSubject::SecondFactor(_)
         | MessageSubject::SignIn { .. }
         | MessageSubject::WaitlistCancelled
         | MessageSubject::Invitation { .. }

@@ -103,6 +103,9 @@ pub(super) async fn show_queue(
 ) -> Result<Response, Problem> {
     let by = *visit.caller.caller().account()?;
     let Some(reach) = AgentScope::from_claims(&visit.app.replica, &by) else {
+        if by.roles.staff_restriction().is_some() {
+            return Err(Problem::forbidden("the staff policy withholds the support role"));
+        }
         return Ok(redirect_to("/conversations"));
     };
     // A booking number leads straight to the order, whether or not it has a conversation.

@@ -10,6 +10,7 @@ use http_body_util::BodyExt;
 use marquee_http::monitor::ProblemCode;
 use marquee_http::problem::{CommandDisposition, PROBLEM_JSON};
 use marquee_http::{App, Problem, kinds};
+use marquee_state::accounts::roles::StaffRestriction;
 use marquee_texts::{Language, Texts};
 use serde::Deserialize;
 
@@ -175,7 +176,7 @@ struct ProblemDocument {
 }
 
 /// Middleware that renders problem documents as error pages. Unauthenticated visitors are redirected to sign
-/// in and then back.
+/// in and then back. Staff who do not meet the staff policy are redirected to the page that resolves it.
 pub(crate) async fn render_error_pages(State(app): State<App>, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     let asked = OriginalRequest { method: parts.method.clone(), path: path_with_query(&parts.uri) };
@@ -199,10 +200,13 @@ async fn to_error_page(asked: OriginalRequest, visit: Option<PageContext>, respo
     }
     let (parts, body) = response.into_parts();
     let Some(document) = read_problem_document(body).await else { return parts.status.into_response() };
-    if document.code == "two-factor-required" {
+    let claims = visit.as_ref().and_then(|visit| visit.caller.claims());
+    let is_denied = document.code == kinds::FORBIDDEN.code || document.code.starts_with("staff-");
+    let restriction = claims.and_then(|signed| signed.roles.staff_restriction()).filter(|_reason| is_denied);
+    if restriction == Some(StaffRestriction::NoSecondFactor) || document.code == "two-factor-required" {
         return Redirect::to("/account/two-factor").into_response();
     }
-    if matches!(document.code.as_str(), "unauthenticated" | "session-too-old") {
+    if restriction.is_some() || matches!(document.code.as_str(), "unauthenticated" | "session-too-old") {
         let back = if asked.method == Method::GET { asked.path.as_str() } else { "/" };
         let then: String = form_urlencoded::byte_serialize(back.as_bytes()).collect();
         let again = if document.code == "session-too-old" { "&again" } else { "" };

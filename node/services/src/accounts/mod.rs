@@ -3,6 +3,8 @@
 pub mod email_change;
 pub mod new_device_alerts;
 pub mod recovery;
+pub mod second_factor;
+pub mod sign_in;
 pub mod signed_links;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,8 +15,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, FatalError, OrderId, Request, RequestKey};
 use marquee_state::accounts::command::{
-    Command, CreateAccount, OpenSession, RefreshSession, SessionGrant, TokenLifetimes, UpdateAccount,
-    ZipChange,
+    Command, CreateAccount, RefreshSession, SessionGrant, TokenLifetimes, UpdateAccount, ZipChange,
 };
 use marquee_state::accounts::command::{Outcome, Refusal};
 use marquee_state::accounts::email::EmailAddress;
@@ -27,7 +28,6 @@ use marquee_state::accounts::refresh_token::RefreshToken;
 use marquee_state::accounts::roles::{Role, Roles};
 use marquee_state::accounts::shard_of;
 use marquee_state::accounts::tokens::{AccessTokens, Claims, SessionId};
-use marquee_state::accounts::user_agent::UserAgent;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::keys::SecretKey;
 use marquee_state::partition::Partition;
@@ -66,6 +66,13 @@ pub enum Error {
     /// No account matches this e-mail address and password.
     #[error("the e-mail address or the password is wrong")]
     CredentialsWrong,
+    /// The password is correct, and the account also requires a one-time code. The link allows
+    /// [`AccountService::finish_sign_in`].
+    #[error("a one-time code is required")]
+    CodeRequired(Box<AccountLink>),
+    /// The one-time code is wrong or was used before. The attempt was counted.
+    #[error("the code is wrong or was already used")]
+    CodeWrong,
     /// The current password is missing or wrong.
     #[error("the current password is wrong")]
     PasswordWrong,
@@ -308,60 +315,6 @@ impl<'a> AccountService<'a> {
     /// See [`create_account`].
     pub async fn sign_up(&self, key: Option<RequestKey>, account: NewAccount) -> Result<Account, Error> {
         create_account(self.replica, self.passwords, key, account, Roles::default()).await
-    }
-
-    /// Starts a session for the account registered under one of these spellings of an e-mail address
-    /// ([`EmailAddress::lookup_forms`]). `secret` is random. With an idempotency key it must be the same for
-    /// every retry, which then returns the original tokens.
-    ///
-    /// # Errors
-    /// [`Error::CredentialsWrong`] for both an unknown e-mail address and a wrong password.
-    pub async fn sign_in(
-        &self,
-        key: Option<RequestKey>,
-        secret: [u8; 32],
-        forms: &[EmailAddress],
-        password: Password,
-        agent: UserAgent,
-    ) -> Result<SessionTokens, Error> {
-        let known = {
-            let state = self.replica.snapshot()?;
-            let accounts = state.accounts();
-            let mut known = None;
-            for form in forms {
-                if let Some(account) = accounts.account_by_email(&form.folded(), self.replica.now_ms())? {
-                    known = accounts.credential(account.id)?.map(|credential| (account.id, credential));
-                    break;
-                }
-            }
-            known
-        };
-        let hash = known.as_ref().map(|(_, credential)| credential.password.clone());
-        let checked = self.passwords.check(password, hash).await?;
-        let (Some((account, credential)), PasswordCheck::Right { rehash }) = (known, checked) else {
-            tracing::info!("sign-in rejected: wrong e-mail address or password");
-            return Err(Error::CredentialsWrong);
-        };
-        let session = SessionId::random(self.replica.now_ms());
-        let open = OpenSession {
-            account,
-            credential: credential.number,
-            session,
-            refresh: RefreshToken::new(account, session, secret).hash(),
-            lifetimes: self.lifetimes,
-            rehash,
-            agent,
-        };
-        match self.replica.submit_accounts(key, Command::OpenSession(open)).await? {
-            Ok(Outcome::Session(continued)) => {
-                let refresh = RefreshToken::new(continued.account, continued.session, secret);
-                Ok(self.issue_tokens(&continued, &refresh))
-            }
-            Ok(other) => Err(unexpected_outcome(&other)),
-            // The account was deleted or its password changed during the password check.
-            Err(Refusal::UnknownAccount | Refusal::CredentialChanged) => Err(Error::CredentialsWrong),
-            Err(refusal) => Err(refusal.into()),
-        }
     }
 
     /// Exchanges a refresh token for new tokens.
@@ -716,7 +669,10 @@ impl<'a> AccountService<'a> {
         let claims = Claims {
             account: continued.account,
             session: continued.session,
-            roles: continued.roles,
+            roles: match continued.has_second_factor {
+                true => continued.roles.with_second_factor(),
+                false => continued.roles,
+            },
             expires_ms: continued.access_until_ms,
         };
         SessionTokens {

@@ -24,6 +24,9 @@ pub enum LinkAction {
     ProveAddress,
     /// Revert or stop an e-mail address change, and set a new password.
     KeepAddress,
+    /// Finish a sign-in with a one-time code, after the password with this credential number was verified. The
+    /// token is part of a form, and is never e-mailed.
+    SignIn(u64),
 }
 
 impl LinkAction {
@@ -31,6 +34,7 @@ impl LinkAction {
     const fn lifetime_ms(self) -> u64 {
         match self {
             Self::Password(_) => HOUR_MS,
+            Self::SignIn(_) => 5 * 60_000,
             Self::ProveAddress => 7 * 24 * HOUR_MS,
             // The new address may be verified on the last possible day, and the period for reverting starts
             // then.
@@ -42,6 +46,7 @@ impl LinkAction {
     const fn key_context(self) -> &'static str {
         match self {
             Self::Password(_) => "marquee 2026 link to choose a password",
+            Self::SignIn(_) => "marquee 2026 second step of a sign-in",
             Self::ProveAddress => "marquee 2026 link to prove an address",
             Self::KeepAddress => "marquee 2026 link to keep an address",
         }
@@ -49,7 +54,7 @@ impl LinkAction {
 
     const fn credential_number(self) -> u64 {
         match self {
-            Self::Password(number) => number,
+            Self::Password(number) | Self::SignIn(number) => number,
             Self::ProveAddress | Self::KeepAddress => 0,
         }
     }
@@ -107,6 +112,12 @@ impl AccountLink {
     #[must_use]
     pub fn parse_reset_token(token: &str, secret: &SecretKey, now_ms: u64) -> Option<Self> {
         Self::parse_token(token, LinkAction::Password, secret, now_ms)
+    }
+
+    /// Parses the token for the second step of a sign-in. Returns `None` if it is forged or expired.
+    #[must_use]
+    pub fn parse_sign_in_token(token: &str, secret: &SecretKey, now_ms: u64) -> Option<Self> {
+        Self::parse_token(token, LinkAction::SignIn, secret, now_ms)
     }
 
     /// Parses a token for verifying or keeping an e-mail address. Returns `None` if it is forged or expired.
@@ -188,7 +199,12 @@ mod tests {
     #[test]
     fn link_is_valid_only_for_its_purpose() {
         let (secret, address) = (SecretKey::new([7; 32]), "ann@example.com".parse().unwrap());
-        let rights = [LinkAction::Password(0), LinkAction::ProveAddress, LinkAction::KeepAddress];
+        let rights = [
+            LinkAction::Password(0),
+            LinkAction::SignIn(0),
+            LinkAction::ProveAddress,
+            LinkAction::KeepAddress,
+        ];
         for right in rights {
             let token = AccountLink::new(AccountId(7), right, &address, 1).token(&secret);
             for read_as in rights {

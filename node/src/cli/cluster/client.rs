@@ -1,5 +1,7 @@
 //! HTTP client for a node's operator API.
 
+use std::collections::VecDeque;
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -44,6 +46,8 @@ pub(in crate::cli) struct OperatorClient {
     /// The data directory of a local node, which is called through its control socket instead of at `node`.
     local: Option<PathBuf>,
     credentials: Option<Credentials>,
+    /// The unused values of `--code`.
+    codes: VecDeque<String>,
     access_token: Option<Zeroizing<String>>,
     unreadable_keys: Option<UnreadableKeys>,
 }
@@ -167,7 +171,8 @@ impl OperatorClient {
             }
         };
         let http = legacy::Client::builder(TokioExecutor::new()).build(connector(CONNECT_TIMEOUT));
-        Ok(Self { http, node, local, credentials, access_token, unreadable_keys })
+        let codes = asking.codes.iter().cloned().collect();
+        Ok(Self { http, node, local, credentials, codes, access_token, unreadable_keys })
     }
 
     /// Fetches the cluster status, including at most `venues` venues.
@@ -208,12 +213,37 @@ impl OperatorClient {
         if self.access_token.is_none() {
             self.sign_in().await?;
         }
-        let (status, answer) = self.send(method, path, body).await?;
-        if status == StatusCode::UNAUTHORIZED && self.credentials.is_some() {
+        let mut response = self.send(method, path, body, None).await?;
+        if response.0 == StatusCode::UNAUTHORIZED && self.credentials.is_some() {
             self.sign_in().await?;
-            return self.send(method, path, body).await;
+            response = self.send(method, path, body, None).await?;
         }
-        Ok((status, answer))
+        match self.code_if_required(&response)? {
+            Some(code) => self.send(method, path, body, Some(&code)).await,
+            None => Ok(response),
+        }
+    }
+
+    /// Returns the next one-time code if the response asks for one.
+    fn code_if_required(
+        &mut self,
+        (status, answer): &(StatusCode, Bytes),
+    ) -> Result<Option<String>, CliError> {
+        let is_required = *status == StatusCode::FORBIDDEN
+            && serde_json::from_slice::<ProblemResponse>(answer)
+                .is_ok_and(|problem| problem.code == marquee_http::kinds::CODE_REQUIRED.code);
+        if !is_required {
+            return Ok(None);
+        }
+        if let Some(code) = self.codes.pop_front() {
+            return Ok(Some(code));
+        }
+        if !std::io::stdin().is_terminal() {
+            let words =
+                "an unused one-time code is required, and there is no terminal to read it from; add --code";
+            return Err(CliError::usage(words.to_owned()));
+        }
+        Ok(Some(rpassword::prompt_password("Unused one-time code: ")?))
     }
 
     /// Sends a request and discards the response body.
@@ -241,10 +271,14 @@ impl OperatorClient {
             return Ok(());
         }
         let Some(Credentials { email, password }) = &self.credentials else { return Ok(()) };
-        let body = json!({"email": email, "password": password.as_str()});
+        let mut body = json!({"email": email, "password": password.as_str()});
         self.access_token = None;
-        let (status, answer) = self.send("POST", "/v1/sessions", Some(&body)).await?;
-        let session: Session = self.parse_response(status, &answer)?;
+        let mut response = self.send("POST", "/v1/sessions", Some(&body), None).await?;
+        if let Some(code) = self.code_if_required(&response)? {
+            body["code"] = code.into();
+            response = self.send("POST", "/v1/sessions", Some(&body), None).await?;
+        }
+        let session: Session = self.parse_response(response.0, &response.1)?;
         self.access_token = Some(Zeroizing::new(session.access_token));
         Ok(())
     }
@@ -253,7 +287,7 @@ impl OperatorClient {
     pub(in crate::cli) async fn sign_out(&mut self) {
         if self.credentials.is_some() && self.access_token.is_some() {
             // Ignore errors: the command is done, and the session expires anyway.
-            let _ = self.send("DELETE", "/v1/sessions/current", None).await;
+            let _ = self.send("DELETE", "/v1/sessions/current", None, None).await;
         }
     }
 
@@ -262,11 +296,15 @@ impl OperatorClient {
         method: &str,
         path: &str,
         body: Option<&Value>,
+        code: Option<&str>,
     ) -> Result<(StatusCode, Bytes), CliError> {
         let method: Method = method.parse()?;
         let mut request = Request::builder().method(&method).uri(format!("{}{path}", self.node));
         if let Some(token) = &self.access_token {
             request = request.header(header::AUTHORIZATION, format!("Bearer {}", token.as_str()));
+        }
+        if let Some(code) = code {
+            request = request.header(marquee_http::accounts::second_factor::CODE_HEADER, code);
         }
         if method == Method::POST {
             let key = u128::from_be_bytes(marquee_state::keys::random_bytes());

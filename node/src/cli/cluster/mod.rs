@@ -402,6 +402,10 @@ pub(super) struct ConnectionArgs {
     /// Read the password from the first line of standard input. Overrides --password.
     #[arg(long)]
     password_stdin: bool,
+    /// One-time code, if the account uses two-factor authentication. If omitted, you are prompted for it. A code works
+    /// once, so repeat the option for `cluster token`, which needs one more.
+    #[arg(long = "code", value_name = "CODE")]
+    codes: Vec<String>,
     /// An operator's access token, used instead of signing in.
     #[arg(long, env = "MARQUEE_ACCESS_TOKEN", hide_env_values = true)]
     access_token: Option<String>,

@@ -10,7 +10,9 @@ use super::follows::{FOLLOWS_MAX, FollowTarget};
 use super::passwords::PasswordHash;
 use super::personal_data::{PersonName, ZipCode};
 use super::refresh_token::RefreshHash;
+use super::revocations::SessionRoles;
 use super::roles::Roles;
+use super::second_factor::{OneTimeCode, SecondFactorAction};
 use super::tokens::SessionId;
 use super::user_agent::UserAgent;
 #[doc(hidden)]
@@ -162,6 +164,14 @@ pub enum Command {
         /// The edit to apply.
         edit: ListEdit,
     },
+    /// Uses or changes an account's second factor. Requires feature level 11.
+    #[stored(since = 11, fields = 2)]
+    SecondFactor {
+        /// The account that owns the second factor.
+        account: AccountId,
+        /// The action to apply.
+        action: SecondFactorAction,
+    },
 }
 
 impl Command {
@@ -182,6 +192,7 @@ impl Command {
             | Self::Follow { account, .. }
             | Self::Unfollow { account, .. }
             | Self::EditList { account, .. }
+            | Self::SecondFactor { account, .. }
             | Self::ProveAddress { account, .. }
             | Self::KeepAddress { account, .. }
             | Self::FinishDeletion { account, .. } => account.partition(),
@@ -265,6 +276,10 @@ pub struct OpenSession {
     /// The client's user agent.
     #[serde(default)]
     pub agent: UserAgent,
+    /// The code, which an account with a second factor requires.
+    #[stored(since = 11)]
+    #[serde(default)]
+    pub code: Option<OneTimeCode>,
 }
 
 /// The arguments of [`Command::RefreshSession`].
@@ -325,6 +340,9 @@ pub enum Outcome {
     /// The change was recorded.
     #[stored(since = 0)]
     Noted,
+    /// The one-time code is wrong or was used before. This is not a refusal, because the attempt is counted.
+    #[stored(since = 11)]
+    CodeWrong,
 }
 
 /// A session that was started or refreshed.
@@ -341,6 +359,10 @@ pub struct SessionGrant {
     pub access_until_ms: u64,
     /// When the session's refresh token expires, in Unix milliseconds.
     pub expires_ms: u64,
+    /// Whether the session has presented a second factor.
+    #[stored(since = 11)]
+    #[serde(default)]
+    pub has_second_factor: bool,
 }
 
 /// The reason why a command was refused. A refused command changes nothing.
@@ -387,6 +409,25 @@ pub enum Refusal {
     #[error("an account has at most {LISTS_MAX} lists of at most {LIST_EVENTS_MAX} events")]
     #[stored(since = 8)]
     ListsFull,
+    /// The account has a second factor. Retry with a code.
+    #[error("a one-time code is required")]
+    #[stored(since = 11)]
+    CodeRequired,
+    /// The account is locked after repeated wrong codes. Retry later, or with a recovery code.
+    #[error("too many wrong codes")]
+    #[stored(since = 11, fields = 1)]
+    TooManyWrongCodes {
+        /// The time until the lock ends, in milliseconds.
+        wait_ms: u64,
+    },
+    /// The account already has a second factor. Not retryable.
+    #[error("two-factor authentication is already enabled")]
+    #[stored(since = 11)]
+    SecondFactorEnabled,
+    /// The account has no second factor. Not retryable.
+    #[error("two-factor authentication is not enabled")]
+    #[stored(since = 11)]
+    NoSecondFactor,
 }
 
 impl Refusal {
@@ -403,6 +444,10 @@ impl Refusal {
             Self::TooManyOrders => 20,
             Self::TooManyFollows => 21,
             Self::ListsFull => 22,
+            Self::CodeRequired => 30,
+            Self::TooManyWrongCodes { .. } => 31,
+            Self::SecondFactorEnabled => 32,
+            Self::NoSecondFactor => 33,
         }
     }
 }
@@ -419,6 +464,8 @@ pub enum Change {
         /// The time until which its access tokens must be rejected, in Unix milliseconds.
         until_ms: u64,
     },
+    /// A session's access tokens have outdated roles.
+    SessionRoles(SessionRoles),
     /// A deleted account has orders that must be anonymized.
     DeletionUnfinished(AccountId),
 }

@@ -10,6 +10,7 @@ use super::passwords::PasswordHash;
 use super::personal_data::{PersonName, ZipCode};
 use super::refresh_token::RefreshHash;
 use super::roles::Roles;
+use super::second_factor::SecondFactor;
 use super::tokens::SessionId;
 use super::user_agent::UserAgent;
 
@@ -37,9 +38,13 @@ pub struct Account {
     #[stored(since = 6)]
     #[serde(default)]
     pub address: EmailState,
+    /// Whether signing in requires a one-time code.
+    #[stored(since = 11)]
+    #[serde(default)]
+    pub has_second_factor: bool,
 }
 
-/// An account's password. Stored separately, so that code that displays accounts never loads a hash.
+/// An account's password and second factor. Stored separately, so that code that displays accounts never loads a secret.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Credential {
@@ -48,6 +53,10 @@ pub struct Credential {
     pub number: u64,
     /// The password hash.
     pub password: PasswordHash,
+    /// The second factor, which a password change leaves in place.
+    #[stored(since = 11)]
+    #[serde(default)]
+    pub second_factor: Option<SecondFactor>,
 }
 
 /// A session. It starts at sign-in, and ends at sign-out or after a period of inactivity.

@@ -14,8 +14,8 @@
 //! its sessions and its personal data, and records an unfinished [`PendingDeletion`]. That record remains until the
 //! ledger has anonymized the orders, so a crash between the steps cannot leave a name behind for good.
 //!
-//! Reading order: [`email`], [`personal_data`], [`roles`], [`passwords`], [`tokens`], [`refresh_token`], [`user_agent`],
-//! [`email_state`], [`entity`], [`command`], `part` with its `tables`, [`follows`], [`event_lists`], [`revocations`].
+//! Reading order: [`email`], [`personal_data`], [`roles`], [`passwords`], [`second_factor`], [`tokens`], [`refresh_token`],
+//! [`user_agent`], [`email_state`], [`entity`], [`command`], `part` with its `tables`, [`follows`], [`event_lists`], [`revocations`].
 //!
 //! **Architecture invariant**: this module does not deal with JSON or status codes, and no outcome, change or
 //! log line contains personal data.
@@ -32,6 +32,7 @@ pub mod personal_data;
 pub mod refresh_token;
 pub mod revocations;
 pub mod roles;
+pub mod second_factor;
 mod tables;
 #[cfg(test)]
 mod tests;

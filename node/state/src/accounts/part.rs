@@ -1,5 +1,7 @@
 //! The accounts part of the state machine. All writes to its tables happen here.
 
+mod second_factor;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -16,7 +18,7 @@ use super::email_state::EmailState;
 use super::entity::{Account, Credential, Session};
 use super::follows::{Follow, FollowTarget};
 use super::passwords::PasswordHash;
-use super::revocations::Revocations;
+use super::revocations::{Revocations, SessionRoles};
 use super::roles::Roles;
 use super::tables::{TableNames, Tables};
 use super::tokens::SessionId;
@@ -99,6 +101,7 @@ impl Part for Accounts {
             Change::SessionEnded { session, until_ms } => {
                 Some(PublicChange::SessionEnded { session, until_ms })
             }
+            Change::SessionRoles(change) => Some(PublicChange::SessionRoles(change)),
             Change::Account(_) | Change::DeletionUnfinished(_) => None,
         }
     }
@@ -162,6 +165,7 @@ impl ApplyContext<'_, '_> {
                 self.tables.open_lists()?.edit(*account, name, *edit)??;
                 Ok(Outcome::Noted)
             }
+            Command::SecondFactor { account, action } => self.apply_second_factor_action(*account, action),
             Command::ProveAddress { account, email } => self.verify_email(*account, email),
             Command::KeepAddress { account, email, password } => {
                 self.revert_email_change(*account, email, password)
@@ -184,8 +188,9 @@ impl ApplyContext<'_, '_> {
             zip: create.zip.clone(),
             roles: create.roles,
             address: EmailState::default(),
+            has_second_factor: false,
         };
-        let credential = Credential { number: 1, password: create.password.clone() };
+        let credential = Credential { number: 1, password: create.password.clone(), second_factor: None };
         self.tables.put_email(&folded, id)?;
         self.tables.put_account(&account)?;
         self.tables.put_credential(id, &credential)?;
@@ -234,7 +239,8 @@ impl ApplyContext<'_, '_> {
         password: &PasswordHash,
         keep: Option<SessionId>,
     ) -> Result<(), FatalError> {
-        let credential = Credential { number: before.number + 1, password: password.clone() };
+        let credential =
+            Credential { number: before.number + 1, password: password.clone(), ..before.clone() };
         self.tables.put_credential(id, &credential)?;
         self.end_all_sessions(id, keep)?;
         Ok(())
@@ -310,7 +316,25 @@ impl ApplyContext<'_, '_> {
             self.end_all_sessions(id, None)?;
         }
         account.roles = roles;
+        self.announce_roles(&account)?;
         self.save_account(account)
+    }
+
+    /// Makes the account's current roles apply to the access tokens that its sessions already have.
+    fn announce_roles(&mut self, account: &Account) -> Result<(), FatalError> {
+        let roles =
+            if account.has_second_factor { account.roles.with_second_factor() } else { account.roles };
+        for session in self.tables.sessions(account.id)? {
+            let until_ms = session.access_until_ms;
+            if until_ms > self.now_ms {
+                self.changes.push(Change::SessionRoles(SessionRoles {
+                    session: session.id,
+                    roles,
+                    until_ms,
+                }));
+            }
+        }
+        Ok(())
     }
 
     fn save_account(&mut self, mut account: Account) -> Result<Outcome, ApplyError> {
@@ -325,9 +349,15 @@ impl ApplyContext<'_, '_> {
 
     fn open_session(&mut self, open: &OpenSession) -> Result<Outcome, ApplyError> {
         let account = self.account(open.account)?;
-        let credential = self.checked_credential(account.id, Some(open.credential))?;
+        let mut credential = self.checked_credential(account.id, Some(open.credential))?;
+        if credential.second_factor.is_some() {
+            let code = open.code.ok_or(Refusal::CodeRequired)?;
+            if !self.consume_code(account.id, &mut credential, code)? {
+                return Ok(Outcome::CodeWrong);
+            }
+        }
         if let Some(rehash) = &open.rehash {
-            self.store_rehashed_password(account.id, credential.number, rehash)?;
+            self.tables.put_credential(account.id, &Credential { password: rehash.clone(), ..credential })?;
         }
         let mut others = self.tables.sessions(account.id)?;
         others.sort_by_key(|session| (session.refreshed_ms, session.id));
@@ -349,16 +379,7 @@ impl ApplyContext<'_, '_> {
         // The id is random, so it already exists only if the command was retried without an idempotency key.
         let before = others.into_iter().find(|session| session.id == open.session);
         self.tables.put_session(&session, before.as_ref())?;
-        Ok(session_outcome(&session, account.roles))
-    }
-
-    fn store_rehashed_password(
-        &mut self,
-        id: AccountId,
-        number: u64,
-        password: &PasswordHash,
-    ) -> Result<(), FatalError> {
-        self.tables.put_credential(id, &Credential { number, password: password.clone() })
+        Ok(session_outcome(&session, &account))
     }
 
     fn refresh_session(&mut self, refresh: &RefreshSession) -> Result<Outcome, ApplyError> {
@@ -384,7 +405,7 @@ impl ApplyContext<'_, '_> {
         session.access_until_ms =
             session.access_until_ms.max(self.now_ms.saturating_add(refresh.lifetimes.access_ms));
         self.tables.put_session(&session, Some(&before))?;
-        Ok(session_outcome(&session, account.roles))
+        Ok(session_outcome(&session, &account))
     }
 
     fn end_session(&mut self, account: AccountId, id: SessionId) -> Result<Outcome, ApplyError> {
@@ -538,12 +559,13 @@ impl ApplyContext<'_, '_> {
     }
 }
 
-fn session_outcome(session: &Session, roles: Roles) -> Outcome {
+fn session_outcome(session: &Session, account: &Account) -> Outcome {
     Outcome::Session(SessionGrant {
         account: session.account,
         session: session.id,
-        roles,
+        roles: account.roles,
         access_until_ms: session.access_until_ms,
         expires_ms: session.expires_ms,
+        has_second_factor: account.has_second_factor,
     })
 }

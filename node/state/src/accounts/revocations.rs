@@ -1,11 +1,23 @@
-//! Ended sessions whose access tokens have not expired yet.
+//! Changes to sessions that their unexpired access tokens do not show: ended sessions and changed roles.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use parking_lot::RwLock;
 
 use super::command::Change;
-use super::tokens::SessionId;
+use super::roles::Roles;
+use super::tokens::{Claims, SessionId};
+
+/// The roles that replace those in a session's existing access tokens.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct SessionRoles {
+    /// The affected session.
+    pub session: SessionId,
+    /// The roles that a new token would carry, including the second factor mark.
+    pub roles: Roles,
+    /// When the last outdated token expires, in Unix milliseconds.
+    pub until_ms: u64,
+}
 
 /// The set of revoked sessions. It is bounded, because an entry is dropped after the session's last access
 /// token expires.
@@ -17,6 +29,7 @@ struct RevokedSessions {
     /// The time until which each session must be remembered, in Unix milliseconds.
     sessions: BTreeMap<SessionId, u64>,
     by_end: BTreeSet<(u64, SessionId)>,
+    changed_roles: BTreeMap<SessionId, SessionRoles>,
 }
 
 impl Revocations {
@@ -35,11 +48,34 @@ impl Revocations {
         ended.by_end.insert((until_ms, session));
     }
 
-    /// Revokes the sessions that these changes ended.
+    /// Replaces the roles of a session's existing tokens, and drops entries that have expired by `now_ms`.
+    pub fn replace_roles(&self, change: SessionRoles, now_ms: u64) {
+        let mut sessions = self.0.write();
+        sessions.changed_roles.retain(|_session, known| known.until_ms > now_ms);
+        let known = sessions.changed_roles.entry(change.session).or_insert(change);
+        if known.until_ms <= change.until_ms {
+            *known = change;
+        }
+    }
+
+    /// Returns the roles that a token has now, or `None` if its session is revoked.
+    #[must_use]
+    pub fn current_roles(&self, claims: &Claims) -> Option<Roles> {
+        let sessions = self.0.read();
+        if sessions.sessions.contains_key(&claims.session) {
+            return None;
+        }
+        let change = sessions.changed_roles.get(&claims.session);
+        let change = change.filter(|change| claims.expires_ms <= change.until_ms);
+        Some(change.map_or(claims.roles, |change| change.roles))
+    }
+
+    /// Records the changes that affect access tokens.
     pub fn apply_changes<'c>(&self, changes: impl IntoIterator<Item = &'c Change>, now_ms: u64) {
         for change in changes {
             match change {
                 Change::SessionEnded { session, until_ms } => self.add(*session, *until_ms, now_ms),
+                Change::SessionRoles(change) => self.replace_roles(*change, now_ms),
                 Change::Account(_) | Change::DeletionUnfinished(_) => {}
             }
         }

@@ -8,6 +8,18 @@ use serde::Deserialize;
 
 /// Shares the roles' byte in an access token, where older nodes ignore it.
 const SECOND_FACTOR_BIT: u8 = 0x80;
+/// These bits record why the staff policy withholds roles from a request. They are never stored or signed.
+const LACKS_SECOND_FACTOR_BIT: u8 = 0x40;
+const SESSION_TOO_OLD_BIT: u8 = 0x20;
+
+/// The reason why the staff policy withholds the support and operator roles from a session.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum StaffRestriction {
+    /// The account has no second factor.
+    NoSecondFactor,
+    /// The session began too long ago.
+    SessionTooOld,
+}
 
 /// A role of an account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
@@ -116,6 +128,32 @@ impl Roles {
         self.0 & SECOND_FACTOR_BIT != 0
     }
 
+    /// Returns whether the account has no role besides the customer role.
+    #[must_use]
+    pub fn is_customer_only(self) -> bool {
+        Self::from_bits(self.0) == Self::default()
+    }
+
+    /// Removes the support and operator roles for one request, and records why.
+    #[must_use]
+    pub const fn restrict_staff(self, reason: StaffRestriction) -> Self {
+        let mark = match reason {
+            StaffRestriction::NoSecondFactor => LACKS_SECOND_FACTOR_BIT,
+            StaffRestriction::SessionTooOld => SESSION_TOO_OLD_BIT,
+        };
+        Self((self.0 & !(Role::Support as u8 | Role::Operator as u8)) | mark)
+    }
+
+    /// Returns the reason that was passed to [`restrict_staff`](Self::restrict_staff), if any.
+    #[must_use]
+    pub const fn staff_restriction(self) -> Option<StaffRestriction> {
+        match self.0 & (LACKS_SECOND_FACTOR_BIT | SESSION_TOO_OLD_BIT) {
+            0 => None,
+            SESSION_TOO_OLD_BIT => Some(StaffRestriction::SessionTooOld),
+            _ => Some(StaffRestriction::NoSecondFactor),
+        }
+    }
+
     /// Iterates over the roles in order.
     pub fn iter(self) -> impl Iterator<Item = Role> {
         Role::ALL.into_iter().filter(move |role| self.contains(*role))
@@ -131,6 +169,12 @@ impl Roles {
     #[must_use]
     pub fn from_bits(bits: u8) -> Self {
         Role::ALL.into_iter().filter(|role| bits & *role as u8 != 0).collect()
+    }
+
+    /// Like [`from_bits`](Self::from_bits), and keeps the second factor mark.
+    #[must_use]
+    pub fn from_token_bits(bits: u8) -> Self {
+        Self(Self::from_bits(bits).0 | (bits & SECOND_FACTOR_BIT))
     }
 }
 

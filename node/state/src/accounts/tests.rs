@@ -1,5 +1,7 @@
 //! Scenario tests for the accounts part.
 
+mod second_factor;
+
 use std::sync::Arc;
 
 use marquee_config::{ByteSize, PasswordCost};
@@ -176,6 +178,7 @@ fn open_session_args(account: AccountId, session: u128, refresh: u8) -> OpenSess
         lifetimes: LIFETIMES,
         rehash: None,
         agent: UserAgent::new(b"curl/8.5.0"),
+        code: None,
     }
 }
 

@@ -184,7 +184,7 @@ impl AccessTokens {
         format!("{VERSION_PREFIX}{}", BASE64URL_NOPAD.encode(&bytes))
     }
 
-    /// Verifies a token and returns its claims.
+    /// Verifies a token and returns its claims, including roles that were granted after it was issued.
     ///
     /// # Errors
     /// A [`TokenError`] if the token is invalid, expired or revoked.
@@ -202,10 +202,8 @@ impl AccessTokens {
         if claims.expires_ms <= now_ms || self.keys.has_expired(key, now_ms) {
             return Err(TokenError::Expired);
         }
-        if self.revocations.contains(claims.session) {
-            return Err(TokenError::Ended);
-        }
-        Ok(claims)
+        let roles = self.revocations.current_roles(&claims).ok_or(TokenError::Ended)?;
+        Ok(Claims { roles, ..claims })
     }
 
     /// Returns the account in a token without verifying it. Only for routing the request.
@@ -257,7 +255,7 @@ fn decode_claims(bytes: &[u8; CLAIMS_BYTES]) -> (u32, Claims) {
         account: AccountId(u128::from_be_bytes(take(bytes, 4))),
         session: SessionId(u128::from_be_bytes(take(bytes, 20))),
         expires_ms: u64::from_be_bytes(take(bytes, 36)),
-        roles: Roles::from_bits(bytes[44]),
+        roles: Roles::from_token_bits(bytes[44]),
     };
     (u32::from_be_bytes(take(bytes, 0)), claims)
 }
@@ -279,7 +277,7 @@ mod tests {
     fn token_yields_its_claims_until_it_expires() {
         let dir = tempfile::tempdir().unwrap();
         let tokens = open_tokens(dir.path());
-        let roles = Roles::default().with(Role::Support);
+        let roles = Roles::default().with(Role::Support).with_second_factor();
         let (token, claims) = tokens.issue(ACCOUNT, SessionId(7), roles, NOW_MS);
         assert_eq!(
             claims,

@@ -181,6 +181,8 @@ fn reference_accounts_level(command: &accounts::Command) -> Level {
     use accounts::Command as Of;
     match command {
         Of::EditList { .. } => EVENT_LISTS,
+        Of::SecondFactor { .. } => SECOND_FACTORS,
+        Of::OpenSession(open) => level_if(open.code.is_some(), SECOND_FACTORS),
         Of::ProveAddress { .. } | Of::KeepAddress { .. } => EMAIL_VERIFICATION,
         Of::Update(update) => level_if(update.next_email.is_some(), EMAIL_VERIFICATION),
         Of::Follow { language, .. } => level_if(!language.is_empty(), REMINDERS),

@@ -62,6 +62,8 @@ pub enum PublicChange {
         /// The time until which its access tokens must be rejected, in Unix milliseconds.
         until_ms: u64,
     },
+    /// A session's access tokens have outdated roles.
+    SessionRoles(accounts::revocations::SessionRoles),
 }
 
 /// The subscribers to a state machine's commits.

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use super::command::{AGENT_ALERTS_PER_DAY_MAX, PER_RECIPIENT_DAILY_MAX};
 use super::opt_outs::Topic;
 use super::refund_alerts::RefundAlert;
+use crate::accounts::second_factor::SecondFactorNotice;
 use crate::accounts::{EmailAddress, UserAgent};
 #[doc(hidden)]
 pub use crate::compat::messages::entity::*;
@@ -186,6 +187,9 @@ pub enum MessageSubject {
         /// The invitation's id, from which the link's token is derived.
         invitation: u128,
     },
+    /// Notifies an account's owner of a change to its second factor. Requires feature level 11.
+    #[stored(since = 11)]
+    SecondFactor(SecondFactorNotice),
 }
 
 /// A category of messages with a daily limit per recipient. Each category is counted separately.
@@ -235,7 +239,7 @@ impl MessageSubject {
         match self {
             Self::Password { .. } | Self::Bookings | Self::Address { .. } => Some(RateLimitCategory::WaysIn),
             Self::Conversation { line: 1, .. } => Some(RateLimitCategory::Questions),
-            Self::AddressChange { .. } => Some(RateLimitCategory::AddressChanges),
+            Self::AddressChange { .. } | Self::SecondFactor(_) => Some(RateLimitCategory::AddressChanges),
             Self::SignIn { .. } => Some(RateLimitCategory::SignIns),
             Self::Order { notice: OrderNotice::Ticket { what: TicketNotice::Offered, .. }, .. } => {
                 Some(RateLimitCategory::Offers)
@@ -302,6 +306,7 @@ impl MessageSubject {
             | Self::News { .. }
             | Self::Dispute { .. }
             | Self::AddressChange { .. }
+            | Self::SecondFactor(_)
             | Self::SignIn { .. }
             | Self::Returned
             | Self::RefundAlert { .. }
@@ -323,6 +328,7 @@ impl MessageSubject {
             | Self::Dispute { .. }
             | Self::Address { .. }
             | Self::AddressChange { .. }
+            | Self::SecondFactor(_)
             | Self::SignIn { .. }
             | Self::Returned
             | Self::WaitlistCancelled
@@ -343,6 +349,7 @@ impl MessageSubject {
             | Self::Dispute { .. }
             | Self::Address { .. }
             | Self::AddressChange { .. }
+            | Self::SecondFactor(_)
             | Self::SignIn { .. }
             | Self::RefundAlert { .. }
             | Self::Invitation { .. }
@@ -358,7 +365,11 @@ impl MessageSubject {
     pub(super) const fn is_account_email(&self) -> bool {
         matches!(
             self,
-            Self::Password { .. } | Self::Address { .. } | Self::AddressChange { .. } | Self::SignIn { .. }
+            Self::Password { .. }
+                | Self::Address { .. }
+                | Self::AddressChange { .. }
+                | Self::SecondFactor(_)
+                | Self::SignIn { .. }
         )
     }
 

@@ -141,6 +141,7 @@ impl NotificationKind {
             | MessageSubject::RefundAlert { .. }
             | MessageSubject::Address { .. }
             | MessageSubject::AddressChange { .. }
+            | MessageSubject::SecondFactor(_)
             | MessageSubject::SignIn { .. }
             | MessageSubject::Invitation { .. }
             | MessageSubject::Question { .. } => None,

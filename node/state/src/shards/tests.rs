@@ -117,6 +117,7 @@ impl Group {
             lifetimes: TokenLifetimes { access_ms: 1_000, refresh_ms: 2_000 },
             rehash: None,
             agent: UserAgent::default(),
+            code: None,
         };
         self.submit::<Accounts>(accounts::Command::OpenSession(session)).unwrap();
         self.submit::<Accounts>(accounts::Command::IndexOrder { account, order }).unwrap();

@@ -1,0 +1,264 @@
+//! Routes for two-factor authentication, and the confirmation of sensitive changes.
+
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use marquee_ledger::RequestKey;
+use marquee_services::accounts::second_factor::{self as service, ChangeRequest, Status};
+use marquee_state::accounts::second_factor::{SecondFactorNotice, TotpSecret};
+use marquee_state::accounts::{Claims, EmailAddress, Password, Role};
+use marquee_texts::Language;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::account_emails::queue_second_factor_notice;
+use super::{TargetAccount, deserialize_password, start_password_attempt};
+use crate::extract::{Caller, ClientIp, IdempotencyKey, Json};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::{App, routes};
+
+/// The header with which an API client confirms a sensitive change.
+pub const CODE_HEADER: &str = "marquee-otp";
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::TWO_FACTOR, routes!(read_two_factor))
+        .api_route(&routes::TWO_FACTOR_POST, routes!(enable_two_factor))
+        .api_route(&routes::TWO_FACTOR_DELETE, routes!(disable_two_factor))
+        .api_route(&routes::RECOVERY_CODES, routes!(replace_recovery_codes))
+        .api_route(&routes::TWO_FACTOR_RESET, routes!(reset_two_factor))
+}
+
+/// Returns the one-time code of an API request.
+#[must_use]
+pub fn code_from(headers: &HeaderMap) -> Option<&str> {
+    headers.get(CODE_HEADER)?.to_str().ok()
+}
+
+/// Uses up a code to confirm a sensitive change. Passes if the account has no second factor.
+///
+/// Pass the request's idempotency key only if the change itself is idempotent under that key, because a retry with
+/// the same key and code passes again.
+///
+/// # Errors
+/// `code-required`, `code-wrong` or `too-many-codes`.
+pub async fn confirm(
+    app: &App,
+    claims: &Claims,
+    code: Option<&str>,
+    key: Option<RequestKey>,
+) -> Result<(), Problem> {
+    Ok(Box::pin(service::confirm(&app.replica, ChangeRequest { by: claims, key, code })).await?)
+}
+
+/// Returns the `otpauth://` URL that adds an account to an authenticator app.
+#[must_use]
+pub fn enrollment_url(app: &App, secret: &TotpSecret, email: &EmailAddress) -> String {
+    // Authenticator apps do not decode `+` as a space.
+    let encode =
+        |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace('+', "%20");
+    // A colon separates the issuer from the account.
+    let seller = app.settings.cluster.seller.name.replace(':', "");
+    let issuer = encode(if seller.is_empty() { "Marquee" } else { seller.as_str() });
+    format!(
+        "otpauth://totp/{issuer}:{}?secret={}&issuer={issuer}",
+        encode(email.as_str()),
+        secret.to_base32()
+    )
+}
+
+/// Returns the translation key of a notice's subject line.
+#[must_use]
+pub const fn notice_title_key(notice: SecondFactorNotice) -> &'static str {
+    match notice {
+        SecondFactorNotice::Enabled => "two-factor-email-enabled",
+        SecondFactorNotice::Disabled => "two-factor-email-disabled",
+        SecondFactorNotice::RecoveryCodesReplaced => "two-factor-email-replaced",
+        SecondFactorNotice::RecoveryCodeUsed => "two-factor-email-used",
+    }
+}
+
+/// The state of your two-factor authentication.
+#[derive(Default, Serialize, ToSchema)]
+#[schema(as = TwoFactor)]
+struct TwoFactorBody {
+    /// Whether signing in requires a one-time code.
+    enabled: bool,
+    /// The number of unused recovery codes.
+    recovery_codes_left: usize,
+    /// The TOTP key to enroll, in base32. Null once enabled.
+    secret: Option<String>,
+    /// The same key as an `otpauth://` URL, for a QR code. Null once enabled.
+    otpauth_url: Option<String>,
+}
+
+/// Confirmation for enabling two-factor authentication.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = TwoFactorEnrollment)]
+struct EnrollmentForm {
+    #[serde(deserialize_with = "deserialize_password")]
+    #[schema(value_type = String, format = Password, example = "correct horse battery staple")]
+    current_password: Password,
+    /// The current code from the authenticator app.
+    #[schema(example = "287082")]
+    code: String,
+}
+
+/// Confirmation for disabling two-factor authentication.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = TwoFactorRemoval)]
+struct RemovalForm {
+    #[serde(deserialize_with = "deserialize_password")]
+    #[schema(value_type = String, format = Password, example = "correct horse battery staple")]
+    current_password: Password,
+}
+
+/// A new set of recovery codes.
+#[derive(Serialize, ToSchema)]
+#[schema(as = RecoveryCodes)]
+struct RecoveryCodesBody {
+    /// Ten codes, shown only once. Each replaces one code from the authenticator app.
+    recovery_codes: Vec<String>,
+}
+
+/// Get your two-factor authentication status
+///
+/// While two-factor authentication is off, the response has the key to enroll. The key is valid for this session,
+/// until the account changes.
+#[utoipa::path(
+    get, path = routes::TWO_FACTOR.path, tag = "accounts",
+    responses((status = 200, description = "The status", body = TwoFactorBody)),
+)]
+async fn read_two_factor(State(app): State<App>, caller: Caller) -> Result<Response, Problem> {
+    let body = match app.accounts().second_factor_status(caller.account()?)? {
+        Status::Enabled { recovery_codes_left } => {
+            TwoFactorBody { enabled: true, recovery_codes_left, ..TwoFactorBody::default() }
+        }
+        Status::Disabled { secret, email } => TwoFactorBody {
+            secret: Some(secret.to_base32()),
+            otpauth_url: Some(enrollment_url(&app, &secret, &email)),
+            ..TwoFactorBody::default()
+        },
+    };
+    Ok(([(header::CACHE_CONTROL, "no-store")], axum::Json(body)).into_response())
+}
+
+/// Enable two-factor authentication
+///
+/// Enrolls the key from `GET /v1/accounts/me/two-factor`, and ends your other sessions.
+#[utoipa::path(
+    post, path = routes::TWO_FACTOR_POST.path, tag = "accounts",
+    request_body = EnrollmentForm,
+    responses((status = 200, description = "The recovery codes", body = RecoveryCodesBody)),
+)]
+async fn enable_two_factor(
+    State(app): State<App>,
+    ClientIp(address): ClientIp,
+    caller: Caller,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
+    Json(body): Json<EnrollmentForm>,
+) -> Result<axum::Json<RecoveryCodesBody>, Problem> {
+    let by = caller.account()?;
+    let guess = start_password_attempt(&app, by.account, address)?;
+    let request = ChangeRequest { by, key: idempotency.key(), code: Some(body.code.as_str()) };
+    let seed = idempotency.derive_secret("recovery codes");
+    let enabled = app.accounts().enable_second_factor(request, Some(body.current_password), seed).await;
+    let recovery_codes = guess.record_result(enabled)?;
+    queue_second_factor_notice(
+        &app,
+        by.account,
+        SecondFactorNotice::Enabled,
+        Language::negotiate(&headers, None),
+    );
+    Ok(axum::Json(RecoveryCodesBody { recovery_codes }))
+}
+
+/// Disable two-factor authentication
+///
+/// Also ends your other sessions.
+#[utoipa::path(
+    delete, path = routes::TWO_FACTOR_DELETE.path, tag = "accounts",
+    params(("Marquee-OTP" = Option<String>, Header, description = "A one-time code")),
+    request_body = RemovalForm,
+    responses((status = 204, description = "Two-factor authentication is off")),
+)]
+async fn disable_two_factor(
+    State(app): State<App>,
+    ClientIp(address): ClientIp,
+    caller: Caller,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
+    Json(body): Json<RemovalForm>,
+) -> Result<StatusCode, Problem> {
+    let by = caller.account()?;
+    let guess = start_password_attempt(&app, by.account, address)?;
+    let request = ChangeRequest { by, key: idempotency.key(), code: code_from(&headers) };
+    guess.record_result(app.accounts().disable_second_factor(request, Some(body.current_password)).await)?;
+    queue_second_factor_notice(
+        &app,
+        by.account,
+        SecondFactorNotice::Disabled,
+        Language::negotiate(&headers, None),
+    );
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Replace your recovery codes
+///
+/// The previous codes stop working.
+#[utoipa::path(
+    post, path = routes::RECOVERY_CODES.path, tag = "accounts",
+    params(("Marquee-OTP" = Option<String>, Header, description = "A one-time code")),
+    responses((status = 200, description = "The new recovery codes", body = RecoveryCodesBody)),
+)]
+async fn replace_recovery_codes(
+    State(app): State<App>,
+    caller: Caller,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
+) -> Result<axum::Json<RecoveryCodesBody>, Problem> {
+    let by = caller.account()?;
+    let request = ChangeRequest { by, key: idempotency.key(), code: code_from(&headers) };
+    let seed = idempotency.derive_secret("recovery codes");
+    let recovery_codes = app.accounts().replace_recovery_codes(request, seed).await?;
+    let language = Language::negotiate(&headers, None);
+    queue_second_factor_notice(&app, by.account, SecondFactorNotice::RecoveryCodesReplaced, language);
+    Ok(axum::Json(RecoveryCodesBody { recovery_codes }))
+}
+
+/// Reset an account's two-factor authentication
+///
+/// For operators, after the owner has lost both the device and the recovery codes. Removes the second factor, ends
+/// the account's sessions and notifies the owner. Verify the owner's identity first.
+#[utoipa::path(
+    post, path = routes::TWO_FACTOR_RESET.path, tag = "accounts",
+    params(
+        ("id" = String, Path, description = "An account's id"),
+        ("Marquee-OTP" = Option<String>, Header, description = "A one-time code, if you use two-factor authentication"),
+    ),
+    responses((status = 204, description = "The password alone signs in again")),
+)]
+async fn reset_two_factor(
+    State(app): State<App>,
+    caller: Caller,
+    subject: TargetAccount,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
+) -> Result<StatusCode, Problem> {
+    let (by, account) = (caller.require(Role::Operator)?, subject.account);
+    confirm(&app, by, code_from(&headers), idempotency.key()).await?;
+    service::reset(&app.replica, account, idempotency.key()).await?;
+    tracing::info!(%account, by = %by.account, "operator reset two-factor authentication");
+    queue_second_factor_notice(
+        &app,
+        account,
+        SecondFactorNotice::Disabled,
+        Language::negotiate(&headers, None),
+    );
+    Ok(StatusCode::NO_CONTENT)
+}

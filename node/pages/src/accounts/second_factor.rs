@@ -1,0 +1,134 @@
+//! `/account/two-factor`: enroll an authenticator app, replace the recovery codes, or turn the second factor off.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::accounts::account_emails::queue_second_factor_notice;
+use marquee_http::accounts::second_factor::enrollment_url;
+use marquee_http::accounts::{deserialize_password, start_password_attempt};
+use marquee_http::extract::ClientIp;
+use marquee_http::{Problem, kinds};
+use marquee_services::accounts::second_factor::{ChangeRequest, Status};
+use marquee_state::accounts::Password;
+use marquee_state::accounts::roles::StaffRestriction;
+use marquee_state::accounts::second_factor::SecondFactorNotice;
+use serde::Deserialize;
+
+use crate::selling::booking::render_qr_svg;
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+
+#[derive(Template)]
+#[template(path = "two_factor.html")]
+struct TwoFactorPage {
+    frame: PageLayout,
+    problem: Option<ProblemView>,
+    /// The idempotency key of the page's forms.
+    request: String,
+    /// `None` if two-factor authentication is on.
+    enrollment: Option<EnrollmentView>,
+    /// The recovery codes that this request created.
+    new_codes: Vec<String>,
+    codes_left: usize,
+}
+
+struct EnrollmentView {
+    url: String,
+    qr: String,
+    /// The key in groups of four letters.
+    key: String,
+}
+
+/// Shows the enrollment form, or the settings of an enabled second factor.
+pub(crate) async fn show_settings(visit: PageContext) -> Result<Response, Problem> {
+    let restriction = visit.caller.caller().account()?.roles.staff_restriction();
+    let is_required = restriction == Some(StaffRestriction::NoSecondFactor);
+    let problem = is_required.then(|| Problem::new(kinds::STAFF_TWO_FACTOR_REQUIRED));
+    visit.render(&build_page(&visit, problem.as_ref(), Vec::new())?)
+}
+
+fn build_page(
+    visit: &PageContext,
+    problem: Option<&Problem>,
+    new_codes: Vec<String>,
+) -> Result<TwoFactorPage, Problem> {
+    let (enrollment, codes_left) =
+        match visit.app.accounts().second_factor_status(visit.caller.caller().account()?)? {
+            Status::Enabled { recovery_codes_left } => (None, recovery_codes_left),
+            Status::Disabled { secret, email } => {
+                let (url, key) = (enrollment_url(&visit.app, &secret, &email), secret.to_base32());
+                let groups: Vec<_> = key.as_bytes().chunks(4).map(String::from_utf8_lossy).collect();
+                (Some(EnrollmentView { qr: render_qr_svg(&url), url, key: groups.join(" ") }), 0)
+            }
+        };
+    Ok(TwoFactorPage {
+        frame: visit.layout(NavItem::Account),
+        problem: problem.map(ProblemView::for_form),
+        request: random_token(),
+        enrollment,
+        new_codes,
+        codes_left,
+    })
+}
+
+/// Any of the page's forms.
+#[derive(Deserialize)]
+pub(crate) struct SettingsForm {
+    change: SettingsChange,
+    code: String,
+    #[serde(default, deserialize_with = "deserialize_some_password")]
+    current_password: Option<Password>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum SettingsChange {
+    Enable,
+    ReplaceCodes,
+    Disable,
+}
+
+fn deserialize_some_password<'de, D: serde::Deserializer<'de>>(
+    source: D,
+) -> Result<Option<Password>, D::Error> {
+    deserialize_password(source).map(Some)
+}
+
+/// Applies a form. New recovery codes are shown in the response, because only their hashes are stored.
+pub(crate) async fn change_settings(
+    visit: PageContext,
+    ClientIp(address): ClientIp,
+    posted: PostedForm<SettingsForm>,
+) -> Result<Response, Problem> {
+    let by = visit.caller.caller().account()?;
+    let (key, seed) = (posted.content_idempotency_key(), posted.derive_secret());
+    let SettingsForm { change, code, current_password: password } = posted.form;
+    let changed = async {
+        let guess = start_password_attempt(&visit.app, by.account, address)?;
+        let (accounts, request) =
+            (visit.app.accounts(), ChangeRequest { by, key, code: Some(code.as_str()) });
+        let (notice, codes) = match change {
+            SettingsChange::Enable => {
+                (SecondFactorNotice::Enabled, accounts.enable_second_factor(request, password, seed).await)
+            }
+            SettingsChange::ReplaceCodes => (
+                SecondFactorNotice::RecoveryCodesReplaced,
+                accounts.replace_recovery_codes(request, seed).await,
+            ),
+            SettingsChange::Disable => {
+                let disabled = accounts.disable_second_factor(request, password).await;
+                (SecondFactorNotice::Disabled, disabled.map(|()| Vec::new()))
+            }
+        };
+        let codes = guess.record_result(codes)?;
+        queue_second_factor_notice(&visit.app, by.account, notice, visit.texts().language());
+        Ok::<_, Problem>(codes)
+    };
+    match Box::pin(changed).await {
+        Ok(codes) if codes.is_empty() => Ok(redirect_to("/account?saved=yes")),
+        Ok(codes) => visit.render(&build_page(&visit, None, codes)?),
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            visit.render_with_status(problem.status(), &build_page(&visit, Some(&problem), Vec::new())?)
+        }
+    }
+}

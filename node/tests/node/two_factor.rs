@@ -1,0 +1,148 @@
+//! Two-factor authentication, the staff policy, and roles that are granted during a session.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use marquee_config::Settings;
+use marquee_node::accounts::{Role, Roles, SessionId};
+use marquee_state::accounts::second_factor::TotpSecret;
+use marquee_state::levels;
+use serde_json::{Value, json};
+
+use crate::cluster::{self, create_and_sign_in, send_with_token};
+use crate::pages::{Browser, body_text, field_value};
+use crate::sales_fixture::PASSWORD;
+use crate::test_cluster::{TestCluster, with_timeout};
+use crate::test_node::{TestResponse, build_request, send, with_json_body};
+use crate::transactional_email::{first_link, start_with_mail, start_with_mail_settings, wait_for_email};
+
+const TWO_FACTOR: &str = "/v1/accounts/me/two-factor";
+
+async fn call(
+    node: SocketAddr,
+    method: &str,
+    path: &str,
+    headers: &[(&str, &str)],
+    body: &Value,
+) -> TestResponse {
+    let request = headers
+        .iter()
+        .fold(build_request(method, path), |request, (name, value)| request.header(*name, *value));
+    send(node, with_json_body(request, &body.to_string())).await
+}
+
+/// Enrolls the session's account. Returns the next unused code from its app, and its recovery codes.
+async fn enroll(node: SocketAddr, bearer: &str, password: &str, now_ms: u64) -> (String, Vec<String>) {
+    let headers = [("authorization", bearer)];
+    let status = call(node, "GET", TWO_FACTOR, &headers, &json!({})).await.json();
+    let secret = data_encoding::BASE32_NOPAD.decode(status["secret"].as_str().unwrap().as_bytes()).unwrap();
+    let secret = TotpSecret(secret.try_into().unwrap());
+    let body = json!({"current_password": password, "code": secret.code_at(now_ms)});
+    let enabled = call(node, "POST", TWO_FACTOR, &headers, &body).await;
+    assert_eq!(enabled.status, 200, "{enabled:?}");
+    (
+        secret.code_at(now_ms + 30_000),
+        serde_json::from_value(enabled.json()["recovery_codes"].clone()).unwrap(),
+    )
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_code_at_two_nodes_at_once_works_once() {
+    let town = TestCluster::open(2, 1).await;
+    for node in [1, 2] {
+        let is_current = |app: &marquee_http::App| app.replica.group().level() >= levels::SECOND_FACTORS;
+        town.wait_until("the group supports second factors", node, is_current).await;
+    }
+    let bearer = format!("Bearer {}", town.operator_token());
+    let (code, recovery) = enroll(town.address(1), &bearer, cluster::PASSWORD, town.app(1).now_ms()).await;
+    let marked = async {
+        let app = town.app(2);
+        while !app.tokens.check(town.operator_token(), app.now_ms()).unwrap().roles.has_second_factor() {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    with_timeout("the other node learns of the session's new roles", marked).await;
+
+    let body = json!({"email": "ops@example.com", "password": cluster::PASSWORD, "code": code});
+    let sign_in = async |node: u64, key: &str| {
+        call(town.address(node), "POST", "/v1/sessions", &[("idempotency-key", key)], &body).await
+    };
+    let (one, two) = tokio::join!(sign_in(1, "one"), sign_in(2, "two"));
+    let (winner, key, loser) = if one.status == 201 { (one, "one", two) } else { (two, "two", one) };
+    assert_eq!(winner.status, 201, "{winner:?}");
+    loser.assert_problem(403, "code-wrong");
+    assert_eq!(sign_in(2, key).await.json(), winner.json(), "a retry gets the same session");
+
+    let issue_token = async |node: u64, code: &str| {
+        let headers = [("authorization", bearer.as_str()), ("marquee-otp", code)];
+        call(town.address(node), "POST", "/v1/cluster/tokens", &headers, &json!({})).await
+    };
+    issue_token(2, "").await.assert_problem(403, "code-required");
+    assert_eq!(issue_token(2, &recovery[0]).await.status, 200);
+    issue_token(1, &recovery[0]).await.assert_problem(403, "code-wrong");
+    town.stop_all().await;
+}
+
+#[tokio::test]
+async fn password_reset_asks_for_a_code() {
+    let (show, catcher) = start_with_mail().await;
+    let ann = show.sign_up("ann@example.com", "Ann Archer").await;
+    let (code, _recovery) = enroll(show.house.address, &ann, PASSWORD, show.house.app.now_ms()).await;
+    wait_for_email(&catcher, "ann@example.com", "Two-factor authentication was turned on").await;
+
+    let mut browser = Browser::new(&show.house);
+    let form = browser.get("/forgotten-password").await;
+    browser.submit(&form, "/forgotten-password", &[("email", "ann@example.com")]).await;
+    let path = first_link(&wait_for_email(&catcher, "ann@example.com", "Choose a new password").await);
+    let form = browser.get(&path).await;
+    let chosen = [("token", path.split_once("token=").unwrap().1), ("password", "a staple of horses")];
+    let second_step = browser.submit(&form, "/new-password", &chosen).await;
+    assert!(!body_text(&second_step).contains("a staple of horses"));
+    assert!(!browser.cookies.contains_key("marquee_access"));
+    let session = |password: &str| json!({"email": "ann@example.com", "password": password});
+    show.post("/v1/sessions", &[], &session(PASSWORD)).await.assert_problem(401, "credentials-wrong");
+    show.post("/v1/sessions", &[], &session("a staple of horses")).await.assert_problem(403, "code-required");
+
+    let token = field_value(&second_step, "token");
+    let fields = |code| [("token", token.as_str()), ("code", code), ("then", "/account/two-factor")];
+    let wrong = browser.submit(&second_step, "/sign-in/code", &fields("guess")).await;
+    assert!(body_text(&wrong).contains("data-code=\"code-wrong\""), "{}", body_text(&wrong));
+    let signed_in = browser.submit(&wrong, "/sign-in/code", &fields(code.as_str())).await;
+    assert!(body_text(&browser.follow(&signed_in).await).contains("data-testid=\"two-factor-on\""));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn staff_policy_withholds_roles_and_granted_roles_apply_at_once() {
+    let mut settings = Settings::default();
+    settings.cluster.accounts.staff_requires_second_factor = true;
+    settings.cluster.accounts.staff_session_max = Some(Duration::from_secs(3_600));
+    let (show, _catcher) = start_with_mail_settings(settings).await;
+    let (house, now_ms) = (&show.house, show.house.app.now_ms());
+    let operator = create_and_sign_in(house, "ops@example.org", Some(Role::Operator)).await;
+    let ann = create_and_sign_in(house, "ann@example.com", None).await;
+    let account_of = |token: &str| house.app.tokens.check(token, now_ms).unwrap().account;
+    let (path, body) = (format!("/v1/accounts/{}/roles", account_of(&ann)), json!({"roles": ["organizer"]}));
+    send_with_token(house, &operator, "PUT", &path, &body)
+        .await
+        .assert_problem(403, "staff-two-factor-required");
+    let mut browser = Browser::new(house);
+    browser.cookies.insert("marquee_access".to_owned(), operator.clone());
+    assert_eq!(browser.get("/support").await.header("location"), "/account/two-factor");
+    assert!(body_text(&browser.get("/account/two-factor").await).contains("otpauth://totp/"));
+
+    let bearer = format!("Bearer {operator}");
+    let (code, _recovery) = enroll(house.address, &bearer, cluster::PASSWORD, house.app.now_ms()).await;
+    send_with_token(house, &operator, "PUT", &path, &body).await.assert_problem(403, "code-required");
+    browser.cookies.insert("marquee_access".to_owned(), ann.clone());
+    assert_ne!(browser.get("/organizer").await.status, 200);
+    let headers = [("authorization", bearer.as_str()), ("marquee-otp", code.as_str())];
+    assert_eq!(call(house.address, "PUT", &path, &headers, &body).await.status, 200);
+    assert_eq!(browser.get("/organizer").await.status, 200);
+
+    let roles = Roles::default().with(Role::Operator).with_second_factor();
+    let old_session = SessionId::random(now_ms - 3_600_001);
+    let (old, _claims) = house.app.tokens.issue(account_of(&operator), old_session, roles, now_ms);
+    send_with_token(house, &old, "PUT", &path, &body).await.assert_problem(403, "staff-session-expired");
+    show.close().await;
+}
