@@ -10,6 +10,7 @@ pub mod accounts;
 pub mod branches;
 pub mod debts;
 pub mod demand;
+pub mod kills;
 pub mod messages;
 pub mod orders;
 pub mod payments;
@@ -25,6 +26,7 @@ use accounts::{
 use branches::{AllotmentsQuery, AllotmentsResponse, VenueBranchesQuery};
 use debts::{DebtsQuery, LegacyFaultsQuery, LegacyScan, OpenDebt};
 use demand::{DemandInputs, DemandQuery};
+use kills::{SeatKills, SeatKillsQuery};
 use marquee_ledger::Order;
 use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::journal::ChainLink;
@@ -221,6 +223,8 @@ queries! {
     Branches(Vec<(OfficeId, Branch)>) { BranchesOf(VenueBranchesQuery) }
     /// The status and holder of each seat.
     SeatOwners(Vec<Option<Vec<(u8, u128)>>>) { SeatOwners(SeatOwnersQuery) }
+    /// The killed and the free seats of a performance.
+    SeatKills(SeatKills) { SeatKills(SeatKillsQuery) }
     /// The status of a performance's waiting room.
     WaitingRoom(Option<Box<StatusUpdate>>) { WaitingRoom(RoomQuery) }
     /// The venues that have an active waiting room.

@@ -4,7 +4,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::layout::SeatIndex;
-use marquee_ledger::{Command, PerformanceId, Request};
+use marquee_ledger::{Command, PerformanceId, Request, RequestKey};
 use marquee_services::catalog::REASON_CHARS_MAX;
 use marquee_services::selling::hall::SeatIdPrefix;
 use marquee_state::organizations::{Permission, Resource};
@@ -99,12 +99,27 @@ async fn kill_seats(
     Json(form): Json<KillSeatsForm>,
 ) -> Result<StatusCode, Problem> {
     let tag = authorize_performance(&app, &caller, Permission::EditCatalog, performance)?;
-    if form.reason.trim().is_empty() || form.reason.chars().count() > REASON_CHARS_MAX {
+    submit_kill(&app, key.key(), performance, parse_seat_ids(tag, &form.seats)?, form.reason).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Takes seats off sale, on any node. The caller must have authorized the request.
+///
+/// # Errors
+/// If the reason is invalid, a seat is not free, or the venue's group does not respond.
+pub async fn submit_kill(
+    app: &App,
+    key: Option<RequestKey>,
+    performance: PerformanceId,
+    seats: Vec<SeatIndex>,
+    reason: String,
+) -> Result<(), Problem> {
+    if reason.trim().is_empty() || reason.chars().count() > REASON_CHARS_MAX {
         return Err(Problem::invalid("/reason", &format!("must have 1 to {REASON_CHARS_MAX} characters")));
     }
-    let command =
-        Command::Kill { performance, seats: parse_seat_ids(tag, &form.seats)?, reason: form.reason };
-    submit_command(&app, &key, command).await
+    let command = Command::Kill { performance, seats, reason };
+    app.replica.submit_ledger(Request { key, command }).await?.result?;
+    Ok(())
 }
 
 /// Put seats back on sale
@@ -122,10 +137,6 @@ async fn revive_seats(
 ) -> Result<StatusCode, Problem> {
     let tag = authorize_performance(&app, &caller, Permission::EditCatalog, performance)?;
     let command = Command::Revive { performance, seats: parse_seat_ids(tag, &form.seats)? };
-    submit_command(&app, &key, command).await
-}
-
-async fn submit_command(app: &App, key: &IdempotencyKey, command: Command) -> Result<StatusCode, Problem> {
     app.replica.submit_ledger(Request { key: key.key(), command }).await?.result?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -6,7 +6,7 @@ pub mod debts;
 pub mod erasure;
 pub mod guest_tokens;
 pub(crate) mod holds;
-pub(crate) mod kills;
+pub mod kills;
 pub mod lost_payments;
 pub mod payments;
 pub mod queue;
