@@ -457,6 +457,9 @@ routes! {
     POST   "/organizer/webhooks/{id}"                         Session       Organizer(ManageWebhooks) Usual Small => ORGANIZER_WEBHOOK_POST;
     GET    "/organizer/orders/{id}/buyer"                    Id            Organizer(EditOrders) Usual Small => ORGANIZER_ORDER_BUYER;
     POST   "/organizer/orders/{id}/buyer"                    Id            Organizer(EditOrders) Usual Small => ORGANIZER_ORDER_BUYER_POST;
+    // Changing several performances at once.
+    GET    "/organizer/events/{id}/bulk-edit"                Events        Organizer(EditCatalog) Usual Small => ORGANIZER_BULK_EDIT;
+    POST   "/organizer/events/{id}/bulk-edit"                Events        Organizer(EditCatalog) Usual Small => ORGANIZER_BULK_EDIT_POST;
 
     // Personal pages.
     GET    "/checkout/{id}"                                  Id            Holder    Usual Small => PAGE_CHECKOUT;

@@ -185,6 +185,25 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
 
   await page.goto(event);
   await page.locator("[data-testid=date] [data-status=cancelled]").waitFor();
+
+  // One price changes for the rest of the run; the canceled performance is skipped.
+  await page.getByTestId("bulk-upcoming").click();
+  await labelled(page, "Front, Adult").fill("70");
+  await page.getByTestId("bulk-form-save").click();
+  await page.getByText("19 performances will change").waitFor();
+  assert.match(await page.locator("[data-outcome=planned]").first().innerText(), /\$62\.00 → \$70\.00/);
+  await page.getByTestId("bulk-confirm").click();
+  await page.getByText("19 performances were changed").waitFor();
+  await page.getByTestId("bulk-back").click();
+
+  // The last two performances are selected and canceled together.
+  for (const nth of [18, 19]) await page.getByTestId("date").nth(nth).getByRole("checkbox").check();
+  await page.locator("#bulk-change").selectOption("cancel");
+  await page.getByTestId("bulk-selected").click();
+  await labelled(page, "Reason").fill("The run ends early");
+  await page.getByTestId("bulk-form-save").click();
+  await page.getByTestId("bulk-confirm").click();
+  await page.getByText("2 performances were changed").waitFor();
   assert.deepEqual([...olga.wrong, ...cora.wrong], []);
   await Promise.all([olga.context.close(), cora.context.close()]);
 });

@@ -35,7 +35,7 @@ pub(super) async fn run_actions(
 
 /// Derives the key of the nth action. Key ids are hashes, so the index is spread over all bits to avoid
 /// collisions.
-fn derive_idempotency_key(key: RequestKey, nth: u64) -> RequestKey {
+pub(super) fn derive_idempotency_key(key: RequestKey, nth: u64) -> RequestKey {
     const SPREAD: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
     RequestKey { id: key.id ^ (u128::from(nth) + 1).wrapping_mul(SPREAD), body: key.body }
 }

@@ -15,6 +15,7 @@
 //! | [`event_form`], [`event`], [`performance_table`] | event forms, and an event with its performances |
 //! | [`publishing`] | drafts and their publication; promoted events |
 //! | [`performance_form`], [`performance_series`] | time, hall and sales terms of one performance or a series |
+//! | [`bulk_edit`], [`bulk_form`], [`bulk_change`] | one change to many performances, with a preview |
 //! | [`live_sales`] | live sales of a performance |
 //! | [`waiting_room`] | a performance's waiting room |
 //! | [`orders`], [`order`], [`refunds`] | orders and refunds; support has the order pages under `/support` |
@@ -35,6 +36,9 @@ mod announcement_page;
 mod balances;
 mod box_office;
 mod bulk_actions;
+mod bulk_change;
+mod bulk_edit;
+mod bulk_form;
 mod cancellation;
 mod change_buyer;
 mod csv_exports;
@@ -102,6 +106,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_PERFORMANCE_NEW_POST, performance_form::create_performance)
         .route(&routes::ORGANIZER_SERIES, performance_series::show_series_form)
         .route(&routes::ORGANIZER_SERIES_POST, performance_series::preview_or_create_series)
+        .route(&routes::ORGANIZER_BULK_EDIT, bulk_edit::show_form)
+        .route(&routes::ORGANIZER_BULK_EDIT_POST, bulk_edit::submit_form)
         .route(&routes::ORGANIZER_PERFORMANCE, live_sales::show_live_sales)
         .route(&routes::ORGANIZER_PERFORMANCE_EDIT, performance_form::show_edit_performance)
         .route(&routes::ORGANIZER_PERFORMANCE_EDIT_POST, performance_form::update_performance)

@@ -21,7 +21,7 @@ use super::form_state::FormState;
 use super::hall_selection::SelectedHall;
 use super::localizer::Localizer;
 
-const HOUR_MS: u64 = 3_600_000;
+pub(super) const HOUR_MS: u64 = 3_600_000;
 const MINUTE_MS: u64 = 60_000;
 /// Maximum number of concessions in the price table.
 const CONCESSIONS_MAX: usize = 20;
@@ -90,7 +90,7 @@ pub(super) fn reshape_price_grid(fields: &mut FormValues, stage: &SelectedHall) 
     true
 }
 
-fn price_field_name(category: usize, concession: usize) -> String {
+pub(super) fn price_field_name(category: usize, concession: usize) -> String {
     format!("price-{category}-{concession}")
 }
 

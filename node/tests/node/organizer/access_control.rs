@@ -24,6 +24,7 @@ async fn organizers_can_access_only_their_own_pages() {
         format!("/organizer/events/{event}/edit"),
         format!("/organizer/events/{event}/orders"),
         format!("/organizer/events/{event}/series"),
+        format!("/organizer/events/{event}/bulk-edit?upcoming=yes"),
         format!("/organizer/events/{event}/orders.csv"),
         format!("/organizer/events/{event}/performances.csv"),
         format!("/organizer/performances/{performance}/orders.csv"),

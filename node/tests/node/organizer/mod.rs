@@ -2,6 +2,7 @@
 
 mod access_control;
 mod analytics;
+mod bulk_edit;
 mod long_lists;
 mod orders;
 mod performance_forms;

@@ -1,0 +1,403 @@
+//! One change to many performances: its effect on each of them, and its execution.
+//!
+//! The preview gives each performance that will change a [`Reviewed`] token. Confirming sends the commands of
+//! the single edits, conditional on that token, each with its own idempotency key.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use marquee_cluster::queries::kills::{SeatKills, SeatKillsQuery};
+use marquee_cluster::replica::Failure;
+use marquee_cluster::reports::revenue::RevenueTotals;
+use marquee_http::selling::kills::submit_kill;
+use marquee_http::{App, Problem, kinds};
+use marquee_ledger::layout::SeatIndex;
+use marquee_ledger::{Currency, HallId, PerformanceId, RequestKey};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::hall::HallMap;
+use marquee_state::catalog::command::{Action, OfferedPrice, PerformanceOffer};
+use marquee_state::catalog::entity::{Performance, PriceCategory};
+use marquee_state::levels;
+
+use super::access::OrganizerContext;
+use super::cancellation::is_still_scheduled;
+use super::localizer::Localizer;
+use super::terms_form::HOUR_MS;
+use super::view_models::format_amounts;
+
+/// Number of seats that a preview names for each performance.
+const SEATS_NAMED_MAX: usize = 5;
+
+/// A validated change.
+pub(super) enum Change {
+    Terms(TermsChange),
+    Kills(KillCopy),
+    Cancel { reason: String },
+}
+
+/// New values for some terms of sale. All other terms stay as they are.
+#[derive(Default)]
+pub(super) struct TermsChange {
+    /// The currency of `prices`.
+    pub(super) currency: Option<Currency>,
+    pub(super) prices: Vec<OfferedPrice>,
+    pub(super) refund_hours: Option<u32>,
+    /// At most 100.
+    pub(super) fee_percent: Option<u16>,
+    pub(super) ticket_limit: Option<u16>,
+}
+
+/// The kills of one performance, to be added to others.
+pub(super) struct KillCopy {
+    reason: String,
+    /// The seats in each seat map version, or `None` if that version does not have them all.
+    seats: BTreeMap<(HallId, u32), Option<Vec<SeatIndex>>>,
+}
+
+/// The state of a performance at the time of the preview.
+pub(super) struct Reviewed {
+    pub(super) id: PerformanceId,
+    version: u64,
+    /// For kills, digests of the copied seats and of those that were free. Kills do not change the version.
+    seats: String,
+}
+
+/// The effect of a change on one performance.
+pub(super) struct Plan {
+    pub(super) reviewed: Reviewed,
+    /// The translated description, one line per changed value.
+    pub(super) lines: Vec<String>,
+    /// The orders that a cancellation refunds.
+    pub(super) revenue: RevenueTotals,
+}
+
+/// The reason why a performance is not changed.
+pub(super) enum NotChanged {
+    /// The change does not apply, with the translated reason.
+    Skipped(String),
+    /// A request failed. After a server error, a command may still have been applied.
+    Failed(Problem),
+}
+
+impl From<Failure> for NotChanged {
+    fn from(failure: Failure) -> Self {
+        Self::Failed(failure.into())
+    }
+}
+
+impl Reviewed {
+    pub(super) fn to_token(&self) -> String {
+        format!("{}.{}.{}", self.id, self.version, self.seats)
+    }
+
+    pub(super) fn from_token(token: &str) -> Option<Self> {
+        let mut parts = token.splitn(3, '.');
+        Some(Self {
+            id: parts.next()?.parse().ok()?,
+            version: parts.next()?.parse().ok()?,
+            seats: parts.next()?.to_owned(),
+        })
+    }
+}
+
+impl Change {
+    /// Describes the effect on a performance, without changing it.
+    pub(super) async fn plan(
+        &self,
+        desk: &OrganizerContext,
+        details: &PerformanceDetails,
+    ) -> Result<Plan, NotChanged> {
+        let (say, app, performance) = (&desk.say, &desk.visit.app, &details.performance);
+        check_upcoming(say, details)?;
+        let (mut seats, mut revenue) = (String::new(), RevenueTotals::default());
+        let lines = match self {
+            Self::Terms(terms) => terms.to_offer(say, details)?.1,
+            Self::Kills(copy) => {
+                let (wanted, found) = copy.read_target(desk, performance).await?;
+                seats = digest_seats(wanted) + &digest_seats(&found.free);
+                let map = app.selling.seat_map(performance)?;
+                let count = found.free.len() as u64;
+                let names = name_seats(&map, &found.free);
+                let line = say.texts().count_with("bulk-kills-seats", count, "seats", names);
+                if count == 0 { Vec::new() } else { vec![line] }
+            }
+            Self::Cancel { .. } => {
+                revenue = app.selling.uncached_revenue(performance.id).await?;
+                vec![describe_refunds(say, &revenue, Some(performance.sale.currency))]
+            }
+        };
+        if lines.is_empty() {
+            return Err(NotChanged::Skipped(say.t("bulk-skip-same")));
+        }
+        let reviewed = Reviewed { id: performance.id, version: performance.stamp.version, seats };
+        Ok(Plan { reviewed, lines, revenue })
+    }
+
+    /// Changes a performance if it is still as it was reviewed. Repeating the call with the same key succeeds
+    /// without a further change.
+    pub(super) async fn apply(
+        &self,
+        desk: &OrganizerContext,
+        details: &PerformanceDetails,
+        reviewed: &Reviewed,
+        key: Option<RequestKey>,
+    ) -> Result<(), NotChanged> {
+        let (say, current) = (&desk.say, details.performance.stamp.version);
+        let changed = || NotChanged::Skipped(say.t("bulk-skip-changed"));
+        if current < reviewed.version {
+            // This node's catalog lags behind the preview. An offer built from it would undo a later edit.
+            return Err(changed());
+        }
+        // A newer version may be the result of this very form. The command is then sent without checks: the
+        // catalog either repeats its first response or rejects the old version.
+        if current == reviewed.version {
+            check_upcoming(say, details)?;
+        }
+        let (performance, version) = (reviewed.id, Some(reviewed.version));
+        let action = match self {
+            Self::Terms(terms) => {
+                let (offer, _lines) = terms.to_offer(say, details)?;
+                Action::UpdatePerformance { performance, version, offer }
+            }
+            Self::Cancel { reason } => {
+                Action::CancelPerformance { performance, version, reason: reason.clone() }
+            }
+            Self::Kills(copy) => {
+                let (wanted, found) = copy.read_target(desk, &details.performance).await?;
+                let free_digest = reviewed.seats.strip_prefix(&digest_seats(wanted)).ok_or_else(changed)?;
+                if found.free.is_empty() {
+                    return Ok(());
+                }
+                if current != reviewed.version || free_digest != digest_seats(&found.free) {
+                    return Err(changed());
+                }
+                let kill = submit_kill(&desk.visit.app, key, performance, found.free, copy.reason.clone());
+                return Box::pin(kill).await.map_err(NotChanged::Failed);
+            }
+        };
+        match Box::pin(desk.writer.write(key, action)).await.map_err(Problem::from) {
+            Ok(_outcome) => Ok(()),
+            Err(problem) if problem.code() == kinds::PRECONDITION_FAILED.code => Err(changed()),
+            Err(problem) => Err(NotChanged::Failed(problem)),
+        }
+    }
+}
+
+/// Rejects a performance that is canceled or has started.
+pub(super) fn check_upcoming(say: &Localizer, details: &PerformanceDetails) -> Result<(), NotChanged> {
+    if !is_still_scheduled(details) {
+        return Err(NotChanged::Skipped(say.t("bulk-skip-canceled")));
+    }
+    if details.performance.schedule.starts_at_ms <= say.now_ms() {
+        return Err(NotChanged::Skipped(say.t("bulk-skip-past")));
+    }
+    Ok(())
+}
+
+/// Describes the orders and the amounts that a cancellation refunds.
+pub(super) fn describe_refunds(
+    say: &Localizer,
+    revenue: &RevenueTotals,
+    currency: Option<Currency>,
+) -> String {
+    let amount = format_amounts(say, revenue, currency, |sums| sums.at_stake);
+    let (orders, tickets) = (say.format_number(revenue.booked), say.format_number(revenue.tickets));
+    say.texts().with_all("bulk-refunds", &[("orders", orders), ("tickets", tickets), ("amount", amount)])
+}
+
+/// Returns the price categories of the seat map version that a performance sells.
+pub(super) fn price_categories(details: &PerformanceDetails) -> &[PriceCategory] {
+    details.hall.map_summary(details.performance.seat_map_version).map_or(&[], |map| &map.categories)
+}
+
+impl TermsChange {
+    /// Returns the performance's offer with this change, and one line for each value that differs.
+    fn to_offer(
+        &self,
+        say: &Localizer,
+        details: &PerformanceDetails,
+    ) -> Result<(PerformanceOffer, Vec<String>), NotChanged> {
+        let (mut offer, mut lines) = (current_offer(details), Vec::new());
+        let currency = offer.currency;
+        if self.currency.is_some_and(|entered| entered != currency) {
+            return Err(NotChanged::Skipped(say.with("bulk-skip-currency", "currency", currency.code())));
+        }
+        let mut describe = |label: String, before: String, after: String| {
+            if before != after {
+                lines.push(format!("{label}: {before} → {after}"));
+            }
+        };
+        for price in &self.prices {
+            let concession = say.concession_label(&price.concession);
+            let category = price_categories(details).iter().find(|known| known.key == price.category);
+            let Some(category) = category else {
+                return Err(NotChanged::Skipped(say.with("bulk-skip-category", "name", &price.category)));
+            };
+            if !offer.concessions.contains(&price.concession) {
+                return Err(NotChanged::Skipped(say.with("bulk-skip-concession", "name", &concession)));
+            }
+            let is_same =
+                |old: &OfferedPrice| old.category == price.category && old.concession == price.concession;
+            let before = match offer.prices.iter().position(is_same) {
+                Some(index) => {
+                    let amount = std::mem::replace(&mut offer.prices[index].amount, price.amount);
+                    say.format_money(amount, currency)
+                }
+                None => {
+                    offer.prices.push(price.clone());
+                    say.t("bulk-not-sold")
+                }
+            };
+            describe(
+                format!("{}, {concession}", category.name),
+                before,
+                say.format_money(price.amount, currency),
+            );
+        }
+        if let Some(hours) = self.refund_hours {
+            let before = offer.refund.until_ms_before as f64 / HOUR_MS as f64;
+            describe(say.t("org-refund-hours"), before.to_string(), hours.to_string());
+            offer.refund.until_ms_before = u64::from(hours) * HOUR_MS;
+        }
+        if let Some(fee) = self.fee_percent {
+            let before = f64::from(10_000_u16.saturating_sub(offer.refund.share_basis_points)) / 100.0;
+            describe(say.t("org-fee"), before.to_string(), fee.to_string());
+            offer.refund.share_basis_points = (100 - fee) * 100;
+        }
+        if let Some(limit) = self.ticket_limit {
+            describe(say.t("org-ticket-limit"), offer.ticket_limit.to_string(), limit.to_string());
+            offer.ticket_limit = limit;
+        }
+        Ok((offer, lines))
+    }
+}
+
+/// Returns the offer that leaves a performance as it is. `TermsForm` would round durations and percentages.
+fn current_offer(details: &PerformanceDetails) -> PerformanceOffer {
+    let (performance, categories) = (&details.performance, price_categories(details));
+    let sale = &performance.sale;
+    let prices = sale.prices.iter().filter_map(|price| {
+        Some(OfferedPrice {
+            category: categories.get(usize::from(price.category))?.key.clone(),
+            concession: sale.concessions.get(usize::from(price.concession))?.clone(),
+            amount: price.amount,
+        })
+    });
+    PerformanceOffer {
+        seat_map_version: None,
+        schedule: performance.schedule,
+        currency: sale.currency,
+        concessions: sale.concessions.clone(),
+        prices: prices.collect(),
+        refund: sale.refund,
+        ticket_limit: sale.ticket_limit,
+        pace: sale.pace,
+        accessibility: performance.accessibility.clone(),
+        formats: None,
+    }
+}
+
+/// Reads a performance's kills from its venue's home node.
+pub(super) async fn read_kills(
+    app: &App,
+    performance: PerformanceId,
+    seats: Option<Vec<SeatIndex>>,
+) -> Result<SeatKills, Failure> {
+    let (group, level) = (app.replica.id(), app.replica.group().level());
+    if level < levels::ORGANIZATIONS {
+        return Err(Failure::TooNew { group, level });
+    }
+    let query = SeatKillsQuery { performance, seats };
+    Box::pin(app.replica.context().query_performances(group, performance, &query)).await
+}
+
+impl KillCopy {
+    /// Finds the `killed` seats of `source` in the seat maps of the `targets`.
+    pub(super) fn new(
+        app: &App,
+        source: &Performance,
+        killed: &[SeatIndex],
+        targets: &[PerformanceDetails],
+        reason: String,
+    ) -> Result<Self, Failure> {
+        let source_map = app.selling.seat_map(source)?;
+        let mut seats = BTreeMap::from([((source.hall, source.seat_map_version), Some(killed.to_vec()))]);
+        for target in targets {
+            let version = (target.performance.hall, target.performance.seat_map_version);
+            if let std::collections::btree_map::Entry::Vacant(entry) = seats.entry(version) {
+                let map = app.selling.seat_map(&target.performance)?;
+                entry.insert(match_seats(&source_map, killed, &map));
+            }
+        }
+        Ok(Self { reason, seats })
+    }
+
+    /// Returns the copied seats in a performance and their state. Skips it unless each is free or killed.
+    async fn read_target(
+        &self,
+        desk: &OrganizerContext,
+        performance: &Performance,
+    ) -> Result<(&[SeatIndex], SeatKills), NotChanged> {
+        let (say, app) = (&desk.say, &desk.visit.app);
+        let Some(Some(wanted)) = self.seats.get(&(performance.hall, performance.seat_map_version)) else {
+            return Err(NotChanged::Skipped(say.t("bulk-skip-hall")));
+        };
+        let found = read_kills(app, performance.id, Some(wanted.clone())).await?;
+        let usable: BTreeSet<SeatIndex> = found.free.iter().chain(&found.killed).copied().collect();
+        let taken: Vec<SeatIndex> = wanted.iter().copied().filter(|seat| !usable.contains(seat)).collect();
+        if !taken.is_empty() {
+            let map = app.selling.seat_map(performance)?;
+            return Err(NotChanged::Skipped(say.with("bulk-skip-taken", "seats", &name_seats(&map, &taken))));
+        }
+        Ok((wanted.as_slice(), found))
+    }
+}
+
+fn seat_name(map: &HallMap, seat: SeatIndex) -> Option<[&str; 3]> {
+    map.seat(seat).map(|label| [label.section, label.row, label.number])
+}
+
+/// Finds seats in another map by section, row and number. Returns `None` if one is missing or ambiguous.
+fn match_seats(source: &HallMap, seats: &[SeatIndex], target: &HallMap) -> Option<Vec<SeatIndex>> {
+    let names: BTreeSet<[&str; 3]> = seats.iter().filter_map(|seat| seat_name(source, *seat)).collect();
+    let mut matched = BTreeMap::new();
+    for seat in 0..target.map.seats.len() as SeatIndex {
+        let name = seat_name(target, seat)?;
+        if names.contains(&name) && matched.insert(name, seat).is_some() {
+            return None;
+        }
+    }
+    (matched.len() == seats.len()).then(|| matched.into_values().collect())
+}
+
+/// Lists the first few seats by section, row and number.
+fn name_seats(map: &HallMap, seats: &[SeatIndex]) -> String {
+    let named = seats.iter().take(SEATS_NAMED_MAX).filter_map(|seat| seat_name(map, *seat));
+    let names = named.map(|name| name.join(" ")).collect::<Vec<_>>().join(", ");
+    if seats.len() > SEATS_NAMED_MAX { format!("{names}, …") } else { names }
+}
+
+fn digest_seats(seats: &[SeatIndex]) -> String {
+    let bytes: Vec<u8> = seats.iter().flat_map(|seat| seat.to_le_bytes()).collect();
+    blake3::hash(&bytes).to_hex().as_str()[..16].to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use marquee_state::catalog::example::small_map;
+
+    use super::*;
+
+    #[test]
+    fn seats_are_matched_by_name_instead_of_position() {
+        let with_rows = |labels: [&str; 2]| {
+            let mut map = small_map();
+            map.rows.iter_mut().zip(labels).for_each(|(row, label)| row.label = label.to_owned());
+            HallMap::new(HallId(1), 1, map).unwrap()
+        };
+        // The first row has three seats, and the second has two.
+        let source = with_rows(["A", "B"]);
+        assert_eq!(match_seats(&source, &[0, 4], &with_rows(["B", "A"])), Some(vec![3, 1]));
+        assert_eq!(match_seats(&source, &[2], &with_rows(["B", "A"])), None, "A 3 is missing");
+        assert_eq!(match_seats(&source, &[0], &with_rows(["A", "A"])), None, "A 1 is ambiguous");
+    }
+}

@@ -1,0 +1,355 @@
+//! `/organizer/events/{id}/bulk-edit`: applies one change to many performances of an event. The steps are the
+//! form, the preview and the result; hidden fields carry the state from one to the next.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use askama::Template;
+use axum::http::{StatusCode, Uri};
+use axum::response::Response;
+use futures_util::future::join_all;
+use marquee_cluster::reports::revenue::RevenueTotals;
+use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_ledger::{EventId, PerformanceId, RequestKey};
+use marquee_services::selling::PerformanceDetails;
+use marquee_state::catalog::entity::Event;
+
+use super::super::web::error_pages::ProblemView;
+use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm};
+use super::access::OrganizerContext;
+use super::bulk_actions::derive_idempotency_key;
+use super::bulk_change::{Change, NotChanged, Reviewed, describe_refunds};
+use super::bulk_form::{self, ChangeKind};
+use super::form::{FieldOption, FormValues, FormView};
+use super::form_state::FormState;
+use super::localizer::Localizer;
+use super::performance_table::parse_day_start;
+use super::view_models::{Badge, Breadcrumb};
+
+/// Maximum number of performances in one edit. Their requests run concurrently, so that an unreachable venue
+/// delays the page by only one timeout.
+const PERFORMANCES_MAX: usize = 200;
+/// The field with the selected performances. Its name is short because it is repeated in a URL.
+const SELECTED: &str = "p";
+
+#[derive(Template)]
+#[template(path = "organizer/bulk_edit.html")]
+struct BulkEditPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    problem: Option<ProblemView>,
+    summary: String,
+    warning: Option<String>,
+    /// The totals that a cancellation refunds.
+    refunds: Option<String>,
+    rows: Vec<OutcomeRow>,
+    /// The form of the first step.
+    form: Option<FormView>,
+    /// The form that confirms a preview, or retries after a failure.
+    confirmation: Option<FormView>,
+    is_preview: bool,
+    is_destructive: bool,
+    event_href: String,
+}
+
+/// The planned or actual outcome for one performance.
+struct OutcomeRow {
+    id: PerformanceId,
+    name: String,
+    status: Badge,
+    lines: Vec<String>,
+}
+
+/// The selected performances.
+struct Selection {
+    /// Those that the caller may edit, in start order.
+    editable: Vec<PerformanceDetails>,
+    /// Those that were deleted, belong to another event, or may not be edited by the caller.
+    unavailable: Vec<PerformanceId>,
+}
+
+impl Selection {
+    /// Returns `None` if there are no performances, or too many.
+    fn load(desk: &OrganizerContext, event: EventId, fields: &FormValues) -> Option<Self> {
+        let ids: BTreeSet<PerformanceId> =
+            fields.get_all(SELECTED).iter().filter_map(|id| id.parse().ok()).collect();
+        if ids.is_empty() || ids.len() > PERFORMANCES_MAX {
+            return None;
+        }
+        let (mut editable, mut unavailable) = (Vec::new(), Vec::new());
+        for id in ids {
+            match desk.load_performance(id) {
+                Ok(details) if details.event.id == event => editable.push(details),
+                Ok(_) | Err(_) => unavailable.push(id),
+            }
+        }
+        editable.sort_by_key(|details| details.performance.schedule.starts_at_ms);
+        Some(Self { editable, unavailable })
+    }
+
+    fn unavailable_rows(&self, say: &Localizer) -> Vec<OutcomeRow> {
+        let row = |id: &PerformanceId| OutcomeRow {
+            id: *id,
+            name: id.to_string(),
+            status: skipped_badge(say),
+            lines: vec![say.t("bulk-skip-unavailable")],
+        };
+        self.unavailable.iter().map(row).collect()
+    }
+}
+
+/// Shows the form for the performances and the kind of change that were chosen on the event's page.
+pub(super) async fn show_form(
+    visit: PageContext,
+    Id(id): Id<EventId>,
+    uri: Uri,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let event = desk.load_event(id)?;
+    let mut fields = FormValues::from_query(&uri);
+    let mut page = BulkEditPage::new(&desk, &event, &fields);
+    if fields.contains("upcoming") {
+        let upcoming = upcoming_ids(&desk, id, &fields.get("from"));
+        if upcoming.len() > PERFORMANCES_MAX {
+            page.warning = Some(desk.say.with("bulk-first-only", "most", &PERFORMANCES_MAX.to_string()));
+        }
+        fields.remove_matching(|name| name == SELECTED);
+        upcoming.iter().take(PERFORMANCES_MAX).for_each(|id| fields.push(SELECTED, id.to_string()));
+    }
+    let Some(selection) = Selection::load(&desk, id, &fields) else { return page.reject_selection(&desk) };
+    fields.remove_matching(|name| name != SELECTED && name != "change");
+    if ChangeKind::from_fields(&fields) == ChangeKind::Prices {
+        bulk_form::add_price_grid(&desk.say, &selection.editable, &mut fields);
+    }
+    page.add_form(&desk, id, &selection, &FormState::from_fields(fields));
+    desk.visit.render(&page)
+}
+
+/// Previews the change, applies it (button `confirm`), or returns to the form (button `edit`).
+pub(super) async fn submit_form(
+    visit: PageContext,
+    Id(id): Id<EventId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let event = desk.load_event(id)?;
+    let mut filled = FormState::from_submission(&posted);
+    let mut page = BulkEditPage::new(&desk, &event, &filled.fields);
+    let Some(selection) = Selection::load(&desk, id, &filled.fields) else {
+        return page.reject_selection(&desk);
+    };
+    if filled.fields.contains("edit") {
+        page.add_form(&desk, id, &selection, &filled);
+        return desk.visit.render(&page);
+    }
+    let Some(change) = bulk_form::parse_change(&desk, &selection.editable, &mut filled).await? else {
+        page.add_form(&desk, id, &selection, &filled);
+        return desk.show_rejected_form(&filled, &page);
+    };
+    if filled.fields.contains("confirm") {
+        page.apply(&desk, &selection, &change, &filled.fields, posted.content_idempotency_key()).await;
+    } else {
+        page.preview(&desk, &selection, &change, &filled.fields).await;
+    }
+    page.rows.extend(selection.unavailable_rows(&desk.say));
+    desk.visit.render(&page)
+}
+
+/// Returns the performances that start after now and on or after `day`, up to one more than the maximum.
+fn upcoming_ids(desk: &OrganizerContext, event: EventId, day: &str) -> Vec<PerformanceId> {
+    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let from_ms = parse_day_start(&catalog, event, day).ok().flatten().unwrap_or(0).max(desk.say.now_ms());
+    catalog.upcoming_for_event(event, from_ms).take(PERFORMANCES_MAX + 1).map(|found| found.id).collect()
+}
+
+/// Lists the performances whose kills can be copied: the selected ones, then other upcoming ones.
+fn source_options(desk: &OrganizerContext, event: EventId, selection: &Selection) -> Vec<FieldOption> {
+    let upcoming = upcoming_ids(desk, event, "").into_iter().filter_map(|id| desk.load_performance(id).ok());
+    let mut seen = BTreeSet::new();
+    let all = selection.editable.iter().cloned().chain(upcoming);
+    all.filter(|details| seen.insert(details.performance.id))
+        .map(|details| {
+            FieldOption::new(details.performance.id.to_string(), performance_name(&desk.say, &details))
+        })
+        .collect()
+}
+
+fn performance_name(say: &Localizer, details: &PerformanceDetails) -> String {
+    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    format!("{} · {}, {}", when.text, details.venue.facts.name, details.hall.name)
+}
+
+fn skipped_badge(say: &Localizer) -> Badge {
+    Badge { key: "skipped", name: say.t("bulk-skipped"), kind: "warn" }
+}
+
+impl OutcomeRow {
+    fn new(say: &Localizer, details: &PerformanceDetails, status: Badge, lines: Vec<String>) -> Self {
+        Self { id: details.performance.id, name: performance_name(say, details), status, lines }
+    }
+
+    fn not_changed(say: &Localizer, details: &PerformanceDetails, reason: NotChanged) -> Self {
+        match reason {
+            NotChanged::Skipped(line) => Self::new(say, details, skipped_badge(say), vec![line]),
+            NotChanged::Failed(problem) => {
+                let text = ProblemView::new(&problem).translate(say.texts());
+                let status = if problem.status().is_server_error() {
+                    Badge { key: "unknown", name: say.t("bulk-unknown"), kind: "bad" }
+                } else {
+                    Badge { key: "failed", name: say.t("bulk-failed"), kind: "bad" }
+                };
+                Self::new(say, details, status, vec![text.title, text.words])
+            }
+        }
+    }
+}
+
+impl BulkEditPage {
+    fn new(desk: &OrganizerContext, event: &Event, fields: &FormValues) -> Self {
+        let (say, kind) = (&desk.say, ChangeKind::from_fields(fields));
+        let event_href = format!("/organizer/events/{}", event.id);
+        Self {
+            frame: desk.visit.layout(NavItem::Organize),
+            trail: vec![
+                Breadcrumb::dashboard(say),
+                Breadcrumb::new(event_href.clone(), event.facts.title.clone()),
+            ],
+            heading: kind.label(say),
+            problem: None,
+            summary: event.facts.title.clone(),
+            warning: None,
+            refunds: None,
+            rows: Vec::new(),
+            form: None,
+            confirmation: None,
+            is_preview: false,
+            is_destructive: kind == ChangeKind::Cancel,
+            event_href,
+        }
+    }
+
+    fn reject_selection(mut self, desk: &OrganizerContext) -> Result<Response, Problem> {
+        self.warning = Some(desk.say.with("bulk-select-some", "most", &PERFORMANCES_MAX.to_string()));
+        desk.visit.render_with_status(StatusCode::UNPROCESSABLE_ENTITY, &self)
+    }
+
+    fn action(&self) -> String {
+        format!("{}/bulk-edit", self.event_href)
+    }
+
+    fn add_form(
+        &mut self,
+        desk: &OrganizerContext,
+        event: EventId,
+        selection: &Selection,
+        filled: &FormState,
+    ) {
+        let say = &desk.say;
+        let sources = source_options(desk, event, selection);
+        let group = bulk_form::field_group(say, &selection.editable, sources, &filled.fields);
+        let mut form = FormView::new(say, self.action(), vec![group], filled);
+        for (name, value) in filled.fields.iter() {
+            if [SELECTED, "change", "currency", "category", "concession"].contains(&name) {
+                form = form.with_hidden_field(name, value);
+            }
+        }
+        self.summary = say.count("bulk-selected", selection.editable.len() as u64);
+        self.form =
+            Some(form.with_submit_label(say.t("bulk-preview")).with_cancel_link(self.event_href.clone()));
+    }
+
+    /// Builds a form that submits `fields` again, in the same order.
+    fn repeat_fields(&self, say: &Localizer, fields: &FormValues) -> FormView {
+        let mut form = FormView::new(say, self.action(), Vec::new(), &FormState::default());
+        for (name, value) in fields.iter().filter(|(name, _)| !["csrf", "request", "confirm"].contains(name))
+        {
+            form = form.with_hidden_field(name, value);
+        }
+        form
+    }
+
+    async fn preview(
+        &mut self,
+        desk: &OrganizerContext,
+        selection: &Selection,
+        change: &Change,
+        fields: &FormValues,
+    ) {
+        let say = &desk.say;
+        let mut requests = Vec::new();
+        for details in &selection.editable {
+            requests.push(change.plan(desk, details));
+        }
+        let plans = join_all(requests).await;
+        let mut form = self.repeat_fields(say, fields);
+        let (mut count, mut revenue, mut currency) = (0_u64, RevenueTotals::default(), None);
+        for (details, plan) in selection.editable.iter().zip(plans) {
+            self.rows.push(match plan {
+                Ok(plan) => {
+                    count += 1;
+                    revenue.merge(&plan.revenue);
+                    currency = Some(details.performance.sale.currency);
+                    form = form.with_hidden_field("reviewed", plan.reviewed.to_token());
+                    let status = Badge { key: "planned", name: say.t("bulk-planned"), kind: "good" };
+                    OutcomeRow::new(say, details, status, plan.lines)
+                }
+                Err(reason) => OutcomeRow::not_changed(say, details, reason),
+            });
+        }
+        self.summary = say.count("bulk-will-change", count);
+        if self.is_destructive && count > 0 {
+            self.refunds = Some(describe_refunds(say, &revenue, currency));
+            self.warning = Some(say.t("org-call-off-words"));
+        }
+        self.is_preview = true;
+        // Without a label, the template omits the confirm button.
+        let label = if count == 0 { String::new() } else { self.heading.clone() };
+        self.confirmation = Some(form.with_submit_label(label));
+    }
+
+    async fn apply(
+        &mut self,
+        desk: &OrganizerContext,
+        selection: &Selection,
+        change: &Change,
+        fields: &FormValues,
+        key: Option<RequestKey>,
+    ) {
+        let say = &desk.say;
+        // A key depends on the token's position, which is the same in every repetition of the form.
+        let mut tokens = BTreeMap::new();
+        for (nth, token) in (0_u64..).zip(fields.get_all("reviewed")) {
+            if let Some(reviewed) = Reviewed::from_token(&token) {
+                tokens.insert(reviewed.id, (reviewed, key.map(|key| derive_idempotency_key(key, nth))));
+            }
+        }
+        let mut requests = Vec::new();
+        for details in &selection.editable {
+            let token = tokens.get(&details.performance.id);
+            requests.push(async move {
+                match token {
+                    Some((reviewed, key)) => change.apply(desk, details, reviewed, *key).await,
+                    None => Err(NotChanged::Skipped(say.t("bulk-skip-preview"))),
+                }
+            });
+        }
+        let results = join_all(requests).await;
+        self.summary =
+            say.count("bulk-changed", results.iter().filter(|result| result.is_ok()).count() as u64);
+        for (details, result) in selection.editable.iter().zip(results) {
+            self.rows.push(match result {
+                Ok(()) => {
+                    let status = Badge { key: "done", name: say.t("bulk-done"), kind: "good" };
+                    OutcomeRow::new(say, details, status, Vec::new())
+                }
+                Err(reason) => OutcomeRow::not_changed(say, details, reason),
+            });
+        }
+        if self.rows.iter().any(|row| row.status.key == "unknown") {
+            self.warning = Some(say.t("bulk-unknown-words"));
+            let retry = self.repeat_fields(say, fields).with_submit_label(say.t("bulk-retry"));
+            self.confirmation = Some(FormView { request: fields.get("request"), ..retry });
+        }
+    }
+}

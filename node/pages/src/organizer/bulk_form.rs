@@ -1,0 +1,232 @@
+//! The form that describes one change to many performances. A blank field leaves its value unchanged.
+
+use marquee_formats::forms::amount::parse_amount;
+use marquee_formats::forms::terms::REFUND_HOURS_MAX;
+use marquee_http::Problem;
+use marquee_ledger::{Currency, PerformanceId};
+use marquee_services::catalog::REASON_CHARS_MAX;
+use marquee_services::selling::PerformanceDetails;
+use marquee_state::catalog::command::OfferedPrice;
+use marquee_state::catalog::validation::FieldFaults;
+use marquee_state::sanitize::strip_invisible;
+
+use super::access::OrganizerContext;
+use super::bulk_change::{Change, KillCopy, TermsChange, check_upcoming, price_categories, read_kills};
+use super::form::{
+    Field, FieldGroup, FieldOption, FormValues, PriceCell, PriceGrid, PriceGridRow, first_pointer_segment,
+};
+use super::form_state::FormState;
+use super::localizer::Localizer;
+use super::terms_form::price_field_name;
+
+/// Maximum number of killed seats that can be copied.
+const COPIED_SEATS_MAX: usize = 10_000;
+/// Maximum number of rows, and of columns, that are read from a submitted price table.
+const GRID_SIDE_MAX: usize = 256;
+
+/// The kind of change, from the field `change`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ChangeKind {
+    Prices,
+    Policy,
+    Kills,
+    Cancel,
+}
+
+impl ChangeKind {
+    pub(super) fn from_fields(fields: &FormValues) -> Self {
+        match fields.get("change").as_str() {
+            "policy" => Self::Policy,
+            "kills" => Self::Kills,
+            "cancel" => Self::Cancel,
+            _prices => Self::Prices,
+        }
+    }
+
+    pub(super) fn label(self, say: &Localizer) -> String {
+        match self {
+            Self::Prices => say.t("bulk-prices"),
+            Self::Policy => say.t("bulk-policy"),
+            Self::Kills => say.t("bulk-kills"),
+            Self::Cancel => say.t("bulk-cancel"),
+        }
+    }
+}
+
+/// Stores the currency, rows and columns of the price table in the form, from the first performance that can
+/// be changed. The entered prices then keep their meaning if that performance is edited.
+pub(super) fn add_price_grid(say: &Localizer, selected: &[PerformanceDetails], fields: &mut FormValues) {
+    let upcoming = selected.iter().find(|details| check_upcoming(say, details).is_ok());
+    let Some(model) = upcoming.or(selected.first()) else { return };
+    fields.push("currency", model.performance.sale.currency.code());
+    for category in price_categories(model) {
+        fields.push("category", category.key.as_str());
+    }
+    for concession in &model.performance.sale.concessions {
+        fields.push("concession", concession.as_str());
+    }
+}
+
+fn grid_side(fields: &FormValues, name: &str) -> Vec<String> {
+    fields.get_all(name).into_iter().take(GRID_SIDE_MAX).collect()
+}
+
+fn price_grid(say: &Localizer, selected: &[PerformanceDetails], fields: &FormValues) -> PriceGrid {
+    let columns: Vec<String> =
+        grid_side(fields, "concession").iter().map(|key| say.concession_label(key)).collect();
+    let mut rows = Vec::new();
+    for (row, key) in grid_side(fields, "category").into_iter().enumerate() {
+        let known = selected.iter().flat_map(price_categories).find(|known| known.key == key);
+        let Some(known) = known else { continue };
+        let cells = columns.iter().enumerate().map(|(column, concession)| PriceCell {
+            name: price_field_name(row, column),
+            label: format!("{}, {concession}", known.name),
+            value: String::new(),
+            fault: None,
+            by_now: None,
+            understood: String::new(),
+        });
+        rows.push(PriceGridRow {
+            label: known.name.clone(),
+            color: known.color.clone(),
+            cells: cells.collect(),
+        });
+    }
+    PriceGrid { columns, rows }
+}
+
+/// Builds the visible fields. `sources` are the performances whose kills can be copied.
+pub(super) fn field_group(
+    say: &Localizer,
+    selected: &[PerformanceDetails],
+    sources: Vec<FieldOption>,
+    fields: &FormValues,
+) -> FieldGroup {
+    let reason =
+        Field::text("reason", say.t("org-reason")).with_max_chars(REASON_CHARS_MAX).full_width().required();
+    let (hint, fields) = match ChangeKind::from_fields(fields) {
+        ChangeKind::Prices => {
+            let label = format!("{} ({})", say.t("org-prices"), fields.get("currency"));
+            let grid = Some(price_grid(say, selected, fields));
+            let prices = Field { grid, ..Field::with_kind("prices", "prices", label) };
+            (say.t("org-note-prices"), vec![prices.with_hint(say.t("bulk-blank-hint"))])
+        }
+        ChangeKind::Policy => (
+            format!("{} {}", say.t("bulk-blank-hint"), say.t("org-note-refunds")),
+            vec![
+                Field::number("refund_hours", say.t("org-refund-hours"))
+                    .with_hint(say.t("org-refund-hours-hint")),
+                Field::number("fee_percent", say.t("org-fee")).with_hint(say.t("org-fee-hint")),
+                Field::number("ticket_limit", say.t("org-ticket-limit"))
+                    .with_hint(say.t("org-ticket-limit-hint")),
+            ],
+        ),
+        ChangeKind::Kills => {
+            let source = Field::select("source", say.t("bulk-source"), sources).full_width().required();
+            (say.t("bulk-kills-hint"), vec![source, reason])
+        }
+        ChangeKind::Cancel => {
+            (say.t("org-call-off-words"), vec![reason.with_hint(say.t("org-call-off-reason-hint"))])
+        }
+    };
+    FieldGroup::new(String::new(), fields).with_hint(hint)
+}
+
+/// Parses the change. Returns `None` after recording errors at their fields.
+///
+/// # Errors
+/// Fails if the performance to copy kills from cannot be accessed or read.
+pub(super) async fn parse_change(
+    desk: &OrganizerContext,
+    selected: &[PerformanceDetails],
+    filled: &mut FormState,
+) -> Result<Option<Change>, Problem> {
+    let change = match ChangeKind::from_fields(&filled.fields) {
+        ChangeKind::Prices => Some(Change::Terms(parse_prices(desk, filled))),
+        ChangeKind::Policy => Some(Change::Terms(parse_policy(&desk.say, filled))),
+        ChangeKind::Kills => parse_kills(desk, selected, filled).await?.map(Change::Kills),
+        ChangeKind::Cancel => Some(Change::Cancel { reason: parse_reason(filled) }),
+    };
+    Ok(change.filter(|_change| filled.faulty.is_empty()))
+}
+
+fn parse_prices(desk: &OrganizerContext, filled: &mut FormState) -> TermsChange {
+    let FormState { fields, faulty, .. } = filled;
+    let currency: Option<Currency> = fields.get("currency").parse().ok();
+    let (categories, concessions) = (grid_side(fields, "category"), grid_side(fields, "concession"));
+    let (mut prices, mut faults) = (Vec::new(), FieldFaults::default());
+    for (name, text) in fields.iter().filter(|(_name, text)| !text.trim().is_empty()) {
+        let cell = name.strip_prefix("price-").and_then(|cell| cell.split_once('-'));
+        let keys = cell.and_then(|(row, column)| {
+            Some((
+                categories.get(row.parse::<usize>().ok()?)?,
+                concessions.get(column.parse::<usize>().ok()?)?,
+            ))
+        });
+        let (Some((category, concession)), Some(currency)) = (keys, currency) else { continue };
+        match parse_amount(text.trim(), currency) {
+            Ok(amount) => {
+                let payable = desk.visit.app.replica.context().check_price(amount, currency.code());
+                faults.ok_or_record(&format!("/{name}"), payable);
+                prices.push(OfferedPrice {
+                    category: category.clone(),
+                    concession: concession.clone(),
+                    amount,
+                });
+            }
+            Err(error) => faulty.add(name, error.to_string()),
+        }
+    }
+    faulty.add_faults(faults, first_pointer_segment);
+    if prices.is_empty() && faulty.is_empty() {
+        faulty.add("prices", "there must be at least one price");
+    }
+    TermsChange { currency, prices, ..TermsChange::default() }
+}
+
+fn parse_policy(say: &Localizer, filled: &mut FormState) -> TermsChange {
+    let FormState { fields, faulty, .. } = filled;
+    let refund_hours = fields.parse_number::<u32>("refund_hours", faulty);
+    let fee_percent = fields.parse_number::<u16>("fee_percent", faulty);
+    let ticket_limit = fields.parse_number::<u16>("ticket_limit", faulty);
+    if refund_hours.is_some_and(|hours| hours > REFUND_HOURS_MAX) {
+        faulty.add("refund_hours", format!("must be at most {REFUND_HOURS_MAX}"));
+    }
+    if fee_percent.is_some_and(|fee| fee > 100) {
+        faulty.add("fee_percent", "must be between 0 and 100");
+    }
+    if refund_hours.is_none() && fee_percent.is_none() && ticket_limit.is_none() && faulty.is_empty() {
+        faulty.add("refund_hours", say.t("bulk-fault-blank"));
+    }
+    TermsChange { refund_hours, fee_percent, ticket_limit, ..TermsChange::default() }
+}
+
+fn parse_reason(filled: &mut FormState) -> String {
+    let (reason, mut faults) = (strip_invisible(&filled.fields.get("reason")), FieldFaults::default());
+    if reason.trim().is_empty() {
+        faults.add("/reason", "must not be empty");
+    }
+    faults.check_text("/reason", &reason, REASON_CHARS_MAX);
+    filled.faulty.add_faults(faults, first_pointer_segment);
+    reason
+}
+
+async fn parse_kills(
+    desk: &OrganizerContext,
+    selected: &[PerformanceDetails],
+    filled: &mut FormState,
+) -> Result<Option<KillCopy>, Problem> {
+    let (app, reason) = (&desk.visit.app, parse_reason(filled));
+    let Ok(id) = filled.fields.get("source").parse::<PerformanceId>() else {
+        filled.faulty.add("source", "must not be empty");
+        return Ok(None);
+    };
+    let source = desk.load_performance(id)?;
+    let killed = read_kills(app, id, None).await?.killed;
+    if killed.is_empty() || killed.len() > COPIED_SEATS_MAX {
+        let most = desk.say.format_number(COPIED_SEATS_MAX as u64);
+        filled.faulty.add("source", desk.say.with("bulk-fault-source", "most", &most));
+        return Ok(None);
+    }
+    Ok(Some(KillCopy::new(app, &source.performance, &killed, selected, reason)?))
+}
