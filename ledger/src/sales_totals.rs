@@ -73,6 +73,11 @@ pub struct SalesTotals {
     #[stored(since = 6)]
     #[serde(default)]
     pub views: Option<NonZeroU64>,
+    /// Number of sales by tills and resellers that are included in both `holds` and `holds_bought`. Counted from
+    /// feature level 11 on.
+    #[stored(since = 11)]
+    #[serde(default)]
+    pub counter_sales: u64,
 }
 
 /// Value of [`through`](SalesTotals::through) once all orders are counted.
@@ -161,6 +166,7 @@ impl SalesTotals {
             refunds_failed: 0,
             sales: BTreeMap::new(),
             views: None,
+            counter_sales: 0,
         }
     }
 
@@ -168,13 +174,25 @@ impl SalesTotals {
     /// cannot be recomputed.
     #[must_use]
     pub fn reset_for_recount(&self, clock: UtcOffsets) -> Self {
-        Self { holds: self.holds, views: self.views, ..Self::new(clock, self.holds_after) }
+        Self {
+            holds: self.holds,
+            views: self.views,
+            counter_sales: self.counter_sales,
+            ..Self::new(clock, self.holds_after)
+        }
     }
 
     /// Returns the number of seat map views.
     #[must_use]
     pub fn views(&self) -> u64 {
         self.views.map_or(0, NonZeroU64::get)
+    }
+
+    /// Returns the number of online holds, and how many of them were bought.
+    #[must_use]
+    pub fn online_holds(&self) -> (u64, u64) {
+        let online = |count: i64| u64::try_from(count).unwrap_or(0).saturating_sub(self.counter_sales);
+        (online(self.holds), online(self.holds_bought))
     }
 
     /// Returns whether all orders are counted.

@@ -109,7 +109,9 @@ impl LedgerEntry<'_> {
             held_by(id),
         )?;
         self.memory.index_hold(id, &hold);
-        self.count_hold(hold.performance, id)?;
+        if hold.holder != RESERVATION_HOLDER || !self.separates_counter_sales() {
+            self.count_hold(hold.performance, id)?;
+        }
         self.add_live_tickets(hold.performance, &hold.customers, hold.places.len())?;
         Ok((id, hold))
     }

@@ -46,7 +46,7 @@ impl LedgerEntry<'_> {
         if let Some(account) = order.buyer.account {
             self.add_task(OutboxTask::IndexOrder { account, order: id })?;
         }
-        self.count_hold(order.performance, order.hold)?;
+        self.count_order_hold(&order)?;
         self.tables.performance_orders.insert(&order_key(order.performance, id), ())?;
         self.save_order(&mut order)?;
         match (&lost.order.payment, &lost.order.intent) {

@@ -11,6 +11,7 @@ use super::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::error::FatalError;
 use crate::ids::{HoldId, OrderId, PerformanceId};
+use crate::levels;
 use crate::order::{Order, OrderStatus};
 use crate::order_progress::read_order_progress;
 use crate::record;
@@ -68,7 +69,25 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Treated { count: views })
     }
 
-    /// Counts a new hold, or the hold of an imported order.
+    /// Counts the hold of an imported order, or of a sale by a till or reseller.
+    pub(super) fn count_order_hold(&mut self, order: &Order) -> Result<(), FatalError> {
+        self.count_hold(order.performance, order.hold)?;
+        if order.is_paid_at_counter()
+            && self.separates_counter_sales()
+            && let Some(totals) = self.memory.sales_totals_mut(&self.tables, order.performance)?
+            && totals.counts_hold(order.hold)
+        {
+            totals.counter_sales += 1;
+        }
+        Ok(())
+    }
+
+    /// Returns whether counter sales are counted separately. A reservation then counts only once it is sold.
+    pub(super) fn separates_counter_sales(&self) -> bool {
+        self.level >= levels::ORGANIZATIONS
+    }
+
+    /// Counts a new hold.
     pub(super) fn count_hold(&mut self, performance: PerformanceId, hold: HoldId) -> Result<(), FatalError> {
         if let Some(turnover) = self.memory.sales_totals_mut(&self.tables, performance)?
             && turnover.counts_hold(hold)

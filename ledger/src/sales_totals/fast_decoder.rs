@@ -48,8 +48,11 @@ impl Decoder<'_> {
             views: match fields {
                 11 => None,
                 12 => Some(NonZeroU64::new(self.read_number()?)?),
+                13 if self.0.first() == Some(&0xc0) => self.read_bytes::<1>().map(|_nil| None)?,
+                13 => Some(NonZeroU64::new(self.read_number()?)?),
                 _other => return None,
             },
+            counter_sales: if fields == 13 { self.read_number()? } else { 0 },
         };
         self.0.is_empty().then_some(turnover)
     }
@@ -180,8 +183,8 @@ mod tests {
 
     #[test]
     fn fast_decoder_matches_the_generic_decoder() {
-        for days in [0, 1, 15, 16, 100, 2_000] {
-            let known = sample_totals(days);
+        for (days, counter_sales) in [(0, 0), (0, 3), (1, 0), (15, 300), (16, 0), (100, 0), (2_000, 0)] {
+            let known = SalesTotals { counter_sales, ..sample_totals(days) };
             let bytes = record::encode_without_checksum(&known);
             assert_eq!(
                 Decoder(&bytes).read_sales_totals().as_ref(),

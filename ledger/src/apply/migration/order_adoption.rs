@@ -46,7 +46,7 @@ impl LedgerEntry<'_> {
         for account in accounts {
             self.add_task(OutboxTask::IndexOrder { account, order: order.id })?;
         }
-        self.count_hold(order.performance, order.hold)?;
+        self.count_order_hold(&order)?;
         self.tables.performance_orders.insert(&order_key(order.performance, order.id), ())?;
         self.save_order(&mut order)?;
         Ok(Outcome::Done)

@@ -164,15 +164,13 @@ impl LedgerEntry<'_> {
         let mut made =
             self.build_counter_sale(order, sale, places.clone(), tender.method(), reference, clerk);
         let lines = ReceiptLines { order, performance, places, amount: made.total(), used: 0 };
+        let is_hold_counted = matches!(source, SeatSource::Reserved(..)) && !self.separates_counter_sales();
         let (from, hold) = match source {
             SeatSource::Allotted(pick) => {
                 self.record_branch_sale(id.office(), *pick, made, Some((id.number(), till.sessions)))?;
                 return Ok(lines);
             }
-            SeatSource::Free => {
-                self.count_hold(performance, HoldId(order.0))?;
-                (FREE_SEAT, HoldId(order.0))
-            }
+            SeatSource::Free => (FREE_SEAT, HoldId(order.0)),
             SeatSource::Reserved(id, hold, name) => {
                 self.remove_hold(id, &hold)?;
                 if made.buyer.name.is_empty() {
@@ -184,6 +182,9 @@ impl LedgerEntry<'_> {
         let inventory = self.inventory_mut(performance)?;
         inventory.transition_seats(without_prices(&made.places), from, booked_by(order))?;
         let mut order = Order { hold, ..made.to_order(performance, &inventory.offer.terms) };
+        if !is_hold_counted {
+            self.count_order_hold(&order)?;
+        }
         self.save_counter_order(&mut order, OrderNotice::Booked)?;
         Ok(lines)
     }

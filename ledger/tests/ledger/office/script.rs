@@ -19,6 +19,7 @@ use marquee_ledger::office::till::{
 };
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::order::{Buyer, GatewayRefundState, RefundId};
+use marquee_ledger::sales_totals::UtcOffsets;
 use marquee_ledger::terms::{HallOccupancy, Terms};
 use marquee_ledger::{
     AccountId, AllotmentId, Command, HoldId, Limits, OfficeId, Options, OrderId, Outcome, Refusal, TicketId,
@@ -434,6 +435,7 @@ impl ScriptRunner {
                 self.venue.guards_counter_sales = false;
                 return "ok".to_owned();
             }
+            "count" => Command::CountTurnover { performance, clock: UtcOffsets::default(), limit: 99 },
             "call-off" => {
                 self.venue.apply_command(Command::CancelPerformance { performance, reason }).unwrap();
                 Command::CancelOrders { performance, limit: 99 }
@@ -538,6 +540,7 @@ impl ScriptRunner {
                 refunds.collect::<Vec<_>>().join(", ")
             }
             "open-balances" => ledger.open_balances(VENUE, None, 99).unwrap().len().to_string(),
+            "funnel" => format!("{:?}", ledger.sales_totals(PERFORMANCE).unwrap().unwrap().online_holds()),
             "used-returns" => ledger.used_returns(VENUE, None, 99).unwrap().len().to_string(),
             "tasks" => ledger.counts().unwrap().tasks.to_string(),
             "reservations" => ledger.reservations(PERFORMANCE).unwrap().len().to_string(),

@@ -108,6 +108,29 @@ fn clock_correction_does_not_shift_reservation_expiry() {
 }
 
 #[test]
+fn counter_sales_and_reservations_leave_the_online_funnel_at_level_11() {
+    for (level, funnel) in [(10, "(4, 3)"), (11, "(1, 1)")] {
+        run_script(
+            "....",
+            &format!(
+                "
+                level {level}
+                count
+                open 0        => #1 0
+                sell 0        => #2 1000
+                reserve 1
+                sell reserved => #3 1000
+                reserve 2
+                buy 3
+                return 0      => #4 -1000
+                funnel        => {funnel}
+                "
+            ),
+        );
+    }
+}
+
+#[test]
 fn reservation_is_collected_or_expires_relative_to_the_current_start() {
     run_script(
         "....",

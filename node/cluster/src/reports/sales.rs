@@ -15,7 +15,7 @@ use crate::replica::Failure;
 pub struct SalesSummary {
     /// Number of performances whose sales are not counted yet, and so are missing from these totals.
     pub uncounted: u64,
-    /// Number of holds placed since counting of holds began.
+    /// Number of online holds placed since counting of holds began.
     pub holds: u64,
     /// Number of those holds that led to a purchase.
     pub holds_bought: u64,
@@ -48,9 +48,9 @@ impl SalesSummary {
     /// Adds a performance's sales. Daily figures are limited to `period`.
     pub fn add(&mut self, turnover: SalesTotals, period: DayRange) {
         self.views += turnover.views();
-        // Counts are never negative once the ledger has counted all of the performance's orders.
-        self.holds += u64::try_from(turnover.holds).unwrap_or(0);
-        self.holds_bought += u64::try_from(turnover.holds_bought).unwrap_or(0);
+        let (holds, bought) = turnover.online_holds();
+        self.holds += holds;
+        self.holds_bought += bought;
         for (currency, sales) in turnover.sales {
             add_sales(self.sales.entry(currency).or_default(), &sales, period);
         }
