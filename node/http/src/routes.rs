@@ -350,6 +350,7 @@ routes! {
     POST   "/v1/bookings/{id}/invoice-write-off"             Id            SignedIn(SettleBalances) Usual Small => BOOKING_INVOICE_WRITE_OFF;
     GET    "/v1/venues/{id}/open-balances"                   Id            SignedIn(ViewOrders) Usual Small => VENUE_OPEN_BALANCES;
     GET    "/v1/venues/{id}/used-returns"                    Id            SignedIn(ViewOrders) Usual Small => VENUE_USED_RETURNS;
+    GET    "/v1/venues/{id}/reports"                         Id            Organizer(ViewSales) Usual Small => VENUE_REPORTS;
     GET    "/v1/tickets/keys"                                Anywhere      Anyone    Usual Small => TICKET_KEYS;
     GET    "/v1/tickets/{id}"                                Id            Holder(ViewOrders) Usual Small => TICKET;
     GET    "/v1/tickets/{id}/qr.svg"                         Id            Holder    Usual Small => TICKET_QR;
@@ -460,6 +461,11 @@ routes! {
     // Changing several performances at once.
     GET    "/organizer/events/{id}/bulk-edit"                Events        Organizer(EditCatalog) Usual Small => ORGANIZER_BULK_EDIT;
     POST   "/organizer/events/{id}/bulk-edit"                Events        Organizer(EditCatalog) Usual Small => ORGANIZER_BULK_EDIT_POST;
+    GET    "/organizer/venues/{id}/reports"                  Id            Organizer(ViewSales) Usual Small => ORGANIZER_REPORTS;
+    GET    "/organizer/venues/{id}/reports.csv"              Id            Organizer(ViewSales) Usual Small => ORGANIZER_REPORTS_CSV;
+    GET    "/organizer/venues/{id}/reports.xlsx"             Id            Organizer(ViewSales) Usual Small => ORGANIZER_REPORTS_XLSX;
+    GET    "/organizer/events/{id}/orders.xlsx"              Events        Organizer(ViewOrders) Usual Small => ORGANIZER_EVENT_ORDERS_XLSX;
+    GET    "/organizer/performances/{id}/orders.xlsx"        Id            Organizer(ViewOrders) Usual Small => ORGANIZER_PERFORMANCE_ORDERS_XLSX;
 
     // Personal pages.
     GET    "/checkout/{id}"                                  Id            Holder    Usual Small => PAGE_CHECKOUT;

@@ -62,6 +62,7 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-venues", path: () => "/organizer/venues" },
   { name: "organizer-venue-new", path: () => "/organizer/venues/new" },
   { name: "organizer-venue", path: ({ venue }) => `/organizer/venues/${venue}` },
+  { name: "organizer-reports", path: ({ venue }) => `/organizer/venues/${venue}/reports` },
   { name: "organizer-balances", path: ({ venue }) => `/organizer/venues/${venue}/balances` },
   { name: "organizer-hall", path: ({ hall }) => `/organizer/halls/${hall}`, ready: EDITOR_READY },
   { name: "organizer-event-new", path: () => "/organizer/events/new" },

@@ -43,7 +43,10 @@ use messages::{
     GuestOrdersQuery, OptOutsQuery, OrderMessagesQuery, OrdersByEmailQuery, RecipientLanguageQuery,
     ReminderOptInQuery, StillWaitlistedQuery,
 };
-use orders::{HasOpenBalanceQuery, OrderByNumberQuery, OrdersByIdQuery, RevenueQuery, UsedTicketsQuery};
+use orders::{
+    FirstEntriesQuery, HasOpenBalanceQuery, OrderByNumberQuery, OrdersByIdQuery, RevenueQuery,
+    UsedTicketsQuery,
+};
 use payments::{GatewayCallsQuery, PaidOrdersQuery, PendingPayment, PendingPaymentsQuery};
 use rebalancing::{ActiveRoomsQuery, RemainingWorkQuery};
 use sales::{SalesQuery, SeatSalesQuery};
@@ -207,6 +210,8 @@ queries! {
     Orders(Vec<(Order, Option<ChainLink>)>) { Orders(OrdersByIdQuery), PaidAfter(PaidOrdersQuery) }
     /// Ticket ids.
     TicketIds(Vec<TicketId>) { UsedTickets(UsedTicketsQuery) }
+    /// Used tickets, each with the time of its first entry.
+    FirstEntries(Vec<(TicketId, Option<u64>)>) { FirstEntries(FirstEntriesQuery) }
     /// A venue's catalog entities, each with the hash of its record.
     VenueItems(Vec<(RecordId, u128)>) { VenueItems(VenueManifestQuery) }
     /// A venue's epoch and migration stage.

@@ -54,6 +54,31 @@ impl ReadQuery for UsedTicketsQuery {
     }
 }
 
+/// Like [`UsedTicketsQuery`], with each ticket's first entry in Unix milliseconds. Send it only from feature level 11 on.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct FirstEntriesQuery(pub Vec<OrderId>);
+
+impl ReadQuery for FirstEntriesQuery {
+    type Answer = Vec<(TicketId, Option<u64>)>;
+
+    fn sold(&self) -> Vec<u32> {
+        distinct_venues(self.0.iter().map(|order| order.partition()))
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let ledger = state.ledger()?;
+        let mut entries = Vec::new();
+        for order in ledger.orders(&self.0)? {
+            for index in ledger.used_tickets(&order)? {
+                let ticket = order.id.ticket(index as u8);
+                let attendance = ledger.attendance(order.performance, ticket)?;
+                entries.push((ticket, attendance.first_entry().map(|entry| entry.at_ms)));
+            }
+        }
+        Ok(entries)
+    }
+}
+
 /// Checks whether an order of the venue with this number has a debt or an open invoice. Send it only from
 /// feature level 9 on.
 #[derive(Debug, Clone, Serialize, Deserialize)]

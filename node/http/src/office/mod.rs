@@ -3,6 +3,7 @@
 //! - Access: `staff` checks permissions, `members` manages people and devices, and `offices` provides the
 //!   data that a till or scanner loads first.
 //! - Counter: `tills`, `bookings`, `receipts`, and the `receipt_layout` that [`devices`] prints.
+//! - Accounting: [`reports`] sums a venue's closings, voids and reseller sales.
 //! - Door: `checkins`, `door_rules`, and the `door_manifest` for offline scanning.
 //! - Allotments: `allotments` is the venue's side, and `branches` is the branch's.
 //!
@@ -21,6 +22,7 @@ mod members;
 mod offices;
 mod receipt_layout;
 mod receipts;
+pub mod reports;
 pub(crate) mod staff;
 mod tills;
 
@@ -33,6 +35,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(bookings::router(app))
         .merge(tills::router(app))
         .merge(receipts::router(app))
+        .merge(reports::router(app))
         .merge(checkins::router(app))
         .merge(door_rules::router(app))
         .merge(door_manifest::router(app))

@@ -8,7 +8,8 @@ use crate::routes;
 
 /// The cost of rendering a document or an image, or of scanning many orders.
 const EXPENSIVE_COST: u32 = 4;
-const EXPENSIVE_PATH_SUFFIXES: [&str; 6] = [".pdf", ".pkpass", ".png", ".csv", "/export", "/analytics"];
+const EXPENSIVE_PATH_SUFFIXES: [&str; 8] =
+    [".pdf", ".pkpass", ".png", ".csv", ".xlsx", "/export", "/analytics", "/reports"];
 
 /// Public reads under these paths are browsing. The seat selection page and the seat maps are not, because buyers
 /// and tills need them.

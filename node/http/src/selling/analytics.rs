@@ -126,7 +126,7 @@ struct TicketTypeSalesBody {
 struct ConversionBody {
     /// Number of seat map page views recorded.
     views: u64,
-    /// Number of holds recorded.
+    /// Number of online holds recorded.
     holds: u64,
     /// Number of holds that became purchases.
     bought: u64,
@@ -247,7 +247,7 @@ async fn read_analytics(
     }))
 }
 
-fn parse_date_param(parameter: &str, text: &Option<String>) -> Result<Option<Date>, Problem> {
+pub(crate) fn parse_date_param(parameter: &str, text: &Option<String>) -> Result<Option<Date>, Problem> {
     let Some(text) = non_empty_param(text) else { return Ok(None) };
     match datetime::parse_date(text, None) {
         Ok(day) => Ok(Some(day)),

@@ -1,74 +1,120 @@
-//! CSV exports (RFC 4180): `/organizer/events/{id}/performances.csv`, which can be imported again, and the
-//! `orders.csv` of an event or performance, with one row per ticket.
-//!
-//! Both start with a byte order mark. Without it, Excel on Windows decodes names with the system's legacy
-//! code page.
-//!
-//! Exports have no size limit and are streamed.
+//! Streamed exports: `/organizer/events/{id}/performances.csv`, which can be imported again, and the `orders.csv`
+//! and `orders.xlsx` of an event or performance, with one row per ticket or per order.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use axum::http::header;
-use axum::response::{IntoResponse, Response};
-use futures_util::stream::{self, Stream, StreamExt};
-use marquee_cluster::queries::orders::UsedTicketsQuery;
+use axum::http::Uri;
+use axum::response::Response;
+use futures_util::stream::{self, Stream, StreamExt, TryStreamExt};
+use marquee_cluster::queries::orders::{FirstEntriesQuery, UsedTicketsQuery};
 use marquee_cluster::reports::order_search::{Keywords, OrderCursor, OrderSearchPage};
-use marquee_formats::amount::format_decimal;
-use marquee_formats::csv_escape::escape_formulas;
 use marquee_formats::csv_table;
-use marquee_formats::import::builder::format_local_time;
-use marquee_http::api::timestamps::format_timestamp;
-use marquee_http::extract::Id;
+use marquee_http::extract::{Id, Query};
 use marquee_http::selling::bookings::body::{order_status_name, ticket_status_name};
 use marquee_http::web::streaming::{self, HeaderFooter};
 use marquee_http::{App, Problem};
 use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::history::Actor;
 use marquee_ledger::order::Ticket;
-use marquee_ledger::{EventId, OfficeId, Order, OrderId, PerformanceId, TicketId, levels};
+use marquee_ledger::{BookingNumber, EventId, OfficeId, Order, OrderId, PerformanceId, TicketId, levels};
 use marquee_services::office::office_level;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::reports::revenue_cache::RevenueScope;
 use marquee_state::catalog::entity::Performance;
+use serde::Deserialize;
 
 use super::super::web::visit::PageContext;
 use super::access::OrganizerContext;
+use super::spreadsheet::{Cell, Format, Row, Spreadsheet, csv_response, with_byte_order_mark};
 
 /// Batch sizes for performances and for orders.
 const PERFORMANCE_BATCH_SIZE: usize = 100;
 const ORDER_BATCH_SIZE: usize = 50;
 
-/// Columns of the ticket export, in order.
-const TICKET_COLUMNS: [&str; 21] = [
-    "order",
-    "placed_at",
-    "order_status",
-    "performance",
-    "starts_at",
-    "buyer",
-    "buyer_email",
-    "ticket",
-    "ticket_status",
-    "holder",
-    "holder_email",
-    "section",
-    "row",
-    "seat",
-    "area",
-    "category",
-    "concession",
-    "price",
-    "currency",
-    "category_name",
-    "attendance",
-];
+const TICKETS: Spreadsheet = Spreadsheet {
+    name: "tickets",
+    columns: &[
+        "order",
+        "placed_at",
+        "order_status",
+        "performance",
+        "starts_at",
+        "buyer",
+        "buyer_email",
+        "ticket",
+        "ticket_status",
+        "holder",
+        "holder_email",
+        "section",
+        "row",
+        "seat",
+        "area",
+        "category",
+        "concession",
+        "price",
+        "currency",
+        "category_name",
+        "attendance",
+        "admitted_at",
+        "booking_number",
+        "event_title",
+        "channel",
+        "payment_method",
+        "order_refunded",
+        "order_amount_due",
+    ],
+};
+
+const ORDERS: Spreadsheet = Spreadsheet {
+    name: "orders",
+    columns: &[
+        "order",
+        "placed_at",
+        "order_status",
+        "performance",
+        "starts_at",
+        "buyer",
+        "buyer_email",
+        "booking_number",
+        "event_title",
+        "channel",
+        "payment_method",
+        "refunded",
+        "amount_due",
+        "total",
+        "net",
+        "currency",
+        "tickets",
+        "valid_tickets",
+        "admitted_tickets",
+    ],
+};
+
+/// The `per` parameter, which selects the table.
+#[derive(Debug, Deserialize)]
+pub(super) struct ExportQuery {
+    #[serde(default)]
+    per: RowUnit,
+}
+
+#[derive(Debug, Clone, Copy, Default, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum RowUnit {
+    #[default]
+    Ticket,
+    Order,
+}
+
+/// Tickets that were used for entry, each with the time of its first entry from feature level 11 on.
+type UsedTickets = Vec<(TicketId, Option<u64>)>;
 
 /// An order to export, with its tickets that were used for entry. Those are unknown during a rolling upgrade to
 /// feature level 9.
 struct ExportedOrder {
     order: Order,
-    used: Option<Vec<TicketId>>,
+    used: Option<UsedTickets>,
 }
 
 /// Exports the performances of an event.
@@ -97,40 +143,47 @@ pub(super) async fn export_performances(
 pub(super) async fn export_event_tickets(
     visit: PageContext,
     Id(id): Id<EventId>,
+    uri: Uri,
+    Query(query): Query<ExportQuery>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     desk.load_event(id)?;
-    stream_tickets_csv(&desk.visit.app, RevenueScope::Event(id)).await
+    stream_orders(&desk.visit.app, RevenueScope::Event(id), query.per, Format::from_uri(&uri)).await
 }
 
 /// Exports the tickets of a performance.
 pub(super) async fn export_performance_tickets(
     visit: PageContext,
     Id(id): Id<PerformanceId>,
+    uri: Uri,
+    Query(query): Query<ExportQuery>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     desk.load_performance(id)?;
-    stream_tickets_csv(&desk.visit.app, RevenueScope::Performance(id)).await
+    stream_orders(&desk.visit.app, RevenueScope::Performance(id), query.per, Format::from_uri(&uri)).await
 }
 
-async fn stream_tickets_csv(app: &App, of: RevenueScope) -> Result<Response, Problem> {
+async fn stream_orders(
+    app: &App,
+    of: RevenueScope,
+    per: RowUnit,
+    format: Format,
+) -> Result<Response, Problem> {
     // Fetch the first page before streaming, so that an unreachable home node still produces an error
     // response.
     let (orders, next) = fetch_order_page(app, of, None).await?;
     let batches = stream::iter([Ok(orders)]).chain(remaining_order_pages(app.clone(), of, next));
-    let writer = app.clone();
-    let write = move |orders: Vec<ExportedOrder>| {
-        let mut records = Vec::new();
-        for order in &orders {
-            push_ticket_records(&writer, order, &mut records)?;
-        }
-        Ok(csv_table::serialize_records(records))
+    let app = app.clone();
+    let rows = batches.and_then(move |orders| {
+        let app = app.clone();
+        let rows = tokio::task::spawn_blocking(move || build_rows(&app, &orders, per));
+        async move { rows.await.map_err(|panicked| Problem::internal(&panicked))? }
+    });
+    let table = match per {
+        RowUnit::Ticket => TICKETS,
+        RowUnit::Order => ORDERS,
     };
-    let head = with_byte_order_mark(&csv_table::serialize_records([TICKET_COLUMNS.map(str::to_owned)]));
-    Ok(csv_response(
-        "tickets",
-        streaming::streamed_body(HeaderFooter { head, ..HeaderFooter::default() }, batches, write),
-    ))
+    Ok(table.stream(format, rows.boxed()))
 }
 
 async fn fetch_order_page(
@@ -150,15 +203,20 @@ async fn fetch_order_page(
         by_venue.entry(order.id.partition()).or_default().push(order.id);
     }
     let replica = &app.replica;
-    let mut used = BTreeMap::<u32, Vec<TicketId>>::new();
+    let mut used = BTreeMap::<u32, UsedTickets>::new();
     for (venue, ids) in by_venue {
-        if office_level(replica, OfficeId::for_venue(venue)) >= levels::AFTER_SALES {
-            let query = UsedTicketsQuery(ids);
+        let level = office_level(replica, OfficeId::for_venue(venue));
+        if level >= levels::ORGANIZATIONS {
+            let query = FirstEntriesQuery(ids);
             used.insert(venue, replica.context().query_venue(replica.id(), venue, &query).await?);
+        } else if level >= levels::AFTER_SALES {
+            let query = UsedTicketsQuery(ids);
+            let tickets = replica.context().query_venue(replica.id(), venue, &query).await?;
+            used.insert(venue, tickets.into_iter().map(|ticket| (ticket, None)).collect());
         }
     }
     let exported = orders.into_iter().map(|order| {
-        let own = |ticket: &TicketId| ticket.order() == order.id;
+        let own = |(ticket, _at_ms): &(TicketId, Option<u64>)| ticket.order() == order.id;
         let used = used.get(&order.id.partition()).map(|all| all.iter().copied().filter(own).collect());
         ExportedOrder { order, used }
     });
@@ -177,36 +235,96 @@ fn remaining_order_pages(
     })
 }
 
-fn push_ticket_records(
-    app: &App,
-    exported: &ExportedOrder,
-    records: &mut Vec<[String; TICKET_COLUMNS.len()]>,
-) -> Result<(), Problem> {
-    let order = &exported.order;
-    // A performance with orders is never removed from the catalog.
-    let showing = app
-        .selling
-        .performance_details_or_draft(order.performance)
-        .ok_or_else(|| Problem::not_found("performance"))?;
-    let hall = app.selling.seat_map(&showing.performance)?;
-    // An order has at most 200 tickets, so the index fits in a `u8`.
-    let tickets = (0..).zip(&order.tickets);
-    records.extend(tickets.map(|(nth, ticket)| ticket_record(exported, &showing, &hall, nth, ticket)));
-    Ok(())
+fn build_rows(app: &App, orders: &[ExportedOrder], per: RowUnit) -> Result<Vec<Row>, Problem> {
+    let mut rows = Vec::new();
+    for exported in orders {
+        // A performance with orders is never removed from the catalog.
+        let showing = app
+            .selling
+            .performance_details_or_draft(exported.order.performance)
+            .ok_or_else(|| Problem::not_found("performance"))?;
+        match per {
+            RowUnit::Order => rows.push(order_row(exported, &showing)),
+            RowUnit::Ticket => {
+                let hall = app.selling.seat_map(&showing.performance)?;
+                // An order has at most 200 tickets, so the index fits in a `u8`.
+                let tickets = (0..).zip(&exported.order.tickets);
+                rows.extend(tickets.map(|(nth, ticket)| ticket_row(exported, &showing, &hall, nth, ticket)));
+            }
+        }
+    }
+    Ok(rows)
 }
 
-fn ticket_record(
+/// Returns the first columns of both tables, from `order` to `buyer_email`.
+fn leading_cells(order: &Order, showing: &PerformanceDetails) -> Row {
+    vec![
+        Cell::text(order.id.to_string()),
+        Cell::Timestamp(order.placed_at_ms, showing.zone.clone()),
+        Cell::text(order_status_name(order.status)),
+        Cell::text(order.performance.to_string()),
+        Cell::LocalTime(showing.performance.schedule.starts_at_ms, showing.zone.clone()),
+        Cell::text(&order.buyer.name),
+        Cell::text(&order.buyer.email),
+    ]
+}
+
+/// Returns the booking number, event title, channel and payment method.
+fn sale_cells(order: &Order, showing: &PerformanceDetails) -> [Cell; 4] {
+    let (channel, method) = if order.is_paid_at_counter() {
+        let channel = if let Some(Actor::Reseller(_name)) = order.sold_by() {
+            "reseller"
+        } else if let Some(Actor::Clerk { receipt: Some((till, _number)), .. }) = order.sold_by()
+            && !till.office().is_venue_office()
+        {
+            "branch"
+        } else {
+            "box_office"
+        };
+        (channel, order.choice.method.as_str())
+    } else {
+        // The method of an online order is the gateway's token, which means nothing to an accountant.
+        ("online", if order.total == 0 { "free" } else { order.choice.gateway.as_str() })
+    };
+    let number = BookingNumber::from(order.id).to_string();
+    [number.as_str(), showing.event.facts.title.as_str(), channel, method].map(Cell::text)
+}
+
+/// Returns the refunded amount, and the unpaid part of an invoice.
+fn balance_cells(order: &Order) -> [Cell; 2] {
+    let refunded: i64 = order.returned_amounts().map(|(_at_ms, amount)| amount).sum();
+    [refunded, order.receivable()].map(|amount| Cell::Money(amount, order.currency))
+}
+
+fn order_row(exported: &ExportedOrder, showing: &PerformanceDetails) -> Row {
+    let order = &exported.order;
+    let mut row = leading_cells(order, showing);
+    row.extend(sale_cells(order, showing));
+    row.extend(balance_cells(order));
+    row.extend([
+        Cell::Money(order.total, order.currency),
+        Cell::Money(order.net_revenue(), order.currency),
+        Cell::text(order.currency.code()),
+        Cell::Integer(order.tickets.len() as i64),
+        Cell::Integer(order.valid_tickets().count() as i64),
+        exported.used.as_ref().map_or(Cell::Empty, |used| Cell::Integer(used.len() as i64)),
+    ]);
+    row
+}
+
+fn ticket_row(
     exported: &ExportedOrder,
     showing: &PerformanceDetails,
     hall: &HallMap,
     nth: u8,
     ticket: &Ticket,
-) -> [String; TICKET_COLUMNS.len()] {
-    let order = &exported.order;
-    let attendance = match &exported.used {
-        None => "",
-        Some(used) if used.contains(&order.id.ticket(nth)) => "admitted",
-        Some(_used) => "not_admitted",
+) -> Row {
+    let (order, id) = (&exported.order, exported.order.id.ticket(nth));
+    let entry = exported.used.as_ref().map(|used| used.iter().find(|(used, _at_ms)| *used == id));
+    let (attendance, admitted_at_ms) = match entry {
+        None => ("", None),
+        Some(Some((_ticket, at_ms))) => ("admitted", *at_ms),
+        Some(None) => ("not_admitted", None),
     };
     let (mut section, mut row, mut seat, mut area) = ("", "", "", "");
     match ticket.place.place {
@@ -224,42 +342,27 @@ fn ticket_record(
     let sale = &showing.performance.sale;
     let concession = sale.concessions.get(usize::from(ticket.place.concession));
     let holder = order.holder(ticket);
-    [
-        order.id.to_string(),
-        format_timestamp(order.placed_at_ms),
-        order_status_name(order.status).to_owned(),
-        order.performance.to_string(),
-        format_local_time(showing.performance.schedule.starts_at_ms, &showing.zone),
-        escape_formulas(&order.buyer.name),
-        escape_formulas(&order.buyer.email),
-        order.id.ticket(nth).to_string(),
-        ticket_status_name(ticket.status).to_owned(),
-        escape_formulas(&holder.name),
-        escape_formulas(&holder.email),
-        escape_formulas(section),
-        escape_formulas(row),
-        escape_formulas(seat),
-        escape_formulas(area),
-        escape_formulas(hall.category(ticket.place.category)),
-        escape_formulas(concession.map_or("", String::as_str)),
-        format_decimal(ticket.place.price, order.currency),
-        order.currency.code().to_owned(),
-        escape_formulas(
-            hall.map.categories.get(usize::from(ticket.place.category)).map_or("", |category| &category.name),
-        ),
-        attendance.to_owned(),
-    ]
-}
-
-pub(super) fn with_byte_order_mark(head: &str) -> String {
-    format!("\u{feff}{head}")
-}
-
-pub(super) fn csv_response(name: &str, body: axum::body::Body) -> Response {
-    let headers = [
-        (header::CONTENT_TYPE, "text/csv; charset=utf-8".to_owned()),
-        (header::CONTENT_DISPOSITION, format!("attachment; filename=\"{name}.csv\"")),
-        (header::CACHE_CONTROL, "private, no-store".to_owned()),
-    ];
-    (headers, body).into_response()
+    let category = hall.map.categories.get(usize::from(ticket.place.category));
+    let mut cells = leading_cells(order, showing);
+    cells.extend([
+        Cell::text(id.to_string()),
+        Cell::text(ticket_status_name(ticket.status)),
+        Cell::text(&holder.name),
+        Cell::text(&holder.email),
+        Cell::text(section),
+        Cell::text(row),
+        Cell::text(seat),
+        Cell::text(area),
+        Cell::text(hall.category(ticket.place.category)),
+        concession.map_or(Cell::Empty, Cell::text),
+        Cell::Money(ticket.place.price, order.currency),
+        Cell::text(order.currency.code()),
+        category.map_or(Cell::Empty, |category| Cell::text(&category.name)),
+        Cell::text(attendance),
+        admitted_at_ms.map_or(Cell::Empty, |at_ms| Cell::Timestamp(at_ms, showing.zone.clone())),
+    ]);
+    cells.extend(sale_cells(order, showing));
+    // The order's amounts appear only once, so that a column's sum is correct.
+    cells.extend(if nth == 0 { balance_cells(order) } else { [Cell::Empty, Cell::Empty] });
+    cells
 }

@@ -21,7 +21,9 @@
 //! | [`orders`], [`order`], [`refunds`] | orders and refunds; support has the order pages under `/support` |
 //! | [`order_history`] | who changed an order or scanned its tickets |
 //! | [`balances`], [`settlement`] | unpaid refunds and open invoices, and the forms that settle them |
-//! | [`csv_exports`] | CSV exports of performances and orders |
+//! | [`csv_exports`] | exports of performances, orders and tickets |
+//! | [`spreadsheet`] | tables that download as CSV or `.xlsx` |
+//! | [`venue_reports`] | till closings, voids and comps, and what resellers owe |
 //! | [`analytics`] | sales reports |
 //! | [`announcement_page`], [`scheduled_emails`] | immediate and scheduled e-mails to ticket holders |
 //! | [`webhooks`] | webhook endpoints and their deliveries |
@@ -66,8 +68,10 @@ mod rescheduling;
 mod reservations;
 mod scheduled_emails;
 mod settlement;
+mod spreadsheet;
 mod terms_form;
 mod validation_messages;
+mod venue_reports;
 mod venues;
 mod view_models;
 mod waiting_room;
@@ -89,6 +93,9 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_VENUE_DELETION, venues::delete_venue)
         .route(&routes::ORGANIZER_OFFICE, box_office::show_box_office)
         .route(&routes::ORGANIZER_BALANCES, balances::show_balances)
+        .route(&routes::ORGANIZER_REPORTS, venue_reports::show_reports)
+        .route(&routes::ORGANIZER_REPORTS_CSV, venue_reports::export_report)
+        .route(&routes::ORGANIZER_REPORTS_XLSX, venue_reports::export_report)
         .route(&routes::ORGANIZER_VENUE_PICTURES, images::show_venue_images)
         .route(&routes::ORGANIZER_EVENT_PICTURES, images::show_event_images)
         .route(&routes::ORGANIZER_EVENT_NEW, event_form::show_new_event)
@@ -126,6 +133,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_EVENT_DATES_TABLE, csv_exports::export_performances)
         .route(&routes::ORGANIZER_EVENT_ORDERS_TABLE, csv_exports::export_event_tickets)
         .route(&routes::ORGANIZER_PERFORMANCE_ORDERS_TABLE, csv_exports::export_performance_tickets)
+        .route(&routes::ORGANIZER_EVENT_ORDERS_XLSX, csv_exports::export_event_tickets)
+        .route(&routes::ORGANIZER_PERFORMANCE_ORDERS_XLSX, csv_exports::export_performance_tickets)
         .route(&routes::ORGANIZER_ANALYTICS, analytics::show_sales_report)
         .route(&routes::ORGANIZER_ANALYTICS_TABLE, analytics::export_sales_csv)
         .route(&routes::ORGANIZER_WEBHOOKS, webhooks::list_endpoints)

@@ -226,7 +226,7 @@ pub(super) async fn show_order(
         number: BookingNumber::from(id).to_string(),
         title: showing.event.facts.title.clone(),
         place: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
-        status: order_badge(say, order.status),
+        status: order_badge(say, order),
         placed: at(order.placed_at_ms),
         buyer: order.buyer.name.clone(),
         email: order.buyer.email.clone(),

@@ -10,7 +10,7 @@ use marquee_ledger::{EventId, Order, OrderId, PerformanceId, TicketId};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
-use super::super::selling::booking::count_active_tickets;
+use super::super::selling::booking::{count_active_tickets, total_after_refunds};
 use super::super::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 use super::access::OrganizerContext;
 use super::localizer::Localizer;
@@ -32,7 +32,7 @@ struct OrdersPage {
     next: Option<String>,
     /// Whether each row shows its performance.
     with_dates: bool,
-    /// Whether a CSV export is available.
+    /// Whether exports are available.
     has_table: bool,
     /// Whether results may be incomplete, because only performances close to today were searched.
     is_partial: bool,
@@ -192,18 +192,21 @@ impl OrderListRow {
             },
             email: order.buyer.email.clone(),
             tickets: say.format_number(count_active_tickets(order) as u64),
-            total: say.format_money(order.total, order.currency),
-            status: order_badge(say, order.status),
+            total: say.format_money(total_after_refunds(order), order.currency),
+            status: order_badge(say, order),
             date: starts_at_ms.filter(|_at| with_date).map(|at_ms| say.format_time(at_ms, &zone)),
         }
     }
 }
 
 /// Returns the status badge of an order for its seller.
-pub(super) fn order_badge(say: &Localizer, status: OrderStatus) -> Badge {
-    let (key, name, kind) = match status {
+pub(super) fn order_badge(say: &Localizer, order: &Order) -> Badge {
+    let (key, name, kind) = match order.status {
         OrderStatus::AwaitingPayment => ("awaiting_payment", say.t("org-order-awaiting"), "warn"),
         OrderStatus::Lapsed => ("lapsed", say.t("org-order-lapsed"), "warn"),
+        OrderStatus::Booked if order.receivable() > 0 => {
+            ("unpaid_invoice", say.t("balances-invoice"), "warn")
+        }
         OrderStatus::Booked => ("booked", say.t("org-order-booked"), "good"),
         OrderStatus::Declined => ("declined", say.t("org-order-declined"), "bad"),
         OrderStatus::Unfulfilled => ("unfulfilled", say.t("org-order-unfulfilled"), "bad"),

@@ -19,7 +19,7 @@ use marquee_http::{hashed_text, selling::guest_tokens};
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::order::{OrderStatus, PaymentStatus, RefundStatus, TicketStatus};
-use marquee_ledger::rules::{Action, Party};
+use marquee_ledger::rules::{Action, Party, PaymentState};
 use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::door_status::DoorStatus;
@@ -362,6 +362,14 @@ fn has_tickets(order: &Order) -> bool {
 pub(crate) fn count_active_tickets(order: &Order) -> usize {
     let live = order.tickets.iter().filter(|ticket| ticket.status != TicketStatus::Cancelled).count();
     if live == 0 { order.tickets.len() } else { live }
+}
+
+/// Returns the total to show next to [`count_active_tickets`]: the amount after refunds, once the order is paid.
+pub(crate) fn total_after_refunds(order: &Order) -> i64 {
+    match order.payment_state() {
+        PaymentState::Paid | PaymentState::Invoiced => order.net_revenue(),
+        PaymentState::Unpaid | PaymentState::Free => order.total,
+    }
 }
 
 /// Returns the message key of the page heading.

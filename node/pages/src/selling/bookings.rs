@@ -6,14 +6,13 @@ use marquee_http::Problem;
 use marquee_http::api::display_text::format_venue;
 use marquee_http::extract::{Pagination, encode_cursor};
 use marquee_ledger::order::{OrderStatus, TicketStatus};
-use marquee_ledger::rules::PaymentState;
 use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::order_lists::OrderFilter;
 use marquee_services::selling::tickets::tickets_transferred_to;
 use marquee_texts::FormattedTime;
 
-use crate::selling::booking::{StatusBadge, count_active_tickets, order_status_badge};
+use crate::selling::booking::{StatusBadge, count_active_tickets, order_status_badge, total_after_refunds};
 use crate::selling::ticket::ticket_status_badge;
 use crate::web::visit::{NavItem, PageContext, PageLayout};
 
@@ -95,10 +94,6 @@ fn cards_for_order(visit: &PageContext, order: &Order, account: AccountId) -> Ve
 impl BookingCard {
     fn from_order(visit: &PageContext, order: &Order, showing: &PerformanceDetails) -> Self {
         let texts = visit.texts();
-        let total = match order.payment_state() {
-            PaymentState::Paid | PaymentState::Invoiced => order.net_revenue(),
-            PaymentState::Unpaid | PaymentState::Free => order.total,
-        };
         Self {
             href: format!("/bookings/{}", order.id),
             title: showing.event.facts.title.clone(),
@@ -106,7 +101,7 @@ impl BookingCard {
             venue: format_venue(showing),
             tickets: texts.count("tickets", count_active_tickets(order)),
             status: order_status_badge(texts, order.status),
-            total: texts.money(total, order.currency),
+            total: texts.money(total_after_refunds(order), order.currency),
             starts_at_ms: showing.performance.schedule.starts_at_ms,
             is_live: order.occupies_seats() || order.status == OrderStatus::Lapsed,
         }

@@ -17,7 +17,9 @@ use marquee_state::support::{Author, Conversation, ConversationStatus};
 use marquee_texts::{FormattedTime, Language, Texts};
 use serde::Deserialize;
 
-use super::super::selling::booking::{StatusBadge, count_active_tickets, order_status_badge};
+use super::super::selling::booking::{
+    StatusBadge, count_active_tickets, order_status_badge, total_after_refunds,
+};
 use super::super::support::conversations::{conversation_badge, format_utc_time};
 use super::super::support::help_articles::{ARTICLES, HelpArticle};
 use super::super::support::staff_names::load_account_names;
@@ -248,7 +250,9 @@ impl OrderView {
         let showing = visit.app.selling.performance_details_or_draft(order.performance)?;
         let starts_at_ms = showing.performance.schedule.starts_at_ms;
         let warning = match identity.ownership(&order.buyer) {
-            BookingOwnership::Verified => None,
+            BookingOwnership::Verified => {
+                (order.receivable() > 0).then_some(("unpaid-invoice", "balances-invoice"))
+            }
             BookingOwnership::Claimed => Some(("claimed-order", "support-claimed-order")),
             BookingOwnership::Unrelated => Some(("others-order", "support-others-order")),
         };
@@ -258,7 +262,7 @@ impl OrderView {
             when: texts.format_time(starts_at_ms, &showing.zone, visit.app.now_ms()),
             venue: format_venue(&showing),
             buyer: format!("{} {}", order.buyer.name, order.buyer.email),
-            total: texts.money(order.total, order.currency),
+            total: texts.money(total_after_refunds(order), order.currency),
             tickets: texts.count("tickets", count_active_tickets(order)),
             status: order_status_badge(texts, order.status),
             can_refund: crate::organizer::can_refund(order),

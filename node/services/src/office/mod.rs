@@ -13,6 +13,7 @@ pub mod branches;
 pub mod door;
 pub mod members;
 pub mod printer;
+pub mod reports;
 pub mod reservations;
 pub mod search;
 pub mod signer;

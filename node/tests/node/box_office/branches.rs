@@ -43,6 +43,9 @@ async fn a_reseller_sells_its_share_and_gives_back_the_rest() {
     organizer.poll_until(&allotments, "/items/0/status", json!("reclaimed")).await;
     reseller.poll_until(&stock, "/items", json!([])).await;
     assert_eq!(show.seat_statuses().await.0, "fffffbbfff");
+    let report = organizer.get(&format!("venues/{}/reports?from=2020-01-01", expect_str(&venue))).await;
+    let figures = ["name", "tickets", "sold", "voided", "owed"].map(|name| &report["resellers"][0][name]);
+    assert_eq!(json!(figures), json!(["Tourist office", 3, 13_500, 4_500, 9_000]));
     assert_eq!(clerk.scan(json!({"code": sold["tickets"][1]["code"]})).await, "admitted");
     assert_eq!(clerk.scan(json!({"code": voided["tickets"][0]["code"]})).await, "cancelled");
 

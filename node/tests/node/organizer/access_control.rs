@@ -19,6 +19,8 @@ async fn organizers_can_access_only_their_own_pages() {
     let own = [
         format!("/organizer/venues/{venue}"),
         format!("/organizer/venues/{venue}/balances"),
+        format!("/organizer/venues/{venue}/reports"),
+        format!("/organizer/venues/{venue}/reports.csv"),
         format!("/organizer/venues/{venue}/balances?performance={performance}"),
         format!("/organizer/events/{event}"),
         format!("/organizer/events/{event}/edit"),

@@ -69,8 +69,8 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
             let lon = lon.replace("DEGREES", "(1[0-7][0-9]|[0-9]?[0-9])");
             matching_pattern(&format!("{lat},{lon}"), "40.7,-74.0")
         }
-        // Analytics are reported by day.
-        "from" | "to" if is(&routes::ANALYTICS) => json!({"format": "date"}),
+        // Reports cover whole days.
+        "from" | "to" if is(&routes::ANALYTICS) || is(&routes::VENUE_REPORTS) => json!({"format": "date"}),
         "from" | "to" => json!({
             "type": null,
             "anyOf": [{"type": "string", "format": "date"}, {"type": "string", "format": "date-time"}],

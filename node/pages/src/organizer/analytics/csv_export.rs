@@ -15,7 +15,7 @@ use marquee_texts::Language;
 
 use super::super::super::web::visit::PageContext;
 use super::super::access::OrganizerContext;
-use super::super::csv_exports;
+use super::super::spreadsheet;
 use super::{ReportQuery, ReportRequest};
 
 /// The CSV separator and decimal mark of a language.
@@ -78,11 +78,11 @@ pub(in super::super) async fn export_sales_csv(
         say.t("org-refunded"),
         say.t("sales-net"),
     ];
-    let mut text = csv_exports::with_byte_order_mark(&habits.format_row(&columns));
+    let mut text = spreadsheet::with_byte_order_mark(&habits.format_row(&columns));
     for (currency, sales) in &analysis.total.sales {
         text.extend(sales.days.iter().map(|(day, sold)| habits.format_day_row(*day, *currency, sold)));
     }
-    Ok(csv_exports::csv_response("sales", text.into()))
+    Ok(spreadsheet::csv_response("sales", text.into()))
 }
 
 #[cfg(test)]

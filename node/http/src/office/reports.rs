@@ -1,0 +1,274 @@
+//! A venue's box office report: till closings, voids and comps, takings by seller, and what resellers owe.
+
+use std::collections::BTreeMap;
+
+use axum::extract::State;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, ToSpan};
+use marquee_cluster::replica::Failure;
+use marquee_ledger::{Currency, OfficeId, OrganizationId, PerformanceId, TillId, VenueId};
+use marquee_services::office::read_ledger;
+use marquee_services::office::reports::{OfficeReport, RECORDS_MAX};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::api::timestamps::format_timestamp;
+use crate::catalog::venues::invalid_param;
+use crate::extract::{Access, Id, Query};
+use crate::routing::Routes;
+use crate::selling::analytics::parse_date_param;
+use crate::{App, Problem, routes};
+
+pub(super) fn router(app: &App) -> Routes {
+    Routes::new(app).api_route(&routes::VENUE_REPORTS, routes!(read_venue_report))
+}
+
+/// The period of a report, in the venue's time zone.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct ReportPeriod {
+    /// First day, such as `2026-12-01`. Defaults to the first day of the month of `to`.
+    pub from: Option<String>,
+    /// Last day, inclusive. Defaults to today.
+    pub to: Option<String>,
+}
+
+/// A box office report with its period.
+#[derive(Debug)]
+pub struct VenueReport {
+    /// First day of the period.
+    pub from: Date,
+    /// Last day of the period.
+    pub to: Date,
+    /// The venue's time zone.
+    pub zone: TimeZone,
+    /// The figures for the period.
+    pub figures: OfficeReport,
+}
+
+impl VenueReport {
+    /// Reads a report on the venue's home node. The caller must have been authorized.
+    ///
+    /// # Errors
+    /// `invalid-query` if the period is invalid or has too many records.
+    pub async fn load(app: &App, venue: VenueId, period: &ReportPeriod) -> Result<Self, Problem> {
+        let (zone, sellers) = {
+            let catalog = app.replica.catalog_cache().read();
+            catalog.venue(venue).ok_or_else(|| Problem::not_found("venue"))?;
+            let sellers: BTreeMap<PerformanceId, OrganizationId> = catalog
+                .upcoming_at_venue(venue, 0)
+                .filter_map(|performance| {
+                    let owner = catalog.event_or_draft(performance.event)?.stamp.owner;
+                    Some((performance.id, OrganizationId::from_owner(owner)))
+                })
+                .collect();
+            (catalog.time_zone(venue), sellers)
+        };
+        let now = Timestamp::from_millisecond(app.now_ms() as i64).unwrap_or(Timestamp::MAX);
+        let to = parse_date_param("to", &period.to)?.unwrap_or_else(|| zone.to_datetime(now).date());
+        let from = parse_date_param("from", &period.from)?.unwrap_or_else(|| to.first_of_month());
+        if from > to {
+            return Err(invalid_param("to", "the last day is before the first day"));
+        }
+        let start_ms = |day: Date| match day.to_zoned(zone.clone()) {
+            Ok(start) => u64::try_from(start.timestamp().as_millisecond()).unwrap_or(0),
+            Err(_out_of_range) => u64::MAX,
+        };
+        let span = start_ms(from)..start_ms(to.saturating_add(1.day()));
+        let replica = app.replica.clone();
+        let read = move || {
+            read_ledger(&replica, |ledger| OfficeReport::read(ledger, venue.partition(), &sellers, &span))
+        };
+        let figures = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)??;
+        let figures = figures.ok_or_else(|| {
+            let detail =
+                format!("the period has over {RECORDS_MAX} receipts and orders; choose a shorter one");
+            invalid_param("from", &detail)
+        })?;
+        Ok(Self { from, to, zone, figures })
+    }
+}
+
+/// Box office figures for a period. Amounts are in minor units, such as cents.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = VenueReport)]
+struct VenueReportBody {
+    /// First day of the period.
+    from: String,
+    /// Last day of the period.
+    to: String,
+    /// Closed sessions of the venue's own tills, oldest first.
+    closings: Vec<TillClosingBody>,
+    /// Voids, returns and comps at those tills, by clerk and currency.
+    clerks: Vec<ClerkTotalsBody>,
+    /// Sales minus returns at those tills, by seller and currency.
+    takings: Vec<SellerTakingsBody>,
+    /// Sales that branches and resellers have reported, by seller and currency.
+    resellers: Vec<ResellerTotalsBody>,
+}
+
+/// A closed till session.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = TillClosing)]
+struct TillClosingBody {
+    /// The till that was closed.
+    #[schema(value_type = String)]
+    till_id: TillId,
+    /// Number of the session.
+    session: u32,
+    /// Number of the closing receipt.
+    receipt: u64,
+    /// Time of the closing.
+    closed_at: String,
+    /// The clerk who closed the till.
+    clerk: String,
+    /// ISO 4217 code.
+    #[schema(value_type = String, example = "USD")]
+    currency: Currency,
+    /// Cash that the drawer should have held.
+    expected: i64,
+    /// Cash that the clerk counted.
+    counted: i64,
+    /// Counted minus expected cash; negative if the drawer was short.
+    difference: i64,
+    /// Card sales minus card returns.
+    card: i64,
+    /// Invoiced sales minus their returns.
+    invoice: i64,
+}
+
+/// The tickets that a clerk took back or gave away.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ClerkTotals)]
+struct ClerkTotalsBody {
+    /// The clerk's name.
+    clerk: String,
+    /// ISO 4217 code.
+    #[schema(value_type = String, example = "USD")]
+    currency: Currency,
+    /// Tickets that were returned in the till session that sold them.
+    voided_tickets: i64,
+    /// The price of the voided tickets.
+    voided: i64,
+    /// All other returned tickets, including exchanges.
+    returned_tickets: i64,
+    /// The price of the returned tickets.
+    returned: i64,
+    /// Complimentary tickets.
+    comps: i64,
+}
+
+/// The money that the venue's tills took for one organization's events.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = SellerTakings)]
+struct SellerTakingsBody {
+    /// The organization that owns the events; null if they are no longer in the catalog.
+    #[schema(value_type = Option<String>)]
+    seller_id: Option<OrganizationId>,
+    /// ISO 4217 code.
+    #[schema(value_type = String, example = "USD")]
+    currency: Currency,
+    /// Cash sales minus cash returns.
+    cash: i64,
+    /// Card sales minus card returns.
+    card: i64,
+    /// Invoiced sales minus their returns.
+    invoice: i64,
+}
+
+/// A branch's sales of one organization's events. A later void counts with its sale.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ResellerTotals)]
+struct ResellerTotalsBody {
+    /// The branch's box office.
+    #[schema(value_type = String)]
+    office_id: OfficeId,
+    /// The branch's name.
+    name: String,
+    /// The organization that owns the events.
+    #[schema(value_type = String)]
+    seller_id: OrganizationId,
+    /// ISO 4217 code.
+    #[schema(value_type = String, example = "USD")]
+    currency: Currency,
+    /// Tickets sold, including those that were canceled later.
+    tickets: i64,
+    /// The price of those tickets.
+    sold: i64,
+    /// The part of `sold` that a till invoiced, which the buyers owe directly.
+    invoiced: i64,
+    /// The amount that the branch refunded itself.
+    voided: i64,
+    /// `sold` minus `invoiced` and `voided`, before any commission.
+    owed: i64,
+}
+
+/// Get a venue's box office report
+///
+/// Returns till closings, voids and comps by clerk, the tills' takings by seller, and the amounts that branches
+/// and resellers owe.
+#[utoipa::path(
+    get, path = routes::VENUE_REPORTS.path, tag = "box office",
+    params(("id" = String, Path, description = "The venue's id"), ReportPeriod),
+    responses((status = 200, description = "The report", body = VenueReportBody)),
+)]
+async fn read_venue_report(
+    State(app): State<App>,
+    _access: Access,
+    Id(id): Id<VenueId>,
+    Query(period): Query<ReportPeriod>,
+) -> Result<axum::Json<VenueReportBody>, Problem> {
+    let VenueReport { from, to, figures, .. } = VenueReport::load(&app, id, &period).await?;
+    let closings = figures.closings.into_iter().map(|closing| TillClosingBody {
+        till_id: closing.till,
+        session: closing.receipt.session,
+        receipt: closing.receipt.number,
+        closed_at: format_timestamp(closing.receipt.at_ms),
+        currency: closing.receipt.currency,
+        expected: closing.session.drawer_balance(),
+        counted: closing.receipt.amount,
+        difference: closing.difference(),
+        card: closing.session.card,
+        invoice: closing.session.invoice,
+        clerk: closing.receipt.clerk,
+    });
+    let clerks = figures.clerks.into_iter().map(|((clerk, currency), totals)| ClerkTotalsBody {
+        clerk,
+        currency,
+        voided_tickets: totals.voided_tickets,
+        voided: totals.voided,
+        returned_tickets: totals.returned_tickets,
+        returned: totals.returned,
+        comps: totals.comps,
+    });
+    let takings = figures.takings.into_iter().map(|((seller_id, currency), takings)| SellerTakingsBody {
+        seller_id,
+        currency,
+        cash: takings.cash,
+        card: takings.card,
+        invoice: takings.invoice,
+    });
+    let resellers = figures.resellers.into_iter().map(|((name, office_id, seller_id, currency), totals)| {
+        ResellerTotalsBody {
+            office_id,
+            name,
+            seller_id,
+            currency,
+            tickets: totals.tickets,
+            sold: totals.sold,
+            invoiced: totals.invoiced,
+            voided: totals.voided,
+            owed: totals.owed(),
+        }
+    });
+    Ok(axum::Json(VenueReportBody {
+        from: from.to_string(),
+        to: to.to_string(),
+        closings: closings.collect(),
+        clerks: clerks.collect(),
+        takings: takings.collect(),
+        resellers: resellers.collect(),
+    }))
+}

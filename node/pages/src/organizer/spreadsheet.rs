@@ -1,0 +1,235 @@
+//! Tables that download as CSV (RFC 4180) or as an `.xlsx` workbook. Both formats are streamed.
+
+mod workbook;
+
+use std::io;
+
+use axum::body::Body;
+use axum::http::{Uri, header};
+use axum::response::{IntoResponse, Response};
+use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
+use jiff::tz::TimeZone;
+use marquee_formats::amount::format_decimal;
+use marquee_formats::csv_escape::escape_formulas;
+use marquee_formats::import::builder::format_local_time;
+use marquee_http::Problem;
+use marquee_http::api::timestamps::format_timestamp;
+use marquee_http::web::streaming::{self, HeaderFooter};
+use marquee_ledger::Currency;
+
+use self::workbook::WorkbookWriter;
+
+const ROW_BATCH_SIZE: usize = 500;
+
+/// One cell for each column.
+pub(super) type Row = Vec<Cell>;
+pub(super) type RowBatches = BoxStream<'static, Result<Vec<Row>, Problem>>;
+
+/// The description of a table.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Spreadsheet {
+    /// The name of the file and of its sheet: at most 31 ASCII letters, digits and hyphens.
+    pub(super) name: &'static str,
+    /// The header row. Programs read it, so it is not translated, and additional columns go last.
+    pub(super) columns: &'static [&'static str],
+}
+
+/// A typed value. A workbook stores numbers and times as such, so they work in every locale.
+#[derive(Debug, Clone)]
+pub(super) enum Cell {
+    Empty,
+    /// Never evaluated as a formula.
+    Text(String),
+    Integer(i64),
+    /// An amount in minor units. The currency only sets the decimal places, so it needs its own column.
+    Money(i64, Currency),
+    /// Unix milliseconds, written as the local time in this zone.
+    LocalTime(u64, TimeZone),
+    /// Like `LocalTime` in a workbook, but written in UTC in CSV.
+    Timestamp(u64, TimeZone),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Format {
+    Csv,
+    Xlsx,
+}
+
+impl Format {
+    /// Returns the format that the path's extension names, so that one handler can serve both routes.
+    pub(super) fn from_uri(uri: &Uri) -> Self {
+        if uri.path().ends_with(".xlsx") { Self::Xlsx } else { Self::Csv }
+    }
+}
+
+impl Spreadsheet {
+    /// Returns a download of rows that are already in memory.
+    pub(super) fn respond(self, format: Format, rows: Vec<Row>) -> Response {
+        self.stream(format, streaming::stream_batches(rows, ROW_BATCH_SIZE).boxed())
+    }
+
+    /// Returns a download that reads each batch when the client is ready for it. An error aborts the connection.
+    pub(super) fn stream(self, format: Format, batches: RowBatches) -> Response {
+        let header_row: Row = self.columns.iter().copied().map(Cell::text).collect();
+        match format {
+            Format::Csv => {
+                let head = with_byte_order_mark(&format_csv(&[header_row]));
+                let ends = HeaderFooter { head, ..HeaderFooter::default() };
+                let write = |rows: Vec<Row>| Ok(format_csv(&rows));
+                csv_response(self.name, streaming::streamed_body(ends, batches, write))
+            }
+            Format::Xlsx => {
+                let batches = stream::iter([Ok(vec![header_row])]).chain(batches).boxed();
+                let body = workbook_body(WorkbookWriter::new(self.name), batches);
+                download(&format!("{}.xlsx", self.name), workbook::CONTENT_TYPE, body)
+            }
+        }
+    }
+}
+
+impl Cell {
+    pub(super) fn text(text: impl Into<String>) -> Self {
+        Self::Text(text.into())
+    }
+
+    fn to_csv_field(&self) -> String {
+        match self {
+            Self::Empty => String::new(),
+            Self::Text(text) if text.contains([',', '"', '\r', '\n']) => {
+                format!("\"{}\"", escape_formulas(text).replace('"', "\"\""))
+            }
+            Self::Text(text) => escape_formulas(text),
+            Self::Integer(number) => number.to_string(),
+            Self::Money(amount, currency) => format_decimal(*amount, *currency),
+            Self::LocalTime(at_ms, zone) => format_local_time(*at_ms, zone),
+            Self::Timestamp(at_ms, _zone) => format_timestamp(*at_ms),
+        }
+    }
+}
+
+/// Without the mark, Excel on Windows decodes CSV with the system's legacy code page.
+pub(super) fn with_byte_order_mark(head: &str) -> String {
+    format!("\u{feff}{head}")
+}
+
+pub(super) fn csv_response(name: &str, body: Body) -> Response {
+    download(&format!("{name}.csv"), "text/csv; charset=utf-8", body)
+}
+
+fn download(file_name: &str, content_type: &str, body: Body) -> Response {
+    let headers = [
+        (header::CONTENT_TYPE, content_type.to_owned()),
+        (header::CONTENT_DISPOSITION, format!("attachment; filename=\"{file_name}\"")),
+        (header::CACHE_CONTROL, "private, no-store".to_owned()),
+    ];
+    (headers, body).into_response()
+}
+
+fn format_csv(rows: &[Row]) -> String {
+    let mut text = String::new();
+    for row in rows {
+        text.push_str(&row.iter().map(Cell::to_csv_field).collect::<Vec<_>>().join(","));
+        text.push_str("\r\n");
+    }
+    text
+}
+
+type WorkbookProgress = Option<(WorkbookWriter, RowBatches)>;
+
+fn workbook_body(writer: WorkbookWriter, batches: RowBatches) -> Body {
+    let chunks = stream::try_unfold(Some((writer, batches)), next_workbook_chunk)
+        // In HTTP/1.1, an empty chunk would mark the end of the body.
+        .try_filter(|chunk: &Vec<u8>| std::future::ready(!chunk.is_empty()))
+        .inspect_err(|error| tracing::warn!(%error, "failed to export a workbook; aborting the connection"));
+    Body::from_stream(chunks)
+}
+
+async fn next_workbook_chunk(progress: WorkbookProgress) -> io::Result<Option<(Vec<u8>, WorkbookProgress)>> {
+    let Some((mut writer, mut batches)) = progress else { return Ok(None) };
+    let Some(batch) = batches.next().await else { return Ok(Some((writer.finish()?, None))) };
+    let rows = batch.map_err(|problem| io::Error::other(problem.code().to_owned()))?;
+    let (chunk, writer) = tokio::task::spawn_blocking(move || (writer.write_rows(&rows), writer)).await?;
+    Ok(Some((chunk?, Some((writer, batches)))))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Read;
+
+    use super::*;
+
+    const TABLE: Spreadsheet = Spreadsheet { name: "sample", columns: &["name", "count", "amount", "at"] };
+
+    async fn export(format: Format) -> Vec<u8> {
+        let (dollar, yen) = ("USD".parse().unwrap(), "JPY".parse().unwrap());
+        // 2024-01-01T11:00:00Z.
+        let (at_ms, zone) = (1_704_106_800_000, TimeZone::get("Europe/Berlin").unwrap());
+        let rows = vec![
+            vec![
+                Cell::text("=1,\"<a>\""),
+                Cell::Integer(-2),
+                Cell::Money(-450, dollar),
+                Cell::LocalTime(at_ms, zone.clone()),
+            ],
+            vec![
+                Cell::text("\u{1}_x0041_"),
+                Cell::Empty,
+                Cell::Money(450, yen),
+                Cell::Timestamp(at_ms, zone),
+            ],
+        ];
+        axum::body::to_bytes(TABLE.respond(format, rows).into_body(), usize::MAX).await.unwrap().to_vec()
+    }
+
+    /// Reads a ZIP archive through its central directory, and checks each file's size and checksum.
+    fn unzip(archive: &[u8]) -> Vec<(String, String)> {
+        let number = |at: usize, bytes: usize| {
+            archive[at..at + bytes].iter().rev().fold(0, |sum, byte| sum * 256 + usize::from(*byte))
+        };
+        let end = archive.len() - 22;
+        let (mut at, mut files) = (number(end + 16, 4), Vec::new());
+        assert_eq!(at + number(end + 12, 4), end);
+        for _file in 0..number(end + 10, 2) {
+            let name = &archive[at + 46..][..number(at + 28, 2)];
+            let local = number(at + 42, 4);
+            assert_eq!(&archive[local..local + 4], b"PK\x03\x04");
+            let (data, mut text) = (&archive[local + 30 + name.len()..][..number(at + 20, 4)], String::new());
+            flate2::read::DeflateDecoder::new(data).read_to_string(&mut text).unwrap();
+            let mut checksum = flate2::Crc::new();
+            checksum.update(text.as_bytes());
+            assert_eq!((checksum.sum() as usize, text.len()), (number(at + 16, 4), number(at + 24, 4)));
+            files.push((String::from_utf8(name.to_vec()).unwrap(), text));
+            at += 46 + name.len();
+        }
+        files
+    }
+
+    #[tokio::test]
+    async fn csv_escapes_text_but_not_negative_numbers() {
+        assert_eq!(
+            String::from_utf8(export(Format::Csv).await).unwrap(),
+            "\u{feff}name,count,amount,at\r\n\"'=1,\"\"<a>\"\"\",-2,-4.50,2024-01-01T12:00\r\n\
+             \u{1}_x0041_,,450,2024-01-01T11:00:00Z\r\n"
+        );
+    }
+
+    #[tokio::test]
+    async fn workbook_has_the_required_parts_and_typed_cells() {
+        let files = unzip(&export(Format::Xlsx).await);
+        let names: Vec<&str> = files.iter().map(|(name, _text)| name.as_str()).collect();
+        assert_eq!(
+            names.join(" "),
+            "[Content_Types].xml _rels/.rels xl/workbook.xml xl/_rels/workbook.xml.rels xl/styles.xml \
+             xl/worksheets/sheet1.xml"
+        );
+        let sheet = &files[5].1;
+        for expected in [
+            r#"<c r="A2" t="inlineStr"><is><t xml:space="preserve">=1,"&lt;a&gt;"</t></is></c>"#,
+            r#"<c r="B2" s="0"><v>-2</v></c><c r="C2" s="2"><v>-4.50</v></c><c r="D2" s="1"><v>45292.5</v>"#,
+            r#">_x0001__x005F_x0041_</t></is></c><c r="C3" s="0"><v>450</v></c><c r="D3" s="1"><v>45292.5</v>"#,
+            "</row></sheetData></worksheet>",
+        ] {
+            assert!(sheet.contains(expected), "{expected} is missing: {sheet}");
+        }
+    }
+}

@@ -1,0 +1,247 @@
+//! `/organizer/venues/{id}/reports`: a venue's box office reports for a period, and their exports.
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use marquee_http::extract::{Id, Query};
+use marquee_http::office::reports::{ReportPeriod, VenueReport};
+use marquee_http::{App, Problem};
+use marquee_ledger::{OrganizationId, VenueId};
+use marquee_state::catalog::entity::Venue;
+use serde::Deserialize;
+
+use super::super::web::visit::{NavItem, PageContext, PageLayout};
+use super::access::OrganizerContext;
+use super::localizer::Localizer;
+use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
+use super::view_models::Breadcrumb;
+
+/// Maximum number of rows that the page shows for each report. Exports have all rows.
+const SHOWN_ROWS_MAX: usize = 200;
+
+#[derive(Template)]
+#[template(path = "organizer/reports.html")]
+struct ReportsPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    venue: String,
+    here: String,
+    from: String,
+    to: String,
+    sections: Vec<ReportSection>,
+}
+
+struct ReportSection {
+    name: &'static str,
+    title: String,
+    about: String,
+    columns: Vec<ShownCell>,
+    rows: Vec<Vec<ShownCell>>,
+    is_truncated: bool,
+}
+
+struct ShownCell {
+    label: String,
+    text: String,
+    is_number: bool,
+}
+
+#[derive(Debug, Clone, Copy, Default, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum ReportKind {
+    #[default]
+    Closings,
+    Clerks,
+    Takings,
+    Resellers,
+}
+
+/// The report to export.
+#[derive(Debug, Deserialize)]
+pub(super) struct ReportChoice {
+    #[serde(default)]
+    report: ReportKind,
+}
+
+/// Shows all reports of a venue.
+pub(super) async fn show_reports(
+    visit: PageContext,
+    Id(id): Id<VenueId>,
+    Query(period): Query<ReportPeriod>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let (app, venue) = (&desk.visit.app, desk.load_venue(id)?);
+    let report = VenueReport::load(app, id, &period).await?;
+    let sections = [ReportKind::Closings, ReportKind::Clerks, ReportKind::Takings, ReportKind::Resellers]
+        .map(|kind| ReportSection::new(&desk.say, kind.table(), &kind.rows(app, &venue, &report)));
+    let (name, path) = (&venue.facts.name, format!("/organizer/venues/{id}"));
+    desk.visit.render(&ReportsPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        here: format!("{path}/reports"),
+        trail: vec![Breadcrumb::dashboard(&desk.say), Breadcrumb::new(path, name.clone())],
+        venue: name.clone(),
+        from: report.from.to_string(),
+        to: report.to.to_string(),
+        sections: sections.into(),
+    })
+}
+
+/// Exports one report.
+pub(super) async fn export_report(
+    visit: PageContext,
+    uri: Uri,
+    Id(id): Id<VenueId>,
+    Query(period): Query<ReportPeriod>,
+    Query(ReportChoice { report: kind }): Query<ReportChoice>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let (app, venue) = (&desk.visit.app, desk.load_venue(id)?);
+    let report = VenueReport::load(app, id, &period).await?;
+    Ok(kind.table().respond(Format::from_uri(&uri), kind.rows(app, &venue, &report)))
+}
+
+impl ReportKind {
+    const fn table(self) -> Spreadsheet {
+        match self {
+            Self::Closings => Spreadsheet {
+                name: "closings",
+                columns: &[
+                    "closed_at",
+                    "till",
+                    "session",
+                    "clerk",
+                    "expected",
+                    "counted",
+                    "difference",
+                    "card",
+                    "invoice",
+                    "currency",
+                ],
+            },
+            Self::Clerks => Spreadsheet {
+                name: "clerks",
+                columns: &[
+                    "clerk",
+                    "voided_tickets",
+                    "voided",
+                    "returned_tickets",
+                    "returned",
+                    "comps",
+                    "currency",
+                ],
+            },
+            Self::Takings => {
+                Spreadsheet { name: "takings", columns: &["seller", "cash", "card", "invoice", "currency"] }
+            }
+            Self::Resellers => Spreadsheet {
+                name: "resellers",
+                columns: &["reseller", "seller", "tickets", "sold", "invoiced", "voided", "owed", "currency"],
+            },
+        }
+    }
+
+    fn rows(self, app: &App, venue: &Venue, report: &VenueReport) -> Vec<Row> {
+        let (figures, mut rows) = (&report.figures, Vec::new());
+        match self {
+            Self::Closings => {
+                for closing in &figures.closings {
+                    let (receipt, session) = (&closing.receipt, &closing.session);
+                    let money = |amount| Cell::Money(amount, receipt.currency);
+                    rows.push(vec![
+                        Cell::LocalTime(receipt.at_ms, report.zone.clone()),
+                        Cell::Integer(closing.till.number().into()),
+                        Cell::Integer(receipt.session.into()),
+                        Cell::text(&receipt.clerk),
+                        money(session.drawer_balance()),
+                        money(receipt.amount),
+                        money(closing.difference()),
+                        money(session.card),
+                        money(session.invoice),
+                        Cell::text(receipt.currency.code()),
+                    ]);
+                }
+            }
+            Self::Clerks => {
+                for ((clerk, currency), totals) in &figures.clerks {
+                    rows.push(vec![
+                        Cell::text(clerk),
+                        Cell::Integer(totals.voided_tickets),
+                        Cell::Money(totals.voided, *currency),
+                        Cell::Integer(totals.returned_tickets),
+                        Cell::Money(totals.returned, *currency),
+                        Cell::Integer(totals.comps),
+                        Cell::text(currency.code()),
+                    ]);
+                }
+            }
+            Self::Takings => {
+                for ((seller, currency), takings) in &figures.takings {
+                    let mut row = vec![seller.map_or(Cell::Empty, |seller| seller_name(app, venue, seller))];
+                    row.extend(
+                        [takings.cash, takings.card, takings.invoice].map(|sum| Cell::Money(sum, *currency)),
+                    );
+                    row.push(Cell::text(currency.code()));
+                    rows.push(row);
+                }
+            }
+            Self::Resellers => {
+                for ((name, _office, seller, currency), totals) in &figures.resellers {
+                    let mut row = vec![
+                        Cell::text(name),
+                        seller_name(app, venue, *seller),
+                        Cell::Integer(totals.tickets),
+                    ];
+                    let sums = [totals.sold, totals.invoiced, totals.voided, totals.owed()];
+                    row.extend(sums.map(|sum| Cell::Money(sum, *currency)));
+                    row.push(Cell::text(currency.code()));
+                    rows.push(row);
+                }
+            }
+        }
+        rows
+    }
+}
+
+/// An organization without a name is listed under the venue's name if it owns the venue, and else under its id.
+fn seller_name(app: &App, venue: &Venue, seller: OrganizationId) -> Cell {
+    let catalog = app.replica.catalog_cache().read();
+    let name = catalog.organizations().get(seller).map(|organization| organization.profile.name.clone());
+    Cell::Text(match name.filter(|name| !name.is_empty()) {
+        Some(name) => name,
+        None if seller.owner() == venue.stamp.owner => venue.facts.name.clone(),
+        None => seller.to_string(),
+    })
+}
+
+impl ReportSection {
+    fn new(say: &Localizer, table: Spreadsheet, rows: &[Row]) -> Self {
+        let texts = say.texts();
+        // Formatted amounts already show their currency, which is the last column.
+        let columns = &table.columns[..table.columns.len() - 1];
+        let labels: Vec<String> = columns.iter().map(|column| texts.word("report-column", column)).collect();
+        let show_row = |row: &Row| -> Vec<ShownCell> {
+            labels.iter().zip(row).map(|(label, cell)| ShownCell::new(say, label, cell)).collect()
+        };
+        Self {
+            name: table.name,
+            title: texts.word("report-title", table.name),
+            about: texts.word("report-about", table.name),
+            columns: rows.first().map(show_row).unwrap_or_default(),
+            rows: rows.iter().take(SHOWN_ROWS_MAX).map(show_row).collect(),
+            is_truncated: rows.len() > SHOWN_ROWS_MAX,
+        }
+    }
+}
+
+impl ShownCell {
+    fn new(say: &Localizer, label: &str, cell: &Cell) -> Self {
+        let text = match cell {
+            Cell::Empty => String::new(),
+            Cell::Text(text) => text.clone(),
+            Cell::Integer(number) => number.to_string(),
+            Cell::Money(amount, currency) => say.format_money(*amount, *currency),
+            Cell::LocalTime(at_ms, zone) | Cell::Timestamp(at_ms, zone) => say.format_time(*at_ms, zone).text,
+        };
+        Self { label: label.to_owned(), text, is_number: matches!(cell, Cell::Integer(_) | Cell::Money(..)) }
+    }
+}

@@ -1,0 +1,270 @@
+//! A venue's box office report for a period, computed from its till receipts and its branches' orders.
+//!
+//! The tills are those of the venue's own box office; a branch stores its receipts in its own ledger. Amounts are in
+//! minor units. A *seller* is the organization that owns an event, which in a shared hall need not own the venue.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use marquee_ledger::history::{Actor, OrderAction};
+use marquee_ledger::money::PostingAccount;
+use marquee_ledger::office::allotment::Allotment;
+use marquee_ledger::office::till::{Receipt, ReceiptEvent, ReceiptLines, Session, Tender};
+use marquee_ledger::quote::quote;
+use marquee_ledger::read::Reader;
+use marquee_ledger::{Currency, FatalError, OfficeId, Order, OrganizationId, PerformanceId, TillId, levels};
+
+/// Maximum number of receipts and orders that one report reads.
+pub const RECORDS_MAX: usize = 500_000;
+const BATCH_SIZE: usize = 100;
+
+/// The figures of one venue and period.
+#[derive(Debug, Default)]
+pub struct OfficeReport {
+    /// The closed till sessions, oldest first.
+    pub closings: Vec<TillClosing>,
+    /// Voids, returns and comps by the clerk's name.
+    pub clerks: BTreeMap<(String, Currency), ClerkTotals>,
+    /// The tills' sales minus returns, by seller. The seller is `None` if the performance has left the catalog.
+    pub takings: BTreeMap<(Option<OrganizationId>, Currency), Takings>,
+    /// Reported sales by the branch's name and id, and by seller.
+    pub resellers: BTreeMap<(String, OfficeId, OrganizationId, Currency), ResellerTotals>,
+    records_read: usize,
+}
+
+/// A closed till session.
+#[derive(Debug)]
+pub struct TillClosing {
+    /// The till that was closed.
+    pub till: TillId,
+    /// The closing receipt. Its amount is the counted cash.
+    pub receipt: Receipt,
+    /// The session's final totals.
+    pub session: Session,
+}
+
+impl TillClosing {
+    /// Returns the counted minus the expected cash, which is negative if the drawer was short.
+    #[must_use]
+    pub const fn difference(&self) -> i64 {
+        self.receipt.amount.saturating_sub(self.session.drawer_balance())
+    }
+}
+
+/// The tickets that a clerk took back or gave away.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct ClerkTotals {
+    /// Tickets that were returned in the till session that sold them.
+    pub voided_tickets: i64,
+    /// The price of the voided tickets.
+    pub voided: i64,
+    /// All other returned tickets, including exchanges.
+    pub returned_tickets: i64,
+    /// The price of the returned tickets.
+    pub returned: i64,
+    /// Complimentary tickets.
+    pub comps: i64,
+}
+
+/// Sales minus returns, by payment method.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Takings {
+    /// Paid through the drawer.
+    pub cash: i64,
+    /// Paid by card.
+    pub card: i64,
+    /// Invoiced, whether or not it has been paid since.
+    pub invoice: i64,
+}
+
+/// A branch's sales in the period. A later void counts with its sale.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct ResellerTotals {
+    /// Tickets sold, including those that were canceled later.
+    pub tickets: i64,
+    /// The price of those tickets.
+    pub sold: i64,
+    /// The part of `sold` that a till invoiced, which the buyers owe directly.
+    pub invoiced: i64,
+    /// The amount that the branch refunded itself.
+    pub voided: i64,
+}
+
+impl ResellerTotals {
+    /// Returns the money that the branch collected and kept, before any commission.
+    #[must_use]
+    pub const fn owed(&self) -> i64 {
+        self.sold - self.invoiced - self.voided
+    }
+
+    fn add(&mut self, order: &Order) {
+        self.tickets += order.tickets.len() as i64;
+        self.sold += order.total;
+        if order.is_on_invoice() {
+            self.invoiced += order.total;
+            return;
+        }
+        self.voided += order.total - order.balance(PostingAccount::Gateway);
+        // A refund from the venue's own drawer leaves the money with the branch.
+        for (_at_ms, remark) in order.remarks() {
+            if let OrderAction::PaidOut(amount) = remark.deed
+                && let Some(Actor::Clerk { receipt: Some((till, _number)), .. }) = &remark.actor
+                && till.office().is_venue_office()
+            {
+                self.voided -= amount;
+            }
+        }
+    }
+}
+
+impl OfficeReport {
+    /// Reads the report for `period`, in Unix milliseconds. `sellers` lists all of the venue's performances. Returns
+    /// `None` if the period has more than [`RECORDS_MAX`] receipts and orders.
+    ///
+    /// # Errors
+    /// If reading the ledger fails.
+    pub fn read(
+        ledger: &Reader<'_>,
+        venue: u32,
+        sellers: &BTreeMap<PerformanceId, OrganizationId>,
+        period: &Range<u64>,
+    ) -> Result<Option<Self>, FatalError> {
+        let mut report = Self::default();
+        for (till, _state) in ledger.tills(OfficeId::for_venue(venue))? {
+            report.add_till(ledger, till, sellers, period)?;
+        }
+        report.closings.sort_by_key(|closing| (closing.receipt.at_ms, closing.till, closing.receipt.number));
+        let branches: BTreeMap<_, _> = ledger.branches(venue)?.into_iter().collect();
+        for (performance, seller) in sellers {
+            for allotment in ledger.allotments(*performance)? {
+                let name = branches.get(&allotment.branch).map_or("", |branch| branch.name.as_str());
+                report.add_allotment(ledger, &allotment, name, *seller, period)?;
+            }
+        }
+        Ok((report.records_read <= RECORDS_MAX).then_some(report))
+    }
+
+    /// Reads a till's receipts from the newest back to the start of the period.
+    fn add_till(
+        &mut self,
+        ledger: &Reader<'_>,
+        till: TillId,
+        sellers: &BTreeMap<PerformanceId, OrganizationId>,
+        period: &Range<u64>,
+    ) -> Result<(), FatalError> {
+        let mut last = u64::MAX;
+        while self.records_read <= RECORDS_MAX {
+            let numbers = ledger.receipt_numbers(till, last, BATCH_SIZE)?;
+            let Some(&oldest) = numbers.last() else { break };
+            last = oldest.saturating_sub(1);
+            if ledger.till_receipt(till, oldest)?.is_some_and(|(receipt, _notes)| receipt.at_ms >= period.end)
+            {
+                continue;
+            }
+            for number in numbers {
+                let Some((receipt, _notes)) = ledger.till_receipt(till, number)? else { continue };
+                if receipt.at_ms < period.start {
+                    return Ok(());
+                }
+                if receipt.at_ms < period.end {
+                    self.add_receipt(ledger, till, &receipt, sellers)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn add_receipt(
+        &mut self,
+        ledger: &Reader<'_>,
+        till: TillId,
+        receipt: &Receipt,
+        sellers: &BTreeMap<PerformanceId, OrganizationId>,
+    ) -> Result<(), FatalError> {
+        self.records_read += 1;
+        if let ReceiptEvent::Closed { session } = receipt.event {
+            self.closings.push(TillClosing { till, receipt: receipt.clone(), session });
+        }
+        let ReceiptEvent::Traded { sold, returned, tender, .. } = &receipt.event else { return Ok(()) };
+        for (lines, sign) in [(sold, 1), (returned, -1)] {
+            let Some(lines) = lines.as_ref().filter(|lines| lines.amount != 0) else { continue };
+            let seller = sellers.get(&lines.performance).copied();
+            let takings = self.takings.entry((seller, receipt.currency)).or_default();
+            let sum = match tender {
+                Tender::Cash { .. } | Tender::Free { .. } => &mut takings.cash,
+                Tender::Card => &mut takings.card,
+                Tender::Invoice { .. } => &mut takings.invoice,
+            };
+            *sum += sign * lines.amount;
+        }
+        if let (Some(lines), Tender::Free { .. }) = (sold, tender) {
+            self.clerk_totals(receipt).comps += lines.places.len() as i64;
+        }
+        if let Some(lines) = returned.as_ref().filter(|lines| !lines.places.is_empty()) {
+            let totals = self.clerk_totals(receipt);
+            let (tickets, amount) = if is_void(ledger, till, receipt, lines)? {
+                (&mut totals.voided_tickets, &mut totals.voided)
+            } else {
+                (&mut totals.returned_tickets, &mut totals.returned)
+            };
+            *tickets += lines.places.len() as i64;
+            *amount += quote(&lines.places).total;
+        }
+        Ok(())
+    }
+
+    fn clerk_totals(&mut self, receipt: &Receipt) -> &mut ClerkTotals {
+        self.clerks.entry((receipt.clerk.clone(), receipt.currency)).or_default()
+    }
+
+    fn add_allotment(
+        &mut self,
+        ledger: &Reader<'_>,
+        allotment: &Allotment,
+        branch_name: &str,
+        seller: OrganizationId,
+        period: &Range<u64>,
+    ) -> Result<(), FatalError> {
+        if allotment.reported == 0 || allotment.id.millis() >= period.end {
+            return Ok(());
+        }
+        let Some(performance) = ledger.performance(allotment.performance)? else { return Ok(()) };
+        // The later of the two closing times covers sales at every feature level.
+        let closing_ms = |level| performance.terms.default_closing_ms(level);
+        if closing_ms(levels::OFFICES).max(closing_ms(levels::END_BASED_WINDOWS)) < period.start {
+            return Ok(());
+        }
+        // The orders have consecutive ids, at most one per seat and per reported entry. After a takeover, the number
+        // of seats may be unknown.
+        let orders =
+            if allotment.seats == 0 { allotment.reported } else { allotment.reported.min(allotment.seats) };
+        for number in 0..orders {
+            self.records_read += 1;
+            if self.records_read > RECORDS_MAX {
+                break;
+            }
+            let Some(order) = ledger.order(allotment.id.order(number))? else { continue };
+            if order.is_paid_at_counter() && period.contains(&order.placed_at_ms) {
+                let key = (branch_name.to_owned(), allotment.branch, seller, order.currency);
+                self.resellers.entry(key).or_default().add(&order);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns whether the returned tickets were sold in the same till session.
+fn is_void(
+    ledger: &Reader<'_>,
+    till: TillId,
+    receipt: &Receipt,
+    returned: &ReceiptLines,
+) -> Result<bool, FatalError> {
+    let order = ledger.order(returned.order)?;
+    let Some(Actor::Clerk { receipt: Some((sold_at, number)), .. }) = order.as_ref().and_then(Order::sold_by)
+    else {
+        return Ok(false);
+    };
+    let sale = ledger.till_receipt(*sold_at, *number)?;
+    Ok(*sold_at == till && sale.is_some_and(|(sale, _notes)| sale.session == receipt.session))
+}
