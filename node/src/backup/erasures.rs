@@ -7,7 +7,8 @@
 //! Every restored group receives every command. A group that does not own the subject changes nothing, so it does
 //! not matter where a venue or an account shard was when the data was erased.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
@@ -21,7 +22,7 @@ use marquee_replication::{CommittedEntry, GroupId, Restoration};
 use marquee_state::accounts::{self, Account, Accounts, EmailAddress};
 use marquee_state::machine::{Command, RegisteredPart as _, decode_command, encode_command};
 use marquee_state::messages::{self, MailboxId, MessageId, Messages};
-use marquee_state::organizations::{self, Organizations};
+use marquee_state::organizations::{self, Organization, Organizations};
 use marquee_state::reviews::{self, Reviews};
 use marquee_state::support::{self, Support};
 use marquee_state::webhooks::{self, Webhooks};
@@ -158,12 +159,23 @@ fn apply_list(
     list: &ErasureList,
 ) -> Result<BTreeMap<GroupId, Vec<Command>>, RestoreBackupError> {
     let (erasures, timed) = (&list.erasures, timed_commands(restoration, groups, list)?);
+    let (mut teams, mut erased) = (Vec::new(), BTreeSet::new());
+    for group in groups {
+        let state = restoration.snapshot()?;
+        teams.extend(organizations::Snapshot::new(&state, &group.table_prefix()).all()?);
+    }
+    for erasure in erasures {
+        if let Erasure::Account { account } = erasure {
+            erased.insert(AccountId(*account));
+        }
+    }
     let deletions = collect_commands(restoration, groups, &|accounts| {
         let mut commands = Vec::new();
         for erasure in erasures {
             if let Erasure::Account { account } = erasure
                 && let Some(account) = accounts.account(AccountId(*account))?
             {
+                commands.extend(closing_commands(account.id, &teams, &erased));
                 commands.extend(deletion_commands(account));
             }
         }
@@ -288,19 +300,42 @@ fn apply_everywhere(
     Ok(left_out)
 }
 
-/// Returns the commands with which `AccountService::delete` removes an account.
+/// Returns the commands that delete the webhooks, announcements and scheduled messages of the organizations that end
+/// with an account. An organization survives if one of its members is not in `erased`.
+fn closing_commands(
+    account: AccountId,
+    teams: &[Arc<Organization>],
+    erased: &BTreeSet<AccountId>,
+) -> Vec<Command> {
+    let mut closed = BTreeSet::from([account]);
+    for team in teams {
+        if team.members.iter().any(|member| !erased.contains(&member.account)) {
+            closed.remove(&team.id.owner());
+        } else if team.member(account).is_some() {
+            closed.insert(team.id.owner());
+        }
+    }
+    let forget = |account: AccountId| {
+        [
+            Webhooks::command(None, webhooks::Command::Forget { account }),
+            Messages::command(None, messages::Command::ForgetAccount { account }),
+        ]
+    };
+    closed.into_iter().flat_map(forget).collect()
+}
+
+/// Returns the commands with which `AccountService::delete` removes an account's personal data.
 fn deletion_commands(stored: Account) -> Vec<Command> {
     let account = stored.id;
     let mut commands = vec![
         Organizations::command(None, organizations::Command::ForgetAccount(account)),
         Support::command(None, support::Command::Forget { account }),
-        Webhooks::command(None, webhooks::Command::Forget { account }),
     ];
     let (next, left) = (stored.address.next, stored.address.left.map(|left| left.email));
     for to in std::iter::once(stored.email).chain(next).chain(left) {
         commands.push(Messages::command(None, messages::Command::Forget { to, account }));
     }
-    commands.push(Messages::command(None, messages::Command::ForgetAccount { account }));
+    commands.push(Messages::command(None, messages::Command::ForgetPerson { account }));
     commands.push(Accounts::command(
         None,
         accounts::Command::Delete { account, version: None, credential: None },
@@ -352,6 +387,18 @@ mod tests {
                 replayed.map(|command| Erasure::Ledger { at_ms: 5, command: encode_command(&command) });
             assert_eq!(Erasure::from_command(5, &applied, &[0; 32]), listed);
         }
+    }
+
+    #[test]
+    fn an_organization_keeps_its_data_while_a_member_remains() {
+        let (ann, bob) = (AccountId(1), AccountId(2));
+        let mut team = Organization::implicit(organizations::OrganizationId::from_owner(ann), String::new());
+        team.members[0].account = bob;
+        let teams = [Arc::new(team)];
+        let forget = Webhooks::command(None, webhooks::Command::Forget { account: ann });
+        assert!(closing_commands(ann, &teams, &BTreeSet::from([ann])).is_empty());
+        assert!(closing_commands(ann, &[], &BTreeSet::from([ann])).contains(&forget));
+        assert!(closing_commands(bob, &teams, &BTreeSet::from([ann, bob])).contains(&forget));
     }
 
     #[test]

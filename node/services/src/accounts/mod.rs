@@ -262,10 +262,17 @@ pub async fn finish_deletions(replica: &Replica) -> Result<(), Failure> {
                 }
             }
             // Remove the messages that were in flight when the account was deleted.
-            match replica
-                .submit_messages(messages::Command::ForgetAccount { account: deletion.account })
-                .await
-            {
+            let account = deletion.account;
+            let mut result = replica.submit_messages(messages::Command::ForgetPerson { account }).await;
+            if matches!(result, Err(Failure::TooNew { .. })) {
+                if crate::organizations::organization_outlives(replica, account) {
+                    // The older command would delete the organization's announcements, so wait for the upgrade.
+                    postponed.insert(account);
+                } else {
+                    result = replica.submit_messages(messages::Command::ForgetAccount { account }).await;
+                }
+            }
+            match result {
                 Ok(_) | Err(Failure::TooNew { .. }) => {}
                 Err(failure) => return Err(failure),
             }
@@ -569,6 +576,13 @@ impl<'a> AccountService<'a> {
         }
         for owner in closed {
             webhooks::delete_account_endpoints(self.replica, owner).await?;
+            if owner != id {
+                let forget = messages::Command::ForgetAccount { account: owner };
+                match queueing::submit_message_command(self.replica, forget).await {
+                    Err(Failure::TooNew { .. }) => {}
+                    answered => answered?,
+                }
+            }
         }
         match self
             .replica

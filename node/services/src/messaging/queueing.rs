@@ -19,6 +19,8 @@ use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::command::MESSAGE_BATCH_MAX;
 use marquee_state::messages::{Command, MessageDraft, NewNotification, Refusal};
 
+use crate::organizations::organization_outlives;
+
 /// The timeout for a request to a shard, used when other work is waiting behind the request.
 pub(crate) const SHARD_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long an unresponsive shard is skipped.
@@ -257,7 +259,8 @@ pub async fn mark_notifications_read(
     submit_message_command(replica, Command::Read { account, until_ms }).await
 }
 
-/// Deletes an account's messages at the e-mail address `to`, its notifications and its announcements.
+/// Deletes an account's messages at the e-mail address `to`, its notifications and, unless its own
+/// organization has other members, its announcements.
 ///
 /// # Errors
 /// If a group does not respond.
@@ -266,7 +269,12 @@ pub async fn delete_account_messages(
     to: EmailAddress,
     account: AccountId,
 ) -> Result<(), Failure> {
-    for command in [Command::Forget { to, account }, Command::ForgetAccount { account }] {
+    let forget = if organization_outlives(replica, account) {
+        Command::ForgetPerson { account }
+    } else {
+        Command::ForgetAccount { account }
+    };
+    for command in [Command::Forget { to, account }, forget] {
         match submit_message_command(replica, command).await {
             // A group at an older feature level has no such data.
             Err(Failure::TooNew { .. }) => {}

@@ -53,6 +53,13 @@ pub fn record_or_implicit(catalog: &CatalogIndex, id: OrganizationId) -> Arc<Org
     record.unwrap_or_else(|| Arc::new(Organization::implicit(id, String::new())))
 }
 
+/// Returns whether an account's own organization has other members. The data stored under their shared id must then
+/// survive the account's deletion.
+pub(crate) fn organization_outlives(replica: &Replica, account: AccountId) -> bool {
+    let own = record_or_implicit(&replica.catalog_cache().read(), OrganizationId::from_owner(account));
+    own.members.iter().any(|member| member.account != account)
+}
+
 /// Returns the members to notify of something that needs `permission`. This includes members who are limited to venues.
 #[must_use]
 pub fn recipients(replica: &Replica, organization: OrganizationId, permission: Permission) -> Vec<AccountId> {

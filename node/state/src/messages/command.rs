@@ -248,6 +248,13 @@ pub enum Command {
         /// The guest's mailbox.
         at: MailboxId,
     },
+    /// Like [`ForgetAccount`](Self::ForgetAccount), but keeps the announcements and scheduled messages, which belong to
+    /// the organization with the same id. Requires feature level 11.
+    #[stored(since = 11, fields = 1)]
+    ForgetPerson {
+        /// The account whose data is deleted.
+        account: AccountId,
+    },
 }
 
 /// The change made by [`Command::Profile`].
@@ -296,6 +303,7 @@ impl Command {
             Self::Choose { at, .. } | Self::Refuse { at, .. } => at.shard,
             Self::Read { account, .. }
             | Self::ForgetAccount { account }
+            | Self::ForgetPerson { account }
             | Self::Profile { account, .. }
             | Self::SettleShort { account, .. }
             | Self::Announce { by: account, .. }

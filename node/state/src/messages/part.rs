@@ -154,6 +154,11 @@ impl Part for Messages {
                 people()?.choices.unsubscribe_mailbox(*at, *topic)?;
                 Ok(Ok(Outcome::Noted))
             }
+            Command::ForgetPerson { account } => {
+                people()?.notifications.remove_account(*account)?;
+                short()?.remove_account(*account)?;
+                Ok(Ok(Outcome::Noted))
+            }
             Command::ForgetAccount { account } => {
                 people()?.notifications.remove_account(*account)?;
                 announcements()?.remove_by_author(*account)?;

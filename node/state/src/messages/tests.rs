@@ -544,6 +544,8 @@ fn announcements_have_daily_limits() {
     assert_eq!(waiting(&bench), (vec![], Some(40)));
     bench.now_ms += 86_400_000;
     assert_eq!(bench.apply_command(&say(4, 2, "Bring a coat")), (Ok(Outcome::Noted), true));
+    bench.apply_ok(&Command::ForgetPerson { account: by });
+    assert_eq!(waiting(&bench).0, [4], "the organization keeps its announcements");
     bench.apply_ok(&Command::ForgetAccount { account: by });
     let read = bench.state.begin_read().unwrap();
     assert_eq!(Snapshot::new(&read, "g1").announcements(by).unwrap(), []);
