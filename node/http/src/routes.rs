@@ -189,6 +189,8 @@ routes! {
     POST   "/v1/organizations"                                FullNode      SignedIn  Usual Small => ORGANIZATIONS_POST;
     GET    "/v1/organizations/{id}"                           FullNode      Organizer(View) Usual Small => ORGANIZATION;
     PATCH  "/v1/organizations/{id}"                           FullNode      Organizer(EditProfile) Usual Small => ORGANIZATION_PATCH;
+    PUT    "/v1/organizations/{id}/logo"                      Anywhere      Organizer(EditProfile) Usual Photo => ORGANIZATION_LOGO_PUT;
+    DELETE "/v1/organizations/{id}/logo"                      FullNode      Organizer(EditProfile) Usual Small => ORGANIZATION_LOGO_DELETE;
     PUT    "/v1/organizations/{id}/policy"                    FullNode      Organizer(ManageTeam) Usual Small => ORGANIZATION_POLICY_PUT;
     GET    "/v1/organizations/{id}/members"                   FullNode      Organizer(View) Usual Small => ORGANIZATION_MEMBERS;
     PUT    "/v1/organizations/{id}/members/{member}"          FullNode      Organizer(ManageTeam) Usual Small => ORGANIZATION_MEMBER_PUT;
@@ -409,6 +411,7 @@ routes! {
     GET    "/organizer/venues/{id}/balances"                 Id            Organizer(ViewOrders) Usual Small => ORGANIZER_BALANCES;
     GET    "/organizer/venues/{id}/pictures"                 Id            Organizer(EditCatalog) Usual Small => ORGANIZER_VENUE_PICTURES;
     GET    "/organizer/events/{id}/pictures"                 Events        Organizer(EditCatalog) Usual Small => ORGANIZER_EVENT_PICTURES;
+    GET    "/organizer/logo"                                 FullNode      Organizer(EditProfile) Usual Small => ORGANIZER_LOGO;
     GET    "/organizer/events/new"                           Anywhere      Organizer(EditCatalog) Usual Small => ORGANIZER_EVENT_NEW;
     POST   "/organizer/events/new"                           Events        Organizer(EditCatalog) Usual Small => ORGANIZER_EVENT_NEW_POST;
     GET    "/organizer/drafts"                               Anywhere      Organizer(View) Usual Small => ORGANIZER_DRAFTS;
@@ -564,6 +567,7 @@ routes! {
     GET    "/terms"                                          Anywhere      Anyone    Usual Small => PAGE_TERMS;
     GET    "/privacy"                                        Anywhere      Anyone    Usual Small => PAGE_PRIVACY;
     GET    "/imprint"                                        Anywhere      Anyone    Usual Small => PAGE_IMPRINT;
+    GET    "/sellers/{id}"                                   Anywhere      Anyone    Usual Small => PAGE_SELLER;
     GET    "/styleguide"                                     Anywhere      Anyone    Usual Small => PAGE_STYLE_GUIDE;
     GET    "/calendar.ics"                                   Anywhere      Anyone    Usual Small => CALENDAR;
     GET    "/events/{id}/calendar.ics"                       Anywhere      Anyone    Usual Small => EVENT_CALENDAR;

@@ -175,6 +175,7 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_TERMS, selling::legal::show_terms)
         .route(&routes::PAGE_PRIVACY, selling::legal::show_privacy_policy)
         .route(&routes::PAGE_IMPRINT, selling::legal::show_imprint)
+        .route(&routes::PAGE_SELLER, selling::legal::show_organization)
         .route(&routes::PAGE_HELP_ARTICLE, support::help_center::show_article)
         .route(&routes::PAGE_BOOKING_LETTERS, support::help_center::resend_tickets)
         .route(&routes::PAGE_CONVERSATIONS, support::conversations::list_conversations)

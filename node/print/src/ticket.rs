@@ -22,6 +22,10 @@ pub struct PrintableBooking {
     pub title: String,
     /// The language of the texts, as a BCP 47 tag.
     pub language: String,
+    /// The organization's name, which heads each ticket. If empty, the product's name is printed.
+    pub brand_name: String,
+    /// The color of that name as red, green and blue. It must be legible on white.
+    pub brand_color: Option<[u8; 3]>,
     /// The event's title.
     pub event: String,
     /// The start in the venue's time zone, with the zone's abbreviation.
@@ -40,6 +44,12 @@ pub struct PrintableBooking {
     pub fold: String,
     /// The tickets to print.
     pub tickets: Vec<PrintableTicket>,
+}
+
+impl PrintableBooking {
+    pub(super) fn heading(&self) -> &str {
+        if self.brand_name.is_empty() { BRAND_NAME } else { &self.brand_name }
+    }
 }
 
 /// The printable content of one ticket.
@@ -241,7 +251,10 @@ fn draw_ticket(
     pen.draw_rule((tear, y), (tear, y + height), true);
 
     let mut facts = Column::new(width - STUB_WIDTH - 2.0 * PADDING);
-    facts.push_styled_text(LOGO_STYLE, BRAND_NAME, 1).push(LayoutBlock::Gap(10.0));
+    let color = sheet.brand_color.map_or(LOGO_STYLE.color, |[red, green, blue]| (red, green, blue));
+    facts
+        .push_styled_text(TextStyle { color, ..LOGO_STYLE }, sheet.heading(), 1)
+        .push(LayoutBlock::Gap(10.0));
     push_event_details(&mut facts, sheet, 22.0, 2);
     facts.push(LayoutBlock::Gap(12.0)).push(LayoutBlock::Facts { facts: &ticket.place, size: 20.0 });
     facts.push(LayoutBlock::Rule).push(LayoutBlock::Facts { facts: &ticket.facts, size: 9.5 });
@@ -262,7 +275,7 @@ pub(super) fn lay_out_roll_ticket<'t>(
 ) -> Column<'t> {
     let mut column = Column::new(ROLL_CONTENT_WIDTH);
     column
-        .push_styled_text(TextStyle::new(FontWeight::Bold, 11.0, TEXT_COLOR), BRAND_NAME, 1)
+        .push_styled_text(TextStyle::new(FontWeight::Bold, 11.0, TEXT_COLOR), sheet.heading(), 1)
         .push(LayoutBlock::Gap(6.0));
     push_event_details(&mut column, sheet, 15.0, 4);
     column.push(LayoutBlock::Gap(8.0)).push(LayoutBlock::Facts { facts: &ticket.place, size: 15.0 });
@@ -311,6 +324,8 @@ mod tests {
         PrintableBooking {
             title: "Tickets".to_owned(),
             language: "en".to_owned(),
+            brand_name: "Riverside Theater ".repeat(12),
+            brand_color: Some([0x1a, 0x2b, 0x3c]),
             event: "A very long title ".repeat(20),
             when: "Saturday, December 5, 2026, 7:30 PM PST".to_owned(),
             when_more: "America/Los_Angeles. Doors open at 6:30 PM.".to_owned(),

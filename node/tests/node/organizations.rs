@@ -1,12 +1,15 @@
 //! Organizations through the API: sign-up, teams, API keys and suspension.
 
+use http_body_util::Full;
 use marquee_ledger::OrganizationId;
 use marquee_node::accounts::Role;
 use marquee_services::organizations::api_keys;
 use serde_json::{Value, json};
 
+use crate::images::generate_gif;
+use crate::pages::{Browser, body_text};
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
-use crate::test_node::TestResponse;
+use crate::test_node::{TestResponse, build_request};
 
 async fn call(show: &SalesFixture, bearer: &str, method: &str, path: &str, body: Value) -> TestResponse {
     show.send(method, &format!("/v1/{path}"), &[("authorization", bearer)], &body).await
@@ -71,6 +74,40 @@ async fn an_organization_is_approved_and_gets_a_team_and_an_api_key() {
     call_ok(&show, &ann, "DELETE", &path(&format!("/api-keys/{}", key["id"].as_str().unwrap())), Value::Null)
         .await;
     assert!(!is_valid(text));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn buyers_see_an_organizations_profile_and_logo() {
+    let show = SalesFixture::open().await;
+    let (organizer, id) = (show.bearer(ORGANIZER, &[Role::Organizer]), OrganizationId::from_owner(ORGANIZER));
+    let (own, public) = (format!("organizations/{id}"), format!("/sellers/{id}"));
+    call_ok(&show, &organizer, "PATCH", &own, json!({"name": "Riverside"})).await;
+    assert_eq!(show.house.get(&public).await.status, 404, "a name alone is not published");
+    let profile = json!({"tax_number": "DE123", "terms": "<b>No dogs</b>", "color": "#ffff00"});
+    call_ok(&show, &organizer, "PATCH", &own, profile).await;
+    let upload = build_request("PUT", &format!("/v1/{own}/logo")).header("authorization", &organizer);
+    let uploaded = show.house.send(upload.body(Full::from(generate_gif(200, 100))).unwrap()).await.json();
+    let logo = uploaded["logo_url"].as_str().unwrap();
+    assert_eq!(show.house.get(logo).await.status, 200);
+    let image_bytes = || show.house.app.replica.catalog_cache().read().usage(ORGANIZER).image_bytes;
+    assert!(image_bytes() > 0);
+
+    let page = show.house.get(&public).await;
+    let text = body_text(&page);
+    assert!(text.contains("DE123") && text.contains("No dogs") && !text.contains("<b>No dogs"), "{text}");
+    let mut browser = Browser::new(&show.house);
+    let token = organizer.trim_start_matches("Bearer ").to_owned();
+    browser.cookies.insert("marquee_access".to_owned(), token);
+    let order = show.book(&show.hold(&[0]).await, "pm_card_visa").await.json();
+    let page = browser.get(&format!("/bookings/{}", order["id"].as_str().unwrap())).await;
+    for expected in [logo, public.as_str(), "fill=\"#ffff00\""] {
+        assert!(body_text(&page).contains(expected), "{expected}: {page:?}");
+    }
+    assert!(body_text(&browser.get("/organizer/logo").await).contains(logo));
+
+    call_ok(&show, &organizer, "DELETE", &format!("{own}/logo"), Value::Null).await;
+    assert_eq!(image_bytes(), 0);
     show.close().await;
 }
 

@@ -143,6 +143,7 @@ impl GoogleWalletClient {
     }
 
     fn class_json(&self, occasion: &PassPerformance) -> Value {
+        let [red, green, blue] = occasion.background();
         // Names are not translated, but the API requires a language.
         let name = |text| localized_string("en", text);
         json!({
@@ -153,7 +154,7 @@ impl GoogleWalletClient {
             "eventName": name(&occasion.title),
             "venue": {"name": name(&occasion.venue), "address": name(&occasion.address)},
             "dateTime": {"start": format_local_time(&occasion.starts_at), "doorsOpen": occasion.doors_at.as_ref().map(format_local_time)},
-            "hexBackgroundColor": "#9c1c3c",
+            "hexBackgroundColor": format!("#{red:02x}{green:02x}{blue:02x}"),
             "multipleDevicesAndHoldersAllowedStatus": "ONE_USER_ALL_DEVICES",
         })
     }

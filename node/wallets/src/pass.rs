@@ -40,6 +40,10 @@ pub struct PassPerformance {
     pub id: String,
     /// Name of the seller.
     pub seller: String,
+    /// The background as red, green and blue, dark enough for white text. `None` means the default, and is left out of
+    /// the fingerprint.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub color: Option<[u8; 3]>,
     /// The event's title.
     pub title: String,
     /// Hall and venue.
@@ -52,6 +56,12 @@ pub struct PassPerformance {
     pub doors_at: Option<ZonedDateTime>,
     /// Time at which wallets archive the passes.
     pub expires_at: ZonedDateTime,
+}
+
+impl PassPerformance {
+    pub(crate) fn background(&self) -> [u8; 3] {
+        self.color.unwrap_or([0x9c, 0x1c, 0x3c])
+    }
 }
 
 /// A labeled value.

@@ -3,6 +3,7 @@
 use marquee_ledger::Order;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::branding::Brand;
 use marquee_services::selling::hall::{HallMap, SeatLabel};
 use marquee_state::catalog::entity::{Performance, TermsOfSale, VenueDetails};
 use marquee_texts::{FormattedTime, Texts};
@@ -34,6 +35,24 @@ pub fn format_line_item(texts: Texts, hall: &HallMap, sale: &TermsOfSale, priced
             .join(", "),
         price: texts.money(priced.price, sale.currency),
     }
+}
+
+/// Formats an organization's legal name, street address, tax number and contact on one line.
+#[must_use]
+pub fn format_legal_details(texts: Texts, brand: &Brand) -> String {
+    let profile = brand.profile();
+    let parts = [
+        texts.with("brand-organizer", "name", brand.legal_name()),
+        profile.street_address.clone(),
+        if profile.tax_number.is_empty() {
+            String::new()
+        } else {
+            texts.with("brand-tax-number", "number", &profile.tax_number)
+        },
+        profile.contact_email.clone(),
+        profile.contact_phone.clone(),
+    ];
+    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" · ")
 }
 
 /// Returns the restricted-view notice, or an empty string if the view is not restricted.

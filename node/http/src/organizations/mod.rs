@@ -1,6 +1,7 @@
 //! Organizations: profiles, policies, venue shares and the operator's decisions.
 
 mod api_keys;
+mod logo;
 mod team;
 
 use std::collections::BTreeMap;
@@ -13,6 +14,7 @@ use axum::response::Response;
 use futures_util::future::try_join_all;
 use marquee_ledger::{OrganizationId, RequestKey, VenueId};
 use marquee_services::organizations::{Error, fee_for};
+use marquee_services::selling::branding::Logo;
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::organizations::{
     Edit, Organization, OrganizationStatus, PlatformFee, ProfileField, Refusal, SecurityPolicy, VenueShare,
@@ -41,6 +43,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::ORGANIZATION_STATUS_PUT, routes!(set_organization_status))
         .api_route(&routes::ORGANIZATION_FEE_PUT, routes!(set_organization_fee))
         .api_route(&routes::ORGANIZATION_FEE_DELETE, routes!(reset_organization_fee))
+        .merge(logo::router(app))
         .merge(team::router(app))
         .merge(api_keys::router(app))
 }
@@ -229,6 +232,8 @@ struct OrganizationBody {
     terms: String,
     /// The brand color, such as `#1a2b3c`.
     color: Option<String>,
+    /// The URL path of the logo, at the size that buyers see.
+    logo_url: Option<String>,
     /// Requirements for members' sessions.
     policy: PolicyBody,
     /// The fee that applies: the organization's own, or else the default.
@@ -255,6 +260,7 @@ impl OrganizationBody {
             contact_phone: profile.contact_phone,
             terms: profile.terms,
             color: profile.color.map(|color| format!("#{color:06x}")),
+            logo_url: profile.logo.as_ref().map(|image| Logo::new(image).path),
             policy: PolicyBody {
                 requires_second_factor: record.policy.requires_second_factor,
                 session_max_minutes: record.policy.session_max_ms.map(|ms| ms / 60_000),

@@ -12,6 +12,7 @@ use marquee_ledger::order::Ticket;
 use marquee_print::PrintError;
 use marquee_print::ticket::{self, PaperFormat, PrintableBooking};
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::branding::Brand;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_texts::Texts;
@@ -19,8 +20,8 @@ use serde::Deserialize;
 use tokio::sync::Semaphore;
 
 use crate::api::display_text::{
-    distinct_hall_name, format_door_time, format_line_item, format_order_refund_terms, format_venue,
-    seat_label_parts,
+    distinct_hall_name, format_door_time, format_legal_details, format_line_item, format_order_refund_terms,
+    format_venue, seat_label_parts,
 };
 use crate::{App, Problem, kinds};
 
@@ -150,7 +151,17 @@ pub(crate) fn build_ticket_sheet(
             counted,
         )
     });
+    let brand = app.selling.seller_presentation(&showing.event).brand;
+    let mut terms = vec![
+        texts.t("printed-admits").into_owned(),
+        refund,
+        texts.t("printed-changes").into_owned(),
+        texts.t("printed-fold-hint").into_owned(),
+    ];
+    terms.extend(brand.as_ref().map(|brand| format_legal_details(texts, brand)));
     Ok(PrintableBooking {
+        brand_name: brand.as_ref().map_or("", Brand::name).to_owned(),
+        brand_color: brand.as_ref().and_then(Brand::dark_color),
         title: texts.with("printed-title", "title", title),
         language: texts.language().tag().to_owned(),
         event: crate::api::display_text::title_with_formats(texts, &showing),
@@ -159,12 +170,7 @@ pub(crate) fn build_ticket_sheet(
         place: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         address: calendar::format_street_address(&showing.venue.facts),
         terms_heading: texts.t("printed-terms").into_owned(),
-        terms: vec![
-            texts.t("printed-admits").into_owned(),
-            refund,
-            texts.t("printed-changes").into_owned(),
-            texts.t("printed-fold-hint").into_owned(),
-        ],
+        terms,
         fold: texts.t("printed-fold").into_owned(),
         tickets: tickets.collect(),
     })

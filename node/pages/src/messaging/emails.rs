@@ -9,7 +9,7 @@ use futures_util::future::BoxFuture;
 use marquee_cluster::queries::orders::OrdersByIdQuery;
 use marquee_cluster::queries::support::ConversationById;
 use marquee_cluster::replica::Failure;
-use marquee_http::api::display_text::format_seat;
+use marquee_http::api::display_text::{format_legal_details, format_seat};
 use marquee_http::{App, Problem, selling::guest_tokens, selling::ticket_pdf};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::rules::{Action, Party};
@@ -20,6 +20,7 @@ use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::messaging::bounces::BounceToken;
 use marquee_services::messaging::email_delivery::{ComposeError, EmailComposer};
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::branding::Brand;
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_state::accounts::{EmailAddress, Roles};
 use marquee_state::messages::{Message, MessageSubject, has_email};
@@ -64,10 +65,22 @@ pub(crate) struct EmailContent {
     /// Label and URL of the secondary action.
     pub(crate) instead: Option<(String, String)>,
     pub(crate) foot: String,
+    /// The organization that the e-mail is about, if it has a profile.
+    pub(crate) branding: Option<EmailBranding>,
     /// The `Reply-To` e-mail address, if it is not the sender's.
     pub(crate) reply_to: Option<String>,
     /// The unsubscribe URL, for optional e-mails.
     pub(crate) unsubscribe: Option<String>,
+}
+
+pub(crate) struct EmailBranding {
+    brand: Brand,
+    /// The site's URL, to which the brand's paths are appended.
+    origin: String,
+    /// The legal details, and the order's seller of record if that is someone else.
+    lines: Vec<String>,
+    /// Label and URL of the link to the terms.
+    terms: (String, String),
 }
 
 pub(crate) struct EmailListItem {
@@ -166,6 +179,23 @@ impl MessageComposer {
         Ok(orders)
     }
 
+    /// Returns the branding of an e-mail about an order.
+    pub(crate) fn branding(
+        &self,
+        texts: Texts,
+        order: &Order,
+        showing: &PerformanceDetails,
+    ) -> Option<EmailBranding> {
+        let brand = self.0.selling.seller_presentation(&showing.event).brand?;
+        let (origin, seller) = (self.0.public_url.to_string(), &order.choice.seller);
+        let mut lines = vec![format_legal_details(texts, &brand)];
+        if !seller.is_empty() && *seller != brand.legal_name() {
+            lines.push(format!("{}: {seller}", texts.t("seller")));
+        }
+        let terms = (texts.t("terms").into_owned(), format!("{origin}{}", brand.path()));
+        Some(EmailBranding { brand, origin, lines, terms })
+    }
+
     pub(crate) fn booking_url(&self, order: &Order) -> String {
         let page = format!("{}/bookings/{}", self.0.public_url, order.id);
         match order.buyer.account {
@@ -204,6 +234,7 @@ impl MessageComposer {
         let mut words =
             OrderEmailContext { texts, order: &order, showing: &showing, now_ms: self.0.now_ms() }
                 .compose_notice(notice);
+        words.branding = self.branding(texts, &order, &showing);
         let hall = self.0.selling.seat_map(&showing.performance)?;
         let places =
             order.valid_tickets().map(|(_index, ticket)| format_seat(texts, &hall, ticket.place.place));
@@ -315,7 +346,8 @@ impl MessageComposer {
         let page = format!("{}/performances/{}", self.0.public_url, order.performance);
         let words = OrderEmailContext { texts, order, showing, now_ms: self.0.now_ms() }
             .compose_notice(OrderNotice::Declined);
-        Ok(Some(EmailContent { action: Some((texts.t("choose-seats-again").into_owned(), page)), ..words }))
+        let action = Some((texts.t("choose-seats-again").into_owned(), page));
+        Ok(Some(EmailContent { action, branding: self.branding(texts, order, showing), ..words }))
     }
 
     /// Builds the attachments for the buyer: the valid tickets and a calendar entry.
@@ -470,6 +502,7 @@ impl EmailContent {
             action: None,
             instead: None,
             foot: texts.t("letter-foot").into_owned(),
+            branding: None,
             reply_to: None,
             unsubscribe: None,
         }
@@ -494,6 +527,9 @@ impl EmailContent {
             .chain(self.paragraphs.iter().cloned())
             .chain([facts])
             .chain(action)
+            .chain(self.branding.iter().map(|EmailBranding { lines, terms: (label, link), .. }| {
+                format!("{}\n{label}:\n{link}", lines.join("\n"))
+            }))
             .chain([format!("-- \n{}", self.foot)])
             .chain(self.unsubscribe.iter().map(|link| format!("{}:\n{link}", self.unsubscribe_label())));
         parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n\n") + "\n"

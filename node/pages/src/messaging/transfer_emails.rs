@@ -55,6 +55,7 @@ impl MessageComposer {
         let mut words =
             OrderEmailContext { texts, order: &order, showing: &showing, now_ms: self.0.now_ms() }
                 .compose_notice(notice);
+        words.branding = self.branding(texts, &order, &showing);
         let place = |ticket: &Ticket| format_seat(texts, &hall, ticket.place.place);
         let see = || texts.t("letter-see-tickets").into_owned();
         let mut papers = Vec::new();

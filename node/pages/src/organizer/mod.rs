@@ -11,6 +11,7 @@
 //! | [`venues`] | venues and their halls |
 //! | [`box_office`] | a venue's clerks, scanners, branches and allotments |
 //! | [`images`] | images of an event or venue |
+//! | [`logo`] | the organization's logo |
 //! | [`halls`] | the editors for seat maps and kills |
 //! | [`event_form`], [`event`], [`performance_table`] | event forms, and an event with its performances |
 //! | [`publishing`] | drafts and their publication; promoted events |
@@ -56,6 +57,7 @@ mod images;
 mod input_preview;
 mod live_sales;
 mod localizer;
+mod logo;
 mod order;
 mod order_history;
 mod orders;
@@ -98,6 +100,7 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_REPORTS_XLSX, venue_reports::export_report)
         .route(&routes::ORGANIZER_VENUE_PICTURES, images::show_venue_images)
         .route(&routes::ORGANIZER_EVENT_PICTURES, images::show_event_images)
+        .route(&routes::ORGANIZER_LOGO, logo::show_logo)
         .route(&routes::ORGANIZER_EVENT_NEW, event_form::show_new_event)
         .route(&routes::ORGANIZER_EVENT_NEW_POST, event_form::create_event)
         .route(&routes::ORGANIZER_DRAFTS, event_form::show_new_event)

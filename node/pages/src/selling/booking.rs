@@ -22,6 +22,7 @@ use marquee_ledger::order::{OrderStatus, PaymentStatus, RefundStatus, TicketStat
 use marquee_ledger::rules::{Action, Party, PaymentState};
 use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::branding::Brand;
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::orders::OrderWithReceipt;
@@ -64,6 +65,7 @@ struct BookingPage {
     /// Whether to redirect to the next payment step immediately.
     goes_on: bool,
     seller: String,
+    brand: Option<Brand>,
     is_pending: bool,
     /// Id of the order's seat hold. If `can_retry_payment` is set, the buyer can retry the payment with this hold.
     hold: String,
@@ -253,6 +255,7 @@ fn build_page(
         notices: payment_notice.into_iter().chain(build_balance_notices(texts, order)).collect(),
         goes_on: arrival == NavigationSource::Onward,
         seller: order.choice.seller.clone(),
+        brand: selling.seller_presentation(&showing.event).brand,
         is_pending: needs_auto_refresh(order),
         payment: payment_status_code(&order.payment),
         guest_link: is_guest.then(|| format!("{here}?key={}", guest_tokens::encode(order.secret))),

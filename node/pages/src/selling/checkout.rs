@@ -17,6 +17,7 @@ use marquee_ledger::order::{Buyer, PaymentStatus};
 use marquee_ledger::{Hold, HoldId, Money, OrderId, PerformanceId};
 use marquee_payments::PaymentForm;
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::branding::Brand;
 use marquee_services::selling::hall::HallMap;
 use marquee_state::accounts::{EmailAddress, PersonName};
 use marquee_texts::{FormattedTime, Language, Texts};
@@ -68,6 +69,9 @@ struct CheckoutPage {
     payment_account: Option<String>,
     /// Name of the seller.
     seller: String,
+    /// The page with the seller's terms.
+    terms_href: String,
+    brand: Option<Brand>,
     policy: String,
     problem: Option<ProblemView>,
     request: String,
@@ -199,6 +203,10 @@ async fn build_page(
     let total = texts.money(hold.total(), sale.currency);
     let seats = held_seats(hold, &hall, &sale.concessions);
     let (payment_account, seller) = selling.connected_seller(hold.performance).unzip();
+    let brand = selling.seller_presentation(&showing.event).brand;
+    // Without a connected account, the operator is the seller.
+    let selling_brand = brand.as_ref().filter(|_brand| payment_account.is_some());
+    let terms_href = selling_brand.map_or_else(|| "/terms".to_owned(), Brand::path);
     Ok(CheckoutPage {
         frame: visit.layout(NavItem::Events),
         hold: id.to_string(),
@@ -230,6 +238,8 @@ async fn build_page(
             .payment_form(selling.gateway_name(), Money { amount: hold.total(), currency: sale.currency }),
         payment_account,
         seller: seller.unwrap_or_else(|| selling.seller_name()),
+        terms_href,
+        brand,
         policy: cancellation_policy_text(texts, &showing, now_ms),
         problem: problem.map(ProblemView::new),
         request: random_token(),

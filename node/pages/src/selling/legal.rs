@@ -1,6 +1,6 @@
-//! `/terms`, `/privacy` and `/imprint`: the seller's legal pages.
+//! `/terms`, `/privacy` and `/imprint`: the seller's legal pages. `/sellers/{id}`: those of an organization.
 //!
-//! The operator supplies them as Markdown files in `cluster.seller.pages`. They are read on every request.
+//! The operator supplies its own as Markdown files in `cluster.seller.pages`. They are read on every request.
 
 use std::path::Path;
 
@@ -8,6 +8,9 @@ use askama::Template;
 use axum::response::Response;
 use marquee_config::Seller;
 use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_ledger::OrganizationId;
+use marquee_services::selling::branding::Brand;
 use marquee_texts::Language;
 use pulldown_cmark::{CowStr, Event, Options, Parser, Tag, html};
 
@@ -66,6 +69,29 @@ struct LegalPage {
     name: String,
     address: Vec<String>,
     email: String,
+}
+
+#[derive(Template)]
+#[template(path = "organization.html")]
+struct OrganizationPage {
+    frame: PageLayout,
+    brand: Brand,
+    /// The street address, tax number and phone number, as far as they are set.
+    details: Vec<String>,
+}
+
+pub(crate) async fn show_organization(
+    visit: PageContext,
+    Id(id): Id<OrganizationId>,
+) -> Result<Response, Problem> {
+    let brand = visit.app.selling.brand(id).ok_or_else(|| Problem::new(marquee_http::kinds::NOT_FOUND))?;
+    let profile = brand.profile();
+    let mut details = vec![profile.street_address.clone(), profile.contact_phone.clone()];
+    if !profile.tax_number.is_empty() {
+        details.insert(1, visit.texts().with("brand-tax-number", "number", &profile.tax_number));
+    }
+    details.retain(|line| !line.is_empty());
+    visit.render(&OrganizationPage { frame: visit.layout(NavItem::Elsewhere), brand, details })
 }
 
 pub(crate) async fn show_terms(visit: PageContext) -> Result<Response, Problem> {

@@ -20,6 +20,7 @@ use marquee_ledger::order::{Buyer, Ticket, TicketStatus};
 use marquee_ledger::rules::{Action, Party, TicketState};
 use marquee_ledger::{Order, TicketId};
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::branding::Brand;
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::permissions::{CallerCredentials, TicketRole};
@@ -44,6 +45,7 @@ struct TicketPage {
     here: String,
     shown: TicketDetails,
     status: StatusBadge,
+    brand: Option<Brand>,
     /// The reason why the ticket does not admit or cannot be transferred.
     restriction: Option<Cow<'static, str>>,
     problem: Option<ProblemView>,
@@ -241,6 +243,7 @@ fn build_ticket_page(
         (false, _) => door.is_used(position).then(|| texts.t("ticket-was-used")),
     };
     Ok(TicketPage {
+        brand: visit.app.selling.seller_presentation(&showing.event).brand,
         frame: visit.layout(NavItem::Bookings),
         id: id.to_string(),
         shown: looked.details(visit, &hall),

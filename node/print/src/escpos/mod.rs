@@ -20,7 +20,7 @@ pub use status::{
 use super::PrintError;
 use super::column::LINES_MAX;
 use super::receipt::{PrintoutLine, ReceiptPrintout};
-use super::ticket::{BRAND_NAME, PrintableBooking, PrintableTicket};
+use super::ticket::{PrintableBooking, PrintableTicket};
 use super::typeface::{FontWeight, sanitize_text};
 #[doc(hidden)]
 pub use crate::compat::escpos::*;
@@ -83,7 +83,7 @@ struct PrintJob(Printer<MemoryDriver>);
 
 impl PrintJob {
     fn print_ticket(&mut self, sheet: &PrintableBooking, ticket: &PrintableTicket) -> Result<(), PrintError> {
-        self.print_text(Emphasis::Bold, BRAND_NAME)?;
+        self.print_text(Emphasis::Bold, sheet.heading())?;
         self.print_text(Emphasis::Tall, &sheet.event)?;
         self.print_text(Emphasis::Bold, &sheet.when)?;
         self.print_text(Emphasis::Plain, &sheet.when_more)?;

@@ -12,6 +12,7 @@
 //! **Architecture invariant**: nothing here deals with JSON or HTTP status codes, and nothing here decides
 //! whether a seat is available.
 
+pub mod branding;
 pub mod codes;
 pub mod consistency_check;
 mod debts;

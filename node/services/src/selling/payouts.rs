@@ -83,7 +83,7 @@ pub(crate) fn ready_account<'o>(organization: &'o Organization, gateway: &str) -
     (payout.is_ready && payout.gateway == gateway).then_some(payout.account.as_str())
 }
 
-fn merchant_name(organization: &Organization) -> String {
+pub(super) fn merchant_name(organization: &Organization) -> String {
     let profile = &organization.profile;
     if profile.legal_name.is_empty() { profile.name.clone() } else { profile.legal_name.clone() }
 }

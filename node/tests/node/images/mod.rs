@@ -73,7 +73,7 @@ async fn start_node(settings: Settings) -> (TestNode, OrganizerClient) {
     (house, organizer)
 }
 
-fn generate_gif(width: u32, height: u32) -> Vec<u8> {
+pub(crate) fn generate_gif(width: u32, height: u32) -> Vec<u8> {
     let mut file = Cursor::new(Vec::new());
     RgbImage::from_pixel(width, height, Rgb([150, 30, 60])).write_to(&mut file, ImageFormat::Gif).unwrap();
     file.into_inner()

@@ -23,6 +23,9 @@ pub(super) fn build_pass_json(pass: &Pass) -> Value {
         "ignoresTimeZone": true,
         "changeMessage": pass.moved,
     });
+    let [red, green, blue] = occasion.background();
+    // Only white is certain to be legible on a seller's own color.
+    let label_color = if occasion.color.is_some() { "rgb(255, 255, 255)" } else { "rgb(255, 222, 230)" };
     let mut document = json!({
         "formatVersion": 1,
         "serialNumber": pass.id,
@@ -30,9 +33,9 @@ pub(super) fn build_pass_json(pass: &Pass) -> Value {
         "organizationName": occasion.seller,
         "logoText": occasion.seller,
         "description": occasion.title,
-        "backgroundColor": "rgb(156, 28, 60)",
+        "backgroundColor": format!("rgb({red}, {green}, {blue})"),
         "foregroundColor": "rgb(255, 255, 255)",
-        "labelColor": "rgb(255, 222, 230)",
+        "labelColor": label_color,
         "expirationDate": format_local_time(&occasion.expires_at),
         "voided": pass.code.is_none(),
         // A shared copy would have the same code. Tickets are transferred on their page instead.

@@ -9,6 +9,7 @@ use marquee_ledger::rules::DisputeState;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{BookingNumber, Order};
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::branding::{Brand, SellerPresentation};
 use marquee_services::selling::wallets::{self, PassComposer, timestamp_from_ms};
 use marquee_state::wallets::PassId;
 use marquee_texts::{Language, Texts};
@@ -72,7 +73,7 @@ impl PassComposer for App {
         Ok(Some(Pass {
             id: id.to_string(),
             language: id.language.clone(),
-            occasion: pass_event_details(&showing, &self.settings.cluster.seller.name),
+            occasion: pass_event_details(&showing, self.selling.seller_presentation(&showing.event)),
             code,
             status: field("wallet-status", &status),
             section,
@@ -86,13 +87,14 @@ impl PassComposer for App {
     }
 }
 
-fn pass_event_details(showing: &PerformanceDetails, seller: &str) -> PassPerformance {
+fn pass_event_details(showing: &PerformanceDetails, seller: SellerPresentation) -> PassPerformance {
     let (hall, venue, schedule) =
         (distinct_hall_name(showing), format_venue(showing), &showing.performance.schedule);
     let local = |at_ms| timestamp_from_ms(at_ms).to_zoned_datetime(showing.zone.clone());
     PassPerformance {
         id: showing.performance.id.to_string(),
-        seller: if seller.is_empty() { showing.venue.facts.name.clone() } else { seller.to_owned() },
+        color: seller.brand.as_ref().and_then(Brand::dark_color),
+        seller: if seller.name.is_empty() { showing.venue.facts.name.clone() } else { seller.name },
         title: showing.event.facts.title.clone(),
         venue: if hall.is_empty() { venue } else { format!("{hall}, {venue}") },
         address: calendar::format_street_address(&showing.venue.facts),

@@ -4,6 +4,7 @@
 //! memory use: a few uploads are buffered, one is decoded at a time, and the rest wait unread.
 
 mod album;
+mod logo;
 mod renditions;
 
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! Running totals of the catalog data that each account owns, for quota checks.
 
-use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
+use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
 
 use super::CatalogIndex;
 use crate::catalog::command::Change;
@@ -19,7 +19,7 @@ pub struct CatalogUsage {
     pub events: u64,
     /// Number of performances, including past and canceled ones.
     pub performances: u64,
-    /// Total size of the master images. A file counts once for each event or venue that uses it.
+    /// Total size of the master images. A file counts once for each event, venue or logo that uses it.
     pub image_bytes: u64,
 }
 
@@ -30,6 +30,7 @@ enum CountedEntity {
     Hall(HallId),
     Event(EventId),
     Performance(PerformanceId),
+    Organization(OrganizationId),
 }
 
 impl CatalogIndex {
@@ -86,6 +87,10 @@ impl CatalogIndex {
                 let image_bytes = size(&event.showcase.pictures);
                 (event.stamp.owner, CatalogUsage { events: 1, image_bytes, ..none })
             }
+            CountedEntity::Organization(id) => {
+                let image_bytes = size(self.organizations().get(id)?.profile.logo.as_slice());
+                (id.owner(), CatalogUsage { image_bytes, ..none })
+            }
             CountedEntity::Performance(id) => {
                 (self.performance_or_draft(id)?.stamp.owner, CatalogUsage { performances: 1, ..none })
             }
@@ -104,11 +109,9 @@ impl CountedEntity {
             Change::EventGone(id) => Self::Event(*id),
             Change::Performance(performance) => Self::Performance(performance.id),
             Change::PerformanceGone(id) => Self::Performance(*id),
-            Change::SeatMap(..)
-            | Change::SeatMapGone(..)
-            | Change::Rating(..)
-            | Change::Organization(_)
-            | Change::OrganizationGone(_) => return None,
+            Change::Organization(record) => Self::Organization(record.id),
+            Change::OrganizationGone(id) => Self::Organization(*id),
+            Change::SeatMap(..) | Change::SeatMapGone(..) | Change::Rating(..) => return None,
         })
     }
 }

@@ -1,0 +1,45 @@
+//! Upload and removal of an organization's logo.
+
+use axum::extract::{FromRequest, Request};
+use axum::http::StatusCode;
+use marquee_state::organizations::{Edit, ProfileField};
+use utoipa_axum::routes;
+
+use super::{OrganizationBody, OrganizationRequest, OrganizationResult};
+use crate::extract::RawBody;
+use crate::routing::Routes;
+use crate::{App, Problem, routes};
+
+pub(super) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::ORGANIZATION_LOGO_PUT, routes!(upload_logo))
+        .api_route(&routes::ORGANIZATION_LOGO_DELETE, routes!(delete_logo))
+}
+
+/// Set an organization's logo
+///
+/// Send a JPEG, PNG, WebP or GIF file as the body. It replaces the current logo, and counts toward the image quota.
+#[utoipa::path(
+    put, path = routes::ORGANIZATION_LOGO_PUT.path, tag = "organizing",
+    params(("id" = String, Path, description = "The organization")),
+    request_body(description = "The image file", content(("image/*"))),
+    responses((status = 200, description = "The updated organization", body = OrganizationBody)),
+)]
+async fn upload_logo(target: OrganizationRequest, request: Request) -> OrganizationResult {
+    let app = &target.app;
+    let upload = async { RawBody::from_request(request, app).await.map(|body| body.0) };
+    let master = app.pictures.receive_upload(upload).await?;
+    let logo = app.pictures.store_logo(&app.replica, &target.record, master).await?;
+    target.change_and_show(None, Edit::Profile(vec![ProfileField::Logo(Some(logo))])).await
+}
+
+/// Remove an organization's logo
+#[utoipa::path(
+    delete, path = routes::ORGANIZATION_LOGO_DELETE.path, tag = "organizing",
+    params(("id" = String, Path, description = "The organization")),
+    responses((status = 204, description = "The organization has no logo")),
+)]
+async fn delete_logo(target: OrganizationRequest) -> Result<StatusCode, Problem> {
+    target.change(None, Edit::Profile(vec![ProfileField::Logo(None)])).await?;
+    Ok(StatusCode::NO_CONTENT)
+}

@@ -1,0 +1,32 @@
+//! `/organizer/logo`: the organization's logo. The page's script calls the API.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_ledger::OrganizationId;
+use marquee_services::catalog::images::UPLOAD_BYTES_MAX;
+use marquee_services::organizations::record_or_implicit;
+use marquee_services::selling::branding::Logo;
+
+use super::access::OrganizerContext;
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+#[derive(Template)]
+#[template(path = "organizer/logo.html")]
+struct LogoPage {
+    frame: PageLayout,
+    organization: OrganizationId,
+    logo: Option<Logo>,
+    bytes_max: usize,
+}
+
+pub(super) async fn show_logo(visit: PageContext) -> Result<Response, Problem> {
+    let OrganizerContext { visit, grant, .. } = OrganizerContext::authorize(visit)?;
+    let record = record_or_implicit(&visit.app.replica.catalog_cache().read(), grant.organization);
+    visit.render(&LogoPage {
+        frame: visit.layout(NavItem::Organize),
+        organization: record.id,
+        logo: record.profile.logo.as_ref().map(Logo::new),
+        bytes_max: UPLOAD_BYTES_MAX,
+    })
+}

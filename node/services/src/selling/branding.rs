@@ -1,0 +1,153 @@
+//! The presentation of an event's seller on checkout, e-mails and tickets.
+//!
+//! It follows the organization's current profile. An order's seller of record is stored with the order, and never changes.
+
+use std::sync::Arc;
+
+use marquee_ledger::OrganizationId;
+use marquee_state::catalog::entity::Event;
+use marquee_state::catalog::presentation::CatalogImage;
+use marquee_state::organizations::{Organization, OrganizationProfile, OrganizationStatus};
+
+use super::SalesService;
+use super::payouts::{merchant_name, ready_account};
+
+/// The largest width and height at which a logo is displayed, in CSS pixels.
+const LOGO_BOX: (u32, u32) = (160, 48);
+/// The contrast ratio that WCAG level AA requires for text.
+const TEXT_CONTRAST_MIN: f64 = 4.5;
+
+/// The seller of an event, as buyers see it.
+pub struct SellerPresentation {
+    /// The organization's name, or else `cluster.seller.name`, which may be empty.
+    pub name: String,
+    /// `None` if the organization has no profile.
+    pub brand: Option<Brand>,
+}
+
+/// The public profile of an organization.
+pub struct Brand(Arc<Organization>);
+
+/// A logo, scaled for display.
+pub struct Logo {
+    /// The URL path of a JPEG. Its background is opaque, so a dark logo stays visible on a dark page.
+    pub path: String,
+    /// The displayed width, in CSS pixels.
+    pub width: u32,
+    /// The displayed height, in CSS pixels.
+    pub height: u32,
+}
+
+impl SalesService {
+    /// Returns the presentation of an event's seller.
+    #[must_use]
+    pub fn seller_presentation(&self, event: &Event) -> SellerPresentation {
+        let brand = self.brand(OrganizationId::from_owner(event.stamp.owner));
+        let name = brand.as_ref().map_or(self.0.seller.as_str(), Brand::name).to_owned();
+        SellerPresentation { name, brand }
+    }
+
+    /// Returns an approved organization's public profile. A name alone is public only with a connected account, because
+    /// an organizer's own organization is named after the person by default.
+    #[must_use]
+    pub fn brand(&self, id: OrganizationId) -> Option<Brand> {
+        let brand = Brand(self.0.replica.catalog_cache().read().organizations().get(id).cloned()?);
+        let name_only =
+            OrganizationProfile { name: brand.profile().name.clone(), ..OrganizationProfile::default() };
+        let has_profile =
+            *brand.profile() != name_only || ready_account(&brand.0, self.gateway_name()).is_some();
+        let is_public =
+            has_profile && brand.0.status != OrganizationStatus::Pending && !brand.name().is_empty();
+        is_public.then_some(brand)
+    }
+}
+
+impl Brand {
+    /// Returns all details. They are the organizer's input, and must be escaped.
+    #[must_use]
+    pub fn profile(&self) -> &OrganizationProfile {
+        &self.0.profile
+    }
+
+    /// Returns the display name, or else the legal name.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        let profile = self.profile();
+        if profile.name.is_empty() { &profile.legal_name } else { &profile.name }
+    }
+
+    /// Returns the legal name, or else the display name.
+    #[must_use]
+    pub fn legal_name(&self) -> String {
+        merchant_name(&self.0)
+    }
+
+    /// Returns the URL path of the page with the legal details and terms.
+    #[must_use]
+    pub fn path(&self) -> String {
+        format!("/sellers/{}", self.0.id)
+    }
+
+    /// Returns the logo, scaled for display.
+    #[must_use]
+    pub fn logo(&self) -> Option<Logo> {
+        self.profile().logo.as_ref().map(Logo::new)
+    }
+
+    /// Returns the color as `#rrggbb`. It can have any contrast, so it is only for decoration.
+    #[must_use]
+    pub fn accent(&self) -> Option<String> {
+        self.profile().color.map(|color| format!("#{color:06x}"))
+    }
+
+    /// Returns the color as red, green and blue, darkened if necessary for text on white or behind white text.
+    #[must_use]
+    pub fn dark_color(&self) -> Option<[u8; 3]> {
+        self.profile().color.map(darken_for_white)
+    }
+}
+
+impl Logo {
+    /// Scales an image down to the size of a logo.
+    #[must_use]
+    pub fn new(image: &CatalogImage) -> Self {
+        let (full_width, full_height) = (image.width.max(1), image.height.max(1));
+        let width = full_width.min(LOGO_BOX.0).min(full_width * LOGO_BOX.1 / full_height).max(1);
+        let height = (full_height * width / full_width).clamp(1, LOGO_BOX.1);
+        // High-density screens need twice the displayed width.
+        let served = if width > 80 && full_width > 160 { 320 } else { 160 };
+        Self { path: format!("/pictures/{}/{served}.jpg", image.hash), width, height }
+    }
+}
+
+fn darken_for_white(color: u32) -> [u8; 3] {
+    let [_unused, mut rgb @ ..] = color.to_be_bytes();
+    while contrast_with_white(rgb) < TEXT_CONTRAST_MIN {
+        rgb = rgb.map(|channel| channel - channel.div_ceil(32));
+    }
+    rgb
+}
+
+/// Returns the contrast ratio as WCAG 2 defines it.
+fn contrast_with_white(rgb: [u8; 3]) -> f64 {
+    let [red, green, blue] = rgb.map(|channel| {
+        let value = f64::from(channel) / 255.0;
+        if value <= 0.040_45 { value / 12.92 } else { ((value + 0.055) / 1.055).powf(2.4) }
+    });
+    1.05 / (0.2126 * red + 0.7152 * green + 0.0722 * blue + 0.05)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_colors_with_too_little_contrast_are_darkened() {
+        // #767676 is the lightest gray that passes on white.
+        assert_eq!(darken_for_white(0x0076_7676), [0x76; 3]);
+        assert!(darken_for_white(0x0077_7777)[0] < 0x77);
+        assert!((0x70..=0x76).contains(&darken_for_white(0x00ff_ffff)[0]));
+        let [red, green, blue] = darken_for_white(0x00ff_ff00);
+        assert!(red == green && red < 0x80 && blue == 0);
+    }
+}
