@@ -321,7 +321,7 @@ macro_rules! named {
 named! {
     VenueId "venue", HallId "hall", EventId "event", PerformanceId "performance", HoldId "hold",
     OrderId "order", TicketId "ticket", AccountId "account", ConversationId "conversation",
-    TillId "till", AllotmentId "allotment",
+    TillId "till", AllotmentId "allotment", OrganizationId "organization",
 }
 
 #[cfg(test)]

@@ -187,7 +187,7 @@ impl MessageComposer {
         showing: &PerformanceDetails,
     ) -> Option<EmailBranding> {
         let brand = self.0.selling.seller_presentation(&showing.event).brand?;
-        let (origin, seller) = (self.0.public_url.to_string(), &order.choice.seller);
+        let (origin, seller) = (self.0.public_url.clone(), &order.choice.seller);
         let mut lines = vec![format_legal_details(texts, &brand)];
         if !seller.is_empty() && *seller != brand.legal_name() {
             lines.push(format!("{}: {seller}", texts.t("seller")));
