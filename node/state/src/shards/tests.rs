@@ -247,7 +247,8 @@ fn every_table_moves_with_its_shard_or_belongs_to_an_unsharded_part() {
     Group::new(1).machine.visit_tables(&mut names).unwrap();
     let mut ledger = ShardTables::default();
     let Ok(()) = marquee_ledger::Ledger::new("g1", Options::default()).visit_tables(&mut ledger);
-    let unsharded = ["catalog", "directory", "reviews", "wallets", "shards", "parts_journal"];
+    let unsharded =
+        ["catalog", "directory", "organizations", "reviews", "wallets", "shards", "parts_journal"];
     names
         .0
         .retain(|name| !ledger.0.contains_key(name) && !unsharded.iter().any(|part| name.starts_with(part)));
