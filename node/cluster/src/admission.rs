@@ -123,6 +123,7 @@ impl ConfinedSender<'_> {
                     && what.order.is_none_or(|order| self.office.covers_partition(order.partition()))
                     && what.ticket.is_none_or(|ticket| self.office.covers_partition(ticket.partition()))
             }),
+            // This includes the audit log: a box office could name any actor and any organization.
             _ => false,
         }
     }

@@ -46,6 +46,7 @@
 
 pub mod adaptive_timeouts;
 pub mod admission;
+pub mod audit_notes;
 pub mod clock_peers;
 mod compat;
 pub mod confinement;

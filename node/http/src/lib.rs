@@ -21,6 +21,7 @@
 
 pub mod accounts;
 pub mod api;
+pub mod audit;
 pub mod catalog;
 pub mod cluster;
 mod compat;
@@ -134,6 +135,8 @@ pub struct NodeState {
     pub answered: ResponseCounters,
     /// Latency histograms, and the metrics of the payment gateway and the SMTP servers.
     pub metrics: monitor::MetricsRecorder,
+    /// The audit log entries that are waiting or were dropped.
+    pub audit: audit::AuditQueue,
     /// The progress of continuous backup.
     pub archive: monitor::ArchiveStatus,
     /// The problems that this node has observed, for the cluster status.

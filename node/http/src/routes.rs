@@ -208,6 +208,16 @@ routes! {
     DELETE "/v1/organizations/{id}/fee"                       FullNode      Operator  Usual Small => ORGANIZATION_FEE_DELETE;
     POST   "/v1/invitations/acceptance"                       FullNode      SignedIn  Usual Small => INVITATION_ACCEPTANCE;
 
+    // The audit log.
+    GET    "/v1/organizations/{id}/audit-log"                 FullNode     Organizer(ViewAuditLog)     Usual Small => ORGANIZATION_AUDIT_LOG;
+    GET    "/v1/audit-log"                                    FullNode     Operator                    Usual Small => PLATFORM_AUDIT_LOG;
+    GET    "/organizer/audit"                                 FullNode     Organizer(ViewAuditLog)     Usual Small => ORGANIZER_AUDIT;
+    GET    "/organizer/audit.csv"                             FullNode     Organizer(ViewAuditLog)     Usual Small => ORGANIZER_AUDIT_CSV;
+    GET    "/organizer/audit.xlsx"                            FullNode     Organizer(ViewAuditLog)     Usual Small => ORGANIZER_AUDIT_XLSX;
+    GET    "/operator/audit"                                  FullNode     Operator                    Usual Small => OPERATOR_AUDIT;
+    GET    "/operator/audit.csv"                              FullNode     Operator                    Usual Small => OPERATOR_AUDIT_CSV;
+    GET    "/operator/audit.xlsx"                             FullNode     Operator                    Usual Small => OPERATOR_AUDIT_XLSX;
+
     // Webhook endpoints of organizers.
     GET    "/v1/webhook-endpoints"                            Session       Organizer(ManageWebhooks) Usual Small => WEBHOOK_ENDPOINTS;
     POST   "/v1/webhook-endpoints"                            Session       Organizer(ManageWebhooks) Usual Small => WEBHOOK_ENDPOINTS_POST;

@@ -193,6 +193,7 @@ impl Node {
             mailer.register_metrics(metrics.recorder());
         }
         let shared = Arc::new(NodeState {
+            audit: marquee_http::audit::AuditQueue::default(),
             mirror: SeatMirror::new(Arc::clone(&context), GroupId(node.0), stopping.clone()),
             stream_pacer: StreamPacer::for_node(&context),
             distant_maps: RemoteSeatMapCache::default(),

@@ -1,6 +1,6 @@
 //! The replicated state of a Raft group: the stored data, and the rules by which commands change it.
 //!
-//! The state [`machine`] combines the seat ledger (a separate crate) with [`catalog`], [`accounts`],
+//! The state [`machine`] combines the seat ledger (a separate crate) with [`catalog`], [`accounts`], [`audit`],
 //! [`directory`], [`reviews`], [`messages`], [`organizations`], [`shards`], [`support`], [`wallets`] and [`webhooks`]. Each of
 //! these is a [`part`]: it has its own commands, tables and refusals, and follows the rules of the group's [feature
 //! level](levels). [`partition`] determines which group handles a command, [`keys`] manages the secrets in a
@@ -11,6 +11,7 @@
 //! on the settings, clock, random numbers or software version of the node that applies it.
 
 pub mod accounts;
+pub mod audit;
 pub mod backup;
 pub mod catalog;
 mod compat;

@@ -22,6 +22,45 @@ async fn call_ok(show: &SalesFixture, bearer: &str, method: &str, path: &str, bo
 }
 
 #[tokio::test]
+async fn audit_log_records_changes_once_and_support_access_to_personal_data() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let ann = show.sign_up("ann@example.com", "Ann").await;
+    let [operator, support] = [Role::Operator, Role::Support].map(|role| show.bearer(STRANGER, &[role]));
+    let created = call_ok(&show, &ann, "POST", "organizations", json!({"name": "Riverside"})).await;
+    let path = |rest: &str| format!("organizations/{}{rest}", created["id"].as_str().unwrap());
+    call_ok(&show, &operator, "PUT", &path("/status"), json!({"status": "active"})).await;
+    let headers = [("authorization", ann.as_str()), ("idempotency-key", "invite-bob")];
+    let invite = json!({"email": "bob@example.com", "role": "finance"});
+    for _attempt in 0..2 {
+        let response = show.send("POST", &format!("/v1/{}", path("/invitations")), &headers, &invite).await;
+        assert!(response.status.is_success(), "{response:?}");
+    }
+    let rejected = call(&show, &ann, "PATCH", &path(""), json!({"color": "red"})).await;
+    assert!(rejected.status.is_client_error());
+
+    let log = call_ok(&show, &ann, "GET", &path("/audit-log"), Value::Null).await;
+    assert_eq!(log["items"].as_array().unwrap().len(), 3, "{log}");
+    assert!(!log.to_string().contains("bob@"));
+    let log = call_ok(&show, &ann, "GET", &path("/audit-log?action=invitations"), Value::Null).await;
+    let invited = &log["items"][0];
+    assert_eq!(
+        (&invited["actor_name"], &invited["detail"]),
+        (&json!("Ann"), &json!("invited role=finance venues=all"))
+    );
+
+    call_ok(&show, &support, "GET", "support", Value::Null).await;
+    let platform = call_ok(&show, &operator, "GET", "audit-log", Value::Null).await;
+    let entries = platform["items"].as_array().unwrap();
+    for (action, capacity) in [("support.view", "support"), ("organizations.status.update", "operator")] {
+        assert!(
+            entries.iter().any(|entry| entry["action"] == action && entry["capacity"] == capacity),
+            "{platform}"
+        );
+    }
+    assert!(entries.iter().all(|entry| entry["capacity"] != "member"));
+}
+
+#[tokio::test]
 async fn an_organization_is_approved_and_gets_a_team_and_an_api_key() {
     let show = SalesFixture::with_fast_hashing().await;
     let (ann, bob) =

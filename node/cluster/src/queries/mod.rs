@@ -7,6 +7,7 @@
 //! [`NodeContext::query`]: crate::context::NodeContext::query
 
 pub mod accounts;
+pub mod audit;
 pub mod branches;
 pub mod debts;
 pub mod demand;
@@ -23,6 +24,7 @@ pub mod webhooks;
 use accounts::{
     AccountByEmail, AccountById, AccountOrdersQuery, AccountReviewsQuery, EventListsQuery, FollowsQuery,
 };
+use audit::AuditQuery;
 use branches::{AllotmentsQuery, AllotmentsResponse, VenueBranchesQuery};
 use debts::{DebtsQuery, LegacyFaultsQuery, LegacyScan, OpenDebt};
 use demand::{DemandInputs, DemandQuery};
@@ -35,6 +37,7 @@ use marquee_ledger::office::allotment::Branch;
 use marquee_ledger::{AccountId, FatalError, OfficeId, OrderId, TicketId};
 use marquee_state::accounts::event_lists::EventList;
 use marquee_state::accounts::{Account, Follow};
+use marquee_state::audit::AuditPage;
 use marquee_state::catalog::migration::RecordId;
 use marquee_state::messages::{Message, OptOuts};
 use marquee_state::reviews::Review;
@@ -256,6 +259,8 @@ queries! {
     SoldPlaces(SeatSalesCounts) { SoldPlaces(SeatSalesQuery) }
     /// Messages sent to a recipient.
     Messages(Vec<Message>) { MessagesAbout(OrderMessagesQuery) }
+    /// A page of an audit log.
+    AuditEntries(AuditPage) { AuditEntries(AuditQuery) }
     /// A support conversation.
     Conversation(Option<Box<ConversationThread>>) { ConversationById(ConversationById) }
     /// A page of support conversations.

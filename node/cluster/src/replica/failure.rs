@@ -78,6 +78,7 @@ pub(super) fn unexpected_answer(answer: &Answer, group: GroupId) -> Failure {
         Answer::Ledger(_)
         | Answer::Catalog(_)
         | Answer::Accounts(_)
+        | Answer::Audit(_)
         | Answer::Directory(_)
         | Answer::Reviews(_)
         | Answer::Messages(_)

@@ -296,6 +296,7 @@ impl Replica {
     /// A forwarded command follows a moving venue to its new group. A local rejection is returned to the
     /// caller instead, because the command may be based on local reads that are now stale.
     async fn propose(&self, command: &Command, again: bool) -> Result<Answer, Failure> {
+        crate::audit_notes::note_command();
         let (context, encoded) = (&self.0.context, encode_command(command));
         let partition = Partition::from_command(command);
         // Most commands are local, and need not allocate the much larger future that forwards them.

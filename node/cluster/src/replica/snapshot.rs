@@ -7,7 +7,7 @@ use marquee_ledger::read::Reader;
 use marquee_state::machine::{self, PublicChange, parts_journal_name};
 use marquee_state::shards::ShardStates;
 use marquee_state::{
-    accounts, catalog, directory, messages, organizations, reviews, support, wallets, webhooks,
+    accounts, audit, catalog, directory, messages, organizations, reviews, support, wallets, webhooks,
 };
 use redb::ReadTransaction;
 
@@ -80,6 +80,12 @@ impl Snapshot {
     /// If reading the state fails.
     pub fn shards(&self) -> Result<ShardStates, Failure> {
         Ok(ShardStates::read(self.transaction(), self.0.namespace())?)
+    }
+
+    /// Returns a reader for the audit logs.
+    #[must_use]
+    pub fn audit(&self) -> audit::Snapshot<'_> {
+        audit::Snapshot::new(self.transaction(), self.0.namespace())
     }
 
     /// Returns a reader for reviews.

@@ -71,6 +71,7 @@ fn api_routes(app: &App) -> Routes {
         .merge(wallets::router(app))
         .merge(endpoints::router(app))
         .merge(crate::organizations::router(app))
+        .merge(crate::audit::search::router(app))
         .merge(export::router(app))
         .merge(support::router(app))
         .merge(venues::router(app))

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
+use marquee_cluster::audit_notes;
 use marquee_ledger::RequestKey;
 
 use super::caller::{Caller, ClientIp};
@@ -62,12 +63,18 @@ impl RequestFingerprint {
 impl IdempotencyKey {
     /// Returns the key to attach to the request's command.
     pub(crate) fn key(&self) -> Option<RequestKey> {
-        self.0.as_ref().map(|keyed| RequestKey { id: keyed.id, body: truncate_to_u128(keyed.request_hash()) })
+        let key = self
+            .0
+            .as_ref()
+            .map(|keyed| RequestKey { id: keyed.id, body: truncate_to_u128(keyed.request_hash()) });
+        audit_notes::note_key(key);
+        key
     }
 
     /// Returns an unpredictable secret for `purpose`. A retry with the same key gets the same secret as the
     /// first request.
     pub(crate) fn derive_secret(&self, purpose: &str) -> [u8; 32] {
+        audit_notes::note_key(self.key());
         match &self.0 {
             None => marquee_state::keys::random_bytes(),
             Some(keyed) => keyed_hash(

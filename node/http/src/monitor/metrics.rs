@@ -260,6 +260,12 @@ fn write_node_metrics(app: &App, text: &mut Exposition) {
         "Inconsistencies between orders, their index and their seats found since startup.",
         violations,
     );
+    text.gauge("audit_entries_pending", "Audit log entries that wait for their shard.", app.audit.pending());
+    text.counter(
+        "audit_entries_dropped_total",
+        "Audit log entries that could not be stored.",
+        app.audit.dropped(),
+    );
     let folder = &app.settings.storage.data_dir;
     if let Ok(disk) = rustix::fs::statvfs(folder) {
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);

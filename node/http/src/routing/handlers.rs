@@ -111,6 +111,11 @@ fn add_route_guards(app: &App, route: &'static Route, handler: MethodRouter<App>
         // The image service has its own queue.
         BodyLimit::Photo => handler.route_layer(Extension(UploadLimit(route.body))),
     };
+    let handler: MethodRouter<App> = if crate::audit::is_audited(route) {
+        handler.route_layer(from_fn_with_state((app.clone(), route), crate::audit::record_request))
+    } else {
+        handler
+    };
     match route.who {
         AccessRule::Anyone | AccessRule::Holder => handler,
         AccessRule::SignedIn

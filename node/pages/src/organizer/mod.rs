@@ -28,6 +28,7 @@
 //! | [`analytics`] | sales reports |
 //! | [`announcement_page`], [`scheduled_emails`] | immediate and scheduled e-mails to ticket holders |
 //! | [`webhooks`] | webhook endpoints and their deliveries |
+//! | [`audit_log`] | the audit log; operators have the platform's under `/operator` |
 //! | [`cancellation`], [`rescheduling`] | cancelling and rescheduling a performance |
 //!
 //! **Architecture invariant**: like all pages, these contain no business logic. They call the same catalog
@@ -36,6 +37,7 @@
 mod access;
 mod analytics;
 mod announcement_page;
+mod audit_log;
 mod balances;
 mod box_office;
 mod bulk_actions;
@@ -144,6 +146,12 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_WEBHOOKS_POST, webhooks::add_endpoint)
         .route(&routes::ORGANIZER_WEBHOOK, webhooks::show_endpoint)
         .route(&routes::ORGANIZER_WEBHOOK_POST, webhooks::submit_endpoint_action)
+        .route(&routes::ORGANIZER_AUDIT, audit_log::show_audit_log)
+        .route(&routes::ORGANIZER_AUDIT_CSV, audit_log::export_audit_log)
+        .route(&routes::ORGANIZER_AUDIT_XLSX, audit_log::export_audit_log)
+        .route(&routes::OPERATOR_AUDIT, audit_log::show_audit_log)
+        .route(&routes::OPERATOR_AUDIT_CSV, audit_log::export_audit_log)
+        .route(&routes::OPERATOR_AUDIT_XLSX, audit_log::export_audit_log)
         .route(&routes::ORGANIZER_ORDER_SEARCH, orders::search_orders)
         .route(&routes::ORGANIZER_ORDER, order::show_order)
         .route(&routes::ORGANIZER_ORDER_REFUND, refunds::show_refund_form)

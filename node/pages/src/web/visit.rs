@@ -11,6 +11,7 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use data_encoding::BASE64URL_NOPAD;
 use futures_util::Stream;
+use marquee_cluster::audit_notes;
 use marquee_http::extract::{Access, Caller, ETag, IfNoneMatch, PageCaller, RawBody, StorefrontUrl};
 use marquee_http::routing::find_route;
 use marquee_http::web::cookies::{self, VisitorId};
@@ -518,14 +519,18 @@ struct SubmissionHashes {
 impl<T> PostedForm<T> {
     /// Returns the idempotency key for the form's command.
     pub(crate) fn idempotency_key(&self) -> Option<RequestKey> {
-        self.sent
+        let key = self
+            .sent
             .as_ref()
-            .map(|sent| RequestKey { id: truncate_hash(&sent.id), body: truncate_hash(&sent.body) })
+            .map(|sent| RequestKey { id: truncate_hash(&sent.id), body: truncate_hash(&sent.body) });
+        audit_notes::note_key(key);
+        key
     }
 
     /// Returns an idempotency key that also covers the content, for forms whose `request` value is stable for
     /// a while. Resubmitting the same content from a reloaded page then has no further effect.
     pub(crate) fn content_idempotency_key(&self) -> Option<RequestKey> {
+        audit_notes::note_key(self.idempotency_key());
         let sent = self.sent.as_ref()?;
         let id = blake3::Hasher::new_keyed(&sent.id).update(b"key").update(&sent.body).finalize();
         Some(RequestKey { id: truncate_hash(id.as_bytes()), body: truncate_hash(&sent.body) })
@@ -533,6 +538,7 @@ impl<T> PostedForm<T> {
 
     /// Derives a secret for the object that the form creates. A resubmission yields the same secret.
     pub(crate) fn derive_secret(&self) -> [u8; 32] {
+        audit_notes::note_key(self.idempotency_key());
         match &self.sent {
             Some(sent) => *blake3::keyed_hash(&sent.id, &sent.body).as_bytes(),
             None => marquee_state::keys::random_bytes(),

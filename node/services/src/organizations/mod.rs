@@ -4,6 +4,7 @@
 //! the caller's role, and this module checks the input against the catalog, which spans several groups.
 
 pub mod api_keys;
+mod audit_detail;
 pub mod invitations;
 pub mod suspension;
 
@@ -11,6 +12,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
+use marquee_cluster::audit_notes;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_config::{OrganizationSettings, SignUpMode};
 use marquee_ledger::{AccountId, OrganizationId, RequestKey, VenueId};
@@ -81,8 +83,13 @@ pub(crate) async fn submit(
     key: Option<RequestKey>,
     command: Command,
 ) -> Result<Result<Outcome, Refusal>, Failure> {
+    // An account's deletion can change several organizations, and is not an action within one of them.
+    let detail = (!matches!(command, Command::ForgetAccount(_))).then(|| audit_detail::describe(&command));
     let result = Box::pin(replica.submit::<Organizations>(key, command)).await?;
     if let Ok(outcome) = &result {
+        if let Some(detail) = detail {
+            audit_notes::note_change(outcome.versions.first().map(|(id, _version)| *id), detail);
+        }
         let is_current = |catalog: &CatalogIndex| {
             outcome.versions.iter().all(|(id, version)| {
                 catalog.organizations().get(*id).is_some_and(|record| record.version >= *version)

@@ -33,6 +33,7 @@ use redb::WriteTransaction;
 pub use subscribers::{ChangePublisher, CommitListener, PublicChange, PublicSnapshot, Subscribers};
 
 use crate::accounts::Accounts;
+use crate::audit::Audit;
 use crate::catalog::{Catalog, LedgerAccess};
 #[doc(hidden)]
 pub use crate::compat::machine::*;
@@ -65,6 +66,8 @@ pub struct GroupStateMachine {
     conversations: Support,
     /// A second handle to the webhooks, so that the directory can check which shards are in use.
     endpoints: Webhooks,
+    /// A second handle to the audit logs, so that the directory can check which shards are in use.
+    audit: Audit,
     placed: PlacementTracker,
     journal: Journal,
     listeners: Vec<Arc<dyn CommitListener>>,
@@ -94,6 +97,7 @@ impl GroupStateMachine {
             parts: Parts {
                 catalog: Catalog::new(&namespace).into(),
                 accounts: Accounts::new(&namespace, revocations).into(),
+                audit: Audit::new(&namespace).into(),
                 directory: Directory::new(&namespace).into(),
                 reviews: Reviews::new(&namespace).into(),
                 messages: Messages::new(&namespace).into(),
@@ -107,6 +111,7 @@ impl GroupStateMachine {
             letters: Messages::new(&namespace),
             conversations: Support::new(&namespace),
             endpoints: Webhooks::new(&namespace),
+            audit: Audit::new(&namespace),
             placed: PlacementTracker::for_group(group),
             journal: Journal::new(&parts_journal_name(&namespace), IDEMPOTENCY_KEYS_MAX),
             listeners,
@@ -187,6 +192,7 @@ impl GroupStateMachine {
             messages: &self.letters,
             conversations: &self.conversations,
             endpoints: &self.endpoints,
+            audit: &self.audit,
             state,
         };
         let mut followed = 0;
@@ -319,6 +325,7 @@ struct ShardedParts<'a> {
     messages: &'a Messages,
     conversations: &'a Support,
     endpoints: &'a Webhooks,
+    audit: &'a Audit,
     state: &'a WriteTransaction,
 }
 
@@ -328,6 +335,7 @@ impl ShardOccupancy for ShardedParts<'_> {
         shards.extend(self.messages.shards(self.state)?);
         shards.extend(self.conversations.shards(self.state)?);
         shards.extend(self.endpoints.shards(self.state)?);
+        shards.extend(self.audit.shards(self.state)?);
         Ok(shards)
     }
 }

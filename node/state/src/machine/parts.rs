@@ -15,7 +15,7 @@ use super::placements::PlacementTracker;
 use crate::part::{CommandResult, EntryContext, Part};
 use crate::partition::Partition;
 use crate::{
-    accounts, catalog, directory, levels, messages, organizations, reviews, shards, support, wallets,
+    accounts, audit, catalog, directory, levels, messages, organizations, reviews, shards, support, wallets,
     webhooks,
 };
 
@@ -278,6 +278,9 @@ parts! {
         /// The command to apply.
         command: organizations::Command,
     }
+    /// A command or answer of the audit log. All its commands are idempotent.
+    #[stored(since = 11)]
+    audit::Audit(audit::Command)
 }
 
 fn wrong_part_error() -> FatalError {

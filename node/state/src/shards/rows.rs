@@ -16,6 +16,7 @@ use redb::{Key, ReadTransaction, ReadableTable, TableDefinition, TableHandle, Va
 
 use super::command::ShardBatch;
 use crate::accounts::{Account, Accounts};
+use crate::audit::Audit;
 use crate::messages::Messages;
 use crate::messages::quotas::{FIRST_RECIPIENT_KIND, QUOTA_SHARD};
 use crate::part::Part;
@@ -100,6 +101,9 @@ pub(super) const TABLES: &[(&str, Owner)] = &[
     ("webhooks_waiting", Owner::Endpoint(0)),
     ("webhooks_log", Owner::Endpoint(0)),
     ("webhooks_ages", Owner::Endpoint(8)),
+    ("audit_entries", Owner::Id(0)),
+    ("audit_ids", Owner::Id(0)),
+    ("audit_ages", Owner::Id(8)),
 ];
 
 fn field<const N: usize>(bytes: &[u8], offset: usize) -> Option<[u8; N]> {
@@ -201,6 +205,7 @@ impl ShardTables {
     pub(super) fn new(namespace: &str) -> Self {
         let mut tables = Self::default();
         let Ok(()) = Accounts::new(namespace, Arc::default()).visit_tables(&mut tables);
+        let Ok(()) = Audit::new(namespace).visit_tables(&mut tables);
         let Ok(()) = Messages::new(namespace).visit_tables(&mut tables);
         let Ok(()) = Support::new(namespace).visit_tables(&mut tables);
         let Ok(()) = Webhooks::new(namespace).visit_tables(&mut tables);

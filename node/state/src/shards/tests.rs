@@ -18,6 +18,7 @@ use crate::accounts::command::{CreateAccount, OpenSession, TokenLifetimes};
 use crate::accounts::passwords::PasswordHash;
 use crate::accounts::refresh_token::RefreshHash;
 use crate::accounts::{self, Accounts, EmailAddress, Password, Roles, SessionId, UserAgent, shard_of};
+use crate::audit::{self, Audit, AuditEntry, Capacity};
 use crate::directory::{self, DIRECTORY_GROUP, Directory, GroupKind, NodeDescription};
 use crate::levels;
 use crate::machine::{
@@ -83,7 +84,7 @@ impl Group {
     fn apply(&mut self, command: &machine::Command) -> Answer {
         self.index += 1;
         let (write, mut answers) = (self.state.begin_write().unwrap(), Vec::new());
-        let at = EntryPosition { index: self.index, now_ms: NOW_MS, level: levels::SHARD_MOVES };
+        let at = EntryPosition { index: self.index, now_ms: NOW_MS, level: levels::LATEST };
         self.machine.apply(&write, at, &[encode_command(command)], &mut answers).unwrap();
         write.commit().unwrap();
         answers.remove(0)
@@ -165,6 +166,19 @@ impl Group {
         };
         self.submit::<Webhooks>(webhooks::Command::Tell { account, told: vec![(DeliveryId(1), event)] })
             .unwrap();
+        let log = marquee_ledger::OrganizationId::from_owner(account);
+        let entry = AuditEntry {
+            id: 1,
+            at_ms: NOW_MS,
+            actor: account,
+            capacity: Capacity::Member,
+            organization: Some(log),
+            action: "venues.create".to_owned(),
+            target: String::new(),
+            request_id: String::new(),
+            detail: String::new(),
+        };
+        self.submit::<Audit>(audit::Command::Append { log, entries: vec![entry] }).unwrap();
         account
     }
 

@@ -1,0 +1,91 @@
+//! Stores audit log entries, and retries in the background while their shard is unreachable.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use marquee_cluster::replica::Failure;
+use marquee_ledger::OrganizationId;
+use marquee_state::audit::{Audit, AuditEntry, Command, PLATFORM_LOG};
+
+use crate::App;
+
+/// The longest time that a response waits for its entry.
+const RESPONSE_WAIT: Duration = Duration::from_millis(500);
+/// The maximum number of entries that a node holds for retries.
+const PENDING_MAX: u64 = 10_000;
+const RETRY_DELAY_MAX: Duration = Duration::from_secs(60);
+
+/// Counts a node's entries that are not stored.
+#[derive(Debug, Default)]
+pub struct AuditQueue {
+    pending: AtomicU64,
+    dropped: AtomicU64,
+}
+
+impl AuditQueue {
+    /// Returns the number of entries that wait for their shard.
+    pub(crate) fn pending(&self) -> u64 {
+        self.pending.load(Ordering::Relaxed)
+    }
+
+    /// Returns the number of entries that were dropped since startup.
+    pub(crate) fn dropped(&self) -> u64 {
+        self.dropped.load(Ordering::Relaxed)
+    }
+}
+
+/// Adds an entry to the organization's log and, for platform staff, to the platform's.
+pub(super) async fn store(app: &App, entry: AuditEntry) {
+    let logs =
+        entry.organization.into_iter().chain(entry.capacity.is_platform_staff().then_some(PLATFORM_LOG));
+    let tasks: Vec<_> = logs.map(|log| tokio::spawn(deliver(app.clone(), log, entry.clone()))).collect();
+    // The tasks continue after the timeout.
+    _ = tokio::time::timeout(RESPONSE_WAIT, join_all(tasks)).await;
+}
+
+async fn deliver(app: App, log: OrganizationId, entry: AuditEntry) {
+    let result = if app.audit.pending.fetch_add(1, Ordering::Relaxed) >= PENDING_MAX {
+        Err("the retry queue is full")
+    } else if app.is_confined_box_office() {
+        Err("a confined box office cannot write to the audit log")
+    } else {
+        let append = Box::pin(append_with_retries(&app, log, &entry));
+        let finished = if app.stopping.is_cancelled() {
+            // Requests still complete while the node drains.
+            tokio::time::timeout(RESPONSE_WAIT, append).await.ok()
+        } else {
+            app.stopping.run_until_cancelled(append).await
+        };
+        finished.unwrap_or(Err("the node is stopping"))
+    };
+    app.audit.pending.fetch_sub(1, Ordering::Relaxed);
+    if let Err(reason) = result {
+        app.audit.dropped.fetch_add(1, Ordering::Relaxed);
+        tracing::warn!(
+            reason,
+            %log,
+            actor = %entry.actor,
+            capacity = entry.capacity.name(),
+            action = %entry.action,
+            object = %entry.target,
+            request = %entry.request_id,
+            detail = %entry.detail,
+            "failed to store an audit log entry; this line is its only record"
+        );
+    }
+}
+
+async fn append_with_retries(app: &App, log: OrganizationId, entry: &AuditEntry) -> Result<(), &'static str> {
+    let mut delay = RESPONSE_WAIT;
+    loop {
+        match app.replica.submit::<Audit>(None, Command::Append { log, entries: vec![entry.clone()] }).await {
+            // The audit log begins when the group reaches its feature level.
+            Ok(Ok(_)) | Err(Failure::TooNew { .. }) => return Ok(()),
+            Ok(Err(_too_large)) => return Err("the entry is too large"),
+            Err(failure) => tracing::debug!(%failure, %log, "failed to store an audit log entry; will retry"),
+        }
+        tokio::time::sleep(delay).await;
+        delay = (delay * 2).min(RETRY_DELAY_MAX);
+    }
+}

@@ -1,0 +1,178 @@
+//! The middleware that turns a successful request into an audit log entry.
+
+use std::time::Duration;
+
+use axum::extract::{Request, State};
+use axum::http::{StatusCode, header};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use marquee_cluster::audit_notes::{self, AuditNotes};
+use marquee_cluster::queries::support::ConversationById;
+use marquee_cluster::trace;
+use marquee_ledger::{ConversationId, OrderId, TicketId};
+use marquee_services::access::is_allowed;
+use marquee_services::selling::permissions::CallerCredentials;
+use marquee_state::accounts::{Claims, Role};
+use marquee_state::audit::{AuditEntry, Capacity, TEXT_BYTES_MAX};
+use marquee_state::organizations::{OrganizationId, Permission, Resource};
+use marquee_state::partition::Partition;
+
+use super::{delivery, rules};
+use crate::extract::{Access, Caller, PageCaller};
+use crate::routing::{AccessRule, Route, find_route};
+use crate::{App, Problem, kinds};
+
+/// The longest wait for a conversation. Without it, an entry reaches only the platform's log.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A request by a seller or by platform staff, or one that may make the caller a member.
+struct AuditedRequest {
+    app: App,
+    route: &'static Route,
+    by: Claims,
+    /// The path's `{id}`, or empty. Other parameters can be secrets.
+    id: String,
+    /// The organization that the route's guard authorized.
+    granted: Option<OrganizationId>,
+}
+
+/// Runs a request, and records it if it is privileged and succeeds. It must run after the route's guard.
+pub(crate) async fn record_request(
+    State((app, route)): State<(App, &'static Route)>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let (mut parts, body) = request.into_parts();
+    let caller = match parts.extensions.get::<PageCaller>() {
+        Some(caller) => Some(*caller.caller()),
+        // The handler reports invalid credentials.
+        None => Caller::authenticate(&mut parts, &app).ok(),
+    };
+    let is_read = route.method.is_safe();
+    let by = caller.and_then(|caller| caller.account().ok().copied());
+    let Some(by) = by.filter(|by| !is_read || by.roles.may_act_as(Role::Support) || rules::is_export(route))
+    else {
+        return next.run(Request::from_parts(parts, body)).await;
+    };
+    let id =
+        find_route(&parts.method, parts.uri.path()).and_then(|found| found.id).unwrap_or_default().to_owned();
+    let granted = parts.extensions.get::<Access>().map(|access| access.0.organization);
+    let timeout = app.settings.limits.request_timeout;
+    let run =
+        Box::pin(AuditedRequest { app, route, by, id, granted }.run(Request::from_parts(parts, body), next));
+    if is_read {
+        return run.await;
+    }
+    // A write has its own task, so that a client cannot avoid the entry by disconnecting.
+    match tokio::spawn(trace::scope(trace::current(), tokio::time::timeout(timeout, run))).await {
+        Ok(Ok(response)) => response,
+        Ok(Err(_elapsed)) => Problem::new(kinds::TIMED_OUT).into_response(),
+        Err(error) => Problem::unexpected(&error).into_response(),
+    }
+}
+
+impl AuditedRequest {
+    async fn run(self, request: Request, next: Next) -> Response {
+        let (response, notes) = audit_notes::collect(next.run(request)).await;
+        if !self.has_succeeded(response.status(), &notes) {
+            return response;
+        }
+        let target = self.target(&response, &notes);
+        if let Some((capacity, organization)) = self.attribution(&notes).await {
+            let key = notes.key.filter(|_key| !self.route.method.is_safe());
+            let entry = AuditEntry {
+                id: key.map_or_else(|| self.app.random(), |key| key.id ^ key.body),
+                at_ms: self.app.now_ms(),
+                actor: self.by.account,
+                capacity,
+                organization,
+                action: rules::action_name(self.route),
+                target: truncate(target),
+                request_id: trace::current().map(|trace| trace.request_id().to_owned()).unwrap_or_default(),
+                detail: truncate(notes.details.join("; ")),
+            };
+            delivery::store(&self.app, entry).await;
+        }
+        response
+    }
+
+    /// A form that returns a page without proposing a command is a preview.
+    fn has_succeeded(&self, status: StatusCode, notes: &AuditNotes) -> bool {
+        if self.route.method.is_safe() || !rules::is_page(self.route) {
+            return status.is_success();
+        }
+        status == StatusCode::SEE_OTHER || (status.is_success() && notes.has_command)
+    }
+
+    /// Returns the id of the created object, or else the id in the path.
+    fn target(&self, response: &Response, notes: &AuditNotes) -> String {
+        let location = response.headers().get(header::LOCATION).and_then(|value| value.to_str().ok());
+        let created = location
+            .filter(|_url| self.id.is_empty() || response.status() == StatusCode::CREATED)
+            .and_then(|url| url.rsplit(['/', '?']).find(|id| Resource::from_id(id).is_some()));
+        match (created, notes.organization) {
+            (Some(id), _) => id.to_owned(),
+            (None, Some(organization)) if self.id.is_empty() => organization.to_string(),
+            (None, _) => self.id.clone(),
+        }
+    }
+
+    /// Returns the caller's capacity and the affected organization, or `None` if the caller acted as a customer.
+    async fn attribution(&self, notes: &AuditNotes) -> Option<(Capacity, Option<OrganizationId>)> {
+        let Self { app, route, by, id, granted } = self;
+        let is_own_account = id == "me" || *id == by.account.to_string();
+        if is_own_account && route.who == AccessRule::SignedIn {
+            return None;
+        }
+        let mut organization = granted.or(notes.organization);
+        let mut is_member = organization.is_some();
+        if organization.is_none() {
+            if !by.roles.may_act_as(Role::Support) && !app.is_seller(by) {
+                return None;
+            }
+            if let Some(resource) = self.resource().await? {
+                organization = resource.organization(&app.replica.catalog_cache().read());
+                is_member = is_allowed(&app.replica, by, Permission::View, resource);
+            }
+        }
+        let capacity = if by.roles.contains(Role::Operator) {
+            Capacity::Operator
+        } else if is_member && route.who != AccessRule::Support {
+            let is_key = app.replica.catalog_cache().read().organizations().api_key(by.account).is_some();
+            if is_key { Capacity::ApiKey } else { Capacity::Member }
+        } else if by.roles.contains(Role::Support) {
+            Capacity::Support
+        } else {
+            return None;
+        };
+        let is_recorded = capacity.is_platform_staff() || !route.method.is_safe() || rules::is_export(route);
+        is_recorded.then_some((capacity, organization))
+    }
+
+    /// Returns the resource that the path names, if it is known. The outer `None` means that the path names an order
+    /// or conversation in which the caller is the customer.
+    async fn resource(&self) -> Option<Option<Resource>> {
+        let Self { app, by, id, .. } = self;
+        if let Ok(order) = id.parse::<OrderId>().or_else(|_other_kind| id.parse().map(TicketId::order)) {
+            let Ok(Some(found)) = app.selling.order_with_receipt(order) else { return Some(None) };
+            let is_staff = app.selling.may_manage_order(&found.order, &CallerCredentials::from_claims(by));
+            return is_staff.then_some(Some(Resource::sale(&found.order)));
+        }
+        let Ok(conversation) = id.parse::<ConversationId>() else { return Some(Resource::from_id(id)) };
+        let context = app.replica.context();
+        let group = context.owning_group(Partition::Shard(conversation.partition()), app.replica.id());
+        let query = Box::pin(context.query(group, ConversationById(conversation)));
+        let Ok(Ok(Some(thread))) = tokio::time::timeout(LOOKUP_TIMEOUT, query).await else {
+            return Some(None);
+        };
+        let is_agent = thread.conversation.requester.account != Some(by.account);
+        is_agent.then_some(thread.conversation.event.map(Resource::Event))
+    }
+}
+
+fn truncate(mut text: String) -> String {
+    while text.len() > TEXT_BYTES_MAX {
+        text.pop();
+    }
+    text
+}

@@ -1,0 +1,197 @@
+//! Searching the audit log, for the API and the pages.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use axum::extract::{Path, State};
+use futures_util::future::join_all;
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use marquee_cluster::queries::audit::AuditQuery;
+use marquee_ledger::{AccountId, OrganizationId};
+use marquee_services::organizations::api_keys::{format_id, parse_id};
+use marquee_state::audit::{AuditCursor, AuditEntry, AuditFilter, Capacity, PLATFORM_LOG};
+use marquee_state::partition::Partition;
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+use utoipa_axum::routes;
+
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Access, Caller, PagedList, Pagination, Query};
+use crate::routing::Routes;
+use crate::{App, Problem, kinds, routes};
+
+const DAY_MS: i64 = 86_400_000;
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::ORGANIZATION_AUDIT_LOG, routes!(search_organization_audit_log))
+        .api_route(&routes::PLATFORM_AUDIT_LOG, routes!(search_platform_audit_log))
+}
+
+/// The filters in a query string. An empty value is no filter.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct AuditParams {
+    /// The id of the acting account or API key.
+    pub actor: Option<String>,
+    /// Text that the action contains, such as `members` or `.export`.
+    pub action: Option<String>,
+    /// An id, or other text that the target or the detail contains.
+    pub target: Option<String>,
+    /// The start of the period: a day in UTC, or an RFC 3339 timestamp.
+    pub from: Option<String>,
+    /// The last day of the period in UTC, or its exclusive end as an RFC 3339 timestamp.
+    pub to: Option<String>,
+}
+
+impl AuditParams {
+    /// Parses the filters. An actor that is not an id matches no entry.
+    ///
+    /// # Errors
+    /// `invalid-query` if the period is malformed.
+    pub fn to_filter(&self) -> Result<AuditFilter, Problem> {
+        let [actor, action, target, from, to] =
+            [&self.actor, &self.action, &self.target, &self.from, &self.to]
+                .map(|value| value.as_deref().map(str::trim).filter(|text| !text.is_empty()));
+        Ok(AuditFilter {
+            actor: actor.map(|id| parse_id(id).or_else(|| id.parse().ok()).unwrap_or(AccountId(0))),
+            action: action.unwrap_or_default().to_lowercase(),
+            target: target.unwrap_or_default().to_owned(),
+            from_ms: from.map(|text| parse_time("from", text, 0)).transpose()?.unwrap_or_default(),
+            until_ms: to.map(|text| parse_time("to", text, DAY_MS)).transpose()?,
+        })
+    }
+}
+
+/// Parses a timestamp, or a day to whose start it adds `day_offset_ms`.
+fn parse_time(name: &str, text: &str, day_offset_ms: i64) -> Result<u64, Problem> {
+    let millis = text.parse::<Timestamp>().map(Timestamp::as_millisecond).or_else(|_not_a_timestamp| {
+        let start = text.parse::<Date>().and_then(|day| day.to_zoned(TimeZone::UTC));
+        start.map(|start| start.timestamp().as_millisecond() + day_offset_ms)
+    });
+    millis.map(|millis| u64::try_from(millis).unwrap_or_default()).map_err(|_not_a_day| {
+        Problem::new(kinds::INVALID_QUERY)
+            .detail(format!("{name}: must be a day such as 2030-12-31, or a timestamp"))
+    })
+}
+
+/// A privileged action.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = AuditLogEntry)]
+pub struct AuditRow {
+    /// The time of the action, in Unix milliseconds.
+    #[serde(skip)]
+    pub at_ms: u64,
+    /// The time of the action.
+    pub at: String,
+    /// The id of the acting account or API key.
+    pub actor: String,
+    /// The actor's current name. Null if the actor is deleted or its group is unreachable.
+    pub actor_name: Option<String>,
+    /// `member`, `api_key`, `support` or `operator`.
+    pub capacity: &'static str,
+    /// The organization whose data was affected.
+    pub organization_id: Option<String>,
+    /// A stable name, such as `organizations.members.update`.
+    pub action: String,
+    /// The id of the affected object, or empty.
+    pub target: String,
+    /// The request's `X-Request-Id`.
+    pub request_id: String,
+    /// A summary of the change, or empty.
+    pub detail: String,
+}
+
+/// Returns a page of entries with their actors' names, and the cursor of the next page. The caller must be
+/// authorized to read the log.
+///
+/// # Errors
+/// If the log's shard does not respond.
+pub async fn find_entries(
+    app: &App,
+    query: AuditQuery,
+) -> Result<(Vec<AuditRow>, Option<AuditCursor>), Problem> {
+    let context = app.replica.context();
+    let group = context.owning_group(Partition::Shard(query.log.partition()), app.replica.id());
+    let page = Box::pin(context.query(group, query)).await?;
+    let actors: BTreeSet<AccountId> = page.entries.iter().map(|entry| entry.actor).collect();
+    let lookups: Vec<_> = actors.into_iter().map(|id| actor_name(app, id)).collect();
+    let names: BTreeMap<AccountId, String> = join_all(lookups).await.into_iter().flatten().collect();
+    let to_row = |entry: AuditEntry| AuditRow {
+        at_ms: entry.at_ms,
+        at: format_timestamp(entry.at_ms),
+        actor: if entry.capacity == Capacity::ApiKey {
+            format_id(entry.actor)
+        } else {
+            entry.actor.to_string()
+        },
+        actor_name: names.get(&entry.actor).cloned(),
+        capacity: entry.capacity.name(),
+        organization_id: entry.organization.map(|id| id.to_string()),
+        action: entry.action,
+        target: entry.target,
+        request_id: entry.request_id,
+        detail: entry.detail,
+    };
+    Ok((page.entries.into_iter().map(to_row).collect(), page.next))
+}
+
+async fn actor_name(app: &App, id: AccountId) -> Option<(AccountId, String)> {
+    let key_name =
+        app.replica.catalog_cache().read().organizations().api_key(id).map(|(_owner, key)| key.name.clone());
+    if let Some(name) = key_name {
+        return Some((id, name));
+    }
+    let account = Box::pin(app.replica.context().account(app.replica.id(), id)).await.ok()??;
+    Some((id, account.name.as_str().to_owned()))
+}
+
+async fn list(
+    app: &App,
+    log: OrganizationId,
+    params: &AuditParams,
+    page: &Pagination,
+) -> Result<axum::Json<PagedList<AuditRow>>, Problem> {
+    let query =
+        AuditQuery { log, filter: params.to_filter()?, before: page.decode_cursor()?, limit: page.limit };
+    let (rows, next) = find_entries(app, query).await?;
+    Ok(axum::Json(PagedList::new(rows, next)))
+}
+
+/// Search an organization's audit log
+///
+/// A request reads at most 10,000 entries, so a page can be short or empty and still have `next`.
+#[utoipa::path(
+    get, path = routes::ORGANIZATION_AUDIT_LOG.path, tag = "organizing",
+    params(("id" = String, Path, description = "The organization"), AuditParams, Pagination),
+    responses((status = 200, description = "The entries, newest first", body = PagedList<AuditRow>)),
+)]
+async fn search_organization_audit_log(
+    State(app): State<App>,
+    caller: Caller,
+    Access(grant): Access,
+    Path(id): Path<String>,
+    Query(params): Query<AuditParams>,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<AuditRow>>, Problem> {
+    let id: OrganizationId = id.parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_ORGANIZATION))?;
+    app.organizations().find(Some(caller.account()?), id).await?;
+    list(&app, grant.organization, &params, &page).await
+}
+
+/// Search the platform's audit log
+///
+/// It contains the actions of operators and support staff, and their access to personal data.
+#[utoipa::path(
+    get, path = routes::PLATFORM_AUDIT_LOG.path, tag = "organizing",
+    params(AuditParams, Pagination),
+    responses((status = 200, description = "The entries, newest first", body = PagedList<AuditRow>)),
+)]
+async fn search_platform_audit_log(
+    State(app): State<App>,
+    Query(params): Query<AuditParams>,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<AuditRow>>, Problem> {
+    list(&app, PLATFORM_LOG, &params, &page).await
+}

@@ -1,0 +1,157 @@
+//! `/organizer/audit` and `/operator/audit`: searching and exporting an audit log.
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use futures_util::stream::{self, StreamExt};
+use jiff::tz::TimeZone;
+use marquee_cluster::queries::audit::AuditQuery;
+use marquee_http::audit::search::{AuditParams, AuditRow, find_entries};
+use marquee_http::extract::{Pagination, Query, encode_cursor};
+use marquee_http::{App, Problem};
+use marquee_ledger::OrganizationId;
+use marquee_state::accounts::Role;
+use marquee_state::audit::PLATFORM_LOG;
+use marquee_texts::FormattedTime;
+
+use super::localizer::Localizer;
+use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+const ENTRIES_PER_PAGE: usize = 50;
+const EXPORT_BATCH_SIZE: usize = 1_000;
+const TABLE: Spreadsheet = Spreadsheet {
+    name: "audit-log",
+    columns: &[
+        "at",
+        "actor",
+        "actor_name",
+        "capacity",
+        "organization_id",
+        "action",
+        "target",
+        "request_id",
+        "detail",
+    ],
+};
+
+#[derive(Template)]
+#[template(path = "organizer/audit_log.html")]
+struct AuditLogPage {
+    frame: PageLayout,
+    is_platform: bool,
+    here: &'static str,
+    fields: Vec<FilterField>,
+    /// The query string of the filters, without the cursor.
+    filters: String,
+    rows: Vec<EntryView>,
+    next: Option<String>,
+}
+
+struct FilterField {
+    name: &'static str,
+    /// The input's `type`.
+    kind: &'static str,
+    label: String,
+    value: String,
+}
+
+struct EntryView {
+    at: FormattedTime,
+    capacity: String,
+    entry: AuditRow,
+}
+
+/// Returns the acting organization on a route for members, and otherwise the platform's log.
+fn selected_log(visit: &PageContext) -> Result<OrganizationId, Problem> {
+    match visit.access.as_deref() {
+        Some((grant, _permission)) => Ok(grant.organization),
+        None => visit.caller.caller().require(Role::Operator).map(|_claims| PLATFORM_LOG),
+    }
+}
+
+/// Shows the search form and one page of entries.
+pub(super) async fn show_audit_log(
+    visit: PageContext,
+    Query(params): Query<AuditParams>,
+    page: Pagination,
+) -> Result<Response, Problem> {
+    let log = selected_log(&visit)?;
+    let query = AuditQuery {
+        log,
+        filter: params.to_filter()?,
+        before: page.decode_cursor()?,
+        limit: ENTRIES_PER_PAGE,
+    };
+    let (entries, next) = find_entries(&visit.app, query).await?;
+    let (say, is_platform) = (Localizer::new(&visit), log == PLATFORM_LOG);
+    let fields = [
+        ("action", "search", "audit-action", params.action),
+        ("target", "search", "audit-target", params.target),
+        ("actor", "search", "audit-actor-id", params.actor),
+        ("from", "date", "audit-from", params.from),
+        ("to", "date", "audit-to", params.to),
+    ]
+    .map(|(name, kind, label, value)| FilterField {
+        name,
+        kind,
+        label: say.t(label),
+        value: value.unwrap_or_default(),
+    });
+    let filters = form_urlencoded::Serializer::new(String::new())
+        .extend_pairs(fields.iter().map(|field| (field.name, field.value.as_str())))
+        .finish();
+    let to_view = |entry: AuditRow| EntryView {
+        at: say.format_time(entry.at_ms, &TimeZone::UTC),
+        capacity: say.t(&format!("audit-capacity-{}", entry.capacity.replace('_', "-"))),
+        entry,
+    };
+    visit.render(&AuditLogPage {
+        frame: visit.layout(NavItem::Organize),
+        is_platform,
+        here: if is_platform { "/operator/audit" } else { "/organizer/audit" },
+        fields: fields.into(),
+        filters,
+        rows: entries.into_iter().map(to_view).collect(),
+        next: next.and_then(encode_cursor),
+    })
+}
+
+/// Downloads all matching entries.
+pub(super) async fn export_audit_log(
+    visit: PageContext,
+    uri: Uri,
+    Query(params): Query<AuditParams>,
+) -> Result<Response, Problem> {
+    let (log, filter) = (selected_log(&visit)?, params.to_filter()?);
+    let query = AuditQuery { log, filter, before: None, limit: EXPORT_BATCH_SIZE };
+    let batches = stream::try_unfold(Some((visit.app, query)), next_batch);
+    Ok(TABLE.stream(Format::from_uri(&uri), batches.boxed()))
+}
+
+type ExportProgress = Option<(App, AuditQuery)>;
+
+async fn next_batch(mut progress: ExportProgress) -> Result<Option<(Vec<Row>, ExportProgress)>, Problem> {
+    while let Some((app, query)) = progress {
+        let (entries, before) = find_entries(&app, query.clone()).await?;
+        progress = before.is_some().then_some((app, AuditQuery { before, ..query }));
+        if !entries.is_empty() {
+            return Ok(Some((entries.into_iter().map(to_cells).collect(), progress)));
+        }
+    }
+    Ok(None)
+}
+
+fn to_cells(entry: AuditRow) -> Row {
+    vec![
+        Cell::Timestamp(entry.at_ms, TimeZone::UTC),
+        Cell::Text(entry.actor),
+        Cell::Text(entry.actor_name.unwrap_or_default()),
+        Cell::text(entry.capacity),
+        Cell::Text(entry.organization_id.unwrap_or_default()),
+        Cell::Text(entry.action),
+        Cell::Text(entry.target),
+        Cell::Text(entry.request_id),
+        Cell::Text(entry.detail),
+    ]
+}

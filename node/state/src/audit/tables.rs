@@ -1,0 +1,151 @@
+//! The tables of the audit log.
+//!
+//! | table | key | value |
+//! |---|---|---|
+//! | `audit_entries` | log, time, entry id | [`AuditEntry`] |
+//! | `audit_ids` | log, entry id | none; detects replays |
+//! | `audit_ages` | time, log, entry id | none; indexes all entries by age, for expiry |
+//!
+//! The tables are created with the first command, so a group below feature level 11 has none.
+
+use std::collections::BTreeSet;
+
+use marquee_ledger::record::{decode, encode};
+use marquee_ledger::{FatalError, OrganizationId, TableVisitor};
+use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
+
+use super::RETENTION_MS;
+use super::entity::{AuditCursor, AuditEntry, AuditFilter, AuditPage};
+use crate::tables::read_table;
+
+/// The maximum number of entries that one search reads.
+const SCANNED_MAX: usize = 10_000;
+
+type RecordBytes = &'static [u8];
+type EntryKey = (u128, u64, u128);
+type IdKey = (u128, u128);
+type AgeKey = (u64, u128, u128);
+
+pub(super) struct TableNames {
+    entries: String,
+    ids: String,
+    ages: String,
+}
+
+impl TableNames {
+    pub(super) fn new(namespace: &str) -> Self {
+        Self {
+            entries: format!("{namespace}/audit_entries"),
+            ids: format!("{namespace}/audit_ids"),
+            ages: format!("{namespace}/audit_ages"),
+        }
+    }
+
+    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+        visitor.table::<EntryKey, RecordBytes>(TableDefinition::new(&self.entries))?;
+        visitor.table::<IdKey, ()>(TableDefinition::new(&self.ids))?;
+        visitor.table::<AgeKey, ()>(TableDefinition::new(&self.ages))
+    }
+
+    /// Returns the shards that have entries, with one lookup per log. Creates no table.
+    pub(super) fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, FatalError> {
+        let mut shards = BTreeSet::new();
+        if !state.list_tables()?.any(|table| table.name() == self.ids) {
+            return Ok(shards);
+        }
+        let ids = state.open_table(TableDefinition::<IdKey, ()>::new(&self.ids))?;
+        let mut before = u128::MAX;
+        while let Some(row) = ids.range(..(before, 0_u128))?.next_back() {
+            before = row?.0.value().0;
+            shards.insert(OrganizationId(before).partition());
+        }
+        Ok(shards)
+    }
+}
+
+/// The tables, open for writing.
+pub(super) struct Tables<'t> {
+    entries: Table<'t, EntryKey, RecordBytes>,
+    ids: Table<'t, IdKey, ()>,
+    ages: Table<'t, AgeKey, ()>,
+}
+
+impl<'t> Tables<'t> {
+    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
+        Ok(Self {
+            entries: state.open_table(TableDefinition::new(&names.entries))?,
+            ids: state.open_table(TableDefinition::new(&names.ids))?,
+            ages: state.open_table(TableDefinition::new(&names.ages))?,
+        })
+    }
+
+    /// Adds an entry, unless the log has one with the same id.
+    pub(super) fn add(&mut self, log: OrganizationId, entry: &AuditEntry) -> Result<(), FatalError> {
+        let is_new = self.ids.insert((log.0, entry.id), ())?.is_none();
+        if is_new {
+            self.entries.insert((log.0, entry.at_ms, entry.id), encode(entry).as_slice())?;
+            self.ages.insert((entry.at_ms, log.0, entry.id), ())?;
+        }
+        Ok(())
+    }
+
+    /// Deletes up to `limit` entries that are older than `cutoff_ms`.
+    pub(super) fn delete_before(&mut self, cutoff_ms: u64, limit: usize) -> Result<(), FatalError> {
+        let mut expired = Vec::new();
+        for row in self.ages.range(..(cutoff_ms, 0_u128, 0_u128))?.take(limit) {
+            expired.push(row?.0.value());
+        }
+        for (at_ms, log, id) in expired {
+            self.entries.remove((log, at_ms, id))?;
+            self.ids.remove((log, id))?;
+            self.ages.remove((at_ms, log, id))?;
+        }
+        Ok(())
+    }
+}
+
+/// A read-only view of a group's audit logs as of one commit.
+pub struct Snapshot<'s> {
+    state: &'s ReadTransaction,
+    names: TableNames,
+}
+
+impl<'s> Snapshot<'s> {
+    /// Creates a view of the group with this namespace.
+    #[must_use]
+    pub fn new(state: &'s ReadTransaction, namespace: &str) -> Self {
+        Self { state, names: TableNames::new(namespace) }
+    }
+
+    /// Returns up to `limit` matching entries that precede `before` and have not expired, newest first.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn search(
+        &self,
+        log: OrganizationId,
+        filter: &AuditFilter,
+        before: Option<AuditCursor>,
+        limit: usize,
+        now_ms: u64,
+    ) -> Result<AuditPage, FatalError> {
+        let start: AuditCursor = (filter.from_ms.max(now_ms.saturating_sub(RETENTION_MS)), 0);
+        let period_end: AuditCursor = (filter.until_ms.unwrap_or(u64::MAX), 0);
+        let end = before.map_or(period_end, |before| before.min(period_end));
+        let table = read_table::<EntryKey, RecordBytes>(self.state, &self.names.entries)?;
+        let Some(table) = table.filter(|_table| start < end) else { return Ok(AuditPage::default()) };
+        let (mut entries, mut last) = (Vec::new(), end);
+        for (scanned, row) in table.range((log.0, start.0, start.1)..(log.0, end.0, end.1))?.rev().enumerate()
+        {
+            if entries.len() >= limit || scanned == SCANNED_MAX {
+                return Ok(AuditPage { entries, next: Some(last) });
+            }
+            let entry: AuditEntry = decode(row?.1.value())?;
+            last = (entry.at_ms, entry.id);
+            if filter.matches(&entry) {
+                entries.push(entry);
+            }
+        }
+        Ok(AuditPage { entries, next: None })
+    }
+}
