@@ -51,10 +51,14 @@ impl Access {
         }
         let permission = route.permission.ok_or_else(|| missing_permission(parts))?;
         let id = find_route(&parts.method, parts.uri.path()).and_then(|found| found.id).unwrap_or_default();
+        // Handlers get the percent-decoded id, so the guard must check that one.
+        let id = form_urlencoded::parse(id.as_bytes()).next().map(|(id, _value)| id).unwrap_or_default();
+        let id: &str = &id;
         if let Some(resource) = resource_in_path(app, permission, id) {
             match access::authorize(&app.replica, claims, permission, resource) {
                 Err(Denial::UnknownResource) => {}
-                Err(Denial::NotAMember) if returns_only_own_data(route) => {}
+                Err(Denial::NotAMember)
+                    if returns_only_own_data(route) && !is_founder(app, claims, resource) => {}
                 decided => return Ok(Self(decided?)),
             }
         }
@@ -78,6 +82,13 @@ impl Access {
 /// caller's own data: messages about an event, or the balances of a performance in a shared hall.
 fn returns_only_own_data(route: &Route) -> bool {
     route.decider == RoutingRule::Session || route.index == routes::ORGANIZER_BALANCES.index
+}
+
+/// Returns whether the resource's organization has the id of the caller's account. Messages under that id are
+/// the organization's, also after the caller has left it.
+fn is_founder(app: &App, claims: &Claims, resource: Resource) -> bool {
+    resource.organization(&app.replica.catalog_cache().read())
+        == Some(OrganizationId::from_owner(claims.account))
 }
 
 fn resource_in_path(app: &App, permission: Permission, id: &str) -> Option<Resource> {

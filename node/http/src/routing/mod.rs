@@ -184,7 +184,9 @@ mod tests {
         for route in routes::ALL {
             assert!(route.who != AccessRule::Organizer || route.permission.is_some(), "{route:?}");
             let is_read_only = route.permission.is_some_and(Permission::is_read_only);
-            assert!(route.method.is_safe() || !is_read_only, "{route:?}");
+            // Every member may leave. The state machine checks the removal of others.
+            let is_leaving = route.index == routes::ORGANIZATION_MEMBER_DELETE.index;
+            assert!(route.method.is_safe() || !is_read_only || is_leaving, "{route:?}");
         }
     }
 

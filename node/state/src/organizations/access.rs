@@ -90,7 +90,10 @@ impl Grant {
     #[must_use]
     pub const fn has(&self, permission: Permission) -> bool {
         match &self.authority {
-            Authority::Member(membership) => membership.role.has(permission),
+            Authority::Member(membership) => {
+                membership.role.has(permission)
+                    && (membership.venues.is_empty() || !permission.is_organization_wide())
+            }
             Authority::Operator => true,
             Authority::Support => {
                 MemberRole::Support.has(permission) || matches!(permission, Permission::SettleBalances)
@@ -293,9 +296,12 @@ impl Resource {
         if membership.venues.is_empty() {
             return true;
         }
+        if permission.is_organization_wide() {
+            return false;
+        }
         match self {
             Self::Organization(_) => permission == Permission::View,
-            Self::AnyVenueOf(_) => !permission.is_organization_wide(),
+            Self::AnyVenueOf(_) => true,
             Self::Venue(id) => membership.covers(id.partition()),
             Self::Hall(id) => membership.covers(id.partition()),
             Self::Performance(id) => membership.covers(id.partition()),
