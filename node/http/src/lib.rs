@@ -108,6 +108,8 @@ pub struct NodeState {
     pub settings: Settings,
     /// Issues and verifies access tokens.
     pub tokens: AccessTokens,
+    /// Cache of the access tokens that replace API keys.
+    pub api_key_tokens: web::api_keys::ApiKeyTokenCache,
     /// Hashes and verifies passwords.
     pub passwords: PasswordHasher,
     /// The cluster secret that keys request hashes, CSRF tokens and refresh token rotation.

@@ -25,6 +25,7 @@ use marquee_http::catalog::layout_cache::HallLayoutCache;
 use marquee_http::cluster::conditions::HealthBoard;
 use marquee_http::monitor::{ArchiveStatus, MetricsRecorder, ResponseCounters};
 use marquee_http::selling::remote_seat_maps::RemoteSeatMapCache;
+use marquee_http::web::api_keys::ApiKeyTokenCache;
 use marquee_http::web::page_cache::PageCache;
 use marquee_http::web::rate_limits::RateLimiter;
 use marquee_http::web::siblings::PeerOrigins;
@@ -199,6 +200,7 @@ impl Node {
             distant_maps: RemoteSeatMapCache::default(),
             drawn_halls: HallLayoutCache::default(),
             pages: PageCache::default(),
+            api_key_tokens: ApiKeyTokenCache::default(),
             pictures: ImageService::new(Arc::clone(&pictures), downloader),
             finder: Arc::clone(&finder),
             tokens,

@@ -115,6 +115,11 @@ impl Caller {
             return Ok(*known);
         }
         let caller = Self::verify_credentials(parts, app)?;
+        // A box office sees the tokens of forwarded requests, so a key's token is as restricted as the key.
+        if matches!(&caller, Self::Account(claims) if claims.is_api_key()) {
+            let found = crate::routing::find_route(&parts.method, parts.uri.path());
+            crate::web::api_keys::check_route(found.map(|found| found.route))?;
+        }
         parts.extensions.insert(caller);
         Ok(caller)
     }

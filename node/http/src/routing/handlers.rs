@@ -158,6 +158,11 @@ pub(crate) async fn authorize(app: &App, route: &Route, parts: &mut Parts) -> Re
         Some(caller) => *caller.caller(),
         None => Caller::authenticate(parts, app)?,
     };
+    // A forwarded request can arrive before the record of its key.
+    if let Some(key) = caller.account().ok().filter(|claims| claims.is_api_key()).map(|claims| claims.account)
+    {
+        Box::pin(crate::web::api_keys::await_new_key(app, key)).await;
+    }
     match (route.who, route.who.required_role()) {
         (AccessRule::Organizer, _) => {
             let access = Access::check(app, route, &caller, parts)?;

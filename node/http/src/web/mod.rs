@@ -1,5 +1,6 @@
 //! The HTTP listener, and the processing that every request and response goes through.
 
+pub mod api_keys;
 pub(crate) mod concurrency_limits;
 pub mod content_encoding;
 pub mod cookies;

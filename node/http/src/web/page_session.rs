@@ -84,6 +84,9 @@ async fn load_session(
 ) -> Result<PageSession, Problem> {
     let mut changed: Vec<HeaderValue> = Vec::new();
     if let Some(signed) = authenticate_cookies(app, headers, &mut changed).await? {
+        if signed.is_api_key() {
+            return Err(Problem::new(crate::kinds::API_KEY_REFUSED));
+        }
         app.limits.count_account_request(signed.account.0, address, cost)?;
         return Ok(PageSession {
             caller: Caller::Account(staff_policy::apply(app, signed)),

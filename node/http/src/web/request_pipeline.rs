@@ -28,6 +28,7 @@ use tracing::Instrument;
 use crate::office::staff::parse_member_key;
 use crate::problem::Problem;
 use crate::routing::{self, AccessRule, Route};
+use crate::web::api_keys;
 use crate::web::content_encoding::accepts_encoding;
 use crate::web::dispatch::dispatch;
 use crate::web::group_servers::{GroupServer, GroupServers};
@@ -161,9 +162,15 @@ async fn run_handler(
     front: &GroupServer,
     servers: &Arc<GroupServers>,
     route: Option<&'static Route>,
-    request: Request,
+    mut request: Request,
 ) -> Response {
     let handler = async move {
+        if let Some(key) = api_keys::find_key(request.headers()).map(str::to_owned) {
+            match Box::pin(api_keys::exchange(&front.app, route, &key)).await {
+                Ok(token) => _ = request.headers_mut().insert(header::AUTHORIZATION, token),
+                Err(problem) => return problem.into_response(),
+            }
+        }
         let request = match page_cache::serve(front, request).await {
             ControlFlow::Break(page) => return page,
             ControlFlow::Continue(request) => request,

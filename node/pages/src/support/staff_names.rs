@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join_all;
 use marquee_ledger::AccountId;
+use marquee_services::organizations::api_keys;
 
 use crate::web::visit::PageContext;
 
-/// Looks up account names, omitting accounts that are deleted or unavailable.
+/// Looks up the names of accounts and API keys, omitting accounts that are deleted or unavailable.
 pub(crate) async fn load_account_names(
     visit: &PageContext,
     accounts: impl Iterator<Item = AccountId>,
@@ -15,6 +16,10 @@ pub(crate) async fn load_account_names(
     let accounts: BTreeSet<AccountId> = accounts.collect();
     let replica = &visit.app.replica;
     let read = accounts.into_iter().map(|id| async move {
+        let key_name = api_keys::name(&replica.catalog_cache().read(), id);
+        if let Some(name) = key_name {
+            return Some((id, name));
+        }
         let account = replica.context().account(replica.id(), id).await.ok()??;
         Some((id, account.name.as_str().to_owned()))
     });

@@ -38,6 +38,18 @@ pub fn verify(catalog: &CatalogIndex, text: &str, now_ms: u64) -> Option<(Organi
     is_valid.then_some((organization.id, key.id))
 }
 
+/// Returns the id in a key's text, without checking the secret.
+#[must_use]
+pub fn unverified_id(text: &str) -> Option<AccountId> {
+    id_from_digits(text.strip_prefix(PREFIX)?.get(..ID_CHARS)?)
+}
+
+/// Returns the name of the key with this id, or `None` for an account or a revoked key.
+#[must_use]
+pub fn name(catalog: &CatalogIndex, id: AccountId) -> Option<String> {
+    catalog.organizations().api_key(id).map(|(_organization, key)| key.name.clone())
+}
+
 /// Returns the public id of a key.
 #[must_use]
 pub fn format_id(id: AccountId) -> String {

@@ -94,6 +94,20 @@ pub struct Claims {
     pub expires_ms: u64,
 }
 
+impl Claims {
+    /// Returns the claims of an API key. A key has no session, so the complement of its id marks the token.
+    #[must_use]
+    pub fn for_api_key(id: AccountId, expires_ms: u64) -> Self {
+        Self { account: id, session: SessionId(!id.0), roles: Roles::default(), expires_ms }
+    }
+
+    /// Returns whether `account` is the id of an API key.
+    #[must_use]
+    pub const fn is_api_key(&self) -> bool {
+        self.session.0 == !self.account.0
+    }
+}
+
 /// The reason why a token was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {

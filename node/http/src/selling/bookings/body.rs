@@ -16,7 +16,7 @@ use serde::Serialize;
 use serde_json::Number;
 use utoipa::ToSchema;
 
-use super::history::{HistoryEntryBody, action_name, render_history};
+use super::history::{HistoryEntryBody, action_name, name_api_keys, render_history};
 use crate::App;
 use crate::api::references::{MoneyBody, format_local_time};
 use crate::api::timestamps::format_timestamp;
@@ -277,7 +277,9 @@ impl<'a> OrderRenderer<'a> {
         let refund = refund_quote(order, &cancellable, CancellingParty::Buyer, now_ms);
         let owed: i64 = order.debts().iter().map(|debt| debt.amount).sum();
         let history = if is_for_seller {
-            render_history(order, &selling.ticket_attendances(order)?)
+            let mut entries = render_history(order, &selling.ticket_attendances(order)?);
+            name_api_keys(&self.app.replica.catalog_cache().read(), &mut entries);
+            entries
         } else {
             Vec::new()
         };

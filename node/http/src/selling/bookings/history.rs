@@ -5,6 +5,8 @@ use marquee_ledger::history::{Actor, AuditRemark, OrderAction};
 use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::{AccountId, Order, TicketId, TillId};
+use marquee_services::organizations::api_keys;
+use marquee_state::catalog::cache::CatalogIndex;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -65,7 +67,7 @@ struct ActorBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     account_id: Option<AccountId>,
-    /// Name of the clerk, reseller or door staff member.
+    /// Name of the clerk, reseller, door staff member or API key.
     #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
     /// The till that issued a receipt for the action.
@@ -142,6 +144,15 @@ impl ActorBody {
             Actor::Gateway => Self::new("gateway"),
             Actor::System => Self::new("system"),
         })
+    }
+}
+
+/// Adds the name to every actor that is an API key.
+pub(super) fn name_api_keys(catalog: &CatalogIndex, entries: &mut [HistoryEntryBody]) {
+    for actor in entries.iter_mut().filter_map(|entry| entry.actor.as_mut()) {
+        if let Some(name) = actor.account_id.and_then(|id| api_keys::name(catalog, id)) {
+            actor.name = Some(name);
+        }
     }
 }
 
