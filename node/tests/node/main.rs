@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests fail by panicking")]
 
+mod access_matrix;
 mod accessibility;
 mod accounts;
 mod after_sales;

@@ -91,7 +91,7 @@ const CALLER_ROLES: [Option<Role>; 6] = [
 ];
 
 /// Returns the problem code if the request was rejected by authentication, authorization or the CSRF check.
-fn access_error_code(answer: &TestResponse) -> Option<&'static str> {
+pub(crate) fn access_error_code(answer: &TestResponse) -> Option<&'static str> {
     let codes = ["unauthenticated", "forbidden", "csrf-token-wrong"];
     if answer.status == 303 && answer.header("location").starts_with("/sign-in?then=") {
         return Some("unauthenticated");
