@@ -369,6 +369,7 @@ fn order_command(outcome: Outcome) -> Command {
             return_url: String::new(),
             seller: String::new(),
             connected: None,
+            marketing: None,
         },
     })
 }

@@ -14,6 +14,7 @@ use crate::ids::{AccountId, HallId, HoldId, OfficeId, OrderId, PerformanceId, Ti
 use crate::layout::{Layout, SeatIndex};
 use crate::limits::Limits;
 use crate::lost_payments::{GatewayRefund, PaymentRecovery};
+use crate::marketing::MarketingChoice;
 use crate::migration::{MigrationState, MigrationStep, OrderImport};
 use crate::money::Money;
 use crate::office::{OfficeCommand, OfficeOutcome};
@@ -482,6 +483,15 @@ pub enum Command {
         /// The buyer and the payment, if the seats are ordered in the same step.
         purchase: Option<Box<(Buyer, PaymentChoice)>>,
     },
+    /// Records that an order's buyer withdraws their marketing consent, even if they gave it with another order.
+    /// Requires feature level 11.
+    #[stored(since = 11, fields = 2)]
+    WithdrawMarketingConsent {
+        /// One of the customer's orders.
+        order: OrderId,
+        /// The account that acts on the buyer's request, or `None` for the buyer.
+        by: Option<AccountId>,
+    },
 }
 
 impl Command {
@@ -529,6 +539,7 @@ impl Command {
             | Self::RecoverRefunds { order, .. }
             | Self::NoteCall { order, .. }
             | Self::NoteComing { order }
+            | Self::WithdrawMarketingConsent { order, .. }
             | Self::AwaitTurn { order }
             | Self::Cancel(Cancellation { order, .. })
             | Self::SettleDebt(DebtSettlement { order, .. })
@@ -638,6 +649,10 @@ pub struct PaymentChoice {
     #[stored(since = 11)]
     #[serde(default)]
     pub connected: Option<Box<ConnectedCharge>>,
+    /// The buyer's marketing consent, or `None` if the buyer made no choice. Requires feature level 11.
+    #[stored(since = 11)]
+    #[serde(default)]
+    pub marketing: Option<MarketingChoice>,
 }
 
 /// State of a payment as reported by the gateway.

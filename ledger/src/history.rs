@@ -137,6 +137,9 @@ pub enum OrderAction {
     /// A chargeback was reversed, and this number of tickets became valid again.
     #[stored(since = 9)]
     TicketsReissued(u16),
+    /// The buyer's marketing consent was withdrawn.
+    #[stored(since = 11)]
+    MarketingConsentWithdrawn,
 }
 
 impl Actor {
@@ -206,6 +209,7 @@ impl OrderAction {
             | Self::DoorNoteChanged { .. }
             | Self::AttendanceConfirmed
             | Self::LinkedToAccount
+            | Self::MarketingConsentWithdrawn
             | Self::RefundFailed(_)
             | Self::RefundPaidOtherwise(_)
             | Self::RefundWrittenOff(_)

@@ -78,6 +78,7 @@ pub mod levels;
 pub mod limits;
 mod log_position;
 pub mod lost_payments;
+pub mod marketing;
 pub mod migration;
 pub mod money;
 pub mod office;

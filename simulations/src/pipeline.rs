@@ -200,6 +200,7 @@ impl Stadium {
                 return_url: String::new(),
                 seller: String::new(),
                 connected: None,
+                marketing: None,
             },
         };
         let Outcome::Ordered { order, total, .. } = propose(replica, Some(keys.next()), buy).await? else {

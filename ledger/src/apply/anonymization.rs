@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::history::Cause;
 use super::{CommandResult, LedgerEntry};
 use crate::change::OutboxTask;
 use crate::command::Outcome;
@@ -96,6 +97,11 @@ impl LedgerEntry<'_> {
         let deferred = if scope == ErasureScope::Expired { ErasureScope::Account } else { scope };
         self.set_deferred(&order, DeferredErasure { account, scope: deferred }, waits)?;
         if waits {
+            // Unsettled money delays the erasure, but does not justify more marketing.
+            if order.choice.marketing.is_some_and(|choice| choice.is_granted) {
+                self.record_withdrawal(&mut order, &Cause::system(""));
+                self.save_order(&mut order)?;
+            }
             return Ok(false);
         }
         let before = order.clone();
@@ -231,6 +237,7 @@ impl LedgerEntry<'_> {
     fn anonymize_buyer(&mut self, order: &mut Order) -> Result<(), FatalError> {
         self.unlink_pass_hold(order)?;
         order.buyer = anonymous_buyer();
+        order.choice.marketing = None;
         // Customer keys are personal data too: anyone who knows the e-mail address can match its hash.
         let customers = std::mem::take(&mut order.customers);
         if order.occupies_seats() {

@@ -32,6 +32,10 @@ impl LedgerEntry<'_> {
         let deed = OrderAction::BuyerChanged { former: order.secret };
         self.add_remark(&mut order, deed, &Cause::account(reason, *by, Actor::Buyer));
         order.secret = *secret;
+        // Consent belongs to an e-mail address, so only a corrected name keeps it.
+        if !order.buyer.email.eq_ignore_ascii_case(&buyer.email) {
+            order.choice.marketing = None;
+        }
         order.buyer = buyer.clone();
         let epoch = self.rollback_epoch(order.id.partition());
         let own = order.tickets.iter_mut().filter(|ticket| ticket.gift.is_none());

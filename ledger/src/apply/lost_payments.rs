@@ -88,6 +88,7 @@ impl LedgerEntry<'_> {
             return_url: String::new(),
             seller: purchase.seller.clone(),
             connected: purchase.connected.clone(),
+            marketing: None,
         };
         let mut order = new_order(id, purchase, &terms, &choice, id.millis());
         if terms.ticket_limit > 0 {

@@ -47,6 +47,7 @@ mod history;
 mod hold_preview;
 mod holds;
 mod lost_payments;
+mod marketing;
 mod migration;
 mod office;
 mod on_sales;
@@ -411,6 +412,7 @@ impl LedgerEntry<'_> {
             Command::Cancel(request) => self.cancel_tickets(request, true),
             Command::SettleDebt(settlement) => self.settle_debt(settlement),
             Command::ChangeBuyer(change) => self.change_buyer(change),
+            Command::WithdrawMarketingConsent { order, by } => self.withdraw_marketing_consent(*order, *by),
             Command::RefundOrder { order, amount, reason, by } => {
                 self.refund_order(*order, *amount, &Cause::account(reason, *by, Actor::System))
             }

@@ -10,6 +10,7 @@ use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OrderId};
 use crate::lost_payments::Purchase;
+use crate::marketing::MarketingChoice;
 use crate::money::Money;
 use crate::order::{Buyer, Order, OrderStatus, PaymentStatus, Ticket, TicketStatus};
 use crate::quote::quote;
@@ -191,6 +192,7 @@ pub(super) fn new_order(
     now_ms: u64,
 ) -> Order {
     let ticket = |place| Ticket::new(place, TicketStatus::Pending);
+    let marketing = payment.marketing.map(|choice| MarketingChoice { at_ms: now_ms, ..choice });
     Order {
         id,
         performance: purchase.performance,
@@ -200,7 +202,7 @@ pub(super) fn new_order(
         secret: purchase.secret,
         placed_at_ms: now_ms,
         status: OrderStatus::AwaitingPayment,
-        choice: PaymentChoice { connected: purchase.connected.clone(), ..payment.clone() },
+        choice: PaymentChoice { connected: purchase.connected.clone(), marketing, ..payment.clone() },
         payment: PaymentStatus::Pending,
         intent: None,
         currency: terms.currency,

@@ -294,6 +294,7 @@ impl CounterSale {
                 return_url: String::new(),
                 seller: self.seller.clone(),
                 connected: None,
+                marketing: None,
             },
             payment,
             intent: Some(self.reference.clone()),

@@ -1,15 +1,16 @@
 //! Erasure of personal data: scopes, deferral, the retention cursor and redacted receipts.
 
 use marquee_ledger::change::OutboxTask;
-use marquee_ledger::command::{BuyerChange, Selection};
+use marquee_ledger::command::{BuyerChange, PaymentChoice, Selection};
 use marquee_ledger::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::erasure::{Erasure, ErasureScope};
+use marquee_ledger::marketing::MarketingChoice;
 use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::{
     DeviceJob, Operation, RequestedSeats, Sale, Tender, TillCommand, TillTransaction,
 };
-use marquee_ledger::order::RefundId;
+use marquee_ledger::order::{Buyer, RefundId};
 use marquee_ledger::{AccountId, Command, Order, OrderId, Outcome, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE, guest_buyer, secret_for};
@@ -136,6 +137,49 @@ fn a_request_erases_one_person_and_never_a_successor() {
     }
     assert!(erase(&mut ledger, order, BUYER, 0));
     assert!(!mentions(&ledger, order, "ulla") && mentions(&ledger, order, "wanda"));
+    ledger.audit();
+}
+
+#[test]
+fn marketing_consent_ends_with_a_withdrawal_an_erasure_or_another_email_address() {
+    let mut ledger = open_ledger();
+    ledger.level = levels::ORGANIZATIONS;
+    let [withdrawn, erased, changed, unpaid] =
+        [("ada", 0), ("bob", 1), ("cyd", 2), ("dan", 3)].map(|(who, seat)| {
+            let (hold, buyer) = (fixture::hold_seats(who, &[seat]), guest_buyer(who));
+            let marketing = MarketingChoice::at_checkout(true);
+            let payment = PaymentChoice { marketing, ..fixture::sandbox_payment() };
+            let bought = ledger.apply_command(Command::Buy { hold, buyer, payment });
+            let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
+            order
+        });
+    for order in [withdrawn, erased, changed] {
+        pay(&mut ledger, order);
+    }
+    let choice = |ledger: &TestLedger, order| read_order(ledger, order).choice.marketing;
+    let granted =
+        Some(MarketingChoice { is_granted: true, at_ms: read_order(&ledger, changed).placed_at_ms });
+
+    for _attempt in 0..2 {
+        ledger.now_ms += 1;
+        let at_ms = ledger.now_ms;
+        ledger.apply_command(Command::WithdrawMarketingConsent { order: withdrawn, by: None }).unwrap();
+        assert_eq!(choice(&ledger, withdrawn), Some(MarketingChoice { is_granted: false, at_ms }));
+        assert_eq!(read_order(&ledger, withdrawn).remarks().count(), 1);
+    }
+
+    assert!(erase(&mut ledger, erased, BUYER, 0));
+    assert_eq!(choice(&ledger, erased), None);
+    assert!(!erase(&mut ledger, unpaid, BUYER, 0), "the pending payment defers the erasure");
+    assert!(!choice(&ledger, unpaid).unwrap().is_granted);
+
+    let renamed = Buyer { name: "Cydney".to_owned(), ..guest_buyer("cyd") };
+    for (buyer, expected) in [(renamed, granted), (guest_buyer("eve"), None)] {
+        let secret = secret_for(&buyer.name);
+        let change = BuyerChange { order: changed, buyer, secret, reason: String::new(), by: None };
+        ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
+        assert_eq!(choice(&ledger, changed), expected);
+    }
     ledger.audit();
 }
 

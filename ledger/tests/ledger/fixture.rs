@@ -265,6 +265,7 @@ pub(crate) fn sandbox_payment() -> PaymentChoice {
         return_url: String::new(),
         seller: String::new(),
         connected: None,
+        marketing: None,
     }
 }
 

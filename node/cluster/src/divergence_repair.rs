@@ -317,6 +317,7 @@ mod tests {
                 return_url: String::new(),
                 seller: String::new(),
                 connected: None,
+                marketing: None,
             },
             payment: if is_paid { PaymentStatus::Captured { at_ms: 1 } } else { PaymentStatus::Pending },
             intent: Some("p1".to_owned()),

@@ -571,6 +571,7 @@ async fn place_free_order(house: &TestNode, account: AccountId) -> OrderId {
         return_url: String::new(),
         seller: String::new(),
         connected: None,
+        marketing: None,
     };
     apply_ledger_command(house, Command::DefineLayout { hall, version: 1, layout }).await;
     apply_ledger_command(house, Command::OpenPerformance { performance, terms }).await;

@@ -325,6 +325,7 @@ async fn performance_with_orders_cannot_be_deleted_or_lose_sold_seats() {
             return_url: String::new(),
             seller: String::new(),
             connected: None,
+            marketing: None,
         },
     };
     let answer = house.app.replica.submit_ledger(LedgerRequest { key: None, command: buy }).await.unwrap();

@@ -124,6 +124,7 @@ impl ReplicaFixture {
             return_url: String::new(),
             seller: String::new(),
             connected: None,
+            marketing: None,
         };
         let order = OrderRequest { hold, secret, buyer, payment };
         let ordered = self.apply_ledger_command(marquee_ledger::Command::PlaceOrder(order)).await;

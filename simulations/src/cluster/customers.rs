@@ -487,6 +487,7 @@ pub(super) fn order_command(hold: HoldId, claim: u128, card: &str) -> Command {
         return_url: "https://tickets.example/".to_owned(),
         seller: String::new(),
         connected: None,
+        marketing: None,
     };
     Command::PlaceOrder(OrderRequest { hold, secret: Secret(claim), buyer, payment })
 }

@@ -257,8 +257,14 @@ async fn sell_ticket(
     let (email, name) = (format!("drill-{number}@example.invalid"), format!("Drill {number}"));
     let buyer = Buyer { account: None, email, name, language: String::new() };
     let (gateway, method) = ("drill".to_owned(), "drill".to_owned());
-    let payment =
-        PaymentChoice { gateway, method, return_url: String::new(), seller: String::new(), connected: None };
+    let payment = PaymentChoice {
+        gateway,
+        method,
+        return_url: String::new(),
+        seller: String::new(),
+        connected: None,
+        marketing: None,
+    };
     let room = at.snapshot()?.ledger()?.waiting_room(*performance)?;
     if room.is_some() {
         // The fake buyer has no pass. The drill works on a copy, so the real room is unaffected.

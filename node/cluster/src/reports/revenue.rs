@@ -184,6 +184,7 @@ mod tests {
             return_url: String::new(),
             seller: String::new(),
             connected: None,
+            marketing: None,
         };
         let bought = submit_command(replica, Command::Buy { hold, buyer, payment }).await;
         let Outcome::Ordered { order, total, .. } = bought else { panic!("{bought:?}") };

@@ -125,6 +125,7 @@ mod tests {
                 return_url: String::new(),
                 seller: String::new(),
                 connected: None,
+                marketing: None,
             },
             payment: PaymentStatus::Captured { at_ms: 0 },
             intent: None,

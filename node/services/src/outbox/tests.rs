@@ -387,6 +387,7 @@ impl<G: PaymentGateway + Default> OutboxFixture<G> {
             return_url: String::new(),
             seller: String::new(),
             connected: None,
+            marketing: None,
         };
         let bought = self.submit(Command::Buy { hold, buyer, payment }).await;
         let Outcome::Ordered { order, .. } = bought else { panic!("{bought:?}") };

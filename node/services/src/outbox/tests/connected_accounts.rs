@@ -27,6 +27,7 @@ fn buy_command(seat: u8, account: &str) -> Command {
         return_url: String::new(),
         seller: String::new(),
         connected: Some(Box::new(connected)),
+        marketing: None,
     };
     Command::Buy { hold, buyer: Buyer { email: "ann@example.org".to_owned(), ..Buyer::default() }, payment }
 }

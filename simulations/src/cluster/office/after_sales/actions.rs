@@ -75,6 +75,7 @@ impl Workload {
             return_url: "https://tickets.example/".to_owned(),
             seller: String::new(),
             connected: None,
+            marketing: None,
         };
         let Outcome::Ordered { order, .. } =
             self.apply(Command::Buy { hold, buyer: guest(claim), payment }).await?

@@ -1,0 +1,31 @@
+//! A buyer's consent to marketing e-mail from the organization that sells the event.
+//!
+//! Each order stores its own buyer's choice. Across a customer's orders, the [latest](MarketingChoice::latest) one
+//! applies. An order that was placed without consent stores no choice, so it does not withdraw an earlier one.
+
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+/// An explicit grant or withdrawal of marketing consent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 11, fields = 2)]
+pub struct MarketingChoice {
+    /// `false` for a withdrawal.
+    pub is_granted: bool,
+    /// Time of the choice, in Unix milliseconds. The ledger sets it when it places the order.
+    pub at_ms: u64,
+}
+
+impl MarketingChoice {
+    /// Returns the choice to send with a new order.
+    #[must_use]
+    pub fn at_checkout(is_ticked: bool) -> Option<Self> {
+        is_ticked.then_some(Self { is_granted: true, at_ms: 0 })
+    }
+
+    /// Returns the later of two choices. A withdrawal wins a tie.
+    #[must_use]
+    pub fn latest(first: Option<Self>, second: Option<Self>) -> Option<Self> {
+        first.into_iter().chain(second).max_by_key(|choice| (choice.at_ms, !choice.is_granted))
+    }
+}
