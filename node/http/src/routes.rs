@@ -363,6 +363,8 @@ routes! {
     GET    "/v1/venues/{id}/open-balances"                   Id            SignedIn(ViewOrders) Usual Small => VENUE_OPEN_BALANCES;
     GET    "/v1/venues/{id}/used-returns"                    Id            SignedIn(ViewOrders) Usual Small => VENUE_USED_RETURNS;
     GET    "/v1/venues/{id}/reports"                         Id            Organizer(ViewSales) Usual Small => VENUE_REPORTS;
+    GET    "/v1/customers"                                   Anywhere      Organizer(ViewOrders) Usual Small => CUSTOMERS;
+    POST   "/v1/bookings/{id}/consent-withdrawal"            Id            Holder(EditOrders) Usual Small => BOOKING_CONSENT_WITHDRAWAL;
     GET    "/v1/tickets/keys"                                Anywhere      Anyone    Usual Small => TICKET_KEYS;
     GET    "/v1/tickets/{id}"                                Id            Holder(ViewOrders) Usual Small => TICKET;
     GET    "/v1/tickets/{id}/qr.svg"                         Id            Holder    Usual Small => TICKET_QR;
@@ -479,6 +481,11 @@ routes! {
     GET    "/organizer/venues/{id}/reports.xlsx"             Id            Organizer(ViewSales) Usual Small => ORGANIZER_REPORTS_XLSX;
     GET    "/organizer/events/{id}/orders.xlsx"              Events        Organizer(ViewOrders) Usual Small => ORGANIZER_EVENT_ORDERS_XLSX;
     GET    "/organizer/performances/{id}/orders.xlsx"        Id            Organizer(ViewOrders) Usual Small => ORGANIZER_PERFORMANCE_ORDERS_XLSX;
+    GET    "/organizer/customers"                            Anywhere      Organizer(ViewOrders) Usual Small => ORGANIZER_CUSTOMERS;
+    GET    "/organizer/customers.csv"                        Anywhere      Organizer(ViewOrders) Usual Small => ORGANIZER_CUSTOMERS_CSV;
+    GET    "/organizer/customers.xlsx"                       Anywhere      Organizer(ViewOrders) Usual Small => ORGANIZER_CUSTOMERS_XLSX;
+    GET    "/organizer/orders/{id}/customer"                 Id            Organizer(ViewOrders) Usual Small => ORGANIZER_CUSTOMER;
+    POST   "/organizer/orders/{id}/consent-withdrawal"       Id            Organizer(EditOrders) Usual Small => ORGANIZER_CONSENT_WITHDRAWAL;
 
     // Personal pages.
     GET    "/checkout/{id}"                                  Id            Holder    Usual Small => PAGE_CHECKOUT;
@@ -494,6 +501,7 @@ routes! {
     GET    "/bookings/{id}/erasure"                          Id            Holder    Usual Small => PAGE_BOOKING_ERASURE;
     POST   "/bookings/{id}/erasure"                          Id            Holder    Usual Small => PAGE_BOOKING_ERASURE_POST;
     POST   "/bookings/{id}/coming"                           Id            Holder    Usual Small => PAGE_COMING;
+    POST   "/bookings/{id}/consent-withdrawal"               Id            Holder    Usual Small => PAGE_CONSENT_WITHDRAWAL;
     POST   "/bookings/{id}/tickets/{index}/transfer"         Id            Holder    Usual Small => PAGE_TRANSFER;
     POST   "/bookings/{id}/tickets/{index}/call-back"        Id            Holder    Usual Small => PAGE_CALL_BACK;
     GET    "/bookings/{id}/wallets/{wallet}/{ticket}"        FullNode      Holder    Usual Small => PAGE_BOOKING_WALLET;

@@ -122,6 +122,7 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_TICKET_ERASURE, selling::erasure::review_ticket_erasure)
         .route(&routes::PAGE_TICKET_ERASURE_POST, selling::erasure::erase_ticket)
         .route(&routes::PAGE_COMING, selling::booking::confirm_attendance)
+        .route(&routes::PAGE_CONSENT_WITHDRAWAL, selling::consent::withdraw_consent)
         .route(&routes::PAGE_TRANSFER, selling::booking::start_transfer)
         .route(&routes::PAGE_CALL_BACK, selling::booking::cancel_transfer)
         .route(&routes::PAGE_TICKET, selling::ticket::show_ticket)

@@ -18,6 +18,7 @@ mod cluster;
 mod confined_box_office;
 mod crate_layers;
 mod customer_support;
+mod customers;
 mod demo_import;
 mod dns;
 mod documents;

@@ -40,7 +40,9 @@ impl Route {
         let is_expensive = self.method == Method::GET
             && self.who != AccessRule::Staff
             && EXPENSIVE_PATH_SUFFIXES.iter().any(|suffix| self.path.ends_with(suffix));
-        if is_expensive { EXPENSIVE_COST } else { 1 }
+        let scans_customers =
+            self.is_one_of(&[&routes::CUSTOMERS, &routes::ORGANIZER_CUSTOMERS, &routes::ORGANIZER_CUSTOMER]);
+        if is_expensive || scans_customers { EXPENSIVE_COST } else { 1 }
     }
 
     /// Returns the class with which the route is shed, or `None` if it never is.

@@ -2,6 +2,7 @@
 
 pub mod analytics;
 pub mod bookings;
+pub mod customers;
 pub mod debts;
 pub mod erasure;
 pub mod guest_tokens;

@@ -47,6 +47,7 @@ mod bulk_form;
 mod cancellation;
 mod change_buyer;
 mod csv_exports;
+mod customers;
 mod dashboard;
 mod event;
 mod event_form;
@@ -162,6 +163,11 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_ORDER_SETTLEMENT_POST, settlement::submit_settlement)
         .route(&routes::ORGANIZER_ORDER_BUYER, change_buyer::show_buyer_form)
         .route(&routes::ORGANIZER_ORDER_BUYER_POST, change_buyer::submit_buyer_change)
+        .route(&routes::ORGANIZER_CUSTOMERS, customers::list_customers)
+        .route(&routes::ORGANIZER_CUSTOMERS_CSV, customers::export_customers)
+        .route(&routes::ORGANIZER_CUSTOMERS_XLSX, customers::export_customers)
+        .route(&routes::ORGANIZER_CUSTOMER, customers::show_customer)
+        .route(&routes::ORGANIZER_CONSENT_WITHDRAWAL, customers::withdraw_consent)
         .route(&routes::SUPPORT_ORDER, order::show_order)
         .route(&routes::SUPPORT_ORDER_BUYER, change_buyer::show_buyer_form)
         .route(&routes::SUPPORT_ORDER_BUYER_POST, change_buyer::submit_buyer_change)

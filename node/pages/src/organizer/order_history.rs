@@ -168,6 +168,7 @@ impl OrderHistory<'_> {
             OrderAction::DoorNoteChanged { is_blocked: false } => say.t("org-history-note"),
             OrderAction::AttendanceConfirmed => say.t("org-history-attendance-confirmed"),
             OrderAction::LinkedToAccount => say.t("org-history-linked"),
+            OrderAction::MarketingConsentWithdrawn => say.t("consent-history-withdrawn"),
             OrderAction::RefundFailed(refund) => self.with_refund("org-history-failed", refund),
             OrderAction::RefundPaidOtherwise(refund) => {
                 self.with_refund("org-history-paid-otherwise", refund)

@@ -33,6 +33,7 @@ use serde::Deserialize;
 
 use crate::catalog::event::details::LabeledValue;
 use crate::selling::cancellation::{cancellable_tickets, describe_restriction};
+use crate::selling::consent::{self, ConsentNotice};
 use crate::selling::payment_notices::{
     PaymentNotice, RefundView, build_balance_notices, build_payment_notice, refund_view,
 };
@@ -81,6 +82,7 @@ struct BookingPage {
     /// Whether there is a transfer link to share.
     has_offer: bool,
     cancel_href: Option<String>,
+    consent: Option<ConsentNotice>,
     placed: FormattedTime,
     payment_words: String,
     refunds: Vec<RefundView>,
@@ -268,6 +270,7 @@ fn build_page(
         has_offer: tickets.iter().any(TicketView::has_pending_transfer),
         tickets,
         cancel_href: can_cancel.then(|| format!("{here}/cancel")),
+        consent: consent::build_notice(visit, order, standing, &showing),
         placed: when(order.placed_at_ms),
         payment_words: describe_payment(texts, order),
         refunds: order.refunds.iter().filter_map(|refund| refund_view(texts, order, refund)).collect(),

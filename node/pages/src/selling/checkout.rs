@@ -13,6 +13,7 @@ use marquee_http::extract::{ClientIp, Id, StorefrontUrl};
 use marquee_http::kinds;
 use marquee_http::selling::bookings::{PAYMENT_METHOD_BYTES_MAX, free};
 use marquee_ledger::command::{Holder, OrderRequest, PaymentChoice, SeatOrArea};
+use marquee_ledger::marketing::MarketingChoice;
 use marquee_ledger::order::{Buyer, PaymentStatus};
 use marquee_ledger::{Hold, HoldId, Money, OrderId, PerformanceId};
 use marquee_payments::PaymentForm;
@@ -63,6 +64,9 @@ struct CheckoutPage {
     account: Option<AccountView>,
     email: String,
     name: String,
+    /// Label of the marketing checkbox, if it is offered.
+    consent_label: Option<String>,
+    has_consent: bool,
     /// The gateway's embedded payment form.
     form: Option<PaymentForm>,
     /// The connected account for which the form collects the payment details.
@@ -232,6 +236,8 @@ async fn build_page(
         account,
         email: form.email.clone(),
         name: form.name.clone(),
+        consent_label: super::consent::checkbox_label(visit, &showing),
+        has_consent: form.marketing_consent == "yes",
         form: visit
             .app
             .outbox
@@ -292,6 +298,8 @@ pub(crate) struct CheckoutForm {
     name: String,
     #[serde(default)]
     method: String,
+    #[serde(default)]
+    marketing_consent: String,
 }
 
 /// Orders the held seats and redirects to the booking.
@@ -369,7 +377,9 @@ async fn build_order_request(
     let buyer = Buyer { language, ..buyer };
     let (method, return_url) = (form.method.clone(), storefront.bookings_url());
     let seller = visit.app.selling.seller_name();
-    let payment = PaymentChoice { gateway: gateway.to_owned(), method, return_url, seller, connected: None };
+    let marketing = MarketingChoice::at_checkout(form.marketing_consent == "yes");
+    let payment =
+        PaymentChoice { gateway: gateway.to_owned(), method, return_url, seller, connected: None, marketing };
     Ok(OrderRequest { hold: id, secret: hold.secret, buyer, payment })
 }
 

@@ -21,6 +21,7 @@ use crate::App;
 use crate::api::references::{MoneyBody, format_local_time};
 use crate::api::timestamps::format_timestamp;
 use crate::problem::Problem;
+use crate::selling::customers::MarketingConsentBody;
 use crate::selling::guest_tokens;
 
 /// An order.
@@ -73,6 +74,9 @@ pub(crate) struct OrderBody {
     /// The part of `platform_fee` that refunds have returned to the seller.
     #[serde(skip_serializing_if = "Option::is_none")]
     platform_fee_refunded: Option<MoneyBody>,
+    /// The marketing consent that was given or withdrawn with this order. Omitted if the buyer made no choice.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    marketing_consent: Option<MarketingConsentBody>,
     /// Status of the payment.
     payment: PaymentBody,
     /// The order's tickets.
@@ -302,6 +306,7 @@ impl<'a> OrderRenderer<'a> {
             local_starts_at: format_local_time(starts_at_ms, zone),
             placed_at: format_timestamp(order.placed_at_ms),
             total: money(order.total),
+            marketing_consent: order.choice.marketing.map(MarketingConsentBody::new),
             amount_due: order.is_on_invoice().then(|| money(order.receivable())),
             amount_owed: (owed > 0).then(|| money(owed)),
             seller: Some(order.choice.seller.clone()).filter(|seller| !seller.is_empty()),

@@ -22,8 +22,8 @@ pub(super) struct HistoryEntryBody {
     /// `placed`, `sold`, `printed`, `cancelled`, `used_tickets_returned`, `buyer_changed`, `linked_to_account`,
     /// `attendance_confirmed`, `door_note_changed`, `transfer_offered`, `transfer_accepted`,
     /// `transfer_withdrawn`, `entered`, `exited`, `scan_undone`, `refund`, `paid_out`, `refund_failed`,
-    /// `refund_paid_otherwise`, `refund_written_off`, `dispute`, `tickets_reissued`, `invoice_paid` or
-    /// `invoice_written_off`.
+    /// `refund_paid_otherwise`, `refund_written_off`, `dispute`, `tickets_reissued`, `invoice_paid`,
+    /// `invoice_written_off` or `marketing_consent_withdrawn`.
     #[schema(example = "refund")]
     what: &'static str,
     /// The person or system that acted. Missing in events that earlier releases recorded without it.
@@ -110,6 +110,7 @@ impl HistoryEntryBody {
             OrderAction::BuyerChanged { .. }
             | OrderAction::Printed
             | OrderAction::AttendanceConfirmed
+            | OrderAction::MarketingConsentWithdrawn
             | OrderAction::LinkedToAccount => {}
         }
         entry
@@ -221,6 +222,7 @@ pub(super) const fn action_name(action: OrderAction) -> &'static str {
         OrderAction::DoorNoteChanged { .. } => "door_note_changed",
         OrderAction::AttendanceConfirmed => "attendance_confirmed",
         OrderAction::LinkedToAccount => "linked_to_account",
+        OrderAction::MarketingConsentWithdrawn => "marketing_consent_withdrawn",
         OrderAction::RefundFailed(_) => "refund_failed",
         OrderAction::RefundPaidOtherwise(_) => "refund_paid_otherwise",
         OrderAction::RefundWrittenOff(_) => "refund_written_off",

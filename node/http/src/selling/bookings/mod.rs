@@ -2,6 +2,7 @@
 
 pub mod body;
 pub mod buyer_change;
+mod consent;
 mod debts;
 pub mod free;
 mod history;
@@ -14,6 +15,7 @@ use axum::response::Response;
 use body::OrderBody;
 pub use body::{OrderRenderer, TicketBody, ticket_link};
 use marquee_ledger::command::{Cancellation, HoldRequest, OrderRequest, PaymentChoice};
+use marquee_ledger::marketing::MarketingChoice;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{EventId, HoldId, OrderId, PerformanceId, TicketId};
 use marquee_services::selling::order_lists::OrderFilter;
@@ -60,6 +62,8 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::BOOKING_TICKETS, routes!(download_tickets_pdf))
         .api_route(&routes::BOOKING_CANCELLATION, routes!(cancel_booking))
         .api_route(&routes::BOOKING_REFUNDS, routes!(refund_booking))
+        .api_route(&routes::BOOKING_CONSENT_WITHDRAWAL, routes!(consent::withdraw_consent))
+        .merge(super::customers::router(app))
         .merge(debts::router(app))
         .merge(super::erasure::router(app))
 }
@@ -81,6 +85,10 @@ struct BookHoldForm {
     email: Option<String>,
     /// The name on the tickets.
     name: Option<String>,
+    /// Whether the buyer agreed to marketing e-mail from the event's organization. False does not withdraw earlier
+    /// consent.
+    #[serde(default)]
+    marketing_consent: bool,
 }
 
 /// Seats to buy in one step, with payment details.
@@ -104,6 +112,10 @@ struct DirectPurchaseForm {
     email: Option<String>,
     /// The name on the tickets.
     name: Option<String>,
+    /// Whether the buyer agreed to marketing e-mail from the event's organization. False does not withdraw earlier
+    /// consent.
+    #[serde(default)]
+    marketing_consent: bool,
 }
 
 /// The payment method of an order.
@@ -176,7 +188,7 @@ async fn book_hold(
         Some(text) => Some(guest_tokens::decode(text).ok_or_else(Problem::hold_expired)?),
         None => guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN),
     };
-    let payment = validate_payment_method(&app, body.payment, &storefront)?;
+    let payment = validate_payment_method(&app, body.payment, body.marketing_consent, &storefront)?;
     let language = buyer_language(&app, &headers);
     let buyer = Buyer { language, ..resolve_buyer(&app, &caller, body.email.as_deref(), body.name).await? };
     let secret = crate::selling::holds::resolve_hold_secret(&app, body.hold_id, &caller, token)?;
@@ -212,8 +224,9 @@ async fn hold_and_book(
     if shop.performance.event != event {
         return Err(Problem::not_found("performance"));
     }
-    let DirectPurchaseForm { seats, best_available, areas, payment, email, name, .. } = body;
-    let payment = validate_payment_method(&app, payment, &storefront)?;
+    let DirectPurchaseForm { seats, best_available, areas, payment, email, name, marketing_consent, .. } =
+        body;
+    let payment = validate_payment_method(&app, payment, marketing_consent, &storefront)?;
     let language = buyer_language(&app, &headers);
     let buyer = Buyer { language, ..resolve_buyer(&app, &caller, email.as_deref(), name).await? };
     let secret = guest_tokens::new_secret(&idempotency);
@@ -483,6 +496,7 @@ fn order_response(
 fn validate_payment_method(
     app: &App,
     wish: PaymentMethodForm,
+    marketing_consent: bool,
     at: &StorefrontUrl,
 ) -> Result<PaymentChoice, Problem> {
     let gateway = app.selling.gateway_name();
@@ -501,7 +515,15 @@ fn validate_payment_method(
         ));
     }
     let (gateway, seller) = (gateway.to_owned(), app.selling.seller_name());
-    Ok(PaymentChoice { gateway, method: wish.method, return_url: at.bookings_url(), seller, connected: None })
+    let marketing = MarketingChoice::at_checkout(marketing_consent);
+    Ok(PaymentChoice {
+        gateway,
+        method: wish.method,
+        return_url: at.bookings_url(),
+        seller,
+        connected: None,
+        marketing,
+    })
 }
 
 /// Returns the language for the buyer's e-mails.

@@ -7,6 +7,7 @@
 //! without a booking number.
 
 pub mod analysis;
+pub mod customers;
 pub mod queries;
 pub mod revenue_cache;
 pub mod support_search;

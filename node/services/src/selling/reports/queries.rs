@@ -17,7 +17,7 @@ use super::revenue_cache::RevenueScope;
 use crate::selling::SalesService;
 
 /// The maximum number of performances per query to a group.
-const MAX_PERFORMANCES_PER_QUERY: usize = 500;
+pub(super) const MAX_PERFORMANCES_PER_QUERY: usize = 500;
 
 /// A performance's seat counts by status, including general admission areas.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -211,7 +211,10 @@ impl SalesService {
     }
 }
 
-async fn query_orders(replica: &Replica, wish: OrderSearchQuery) -> Result<OrderSearchPage, Failure> {
+pub(super) async fn query_orders(
+    replica: &Replica,
+    wish: OrderSearchQuery,
+) -> Result<OrderSearchPage, Failure> {
     let Some(first) = wish.performances.first().copied() else { return Ok(OrderSearchPage::default()) };
     replica.context().query_performances(replica.id(), first, &wish).await
 }

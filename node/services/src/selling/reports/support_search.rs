@@ -162,6 +162,6 @@ impl OrderMatches {
     }
 }
 
-async fn with_timeout<T>(asked: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+pub(super) async fn with_timeout<T>(asked: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
     tokio::time::timeout(QUERY_TIMEOUT, asked).await.unwrap_or(Err(Failure::OutcomeUnknown))
 }

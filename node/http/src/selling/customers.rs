@@ -1,0 +1,136 @@
+//! The customer list of an organization.
+
+use axum::extract::State;
+use marquee_ledger::OrderId;
+use marquee_ledger::marketing::MarketingChoice;
+use marquee_services::selling::reports::customers::Customer;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::api::references::MoneyBody;
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Access, Pagination, Query, encode_cursor};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::{App, routes};
+
+/// Longer search texts are cut to this number of characters.
+const SEARCH_CHARS_MAX: usize = 300;
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app).api_route(&routes::CUSTOMERS, routes!(list_customers))
+}
+
+/// Returns the part of a search text that is used.
+#[must_use]
+pub fn truncate_search(text: &str) -> String {
+    text.chars().take(SEARCH_CHARS_MAX).collect()
+}
+
+#[derive(Deserialize)]
+struct CustomerQuery {
+    #[serde(default)]
+    q: String,
+    marketing_consent: Option<bool>,
+}
+
+/// A grant or withdrawal of consent to marketing e-mail from the organization.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = MarketingConsent)]
+pub(crate) struct MarketingConsentBody {
+    /// False if the consent was withdrawn.
+    granted: bool,
+    /// Time at which the consent was given or withdrawn.
+    at: String,
+}
+
+impl MarketingConsentBody {
+    pub(crate) fn new(choice: MarketingChoice) -> Self {
+        Self { granted: choice.is_granted, at: format_timestamp(choice.at_ms) }
+    }
+}
+
+/// The purchases of one e-mail address.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Customer)]
+struct CustomerBody {
+    /// The e-mail address, in lowercase.
+    email: String,
+    /// The name on the latest purchase.
+    name: String,
+    /// Number of purchases, including canceled ones.
+    orders: u32,
+    /// Number of valid tickets, including those transferred to others.
+    tickets: u32,
+    /// The amount spent after refunds, per currency.
+    net_spend: Vec<MoneyBody>,
+    /// Time of the latest purchase.
+    last_purchase_at: Option<String>,
+    /// The order of the latest purchase.
+    #[schema(value_type = Option<String>)]
+    last_booking_id: Option<OrderId>,
+    /// Whether the organization may send marketing e-mail.
+    marketing_consent: bool,
+    /// Time at which the consent was last given or withdrawn; null if it never was.
+    marketing_consent_at: Option<String>,
+}
+
+impl CustomerBody {
+    fn new(customer: &Customer) -> Self {
+        let spend = customer.net_spend.iter().map(|(currency, amount)| MoneyBody::new(*amount, *currency));
+        Self {
+            email: customer.email.clone(),
+            name: customer.name.clone(),
+            orders: customer.orders,
+            tickets: customer.tickets,
+            net_spend: spend.collect(),
+            last_purchase_at: customer.last_purchase.map(|(at_ms, _order)| format_timestamp(at_ms)),
+            last_booking_id: customer.last_purchase.map(|(_at_ms, order)| order),
+            marketing_consent: customer.has_consent(),
+            marketing_consent_at: customer.marketing.map(|choice| format_timestamp(choice.at_ms)),
+        }
+    }
+}
+
+/// A page of customers.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = CustomerList)]
+struct CustomerListBody {
+    /// The customers of this page.
+    items: Vec<CustomerBody>,
+    /// The `cursor` of the next page; null on the last page.
+    next: Option<String>,
+    /// Whether orders are missing, because a venue could not be reached or a limit was exceeded. Totals and consent
+    /// may then be out of date.
+    incomplete: bool,
+}
+
+/// List customers
+///
+/// Returns one item for each e-mail address that has bought from your organization, latest purchase first. A member who is
+/// limited to venues sees only the purchases there. Erased buyers are not listed.
+#[utoipa::path(
+    get, operation_id = "list_customers", path = routes::CUSTOMERS.path, tag = "organizing",
+    params(
+        ("q" = Option<String>, Query, description = "Words that the name or e-mail address must contain"),
+        ("marketing_consent" = Option<bool>, Query, description = "Only customers with, or without, marketing consent"),
+        Pagination,
+    ),
+    responses((status = 200, description = "A page of customers", body = CustomerListBody)),
+)]
+async fn list_customers(
+    State(app): State<App>,
+    Access(grant): Access,
+    Query(query): Query<CustomerQuery>,
+    page: Pagination,
+) -> Result<axum::Json<CustomerListBody>, Problem> {
+    let (after, search) = (page.decode_cursor()?, truncate_search(&query.q));
+    let list = Box::pin(app.selling.customers(&grant, &search, query.marketing_consent)).await;
+    let (customers, next) = list.page(after, page.limit);
+    Ok(axum::Json(CustomerListBody {
+        items: customers.iter().map(CustomerBody::new).collect(),
+        next: next.and_then(encode_cursor),
+        incomplete: list.is_partial,
+    }))
+}

@@ -1,0 +1,271 @@
+//! `/organizer/customers`: the customer list, its export, and each customer's history.
+//!
+//! A customer's page is addressed by one of their orders, which keeps e-mail addresses out of URLs and logs.
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use marquee_http::Problem;
+use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
+use marquee_http::selling::customers::truncate_search;
+use marquee_ledger::{BookingNumber, Order, OrderId};
+use marquee_services::selling::reports::customers::{Customer, CustomerHistory, CustomerList};
+use marquee_state::levels;
+use marquee_state::organizations::{Permission, Resource};
+use marquee_texts::FormattedTime;
+use serde::Deserialize;
+
+use super::super::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use super::access::OrganizerContext;
+use super::localizer::Localizer;
+use super::orders::order_badge;
+use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
+use super::view_models::{Badge, Breadcrumb};
+
+const PAGE_SIZE: usize = 50;
+const COLUMNS: &[&str] = &[
+    "email",
+    "name",
+    "orders",
+    "tickets",
+    "net_spend",
+    "currency",
+    "other_net_spend",
+    "last_purchase_at",
+    "marketing_consent",
+    "marketing_consent_at",
+];
+
+#[derive(Template)]
+#[template(path = "organizer/customers.html")]
+struct CustomersPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    words: String,
+    consent: Option<bool>,
+    /// The search and the filter as a query string.
+    query: String,
+    count: String,
+    rows: Vec<CustomerRow>,
+    next: Option<String>,
+    is_partial: bool,
+}
+
+#[derive(Template)]
+#[template(path = "organizer/customer.html")]
+struct CustomerPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    customer: CustomerRow,
+    /// Time at which the consent was last given or withdrawn.
+    consent_at: Option<FormattedTime>,
+    withdraw_href: Option<String>,
+    purchases: Vec<PurchaseRow>,
+    is_partial: bool,
+}
+
+struct CustomerRow {
+    href: String,
+    /// The name, or else the e-mail address.
+    name: String,
+    email: String,
+    orders: String,
+    tickets: String,
+    spend: String,
+    last_purchase: Option<FormattedTime>,
+    consent: Badge,
+}
+
+struct PurchaseRow {
+    id: OrderId,
+    number: String,
+    title: String,
+    when: Option<FormattedTime>,
+    placed: FormattedTime,
+    tickets: usize,
+    attended: usize,
+    total: String,
+    refunded: String,
+    status: Badge,
+}
+
+/// The search and the filter of the list.
+#[derive(Deserialize)]
+pub(super) struct CustomerQuery {
+    #[serde(default)]
+    q: String,
+    /// `yes` or `no`. Any other value lists all customers.
+    #[serde(default)]
+    consent: String,
+}
+
+impl CustomerQuery {
+    fn consent_filter(&self) -> Option<bool> {
+        matches!(self.consent.as_str(), "yes" | "no").then_some(self.consent == "yes")
+    }
+
+    async fn run(&self, desk: &OrganizerContext) -> CustomerList {
+        let search = truncate_search(&self.q);
+        Box::pin(desk.visit.app.selling.customers(&desk.grant, &search, self.consent_filter())).await
+    }
+}
+
+/// Lists the organization's customers.
+pub(super) async fn list_customers(
+    visit: PageContext,
+    Query(query): Query<CustomerQuery>,
+    page: Pagination,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let after = page.decode_cursor()?;
+    let list = query.run(&desk).await;
+    let (customers, next) = list.page(after, PAGE_SIZE);
+    let mut encoded = form_urlencoded::Serializer::new(String::new());
+    let page = CustomersPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(&desk.say)],
+        heading: desk.say.t("customers-title"),
+        consent: query.consent_filter(),
+        query: encoded.append_pair("q", &query.q).append_pair("consent", &query.consent).finish(),
+        words: query.q,
+        count: desk.say.count("customers-count", list.customers.len() as u64),
+        rows: customers.iter().map(|customer| CustomerRow::new(&desk, customer)).collect(),
+        next: next.and_then(encode_cursor),
+        is_partial: list.is_partial,
+    };
+    desk.visit.render(&page)
+}
+
+/// Exports the list. The file's name shows whether it is incomplete.
+pub(super) async fn export_customers(
+    visit: PageContext,
+    uri: Uri,
+    Query(query): Query<CustomerQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let list = query.run(&desk).await;
+    let name = if list.is_partial { "customers-incomplete" } else { "customers" };
+    let rows = list.customers.into_iter().map(|customer| export_row(&desk.say, customer)).collect();
+    Ok(Spreadsheet { name, columns: COLUMNS }.respond(Format::from_uri(&uri), rows))
+}
+
+/// Returns a customer's single row, so that a mailing list has no duplicates. Currencies after the first are text.
+fn export_row(say: &Localizer, customer: Customer) -> Row {
+    let time = |at_ms: Option<u64>| at_ms.map_or(Cell::Empty, |at_ms| Cell::Timestamp(at_ms, TimeZone::UTC));
+    let first = customer.net_spend.first().copied();
+    let others = format_spend(say, &customer, 1);
+    let consent = if customer.has_consent() { "yes" } else { "no" };
+    vec![
+        Cell::Text(customer.email),
+        Cell::Text(customer.name),
+        Cell::Integer(customer.orders.into()),
+        Cell::Integer(customer.tickets.into()),
+        first.map_or(Cell::Empty, |(currency, amount)| Cell::Money(amount, currency)),
+        first.map_or(Cell::Empty, |(currency, _amount)| Cell::text(currency.code())),
+        Cell::Text(others),
+        time(customer.last_purchase.map(|(at_ms, _order)| at_ms)),
+        Cell::text(consent),
+        time(customer.marketing.map(|choice| choice.at_ms)),
+    ]
+}
+
+/// Shows the history of an order's buyer.
+pub(super) async fn show_customer(visit: PageContext, Id(id): Id<OrderId>) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let (proved, showing) = desk.load_order(id)?;
+    let (app, order) = (&desk.visit.app, &proved.order);
+    if order.buyer.email.is_empty() {
+        return Err(Problem::not_found("order"));
+    }
+    // The order's organization may not be the one that the caller has selected.
+    let grant = app.authorize(desk.visit.caller.caller(), Permission::ViewOrders, Resource::sale(order))?;
+    let history = Box::pin(app.selling.customer_history(&grant, &order.buyer.email)).await;
+    let customer = &history.customer;
+    let can_withdraw = customer.has_consent()
+        && grant.has(Permission::EditOrders)
+        && app.replica.group().level() >= levels::ORGANIZATIONS;
+    let list = Breadcrumb::new("/organizer/customers", desk.say.t("customers-title"));
+    let page = CustomerPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(&desk.say), list],
+        customer: CustomerRow::new(&desk, customer),
+        consent_at: customer.marketing.map(|choice| desk.say.format_time(choice.at_ms, &showing.zone)),
+        withdraw_href: can_withdraw.then(|| format!("/organizer/orders/{id}/consent-withdrawal")),
+        purchases: history.orders.iter().map(|order| PurchaseRow::new(&desk, &history, order)).collect(),
+        is_partial: history.is_partial,
+    };
+    desk.visit.render(&page)
+}
+
+/// Withdraws the marketing consent of an order's buyer, at their request.
+pub(super) async fn withdraw_consent(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    _posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let (proved, _showing) = desk.load_order(id)?;
+    Box::pin(desk.visit.app.selling.withdraw_marketing_consent(&proved.order, Some(desk.grant.account)))
+        .await?;
+    Ok(redirect_to(&format!("/organizer/orders/{id}/customer")))
+}
+
+/// Formats the net spend in each currency but the first `skip`.
+fn format_spend(say: &Localizer, customer: &Customer, skip: usize) -> String {
+    let amounts =
+        customer.net_spend.iter().skip(skip).map(|(currency, amount)| say.format_money(*amount, *currency));
+    amounts.collect::<Vec<_>>().join(" + ")
+}
+
+impl CustomerRow {
+    fn new(desk: &OrganizerContext, customer: &Customer) -> Self {
+        let say = &desk.say;
+        let (key, name, kind) = match customer.marketing.map(|choice| choice.is_granted) {
+            Some(true) => ("granted", say.t("consent-granted"), "good"),
+            Some(false) => ("withdrawn", say.t("consent-withdrawn"), "warn"),
+            None => ("none", say.t("consent-none"), ""),
+        };
+        let last = customer.last_purchase;
+        Self {
+            href: last
+                .map(|(_at_ms, order)| format!("/organizer/orders/{order}/customer"))
+                .unwrap_or_default(),
+            name: if customer.name.is_empty() { customer.email.clone() } else { customer.name.clone() },
+            email: customer.email.clone(),
+            orders: say.format_number(customer.orders.into()),
+            tickets: say.format_number(customer.tickets.into()),
+            spend: format_spend(say, customer, 0),
+            last_purchase: last.map(|(at_ms, _order)| {
+                let selling = &desk.visit.app.selling;
+                let showing =
+                    customer.last_performance.and_then(|id| selling.performance_details_or_draft(id));
+                say.format_time(at_ms, &showing.map_or(TimeZone::UTC, |showing| showing.zone))
+            }),
+            consent: Badge { key, name, kind },
+        }
+    }
+}
+
+impl PurchaseRow {
+    fn new(desk: &OrganizerContext, history: &CustomerHistory, order: &Order) -> Self {
+        let say = &desk.say;
+        let showing = desk.visit.app.selling.performance_details_or_draft(order.performance);
+        let showing = showing.as_ref();
+        let zone = showing.map_or(TimeZone::UTC, |showing| showing.zone.clone());
+        let refunded: i64 = order.returned_amounts().map(|(_at_ms, amount)| amount).sum();
+        Self {
+            id: order.id,
+            number: BookingNumber::from(order.id).to_string(),
+            title: showing.map(|showing| showing.event.facts.title.clone()).unwrap_or_default(),
+            when: showing.map(|showing| say.format_time(showing.performance.schedule.starts_at_ms, &zone)),
+            placed: say.format_time(order.placed_at_ms, &zone),
+            tickets: order.valid_tickets().count(),
+            attended: history.used_tickets.iter().filter(|ticket| ticket.order() == order.id).count(),
+            total: say.format_money(order.total, order.currency),
+            refunded: say.format_money(refunded, order.currency),
+            status: order_badge(say, order),
+        }
+    }
+}

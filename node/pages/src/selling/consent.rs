@@ -1,0 +1,60 @@
+//! Marketing consent at checkout and on the booking page.
+
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_ledger::{Order, OrderId};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::permissions::OrderRole;
+use marquee_state::levels;
+
+use crate::selling::booking::load_visible_order;
+use crate::web::visit::{EmptyForm, PageContext, PostedForm, redirect_to};
+
+/// The choice that is stored with an order, as its buyer sees it.
+pub(super) struct ConsentNotice {
+    pub(super) text: String,
+    pub(super) can_withdraw: bool,
+}
+
+/// Returns the label of the checkbox, or `None` if the group's feature level cannot store consent.
+pub(super) fn checkbox_label(visit: &PageContext, showing: &PerformanceDetails) -> Option<String> {
+    let is_offered = visit.app.replica.group().level() >= levels::ORGANIZATIONS;
+    is_offered.then(|| visit.texts().with("consent-checkbox", "organization", sender_name(visit, showing)))
+}
+
+/// Returns `None` if the visitor is not the buyer, or the order stores no choice.
+pub(super) fn build_notice(
+    visit: &PageContext,
+    order: &Order,
+    role: OrderRole,
+    showing: &PerformanceDetails,
+) -> Option<ConsentNotice> {
+    let choice = order.choice.marketing.filter(|_choice| role == OrderRole::Buyer)?;
+    let key = if choice.is_granted { "consent-notice-granted" } else { "consent-notice-withdrawn" };
+    let text = visit.texts().with(key, "organization", sender_name(visit, showing));
+    Some(ConsentNotice { text, can_withdraw: choice.is_granted })
+}
+
+fn sender_name(visit: &PageContext, showing: &PerformanceDetails) -> String {
+    let name = visit.app.selling.marketing_sender(showing.performance.id);
+    if name.is_empty() {
+        visit.texts().with("consent-organizer-of", "event", &showing.event.facts.title)
+    } else {
+        name
+    }
+}
+
+/// Withdraws the buyer's marketing consent.
+pub(crate) async fn withdraw_consent(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    _posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let (proved, role) = load_visible_order(&visit, id)?;
+    if role != OrderRole::Buyer {
+        return Err(Problem::forbidden("only the buyer can withdraw consent on this page"));
+    }
+    Box::pin(visit.app.selling.withdraw_marketing_consent(&proved.order, None)).await?;
+    Ok(redirect_to(&format!("/bookings/{id}#consent")))
+}

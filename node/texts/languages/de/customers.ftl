@@ -1,0 +1,32 @@
+### The customer list and marketing consent.
+
+consent-checkbox = Ich möchte Neuigkeiten und Angebote per E-Mail erhalten. Absender: { $organization }. Ich kann diese Einwilligung jederzeit widerrufen.
+consent-organizer-of = Veranstalter von „{ $event }“
+consent-notice-granted = Sie haben in Neuigkeiten und Angebote per E-Mail eingewilligt. Absender: { $organization }.
+consent-notice-withdrawn = Ihre Einwilligung in Neuigkeiten und Angebote wurde widerrufen. Absender: { $organization }.
+consent-withdraw = Einwilligung widerrufen
+consent-withdraw-for-customer = Einwilligung auf Kundenwunsch widerrufen
+consent-history-withdrawn = Die Werbeeinwilligung wurde widerrufen.
+consent-title = Werbeeinwilligung
+consent-granted = Erteilt
+consent-withdrawn = Widerrufen
+consent-none = Nicht erteilt
+customers-title = Kunden
+customers-count = { $count ->
+    [one] Ein Kunde
+   *[other] { $count } Kunden
+}
+customers-search = Name oder E-Mail-Adresse
+customers-all = Alle Kunden
+customers-with-consent = Mit Einwilligung
+customers-without-consent = Ohne Einwilligung
+customers-partial = Dieses Ergebnis ist unvollständig: Eine Spielstätte war nicht erreichbar, oder es gibt zu viele Bestellungen. Summen und Einwilligungen können veraltet sein.
+customers-spend = Umsatz nach Erstattungen
+customers-last-purchase = Letzter Kauf
+customers-more = Weitere Kunden
+customers-csv = Diese Liste herunterladen (CSV)
+customers-xlsx = Diese Liste herunterladen (Excel)
+customers-history = Kaufverlauf
+customers-purchase = Kauf
+customers-attended = Eingelassen
+customers-refunded = Erstattet

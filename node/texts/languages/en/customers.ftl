@@ -1,0 +1,32 @@
+### The customer list and marketing consent.
+
+consent-checkbox = I would like e-mails with news and offers from { $organization }. I can withdraw this consent at any time.
+consent-organizer-of = the organizer of “{ $event }”
+consent-notice-granted = You agreed to e-mails with news and offers from { $organization }.
+consent-notice-withdrawn = Your consent to news and offers from { $organization } was withdrawn.
+consent-withdraw = Withdraw consent
+consent-withdraw-for-customer = Withdraw consent at the customer’s request
+consent-history-withdrawn = Marketing consent was withdrawn.
+consent-title = Marketing consent
+consent-granted = Given
+consent-withdrawn = Withdrawn
+consent-none = Not given
+customers-title = Customers
+customers-count = { $count ->
+    [one] One customer
+   *[other] { $count } customers
+}
+customers-search = Name or e-mail address
+customers-all = All customers
+customers-with-consent = With consent
+customers-without-consent = Without consent
+customers-partial = This result is incomplete: a venue could not be reached, or there are too many orders. Totals and consent may be out of date.
+customers-spend = Net spend
+customers-last-purchase = Last purchase
+customers-more = More customers
+customers-csv = Download this list (CSV)
+customers-xlsx = Download this list (Excel)
+customers-history = Purchase history
+customers-purchase = Purchase
+customers-attended = Attended
+customers-refunded = Refunded

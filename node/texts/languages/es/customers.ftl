@@ -1,0 +1,32 @@
+### The customer list and marketing consent.
+
+consent-checkbox = Quiero recibir novedades y ofertas por correo electrónico. Remitente: { $organization }. Puedo retirar este consentimiento en cualquier momento.
+consent-organizer-of = el organizador de «{ $event }»
+consent-notice-granted = Aceptó recibir novedades y ofertas por correo electrónico. Remitente: { $organization }.
+consent-notice-withdrawn = Se retiró su consentimiento para recibir novedades y ofertas. Remitente: { $organization }.
+consent-withdraw = Retirar el consentimiento
+consent-withdraw-for-customer = Retirar el consentimiento a petición del cliente
+consent-history-withdrawn = Se retiró el consentimiento de marketing.
+consent-title = Consentimiento de marketing
+consent-granted = Otorgado
+consent-withdrawn = Retirado
+consent-none = No otorgado
+customers-title = Clientes
+customers-count = { $count ->
+    [one] Un cliente
+   *[other] { $count } clientes
+}
+customers-search = Nombre o correo electrónico
+customers-all = Todos los clientes
+customers-with-consent = Con consentimiento
+customers-without-consent = Sin consentimiento
+customers-partial = Este resultado está incompleto: no se pudo contactar con un recinto o hay demasiados pedidos. Los totales y los consentimientos pueden estar desactualizados.
+customers-spend = Gasto neto
+customers-last-purchase = Última compra
+customers-more = Más clientes
+customers-csv = Descargar esta lista (CSV)
+customers-xlsx = Descargar esta lista (Excel)
+customers-history = Historial de compras
+customers-purchase = Compra
+customers-attended = Asistieron
+customers-refunded = Reembolsado
