@@ -181,6 +181,12 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
             lines: Vec::new(),
             path: Some("/bookings".to_owned()),
         },
+        MessageSubject::OrganizationDecision { status, .. } => RenderedNotification {
+            kind: "organization",
+            title: texts.word("decision-title", status.name()),
+            lines: vec![texts.word("decision-text", status.name())],
+            path: Some("/organizer/setup".to_owned()),
+        },
         MessageSubject::Invitation { .. } => RenderedNotification {
             kind: "invitation",
             title: texts.t("email-invitation").into_owned(),

@@ -115,9 +115,10 @@ impl From<Error> for Problem {
             Refusal::OtherEmail => kinds::LINK_OF_ANOTHER,
             Refusal::NotAllowed | Refusal::NotByApiKey => kinds::FORBIDDEN,
             Refusal::LastOwner => kinds::LAST_OWNER,
-            Refusal::AlreadyMember | Refusal::NotApproved | Refusal::PayoutAccountTaken => {
-                kinds::ORGANIZATION_CONFLICT
-            }
+            Refusal::AlreadyMember
+            | Refusal::NotApproved
+            | Refusal::AlreadyApproved
+            | Refusal::PayoutAccountTaken => kinds::ORGANIZATION_CONFLICT,
             Refusal::TooManyMembers
             | Refusal::TooManyInvitations
             | Refusal::TooManyApiKeys
@@ -200,7 +201,8 @@ struct ShareBody {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct OrganizationStatusForm {
-    /// `active` approves or reinstates the organization. `suspended` stops its new sales.
+    /// `active` approves or reinstates the organization. `suspended` stops its new sales. `declined` rejects an
+    /// application.
     status: String,
 }
 
@@ -210,7 +212,7 @@ struct OrganizationStatusForm {
 struct OrganizationBody {
     /// Unique id of the organization.
     id: String,
-    /// `pending`, `active` or `suspended`.
+    /// `pending`, `active`, `suspended` or `declined`.
     status: &'static str,
     /// The caller's role; null for an operator who is not a member.
     role: Option<&'static str>,
@@ -291,7 +293,7 @@ pub fn parse_color(text: &str) -> Result<Option<u32>, Problem> {
 struct OrganizationFilter {
     /// For operators: list every organization, not only your own.
     all: Option<bool>,
-    /// Only organizations with this status: `pending`, `active` or `suspended`.
+    /// Only organizations with this status: `pending`, `active`, `suspended` or `declined`.
     status: Option<String>,
 }
 
@@ -309,8 +311,9 @@ async fn list_organizations(
     page: Pagination,
 ) -> Result<axum::Json<PagedList<OrganizationBody>>, Problem> {
     let (by, service) = (caller.account()?, app.organizations());
-    let unknown =
-        || Problem::new(kinds::INVALID_QUERY).detail("status: must be pending, active or suspended");
+    let unknown = || {
+        Problem::new(kinds::INVALID_QUERY).detail("status: must be pending, active, suspended or declined")
+    };
     let status = filter.status.filter(|name| !name.is_empty());
     let status = status.map(|name| OrganizationStatus::from_name(&name).ok_or_else(unknown)).transpose()?;
     let ids = if filter.all == Some(true) {
@@ -443,9 +446,9 @@ async fn unshare_venue(request: OrganizationRequest) -> Result<StatusCode, Probl
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Approve, suspend or reinstate an organization
+/// Approve, decline, suspend or reinstate an organization
 ///
-/// Suspension stops new sales only. Refunds and admission continue.
+/// Suspension stops new sales only. Refunds and admission continue. The owners are notified by e-mail.
 #[utoipa::path(
     put, path = routes::ORGANIZATION_STATUS_PUT.path, tag = "organizing", request_body = OrganizationStatusForm,
     params(("id" = String, Path, description = "The organization")),
@@ -456,8 +459,12 @@ async fn set_organization_status(
     Json(form): Json<OrganizationStatusForm>,
 ) -> OrganizationResult {
     let status = OrganizationStatus::from_name(&form.status);
-    let status = status.ok_or_else(|| Problem::invalid("/status", "must be active or suspended"))?;
-    request.change_and_show(None, Edit::Status(status)).await
+    let status =
+        status.ok_or_else(|| Problem::invalid("/status", "must be active, suspended or declined"))?;
+    let OrganizationRequest { app, by, record, .. } = &request;
+    let sends_email = app.settings.cluster.mail.is_enabled();
+    let record = app.organizations().set_status(by, record.id, status, sends_email).await?;
+    Ok(axum::Json(OrganizationBody::new(app, by, &record)))
 }
 
 /// Set an organization's fee

@@ -5,8 +5,10 @@ use marquee_http::accounts::second_factor::notice_title_key;
 use marquee_http::messaging::notification_text::describe_device;
 use marquee_ledger::OrganizationId;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
+use marquee_services::organizations::record_or_implicit;
 use marquee_state::accounts::UserAgent;
 use marquee_state::messages::{Message, MessageSubject};
+use marquee_state::organizations::OrganizationStatus;
 use marquee_state::organizations::command::INVITATION_LIFETIME_MS;
 use marquee_texts::Texts;
 
@@ -33,6 +35,9 @@ impl MessageComposer {
                     "letter-address-change-foot",
                 ],
             ),
+            MessageSubject::OrganizationDecision { organization, status } => {
+                return Some(self.compose_decision(texts, *organization, *status));
+            }
             MessageSubject::Invitation { organization, invitation } => {
                 return self.compose_invitation(texts, *organization, *invitation, message.written_ms);
             }
@@ -102,6 +107,18 @@ impl MessageComposer {
             foot: texts.t("email-invitation-foot").into_owned(),
             ..EmailContent::with_title(texts, texts.t("email-invitation").into_owned())
         })
+    }
+
+    /// Composes the operator's decision about an organization, for its owners.
+    fn compose_decision(&self, texts: Texts, id: OrganizationId, status: OrganizationStatus) -> EmailContent {
+        let record = record_or_implicit(&self.0.replica.catalog_cache().read(), id);
+        let page = format!("{}/organizer/setup", self.0.public_url);
+        EmailContent {
+            paragraphs: vec![texts.word("decision-text", status.name())],
+            facts: vec![record.profile.name.clone().into()],
+            action: Some((texts.t("sell-continue").into_owned(), page)),
+            ..EmailContent::with_title(texts, texts.word("decision-title", status.name()))
+        }
     }
 
     /// Composes a sign-in alert with the time, the device, and links to end the session.

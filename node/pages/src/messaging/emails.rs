@@ -117,6 +117,7 @@ impl EmailComposer for MessageComposer {
                 }
                 MessageSubject::Address { .. }
                 | MessageSubject::Invitation { .. }
+                | MessageSubject::OrganizationDecision { .. }
                 | MessageSubject::AddressChange { .. }
                 | MessageSubject::SecondFactor(_)
                 | MessageSubject::SignIn { .. } => {

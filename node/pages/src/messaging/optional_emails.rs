@@ -37,6 +37,7 @@ impl MessageComposer {
             | MessageSubject::Bookings
             | MessageSubject::Conversation { .. }
             | MessageSubject::Dispute { .. }
+            | MessageSubject::OrganizationDecision { .. }
             | MessageSubject::Invitation { .. }
             | MessageSubject::RefundAlert { .. }
             | MessageSubject::Address { .. }

@@ -345,6 +345,7 @@ fn email_kind_label(say: &Localizer, about: &MessageSubject) -> String {
         | MessageSubject::SignIn { .. }
         | MessageSubject::WaitlistCancelled
         | MessageSubject::Invitation { .. }
+        | MessageSubject::OrganizationDecision { .. }
         | MessageSubject::Question { .. } => return String::new(),
     })
 }

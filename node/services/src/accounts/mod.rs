@@ -401,6 +401,17 @@ impl<'a> AccountService<'a> {
         load_account(self.replica, account)
     }
 
+    /// Looks up an account by one of these spellings of an e-mail address ([`EmailAddress::lookup_forms`]).
+    ///
+    /// # Errors
+    /// [`Error::Forbidden`] unless the caller may [`read`](Self::read) every account; or if a group does not respond.
+    pub async fn find_by_email(&self, by: &Claims, forms: &[EmailAddress]) -> Result<Option<Account>, Error> {
+        if !by.roles.may_act_as(Role::Support) {
+            return Err(forbidden(by, "only support and operators can search for accounts"));
+        }
+        Ok(Box::pin(self.replica.context().account_by_any_email(self.replica.id(), forms)).await?)
+    }
+
     /// Updates an account atomically. Users can change their own account, support staff can change customers'
     /// names and postal codes, and operators can change everything. When users change their own e-mail
     /// address, the current address is notified and the new one takes effect after verification.

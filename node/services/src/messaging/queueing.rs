@@ -13,11 +13,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
+use marquee_cluster::queries::messages::RecipientLanguageQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::{AccountId, FatalError};
 use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::command::MESSAGE_BATCH_MAX;
 use marquee_state::messages::{Command, MessageDraft, NewNotification, Refusal};
+use marquee_state::partition::Partition;
 
 use crate::organizations::organization_outlives;
 
@@ -25,6 +27,19 @@ use crate::organizations::organization_outlives;
 pub(crate) const SHARD_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long an unresponsive shard is skipped.
 const UNRESPONSIVE_COOLDOWN: Duration = Duration::from_secs(10);
+/// The language for a recipient who has never been e-mailed.
+const DEFAULT_LANGUAGE: &str = "en";
+
+/// Returns an account's e-mail address and language, or `None` if the account was deleted.
+pub(crate) async fn account_contact(
+    replica: &Replica,
+    id: AccountId,
+) -> Result<Option<(EmailAddress, String)>, Failure> {
+    let Some(account) = replica.context().account(replica.id(), id).await? else { return Ok(None) };
+    let group = replica.context().owning_group(Partition::Shard(shard_of(&account.email)), replica.id());
+    let language = replica.context().query(group, RecipientLanguageQuery(account.email.clone())).await?;
+    Ok(Some((account.email, language.unwrap_or_else(|| DEFAULT_LANGUAGE.to_owned()))))
+}
 
 /// Queues each message in the shard of its e-mail address.
 ///

@@ -5,6 +5,7 @@
 
 pub mod api_keys;
 mod audit_detail;
+mod decisions;
 pub mod invitations;
 pub mod suspension;
 
@@ -260,7 +261,9 @@ impl<'a> OrganizationService<'a> {
             Edit::Fee(Some(fee)) if fee.basis_points > FEE_BASIS_POINTS_MAX => {
                 faults.add("/basis_points", format!("must be at most {FEE_BASIS_POINTS_MAX}"));
             }
-            Edit::Status(OrganizationStatus::Pending) => faults.add("/status", "must be active or suspended"),
+            Edit::Status(OrganizationStatus::Pending) => {
+                faults.add("/status", "must be active, suspended or declined")
+            }
             Edit::RevokeInvitation(_)
             | Edit::RemoveMember(_)
             | Edit::RevokeApiKey(_)

@@ -5,22 +5,16 @@
 
 use std::sync::atomic::Ordering;
 
-use marquee_cluster::queries::messages::RecipientLanguageQuery;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::{AccountId, Order, OrderId};
-use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::levels;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 use marquee_state::organizations::{OrganizationId, Permission, is_notified_about};
-use marquee_state::partition::Partition;
 
 use super::Outbox;
-use crate::messaging::queueing::{is_feature_level_error, queue_messages};
+use crate::messaging::queueing::{account_contact, is_feature_level_error, queue_messages};
 use crate::organizations::recipients;
-
-/// The language for a recipient who has never been e-mailed.
-const DEFAULT_LANGUAGE: &str = "en";
 
 impl Outbox {
     /// Enables dispute and refund e-mails to organizers.
@@ -67,7 +61,7 @@ impl Outbox {
         let cause = [b"dispute".as_slice(), &id.0.to_be_bytes(), name.as_bytes(), &[stage]];
         let mut drafts = Vec::new();
         for member in self.members_to_alert(owner, &order) {
-            let Some((to, language)) = self.organizer_contact(member).await? else { continue };
+            let Some((to, language)) = account_contact(&self.0.replica, member).await? else { continue };
             drafts.push(MessageDraft {
                 id: MessageId::from_cause(&to, &cause),
                 to,
@@ -87,17 +81,5 @@ impl Outbox {
         let catalog = self.0.replica.catalog_cache().read();
         members.retain(|member| is_notified_about(&catalog, organization, *member, Some(venue)));
         members
-    }
-
-    /// Returns an organizer's e-mail address and language, or `None` if the account was deleted.
-    pub(super) async fn organizer_contact(
-        &self,
-        owner: AccountId,
-    ) -> Result<Option<(EmailAddress, String)>, Failure> {
-        let replica = &self.0.replica;
-        let Some(account) = replica.context().account(replica.id(), owner).await? else { return Ok(None) };
-        let group = replica.context().owning_group(Partition::Shard(shard_of(&account.email)), replica.id());
-        let language = replica.context().query(group, RecipientLanguageQuery(account.email.clone())).await?;
-        Ok(Some((account.email, language.unwrap_or_else(|| DEFAULT_LANGUAGE.to_owned()))))
     }
 }

@@ -13,7 +13,7 @@ use marquee_state::messages::{MessageDraft, MessageId, MessageSubject, RefundAle
 
 use super::Outbox;
 use super::notifications::{NotificationContent, NotificationTask};
-use crate::messaging::queueing::{MessageFanout, SHARD_TIMEOUT, UnresponsiveShards};
+use crate::messaging::queueing::{MessageFanout, SHARD_TIMEOUT, UnresponsiveShards, account_contact};
 
 /// An alert that is not queued yet.
 #[derive(Clone, Copy)]
@@ -69,7 +69,9 @@ impl Outbox {
         if unresponsive.contains(owner.partition()) {
             return false;
         }
-        let Ok(Ok(contact)) = tokio::time::timeout(SHARD_TIMEOUT, self.organizer_contact(owner)).await else {
+        let Ok(Ok(contact)) =
+            tokio::time::timeout(SHARD_TIMEOUT, account_contact(&self.0.replica, owner)).await
+        else {
             unresponsive.insert(owner.partition());
             return false;
         };

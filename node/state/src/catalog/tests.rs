@@ -379,6 +379,7 @@ fn authorization_follows_roles_venue_limits_policies_and_shares() {
         (OrganizationStatus::Active, policy(true, None), Some(Denial::SecondFactor)),
         (OrganizationStatus::Active, policy(false, Some(9)), Some(Denial::SessionTooOld)),
         (OrganizationStatus::Pending, policy(false, None), Some(Denial::Pending)),
+        (OrganizationStatus::Declined, policy(false, None), Some(Denial::Pending)),
         (OrganizationStatus::Suspended, policy(false, Some(10)), None),
     ] {
         catalog.organizations.insert(Arc::new(Organization { status, policy, ..record.clone() }));

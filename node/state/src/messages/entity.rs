@@ -18,6 +18,7 @@ use crate::accounts::{EmailAddress, UserAgent};
 #[doc(hidden)]
 pub use crate::compat::messages::entity::*;
 use crate::levels;
+use crate::organizations::OrganizationStatus;
 
 /// A message id. The upper half is a hash of the recipient's e-mail address, and the lower half a hash of the
 /// event that triggered the message.
@@ -190,6 +191,14 @@ pub enum MessageSubject {
     /// Notifies an account's owner of a change to its second factor. Requires feature level 11.
     #[stored(since = 11)]
     SecondFactor(SecondFactorNotice),
+    /// Notifies an owner that the operator approved, declined or suspended the organization.
+    #[stored(since = 11, fields = 2)]
+    OrganizationDecision {
+        /// The owner's organization.
+        organization: OrganizationId,
+        /// The status after the decision.
+        status: OrganizationStatus,
+    },
 }
 
 /// A category of messages with a daily limit per recipient. Each category is counted separately.
@@ -250,6 +259,7 @@ impl MessageSubject {
             | Self::Announcement { .. }
             | Self::News { .. }
             | Self::Dispute { .. }
+            | Self::OrganizationDecision { .. }
             | Self::RefundAlert { .. } => None,
             Self::Returned | Self::WaitlistCancelled => Some(RateLimitCategory::Returns),
             Self::Invitation { .. } => Some(RateLimitCategory::Offers),
@@ -305,6 +315,7 @@ impl MessageSubject {
             | Self::Announcement { .. }
             | Self::News { .. }
             | Self::Dispute { .. }
+            | Self::OrganizationDecision { .. }
             | Self::AddressChange { .. }
             | Self::SecondFactor(_)
             | Self::SignIn { .. }
@@ -326,6 +337,7 @@ impl MessageSubject {
             | Self::Conversation { .. }
             | Self::News { .. }
             | Self::Dispute { .. }
+            | Self::OrganizationDecision { .. }
             | Self::Address { .. }
             | Self::AddressChange { .. }
             | Self::SecondFactor(_)
@@ -347,6 +359,7 @@ impl MessageSubject {
             | Self::Bookings
             | Self::Conversation { .. }
             | Self::Dispute { .. }
+            | Self::OrganizationDecision { .. }
             | Self::Address { .. }
             | Self::AddressChange { .. }
             | Self::SecondFactor(_)

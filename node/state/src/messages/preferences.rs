@@ -138,6 +138,7 @@ impl NotificationKind {
             | MessageSubject::Password { .. }
             | MessageSubject::Bookings
             | MessageSubject::Dispute { .. }
+            | MessageSubject::OrganizationDecision { .. }
             | MessageSubject::RefundAlert { .. }
             | MessageSubject::Address { .. }
             | MessageSubject::AddressChange { .. }

@@ -2,7 +2,7 @@
 
 use marquee_ledger::{AccountId, EventId, HallId, Order, OrganizationId, PerformanceId, VenueId};
 
-use super::entity::{Membership, OrganizationStatus, SecurityPolicy, VenueShare};
+use super::entity::{Membership, SecurityPolicy, VenueShare};
 use super::permissions::{MemberRole, Permission};
 use crate::accounts::{Claims, Role, Roles};
 use crate::catalog::CatalogIndex;
@@ -173,7 +173,7 @@ pub enum Denial {
     #[error("your access is limited to other venues")]
     Venue,
     /// The organization has not been approved yet.
-    #[error("the organization is waiting for approval")]
+    #[error("the organization has not been approved")]
     Pending,
     /// The policy requires a second factor, and the session has none.
     #[error("this requires two-factor authentication")]
@@ -219,7 +219,7 @@ pub fn authorize(
         if record.api_keys.iter().all(|key| key.id != principal.account) {
             record.policy.check(principal)?;
         }
-        if record.status == OrganizationStatus::Pending && !permission.is_part_of_setup() {
+        if !record.status.is_approved() && !permission.is_part_of_setup() {
             return Err(Denial::Pending);
         }
     }

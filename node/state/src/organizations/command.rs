@@ -232,9 +232,13 @@ pub enum Refusal {
     #[stored(since = 11)]
     LimitedOwner,
     /// Suspension would give a pending organization more rights than it has.
-    #[error("an organization that is waiting for approval cannot be suspended")]
+    #[error("an organization that has not been approved cannot be suspended")]
     #[stored(since = 11)]
     NotApproved,
+    /// Declining would not stop the sales of an approved organization.
+    #[error("an approved organization cannot be declined; suspend it instead")]
+    #[stored(since = 11)]
+    AlreadyApproved,
     /// Another organization has, or once had, this gateway account.
     #[error("the gateway account belongs to another organization")]
     #[stored(since = 11)]

@@ -88,11 +88,20 @@ pub enum OrganizationStatus {
     /// Makes no new sales. Everything else, including refunds and admission, continues.
     #[stored(since = 11)]
     Suspended,
+    /// The operator declined the application. It has the same rights as a pending one, and can still be approved.
+    #[stored(since = 11)]
+    Declined,
 }
 
 impl OrganizationStatus {
     /// Every status.
-    pub const ALL: [Self; 3] = [Self::Pending, Self::Active, Self::Suspended];
+    pub const ALL: [Self; 4] = [Self::Pending, Self::Active, Self::Suspended, Self::Declined];
+
+    /// Returns whether the organization has been approved. A later suspension does not undo that.
+    #[must_use]
+    pub const fn is_approved(self) -> bool {
+        matches!(self, Self::Active | Self::Suspended)
+    }
 
     /// Returns the name of the status in the API.
     #[must_use]
@@ -101,6 +110,7 @@ impl OrganizationStatus {
             Self::Pending => "pending",
             Self::Active => "active",
             Self::Suspended => "suspended",
+            Self::Declined => "declined",
         }
     }
 

@@ -211,8 +211,9 @@ impl ApplyContext<'_, '_> {
             }
             Edit::Unshare(share) => record.shares.retain(|known| known != share),
             Edit::Status(status) => {
-                let is_pending = record.status == OrganizationStatus::Pending;
-                ensure(!is_pending || *status != OrganizationStatus::Suspended, Refusal::NotApproved)?;
+                let is_approved = record.status.is_approved();
+                ensure(is_approved || *status != OrganizationStatus::Suspended, Refusal::NotApproved)?;
+                ensure(!is_approved || status.is_approved(), Refusal::AlreadyApproved)?;
                 record.status = *status;
             }
             Edit::Fee(fee) => record.fee = *fee,

@@ -26,7 +26,7 @@ org-key-hint = For imports: prevents duplicates when you import again.
 org-kind = Type
 
 org-steps-title = Sell your first ticket
-org-steps-lead = Get on sale in four steps.
+org-steps-lead = Follow these steps to go on sale.
 org-step-venue = A venue
 org-step-venue-words = Add the address, city and time zone.
 org-step-hall = A hall with its seat map

@@ -36,7 +36,7 @@ pub(super) fn organization_constraints() -> Vec<(&'static str, Value)> {
             "OrganizationShare",
             json!({"venue_id": prefixed_id(VenueId::PREFIX), "organization_id": prefixed_id(OrganizationId::PREFIX)}),
         ),
-        ("OrganizationStatusForm", json!({"status": one_of(["active", "suspended"])})),
+        ("OrganizationStatusForm", json!({"status": one_of(["active", "suspended", "declined"])})),
         ("MembershipForm", json!({"role": role(), "venues": venues()})),
         ("InvitationForm", json!({"email": email_constraint(), "role": role(), "venues": venues()})),
         (

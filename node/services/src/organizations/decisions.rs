@@ -1,0 +1,53 @@
+//! The operator's decisions about an organization, and the e-mails that notify its owners.
+
+use std::sync::Arc;
+
+use marquee_cluster::replica::Failure;
+use marquee_ledger::{AccountId, OrganizationId};
+use marquee_state::accounts::Claims;
+use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
+use marquee_state::organizations::{Edit, MemberRole, Organization, OrganizationStatus};
+
+use super::{Error, OrganizationService};
+use crate::messaging::queueing::{account_contact, queue_messages};
+
+impl OrganizationService<'_> {
+    /// Approves, declines, suspends or reinstates an organization. If the status changes and `sends_email` is set,
+    /// the owners are notified. A failure to notify them is logged, and the decision stands.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn set_status(
+        &self,
+        by: &Claims,
+        id: OrganizationId,
+        status: OrganizationStatus,
+        sends_email: bool,
+    ) -> Result<Arc<Organization>, Error> {
+        let before = self.replica.catalog_cache().read().organizations().status(id);
+        let record = Box::pin(self.change(None, Some(by), id, Edit::Status(status))).await?;
+        if !sends_email || before == status {
+            return Ok(record);
+        }
+        for member in &record.members {
+            if member.membership.role == MemberRole::Owner
+                && let Err(failure) = Box::pin(self.notify_owner(&record, member.account)).await
+            {
+                tracing::warn!(
+                    organization = %id, owner = %member.account, %failure,
+                    "failed to notify an owner of the organization's new status; the e-mail is not retried"
+                );
+            }
+        }
+        Ok(record)
+    }
+
+    async fn notify_owner(&self, record: &Organization, owner: AccountId) -> Result<(), Failure> {
+        let Some((to, language)) = account_contact(self.replica, owner).await? else { return Ok(()) };
+        let (organization, version) = (record.id.0.to_be_bytes(), record.version.to_be_bytes());
+        let id = MessageId::from_cause(&to, &[b"organization decision", &organization, &version]);
+        let about = MessageSubject::OrganizationDecision { organization: record.id, status: record.status };
+        let draft = MessageDraft { id, to, account: Some(owner), language, about, performance: None };
+        queue_messages(self.replica, vec![draft]).await
+    }
+}
