@@ -141,6 +141,7 @@ routes! {
 
     // Accounts and sessions.
     POST   "/v1/accounts"                                    Email         Anyone    Guess Small => ACCOUNTS;
+    GET    "/v1/accounts"                                     FullNode      Support   Usual Small => ACCOUNT_SEARCH;
     GET    "/v1/accounts/{id}"                               Id            SignedIn  Usual Small => ACCOUNT;
     PATCH  "/v1/accounts/{id}"                               Id            SignedIn  Usual Small => ACCOUNT_PATCH;
     DELETE "/v1/accounts/{id}"                               Id            SignedIn  Usual Small => ACCOUNT_DELETE;
@@ -397,6 +398,8 @@ routes! {
     GET    "/conversations/{id}"                             Anywhere      Holder    Usual Small => PAGE_CONVERSATION;
     POST   "/conversations/{id}"                             Anywhere      Holder    Usual Small => PAGE_CONVERSATION_POST;
     GET    "/support"                                        Anywhere      SignedIn  Usual Small => PAGE_SUPPORT;
+    GET    "/support/accounts"                                FullNode      Support   Usual Small => SUPPORT_ACCOUNTS;
+    POST   "/support/accounts/{id}/roles"                     Id            Operator  Usual Small => SUPPORT_ACCOUNT_ROLES;
     GET    "/support/{id}"                                   Anywhere      SignedIn  Usual Small => PAGE_SUPPORT_CONVERSATION;
     POST   "/support/{id}"                                   Anywhere      SignedIn  Usual Small => PAGE_SUPPORT_CONVERSATION_POST;
     GET    "/support/orders/{id}"                            Id            Support   Usual Small => SUPPORT_ORDER;
@@ -407,6 +410,11 @@ routes! {
     POST   "/support/orders/{id}/settlement"                 Id            Support   Usual Small => SUPPORT_ORDER_SETTLEMENT_POST;
     GET    "/support/orders/{id}/buyer"                      Id            Support   Usual Small => SUPPORT_ORDER_BUYER;
     POST   "/support/orders/{id}/buyer"                      Id            Support   Usual Small => SUPPORT_ORDER_BUYER_POST;
+
+    // Signing up as a seller.
+    GET    "/sell"                                            Anywhere      Anyone    Usual Small => PAGE_SELL;
+    POST   "/sell"                                            FullNode      SignedIn  Usual Small => PAGE_SELL_POST;
+    GET    "/organizer/setup"                                 Anywhere      Organizer(View) Usual Small => ORGANIZER_SETUP;
 
     // The organizer's pages.
     GET    "/organizer/halls/{id}"                           Id            Organizer(EditCatalog) Usual Small => ORGANIZER_HALL;
@@ -555,6 +563,8 @@ routes! {
     GET    "/letters/{token}"                                Anywhere      Anyone    Usual Small => PAGE_LETTERS;
     POST   "/letters/{token}"                                Anywhere      Anyone    Usual Small => PAGE_LETTERS_POST;
     GET    "/operator"                                       Anywhere      Operator  Usual Small => PAGE_OPERATOR;
+    GET    "/operator/organizations"                          FullNode      Operator  Usual Small => OPERATOR_ORGANIZATIONS;
+    POST   "/operator/organizations"                          FullNode      Operator  Usual Small => OPERATOR_ORGANIZATIONS_POST;
     GET    "/operator/cluster"                               Anywhere      Operator  Usual Small => PAGE_CLUSTER;
     GET    "/session"                                        Anywhere      Anyone    Usual Small => PAGE_SESSION;
 

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
 use marquee_http::Problem;
 use marquee_http::cluster::collect_cluster_status;
 use marquee_http::cluster::status_types::{
@@ -11,6 +13,7 @@ use marquee_http::cluster::status_types::{
     TakeoverBody, VenuePlacementBody,
 };
 use marquee_state::accounts::Role;
+use marquee_state::organizations::OrganizationStatus;
 use marquee_texts::Texts;
 
 use super::web::visit::{NavItem, PageContext, PageLayout};
@@ -25,6 +28,9 @@ struct ClusterPage {
     name: String,
     seen_by: String,
     at: String,
+    at_text: String,
+    /// The number of organizations that wait for approval.
+    pending: usize,
     is_healthy: bool,
     findings: Vec<FindingView>,
     regions: Vec<RegionView>,
@@ -118,10 +124,20 @@ struct CounterView {
 pub(super) async fn show_cluster_status(visit: PageContext) -> Result<Response, Problem> {
     visit.caller.caller().require(Role::Operator)?;
     let cluster = collect_cluster_status(&visit.app, LISTED_VENUES_MAX).await;
-    visit.render(&build_page(visit.layout(NavItem::Cluster), &cluster))
+    let pending = {
+        let catalog = visit.app.replica.catalog_cache().read();
+        catalog.organizations().all().filter(|record| record.status == OrganizationStatus::Pending).count()
+    };
+    visit.render(&build_page(visit.layout(NavItem::Cluster), &cluster, pending))
 }
 
-fn build_page(frame: PageLayout, cluster: &ClusterStatusBody) -> ClusterPage {
+/// Formats an RFC 3339 timestamp of the API in the visitor's language, in UTC. Other text is returned as it is.
+fn localize_timestamp(texts: Texts, text: &str) -> String {
+    let at_ms = text.parse::<Timestamp>().ok().and_then(|at| u64::try_from(at.as_millisecond()).ok());
+    at_ms.map_or_else(|| text.to_owned(), |at_ms| texts.format_time(at_ms, &TimeZone::UTC, 0).text)
+}
+
+fn build_page(frame: PageLayout, cluster: &ClusterStatusBody, pending: usize) -> ClusterPage {
     let texts = frame.texts();
     let nodes = cluster.nodes.iter().map(|node| (node.id.as_str(), node.name.as_str()));
     let names = NodeNames { texts, nodes: nodes.collect() };
@@ -148,6 +164,8 @@ fn build_page(frame: PageLayout, cluster: &ClusterStatusBody) -> ClusterPage {
         name: cluster.cluster.clone().unwrap_or_else(|| texts.t("cluster-alone").into_owned()),
         seen_by: names.node_name(&cluster.answered_by),
         at: cluster.at.clone(),
+        at_text: localize_timestamp(texts, &cluster.at),
+        pending,
         is_healthy: cluster.healthy,
         findings: cluster
             .findings
@@ -203,7 +221,10 @@ impl FindingView {
             "warning" => ("warn", "cluster-severity-warning"),
             _notice => ("", "cluster-severity-notice"),
         };
-        let since = finding.since.as_ref().map(|since| texts.with("cluster-since", "time", since));
+        let since = finding
+            .since
+            .as_ref()
+            .map(|since| texts.with("cluster-since", "time", localize_timestamp(texts, since)));
         let details: Vec<String> = finding.venue_name.iter().cloned().chain(since).collect();
         Self {
             code: finding.code.clone(),
@@ -233,7 +254,8 @@ impl NodeView {
         let load = node.load_permille.map(|load| texts.with("cluster-load", "percent", load / 10));
         let version = node.version.as_ref().map(|version| texts.with("cluster-version", "version", version));
         let until = node.certificate_until.as_ref();
-        let until = until.map(|until| texts.with("cluster-certificate", "until", until));
+        let until =
+            until.map(|until| texts.with("cluster-certificate", "until", localize_timestamp(texts, until)));
         let about: Vec<_> = [zone, load, version, until].into_iter().flatten().collect();
         Self {
             id: node.id.clone(),
@@ -313,7 +335,7 @@ impl TakeoverView {
             name: takeover.name.clone(),
             from: takeover.from.clone(),
             to: takeover.to.clone(),
-            as_of: takeover.base_at.clone().unwrap_or_else(|| "–".to_owned()),
+            as_of: localize_timestamp(texts, takeover.base_at.as_deref().unwrap_or("–")),
             kind,
             state,
         }

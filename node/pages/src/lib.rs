@@ -57,8 +57,10 @@ mod cluster;
 mod compat;
 pub mod messaging;
 mod office;
+mod operator_organizations;
 mod organizer;
 mod search;
+mod seller_sign_up;
 pub mod selling;
 mod support;
 pub mod web;
@@ -185,6 +187,10 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_CONVERSATION, support::conversations::show_conversation)
         .route(&routes::PAGE_CONVERSATION_POST, support::conversations::reply_or_close)
         .merge(support::router(app))
+        .route(&routes::PAGE_SELL, seller_sign_up::show_sign_up)
+        .route(&routes::PAGE_SELL_POST, seller_sign_up::create_organization)
+        .route(&routes::OPERATOR_ORGANIZATIONS, operator_organizations::list_organizations)
+        .route(&routes::OPERATOR_ORGANIZATIONS_POST, operator_organizations::change_organization)
         .route(&routes::PAGE_OPERATOR, cluster::show_cluster_status)
         .route(&routes::PAGE_CLUSTER, cluster::show_cluster_status)
         .route(&routes::PAGE_STYLE_GUIDE, web::style_guide::show_style_guide)

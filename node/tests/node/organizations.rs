@@ -7,7 +7,8 @@ use marquee_services::organizations::api_keys;
 use serde_json::{Value, json};
 
 use crate::images::generate_gif;
-use crate::pages::{Browser, body_text};
+use crate::organizer::signed_in_browser;
+use crate::pages::{Browser, body_text, field_value};
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::test_node::{TestResponse, build_request};
 
@@ -147,6 +148,75 @@ async fn buyers_see_an_organizations_profile_and_logo() {
 
     call_ok(&show, &organizer, "DELETE", &format!("{own}/logo"), Value::Null).await;
     assert_eq!(image_bytes(), 0);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn an_operator_declines_approves_and_suspends_on_the_pages() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let ann = show.sign_up("ann@example.com", "Ann").await;
+    let mut applicant = Browser::new(&show.house);
+    applicant.cookies.insert("marquee_access".to_owned(), ann.trim_start_matches("Bearer ").to_owned());
+    let form = applicant.get("/sell").await;
+    assert_eq!(applicant.submit(&form, "/sell", &[("name", " ")]).await.status, 422);
+    let created =
+        applicant.submit(&form, "/sell", &[("name", "Riverside"), ("legal_name", "Bühne e.V.")]).await;
+    assert_eq!(created.header("location"), "/organizer/setup");
+    let listed = call_ok(&show, &ann, "GET", "organizations", Value::Null).await;
+    let id = listed["items"][0]["id"].as_str().unwrap();
+
+    let mut operator = signed_in_browser(&show.house, STRANGER, &[Role::Operator]);
+    let path = "/operator/organizations";
+    let list = operator.get(path).await;
+    assert!(body_text(&list).split("data-status=\"").nth(1).unwrap().starts_with("pending"));
+    assert!(body_text(&operator.get(&format!("{path}?q=buhne")).await).contains(id));
+    assert!(!body_text(&operator.get(&format!("{path}?q=lakeside")).await).contains(id));
+    for (action, status, may_add_venue) in
+        [("declined", 303, false), ("suspended", 409, false), ("active", 303, true), ("declined", 409, true)]
+    {
+        assert_eq!(
+            operator.submit(&list, path, &[("id", id), ("action", action)]).await.status,
+            status,
+            "{action}"
+        );
+        let checklist = applicant.get("/organizer/setup").await;
+        assert_eq!(body_text(&checklist).contains("\"step-venue\""), may_add_venue, "{action}");
+    }
+
+    let seller = OrganizationId::from_owner(ORGANIZER).to_string();
+    for (action, is_closed) in [("suspended", true), ("active", false)] {
+        operator.submit(&list, path, &[("id", seller.as_str()), ("action", action)]).await;
+        let seats = Browser::new(&show.house).get(&format!("/performances/{}", show.performance)).await;
+        assert_eq!(body_text(&seats).contains("data-testid=\"closed\""), is_closed, "{action}");
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn support_finds_an_account_and_only_operators_change_its_roles() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let ann = show.sign_up("ann@example.com", "Ann").await;
+    let (search, agent) = ("accounts?email=ANN@example.com", show.bearer(STRANGER, &[Role::Support]));
+    assert_eq!(call(&show, &ann, "GET", search, Value::Null).await.status, 403);
+    let none = call_ok(&show, &agent, "GET", "accounts?email=bob@example.com", Value::Null).await;
+    assert_eq!(none["items"], json!([]));
+    let found = call_ok(&show, &agent, "GET", search, Value::Null).await;
+    let id = found["items"][0]["id"].as_str().unwrap();
+
+    for (role, status) in [(Role::Support, 403), (Role::Operator, 303)] {
+        let mut browser = signed_in_browser(&show.house, STRANGER, &[role]);
+        assert!(body_text(&browser.get("/support?q=ann@example.com").await).contains("found-account"));
+        let page = browser.get("/support/accounts?email=ann@example.com").await;
+        assert!(body_text(&page).contains(id));
+        let version = field_value(&page, "version");
+        let fields = [("version", version.as_str()), ("box_office", "on")];
+        assert_eq!(
+            browser.submit(&page, &format!("/support/accounts/{id}/roles"), &fields).await.status,
+            status
+        );
+    }
+    let found = call_ok(&show, &agent, "GET", search, Value::Null).await;
+    assert_eq!(found["items"][0]["roles"], json!(["customer", "box_office"]));
     show.close().await;
 }
 

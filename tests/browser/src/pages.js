@@ -16,6 +16,7 @@ const SEATS_READY = "[data-testid=seat-page][data-ready=true]";
 /** @type {PageKind[]} */
 export const CUSTOMER_PAGES = [
   { name: "home", path: () => "/" },
+  { name: "sell", path: () => "/sell" },
   { name: "home-empty", path: () => "/?place=Nowhere" },
   { name: "search", path: () => "/search?q=jazz" },
   { name: "search-empty", path: () => "/search?q=zzzyzx" },

@@ -48,7 +48,8 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   const api = await signedIn(node, "organizer");
   await signIn(page, "organizer");
   await press(page, "organize-link");
-  await page.getByTestId("first-steps").waitFor();
+  await page.waitForURL("**/organizer");
+  await page.goto("/organizer/setup");
 
   // A venue; what is wrong is said at its field, and the eye is led there.
   await press(page, "step-venue");
@@ -82,7 +83,7 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   });
 
   // An event.
-  await page.goto("/organizer");
+  await page.goto("/organizer/setup");
   await press(page, "step-event");
   await type(page, "Title", "The Understudy");
   await labelled(page, "Type").selectOption("theatre");

@@ -16,16 +16,17 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use marquee_ledger::AccountId;
 use marquee_services::accounts::{self as service, AccountPatch, NewAccount};
-use marquee_state::accounts::{Account, Password, Role};
+use marquee_state::accounts::{Account, EmailAddress, Password, Role};
 use marquee_texts::Language;
 use serde::{Deserialize, Deserializer, Serialize};
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 use zeroize::Zeroizing;
 
 use super::api::timestamps::format_timestamp;
 use super::extract::{
-    Caller, ClientIp, ETag, IdempotencyKey, IfMatch, IfNoneMatch, Json, RawBody, VerifiedClaims, parse_json,
+    Caller, ClientIp, ETag, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Query, RawBody,
+    VerifiedClaims, parse_json,
 };
 use super::messaging::quotas::Quotas;
 use super::problem::Problem;
@@ -38,6 +39,7 @@ pub use crate::compat::accounts::*;
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::ACCOUNTS, routes!(sign_up))
+        .api_route(&routes::ACCOUNT_SEARCH, routes!(find_accounts))
         .api_route(&routes::ACCOUNT, routes!(read_account))
         .api_route(&routes::ACCOUNT_PATCH, routes!(update_account))
         .api_route(&routes::ACCOUNT_DELETE, routes!(delete_account))
@@ -202,6 +204,32 @@ async fn sign_up(
     let location = (header::LOCATION, location.unwrap_or(HeaderValue::from_static(routes::ACCOUNTS.path)));
     Ok((StatusCode::CREATED, [location, etag_header(&account)], axum::Json(account_body(&account)))
         .into_response())
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct AccountFilter {
+    /// The complete e-mail address, in any case.
+    #[param(example = "ann@example.com")]
+    email: String,
+}
+
+/// Find an account by e-mail address
+///
+/// For support and operators.
+#[utoipa::path(
+    get, path = routes::ACCOUNT_SEARCH.path, tag = "accounts", params(AccountFilter),
+    responses((status = 200, description = "A list with the account, or an empty list", body = PagedList<AccountBody>)),
+)]
+async fn find_accounts(
+    State(app): State<App>,
+    caller: Caller,
+    Query(filter): Query<AccountFilter>,
+) -> Result<axum::Json<PagedList<AccountBody>>, Problem> {
+    let forms = EmailAddress::lookup_forms(&filter.email)
+        .map_err(|error| Problem::new(kinds::INVALID_QUERY).detail(format!("email: {error}")))?;
+    let account = app.accounts().find_by_email(caller.account()?, &forms).await?;
+    Ok(axum::Json(PagedList::new(account.iter().map(account_body).collect(), None::<AccountId>)))
 }
 
 /// Get an account

@@ -8,6 +8,7 @@
 //! | module | pages |
 //! |---|---|
 //! | [`dashboard`] | `/organizer` |
+//! | [`setup`] | the checklist that leads to the first sale |
 //! | [`venues`] | venues and their halls |
 //! | [`box_office`] | a venue's clerks, scanners, branches and allotments |
 //! | [`images`] | images of an event or venue |
@@ -74,6 +75,7 @@ mod reservations;
 mod scheduled_emails;
 mod settlement;
 mod spreadsheet;
+mod setup;
 mod terms_form;
 mod validation_messages;
 mod venue_reports;
@@ -91,6 +93,7 @@ pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
         .route(&routes::ORGANIZER, dashboard::show_dashboard)
         .route(&routes::ORGANIZER_VENUES, venues::list_venues)
+        .route(&routes::ORGANIZER_SETUP, setup::show_checklist)
         .route(&routes::ORGANIZER_VENUE_NEW, venues::show_new_venue)
         .route(&routes::ORGANIZER_VENUE_NEW_POST, venues::create_venue)
         .route(&routes::ORGANIZER_VENUE, venues::show_venue)

@@ -15,6 +15,7 @@ use marquee_http::{kinds, selling::queue, selling::waitlist};
 use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, Selection};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{HoldId, PerformanceId};
+use marquee_services::organizations::suspension;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
 use marquee_state::catalog::entity::{Performance, TermsOfSale};
@@ -150,9 +151,11 @@ fn build_page(
         0 => selling.max_seats_per_hold(),
         limit => limit.min(selling.max_seats_per_hold()),
     };
-    let closed = sales_closed_notice(texts, &showing, now_ms);
-    let is_soon =
-        showing.performance.status == PerformanceStatus::Scheduled && now_ms < schedule.on_sale_from_ms;
+    let is_suspended = suspension::is_suspended(&visit.app.replica.catalog_cache().read(), id);
+    let closed = sales_closed_notice(texts, &showing, now_ms, is_suspended);
+    let is_soon = !is_suspended
+        && showing.performance.status == PerformanceStatus::Scheduled
+        && now_ms < schedule.on_sale_from_ms;
     let is_box_office_only = closed.is_none() && visit.app.is_box_office_only(id.partition());
     let is_sold_out = closed.is_none() && !selling.sold_out_performances([id])?.is_empty();
     // Held seats that are not paid for go to the visitors in the room, so it stays open without free seats.
@@ -203,7 +206,12 @@ fn build_page(
     })
 }
 
-fn sales_closed_notice(texts: Texts, showing: &PerformanceDetails, now_ms: u64) -> Option<SalesClosedNotice> {
+fn sales_closed_notice(
+    texts: Texts,
+    showing: &PerformanceDetails,
+    now_ms: u64,
+    is_suspended: bool,
+) -> Option<SalesClosedNotice> {
     let Performance { status, schedule, cancelled_because, .. } = &*showing.performance;
     match status {
         PerformanceStatus::Cancelled => Some(SalesClosedNotice {
@@ -215,6 +223,10 @@ fn sales_closed_notice(texts: Texts, showing: &PerformanceDetails, now_ms: u64) 
         PerformanceStatus::Scheduled if now_ms >= schedule.sold_until_ms() => Some(SalesClosedNotice {
             title: texts.t("problem-sale-over"),
             words: texts.t("not-sold-online").into_owned(),
+        }),
+        PerformanceStatus::Scheduled if is_suspended => Some(SalesClosedNotice {
+            title: texts.t("problem-sales-suspended"),
+            words: texts.t("problem-sales-suspended-words").into_owned(),
         }),
         PerformanceStatus::Scheduled if now_ms < schedule.on_sale_from_ms => {
             let from = texts.format_time(schedule.on_sale_from_ms, &showing.zone, now_ms);

@@ -54,7 +54,7 @@ const fn email_only_paragraph(key: &'static str, href: &'static str) -> Paragrap
 }
 
 /// All articles, with the most common questions first.
-pub(crate) static ARTICLES: [HelpArticle; 9] = [
+pub(crate) static ARTICLES: [HelpArticle; 10] = [
     HelpArticle {
         name: "no-ticket",
         title: "art-no-ticket",
@@ -132,6 +132,13 @@ pub(crate) static ARTICLES: [HelpArticle; 9] = [
         title: "help-account",
         parts: &[linked_paragraph("help-account-words", "/account")],
         also: "help-account-also",
+        own: BookingActions::Nothing,
+    },
+    HelpArticle {
+        name: "selling",
+        title: "help-selling",
+        parts: &[linked_paragraph("help-selling-start", "/sell"), plain_paragraph("help-selling-steps")],
+        also: "help-selling-also",
         own: BookingActions::Nothing,
     },
 ];
@@ -215,6 +222,7 @@ mod tests {
             (Language::English, "I am ill", "cannot-come"),
             (Language::English, "postponed", "moved"),
             (Language::English, "delete my account", "account"),
+            (Language::English, "become an organizer", "selling"),
             (Language::German, "Ich bin krank", "cannot-come"),
             (Language::German, "verschoben", "moved"),
             (Language::German, "Rollstuhl", "seats"),

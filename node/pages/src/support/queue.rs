@@ -11,13 +11,16 @@ use marquee_http::Problem;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_ledger::{BookingNumber, Order};
 use marquee_services::support::{AgentScope, list_for_agent};
+use marquee_state::accounts::EmailAddress;
 use marquee_state::support::{Conversation, ConversationStatus, QueueCursor};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
 use super::super::selling::booking::{StatusBadge, order_status_badge};
 use super::super::support::conversations::{conversation_badge, format_utc_time};
-use super::super::web::visit::{NavItem, PageContext, PageLayout, format_age, redirect_to};
+use super::super::web::visit::{
+    NavItem, PageContext, PageLayout, format_age, ok_within_timeout, redirect_to,
+};
 
 /// Conversations per page.
 const PAGE_SIZE: usize = 50;
@@ -34,6 +37,10 @@ struct QueuePage {
     next: Option<String>,
     /// Whether some conversations could not be loaded.
     is_partial: bool,
+    /// Whether the agent may look up accounts.
+    finds_accounts: bool,
+    /// The name and e-mail address of the account that matches the search.
+    account: Option<(String, String)>,
     /// Bookings that match the search.
     orders: Vec<OrderRow>,
     /// Whether more bookings may match.
@@ -41,12 +48,12 @@ struct QueuePage {
 }
 
 /// A booking in the search results.
-struct OrderRow {
-    href: String,
-    title: String,
-    when: FormattedTime,
+pub(super) struct OrderRow {
+    pub(super) href: String,
+    pub(super) title: String,
+    pub(super) when: FormattedTime,
     buyer: String,
-    status: StatusBadge,
+    pub(super) status: StatusBadge,
 }
 
 struct StateFilterLink {
@@ -134,6 +141,12 @@ pub(super) async fn show_queue(
     let listed = list_for_agent(&visit.app.replica, &by, wish);
     let (listed, found) = tokio::join!(listed, visit.app.selling.search_orders(&sought.q, seller));
     let listed = listed?;
+    let account = match EmailAddress::lookup_forms(sought.q.trim()) {
+        Ok(forms) if reach == AgentScope::All => {
+            ok_within_timeout(visit.app.accounts().find_by_email(&by, &forms)).await.flatten()
+        }
+        Ok(_) | Err(_) => None,
+    };
     let texts = visit.texts();
     let row = |one: &Conversation| {
         let waited_ms = visit.app.now_ms().saturating_sub(one.since_ms);
@@ -158,6 +171,8 @@ pub(super) async fn show_queue(
     let next = listed.next.and_then(encode_cursor);
     visit.render(&QueuePage {
         frame: visit.layout(NavItem::Support),
+        finds_accounts: reach == AgentScope::All,
+        account: account.map(|account| (account.name.as_str().to_owned(), account.email.to_string())),
         orders: found.orders.iter().filter_map(|order| OrderRow::new(&visit, order, root)).collect(),
         has_more_orders: found.is_partial,
         states: states.into(),
@@ -171,7 +186,7 @@ pub(super) async fn show_queue(
 }
 
 impl OrderRow {
-    fn new(visit: &PageContext, order: &Order, root: &str) -> Option<Self> {
+    pub(super) fn new(visit: &PageContext, order: &Order, root: &str) -> Option<Self> {
         let showing = visit.app.selling.performance_details_or_draft(order.performance)?;
         let starts_at_ms = showing.performance.schedule.starts_at_ms;
         Some(Self {

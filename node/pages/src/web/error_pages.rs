@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use http_body_util::BodyExt;
 use marquee_http::monitor::ProblemCode;
 use marquee_http::problem::{CommandDisposition, PROBLEM_JSON};
-use marquee_http::{App, Problem, kinds};
+use marquee_http::{App, Problem, kinds, routes};
 use marquee_state::accounts::roles::StaffRestriction;
 use marquee_texts::{Language, Texts};
 use serde::Deserialize;
@@ -177,6 +177,7 @@ struct ProblemDocument {
 
 /// Middleware that renders problem documents as error pages. Unauthenticated visitors are redirected to sign
 /// in and then back. Staff who do not meet the staff policy are redirected to the page that resolves it.
+/// Accounts without an organization are redirected from the dashboard to `/sell`.
 pub(crate) async fn render_error_pages(State(app): State<App>, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     let asked = OriginalRequest { method: parts.method.clone(), path: path_with_query(&parts.uri) };
@@ -215,6 +216,11 @@ async fn to_error_page(asked: OriginalRequest, visit: Option<PageContext>, respo
     // An ended session has no page context to render with, so return the problem's detail as plain text. It
     // explains how to sign in again.
     let Some(visit) = visit else { return (parts.status, document.detail).into_response() };
+    let is_entrance = [routes::ORGANIZER.path, routes::ORGANIZER_SETUP.path].contains(&asked.path.as_str());
+    let is_customer = || visit.caller.claims().is_some_and(|claims| !visit.app.is_seller(claims));
+    if is_entrance && document.code == kinds::FORBIDDEN.code && is_customer() {
+        return Redirect::to(routes::PAGE_SELL.path).into_response();
+    }
     let told = ProblemText::new(visit.texts(), &document.code, &document.title, &document.detail);
     let is_ours = parts.status.is_server_error();
     let trace = marquee_cluster::trace::current().filter(|_trace| is_ours);

@@ -48,7 +48,12 @@ async fn organizers_can_access_only_their_own_pages() {
         assert!(guest.header("location").starts_with("/sign-in?then=%2Forganizer"), "{path}");
         let mut browser = Browser::new(&show.house);
         browser.cookies.insert("marquee_access".to_owned(), customer.clone());
-        assert_page(&browser.get(&path).await, 403, "You do not have permission to do this");
+        let denied = browser.get(&path).await;
+        if path == "/organizer" {
+            assert_eq!(denied.header("location"), "/sell");
+        } else {
+            assert_page(&denied, 403, "You do not have permission to do this");
+        }
         let page = organizer_browser(&show.house).get(&path).await;
         assert_eq!(page.status, 200, "{path}: {}", body_text(&page));
         assert!(path.ends_with(".csv") || body_text(&page).contains("data-testid=\"organize-link\""));

@@ -19,8 +19,8 @@ use marquee_state::support::ConversationStatus;
 use serde_json::{Value, json};
 
 use super::{
-    ID_SUFFIX_PATTERN, combine_constraints, comma_list_of, matching_pattern, non_blank_line, number_range,
-    one_of, optional_line, prefixed_id, token_constraint,
+    ID_SUFFIX_PATTERN, combine_constraints, comma_list_of, email_constraint, matching_pattern,
+    non_blank_line, number_range, one_of, optional_line, prefixed_id, token_constraint,
 };
 use crate::catalog::venues::RADIUS_KM_MAX;
 use crate::extract::PAGE_SIZE_RANGE;
@@ -87,6 +87,7 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "message" => matching_pattern("msg_[0-9a-f]{32}", "msg_8f0000000000000000000000000000a1"),
         "name" => non_blank_line(TEXT_CHARS_MAX),
         "key" => non_blank_line(KEY_CHARS_MAX),
+        "email" if is(&routes::ACCOUNT_SEARCH) => email_constraint(),
         "status" if is(&routes::ORGANIZATIONS) => {
             one_of(OrganizationStatus::ALL.map(OrganizationStatus::name))
         }

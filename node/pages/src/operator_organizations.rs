@@ -1,0 +1,198 @@
+//! `/operator/organizations`: operators approve, decline and suspend organizations, and set their fees.
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::response::Response;
+use futures_util::future::join_all;
+use marquee_http::extract::{Pagination, Query, encode_cursor};
+use marquee_http::{App, Problem, routes};
+use marquee_ledger::OrganizationId;
+use marquee_search::fold::fold;
+use marquee_services::organizations::{fee_for, record_or_implicit};
+use marquee_state::accounts::Role;
+use marquee_state::organizations::{Edit, MemberRole, Organization, OrganizationStatus, PlatformFee};
+use serde::Deserialize;
+
+use crate::support::conversations::format_utc_time;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to};
+
+/// Organizations per page.
+const PAGE_SIZE: usize = 25;
+
+#[derive(Template)]
+#[template(path = "operator_organizations.html")]
+struct OrganizationsPage {
+    frame: PageLayout,
+    search: String,
+    rows: Vec<OrganizationRow>,
+    /// The cursor of the next page.
+    next: Option<String>,
+}
+
+struct OrganizationRow {
+    id: String,
+    name: String,
+    status: &'static str,
+    /// CSS class of the badge. `status_label` is its text.
+    kind: &'static str,
+    status_label: String,
+    /// The legal name, tax number, street address and contact, as far as they are set.
+    details: String,
+    created: String,
+    /// The first owner's e-mail address.
+    owner: Option<String>,
+    /// The status that each button sets, and the message key of its label.
+    decisions: Vec<(&'static str, &'static str)>,
+    has_own_fee: bool,
+    fee_percent: String,
+    fee_fixed: u32,
+}
+
+/// The search of the list.
+#[derive(Deserialize)]
+pub(crate) struct SearchQuery {
+    #[serde(default)]
+    q: String,
+}
+
+/// A change to one organization. `action` is a status, `fee` or `default-fee`.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct ChangeForm {
+    id: String,
+    action: String,
+    percent: String,
+    fixed: String,
+}
+
+/// Lists the organizations that match the search: pending ones first, oldest first.
+pub(crate) async fn list_organizations(
+    visit: PageContext,
+    Query(SearchQuery { q }): Query<SearchQuery>,
+    page: Pagination,
+) -> Result<Response, Problem> {
+    visit.caller.caller().require(Role::Operator)?;
+    let app = &visit.app;
+    let mut ids: Vec<_> = app.organizations().all_ids().into_iter().collect();
+    {
+        let catalog = app.replica.catalog_cache().read();
+        ids.sort_by_key(|id| catalog.organizations().status(*id) != OrganizationStatus::Pending);
+    }
+    let (skip, search) = (page.decode_cursor::<usize>()?.unwrap_or(0), fold(&q));
+    let (mut found, mut position) = (Vec::new(), skip.min(ids.len()));
+    // The name of an organization without a record is in its owner's account, so load only enough to fill the page.
+    while found.len() < PAGE_SIZE && position < ids.len() {
+        let end = ids.len().min(position + PAGE_SIZE - found.len());
+        let loads: Vec<_> = ids[position..end].iter().map(|id| load_record(app, *id)).collect();
+        found.extend(join_all(loads).await.into_iter().filter(|record| is_match(record, &search)));
+        position = end;
+    }
+    let rows: Vec<_> = found.iter().map(|record| build_row(&visit, record)).collect();
+    let rows = join_all(rows).await;
+    let next = (position < ids.len()).then_some(position).and_then(encode_cursor);
+    visit.render(&OrganizationsPage { frame: visit.layout(NavItem::Cluster), search: q, rows, next })
+}
+
+/// Sets an organization's status or fee, and shows the organization.
+pub(crate) async fn change_organization(
+    visit: PageContext,
+    posted: PostedForm<ChangeForm>,
+) -> Result<Response, Problem> {
+    visit.caller.caller().require(Role::Operator)?;
+    let (by, form, service) = (visit.caller.caller().account()?, &posted.form, visit.app.organizations());
+    let id: OrganizationId = form.id.parse().map_err(|_no_id| Problem::not_found("organization"))?;
+    if let Some(status) = OrganizationStatus::from_name(&form.action) {
+        service.set_status(by, id, status, visit.app.settings.cluster.mail.is_enabled()).await?;
+    } else {
+        let fee = match form.action.as_str() {
+            "fee" => Some(parse_fee(&form.percent, &form.fixed)?),
+            "default-fee" => None,
+            _other => return Err(Problem::invalid("/action", "must be a status, fee or default-fee")),
+        };
+        Box::pin(service.change(None, Some(by), id, Edit::Fee(fee))).await?;
+    }
+    Ok(redirect_to(&format!("{}?q={id}", routes::OPERATOR_ORGANIZATIONS.path)))
+}
+
+fn parse_fee(percent: &str, fixed: &str) -> Result<PlatformFee, Problem> {
+    let percent = percent.trim().parse::<f64>().ok().filter(|percent| (0.0..=100.0).contains(percent));
+    let percent = percent.ok_or_else(|| Problem::invalid("/percent", "must be a number from 0 to 100"))?;
+    let fixed =
+        fixed.trim().parse().map_err(|_no_number| Problem::invalid("/fixed", "must be a whole number"))?;
+    Ok(PlatformFee { basis_points: (percent * 100.0).round() as u32, fixed })
+}
+
+/// Loads an organization. It has no name if that is in an account whose group does not respond.
+async fn load_record(app: &App, id: OrganizationId) -> Arc<Organization> {
+    let found = ok_within_timeout(app.organizations().find(None, id)).await;
+    found.unwrap_or_else(|| record_or_implicit(&app.replica.catalog_cache().read(), id))
+}
+
+/// Returns whether the id, name or details contain every word of a folded search.
+fn is_match(record: &Organization, search: &str) -> bool {
+    let text = fold(&format!("{} {} {}", record.id, record.profile.name, format_details(record)));
+    search.split(' ').all(|word| text.contains(word))
+}
+
+fn format_details(record: &Organization) -> String {
+    let profile = &record.profile;
+    let details = [&profile.legal_name, &profile.tax_number, &profile.street_address, &profile.contact_email];
+    details
+        .into_iter()
+        .map(String::as_str)
+        .filter(|detail| !detail.is_empty())
+        .collect::<Vec<_>>()
+        .join(" · ")
+}
+
+async fn build_row(visit: &PageContext, record: &Organization) -> OrganizationRow {
+    let replica = &visit.app.replica;
+    let first_owner = record.members.iter().find(|member| member.membership.role == MemberRole::Owner);
+    let owner = match first_owner {
+        Some(member) => {
+            ok_within_timeout(replica.context().account(replica.id(), member.account)).await.flatten()
+        }
+        None => None,
+    };
+    let (kind, decisions) = match record.status {
+        OrganizationStatus::Pending => {
+            ("warn", vec![("active", "operator-approve"), ("declined", "operator-decline")])
+        }
+        OrganizationStatus::Active => ("good", vec![("suspended", "operator-suspend")]),
+        OrganizationStatus::Suspended => ("bad", vec![("active", "operator-reinstate")]),
+        OrganizationStatus::Declined => ("", vec![("active", "operator-approve")]),
+    };
+    let fee = fee_for(record, &visit.app.settings.cluster.organizations);
+    OrganizationRow {
+        id: record.id.to_string(),
+        name: if record.profile.name.is_empty() {
+            record.id.to_string()
+        } else {
+            record.profile.name.clone()
+        },
+        status: record.status.name(),
+        kind,
+        status_label: visit.texts().word("operator-status", record.status.name()),
+        details: format_details(record),
+        created: format_utc_time(visit, record.created_ms).text,
+        owner: owner.map(|account| account.email.to_string()),
+        decisions,
+        has_own_fee: record.fee.is_some(),
+        fee_percent: format!("{}.{:02}", fee.basis_points / 100, fee.basis_points % 100),
+        fee_fixed: fee.fixed,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fee_is_a_percentage_and_a_whole_amount() {
+        assert_eq!(parse_fee("2.55", "30").ok(), Some(PlatformFee { basis_points: 255, fixed: 30 }));
+        for (percent, fixed) in [("", "0"), ("NaN", "0"), ("-1", "0"), ("100.01", "0"), ("1", "0.30")] {
+            assert!(parse_fee(percent, fixed).is_err(), "{percent} {fixed}");
+        }
+    }
+}

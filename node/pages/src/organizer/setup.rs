@@ -1,0 +1,139 @@
+//! `/organizer/setup`: the checklist that leads a new organization to its first sale.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_config::SignUpMode;
+use marquee_http::Problem;
+use marquee_ledger::{EventId, VenueId};
+use marquee_services::organizations::record_or_implicit;
+use marquee_state::organizations::{Organization, OrganizationStatus, Permission};
+
+use super::access::OrganizerContext;
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+#[derive(Template)]
+#[template(path = "organizer/setup.html")]
+struct SetupPage {
+    frame: PageLayout,
+    name: String,
+    /// The title and text that explain why the organization cannot sell.
+    restriction: Option<(String, String)>,
+    is_complete: bool,
+    steps: Vec<SetupStep>,
+}
+
+struct SetupStep {
+    /// Identifies the step in tests.
+    name: &'static str,
+    /// Message key of the heading.
+    title: &'static str,
+    /// Message key of the description.
+    text: &'static str,
+    is_done: bool,
+    is_optional: bool,
+    /// The URL and label key of the page for this step. `None` if the caller cannot take the step now.
+    link: Option<(String, &'static str)>,
+}
+
+/// The parts of the catalog that an organization has created.
+struct CatalogProgress {
+    venue: Option<VenueId>,
+    /// Whether there is a hall to schedule in, which may be a shared one.
+    has_hall: bool,
+    /// The event that is closest to being on sale.
+    event: Option<EventId>,
+    has_performance: bool,
+    is_published: bool,
+}
+
+/// Returns whether the organization has published an event with a performance. Operators need no setup.
+///
+/// Reads the catalog, so the caller must not hold its lock.
+pub(super) fn is_complete(desk: &OrganizerContext) -> bool {
+    desk.is_operator() || CatalogProgress::read(desk).is_published
+}
+
+/// Shows the checklist.
+pub(super) async fn show_checklist(visit: PageContext) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let record = record_or_implicit(&desk.visit.app.replica.catalog_cache().read(), desk.grant.organization);
+    let (texts, status) = (desk.visit.texts(), record.status.name());
+    let is_active = record.status == OrganizationStatus::Active;
+    desk.visit.render(&SetupPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        name: record.profile.name.clone(),
+        restriction: (!is_active)
+            .then(|| (texts.word("decision-title", status), texts.word("decision-text", status))),
+        is_complete: is_active && is_complete(&desk),
+        steps: build_steps(&desk, &record),
+    })
+}
+
+fn build_steps(desk: &OrganizerContext, record: &Organization) -> Vec<SetupStep> {
+    let CatalogProgress { venue, has_hall, event, has_performance, is_published } =
+        CatalogProgress::read(desk);
+    let is_approved = record.status.is_approved();
+    let may_edit = is_approved && desk.grant.has(Permission::EditCatalog);
+    let link = |href: String, label: &'static str| may_edit.then_some((href, label));
+    let step = |name, [title, text]: [&'static str; 2], is_done, link| SetupStep {
+        name,
+        title,
+        text,
+        is_done,
+        is_optional: false,
+        link,
+    };
+
+    let mut steps = vec![step("organization", ["setup-organization", "setup-organization-text"], true, None)];
+    let is_open = desk.visit.app.settings.cluster.organizations.sign_up == SignUpMode::Open;
+    // An organizer's own organization never applied.
+    if !is_approved || (!is_open && record.member(record.id.owner()).is_none()) {
+        steps.push(step("approval", ["setup-approval", "sell-approval"], is_approved, None));
+    }
+    let has_payouts = record.payout_account.as_ref().is_some_and(|account| account.is_ready);
+    let payouts = desk
+        .grant
+        .has(Permission::ManagePayouts)
+        .then(|| ("/organizer/payouts".to_owned(), "setup-payouts-link"));
+    let new_venue = link("/organizer/venues/new".to_owned(), "org-venue-new");
+    let new_hall = venue.and_then(|id| link(format!("/organizer/venues/{id}/halls/new"), "org-hall-new"));
+    let new_event = link("/organizer/drafts".to_owned(), "org-event-new");
+    let new_performance = event
+        .filter(|_event| has_hall)
+        .and_then(|id| link(format!("/organizer/events/{id}/performances/new"), "org-performance-new"));
+    let publication = event
+        .filter(|_event| has_performance)
+        .and_then(|id| link(format!("/organizer/programme?events={id}"), "setup-publish"));
+    steps.extend([
+        SetupStep {
+            is_optional: true,
+            ..step("payouts", ["setup-payouts", "setup-payouts-text"], has_payouts, payouts)
+        },
+        step("venue", ["org-step-venue", "org-step-venue-words"], venue.is_some() || has_hall, new_venue),
+        step("hall", ["org-step-hall", "org-step-hall-words"], has_hall, new_hall),
+        step("event", ["org-step-event", "org-step-event-words"], event.is_some(), new_event),
+        step("dates", ["org-step-dates", "org-step-dates-words"], has_performance, new_performance),
+        step("publish", ["setup-publish", "setup-publish-text"], is_published, publication),
+    ]);
+    steps
+}
+
+impl CatalogProgress {
+    fn read(desk: &OrganizerContext) -> Self {
+        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let venue = catalog.venues_all().find(|venue| desk.can_access_venue(venue)).map(|venue| venue.id);
+        let has_hall = catalog.halls().any(|hall| desk.grant.may_schedule_in(&catalog, hall.id));
+        let furthest = catalog
+            .events_and_drafts()
+            .filter(|event| desk.can_access(event.stamp.owner))
+            .map(|event| (catalog.performances_of(event.id).next().is_some(), !event.is_draft(), event.id))
+            .max();
+        Self {
+            venue,
+            has_hall,
+            event: furthest.map(|(_has_performance, _is_public, id)| id),
+            has_performance: matches!(furthest, Some((true, _, _))),
+            is_published: matches!(furthest, Some((true, true, _))),
+        }
+    }
+}

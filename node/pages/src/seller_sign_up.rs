@@ -1,0 +1,70 @@
+//! `/sell`: introduces selling, and lets a signed-in visitor create an organization.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_config::SignUpMode;
+use marquee_http::{Problem, routes};
+use marquee_state::organizations::ProfileField;
+use serde::Deserialize;
+
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+
+#[derive(Template)]
+#[template(path = "sell.html")]
+struct SellPage {
+    frame: PageLayout,
+    needs_approval: bool,
+    problem: Option<ProblemView>,
+    form: OrganizationForm,
+    /// Idempotency key of the form.
+    request: String,
+}
+
+/// The details of a new organization.
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct OrganizationForm {
+    name: String,
+    legal_name: String,
+    street_address: String,
+    contact_email: String,
+}
+
+/// Shows the introduction with the visitor's next step: creating an account, the form, or the checklist.
+pub(crate) async fn show_sign_up(visit: PageContext) -> Result<Response, Problem> {
+    visit.render(&build_page(&visit, OrganizationForm::default(), None))
+}
+
+/// Creates the organization and redirects to its checklist.
+pub(crate) async fn create_organization(
+    visit: PageContext,
+    posted: PostedForm<OrganizationForm>,
+) -> Result<Response, Problem> {
+    let (by, form) = (visit.caller.caller().account()?, posted.form.clone());
+    let profile = vec![
+        ProfileField::Name(form.name),
+        ProfileField::LegalName(form.legal_name),
+        ProfileField::StreetAddress(form.street_address),
+        ProfileField::ContactEmail(form.contact_email),
+    ];
+    let created = visit.app.organizations().create(posted.idempotency_key(), by, profile).await;
+    match created.map_err(Problem::from) {
+        Ok(_record) => Ok(redirect_to(routes::ORGANIZER_SETUP.path)),
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            let page = build_page(&visit, posted.form, Some(ProblemView::for_form(&problem)));
+            visit.render_with_status(problem.status(), &page)
+        }
+    }
+}
+
+fn build_page(visit: &PageContext, form: OrganizationForm, problem: Option<ProblemView>) -> SellPage {
+    SellPage {
+        frame: visit.layout(NavItem::Elsewhere),
+        needs_approval: visit.app.settings.cluster.organizations.sign_up != SignUpMode::Open,
+        problem,
+        form,
+        request: random_token(),
+    }
+}

@@ -1,0 +1,136 @@
+//! `/support/accounts`: support and operators find an account by its e-mail address, and operators set its roles.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::accounts::second_factor;
+use marquee_http::extract::{Id, Query};
+use marquee_http::{Problem, routes};
+use marquee_ledger::AccountId;
+use marquee_state::accounts::{Account, EmailAddress, Role};
+use serde::Deserialize;
+
+use super::queue::OrderRow;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to};
+
+/// The number of recent bookings shown.
+const BOOKINGS_MAX: usize = 20;
+
+#[derive(Template)]
+#[template(path = "support/accounts.html")]
+struct AccountsPage {
+    frame: PageLayout,
+    search: String,
+    found: Option<AccountView>,
+    /// Whether changing roles requires the operator's one-time code.
+    needs_code: bool,
+}
+
+struct AccountView {
+    id: String,
+    version: u64,
+    name: String,
+    email: String,
+    is_verified: bool,
+    has_second_factor: bool,
+    role_labels: String,
+    /// The roles that an operator can grant or remove.
+    choices: Vec<RoleChoice>,
+    /// The id and name of each organization.
+    organizations: Vec<(String, String)>,
+    /// `None` if the bookings could not be loaded.
+    bookings: Option<Vec<OrderRow>>,
+}
+
+struct RoleChoice {
+    name: &'static str,
+    label: String,
+    is_granted: bool,
+}
+
+/// The e-mail address to look up.
+#[derive(Deserialize)]
+pub(super) struct AccountQuery {
+    #[serde(default)]
+    email: String,
+}
+
+/// An account's new roles, as checkboxes.
+#[derive(Deserialize)]
+pub(super) struct RolesForm {
+    version: u64,
+    code: Option<String>,
+    organizer: Option<String>,
+    box_office: Option<String>,
+    support: Option<String>,
+    operator: Option<String>,
+}
+
+/// Shows the search form and the account that it finds.
+pub(super) async fn find_account(
+    visit: PageContext,
+    Query(AccountQuery { email }): Query<AccountQuery>,
+) -> Result<Response, Problem> {
+    let by = visit.caller.caller().account()?;
+    let forms = EmailAddress::lookup_forms(email.trim()).unwrap_or_default();
+    let account = visit.app.accounts().find_by_email(by, &forms).await?;
+    let found = match account {
+        Some(account) => Some(Box::pin(build_view(&visit, &account)).await),
+        None => None,
+    };
+    let needs_code = by.roles.has_second_factor();
+    visit.render(&AccountsPage { frame: visit.layout(NavItem::Support), search: email, found, needs_code })
+}
+
+/// Sets an account's roles, unless the account has changed since the form was shown.
+pub(super) async fn set_roles(
+    visit: PageContext,
+    Id(id): Id<AccountId>,
+    posted: PostedForm<RolesForm>,
+) -> Result<Response, Problem> {
+    let (by, form) = (visit.caller.caller().account()?, &posted.form);
+    Box::pin(second_factor::confirm(&visit.app, by, form.code.as_deref(), None)).await?;
+    let checkboxes = [
+        form.organizer.as_ref().and(Some(Role::Organizer)),
+        form.box_office.as_ref().and(Some(Role::BoxOffice)),
+        form.support.as_ref().and(Some(Role::Support)),
+        form.operator.as_ref().and(Some(Role::Operator)),
+    ];
+    let roles = checkboxes.into_iter().flatten().collect();
+    let account = visit.app.accounts().set_roles(by, id, Some(form.version), roles).await?;
+    let email: String = form_urlencoded::byte_serialize(account.email.as_str().as_bytes()).collect();
+    Ok(redirect_to(&format!("{}?email={email}", routes::SUPPORT_ACCOUNTS.path)))
+}
+
+async fn build_view(visit: &PageContext, account: &Account) -> AccountView {
+    let (replica, texts) = (&visit.app.replica, visit.texts());
+    let orders =
+        ok_within_timeout(replica.context().account_orders(replica.id(), account.id, None, BOOKINGS_MAX))
+            .await;
+    let organizations = {
+        let catalog = replica.catalog_cache().read();
+        let joined = catalog.organizations().of_member(account.id);
+        joined.map(|record| (record.id.to_string(), record.profile.name.clone())).collect()
+    };
+    let label = |role: Role| texts.word("lookup-role", role.name());
+    let grantable = Role::ALL.into_iter().filter(|role| *role != Role::Customer);
+    AccountView {
+        id: account.id.to_string(),
+        version: account.version,
+        name: account.name.as_str().to_owned(),
+        email: account.email.to_string(),
+        is_verified: account.address.is_proved,
+        has_second_factor: account.has_second_factor,
+        role_labels: account.roles.iter().map(label).collect::<Vec<_>>().join(", "),
+        choices: grantable
+            .map(|role| RoleChoice {
+                name: role.name(),
+                label: label(role),
+                is_granted: account.roles.contains(role),
+            })
+            .collect(),
+        organizations,
+        bookings: orders.map(|orders| {
+            orders.iter().filter_map(|(order, _link)| OrderRow::new(visit, order, "/support")).collect()
+        }),
+    }
+}
