@@ -184,7 +184,9 @@ impl<'e> EntryReader<'e> {
                 || range.is_some_and(|(_ms, range)| {
                     self.is_other_event(range) || self.skip_reason(range).is_some()
                 });
-            let date = Occurrence { line: start.number, uid: uid.to_owned(), key, literal_key: None, at_ms };
+            // Each date stores the `UID`. A longer one is in no key, so the rest of it is never compared.
+            let series = uid.chars().take(KEY_CHARS_MAX + 1).collect();
+            let date = Occurrence { line: start.number, uid: series, key, literal_key: None, at_ms };
             if !is_excluded {
                 self.schedule(date, intake);
             } else if at_ms > intake.now_ms() && self.excluded.len() < PERFORMANCES_MAX {

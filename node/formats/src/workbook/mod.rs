@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use marquee_state::quoted::QuotedText;
 
 use self::number_format::NumberFormat;
-use self::package::{Package, Xml, attribute, walk};
+use self::package::{Package, UNPACKED_BYTES_MAX, Xml, attribute, walk};
 use crate::csv_table::has_header_row;
 
 /// Maximum number of sheets.
@@ -78,7 +78,7 @@ pub(crate) fn read(bytes: &[u8]) -> Result<Table, String> {
     if let Some(path) = find_path(&links, "styles") {
         context.styles = read_styles(&package.read(path)?.unwrap_or_default())?;
     }
-    let mut chosen = None;
+    let (mut chosen, mut text_bytes) = (None, 0);
     for (nth, entry) in sheets.iter().enumerate().filter(|(_nth, entry)| !entry.is_hidden) {
         let link = links.iter().find(|link| link.id == entry.relationship && link.kind == "worksheet");
         let Some(link) = link else { continue };
@@ -88,6 +88,8 @@ pub(crate) fn read(bytes: &[u8]) -> Result<Table, String> {
             chosen = Some((nth, table));
             break;
         }
+        text_bytes += table.csv.len();
+        check_limit(text_bytes, UNPACKED_BYTES_MAX, "bytes of text")?;
         if chosen.is_none() && !table.csv.is_empty() {
             chosen = Some((nth, table));
         }
@@ -156,7 +158,8 @@ fn read_shared_strings(xml: &str) -> Result<Vec<String>, String> {
         text.feed(event);
         if let Xml::Close(b"si") = event {
             check_limit(strings.len() + 1, CELLS_MAX, "different texts")?;
-            strings.push(text.decoded());
+            // Blank text does not count toward the size of a sheet, so cells must not copy it.
+            strings.push(text.take_decoded().trim().to_owned());
         }
         Ok(())
     })?;
@@ -209,9 +212,10 @@ impl CellText {
         }
     }
 
-    /// Returns the collected text with escapes such as `_x000D_` decoded.
-    fn decoded(&self) -> String {
-        let (mut decoded, mut rest) = (String::new(), self.text.as_str());
+    /// Takes the collected text, with escapes such as `_x000D_` decoded.
+    fn take_decoded(&mut self) -> String {
+        let text = std::mem::take(&mut self.text);
+        let (mut decoded, mut rest) = (String::new(), text.as_str());
         while let Some((before, after)) = rest.split_once("_x") {
             decoded.push_str(before);
             let digits = after.get(..5).and_then(|escape| escape.strip_suffix('_'));

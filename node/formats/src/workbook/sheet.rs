@@ -37,7 +37,7 @@ pub(super) fn read(xml: &str, context: &CellContext) -> Result<Table, String> {
             }
             Xml::Open(b"f", _) => cell.has_formula = true,
             Xml::Close(b"c") => {
-                let (value, is_rounded) = cell.format(text.decoded(), context)?;
+                let (value, is_rounded) = cell.format(text.take_decoded(), context)?;
                 if is_rounded {
                     grid.note(row, "numbers are rounded to the decimal places that their cells display");
                 }
