@@ -71,7 +71,14 @@ pub fn read(
     given: &CalendarParams,
     reader: ImportContext<'_>,
 ) -> Result<CheckedImport, Vec<Diagnostic>> {
-    let mut intake = ImportBuilder::new(reader, file);
+    read_into(text, given, ImportBuilder::new(reader, file))
+}
+
+pub(crate) fn read_into(
+    text: &str,
+    given: &CalendarParams,
+    mut intake: ImportBuilder<'_>,
+) -> Result<CheckedImport, Vec<Diagnostic>> {
     let event = intake.resolve_event(&given.event);
     let hall = intake.resolve_hall(&given.hall);
     let (event, hall) = match (event, hall) {

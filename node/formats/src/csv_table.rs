@@ -100,7 +100,14 @@ pub fn read(
     given: &ImportParams,
     reader: ImportContext<'_>,
 ) -> Result<CheckedImport, Vec<Diagnostic>> {
-    let mut intake = ImportBuilder::new(reader, file);
+    read_into(text, given, ImportBuilder::new(reader, file))
+}
+
+pub(crate) fn read_into(
+    text: &str,
+    given: &ImportParams,
+    mut intake: ImportBuilder<'_>,
+) -> Result<CheckedImport, Vec<Diagnostic>> {
     let (skipped, separator) = find_header_row(text);
     let text = &text[text.split_inclusive('\n').take(skipped).map(str::len).sum::<usize>()..];
     let above = skipped as u64;
@@ -144,7 +151,7 @@ pub fn read(
             }
         }
         is_empty = false;
-        if intake.is_at_error_limit() {
+        if intake.should_stop() {
             break;
         }
     }
@@ -522,7 +529,7 @@ impl CsvParser<'_> {
             .or_else(|| currency_from_word(self.unit.as_deref()?))
             .or_else(given)
             .or_else(|| currency_from_prices(self.field(record, "prices")));
-        let remedy = "fill in a currency column, or use --currency if there is no such column";
+        let remedy = "fill in a currency column, or specify a currency if there is no such column";
         match (normalize_currency_code(&currency.unwrap_or_default()), &self.unit) {
             (none, _) if none.is_empty() => Err(format!("the prices have no currency: {remedy}")),
             (code, Some(unit)) if parse_amount_with_code(&format!("0 {unit}"), &code).is_err() => {
@@ -581,7 +588,7 @@ impl CsvParser<'_> {
         } else {
             // Report this only for the first row: all rows have the same problem.
             if of.is_some() && self.told.insert("no prices") {
-                let words = "there are no prices: add the columns currency and prices, or use --currency and --prices";
+                let words = "there are no prices: add the columns currency and prices, or specify a currency and prices";
                 wrong.push(("prices", words.to_owned()));
             }
             return None;

@@ -61,7 +61,7 @@ pub(super) fn import(
         if let Err((line, words)) = reader.read(entry, intake) {
             intake.add_error(&position(line.number, &line.name), words);
         }
-        if intake.is_at_error_limit() || reader.occurrences.len() > PERFORMANCES_MAX {
+        if intake.should_stop() || reader.occurrences.len() > PERFORMANCES_MAX {
             break;
         }
     }
@@ -159,6 +159,9 @@ impl<'e> EntryReader<'e> {
             }
         }
         for date in self.expand(entry, start, first, &zone, intake)? {
+            if intake.should_stop() {
+                break;
+            }
             let written = format_like(start, date);
             let key = occurrence_key(uid, Some(&written));
             let original_ms = match to_ms(date) {

@@ -25,6 +25,7 @@ use super::check::{CheckedEvent, CheckedHall, CheckedImport, CheckedPerformance,
 use super::diagnostic::{DIAGNOSTICS_MAX, Diagnostic};
 use super::images::ImportedItem;
 use super::start_time::StartTime;
+use super::upload::{UPLOAD_ITEMS_MAX, UploadScope};
 use crate::datetime;
 use crate::forms::TermsForm;
 
@@ -93,6 +94,7 @@ pub(crate) struct StoredPerformance {
 /// Collects and validates the contents of one file.
 pub struct ImportBuilder<'k> {
     reader: ImportContext<'k>,
+    scope: UploadScope<'k>,
     file: String,
     checked: CheckedImport,
     venues: BTreeMap<VenueId, usize>,
@@ -106,7 +108,7 @@ pub struct ImportBuilder<'k> {
     over: usize,
     /// Number of notes dropped after the limit was reached.
     untold: usize,
-    /// Whether `PERFORMANCES_MAX` was exceeded.
+    /// Whether the file has too many performances.
     is_cut: bool,
 }
 
@@ -114,8 +116,13 @@ impl<'k> ImportBuilder<'k> {
     /// Creates an empty collector for one imported file. `file` is the name used in messages.
     #[must_use]
     pub fn new(reader: ImportContext<'k>, file: &str) -> Self {
+        Self::with_scope(reader, file, UploadScope::default())
+    }
+
+    pub(super) fn with_scope(reader: ImportContext<'k>, file: &str, scope: UploadScope<'k>) -> Self {
         Self {
             reader,
+            scope,
             file: file.to_owned(),
             checked: CheckedImport::default(),
             venues: BTreeMap::new(),
@@ -175,6 +182,11 @@ impl<'k> ImportBuilder<'k> {
         self.mistakes.len() >= DIAGNOSTICS_MAX
     }
 
+    /// Returns whether the import has failed so that reading more of the file is pointless.
+    pub(crate) fn should_stop(&self) -> bool {
+        self.is_at_error_limit() || self.is_cut || self.scope.is_out_of_time()
+    }
+
     /// Resolves an existing venue by key or id and returns its index.
     ///
     /// # Errors
@@ -210,6 +222,7 @@ impl<'k> ImportBuilder<'k> {
         let catalog = self.reader.replica.catalog_cache().read();
         let keyed = catalog.id_by_external_key(self.reader.owner, EntityKind::Hall, word).map(HallId);
         let hall = keyed.or_else(|| word.parse().ok()).and_then(|id| catalog.hall(id)).cloned();
+        let hall = hall.filter(|hall| self.scope.allows_hall(&catalog, hall.id));
         drop(catalog);
         let hall = hall.ok_or_else(|| not_found_message("hall", word))?;
         if let Some(known) = self.halls.get(&hall.id) {
@@ -257,7 +270,8 @@ impl<'k> ImportBuilder<'k> {
         let catalog = self.reader.replica.catalog_cache().read();
         let venues = catalog.venues_all().filter(|known| known.stamp.owner == self.reader.owner);
         let venues = venues.filter(|known| names_match(&known.facts.name, venue));
-        venues.flat_map(|venue| catalog.halls_of(venue.id).map(|hall| hall.id)).collect()
+        let halls = venues.flat_map(|venue| catalog.halls_of(venue.id).map(|hall| hall.id));
+        halls.filter(|hall| self.scope.allows_hall(&catalog, *hall)).collect()
     }
 
     /// Resolves a hall by key, id or name, or by the name of a venue that has only one hall.
@@ -271,7 +285,7 @@ impl<'k> ImportBuilder<'k> {
         };
         let named: Vec<HallId> = {
             let catalog = self.reader.replica.catalog_cache().read();
-            let own = catalog.halls().filter(|hall| hall.stamp.owner == self.reader.owner);
+            let own = catalog.halls().filter(|hall| self.scope.lists_hall(&catalog, hall, self.reader.owner));
             own.filter(|hall| names_match(&hall.name, word)).map(|hall| hall.id).collect()
         };
         let [hall] = named.as_slice() else {
@@ -321,6 +335,7 @@ impl<'k> ImportBuilder<'k> {
         let keyed = catalog.id_by_external_key(self.reader.owner, EntityKind::Event, word).map(EventId);
         let event = keyed.or_else(|| word.parse().ok()).and_then(|id| catalog.event_or_draft(id)).cloned();
         drop(catalog);
+        let event = event.filter(|event| self.scope.allows_event(event));
         let event = event.ok_or_else(|| not_found_message("event", word))?;
         let key = event.stamp.key.clone().unwrap_or_else(|| event.id.to_string());
         let names = [word.to_owned(), key.clone(), event.id.to_string()];
@@ -360,6 +375,15 @@ impl<'k> ImportBuilder<'k> {
     /// Replaces the details of an existing event with those from the file. Only the first call for an event
     /// has an effect.
     pub fn set_event_facts(&mut self, event: usize, facts: EventDetails) {
+        let stored = &self.checked.events[event];
+        let may_edit = |id| self.scope.may_edit_event(&self.reader.replica.catalog_cache().read(), id);
+        if stored.facts != facts && !stored.known.is_none_or(may_edit) {
+            let title = QuotedText(&stored.facts.title);
+            let words = format!(
+                "the details of {title} stay unchanged: it also plays at venues that you cannot edit"
+            );
+            return self.add_note(&FilePosition { line: 1, column: 1, field: String::new() }, words);
+        }
         let event = &mut self.checked.events[event];
         if !event.is_told {
             (event.facts, event.is_told) = (facts, true);
@@ -373,7 +397,8 @@ impl<'k> ImportBuilder<'k> {
         let keyed =
             catalog.id_by_external_key(self.reader.owner, EntityKind::Performance, word).map(PerformanceId);
         let known = catalog.performance_or_draft(keyed.or_else(|| word.parse().ok())?)?;
-        (known.status == PerformanceStatus::Scheduled).then_some(known.id)
+        (known.status == PerformanceStatus::Scheduled && self.scope.allows_performance(&catalog, known.id))
+            .then_some(known.id)
     }
 
     /// Looks up a non-cancelled performance by event, hall and start time.
@@ -452,10 +477,13 @@ impl<'k> ImportBuilder<'k> {
     /// # Errors
     /// Returns all its errors, with field pointers such as `/starts_at` or `/prices/0/amount`.
     pub fn add_performance(&mut self, mut wanted: ParsedPerformance) -> Result<(), Vec<FieldFault>> {
-        if self.checked.performances.len() >= PERFORMANCES_MAX {
+        if self.scope.is_out_of_time() {
+            return Ok(());
+        }
+        let max = if self.scope.is_upload() { UPLOAD_ITEMS_MAX } else { PERFORMANCES_MAX };
+        if self.checked.performances.len() >= max {
             // Report the limit only once.
-            let words =
-                format!("at most {PERFORMANCES_MAX} performances can be imported at once: split the file");
+            let words = format!("at most {max} performances can be imported at once: split the file");
             let fault = FieldFault { pointer: String::new(), detail: words };
             return if std::mem::replace(&mut self.is_cut, true) { Ok(()) } else { Err(vec![fault]) };
         }
@@ -518,6 +546,9 @@ impl<'k> ImportBuilder<'k> {
         {
             faults.add("/key", format!("there is another performance {} in this file", QuotedText(key)));
         }
+        if key.iter().chain(&made_key).any(|key| self.is_key_out_of_scope(key)) {
+            faults.add("/key", "this key belongs to a performance at a venue that you cannot edit");
+        }
         let index = self.checked.performances.len();
         if let Some(at_ms) = at_ms {
             let until_ms = at_ms + self.checked.events[wanted.event].facts.length_ms();
@@ -550,6 +581,12 @@ impl<'k> ImportBuilder<'k> {
         Ok(())
     }
 
+    fn is_key_out_of_scope(&self, key: &str) -> bool {
+        let catalog = self.reader.replica.catalog_cache().read();
+        let id = catalog.id_by_external_key(self.reader.owner, EntityKind::Performance, key);
+        id.is_some_and(|id| !self.scope.allows_performance(&catalog, PerformanceId(id)))
+    }
+
     /// Returns an error message if another performance uses the hall at that time. An existing performance
     /// whose start is unchanged does not conflict with the catalog.
     fn find_hall_conflict(
@@ -574,6 +611,11 @@ impl<'k> ImportBuilder<'k> {
                 }
                 let hall = catalog.hall(self.checked.halls[wanted.hall].known?)?;
                 let other = catalog.find_hall_conflict(hall, known.map(|known| known.id), at_ms, until_ms)?;
+                if !self.scope.allows_performance(&catalog, other.id) {
+                    return Some(
+                        "another organizer uses the hall at that time: choose another time".to_owned(),
+                    );
+                }
                 // If the file also contains the other performance, it may be moving it to another time.
                 let key = other.stamp.key.clone().unwrap_or_else(|| other.id.to_string());
                 if self.keys.contains_key(&key) {
@@ -591,6 +633,9 @@ impl<'k> ImportBuilder<'k> {
     /// # Errors
     /// Returns all errors in file order.
     pub fn finish(mut self) -> Result<CheckedImport, Vec<Diagnostic>> {
+        if let Some(words) = self.scope.exceeded_limit(self.checked.events.len()) {
+            self.add_error(&FilePosition { line: 1, column: 1, field: String::new() }, words);
+        }
         if self.mistakes.is_empty() {
             if self.over > 0 {
                 let words = match self.over {

@@ -93,6 +93,12 @@ impl CheckedImport {
         self.halls.iter().map(|hall| (hall.name.as_str(), &*hall.map))
     }
 
+    /// Returns the title of the event with this key.
+    #[must_use]
+    pub fn event_title(&self, key: &str) -> Option<&str> {
+        self.events.iter().find(|event| event.key == key).map(|event| event.facts.title.as_str())
+    }
+
     /// Returns the notes for the user, such as entries that were skipped.
     #[must_use]
     pub fn notes(&self) -> &[Diagnostic] {

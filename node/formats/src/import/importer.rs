@@ -100,6 +100,32 @@ impl<'n> Importer<'n> {
         }
     }
 
+    /// Compares the import with the catalog, and returns the plan with the outcome of executing it.
+    ///
+    /// # Errors
+    /// Fails if the node's data cannot be read, or if drafts were requested for a published event.
+    pub fn plan<'c>(
+        &self,
+        checked: &'c CheckedImport,
+        options: &ImportOptions,
+    ) -> Result<(Plan<'c>, ImportOutcome), ImportFailure> {
+        let context = self.context();
+        let mut plan =
+            Plan::new(checked, context.replica, context.owner, context.now_ms, self.selling, options.update)?;
+        plan.protect_sales(self.sales, &options.confirmed)?;
+        if options.draft {
+            plan = plan.into_drafts(context.replica).map_err(ImportFailure::Published)?;
+        }
+        let outcome = ImportOutcome {
+            report: plan.preview(),
+            changes: plan.changes(),
+            missing: plan.missing_performances(context),
+            notes: checked.notes().to_vec(),
+            images: if self.images.is_some() { ImageImportReport::default() } else { checked.skip_images() },
+        };
+        Ok((plan, outcome))
+    }
+
     /// Compares the import with the catalog and, unless this is a dry run, applies it.
     ///
     /// # Errors
@@ -110,20 +136,7 @@ impl<'n> Importer<'n> {
         options: &ImportOptions,
         progress: &(dyn Fn(Progress) + Send + Sync),
     ) -> Result<ImportOutcome, ImportFailure> {
-        let context = self.context();
-        let mut plan =
-            Plan::new(checked, context.replica, context.owner, context.now_ms, self.selling, options.update)?;
-        plan.protect_sales(self.sales, &options.confirmed)?;
-        if options.draft {
-            plan = plan.into_drafts(context.replica).map_err(ImportFailure::Published)?;
-        }
-        let mut outcome = ImportOutcome {
-            report: plan.preview(),
-            changes: plan.changes(),
-            missing: plan.missing_performances(context),
-            notes: checked.notes().to_vec(),
-            images: if self.images.is_some() { ImageImportReport::default() } else { checked.skip_images() },
-        };
+        let (plan, mut outcome) = self.plan(checked, options)?;
         if !options.dry_run {
             Box::pin(plan.execute(self.writer, progress)).await?;
             if let Some(images) = self.images {

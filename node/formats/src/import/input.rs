@@ -75,12 +75,16 @@ impl ImportInput {
         params: &ImportParams,
         context: ImportContext<'_>,
     ) -> Result<CheckedImport, Vec<Diagnostic>> {
-        let mut checked = parse_files(&self.sources, self.format, params, context, context.selling)?;
+        parse_files(&self.sources, self.format, params, context, context.selling)
+            .map(|checked| self.with_notes(checked))
+    }
+
+    pub(super) fn with_notes(&self, mut checked: CheckedImport) -> CheckedImport {
         let guesses = self.guessed_encodings.iter().map(|(name, encoding)| {
             note_at(name, 1, format!("the file is not UTF-8 and was read as {encoding}"))
         });
         checked.notes = guesses.chain(self.notes.iter().cloned()).chain(checked.notes).collect();
-        Ok(checked)
+        checked
     }
 
     /// Validates catalog documents, which needs no node. Returns `None` for other formats.
@@ -99,6 +103,6 @@ impl ImportInput {
     }
 }
 
-fn note_at(file: &str, line: usize, detail: String) -> Diagnostic {
+pub(super) fn note_at(file: &str, line: usize, detail: String) -> Diagnostic {
     Diagnostic { file: file.to_owned(), line, column: 1, pointer: String::new(), detail }
 }

@@ -51,6 +51,7 @@ mod locate;
 mod plan;
 pub mod source;
 mod start_time;
+mod upload;
 
 #[doc(hidden)]
 pub use crate::compat::import::*;
@@ -66,3 +67,4 @@ pub use plan::{
     PlannedAction, PlannedChange, Progress, Report,
 };
 pub use source::{SourceError, SourceFile};
+pub use upload::{UPLOAD_BYTES_MAX, UPLOAD_ITEMS_MAX};

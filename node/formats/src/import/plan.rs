@@ -58,6 +58,7 @@ struct PlannedPerformance {
     offer: PerformanceOffer,
     /// Start of the existing performance.
     stored_start_ms: Option<u64>,
+    stored_version: Option<u64>,
     has_sales: bool,
     needs_confirmation: bool,
 }
@@ -166,8 +167,13 @@ impl<'c> Plan<'c> {
             });
             plan.events.push(to_comparison(compared));
         }
+        let summaries: Vec<SeatMapSummary> = checked.halls.iter().map(|hall| hall.map.summary()).collect();
         for performance in &checked.performances {
-            plan.performances.push(known.plan_performance(checked, performance)?);
+            plan.performances.push(known.plan_performance(
+                checked,
+                performance,
+                &summaries[performance.hall],
+            )?);
         }
         Ok(plan)
     }
@@ -462,6 +468,7 @@ impl CatalogLookup<'_> {
         &self,
         checked: &CheckedImport,
         performance: &CheckedPerformance,
+        summary: &SeatMapSummary,
     ) -> Result<PlannedPerformance, Failure> {
         let hall = &checked.halls[performance.hall];
         let zone = &checked.venues[hall.venue].zone;
@@ -476,13 +483,12 @@ impl CatalogLookup<'_> {
             .and_then(|id| self.performance_by_id(id))
             .or_else(|| self.performance_by_key(&key))
             .or_else(made);
-        let summary = hall.map.summary();
         let mut offer = build_offer(
             performance,
             starts_at_ms,
             self.now_ms,
             self.selling,
-            found.as_deref().map(|it| (it, &summary)),
+            found.as_deref().map(|it| (it, summary)),
         );
         if performance.start.is_relative() {
             if found.as_ref().is_some_and(|found| found.schedule.starts_at_ms <= self.now_ms) {
@@ -496,12 +502,14 @@ impl CatalogLookup<'_> {
             }
         }
         let stored_start_ms = found.as_ref().map(|found| found.schedule.starts_at_ms);
-        let compared = found.map(|found| (found.id, self.is_offer_unchanged(&offer, &found, &summary)));
+        let stored_version = found.as_ref().map(|found| found.stamp.version);
+        let compared = found.map(|found| (found.id, self.is_offer_unchanged(&offer, &found, summary)));
         Ok(PlannedPerformance {
             standing: to_comparison(compared),
             key,
             offer,
             stored_start_ms,
+            stored_version,
             has_sales: false,
             needs_confirmation: false,
         })

@@ -31,5 +31,6 @@ mod tests;
 #[doc(hidden)]
 pub use crate::compat::jsonld::*;
 pub use html::is_html_page;
+pub(crate) use read::read_into;
 pub use read::{JsonLdParams, parse_terms, read};
 pub use write::{DetailLevel, build_graph};

@@ -54,7 +54,14 @@ pub fn read(
     given: &JsonLdParams,
     reader: ImportContext<'_>,
 ) -> Result<CheckedImport, Vec<Diagnostic>> {
-    let mut intake = ImportBuilder::new(reader, file);
+    read_into(text, given, ImportBuilder::new(reader, file))
+}
+
+pub(crate) fn read_into(
+    text: &str,
+    given: &JsonLdParams,
+    mut intake: ImportBuilder<'_>,
+) -> Result<CheckedImport, Vec<Diagnostic>> {
     let data = is_html_page(text).then(|| extract_json_ld(text));
     let Some(text) = data.as_ref().map_or(Some(text), Option::as_deref) else {
         let words = "this page has no structured event data (a script of type application/ld+json)";
@@ -85,7 +92,7 @@ pub fn read(
     }
     for ((node, kind), key) in events.into_iter().zip(keys) {
         read_event(text, node, (kind, key), given, &mut intake, &mut faults);
-        if intake.is_at_error_limit() {
+        if intake.should_stop() {
             break;
         }
     }

@@ -81,6 +81,21 @@ impl Plan<'_> {
         Ok(())
     }
 
+    /// Describes the planned events and performances and the stored ones that they replace. The text changes
+    /// when either does, but not with the time of day or the user's confirmations.
+    #[must_use]
+    pub fn fingerprint(&self) -> String {
+        let events = self.checked.events.iter().zip(&self.events);
+        let events = events.map(|(event, standing)| format!("{:?}", (&event.key, &event.facts, standing)));
+        let performances = self.checked.performances.iter().zip(&self.performances);
+        let performances =
+            performances.zip(self.performance_previews()).map(|((checked, planned), preview)| {
+                let stored = (planned.standing, planned.stored_version, planned.has_sales);
+                format!("{:?}", (preview, self.checked.halls[checked.hall].known, &checked.terms, stored))
+            });
+        events.chain(performances).collect()
+    }
+
     pub(crate) fn changes(&self) -> Vec<PlannedChange> {
         let planned = self.checked.performances.iter().zip(&self.performances);
         let mut performances =
