@@ -242,6 +242,7 @@ routes! {
     GET    "/v1/events"                                      Copy          Anyone    Usual Small => EVENTS;
     POST   "/v1/events"                                      Events        Organizer(EditCatalog) Usual Small => EVENTS_POST;
     POST   "/v1/events/batch"                                Events        Organizer(EditCatalog) Usual Large => EVENTS_BATCH;
+    POST   "/v1/imports"                                     Anywhere      Organizer(EditCatalog) Usual Large => IMPORTS;
     GET    "/v1/drafts"                                      Events        Organizer(View) Usual Small => DRAFTS;
     POST   "/v1/drafts"                                      Events        Organizer(EditCatalog) Usual Small => DRAFTS_POST;
     POST   "/v1/drafts/publication"                          Events        Organizer(EditCatalog) Usual Small => DRAFTS_PUBLICATION;
@@ -434,6 +435,7 @@ routes! {
     GET    "/organizer/logo"                                 FullNode      Organizer(EditProfile) Usual Small => ORGANIZER_LOGO;
     GET    "/organizer/events/new"                           Anywhere      Organizer(EditCatalog) Usual Small => ORGANIZER_EVENT_NEW;
     POST   "/organizer/events/new"                           Events        Organizer(EditCatalog) Usual Small => ORGANIZER_EVENT_NEW_POST;
+    GET    "/organizer/import"                               Anywhere      Organizer(EditCatalog) Usual Small => ORGANIZER_IMPORT;
     GET    "/organizer/drafts"                               Anywhere      Organizer(View) Usual Small => ORGANIZER_DRAFTS;
     POST   "/organizer/drafts"                               Events        Organizer(EditCatalog) Usual Small => ORGANIZER_DRAFTS_POST;
     GET    "/organizer/programme"                            Events        Organizer(EditCatalog) Usual Small => ORGANIZER_PROGRAMME;

@@ -1,6 +1,8 @@
 //! Importing real-world files: spreadsheet tables, third-party calendars and prices written as text.
 
+use http_body_util::Full;
 use marquee_config::SalesDefaults;
+use marquee_node::accounts::Role;
 use marquee_node::catalog::service::CatalogWriter;
 use marquee_node::formats::file_format::ImportParams;
 use marquee_node::formats::jsonld::parse_terms;
@@ -8,7 +10,8 @@ use marquee_node::import::{Confirmation, ImportInput, ImportOptions, ImportOutco
 use serde_json::json;
 
 use crate::documents::{error_messages, parse_import, run_import};
-use crate::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::test_node::{TestResponse, build_request};
 
 /// Plans an import and returns the keys of its performances and the import notes.
 fn plan_performances(
@@ -178,6 +181,54 @@ async fn changed_series_is_moved_or_listed() {
     let range = "RECURRENCE-ID;RANGE=THISANDFUTURE:21980406T200000\nDTSTART:21980406T210000";
     assert_eq!(counts(&import_series(&show, &[later, range], Confirmation::Identified).await), [0, 1, 1]);
     assert_eq!(counts(&import_series(&show, &[later, range], Confirmation::All).await), [0, 1, 0]);
+    show.close().await;
+}
+
+async fn upload(show: &SalesFixture, bearer: &str, query: &str, file: &str) -> TestResponse {
+    let request = build_request("POST", &format!("/v1/imports?{query}")).header("authorization", bearer);
+    show.house.send(request.body(Full::from(file.to_owned())).unwrap()).await
+}
+
+#[tokio::test]
+async fn upload_applies_only_previewed_and_confirmed_changes() {
+    let show = SalesFixture::open().await;
+    let given = import_defaults(&show).await;
+    let (event, hall) = (given.event.unwrap(), given.hall.unwrap());
+    let query = |more: &str| format!("event={event}&hall={hall}&update=true&{more}");
+    let file = |time: &str| format!("key,starts_at,currency,prices\ngala,2198-05-07 {time},USD,45\n");
+    let (first, moved) = (file("19:30"), file("20:30"));
+    let owner = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let action = |response: TestResponse| response.json()["changes"][0]["action"].clone();
+    let token = |preview: &serde_json::Value| format!("preview={}", preview["preview"].as_str().unwrap());
+
+    let preview = upload(&show, &owner, &query("dry_run=true"), &first).await.json();
+    let apply = query(&token(&preview));
+    upload(&show, &owner, &apply, &moved).await.assert_problem(412, "precondition-failed");
+    assert_eq!(action(upload(&show, &owner, &apply, &first).await), "create");
+    assert_eq!(action(upload(&show, &owner, &query(""), &first).await), "none");
+
+    // A seat is held between the preview and its confirmation.
+    let preview = upload(&show, &owner, &query("dry_run=true"), &moved).await.json();
+    let id = preview["changes"][0]["performance"]["id"].as_str().unwrap();
+    let seats = json!({"seats": [show.seat_id(0).await]});
+    assert_eq!(show.post(&format!("/v1/performances/{id}/holds"), &[], &seats).await.status, 201);
+    upload(&show, &owner, &query(&token(&preview)), &moved).await.assert_problem(412, "precondition-failed");
+    let skipped = upload(&show, &owner, &query(""), &moved).await.json();
+    assert_eq!(skipped["changes"][0]["performance"]["needs_confirmation"], true);
+    let confirmed = query(&format!("{}&confirm={id}", token(&skipped)));
+    assert_eq!(action(upload(&show, &owner, &confirmed, &moved).await), "update");
+    assert_eq!(action(upload(&show, &owner, &query(""), &moved).await), "none");
+
+    let stranger = show.bearer(STRANGER, &[Role::Organizer]);
+    let denied =
+        upload(&show, &stranger, &query("dry_run=true"), &first).await.assert_problem(422, "invalid");
+    let errors = denied["errors"].to_string();
+    assert!(errors.contains("there is no event") && errors.contains("there is no hall"), "{errors}");
+
+    let series = "BEGIN:VCALENDAR\nBEGIN:VEVENT\nUID:run\nDTSTART:21990101T200000\n\
+                  RRULE:FREQ=DAILY;COUNT=1001\nEND:VEVENT\nEND:VCALENDAR\n";
+    let too_many = upload(&show, &owner, &query(""), series).await.assert_problem(422, "invalid");
+    assert!(too_many["errors"].to_string().contains("at most 1000 performances"), "{too_many}");
     show.close().await;
 }
 

@@ -205,6 +205,24 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   await page.getByTestId("bulk-form-save").click();
   await page.getByTestId("bulk-confirm").click();
   await page.getByText("2 performances were changed").waitFor();
+  await page.getByTestId("bulk-back").click();
+
+  // An import reports errors with their line, and writes only after its preview is confirmed.
+  await press(page, "event-import");
+  await labelled(page, "Hall").selectOption({ index: 1 });
+  const upload = async (start) => {
+    const buffer = Buffer.from(`starts_at,currency,prices\n${start},USD,45\n`);
+    await labelled(page, "File").setInputFiles({ name: "dates.csv", mimeType: "text/csv", buffer });
+    await press(page, "import-preview");
+  };
+  await upload("soon");
+  await page.getByRole("alert").getByText(/Line 2/).first().waitFor();
+  await upload("2099-12-05 19:30");
+  await page.getByTestId("import-change").filter({ hasText: /Dec 5, 2099/ }).waitFor();
+  await press(page, "import-apply");
+  await page.getByRole("heading", { name: "Import complete" }).waitFor();
+  await press(page, "import-preview");
+  await page.getByText("Already up to date: 1").waitFor();
   assert.deepEqual([...olga.wrong, ...cora.wrong], []);
   await Promise.all([olga.context.close(), cora.context.close()]);
 });
@@ -230,7 +248,7 @@ test("without scripts a venue, an event and a date are made all the same", async
 test("no page of the organizer's is wider than a phone", async () => {
   const { context, page, wrong } = await newPerson(browser, node.url, { viewport: { width: 360, height: 740 } });
   await signIn(page, "organizer");
-  const paths = ["/organizer", "/organizer/venues", "/organizer/venues/new", "/organizer/events/new"];
+  const paths = ["/organizer", "/organizer/venues", "/organizer/venues/new", "/organizer/events/new", "/organizer/import"];
   await page.goto("/organizer");
   const event = new URL(await page.getByTestId("own-event").getByRole("link").first().evaluate((link) => link.href)).pathname;
   paths.push(event, `${event}/edit`, `${event}/orders`, `${event}/series`, `${event}/performances/new`);

@@ -78,6 +78,7 @@ fn api_routes(app: &App) -> Routes {
         .merge(images::router(app))
         .merge(halls::router(app))
         .merge(seating_plans::router(app))
+        .merge(crate::catalog::imports::router(app))
         .merge(performances::router(app))
         .merge(analytics::router(app))
         .merge(kills::router(app))

@@ -3,6 +3,7 @@
 pub(crate) mod events;
 pub(crate) mod halls;
 pub(crate) mod images;
+pub(crate) mod imports;
 pub mod layout_cache;
 pub mod organizer_access;
 pub(crate) mod performances;

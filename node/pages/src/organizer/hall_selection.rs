@@ -66,7 +66,7 @@ impl SelectedHall {
     }
 
     /// Returns the caller's halls as options.
-    fn dropdown_options(desk: &OrganizerContext) -> Vec<FieldOption> {
+    pub(super) fn dropdown_options(desk: &OrganizerContext) -> Vec<FieldOption> {
         let catalog = desk.visit.app.replica.catalog_cache().read();
         let own = catalog.halls().filter(|hall| desk.grant.may_schedule_in(&catalog, hall.id));
         let mut choices: Vec<FieldOption> = own

@@ -18,6 +18,7 @@
 //! | [`publishing`] | drafts and their publication; promoted events |
 //! | [`performance_form`], [`performance_series`] | time, hall and sales terms of one performance or a series |
 //! | [`bulk_edit`], [`bulk_form`], [`bulk_change`] | one change to many performances, with a preview |
+//! | [`import`] | importing performances from a file |
 //! | [`live_sales`] | live sales of a performance |
 //! | [`waiting_room`] | a performance's waiting room |
 //! | [`orders`], [`order`], [`refunds`] | orders and refunds; support has the order pages under `/support` |
@@ -58,6 +59,7 @@ mod form_state;
 mod hall_selection;
 mod halls;
 mod images;
+mod import;
 mod input_preview;
 mod live_sales;
 mod localizer;
@@ -109,6 +111,7 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_LOGO, logo::show_logo)
         .route(&routes::ORGANIZER_EVENT_NEW, event_form::show_new_event)
         .route(&routes::ORGANIZER_EVENT_NEW_POST, event_form::create_event)
+        .route(&routes::ORGANIZER_IMPORT, import::show_import)
         .route(&routes::ORGANIZER_DRAFTS, event_form::show_new_event)
         .route(&routes::ORGANIZER_DRAFTS_POST, event_form::create_event)
         .route(&routes::ORGANIZER_PROGRAMME, publishing::show_drafts)

@@ -180,6 +180,10 @@ async fn validation_matches_the_openapi_document() {
         if path.ends_with("/stream") || path.ends_with("/plans") || path.ends_with("/plan.json") {
             continue;
         }
+        // An import needs a file as its body.
+        if path == "/v1/imports" {
+            continue;
+        }
         let mut usual = RequestInput::default();
         let mut edges: Vec<(RequestInput, BoundaryValue, &str)> = Vec::new();
         let parameters = operation["parameters"].as_array().into_iter().flatten();

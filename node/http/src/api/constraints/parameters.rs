@@ -33,6 +33,7 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
     let is = |route: &crate::routing::Route| route.path == path;
     let is_search = is(&routes::SEARCH);
     Some(match name {
+        _ if is(&routes::IMPORTS) => return None,
         "id" => return path_id_constraint(path),
         "kind" if is(&routes::FOLLOW_PUT) => one_of(["event", "venue", "performer"]),
         "kind" if is_search => comma_list_of(Kind::ALL.iter().map(|kind| kind.word())),

@@ -1,0 +1,64 @@
+//! `/organizer/import`: imports performances from a file. The page's script calls `POST /v1/imports`.
+
+use askama::Template;
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use marquee_formats::import::UPLOAD_BYTES_MAX;
+use marquee_formats::import::builder::format_local_time;
+use marquee_http::Problem;
+use marquee_http::extract::Query;
+use serde::Deserialize;
+
+use super::super::web::visit::{NavItem, PageContext, PageLayout};
+use super::access::OrganizerContext;
+use super::form::FieldOption;
+use super::hall_selection::SelectedHall;
+
+const DAY_MS: u64 = 86_400_000;
+
+/// Query parameter that preselects an event.
+#[derive(Debug, Deserialize)]
+pub(super) struct EventQuery {
+    #[serde(default)]
+    event: String,
+}
+
+#[derive(Template)]
+#[template(path = "organizer/import.html")]
+struct ImportPage {
+    frame: PageLayout,
+    events: Vec<FieldOption>,
+    /// Id of the preselected event, or empty.
+    chosen: String,
+    halls: Vec<FieldOption>,
+    limits: String,
+    bytes_max: usize,
+    /// A percent-encoded CSV file with upcoming dates.
+    sample: String,
+}
+
+pub(super) async fn show_import(
+    visit: PageContext,
+    Query(query): Query<EventQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let mut events: Vec<FieldOption> = {
+        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let own = catalog.events_and_drafts().filter(|event| desk.can_access(event.stamp.owner));
+        own.map(|event| FieldOption::new(event.id.to_string(), event.facts.title.clone())).collect()
+    };
+    events.sort_by(|a, b| a.label.cmp(&b.label));
+    let row = |days: u64| {
+        let at = format_local_time(desk.say.now_ms() + days * DAY_MS, &TimeZone::UTC);
+        format!("{},19:30,USD,45.00%0A", at.split('T').next().unwrap_or_default())
+    };
+    desk.visit.render(&ImportPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        events,
+        chosen: query.event,
+        halls: SelectedHall::dropdown_options(&desk),
+        limits: desk.say.with("import-limits", "limit", &(UPLOAD_BYTES_MAX >> 20).to_string()),
+        bytes_max: UPLOAD_BYTES_MAX,
+        sample: format!("date,time,currency,prices%0A{}{}", row(60), row(61)),
+    })
+}
