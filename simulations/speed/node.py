@@ -61,7 +61,7 @@ class Node:
         """Starts the processes. With `cores`, the node runs on the first core and the gateway on the second."""
         data = space.directory / "data"
         # The demo creates the organizer's account, but runs the gateway inside the node's process.
-        flags = ["--single", "--json"] if has_catalog else ["--single", "--json", "--empty"]
+        flags = ["--single", "--json", "--no-history"] if has_catalog else ["--single", "--json", "--empty"]
         demo = space.start(run.marquee, "demo", *flags, "--listen", "127.0.0.1:0", "--data", data)
         read_line(demo)
         demo.terminate()

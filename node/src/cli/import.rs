@@ -123,11 +123,21 @@ pub(super) fn run(settings: Settings, wanted: &ImportArgs) -> Result<ExitCode, C
 
 /// Imports the demo catalog for an organizer, skipping entries that already exist.
 pub(super) async fn import_demo_catalog(node: &Node, owner: &str) -> Result<(), CliError> {
-    let checked = map_validation_errors(check(&SourceFile::demo(), &node.app().settings.cluster.selling))?;
-    let writer = catalog_writer(node, find_organizer(node, owner).await?);
+    import_demo_files(node, owner, &SourceFile::demo()).await.map(drop)
+}
+
+/// Imports built-in catalog files for an organizer, and returns the organizer's account.
+pub(super) async fn import_demo_files(
+    node: &Node,
+    owner: &str,
+    files: &[SourceFile],
+) -> Result<AccountId, CliError> {
+    let checked = map_validation_errors(check(files, &node.app().settings.cluster.selling))?;
+    let owner = find_organizer(node, owner).await?;
+    let writer = catalog_writer(node, owner);
     let importer = Importer { images: None, ..importer(node, &writer) };
     run_with_progress(importer, &checked, &ImportOptions::default(), "demo catalog").await?;
-    Ok(())
+    Ok(owner)
 }
 
 async fn import_files(

@@ -291,9 +291,12 @@ struct DemoArguments {
     /// Print one line of JSON when ready: {"nodes": [...], "gateway": ..., "accounts": [...]}.
     #[arg(long)]
     json: bool,
-    /// Start with an empty catalog.
+    /// Start with an empty catalog and no sales history.
     #[arg(long)]
     empty: bool,
+    /// Omit the venue with three weeks of past sales, to start faster.
+    #[arg(long)]
+    no_history: bool,
     /// Run one node instead of three.
     #[arg(long)]
     single: bool,

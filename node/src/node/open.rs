@@ -82,6 +82,16 @@ impl Node {
         address: SocketAddr,
         options: StoreOptions,
     ) -> Result<Self, OpenError> {
+        Self::open_with_clock(settings, address, options, system_clock()).await
+    }
+
+    /// Like [`open_with_options`](Self::open_with_options), but timestamps log entries with another clock.
+    pub(crate) async fn open_with_clock(
+        settings: Settings,
+        address: SocketAddr,
+        options: StoreOptions,
+        time_source: Clock,
+    ) -> Result<Self, OpenError> {
         let folder = &settings.storage.data_dir;
         settings.node.extra_ca_file.as_deref().map(trust::add_ca_file).transpose()?;
         // Check the key first, so that no key file is generated or encrypted with a wrong one.
@@ -126,7 +136,7 @@ impl Node {
             tracing::warn!(%error, "failed to encrypt the key files; will retry on the next start");
         }
 
-        let keeper = Timekeeper::new(system_clock(), has_peers);
+        let keeper = Timekeeper::new(time_source, has_peers);
         let clock = keeper.clock();
         let spread = PublicCache::new(
             Arc::clone(&copy),

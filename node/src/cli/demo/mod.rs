@@ -1,5 +1,6 @@
 //! `marquee demo`: a cluster of three nodes, the sandbox gateway and a catalog, on this machine.
 
+mod history;
 mod rush;
 mod single_node;
 mod three_nodes;

@@ -34,6 +34,9 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
         let server = MailServer { url: catcher.smtp_url(), ..MailServer::default() };
         settings.cluster.mail = Mail { from: MAIL_FROM.to_owned(), servers: vec![server], ..Mail::default() };
         let own = settings.node.clone();
+        if !arguments.empty && !arguments.no_history {
+            super::history::create(&settings, address).await?;
+        }
         let node = Node::open(settings, address).await?;
         if node.timekeeper().needs_confirmation() {
             // A demo may be restarted after a long time, so confirm the clock automatically.

@@ -58,7 +58,7 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
         let catcher = start_mail_catcher(arguments.listen.ip()).await?;
         let plans = write_node_configs(arguments, &format!("http://{gateway_at}"), &catcher.smtp_url())?;
         let sandbox = gateway::start(listener, Some(format!("http://{}", plans[0].http)))?;
-        set_up_cluster(&plans, arguments.empty).await?;
+        set_up_cluster(&plans, arguments).await?;
         let told = (sandbox.base_url(), catcher.url());
         let status = run_nodes(&plans, told, arguments).await;
         sandbox.stop().await;
@@ -128,7 +128,7 @@ fn settings_toml(
 }
 
 /// Sets up the cluster, skipping the steps that are already done.
-async fn set_up_cluster(plans: &[DemoNodeConfig], empty: bool) -> Result<(), CliError> {
+async fn set_up_cluster(plans: &[DemoNodeConfig], arguments: &DemoArguments) -> Result<(), CliError> {
     let first = &plans[0].settings.storage.data_dir;
     let ready = first.join("demo-is-set-up");
     if ready.exists() {
@@ -137,6 +137,9 @@ async fn set_up_cluster(plans: &[DemoNodeConfig], empty: bool) -> Result<(), Cli
     let lifetime = plans[0].settings.cluster.trust.certificate_lifetime;
     if ClusterMembership::read(first)?.is_none() {
         ClusterMembership::create_cluster(first, "demo", lifetime)?;
+    }
+    if !arguments.empty && !arguments.no_history {
+        super::history::create(&plans[0].settings, plans[0].http).await?;
     }
     let mut nodes = vec![Node::open(plans[0].settings.clone(), plans[0].http).await?];
     wait_until(&nodes, |node| !node.app().replica.context().views.current().nodes().is_empty()).await?;
@@ -149,7 +152,7 @@ async fn set_up_cluster(plans: &[DemoNodeConfig], empty: bool) -> Result<(), Cli
     // Wait for three voters, so that all later writes are replicated to every node.
     wait_until(&nodes, |node| node.app().replica.group().members().voters.len() == REGIONS.len()).await?;
     retry(async || create_demo_accounts(&nodes[0]).await).await?;
-    if !empty {
+    if !arguments.empty {
         retry(async || import::import_demo_catalog(&nodes[0], ORGANIZER_EMAIL).await).await?;
     }
     for node in nodes {
