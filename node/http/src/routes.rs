@@ -422,6 +422,7 @@ routes! {
     GET    "/organizer/venues/{id}/halls/new"                Id            Organizer(EditCatalog) Usual Small => ORGANIZER_HALL_NEW;
     GET    "/organizer/performances/{id}/kills"              Id            Organizer(EditCatalog) Usual Small => ORGANIZER_KILLS;
     GET    "/organizer"                                      Anywhere      Organizer(View) Usual Small => ORGANIZER;
+    POST   "/organizer/switch"                               Anywhere      SignedIn  Usual Small => ORGANIZER_SWITCH;
     GET    "/organizer/venues"                               Anywhere      Organizer(View) Usual Small => ORGANIZER_VENUES;
     GET    "/organizer/venues/new"                           Anywhere      Organizer(EditCatalog) Usual Small => ORGANIZER_VENUE_NEW;
     POST   "/organizer/venues/new"                           Anywhere      Organizer(EditCatalog) Usual Small => ORGANIZER_VENUE_NEW_POST;

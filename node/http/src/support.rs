@@ -366,6 +366,7 @@ async fn open_conversation(
 async fn list_conversations(
     State(app): State<App>,
     caller: Caller,
+    headers: HeaderMap,
     page: Pagination,
     Query(query): Query<ConversationListQuery>,
 ) -> Result<axum::Json<PagedList<ConversationBody>>, Problem> {
@@ -382,7 +383,7 @@ async fn list_conversations(
     }
     let wish = ConversationSearchQuery {
         state,
-        seller: None,
+        seller: crate::extract::selected_organization(&headers).map(|id| id.owner()),
         assignee: query.mine.then_some(by.account),
         words: Keywords::new(&query.q.unwrap_or_default()),
         after: page.decode_cursor::<QueueCursor>()?,
@@ -415,8 +416,10 @@ async fn count_open_conversations(
     State(app): State<App>,
     Extension(waiting): Extension<OpenCountCache>,
     caller: Caller,
+    headers: HeaderMap,
 ) -> Result<axum::Json<OpenCountBody>, Problem> {
-    let open = waiting.count(&app.replica, caller.account()?).await?;
+    let selected = crate::extract::selected_organization(&headers);
+    let open = waiting.count_for(&app.replica, caller.account()?, selected).await?;
     Ok(axum::Json(OpenCountBody { open }))
 }
 

@@ -9,6 +9,7 @@
 pub mod accounts;
 pub mod audit;
 pub mod branches;
+pub mod dashboard;
 pub mod debts;
 pub mod demand;
 pub mod kills;
@@ -26,6 +27,7 @@ use accounts::{
 };
 use audit::AuditQuery;
 use branches::{AllotmentsQuery, AllotmentsResponse, VenueBranchesQuery};
+use dashboard::{AdmissionsQuery, BalanceCauses, BalanceCausesQuery, HasFailingWebhookQuery};
 use debts::{DebtsQuery, LegacyFaultsQuery, LegacyScan, OpenDebt};
 use demand::{DemandInputs, DemandQuery};
 use kills::{SeatKills, SeatKillsQuery};
@@ -247,6 +249,12 @@ queries! {
     OpenPayments(Vec<PendingPayment>) { OpenPayments(PendingPaymentsQuery) }
     /// Refunds that are owed and not being paid.
     Debts(Vec<OpenDebt>) { Debts(DebtsQuery) }
+    /// The urgent causes of a venue's open balances.
+    BalanceCauses(BalanceCauses) { BalanceCauses(BalanceCausesQuery) }
+    /// The number of admitted ticket holders of each performance.
+    Admissions(Vec<u32>) { Admissions(AdmissionsQuery) }
+    /// Whether a webhook endpoint is failing.
+    HasFailingWebhook(bool) { HasFailingWebhook(HasFailingWebhookQuery) }
     /// Orders that earlier releases left wrong.
     LegacyFaults(LegacyScan) { LegacyFaults(LegacyFaultsQuery) }
     /// Recorded gateway calls, by order.

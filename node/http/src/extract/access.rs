@@ -114,6 +114,13 @@ fn venue_number(id: &str) -> Option<u32> {
         .ok()
 }
 
+/// Returns the organization that the header or else the cookie names. The result is not authorized yet.
+#[must_use]
+pub fn selected_organization(headers: &HeaderMap) -> Option<OrganizationId> {
+    let named = headers.get(ORGANIZATION_HEADER).and_then(|id| id.to_str().ok());
+    named.or_else(|| cookies::get(headers, ORGANIZATION_COOKIE))?.trim().parse().ok()
+}
+
 /// Returns the organization for a request that names no resource: the one in the header, else the one in the
 /// cookie, else the account's own or first one. The result is not authorized yet.
 ///
@@ -134,8 +141,7 @@ pub(crate) fn acting_organization(
     let joined = catalog.organizations().of_member(account).map(|record| record.id).filter(|id| *id != own);
     let choices: Vec<OrganizationId> = has_own.then_some(own).into_iter().chain(joined).collect();
     // The cookie outlasts a membership, and may have been set for another account.
-    let selected =
-        cookies::get(headers, ORGANIZATION_COOKIE).and_then(|id| id.parse::<OrganizationId>().ok());
+    let selected = selected_organization(headers);
     Ok(selected.filter(|id| choices.contains(id)).or_else(|| choices.first().copied()).unwrap_or(own))
 }
 

@@ -30,7 +30,7 @@ mod storefront;
 #[doc(hidden)]
 pub use crate::compat::extract::*;
 pub(crate) use access::acting_organization;
-pub use access::{Access, ORGANIZATION_COOKIE, ORGANIZATION_HEADER};
+pub use access::{Access, ORGANIZATION_COOKIE, ORGANIZATION_HEADER, selected_organization};
 pub(crate) use body::{BatchJson, UploadLimit, read_body};
 pub use body::{Json, RawBody, parse_json};
 pub use caller::{Caller, ClientIp, VerifiedClaims};

@@ -132,9 +132,9 @@ pub(super) fn balances_path(venue: VenueId) -> String {
     format!("/organizer/venues/{venue}/balances")
 }
 
-/// Returns the link and name of each of the caller's own venues that has an open balance. Omits a venue whose
+/// Returns the id and name of each of the caller's own venues that has an open balance. Omits a venue whose
 /// home node does not respond in time.
-pub(super) async fn venues_with_open_balances(desk: &OrganizerContext) -> Vec<(String, String)> {
+pub(super) async fn venues_with_open_balances(desk: &OrganizerContext) -> Vec<(VenueId, String)> {
     let (replica, owner) = (&desk.visit.app.replica, desk.grant.organization.owner());
     let venues: Vec<(VenueId, String)> = {
         let catalog = replica.catalog_cache().read();
@@ -150,7 +150,7 @@ pub(super) async fn venues_with_open_balances(desk: &OrganizerContext) -> Vec<(S
         let query = HasOpenBalanceQuery(venue);
         let answer = replica.context().query_venue(replica.id(), venue, &query);
         let is_open = tokio::time::timeout(NOTICE_TIMEOUT, answer).await.ok()?.ok()?;
-        is_open.then_some((balances_path(id), name))
+        is_open.then_some((id, name))
     });
     join_all(checks).await.into_iter().flatten().collect()
 }

@@ -1,5 +1,5 @@
-//! `/organizer`: the organizer's events with their next performances and revenue, or a getting-started
-//! checklist.
+//! `/organizer`: what needs attention, today's performances, recent sales, and the organizer's events with their
+//! next performances and revenue.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,15 +8,17 @@ use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::{Pagination, encode_cursor};
-use marquee_http::webhooks::endpoints::allowed_destinations;
 use marquee_ledger::PerformanceId;
+use marquee_services::selling::reports::queries::SeatStatusCounts;
 use marquee_services::selling::reports::revenue_cache::RevenueScope;
 use marquee_state::catalog::entity::{Event, Performance};
+use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
 
 use super::super::web::visit::{NavItem, PageContext, PageLayout};
 use super::access::OrganizerContext;
-use super::balances::venues_with_open_balances;
+use super::attention::{self, AttentionItem};
+use super::today::{self, RecentSales, TodayRow};
 use super::view_models::{OccupancyBar, format_amounts};
 
 /// Events per page, and performances per event.
@@ -30,24 +32,12 @@ const REVENUE_TIMEOUT: Duration = Duration::from_millis(200);
 struct DashboardPage {
     frame: PageLayout,
     sees_all: bool,
-    /// Whether webhooks are enabled.
-    has_webhooks: bool,
-    /// The link and name of each venue that has unpaid refunds or open invoices.
-    open_balances: Vec<(String, String)>,
-    steps: Option<SetupChecklist>,
+    attention: Vec<AttentionItem>,
+    today: Vec<TodayRow>,
+    sales: Option<RecentSales>,
+    needs_setup: bool,
     cards: Vec<DashboardEventCard>,
     next: Option<String>,
-}
-
-/// Progress on the checklist that leads to the first sale.
-struct SetupChecklist {
-    has_venue: bool,
-    has_hall: bool,
-    has_event: bool,
-    /// Link that creates a hall, once there is a venue.
-    hall_href: Option<String>,
-    /// Link that creates a performance, once there is an event.
-    date_href: Option<String>,
 }
 
 struct DashboardEventCard {
@@ -58,16 +48,18 @@ struct DashboardEventCard {
     is_promoted: bool,
     dates: Vec<UpcomingPerformanceRow>,
     dates_count: String,
+    shows_sales: bool,
     /// `None` while it is still being computed.
     revenue: Option<String>,
     tickets: Option<String>,
 }
 
-struct UpcomingPerformanceRow {
+pub(super) struct UpcomingPerformanceRow {
     href: String,
     when: FormattedTime,
     place: String,
-    bar: OccupancyBar,
+    /// `None` if the member may not see sales.
+    bar: Option<OccupancyBar>,
 }
 
 /// An event with its next performances and their total number.
@@ -75,6 +67,8 @@ struct EventOverview {
     event: Arc<Event>,
     next: Vec<Arc<Performance>>,
     count: usize,
+    /// Whether the member may see the sales at every venue where the event plays.
+    shows_sales: bool,
 }
 
 /// Shows the dashboard.
@@ -82,20 +76,31 @@ pub(super) async fn show_dashboard(visit: PageContext, page: Pagination) -> Resu
     let desk = OrganizerContext::authorize(visit)?;
     let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
     let (own, more) = list_own_events(&desk, skip);
-    let open_balances = venues_with_open_balances(&desk).await;
+    let frame = desk.visit.layout(NavItem::Organize);
+    let needs_setup = frame.may_open("/organizer/setup") && !super::setup::is_complete(&desk);
+    let performances = today::own_performances(&desk);
     let say = desk.say;
     let selling = &desk.visit.app.selling;
     let ids: Vec<PerformanceId> = own.iter().flat_map(|own| &own.next).map(|next| next.id).collect();
     let mut counts = selling.seat_counts(&ids)?.into_iter();
-    let takings = own.iter().map(|own| selling.revenue(RevenueScope::Event(own.event.id), REVENUE_TIMEOUT));
-    let takings = futures_util::future::join_all(takings).await;
+    let takings = own.iter().map(|own| async move {
+        if own.shows_sales {
+            selling.revenue(RevenueScope::Event(own.event.id), REVENUE_TIMEOUT).await
+        } else {
+            None
+        }
+    });
+    let (takings, attention, today, sales) = tokio::join!(
+        futures_util::future::join_all(takings),
+        Box::pin(attention::list_items(&desk, &frame)),
+        Box::pin(today::list_performances(&desk, &performances)),
+        Box::pin(today::sum_recent_sales(&desk, &performances)),
+    );
     let mut cards = Vec::with_capacity(own.len());
     for (own, takings) in own.iter().zip(takings) {
         let currency = own.next.first().map(|next| next.sale.currency);
         let dates = own.next.iter().zip(counts.by_ref().take(own.next.len()));
-        let dates = dates.map(|(performance, counts)| {
-            performance_row(&desk, performance, OccupancyBar::new(&say, counts))
-        });
+        let dates = dates.map(|(performance, counts)| performance_row(&desk, performance, counts));
         cards.push(DashboardEventCard {
             href: format!("/organizer/events/{}", own.event.id),
             title: own.event.facts.title.clone(),
@@ -104,17 +109,19 @@ pub(super) async fn show_dashboard(visit: PageContext, page: Pagination) -> Resu
             is_promoted: own.event.showcase.is_promoted,
             dates: dates.collect(),
             dates_count: say.count("org-dates", own.count as u64),
+            shows_sales: own.shows_sales,
             revenue: takings.as_ref().map(|takings| format_amounts(&say, takings, currency, |sums| sums.net)),
             tickets: takings.as_ref().map(|takings| say.count("org-tickets", takings.tickets)),
         });
     }
     let next = more.then_some(skip + PAGE_SIZE).and_then(encode_cursor);
     desk.visit.render(&DashboardPage {
-        frame: desk.visit.layout(NavItem::Organize),
+        frame,
         sees_all: desk.is_operator(),
-        has_webhooks: allowed_destinations(desk.visit.app.settings.cluster.webhooks.receivers).is_some(),
-        open_balances,
-        steps: build_checklist(&desk, cards.iter().any(|card| !card.dates.is_empty())),
+        attention,
+        today: today?,
+        sales,
+        needs_setup,
         cards,
         next: next.map(|cursor| format!("/organizer?cursor={cursor}")),
     })
@@ -136,50 +143,38 @@ fn list_own_events(desk: &OrganizerContext, skip: usize) -> (Vec<EventOverview>,
     let more = own.len() > skip + PAGE_SIZE;
     let shown = own.into_iter().skip(skip).take(PAGE_SIZE).filter_map(|(_, std::cmp::Reverse(id))| {
         let scheduled = marquee_ledger::terms::PerformanceStatus::Scheduled;
-        let next = catalog.upcoming_for_event(id, now_ms).filter(|next| next.status == scheduled);
+        let next = catalog.upcoming_for_event(id, now_ms).filter(|next| {
+            next.status == scheduled
+                && desk.grant.is_within_venue_limit(&catalog, Resource::Performance(next.id))
+        });
         Some(EventOverview {
             event: Arc::clone(catalog.event_or_draft(id)?),
             next: next.take(PERFORMANCES_PER_EVENT).cloned().collect(),
             count: catalog.upcoming_for_event(id, now_ms).count(),
+            shows_sales: desk.grant.has(Permission::ViewSales)
+                && desk.grant.is_within_venue_limit(&catalog, Resource::Event(id)),
         })
     });
     (shown.collect(), more)
 }
 
-fn performance_row(
+pub(super) fn performance_row(
     desk: &OrganizerContext,
     performance: &Performance,
-    bar: OccupancyBar,
+    counts: Option<SeatStatusCounts>,
 ) -> UpcomingPerformanceRow {
+    let bar = desk.grant.has(Permission::ViewSales).then(|| OccupancyBar::new(&desk.say, counts));
+    // A performance's own page consists of sales figures.
+    let subpage = if bar.is_some() { "" } else { "/orders" };
     let catalog = desk.visit.app.replica.catalog_cache().read();
     let zone = catalog.time_zone(performance.venue);
     let venue = catalog.venue(performance.venue).map_or("", |venue| venue.facts.name.as_str());
     let hall = catalog.hall(performance.hall).map_or("", |hall| hall.name.as_str());
     let place = if hall == venue { venue.to_owned() } else { format!("{venue}, {hall}") };
     UpcomingPerformanceRow {
-        href: format!("/organizer/performances/{}", performance.id),
+        href: format!("/organizer/performances/{}{subpage}", performance.id),
         when: desk.say.format_time(performance.schedule.starts_at_ms, &zone),
         place,
         bar,
     }
-}
-
-/// Returns the checklist, or `None` once something is on sale.
-fn build_checklist(desk: &OrganizerContext, is_on_sale: bool) -> Option<SetupChecklist> {
-    if is_on_sale || desk.is_operator() {
-        return None;
-    }
-    let catalog = desk.visit.app.replica.catalog_cache().read();
-    let venue = catalog.venues_all().find(|venue| desk.can_access_venue(venue));
-    let hall = venue.and_then(|venue| catalog.halls_of(venue.id).next());
-    let event = catalog.events_and_drafts().find(|event| desk.can_access(event.stamp.owner));
-    Some(SetupChecklist {
-        has_venue: venue.is_some(),
-        has_hall: hall.is_some(),
-        has_event: event.is_some(),
-        hall_href: venue.map(|venue| format!("/organizer/venues/{}/halls/new", venue.id)),
-        date_href: event
-            .filter(|_event| hall.is_some())
-            .map(|event| format!("/organizer/events/{}/performances/new", event.id)),
-    })
 }

@@ -12,6 +12,7 @@ use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::selling::reports::revenue_cache::RevenueScope;
 use marquee_state::catalog::Performance;
+use marquee_state::organizations::{Permission, Resource};
 use serde::Deserialize;
 
 use super::super::web::visit::{NavItem, PageContext, PageLayout};
@@ -54,6 +55,9 @@ struct EventPage {
     twice: Option<(String, Vec<String>)>,
     /// Whether the organizer has a hall.
     has_hall: bool,
+    /// Whether the member has access to every venue where the event plays.
+    covers_event: bool,
+    shows_sales: bool,
 }
 
 struct RevenueView {
@@ -115,7 +119,7 @@ pub(super) async fn show_event(
     let shown = StatusFilter::from_query_value(&filter.show);
     let after = page.decode_cursor::<(u64, PerformanceId)>()?;
     let most = if filter.whole { usize::MAX } else { ROWS_PER_PAGE };
-    let ((performances, more), fault, dates_count, has_hall) = {
+    let ((mut performances, more), fault, dates_count, has_hall) = {
         let catalog = desk.visit.app.replica.catalog_cache().read();
         let (from_ms, fault) = match performance_table::parse_day_start(&catalog, id, &filter.from) {
             Ok(from_ms) => (from_ms.unwrap_or_else(|| shown.default_start_ms(say.now_ms())), None),
@@ -133,16 +137,23 @@ pub(super) async fn show_event(
             has_hall,
         )
     };
+    let last = performances.last().filter(|_last| more);
+    let next = last.and_then(|last| encode_cursor((last.schedule.starts_at_ms, last.id)));
+    performances.retain(|shown| desk.grant.covers(event.stamp.owner, Some(shown.id.partition())));
+    let covers_event = desk.is_allowed(Permission::ViewOrders, Resource::Event(id));
+    let shows_sales = covers_event && desk.grant.has(Permission::ViewSales);
     let rows = if filter.whole {
         Vec::new()
     } else {
         performance_table::build_rows(&desk.visit.app, &say, &performances)?
     };
-    let takings = desk.visit.app.selling.revenue(RevenueScope::Event(id), REVENUE_TIMEOUT).await;
+    let takings = if shows_sales {
+        desk.visit.app.selling.revenue(RevenueScope::Event(id), REVENUE_TIMEOUT).await
+    } else {
+        None
+    };
     let currency = performances.first().map(|performance| performance.sale.currency);
     let here = format!("/organizer/events/{id}");
-    let last = performances.last().filter(|_last| more);
-    let next = last.and_then(|last| encode_cursor((last.schedule.starts_at_ms, last.id)));
     let frame = desk.visit.layout(NavItem::Organize);
     let address = |name: &str, value: &str| {
         let mut query = form_urlencoded::Serializer::new(String::new());
@@ -175,6 +186,8 @@ pub(super) async fn show_event(
         whole_href: address("whole", "true"),
         made: filter.made.map(|made| say.count("org-performances-made", made)),
         has_hall,
+        covers_event,
+        shows_sales,
         twice: find_hall_conflicts(&desk, id),
         here: here.clone(),
     };

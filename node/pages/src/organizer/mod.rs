@@ -7,8 +7,9 @@
 //!
 //! | module | pages |
 //! |---|---|
-//! | [`dashboard`] | `/organizer` |
 //! | [`setup`] | the checklist that leads to the first sale |
+//! | [`dashboard`], [`today`], [`attention`] | `/organizer` |
+//! | [`navigation`] | the navigation of all organizer pages, and the organization switcher |
 //! | [`venues`] | venues and their halls |
 //! | [`box_office`] | a venue's clerks, scanners, branches and allotments |
 //! | [`images`] | images of an event or venue |
@@ -40,6 +41,7 @@ mod access;
 mod analytics;
 mod announcement_page;
 mod audit_log;
+mod attention;
 mod balances;
 mod box_office;
 mod bulk_actions;
@@ -64,6 +66,7 @@ mod input_preview;
 mod live_sales;
 mod localizer;
 mod logo;
+pub(crate) mod navigation;
 mod order;
 mod order_history;
 mod orders;
@@ -79,6 +82,7 @@ mod settlement;
 mod spreadsheet;
 mod setup;
 mod terms_form;
+mod today;
 mod validation_messages;
 mod venue_reports;
 mod venues;
@@ -94,6 +98,7 @@ pub(crate) use refunds::can_refund;
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
         .route(&routes::ORGANIZER, dashboard::show_dashboard)
+        .route(&routes::ORGANIZER_SWITCH, navigation::switch_organization)
         .route(&routes::ORGANIZER_VENUES, venues::list_venues)
         .route(&routes::ORGANIZER_SETUP, setup::show_checklist)
         .route(&routes::ORGANIZER_VENUE_NEW, venues::show_new_venue)

@@ -170,7 +170,11 @@ async fn build_page(
     // Reply in the requester's language.
     let theirs =
         Texts::for_language(Language::by_tag(&known.requester.language).unwrap_or(Language::English));
-    let scope = AgentScope::from_claims(&visit.app.replica, &by);
+    let seller = known.event.and_then(|event| {
+        marquee_state::organizations::Resource::Event(event)
+            .organization(&visit.app.replica.catalog_cache().read())
+    });
+    let scope = AgentScope::for_selection(&visit.app.replica, &by, seller);
     let RelatedBookings { order, others, is_partial } =
         load_related_bookings(visit, known, &identity, by.account, scope).await;
     let email_warning = match identity.account {

@@ -109,7 +109,7 @@ pub(super) async fn show_queue(
     page: Pagination,
 ) -> Result<Response, Problem> {
     let by = *visit.caller.caller().account()?;
-    let Some(reach) = AgentScope::from_claims(&visit.app.replica, &by) else {
+    let Some(reach) = AgentScope::for_selection(&visit.app.replica, &by, visit.organization) else {
         if by.roles.staff_restriction().is_some() {
             return Err(Problem::forbidden("the staff policy withholds the support role"));
         }
@@ -128,7 +128,7 @@ pub(super) async fn show_queue(
         .unwrap_or(ConversationStatus::Open);
     let wish = ConversationSearchQuery {
         state,
-        seller: None,
+        seller: visit.organization.map(|id| id.owner()),
         assignee: sought.mine.then_some(by.account),
         words: Keywords::new(&sought.q),
         after: page.decode_cursor::<QueueCursor>()?,

@@ -12,7 +12,9 @@ use axum::response::{Html, IntoResponse, Redirect, Response};
 use data_encoding::BASE64URL_NOPAD;
 use futures_util::Stream;
 use marquee_cluster::audit_notes;
-use marquee_http::extract::{Access, Caller, ETag, IfNoneMatch, PageCaller, RawBody, StorefrontUrl};
+use marquee_http::extract::{
+    Access, Caller, ETag, IfNoneMatch, PageCaller, RawBody, StorefrontUrl, selected_organization,
+};
 use marquee_http::routing::find_route;
 use marquee_http::web::cookies::{self, VisitorId};
 use marquee_http::web::csrf;
@@ -24,12 +26,13 @@ use marquee_ledger::{AccountId, ConversationId, HoldId, OrderId, PerformanceId, 
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::support::AgentScope;
 use marquee_state::accounts::{Account, Role};
-use marquee_state::organizations::{Grant, Permission};
+use marquee_state::organizations::{Grant, OrganizationId, Permission};
 use marquee_texts::{Countable, Language, LinkedText, Texts};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use crate::catalog::preview::DraftPreview;
+use crate::organizer::navigation::OrganizerNavigation;
 use crate::{web::assets, web::style_sheets};
 
 /// The visitor and the context of a page request.
@@ -38,6 +41,8 @@ pub(crate) struct PageContext {
     pub(crate) caller: PageCaller,
     /// On an organizer page, the visitor's authorization and the route's permission.
     pub(crate) access: Option<Box<(Grant, Permission)>>,
+    /// The organization that the browser has selected. It is not authorized.
+    pub(crate) organization: Option<OrganizationId>,
     /// Identifies the browser. It survives signing in, so holds placed as a guest stay accessible.
     visitor: Option<VisitorId>,
     /// A guest's access token for the booking or conversation at this path.
@@ -82,8 +87,8 @@ pub(crate) struct PageLayout {
     pub(crate) operator: bool,
     /// Whether to link to the organizer pages.
     pub(crate) organizer: bool,
-    /// On an organizer page, the visitor's authorization.
-    grant: Option<Grant>,
+    /// Set on an organizer page.
+    pub(crate) navigation: Option<Box<OrganizerNavigation>>,
     /// Name of the seller. Empty if it is not configured.
     pub(crate) seller: String,
     /// Age of this node's data, if it is stale enough to warn about.
@@ -155,7 +160,14 @@ impl PageLayout {
     /// Returns whether the member's role has the permission for the organizer page with this route path.
     pub(crate) fn may_open(&self, path: &str) -> bool {
         let permission = find_route(&Method::GET, path).and_then(|found| found.route.permission);
-        permission.is_some_and(|permission| self.grant.as_ref().is_none_or(|grant| grant.has(permission)))
+        permission
+            .is_some_and(|permission| self.navigation.as_ref().is_none_or(|own| own.permits(permission)))
+    }
+
+    /// Returns whether a link leads to an organizer page that the member may not open.
+    pub(crate) fn is_denied(&self, path: &str) -> bool {
+        find_route(&Method::GET, path).is_some_and(|found| found.route.permission.is_some())
+            && !self.may_open(path)
     }
 
     /// Returns the style sheet that all pages include.
@@ -215,7 +227,10 @@ impl PageContext {
             other_nodes: self.app.siblings.has_peers(&self.app.geo),
             operator: self.caller.claims().is_some_and(|signed| signed.roles.contains(Role::Operator)),
             organizer: organizer.is_some(),
-            grant: self.access.as_ref().map(|access| access.0.clone()),
+            navigation: self
+                .access
+                .as_ref()
+                .map(|access| Box::new(OrganizerNavigation::new(self, &access.0, &self.path))),
             seller: self.app.settings.cluster.seller.name.clone(),
             support: self
                 .caller
@@ -481,6 +496,7 @@ impl FromRequestParts<App> for PageContext {
                 let permission = find_route(&parts.method, parts.uri.path())?.route.permission?;
                 Some(Box::new((grant.clone(), permission)))
             }),
+            organization: selected_organization(&parts.headers),
             app: app.clone(),
             caller,
             visitor,

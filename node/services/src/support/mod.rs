@@ -95,11 +95,17 @@ impl AgentScope {
     /// Conversations are not stored by venue, so members who are limited to venues have none.
     #[must_use]
     pub fn from_claims(replica: &Replica, by: &Claims) -> Option<Self> {
+        Self::for_selection(replica, by, None)
+    }
+
+    /// Like [`from_claims`](Self::from_claims), but prefers the organization that the caller has selected.
+    #[must_use]
+    pub fn for_selection(replica: &Replica, by: &Claims, selected: Option<OrganizationId>) -> Option<Self> {
         if by.roles.may_act_as(Role::Support) {
             return Some(Self::All);
         }
         let own = by.roles.contains(Role::Organizer).then_some(OrganizationId::from_owner(by.account));
-        let mut candidates = Vec::from_iter(own);
+        let mut candidates = Vec::from_iter(selected.into_iter().chain(own));
         candidates.extend(
             replica.catalog_cache().read().organizations().of_member(by.account).map(|record| record.id),
         );
@@ -323,7 +329,9 @@ pub async fn list_for_agent(
     by: &Claims,
     mut wish: ConversationSearchQuery,
 ) -> Result<SupportQueuePage, Error> {
-    wish.seller = match AgentScope::from_claims(replica, by).ok_or(Error::Forbidden)? {
+    // The caller's `seller` selects one of their organizations.
+    let selected = wish.seller.map(OrganizationId::from_owner);
+    wish.seller = match AgentScope::for_selection(replica, by, selected).ok_or(Error::Forbidden)? {
         AgentScope::All => None,
         AgentScope::Own(account) => Some(account),
     };

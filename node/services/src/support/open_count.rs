@@ -6,7 +6,7 @@ use std::time::Duration;
 use marquee_cluster::queries::support::ConversationSearchQuery;
 use marquee_cluster::replica::Replica;
 use marquee_cluster::reports::order_search::Keywords;
-use marquee_ledger::AccountId;
+use marquee_ledger::{AccountId, OrganizationId};
 use marquee_state::accounts::Claims;
 use marquee_state::support::ConversationStatus;
 use moka::future::Cache;
@@ -37,7 +37,20 @@ impl OpenCountCache {
     /// # Errors
     /// If the conversations cannot be listed.
     pub async fn count(&self, replica: &Replica, by: &Claims) -> Result<usize, Error> {
-        let own = match AgentScope::from_roles(by.account, by.roles) {
+        self.count_for(replica, by, None).await
+    }
+
+    /// Like [`count`](Self::count), for the organization that the caller has selected.
+    ///
+    /// # Errors
+    /// If the conversations cannot be listed.
+    pub async fn count_for(
+        &self,
+        replica: &Replica,
+        by: &Claims,
+        selected: Option<OrganizationId>,
+    ) -> Result<usize, Error> {
+        let own = match AgentScope::for_selection(replica, by, selected) {
             Some(AgentScope::All) => None,
             Some(AgentScope::Own(account)) => Some(account),
             None => return Ok(0),
@@ -47,7 +60,7 @@ impl OpenCountCache {
         }
         let wish = ConversationSearchQuery {
             state: ConversationStatus::Open,
-            seller: None,
+            seller: own,
             assignee: None,
             words: Keywords::default(),
             after: None,

@@ -72,3 +72,26 @@ async fn organizers_can_access_only_their_own_pages() {
     assert_eq!((&performance["status"], &performance["version"]), (&json!("scheduled"), &json!(1)));
     show.close().await;
 }
+
+#[tokio::test]
+async fn dashboard_shows_sales_and_switches_only_to_own_organizations() {
+    let show = SalesFixture::open().await;
+    show.book(&show.hold(&[0]).await, "card_ok").await;
+    let mut browser = organizer_browser(&show.house);
+    let shows_sale = |text: &str| {
+        let week =
+            text.split("data-testid=\"sales-week\"").nth(1).and_then(|rest| rest.split("</div>").next());
+        week.is_some_and(|week| week.to_lowercase().contains("one ticket") || week.contains("1 ticket"))
+    };
+    let page = super::poll_page(&mut browser, "/organizer", |page| shows_sale(&body_text(page))).await;
+    assert!(body_text(&page).contains("aria-current=\"true\" data-testid=\"dashboard-link\""));
+
+    let own = marquee_ledger::OrganizationId::from_owner(STRANGER).to_string();
+    let fields = [("organization", own.as_str())];
+    assert_eq!(browser.submit(&page, "/organizer/switch", &fields).await.status, 403);
+    let mut stranger = signed_in_browser(&show.house, STRANGER, &[Role::Organizer]);
+    let form = stranger.get("/organizer").await;
+    assert_eq!(stranger.submit(&form, "/organizer/switch", &fields).await.status, 303);
+    assert_eq!(stranger.cookies.get("organization"), Some(&own));
+    show.close().await;
+}

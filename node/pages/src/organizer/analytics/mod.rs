@@ -300,7 +300,7 @@ fn parse_date_field(name: &str, wish: &ReportQuery) -> Result<Option<Date>, ()> 
     }
 }
 
-fn current_day(now_ms: u64, zone: &TimeZone) -> Day {
+pub(super) fn current_day(now_ms: u64, zone: &TimeZone) -> Day {
     let now = i64::try_from(now_ms).ok().and_then(|now| Timestamp::from_millisecond(now).ok());
     date_to_day(zone.to_datetime(now.unwrap_or(Timestamp::MAX)).date())
 }

@@ -1,0 +1,138 @@
+//! The dashboard's list of things that need attention. Each check is limited to members who may act on it, and
+//! is skipped if its group does not respond in time.
+
+use futures_util::future::join_all;
+use marquee_cluster::queries::dashboard::{BalanceCauses, BalanceCausesQuery, HasFailingWebhookQuery};
+use marquee_cluster::queries::support::ConversationSearchQuery;
+use marquee_cluster::reports::order_search::Keywords;
+use marquee_http::webhooks::endpoints::allowed_destinations;
+use marquee_ledger::{OfficeId, VenueId, levels};
+use marquee_services::office::office_level;
+use marquee_services::organizations::record_or_implicit;
+use marquee_services::support::list_for_agent;
+use marquee_state::organizations::{OrganizationStatus, Permission, Resource};
+use marquee_state::partition::Partition;
+use marquee_state::support::ConversationStatus;
+
+use super::super::web::visit::PageLayout;
+use super::access::OrganizerContext;
+use super::balances::{balances_path, venues_with_open_balances};
+use super::today::if_prompt;
+
+/// How long before its expiry an API key is listed.
+const KEY_EXPIRY_WARNING_MS: u64 = 14 * 24 * 3_600_000;
+
+pub(super) struct AttentionItem {
+    /// The test id, without its suffix.
+    pub(super) kind: &'static str,
+    pub(super) text: String,
+    pub(super) href: String,
+}
+
+impl AttentionItem {
+    fn new(kind: &'static str, text: String, href: &str) -> Self {
+        Self { kind, text, href: href.to_owned() }
+    }
+}
+
+pub(super) async fn list_items(desk: &OrganizerContext, frame: &PageLayout) -> Vec<AttentionItem> {
+    let (balances, questions, webhooks) =
+        tokio::join!(balance_items(desk), question_item(desk), webhook_item(desk, frame));
+    let mut items = organization_items(desk, frame);
+    items.extend(balances.into_iter().chain(questions).chain(webhooks).chain(draft_item(desk, frame)));
+    items
+}
+
+fn organization_items(desk: &OrganizerContext, frame: &PageLayout) -> Vec<AttentionItem> {
+    let say = &desk.say;
+    let record = record_or_implicit(&desk.visit.app.replica.catalog_cache().read(), desk.grant.organization);
+    let mut items = Vec::new();
+    if record.status != OrganizationStatus::Active {
+        let text = say.texts().word("decision-title", record.status.name());
+        items.push(AttentionItem::new("status", text, "/organizer/setup"));
+    }
+    if frame.may_open("/organizer/payouts")
+        && record.payout_account.as_ref().is_some_and(|account| !account.is_ready)
+    {
+        items.push(AttentionItem::new("payouts", say.t("dashboard-payouts"), "/organizer/payouts"));
+    }
+    if frame.may_open("/organizer/api-keys") {
+        let soon = say.now_ms()..say.now_ms() + KEY_EXPIRY_WARNING_MS;
+        for key in
+            record.api_keys.iter().filter(|key| key.expires_ms.is_some_and(|at_ms| soon.contains(&at_ms)))
+        {
+            let text = say.with("dashboard-key-expires", "name", &key.name);
+            items.push(AttentionItem::new("api-key", text, "/organizer/api-keys"));
+        }
+    }
+    items
+}
+
+async fn balance_items(desk: &OrganizerContext) -> Vec<AttentionItem> {
+    let venues = venues_with_open_balances(desk).await;
+    let causes = join_all(venues.iter().map(|venue| balance_causes(desk, venue.0))).await;
+    let mut items = Vec::new();
+    for ((id, name), causes) in venues.iter().zip(causes) {
+        let mut add = |kind: &'static str, text_key: &str| {
+            items.push(AttentionItem::new(kind, desk.say.with(text_key, "venue", name), &balances_path(*id)));
+        };
+        if causes.has_failed_refund {
+            add("failed-refund", "dashboard-failed-refunds");
+        }
+        if causes.has_dispute {
+            add("dispute", "dashboard-disputes");
+        }
+        add("balances", "balances-notice");
+    }
+    items
+}
+
+async fn balance_causes(desk: &OrganizerContext, id: VenueId) -> BalanceCauses {
+    let (replica, venue) = (&desk.visit.app.replica, id.partition());
+    if office_level(replica, OfficeId::for_venue(venue)) < levels::ORGANIZATIONS {
+        return BalanceCauses::default();
+    }
+    let query = BalanceCausesQuery(venue);
+    if_prompt(replica.context().query_venue(replica.id(), venue, &query)).await.unwrap_or_default()
+}
+
+async fn question_item(desk: &OrganizerContext) -> Option<AttentionItem> {
+    let organization = desk.grant.organization;
+    if !desk.is_allowed(Permission::ContactCustomers, Resource::Organization(organization)) {
+        return None;
+    }
+    let query = ConversationSearchQuery {
+        state: ConversationStatus::Open,
+        seller: Some(organization.owner()),
+        assignee: None,
+        words: Keywords::default(),
+        after: None,
+        limit: 1,
+    };
+    let open = if_prompt(list_for_agent(&desk.visit.app.replica, desk.visit.caller.claims()?, query)).await?;
+    (!open.conversations.is_empty())
+        .then(|| AttentionItem::new("questions", desk.say.t("dashboard-questions"), "/support"))
+}
+
+async fn webhook_item(desk: &OrganizerContext, frame: &PageLayout) -> Option<AttentionItem> {
+    let (app, owner) = (&desk.visit.app, desk.grant.organization.owner());
+    let replica = &app.replica;
+    if !frame.may_open("/organizer/webhooks")
+        || allowed_destinations(app.settings.cluster.webhooks.receivers).is_none()
+        || replica.group().level() < levels::ORGANIZATIONS
+    {
+        return None;
+    }
+    let group = replica.context().owning_group(Partition::Shard(owner.partition()), replica.id());
+    let is_failing = if_prompt(replica.context().query(group, HasFailingWebhookQuery(owner))).await?;
+    is_failing
+        .then(|| AttentionItem::new("webhooks", desk.say.t("dashboard-webhooks"), "/organizer/webhooks"))
+}
+
+fn draft_item(desk: &OrganizerContext, frame: &PageLayout) -> Option<AttentionItem> {
+    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let count = catalog.drafts().filter(|event| desk.can_access(event.stamp.owner)).count() as u64;
+    (count > 0 && frame.may_open("/organizer/programme")).then(|| {
+        AttentionItem::new("drafts", desk.say.count("dashboard-drafts", count), "/organizer/programme")
+    })
+}

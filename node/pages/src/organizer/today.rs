@@ -1,0 +1,168 @@
+//! The dashboard's performances of today, and its sales of today and the last seven days. Each venue is queried
+//! separately, because it has its own time zone and its home node may be unreachable.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use marquee_cluster::queries::dashboard::AdmissionsQuery;
+use marquee_cluster::reports::sales::DayRange;
+use marquee_http::Problem;
+use marquee_http::selling::analytics::OrganizerScope;
+use marquee_ledger::sales_totals::{Day, DaySales};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{Currency, OfficeId, PerformanceId, VenueId, levels};
+use marquee_services::office::office_level;
+use marquee_services::selling::reports::analysis::add_daily_sales;
+use marquee_state::catalog::entity::Performance;
+use marquee_state::organizations::Permission;
+
+use super::access::OrganizerContext;
+use super::analytics::current_day;
+use super::dashboard::{UpcomingPerformanceRow, performance_row};
+use super::localizer::Localizer;
+
+/// How long the dashboard waits for a query.
+const QUERY_TIMEOUT: Duration = Duration::from_millis(400);
+/// Limits on the venues that are queried, the performances whose sales are summed, and the rows shown.
+const VENUES_MAX: usize = 50;
+const PERFORMANCES_MAX: usize = 5_000;
+const ROWS_MAX: usize = 50;
+/// A performance that starts further from now than this is not today in any time zone.
+const LONGEST_DAY_MS: u64 = 26 * 3_600_000;
+
+pub(super) struct TodayRow {
+    pub(super) title: String,
+    pub(super) line: UpcomingPerformanceRow,
+    /// `None` if it is unknown, or hidden from the member.
+    pub(super) admitted: Option<String>,
+}
+
+/// Sales after refunds in one period.
+pub(super) struct PeriodSales {
+    pub(super) amount: String,
+    pub(super) tickets: String,
+}
+
+pub(super) struct RecentSales {
+    pub(super) today: PeriodSales,
+    pub(super) week: PeriodSales,
+    /// Whether some performances are missing from the sums.
+    pub(super) is_partial: bool,
+}
+
+/// Returns the result of a query, or `None` if it fails or is slow.
+pub(super) async fn if_prompt<T, E>(query: impl Future<Output = Result<T, E>>) -> Option<T> {
+    tokio::time::timeout(QUERY_TIMEOUT, Box::pin(query)).await.ok()?.ok()
+}
+
+/// Returns the published performances that the member may see, by start time.
+pub(super) fn own_performances(desk: &OrganizerContext) -> Vec<Arc<Performance>> {
+    let owner = desk.grant.organization.owner();
+    let scope = if desk.is_operator() { OrganizerScope::All } else { OrganizerScope::Of(owner) };
+    let mut all = scope.performances_for(&desk.grant, &desk.visit.app.replica.catalog_cache().read(), None);
+    all.sort_unstable_by_key(|performance| (performance.schedule.starts_at_ms, performance.id));
+    all
+}
+
+/// Returns the date at a venue at a given time.
+fn local_day(desk: &OrganizerContext, venue: VenueId, at_ms: u64) -> Day {
+    current_day(at_ms, &desk.visit.app.replica.catalog_cache().read().time_zone(venue))
+}
+
+pub(super) async fn list_performances(
+    desk: &OrganizerContext,
+    own: &[Arc<Performance>],
+) -> Result<Vec<TodayRow>, Problem> {
+    let (app, now_ms) = (&desk.visit.app, desk.say.now_ms());
+    let mut shown = Vec::new();
+    for performance in own {
+        let (venue, starts_ms) = (performance.venue, performance.schedule.starts_at_ms);
+        if shown.len() < ROWS_MAX
+            && performance.status == PerformanceStatus::Scheduled
+            && starts_ms.abs_diff(now_ms) < LONGEST_DAY_MS
+            && local_day(desk, venue, starts_ms) == local_day(desk, venue, now_ms)
+        {
+            shown.push(performance);
+        }
+    }
+    let ids: Vec<PerformanceId> = shown.iter().map(|performance| performance.id).collect();
+    let admitted = join_all(ids.iter().map(|id| count_admitted(desk, *id))).await;
+    let counts = app.selling.seat_counts(&ids)?;
+    let mut rows = Vec::with_capacity(shown.len());
+    for ((performance, counts), admitted) in shown.into_iter().zip(counts).zip(admitted) {
+        let event = app.replica.catalog_cache().read().event_or_draft(performance.event).cloned();
+        rows.push(TodayRow {
+            title: event.map(|event| event.facts.title.clone()).unwrap_or_default(),
+            line: performance_row(desk, performance, counts),
+            admitted: admitted.map(|count| desk.say.count("dashboard-admitted", count.into())),
+        });
+    }
+    Ok(rows)
+}
+
+async fn count_admitted(desk: &OrganizerContext, id: PerformanceId) -> Option<u32> {
+    let (replica, venue) = (&desk.visit.app.replica, id.partition());
+    if !desk.grant.has(Permission::ViewSales)
+        || office_level(replica, OfficeId::for_venue(venue)) < levels::ORGANIZATIONS
+    {
+        return None;
+    }
+    let query = AdmissionsQuery(vec![id]);
+    if_prompt(replica.context().query_venue(replica.id(), venue, &query)).await?.pop()
+}
+
+/// Sums the sales of the latest performances. Returns `None` if there are none, or the member may not see sales.
+pub(super) async fn sum_recent_sales(
+    desk: &OrganizerContext,
+    own: &[Arc<Performance>],
+) -> Option<RecentSales> {
+    if !desk.grant.has(Permission::ViewSales) {
+        return None;
+    }
+    let default_currency = own.last()?.sale.currency;
+    let mut venues: BTreeMap<VenueId, Vec<Arc<Performance>>> = BTreeMap::new();
+    for performance in own.iter().rev().take(PERFORMANCES_MAX) {
+        venues.entry(performance.venue).or_default().push(Arc::clone(performance));
+    }
+    let mut is_partial = own.len() > PERFORMANCES_MAX || venues.len() > VENUES_MAX;
+    let (mut days, mut queries) = (Vec::new(), Vec::new());
+    for (venue, performances) in venues.iter().take(VENUES_MAX) {
+        let day = local_day(desk, *venue, desk.say.now_ms());
+        let period = DayRange { from: day.saturating_sub(6), until: day };
+        days.push(day);
+        queries.push(if_prompt(desk.visit.app.selling.analyze_sales(performances, period)));
+    }
+    let analyses = join_all(queries).await;
+    let (mut today, mut week) = (BTreeMap::new(), BTreeMap::new());
+    for (day, analysis) in days.into_iter().zip(analyses) {
+        is_partial |= analysis.as_ref().is_none_or(|analysis| analysis.total.uncounted > 0);
+        let Some(analysis) = analysis else { continue };
+        for (currency, sales) in &analysis.total.sales {
+            add_daily_sales(today.entry(*currency).or_default(), sales.days.get(&day).into_iter());
+            add_daily_sales(week.entry(*currency).or_default(), sales.days.values());
+        }
+    }
+    Some(RecentSales {
+        today: PeriodSales::new(&desk.say, &today, default_currency),
+        week: PeriodSales::new(&desk.say, &week, default_currency),
+        is_partial,
+    })
+}
+
+impl PeriodSales {
+    fn new(say: &Localizer, sums: &BTreeMap<Currency, DaySales>, default_currency: Currency) -> Self {
+        let nonzero = sums.iter().filter(|(_currency, sum)| sum.sold != sum.refunded);
+        let amounts: Vec<String> =
+            nonzero.map(|(currency, sum)| say.format_money(sum.sold - sum.refunded, *currency)).collect();
+        Self {
+            amount: if amounts.is_empty() {
+                say.format_money(0, default_currency)
+            } else {
+                amounts.join(" + ")
+            },
+            tickets: say.count("org-tickets", sums.values().map(|sum| sum.tickets.unsigned_abs()).sum()),
+        }
+    }
+}
