@@ -142,6 +142,7 @@ impl History<'_> {
                 gateway: "demo-history".to_owned(),
                 method: "card".to_owned(),
                 return_url: String::new(),
+                marketing: None,
                 seller: SELLER.to_owned(),
                 connected: None,
             };
