@@ -399,14 +399,15 @@ impl ChangePublisher for PublicCache {
         let head = feed_version(changes.last().map_or(0, |(index, _)| *index));
         for (index, change) in &changes {
             // A box office's group has no accounts, and must not be able to grant roles.
-            if let PublicChange::SessionRoles(SessionRoles { session, roles, until_ms }) = change
-                && let Some(feed) = self.feed.get()
-                && self.is_leader(group)
+            if let PublicChange::SessionRoles(changed) = change
                 && self.views.current().office_of(group).is_none()
             {
-                let (key, body) =
-                    (feed_key(kind::SESSION_ROLES, session.0), encode(&(*until_ms, roles.bits())));
-                feed.publish_ephemeral(group, key, (*until_ms, *index), body);
+                self.revocations.replace_roles(*changed, (self.now_ms)());
+                if let Some(feed) = self.feed.get().filter(|_feed| self.is_leader(group)) {
+                    let key = feed_key(kind::SESSION_ROLES, changed.session.0);
+                    let body = encode(&(changed.until_ms, changed.roles.bits()));
+                    feed.publish_ephemeral(group, key, (changed.until_ms, *index), body);
+                }
             }
             if let PublicChange::SessionEnded { session, until_ms } = change
                 && let Some(feed) = self.feed.get()

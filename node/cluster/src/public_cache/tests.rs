@@ -129,3 +129,25 @@ fn availability_of_an_unknown_performance_expires_only_if_it_was_deleted() {
     spread.committed(GroupId(2), vec![(20, deleted)]);
     assert!(spread.is_expired(&availability));
 }
+
+#[test]
+fn box_office_group_cannot_grant_roles() {
+    use marquee_state::accounts::{Claims, Role};
+
+    let revocations = Arc::<Revocations>::default();
+    let cache = PublicCache::new(Arc::default(), Arc::default(), Arc::clone(&revocations), Arc::new(|| 0));
+    let identity = directory::JoiningNodeKey([0; 32]);
+    let keys = directory::OfficeKeys { identity, ticket: [0; 32], salt: [0; 32] };
+    let office =
+        directory::ConfinedOffice { node: NodeId(3), keys, venues: BTreeSet::new(), stolen_ms: None };
+    let confine = PublicChange::Directory(directory::Change::Office(Arc::new(office)));
+    cache.committed(DIRECTORY_GROUP, vec![(5, confine)]);
+
+    let (session, roles) = (SessionId(1), Roles::default().with(Role::Operator));
+    let claims = Claims { account: AccountId(1), session, roles: Roles::default(), expires_ms: 10 };
+    let grant = || vec![(7, PublicChange::SessionRoles(SessionRoles { session, roles, until_ms: 10 }))];
+    cache.committed(GroupId(3), grant());
+    assert_eq!(revocations.current_roles(&claims), Some(Roles::default()));
+    cache.committed(GroupId(2), grant());
+    assert_eq!(revocations.current_roles(&claims), Some(roles));
+}

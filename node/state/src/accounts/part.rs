@@ -96,11 +96,12 @@ impl Part for Accounts {
 
     /// Revokes ended sessions on this node immediately. Other nodes learn of them through the feed.
     fn tell(&mut self, change: Change, now_ms: u64) -> Option<PublicChange> {
-        self.revocations.apply_changes([&change], now_ms);
         match change {
             Change::SessionEnded { session, until_ms } => {
+                self.revocations.add(session, until_ms, now_ms);
                 Some(PublicChange::SessionEnded { session, until_ms })
             }
+            // The publisher applies these, because only it knows whether this group may grant roles.
             Change::SessionRoles(change) => Some(PublicChange::SessionRoles(change)),
             Change::Account(_) | Change::DeletionUnfinished(_) => None,
         }
