@@ -4,6 +4,7 @@
 
 use marquee_cluster::replica::Replica;
 use marquee_ledger::office::OfficeCommand;
+use marquee_ledger::office::allotment::BranchCommand;
 use marquee_ledger::office::till::{DeskCommand, Operation, TillCommand};
 use marquee_ledger::{PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
@@ -31,6 +32,8 @@ pub(crate) fn performance_sold_by(command: &OfficeCommand) -> Option<Performance
         trade.sale.as_ref().map(|sale| sale.performance)
     } else if let OfficeCommand::Desk(DeskCommand::Reserve { performance, .. }) = command {
         Some(*performance)
+    } else if let OfficeCommand::Branch(BranchCommand::Resell(sale)) = command {
+        Some(sale.performance)
     } else {
         None
     }
