@@ -136,8 +136,7 @@ fn box_office_group_cannot_grant_roles() {
 
     let revocations = Arc::<Revocations>::default();
     let cache = PublicCache::new(Arc::default(), Arc::default(), Arc::clone(&revocations), Arc::new(|| 0));
-    let identity = directory::JoiningNodeKey([0; 32]);
-    let keys = directory::OfficeKeys { identity, ticket: [0; 32], salt: [0; 32] };
+    let keys = directory::OfficeKeys { identity: [0; 32], ticket: [0; 32], salt: [0; 32] };
     let office =
         directory::ConfinedOffice { node: NodeId(3), keys, venues: BTreeSet::new(), stolen_ms: None };
     let confine = PublicChange::Directory(directory::Change::Office(Arc::new(office)));
