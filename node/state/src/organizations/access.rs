@@ -5,7 +5,7 @@ use marquee_ledger::{AccountId, EventId, HallId, Order, OrganizationId, Performa
 use super::entity::{Membership, SecurityPolicy, VenueShare};
 use super::permissions::{MemberRole, Permission};
 use crate::accounts::{Claims, Role, Roles};
-use crate::catalog::CatalogIndex;
+use crate::catalog::cache::CatalogIndex;
 
 /// An authenticated account or API key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
