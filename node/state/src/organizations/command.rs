@@ -131,7 +131,8 @@ pub enum Edit {
     #[stored(since = 11)]
     Fee(Option<PlatformFee>),
     /// Connects, updates or disconnects the gateway account. It stays reserved for this organization afterwards,
-    /// because orders refer to it.
+    /// because orders refer to it. Until it is disconnected, an account is neither replaced by another at the same
+    /// gateway nor marked as not ready; such an edit has no effect.
     #[stored(since = 11)]
     PayoutAccount(Option<PayoutAccount>),
 }

@@ -222,7 +222,14 @@ impl ApplyContext<'_, '_> {
                     let owner = self.tables.payout_owner(payout)?;
                     ensure(owner.is_none_or(|owner| owner == record.id), Refusal::PayoutAccountTaken)?;
                 }
-                record.payout_account.clone_from(payout);
+                // A concurrent or delayed request must not redirect the money, or undo a finished onboarding.
+                let is_stale =
+                    record.payout_account.as_ref().zip(payout.as_ref()).is_some_and(|(old, new)| {
+                        old.gateway == new.gateway && (old.is_ready || old.account != new.account)
+                    });
+                if !is_stale {
+                    record.payout_account.clone_from(payout);
+                }
             }
         }
         Ok(())

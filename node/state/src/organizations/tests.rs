@@ -159,6 +159,21 @@ fn gateway_account_belongs_to_one_organization_and_accounts_have_a_limit() {
 }
 
 #[test]
+fn delayed_edit_neither_replaces_a_gateway_account_nor_makes_it_unready() {
+    let mut fixture = Fixture::new();
+    let mut connect = |account: &str, is_ready: bool| {
+        let payout = PayoutAccount { gateway: "stripe".to_owned(), account: account.to_owned(), is_ready };
+        fixture.edit(ANN, Edit::PayoutAccount(Some(payout))).unwrap();
+        let stored = fixture.index.all().find_map(|record| record.payout_account.clone()).unwrap();
+        (stored.account, stored.is_ready)
+    };
+    connect("acct_1", false);
+    assert_eq!(connect("acct_2", false), ("acct_1".to_owned(), false));
+    connect("acct_1", true);
+    assert_eq!(connect("acct_1", false), ("acct_1".to_owned(), true));
+}
+
+#[test]
 fn random_team_changes_keep_an_owner_and_publish_the_stored_record() {
     let (mut fixture, mut changed) = (Fixture::new(), 0);
     fixture.add_member(BOB, Membership::OWNER);
