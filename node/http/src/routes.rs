@@ -202,6 +202,9 @@ routes! {
     GET    "/v1/organizations/{id}/api-keys"                  FullNode      Organizer(ManageTeam) Usual Small => ORGANIZATION_API_KEYS;
     POST   "/v1/organizations/{id}/api-keys"                  FullNode      Organizer(ManageTeam) Usual Small => ORGANIZATION_API_KEYS_POST;
     DELETE "/v1/organizations/{id}/api-keys/{key}"            FullNode      Organizer(ManageTeam) Usual Small => ORGANIZATION_API_KEY_DELETE;
+    GET    "/v1/organizations/{id}/payouts"                    FullNode      Organizer(ManagePayouts) Usual Small => ORGANIZATION_PAYOUTS;
+    DELETE "/v1/organizations/{id}/payouts"                    FullNode      Operator  Usual Small => ORGANIZATION_PAYOUTS_DELETE;
+    POST   "/v1/organizations/{id}/payouts/onboarding"         FullNode      Organizer(ManagePayouts) Usual Small => ORGANIZATION_ONBOARDING;
     POST   "/v1/organizations/{id}/shares"                    FullNode      Organizer(EditCatalog) Usual Small => ORGANIZATION_SHARES_POST;
     DELETE "/v1/organizations/{id}/shares/{venue}/{guest}"    FullNode      Organizer(EditCatalog) Usual Small => ORGANIZATION_SHARE_DELETE;
     PUT    "/v1/organizations/{id}/status"                    FullNode      Operator  Usual Small => ORGANIZATION_STATUS_PUT;
@@ -482,6 +485,19 @@ routes! {
     POST   "/organizer/webhooks"                              Session       Organizer(ManageWebhooks) Usual Small => ORGANIZER_WEBHOOKS_POST;
     GET    "/organizer/webhooks/{id}"                         Session       Organizer(ManageWebhooks) Usual Small => ORGANIZER_WEBHOOK;
     POST   "/organizer/webhooks/{id}"                         Session       Organizer(ManageWebhooks) Usual Small => ORGANIZER_WEBHOOK_POST;
+    // The organization's settings, team, API keys and payouts.
+    GET    "/organizer/settings"                               FullNode      Organizer(EditProfile) Usual Small => ORGANIZER_SETTINGS;
+    POST   "/organizer/settings"                               FullNode      Organizer(EditProfile) Usual Small => ORGANIZER_SETTINGS_POST;
+    POST   "/organizer/settings/policy"                        FullNode      Organizer(ManageTeam) Usual Small => ORGANIZER_POLICY_POST;
+    GET    "/organizer/team"                                   Events        Organizer(View) Usual Small => ORGANIZER_TEAM;
+    POST   "/organizer/team"                                   Events        Organizer(ManageTeam) Usual Small => ORGANIZER_TEAM_POST;
+    POST   "/organizer/team/removal"                           FullNode      Organizer(View) Usual Small => ORGANIZER_TEAM_REMOVAL;
+    GET    "/organizer/api-keys"                               FullNode      Organizer(ManageTeam) Usual Small => ORGANIZER_API_KEYS;
+    POST   "/organizer/api-keys"                               FullNode      Organizer(ManageTeam) Usual Small => ORGANIZER_API_KEYS_POST;
+    GET    "/organizer/payouts"                                FullNode      Organizer(ManagePayouts) Usual Small => ORGANIZER_PAYOUTS;
+    POST   "/organizer/payouts"                                FullNode      Organizer(ManagePayouts) Usual Small => ORGANIZER_PAYOUTS_POST;
+    GET    "/invitations/{token}"                              Events        Anyone    Usual Small => PAGE_INVITATION;
+    POST   "/invitations/{token}"                              FullNode      SignedIn  Usual Small => PAGE_INVITATION_POST;
     GET    "/organizer/orders/{id}/buyer"                    Id            Organizer(EditOrders) Usual Small => ORGANIZER_ORDER_BUYER;
     POST   "/organizer/orders/{id}/buyer"                    Id            Organizer(EditOrders) Usual Small => ORGANIZER_ORDER_BUYER_POST;
     // Changing several performances at once.

@@ -51,6 +51,7 @@ mod page_session;
 mod pages;
 mod payment_notifications;
 mod payments;
+mod payouts;
 mod rebalance;
 mod recorded_data;
 mod redirect_reads;

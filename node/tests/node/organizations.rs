@@ -7,7 +7,7 @@ use marquee_services::organizations::api_keys;
 use serde_json::{Value, json};
 
 use crate::images::generate_gif;
-use crate::organizer::signed_in_browser;
+use crate::organizer::{organizer_browser, signed_in_browser};
 use crate::pages::{Browser, body_text, field_value};
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::test_node::{TestResponse, build_request};
@@ -217,6 +217,41 @@ async fn support_finds_an_account_and_only_operators_change_its_roles() {
     }
     let found = call_ok(&show, &agent, "GET", search, Value::Null).await;
     assert_eq!(found["items"][0]["roles"], json!(["customer", "box_office"]));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn an_invited_person_joins_through_pages_and_gets_the_access_of_the_role() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let (mut owner, mut bob) = (organizer_browser(&show.house), Browser::new(&show.house));
+    let settings = owner.get("/organizer/settings").await;
+    assert_eq!(owner.submit(&settings, "/organizer/settings", &[("name", "Riverside")]).await.status, 303);
+    let team = owner.get("/organizer/team").await;
+    let invited =
+        owner.submit(&team, "/organizer/team", &[("email", "bob@example.com"), ("role", "finance")]).await;
+    let (_before, rest) = body_text(&invited).split_once("/invitations/").unwrap();
+    let link = format!("/invitations/{}", rest.split('<').next().unwrap());
+    let page = bob.get(&link).await;
+    assert!(
+        body_text(&page).contains("Riverside") && body_text(&page).contains(&format!("/sign-up?then={link}"))
+    );
+    assert_eq!(page.header("cache-control"), "no-store");
+
+    let bearer = show.sign_up("bob@example.com", "Bob").await;
+    bob.cookies.insert("marquee_access".to_owned(), bearer.trim_start_matches("Bearer ").to_owned());
+    assert_eq!(bob.get("/organizer/payouts").await.status, 403);
+    let page = bob.get(&link).await;
+    assert_eq!(bob.submit(&page, &link, &[]).await.header("location"), "/organizer");
+    assert_eq!(bob.cookies["organization"], OrganizationId::from_owner(ORGANIZER).to_string());
+    assert_eq!(bob.get("/organizer/payouts").await.status, 200);
+    assert_eq!(bob.get("/organizer/api-keys").await.status, 403);
+    assert!(bob.get(&link).await.status.is_client_error());
+
+    let keys = owner.get("/organizer/api-keys").await;
+    let created = owner.submit(&keys, "/organizer/api-keys", &[("name", "CRM"), ("role", "read_only")]).await;
+    assert!(body_text(&created).contains(api_keys::PREFIX), "{}", body_text(&created));
+    assert_eq!(created.header("cache-control"), "no-store");
+    assert!(!body_text(&owner.get("/organizer/api-keys").await).contains(api_keys::PREFIX));
     show.close().await;
 }
 

@@ -3,6 +3,8 @@
 mod api_keys;
 mod logo;
 mod team;
+pub mod payouts;
+pub mod team;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -46,13 +48,16 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(logo::router(app))
         .merge(team::router(app))
         .merge(api_keys::router(app))
+        .merge(payouts::router(app))
 }
 
-/// A request about the existing organization in the path. The route's guard has checked the caller's permission.
-struct OrganizationRequest {
+/// An API or page request about an existing organization. The route's guard has checked the caller's permission.
+pub struct OrganizationRequest {
     app: App,
-    by: Claims,
-    record: Arc<Organization>,
+    /// The caller.
+    pub by: Claims,
+    /// The organization as it was when the request arrived.
+    pub record: Arc<Organization>,
     parameters: BTreeMap<String, String>,
 }
 
@@ -65,17 +70,29 @@ impl FromRequestParts<App> for OrganizationRequest {
         let path = Path::<BTreeMap<String, String>>::from_request_parts(parts, app).await;
         let Path(parameters) = path.map_err(|_not_utf8| unknown())?;
         let id: OrganizationId = parameters.get("id").and_then(|id| id.parse().ok()).ok_or_else(unknown)?;
-        let record = app.organizations().find(Some(&by), id).await?;
-        Ok(Self { app: app.clone(), by, record, parameters })
+        Ok(Self { parameters, ..Self::new(app, by, id).await? })
     }
 }
 
 impl OrganizationRequest {
+    /// Loads the organization for an authorized caller.
+    ///
+    /// # Errors
+    /// `unknown-organization`.
+    pub async fn new(app: &App, by: Claims, id: OrganizationId) -> Result<Self, Problem> {
+        let record = app.organizations().find(Some(&by), id).await?;
+        Ok(Self { app: app.clone(), by, record, parameters: BTreeMap::new() })
+    }
+
     fn parameter(&self, name: &str) -> &str {
         self.parameters.get(name).map_or("", String::as_str)
     }
 
-    async fn change(&self, key: Option<RequestKey>, edit: Edit) -> Result<Arc<Organization>, Problem> {
+    /// Applies an edit as the caller, and returns the changed organization.
+    ///
+    /// # Errors
+    /// If the edit is invalid or refused.
+    pub async fn change(&self, key: Option<RequestKey>, edit: Edit) -> Result<Arc<Organization>, Problem> {
         Ok(Box::pin(self.app.organizations().change(key, Some(&self.by), self.record.id, edit)).await?)
     }
 
@@ -84,17 +101,28 @@ impl OrganizationRequest {
         Ok(axum::Json(OrganizationBody::new(&self.app, &self.by, &record)))
     }
 
-    fn refuse_api_key(&self) -> Result<(), Problem> {
+    /// Checks that the caller is a person.
+    ///
+    /// # Errors
+    /// `forbidden` for an API key.
+    pub fn refuse_api_key(&self) -> Result<(), Problem> {
         let is_key = self.record.api_keys.iter().any(|key| key.id == self.by.account);
         if is_key { Err(Error::Refused(Refusal::NotByApiKey).into()) } else { Ok(()) }
     }
 
-    /// Admits a sensitive change: the caller must be a person, with a fresh code if the account has a second factor.
     async fn confirm(&self, headers: &HeaderMap, key: Option<RequestKey>) -> Result<(), Problem> {
+        self.confirm_code(second_factor::code_from(headers), key).await
+    }
+
+    /// Admits a sensitive change: the caller must be a person, with a fresh code if the account has a second factor.
+    ///
+    /// # Errors
+    /// `forbidden` for an API key, or if the code is missing or wrong.
+    pub async fn confirm_code(&self, code: Option<&str>, key: Option<RequestKey>) -> Result<(), Problem> {
         self.refuse_api_key()?;
         // The account and the organization may share a journal, so the two commands need different keys.
         let key = key.map(|key| RequestKey { id: key.id.rotate_left(64), ..key });
-        Box::pin(second_factor::confirm(&self.app, &self.by, second_factor::code_from(headers), key)).await
+        Box::pin(second_factor::confirm(&self.app, &self.by, code, key)).await
     }
 }
 

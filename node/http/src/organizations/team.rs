@@ -4,7 +4,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use futures_util::future::try_join_all;
 use marquee_cluster::replica::Failure;
-use marquee_ledger::{AccountId, VenueId};
+use marquee_ledger::{AccountId, RequestKey, VenueId};
 use marquee_services::organizations::Error;
 use marquee_services::organizations::invitations::NewInvitation;
 use marquee_state::accounts::EmailAddress;
@@ -137,9 +137,38 @@ pub(super) fn venue_ids(membership: &Membership) -> Vec<String> {
     membership.venues.iter().map(ToString::to_string).collect()
 }
 
-pub(super) fn parse_membership(role: &str, venues: Option<Vec<VenueId>>) -> Result<Membership, Problem> {
+/// Parses a role's name. Without venues, the role applies to the whole organization.
+///
+/// # Errors
+/// `invalid` for an unknown role.
+pub fn parse_membership(role: &str, venues: Option<Vec<VenueId>>) -> Result<Membership, Problem> {
     let role = role.parse::<MemberRole>().map_err(|reason| Problem::invalid("/role", reason))?;
     Ok(Membership { role, venues: venues.unwrap_or_default() })
+}
+
+impl OrganizationRequest {
+    /// Invites someone, within the caller's quota. Returns the link if the cluster sends no e-mail.
+    ///
+    /// # Errors
+    /// If the invitation is invalid or refused, or the quota is used up.
+    pub async fn invite(
+        &self,
+        key: Option<RequestKey>,
+        id: u128,
+        email: EmailAddress,
+        membership: Membership,
+        language: Language,
+    ) -> Result<Option<String>, Problem> {
+        let (app, organization) = (&self.app, self.record.id);
+        let (service, language) = (app.organizations(), email_language(app, language));
+        let url = language.is_empty().then(|| {
+            format!("{}/invitations/{}", app.public_url, service.invitation_token(organization, id))
+        });
+        let new = NewInvitation { id, email, membership, language };
+        let invite = async { service.invite(key, &self.by, organization, new).await.map_err(Problem::from) };
+        Quotas::for_invitation(app, self.by.account).enforce(key, Box::pin(invite)).await?;
+        Ok(url)
+    }
 }
 
 fn member_in_path(request: &OrganizationRequest) -> Result<AccountId, Error> {
@@ -211,9 +240,7 @@ async fn list_invitations(
     request: OrganizationRequest,
 ) -> Result<axum::Json<PagedList<InvitationBody>>, Problem> {
     request.refuse_api_key()?;
-    let (replica, id) = (&request.app.replica, request.record.id);
-    let open =
-        replica.snapshot()?.organizations().invitations(id, replica.now_ms()).map_err(Failure::from)?;
+    let open = request.app.organizations().open_invitations(request.record.id)?;
     let items =
         open.iter().map(|open| InvitationBody::new(open.id, &open.email, &open.membership, open.expires_ms));
     Ok(axum::Json(PagedList::new(items.collect(), None::<()>)))
@@ -238,21 +265,11 @@ async fn create_invitation(
         form.email.parse::<EmailAddress>().map_err(|error| Problem::invalid("/email", &error.to_string()))?;
     let membership = parse_membership(&form.role, form.venues)?;
     request.confirm(&headers, key.key()).await?;
-    let (app, organization) = (&request.app, request.record.id);
     let mut id = [0; 16];
     id.copy_from_slice(&key.derive_secret("invitation")[..16]);
-    let (id, service) = (u128::from_be_bytes(id), app.organizations());
-    let mut body =
-        InvitationBody::new(id, &email, &membership, app.replica.now_ms() + INVITATION_LIFETIME_MS);
-    let language = email_language(app, Language::negotiate(&headers, None));
-    if language.is_empty() {
-        body.url =
-            Some(format!("{}/invitations/{}", app.public_url, service.invitation_token(organization, id)));
-    }
-    let new = NewInvitation { id, email, membership, language };
-    let invite =
-        async { service.invite(key.key(), &request.by, organization, new).await.map_err(Problem::from) };
-    Quotas::for_invitation(app, request.by.account).enforce(key.key(), Box::pin(invite)).await?;
+    let (id, expires_ms) = (u128::from_be_bytes(id), request.app.replica.now_ms() + INVITATION_LIFETIME_MS);
+    let mut body = InvitationBody::new(id, &email, &membership, expires_ms);
+    body.url = request.invite(key.key(), id, email, membership, Language::negotiate(&headers, None)).await?;
     Ok((StatusCode::CREATED, axum::Json(body)))
 }
 

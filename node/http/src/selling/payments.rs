@@ -446,7 +446,7 @@ async fn register_wallet_domains(
 }
 
 /// Returns the host of an HTTPS URL, or `None` for other schemes.
-fn https_host(url: &str) -> Option<String> {
+pub(crate) fn https_host(url: &str) -> Option<String> {
     let uri: Uri = url.parse().ok()?;
     (uri.scheme_str() == Some("https")).then(|| uri.host().map(str::to_owned)).flatten()
 }

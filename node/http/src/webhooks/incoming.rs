@@ -9,6 +9,7 @@ use marquee_services::outbox::GatewayWebhookError;
 use utoipa_axum::routes;
 
 use crate::extract::RawBody;
+use crate::organizations::payouts::activate_account;
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::{App, kinds, routes};
@@ -70,7 +71,10 @@ async fn receive_payment_webhook(
     headers: HeaderMap,
     RawBody(body): RawBody,
 ) -> Result<StatusCode, Problem> {
-    app.outbox.handle_webhook(&gateway, &headers, &body).await?;
+    let ready = app.outbox.handle_delivery(&gateway, &headers, &body).await?;
+    for (organization, payout) in ready {
+        Box::pin(activate_account(&app, organization, payout)).await?;
+    }
     Ok(StatusCode::NO_CONTENT)
 }
 

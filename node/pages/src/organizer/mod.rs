@@ -32,6 +32,7 @@
 //! | [`announcement_page`], [`scheduled_emails`] | immediate and scheduled e-mails to ticket holders |
 //! | [`webhooks`] | webhook endpoints and their deliveries |
 //! | [`audit_log`] | the audit log; operators have the platform's under `/operator` |
+//! | [`settings`], [`team`], [`invitation`], [`api_keys`], [`payouts`] | the organization itself |
 //! | [`cancellation`], [`rescheduling`] | cancelling and rescheduling a performance |
 //!
 //! **Architecture invariant**: like all pages, these contain no business logic. They call the same catalog
@@ -42,6 +43,7 @@ mod analytics;
 mod announcement_page;
 mod audit_log;
 mod attention;
+mod api_keys;
 mod balances;
 mod box_office;
 mod bulk_actions;
@@ -63,6 +65,7 @@ mod halls;
 mod images;
 mod import;
 mod input_preview;
+mod invitation;
 mod live_sales;
 mod localizer;
 mod logo;
@@ -70,6 +73,8 @@ pub(crate) mod navigation;
 mod order;
 mod order_history;
 mod orders;
+mod organization_forms;
+mod payouts;
 mod performance_form;
 mod performance_series;
 mod performance_table;
@@ -78,9 +83,11 @@ mod refunds;
 mod rescheduling;
 mod reservations;
 mod scheduled_emails;
+mod settings;
 mod settlement;
 mod spreadsheet;
 mod setup;
+mod team;
 mod terms_form;
 mod today;
 mod validation_messages;
@@ -164,6 +171,18 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::OPERATOR_AUDIT, audit_log::show_audit_log)
         .route(&routes::OPERATOR_AUDIT_CSV, audit_log::export_audit_log)
         .route(&routes::OPERATOR_AUDIT_XLSX, audit_log::export_audit_log)
+        .route(&routes::ORGANIZER_SETTINGS, settings::show_settings)
+        .route(&routes::ORGANIZER_SETTINGS_POST, settings::update_settings)
+        .route(&routes::ORGANIZER_POLICY_POST, settings::update_policy)
+        .route(&routes::ORGANIZER_TEAM, team::show_team)
+        .route(&routes::ORGANIZER_TEAM_POST, team::update_team)
+        .route(&routes::ORGANIZER_TEAM_REMOVAL, team::remove_member)
+        .route(&routes::ORGANIZER_API_KEYS, api_keys::show_api_keys)
+        .route(&routes::ORGANIZER_API_KEYS_POST, api_keys::update_api_keys)
+        .route(&routes::ORGANIZER_PAYOUTS, payouts::show_payouts)
+        .route(&routes::ORGANIZER_PAYOUTS_POST, payouts::start_onboarding)
+        .route(&routes::PAGE_INVITATION, invitation::show_invitation)
+        .route(&routes::PAGE_INVITATION_POST, invitation::accept_invitation)
         .route(&routes::ORGANIZER_ORDER_SEARCH, orders::search_orders)
         .route(&routes::ORGANIZER_ORDER, order::show_order)
         .route(&routes::ORGANIZER_ORDER_REFUND, refunds::show_refund_form)

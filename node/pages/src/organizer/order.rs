@@ -52,6 +52,8 @@ struct OrderPage {
     total: String,
     /// The total after refunds, if there were any.
     remains: Option<String>,
+    /// The operator's fee and its refunded part, for an order on a connected account.
+    platform_fee: Option<(String, String)>,
     payment: String,
     gateway: String,
     is_paid_at_counter: bool,
@@ -233,6 +235,10 @@ pub(super) async fn show_order(
         has_account: order.buyer.account.is_some(),
         tickets,
         total: say.format_money(order.total, order.currency),
+        platform_fee: order.choice.connected.as_ref().map(|connected| {
+            let refunded = say.format_money(order.refunded_platform_fee(), order.currency);
+            (say.format_money(connected.fee, order.currency), refunded)
+        }),
         remains: order
             .returned_amounts()
             .next()

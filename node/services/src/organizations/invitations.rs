@@ -6,10 +6,11 @@
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
+use marquee_cluster::replica::Failure;
 use marquee_ledger::{OrganizationId, RequestKey};
 use marquee_state::accounts::{Claims, EmailAddress};
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
-use marquee_state::organizations::{Command, Edit, Membership, Organization, Refusal};
+use marquee_state::organizations::{Command, Edit, Invitation, Membership, Organization, Refusal};
 
 use super::{Error, OrganizationService, submit};
 use crate::messaging::queueing::queue_messages;
@@ -40,6 +41,29 @@ impl OrganizationService<'_> {
         let mut hasher = blake3::Hasher::new_keyed(&key);
         hasher.update(&organization.0.to_be_bytes()).update(&invitation.to_be_bytes());
         format!("{organization}-{}", HEXLOWER.encode(&hasher.finalize().as_bytes()[..16]))
+    }
+
+    /// Returns an organization's open invitations. The service's replica must belong to the group that stores
+    /// organizations.
+    ///
+    /// # Errors
+    /// If the replica cannot be read.
+    pub fn open_invitations(&self, organization: OrganizationId) -> Result<Vec<Invitation>, Error> {
+        let state = self.replica.snapshot()?;
+        let open = state.organizations().invitations(organization, self.replica.now_ms());
+        Ok(open.map_err(Failure::from)?)
+    }
+
+    /// Returns the invitation of a token, from [`open_invitations`](Self::open_invitations), and its organization.
+    ///
+    /// # Errors
+    /// [`Refusal::InvitationOver`].
+    pub fn find_invitation(&self, token: &str) -> Result<(Arc<Organization>, Invitation), Error> {
+        let organization = unverified_organization(token).ok_or(Refusal::InvitationOver)?;
+        let (hash, open) = (blake3::hash(token.as_bytes()), self.open_invitations(organization)?);
+        let invitation = open.into_iter().find(|open| blake3::Hash::from_bytes(open.hash) == hash);
+        let record = self.replica.catalog_cache().read().organizations().get(organization).cloned();
+        Ok(record.zip(invitation).ok_or(Refusal::InvitationOver)?)
     }
 
     /// Stores an invitation and queues its e-mail. The caller enforces the message quotas.

@@ -1,0 +1,151 @@
+//! `/organizer/api-keys`: the organization's API keys. With `?revoke=`, the page confirms a revocation.
+//!
+//! A key's text is shown only in the response to the form that created it.
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use marquee_http::{Problem, routes};
+use marquee_services::organizations::api_keys::{NewApiKey, format_id, parse_id};
+use marquee_state::organizations::{ApiKey, Edit};
+use marquee_texts::FormattedTime;
+
+use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
+use super::form_state::FormState;
+use super::organization_forms::{OrganizationContext, read_membership};
+use super::view_models::Breadcrumb;
+use crate::web::error_pages::ProblemView;
+
+const DAY_MS: u64 = 86_400_000;
+/// The lifetimes that the form offers, in days.
+const LIFETIMES: [u64; 3] = [30, 90, 365];
+
+#[derive(Template)]
+#[template(path = "organizer/api_keys.html")]
+struct ApiKeysPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    problem: Option<ProblemView>,
+    /// The text of the key that was just created.
+    secret: Option<String>,
+    keys: Vec<KeyRow>,
+    is_revoking: bool,
+    editor: FormView,
+}
+
+struct KeyRow {
+    id: String,
+    name: String,
+    access: String,
+    last_used: Option<FormattedTime>,
+    expires: Option<FormattedTime>,
+    is_expired: bool,
+}
+
+pub(super) async fn show_api_keys(visit: PageContext, uri: Uri) -> Result<Response, Problem> {
+    let context = OrganizationContext::load(visit).await?;
+    let revoked = selected_key(&context, &FormValues::from_query(&uri))?;
+    context.desk.visit.render(&build_page(&context, revoked, &FormState::default()))
+}
+
+/// Creates or revokes a key.
+pub(super) async fn update_api_keys(
+    visit: PageContext,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let context = OrganizationContext::load_for(visit, &posted.form).await?;
+    let revoked = selected_key(&context, &posted.form)?;
+    let mut filled = FormState::from_submission(&posted);
+    match filled
+        .record_result(Box::pin(apply_change(&context, revoked, &posted)).await, first_pointer_segment)?
+    {
+        Some(response) => Ok(response),
+        None => context.desk.show_rejected_form(&filled, &build_page(&context, revoked, &filled)),
+    }
+}
+
+async fn apply_change(
+    context: &OrganizationContext,
+    revoked: Option<&ApiKey>,
+    posted: &PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let (request, form, key) = (&context.request, &posted.form, posted.idempotency_key());
+    if let Some(revoked) = revoked {
+        context.confirm(posted).await?;
+        request.change(key, Edit::RevokeApiKey(revoked.id)).await?;
+        return Ok(redirect_to(routes::ORGANIZER_API_KEYS.path));
+    }
+    let days = form.get_non_empty("days").map(|days| days.parse::<u16>()).transpose();
+    let days = days.map_err(|_no_number| Problem::invalid("/days", "must be a whole number"))?;
+    let new = NewApiKey {
+        name: form.get("name"),
+        membership: read_membership(form)?,
+        expires_ms: days.map(|days| context.desk.say.now_ms() + u64::from(days) * DAY_MS),
+        secret: posted.derive_secret(),
+    };
+    context.confirm(posted).await?;
+    let service = context.desk.visit.app.organizations();
+    let (created, text) = service.create_api_key(key, &request.by, request.record.id, new).await?;
+    let mut page = build_page(context, None, &FormState::default());
+    // The record was loaded before the change, unless the form was resubmitted.
+    if request.record.api_keys.iter().all(|known| known.id != created.id) {
+        page.keys.push(key_row(context, &created));
+    }
+    context.desk.visit.render(&ApiKeysPage { secret: Some(text), ..page })
+}
+
+fn selected_key<'c>(
+    context: &'c OrganizationContext,
+    values: &FormValues,
+) -> Result<Option<&'c ApiKey>, Problem> {
+    let Some(id) = values.get_non_empty("revoke").map(|id| parse_id(&id)) else { return Ok(None) };
+    let key = context.request.record.api_keys.iter().find(|key| Some(key.id) == id);
+    key.map(Some).ok_or_else(|| Problem::not_found("API key"))
+}
+
+fn build_page(context: &OrganizationContext, revoked: Option<&ApiKey>, filled: &FormState) -> ApiKeysPage {
+    let (say, path) = (&context.desk.say, routes::ORGANIZER_API_KEYS.path);
+    let editor = if let Some(key) = revoked {
+        context
+            .sensitive_form(path, FieldGroup::new(String::new(), Vec::new()), filled)
+            .with_hidden_field("revoke", format_id(key.id))
+            .with_submit_label(say.t("api-keys-revoke"))
+            .with_cancel_link(path)
+    } else {
+        let mut lifetimes = vec![FieldOption::new("", say.t("api-keys-never"))];
+        lifetimes.extend(LIFETIMES.map(|days| FieldOption::new(days.to_string(), say.count("days", days))));
+        let mut fields = vec![
+            Field::text("name", say.t("api-keys-name")).with_hint(say.t("api-keys-name-hint")).required(),
+            Field::select("days", say.t("api-keys-lifetime"), lifetimes),
+        ];
+        fields.extend(context.membership_fields());
+        let group = FieldGroup::new(say.t("api-keys-create"), fields);
+        context.sensitive_form(path, group, filled).with_submit_label(say.t("api-keys-create"))
+    };
+    let shown = revoked.map_or(context.request.record.api_keys.as_slice(), std::slice::from_ref);
+    ApiKeysPage {
+        frame: context.desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(say)],
+        heading: say.t("api-keys-title"),
+        problem: filled.problem_view(),
+        secret: None,
+        keys: shown.iter().map(|key| key_row(context, key)).collect(),
+        is_revoking: revoked.is_some(),
+        editor,
+    }
+}
+
+fn key_row(context: &OrganizationContext, key: &ApiKey) -> KeyRow {
+    let say = &context.desk.say;
+    KeyRow {
+        id: format_id(key.id),
+        name: key.name.clone(),
+        access: context.describe_access(&key.membership),
+        last_used: key.last_used_ms.map(|ms| say.format_time(ms, &TimeZone::UTC)),
+        expires: key.expires_ms.map(|ms| say.format_time(ms, &TimeZone::UTC)),
+        is_expired: key.expires_ms.is_some_and(|ms| ms <= say.now_ms()),
+    }
+}

@@ -1,0 +1,79 @@
+//! `/invitations/{token}`: the page on which an invited person joins a team.
+
+use askama::Template;
+use axum::extract::Path;
+use axum::http::{StatusCode, header};
+use axum::response::Response;
+use marquee_http::extract::ORGANIZATION_COOKIE;
+use marquee_http::web::cookies;
+use marquee_http::{Problem, routes};
+
+use super::super::support::staff_names::load_account_names;
+use super::super::web::visit::{
+    EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to,
+};
+
+const COOKIE_SECONDS: u64 = 365 * 24 * 60 * 60;
+
+#[derive(Template)]
+#[template(path = "organizer/invitation.html")]
+struct InvitationPage {
+    frame: PageLayout,
+    path: String,
+    request: String,
+    organization: String,
+    inviter: Option<String>,
+    email: String,
+    role: String,
+    role_description: String,
+    /// The names of the venues to which the role is limited.
+    venues: String,
+    /// Whether the visitor is signed in with another e-mail address than the invited one.
+    is_other_account: bool,
+}
+
+/// Shows an invitation. Opening the link changes nothing, because mail scanners open it too.
+pub(super) async fn show_invitation(
+    visit: PageContext,
+    Path(token): Path<String>,
+) -> Result<Response, Problem> {
+    let (record, invitation) = visit.app.organizations().find_invitation(&token)?;
+    let inviter = load_account_names(&visit, invitation.by.into_iter()).await.into_values().next();
+    let account = visit.load_account().await?;
+    let venues: Vec<String> = {
+        let catalog = visit.app.replica.catalog_cache().read();
+        let venues = invitation.membership.venues.iter().filter_map(|id| catalog.venue(*id));
+        venues.map(|venue| venue.facts.name.clone()).collect()
+    };
+    let (texts, role) = (visit.texts(), invitation.membership.role.name());
+    let mut frame = visit.layout(NavItem::Elsewhere);
+    frame.unlisted = true;
+    let page = InvitationPage {
+        frame,
+        path: format!("/invitations/{token}"),
+        request: random_token(),
+        organization: record.profile.name.clone(),
+        inviter,
+        email: invitation.email.to_string(),
+        role: texts.word("member-role", role),
+        role_description: texts.word("member-can", role),
+        venues: venues.join(", "),
+        is_other_account: account.is_some_and(|account| account.email.folded() != invitation.email.folded()),
+    };
+    visit.render_with_status(StatusCode::OK, &page)
+}
+
+/// Joins the team, and selects its organization in this browser.
+pub(super) async fn accept_invitation(
+    visit: PageContext,
+    Path(token): Path<String>,
+    posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let (by, service) = (visit.caller.caller().account()?, visit.app.organizations());
+    let record = Box::pin(service.accept_invitation(posted.idempotency_key(), by, &token)).await?;
+    let mut response = redirect_to(routes::ORGANIZER.path);
+    let cookie =
+        cookies::set_cookie_header(&visit.app, ORGANIZATION_COOKIE, &record.id.to_string(), COOKIE_SECONDS);
+    response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+    Ok(response)
+}

@@ -1,0 +1,253 @@
+//! `/organizer/settings`: the organization's profile, security policy and shared venues.
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use marquee_http::organizations::parse_color;
+use marquee_http::{Problem, routes};
+use marquee_ledger::OrganizationId;
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::validation::DESCRIPTION_CHARS_MAX;
+use marquee_state::organizations::{Edit, Permission, ProfileField, SecurityPolicy, VenueShare};
+use marquee_texts::FormattedTime;
+
+use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
+use super::form_state::FormState;
+use super::organization_forms::OrganizationContext;
+use super::view_models::Breadcrumb;
+use crate::web::error_pages::ProblemView;
+
+/// The maximum number of guests' performances on the page.
+const GUEST_PERFORMANCES_MAX: usize = 100;
+const MINUTE_MS: u64 = 60_000;
+
+#[derive(Template)]
+#[template(path = "organizer/settings.html")]
+struct SettingsPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    problem: Option<ProblemView>,
+    is_saved: bool,
+    organization_id: String,
+    profile_form: FormView,
+    policy_form: Option<FormView>,
+    share_form: Option<FormView>,
+    shares: Vec<ShareRow>,
+    guest_performances: Vec<GuestPerformance>,
+}
+
+struct ShareRow {
+    ids: VenueShare,
+    venue: String,
+    guest: String,
+}
+
+struct GuestPerformance {
+    title: String,
+    venue: String,
+    guest: String,
+    starts: FormattedTime,
+}
+
+/// One of the page's forms.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Section {
+    Profile,
+    Policy,
+    Share,
+}
+
+pub(super) async fn show_settings(visit: PageContext, uri: Uri) -> Result<Response, Problem> {
+    let context = OrganizationContext::load(visit).await?;
+    let is_saved = FormValues::from_query(&uri).contains("saved");
+    context.desk.visit.render(&SettingsPage { is_saved, ..build_page(&context, None) })
+}
+
+/// Saves the profile, or starts or ends a share.
+pub(super) async fn update_settings(
+    visit: PageContext,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let context = OrganizationContext::load_for(visit, &posted.form).await?;
+    let (form, filled) = (&posted.form, FormState::from_submission(&posted));
+    let (section, edit) = match form.get("do").as_str() {
+        "share" => (Section::Share, read_share(form).map(Edit::Share)),
+        "unshare" => (Section::Share, read_share(form).map(Edit::Unshare)),
+        _profile => (Section::Profile, read_profile(form).map(Edit::Profile)),
+    };
+    save(&context, section, filled, edit).await
+}
+
+pub(super) async fn update_policy(
+    visit: PageContext,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let context = OrganizationContext::load_for(visit, &posted.form).await?;
+    let mut filled = FormState::from_submission(&posted);
+    let minutes: Option<u64> = posted.form.parse_number("session_max_minutes", &mut filled.faulty);
+    if !filled.faulty.is_empty() {
+        return context
+            .desk
+            .show_rejected_form(&filled, &build_page(&context, Some((Section::Policy, &filled))));
+    }
+    let policy = SecurityPolicy {
+        requires_second_factor: posted.form.contains("requires_second_factor"),
+        session_max_ms: minutes.map(|minutes| minutes.saturating_mul(MINUTE_MS)),
+    };
+    let edit = context.confirm(&posted).await.map(|()| Edit::Policy(policy));
+    save(&context, Section::Policy, filled, edit).await
+}
+
+async fn save(
+    context: &OrganizationContext,
+    section: Section,
+    mut filled: FormState,
+    edit: Result<Edit, Problem>,
+) -> Result<Response, Problem> {
+    // Repeating these edits has no further effect, so they need no idempotency key.
+    let result = async { context.request.change(None, edit?).await }.await;
+    match filled.record_result(result, first_pointer_segment)? {
+        Some(_record) => Ok(redirect_to("/organizer/settings?saved")),
+        None => context.desk.show_rejected_form(&filled, &build_page(context, Some((section, &filled)))),
+    }
+}
+
+fn read_profile(form: &FormValues) -> Result<Vec<ProfileField>, Problem> {
+    Ok(vec![
+        ProfileField::Name(form.get("name")),
+        ProfileField::LegalName(form.get("legal_name")),
+        ProfileField::TaxNumber(form.get("tax_number")),
+        ProfileField::StreetAddress(form.get("street_address")),
+        ProfileField::ContactEmail(form.get("contact_email")),
+        ProfileField::ContactPhone(form.get("contact_phone")),
+        ProfileField::Terms(form.get("terms")),
+        ProfileField::Color(parse_color(&form.get("color"))?),
+    ])
+}
+
+fn read_share(form: &FormValues) -> Result<VenueShare, Problem> {
+    let (venue, guest) = (form.get("venue_id").parse().ok(), form.get("organization_id").parse().ok());
+    Ok(VenueShare {
+        venue: venue.ok_or_else(|| Problem::invalid("/venue_id", "must be a venue of this organization"))?,
+        guest: guest.ok_or_else(|| Problem::invalid("/organization_id", "must be an organization's id"))?,
+    })
+}
+
+/// Builds the page from the stored values, except for a `rejected` form.
+fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormState)>) -> SettingsPage {
+    let (desk, record, stored) = (&context.desk, &context.request.record, stored_values(context));
+    let state = |section: Section| rejected.filter(|form| form.0 == section).map_or(&stored, |form| form.1);
+    let share_row = |share: &VenueShare| {
+        let venue = context.venue_name(share.venue);
+        let guest = organization_name(&desk.visit.app.replica.catalog_cache().read(), share.guest);
+        ShareRow { ids: *share, venue, guest }
+    };
+    SettingsPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(&desk.say)],
+        heading: desk.say.t("settings-title"),
+        problem: rejected.and_then(|form| form.1.problem_view()),
+        is_saved: false,
+        organization_id: record.id.to_string(),
+        profile_form: profile_form(context, state(Section::Profile)),
+        policy_form: desk
+            .grant
+            .has(Permission::ManageTeam)
+            .then(|| policy_form(context, state(Section::Policy))),
+        share_form: share_form(context, state(Section::Share)),
+        shares: record.shares.iter().map(share_row).collect(),
+        guest_performances: guest_performances(context),
+    }
+}
+
+fn stored_values(context: &OrganizationContext) -> FormState {
+    let (profile, policy) = (context.request.record.profile.clone(), context.request.record.policy);
+    FormState::from_fields(FormValues::from_pairs([
+        ("name", profile.name),
+        ("legal_name", profile.legal_name),
+        ("tax_number", profile.tax_number),
+        ("street_address", profile.street_address),
+        ("contact_email", profile.contact_email),
+        ("contact_phone", profile.contact_phone),
+        ("terms", profile.terms),
+        ("color", profile.color.map(|color| format!("#{color:06x}")).unwrap_or_default()),
+        ("requires_second_factor", policy.requires_second_factor.to_string()),
+        (
+            "session_max_minutes",
+            policy.session_max_ms.map(|ms| (ms / MINUTE_MS).to_string()).unwrap_or_default(),
+        ),
+    ]))
+}
+
+fn profile_form(context: &OrganizationContext, filled: &FormState) -> FormView {
+    let say = &context.desk.say;
+    let terms = Field::with_kind("textarea", "terms", say.t("settings-terms"));
+    let fields = vec![
+        Field::text("name", say.t("settings-name")).required(),
+        Field::text("legal_name", say.t("settings-legal-name")),
+        Field::text("tax_number", say.t("settings-tax-number")),
+        Field::text("street_address", say.t("settings-street-address")),
+        Field::with_kind("email", "contact_email", say.t("settings-contact-email")),
+        Field::with_kind("tel", "contact_phone", say.t("settings-contact-phone")),
+        terms.with_max_chars(DESCRIPTION_CHARS_MAX).full_width(),
+        Field::text("color", say.t("settings-color")).with_hint(say.t("settings-color-hint")),
+    ];
+    let group = FieldGroup::new(say.t("settings-profile"), fields).with_hint(say.t("settings-profile-hint"));
+    context.form(routes::ORGANIZER_SETTINGS.path, vec![group], filled)
+}
+
+fn policy_form(context: &OrganizationContext, filled: &FormState) -> FormView {
+    let say = &context.desk.say;
+    let options = vec![FieldOption::new("true", say.t("settings-second-factor-required"))];
+    let required = Field::with_kind("checks", "requires_second_factor", say.t("settings-second-factor"));
+    let fields = vec![
+        Field { options, ..required }.with_hint(say.t("settings-second-factor-hint")),
+        Field::number("session_max_minutes", say.t("settings-session"))
+            .with_hint(say.t("settings-session-hint")),
+    ];
+    let group = FieldGroup::new(say.t("settings-policy"), fields);
+    context.sensitive_form(routes::ORGANIZER_POLICY_POST.path, group, filled)
+}
+
+fn share_form(context: &OrganizationContext, filled: &FormState) -> Option<FormView> {
+    let (say, venues) = (&context.desk.say, context.venue_options());
+    if venues.is_empty() {
+        return None;
+    }
+    let fields = vec![
+        Field::select("venue_id", say.t("settings-share-venue"), venues).required(),
+        Field::text("organization_id", say.t("settings-share-guest")).required(),
+    ];
+    let group = FieldGroup::new(say.t("settings-share"), fields).with_hint(say.t("settings-share-hint"));
+    let form = context.form(routes::ORGANIZER_SETTINGS.path, vec![group], filled);
+    Some(form.with_hidden_field("do", "share").with_submit_label(say.t("settings-share")))
+}
+
+/// Returns other organizations' next performances at this one's venues. They remain after a share has ended.
+fn guest_performances(context: &OrganizationContext) -> Vec<GuestPerformance> {
+    let (say, host) = (&context.desk.say, context.request.record.id.owner());
+    let catalog = context.desk.visit.app.replica.catalog_cache().read();
+    let mut found = Vec::new();
+    for venue in catalog.venues_all().filter(|venue| venue.stamp.owner == host) {
+        for performance in catalog.upcoming_at_venue(venue.id, say.now_ms()) {
+            if let Some(event) = catalog.event(performance.event).filter(|event| event.stamp.owner != host) {
+                found.push((performance.schedule.starts_at_ms, venue, event));
+            }
+        }
+    }
+    found.sort_by_key(|entry| entry.0);
+    let rows = found.into_iter().take(GUEST_PERFORMANCES_MAX).map(|(at_ms, venue, event)| GuestPerformance {
+        title: event.facts.title.clone(),
+        venue: venue.facts.name.clone(),
+        guest: organization_name(&catalog, OrganizationId::from_owner(event.stamp.owner)),
+        starts: say.format_time(at_ms, &catalog.time_zone(venue.id)),
+    });
+    rows.collect()
+}
+
+/// Returns an organization's name, or its id if it has no record.
+fn organization_name(catalog: &CatalogIndex, id: OrganizationId) -> String {
+    catalog.organizations().get(id).map_or_else(|| id.to_string(), |record| record.profile.name.clone())
+}

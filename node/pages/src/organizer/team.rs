@@ -1,0 +1,220 @@
+//! `/organizer/team`: members and open invitations. With `?member=`, the page edits one member.
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use futures_util::future::try_join_all;
+use jiff::tz::TimeZone;
+use marquee_http::{Problem, routes};
+use marquee_ledger::AccountId;
+use marquee_state::accounts::EmailAddress;
+use marquee_state::organizations::{Edit, Member, MemberRole, Permission};
+use marquee_texts::FormattedTime;
+
+use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use super::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
+use super::form_state::FormState;
+use super::organization_forms::{OrganizationContext, read_membership};
+use super::view_models::Breadcrumb;
+use crate::web::error_pages::ProblemView;
+
+#[derive(Template)]
+#[template(path = "organizer/team.html")]
+struct TeamPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    problem: Option<ProblemView>,
+    is_invited: bool,
+    /// The link of a new invitation, if the cluster sends no e-mail.
+    link: Option<String>,
+    can_manage: bool,
+    /// Whether the page shows a single member, with `editor` as the form.
+    is_editing: bool,
+    members: Vec<MemberRow>,
+    invitations: Vec<InvitationRow>,
+    editor: Option<FormView>,
+    /// The form's second button, which removes the member: its target and label.
+    removal: Option<(&'static str, String)>,
+    /// The name and description of each role.
+    roles: Vec<(String, String)>,
+}
+
+struct MemberRow {
+    id: AccountId,
+    name: String,
+    email: String,
+    access: String,
+    has_second_factor: bool,
+    is_caller: bool,
+}
+
+struct InvitationRow {
+    id: u128,
+    email: String,
+    access: String,
+    expires: FormattedTime,
+}
+
+pub(super) async fn show_team(visit: PageContext, uri: Uri) -> Result<Response, Problem> {
+    let context = OrganizationContext::load(visit).await?;
+    let query = FormValues::from_query(&uri);
+    let (member, mut filled) = (selected_member(&context, &query)?, FormState::default());
+    if let Some(member) = member {
+        filled.fields.push("role", member.membership.role.name());
+        member.membership.venues.iter().for_each(|venue| filled.fields.push("venues", venue.to_string()));
+    }
+    let page = build_page(&context, member, &filled).await?;
+    context.desk.visit.render(&TeamPage { is_invited: query.contains("invited"), ..page })
+}
+
+/// Invites someone, revokes an invitation, or changes a member's access.
+pub(super) async fn update_team(
+    visit: PageContext,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let context = OrganizationContext::load_for(visit, &posted.form).await?;
+    let member = selected_member(&context, &posted.form)?;
+    let mut filled = FormState::from_submission(&posted);
+    match filled
+        .record_result(Box::pin(apply_change(&context, member, &posted)).await, first_pointer_segment)?
+    {
+        Some(response) => Ok(response),
+        None => context.desk.show_rejected_form(&filled, &build_page(&context, member, &filled).await?),
+    }
+}
+
+/// Removes a member. Every member may leave, and the state machine lets only owners remove others.
+pub(super) async fn remove_member(
+    visit: PageContext,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let context = OrganizationContext::load_for(visit, &posted.form).await?;
+    let member = selected_member(&context, &posted.form)?.ok_or_else(|| Problem::not_found("member"))?;
+    let removed = async {
+        context.confirm(&posted).await?;
+        context.request.change(posted.idempotency_key(), Edit::RemoveMember(member.account)).await
+    };
+    let mut filled = FormState::from_submission(&posted);
+    match filled.record_result(removed.await, first_pointer_segment)? {
+        Some(_record) if member.account == context.request.by.account => Ok(redirect_to("/account")),
+        Some(_record) => Ok(redirect_to(routes::ORGANIZER_TEAM.path)),
+        None => context.desk.show_rejected_form(&filled, &build_page(&context, Some(member), &filled).await?),
+    }
+}
+
+async fn apply_change(
+    context: &OrganizationContext,
+    member: Option<&Member>,
+    posted: &PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let (request, key) = (&context.request, posted.idempotency_key());
+    if let Some(id) = posted.form.get_non_empty("revoke") {
+        let id: u128 = id.parse().map_err(|_no_id| Problem::not_found("invitation"))?;
+        request.change(key, Edit::RevokeInvitation(id)).await?;
+        return Ok(redirect_to(routes::ORGANIZER_TEAM.path));
+    }
+    let membership = read_membership(&posted.form)?;
+    if let Some(member) = member {
+        context.confirm(posted).await?;
+        request.change(key, Edit::SetMembership(member.account, membership)).await?;
+        return Ok(redirect_to(routes::ORGANIZER_TEAM.path));
+    }
+    let email = posted.form.get("email").parse::<EmailAddress>();
+    let email = email.map_err(|error| Problem::invalid("/email", &error.to_string()))?;
+    context.confirm(posted).await?;
+    let language = context.desk.say.texts().language();
+    let link = request.invite(key, posted.derive_token().0, email, membership, language).await?;
+    if link.is_none() {
+        return Ok(redirect_to("/organizer/team?invited"));
+    }
+    let page = build_page(context, None, &FormState::default()).await?;
+    context.desk.visit.render(&TeamPage { link, ..page })
+}
+
+fn selected_member<'c>(
+    context: &'c OrganizationContext,
+    values: &FormValues,
+) -> Result<Option<&'c Member>, Problem> {
+    let Some(id) = values.get_non_empty("member") else { return Ok(None) };
+    let member = id.parse().ok().and_then(|id| context.request.record.member(id));
+    member.map(Some).ok_or_else(|| Problem::not_found("member"))
+}
+
+async fn build_page(
+    context: &OrganizationContext,
+    selected: Option<&Member>,
+    filled: &FormState,
+) -> Result<TeamPage, Problem> {
+    let (desk, say, record) = (&context.desk, &context.desk.say, &context.request.record);
+    let shown = selected.map_or(record.members.as_slice(), std::slice::from_ref);
+    let lookups: Vec<_> = shown.iter().map(|member| load_member(context, member)).collect();
+    let members = try_join_all(lookups).await?;
+    let can_manage = desk.grant.has(Permission::ManageTeam);
+    let mut invitations = Vec::new();
+    if can_manage && selected.is_none() {
+        let open = desk.visit.app.organizations().open_invitations(record.id)?;
+        invitations.extend(open.iter().map(|open| InvitationRow {
+            id: open.id,
+            email: open.email.to_string(),
+            access: context.describe_access(&open.membership),
+            expires: say.format_time(open.expires_ms, &TimeZone::UTC),
+        }));
+    }
+    let removal = selected.map(|member| {
+        let is_caller = member.account == context.request.by.account;
+        (
+            routes::ORGANIZER_TEAM_REMOVAL.path,
+            if is_caller { say.t("team-leave") } else { say.t("team-remove") },
+        )
+    });
+    let describe = |role: MemberRole| (context.role_name(role), say.texts().word("member-can", role.name()));
+    Ok(TeamPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(say)],
+        heading: say.t("team-title"),
+        problem: filled.problem_view(),
+        is_invited: false,
+        link: None,
+        can_manage,
+        is_editing: selected.is_some(),
+        members,
+        invitations,
+        editor: build_form(context, selected, filled),
+        removal,
+        roles: MemberRole::ALL.into_iter().map(describe).collect(),
+    })
+}
+
+/// Builds the form for the selected member, or else the invitation form.
+fn build_form(
+    context: &OrganizationContext,
+    selected: Option<&Member>,
+    filled: &FormState,
+) -> Option<FormView> {
+    let (say, path) = (&context.desk.say, routes::ORGANIZER_TEAM.path);
+    let can_manage = context.desk.grant.has(Permission::ManageTeam);
+    let mut fields = if can_manage { context.membership_fields() } else { Vec::new() };
+    if let Some(member) = selected {
+        let form = context.sensitive_form(path, FieldGroup::new(String::new(), fields), filled);
+        return Some(form.with_hidden_field("member", member.account.to_string()));
+    }
+    fields.insert(0, Field::with_kind("email", "email", say.t("team-email")).required());
+    let group = FieldGroup::new(say.t("team-invite"), fields);
+    can_manage
+        .then(|| context.sensitive_form(path, group, filled).with_submit_label(say.t("team-invite-send")))
+}
+
+async fn load_member(context: &OrganizationContext, member: &Member) -> Result<MemberRow, Problem> {
+    let replica = &context.desk.visit.app.replica;
+    let account = Box::pin(replica.context().account(replica.id(), member.account)).await?;
+    let account = account.as_ref();
+    Ok(MemberRow {
+        id: member.account,
+        name: account.map_or_else(|| member.account.to_string(), |account| account.name.as_str().to_owned()),
+        email: account.map(|account| account.email.to_string()).unwrap_or_default(),
+        access: context.describe_access(&member.membership),
+        has_second_factor: account.is_some_and(|account| account.has_second_factor),
+        is_caller: member.account == context.request.by.account,
+    })
+}

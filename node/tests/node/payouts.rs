@@ -1,0 +1,119 @@
+//! Selling on an organization's own account at the sandbox gateway.
+
+use jiff::Timestamp;
+use marquee_ledger::OrganizationId;
+use marquee_ledger::order::OrderStatus;
+use marquee_node::accounts::Role;
+use marquee_node::payments::sandbox::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET};
+use marquee_node::payments::{Secret, StandardWebhook};
+use serde_json::{Value, json};
+
+use crate::organizer::organizer_browser;
+use crate::pages::body_text;
+use crate::payments::run_reconciliation;
+use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::test_node::{build_request, send};
+
+/// Sends a request to the sandbox, on a connected account if `account` is set.
+async fn call_gateway(
+    show: &SalesFixture,
+    method: &str,
+    path: &str,
+    account: Option<&str>,
+    body: &Value,
+) -> Value {
+    let mut request = build_request(method, path)
+        .header("authorization", format!("Bearer {DEFAULT_API_KEY}"))
+        .header("content-type", "application/json")
+        .header("idempotency-key", "test");
+    if let Some(account) = account {
+        request = request.header("x-account", account);
+    }
+    let body = if body.is_null() { String::new() } else { body.to_string() };
+    let response = send(show.gateway_address(), request.body(body.into()).unwrap()).await;
+    assert!(response.status.is_success(), "{response:?}");
+    response.json()
+}
+
+/// Delivers a signed event, because the fixture's gateway sends no webhooks.
+async fn deliver(show: &SalesFixture, kind: &str, account: &str, object: &Value) {
+    let now = Timestamp::now();
+    let event = json!({"id": "evt_1", "created_ms": now.as_millisecond(), "type": kind, "account": account, "object": object});
+    let body = json!({"type": "events", "timestamp": now, "data": [event]});
+    let signer = StandardWebhook::new(&Secret::new(DEFAULT_WEBHOOK_SECRET)).unwrap();
+    let headers = signer.sign("1", body.to_string().as_bytes(), now);
+    let headers: Vec<_> =
+        headers.iter().map(|(name, value)| (name.as_str(), value.to_str().unwrap())).collect();
+    assert_eq!(show.post("/v1/webhooks/sandbox", &headers, &body).await.status, 204);
+}
+
+#[tokio::test]
+async fn an_organization_connects_an_account_and_sells_on_it() {
+    let show = SalesFixture::open().await;
+    let (app, id) = (&show.house.app, OrganizationId::from_owner(ORGANIZER));
+    let (seller, operator) =
+        (show.bearer(ORGANIZER, &[Role::Organizer]), show.bearer(STRANGER, &[Role::Operator]));
+    let (seller, operator) = ([("authorization", seller.as_str())], [("authorization", operator.as_str())]);
+    let path = |rest: &str| format!("/v1/organizations/{id}/{rest}");
+    let stored = || {
+        let catalog = app.replica.catalog_cache().read();
+        catalog.organizations().get(id).unwrap().payout_account.clone().unwrap()
+    };
+
+    let mut browser = organizer_browser(&show.house);
+    let page = browser.get("/organizer/payouts").await;
+    let started = browser.submit(&page, "/organizer/payouts", &[]).await;
+    let account = stored().account;
+    assert!(body_text(&started).contains(&format!("/accounts/{account}/")), "{}", body_text(&started));
+    assert_eq!(show.get(&path("payouts"), &seller).await.json()["status"], "onboarding");
+    let control = format!("/control/accounts/{account}");
+    let ready = call_gateway(&show, "POST", &control, None, &json!({"status": "ready"})).await;
+    assert!(body_text(&browser.get("/organizer/payouts").await).contains("data-status=\"ready\""));
+    assert!(stored().is_ready);
+
+    // The sandbox returns the same account again. This time, its webhook reports it as ready.
+    assert_eq!(show.send("DELETE", &path("payouts"), &operator, &Value::Null).await.status, 204);
+    assert_eq!(show.post(&path("payouts/onboarding"), &seller, &Value::Null).await.status, 200);
+    assert!(!stored().is_ready);
+    deliver(&show, "account.updated", &account, &ready).await;
+    deliver(&show, "account.updated", &account, &json!({"id": account, "status": "onboarding"})).await;
+    assert!(stored().is_ready);
+
+    let fee = json!({"basis_points": 0, "fixed": 100});
+    assert_eq!(show.send("PUT", &path("fee"), &operator, &fee).await.status, 200);
+    let read = |booking: &Value| {
+        let id = booking["id"].as_str().unwrap().parse().unwrap();
+        app.selling.order_with_receipt(id).unwrap().unwrap().order
+    };
+    let paid = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    let order = read(&paid);
+    let refund = json!({"amount": order.total / 2, "reason": "restricted view"});
+    let refunded = show.post(&format!("/v1/bookings/{}/refunds", order.id), &seller, &refund).await;
+    assert!(refunded.status.is_success(), "{refunded:?}");
+    let settled = async {
+        while read(&paid).refunded_platform_fee() == 0 {
+            run_reconciliation(&show, "").await;
+            tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(std::time::Duration::from_secs(30), settled).await.unwrap();
+    let intent = format!("/v1/intents/{}", order.intent.as_deref().unwrap());
+    let charge = call_gateway(&show, "GET", &intent, Some(&account), &Value::Null).await;
+    assert_eq!(charge["connected"], json!({"account": account, "fee_minor": 100, "fee_refunded_minor": 50}));
+    let page = browser.get(&format!("/organizer/orders/{}", order.id)).await;
+    assert!(body_text(&page).contains("\"platform-fee-refunded\">$0.50<"), "{}", body_text(&page));
+
+    // Another seller pays itself, and names an unpaid order in the payment.
+    let unpaid = show.book(&show.hold(&[1]).await, "card_two_step").await.json();
+    let payment = json!({
+        "order": unpaid["id"], "amount_minor": read(&unpaid).total, "currency": "USD", "method": "card_ok",
+        "email": "eve@example.com", "return_url": "https://shop.example/",
+    });
+    let foreign = call_gateway(&show, "POST", "/v1/intents", Some("acct_other"), &payment).await;
+    assert_eq!(foreign["status"], "succeeded");
+    deliver(&show, "intent.updated", "acct_other", &foreign).await;
+    let differences = run_reconciliation(&show, "").await;
+    assert!(differences.is_empty(), "{differences:?}");
+    assert_eq!(read(&unpaid).status, OrderStatus::AwaitingPayment);
+    show.close().await;
+}
