@@ -185,7 +185,8 @@ mod tests {
             assert!(route.who != AccessRule::Organizer || route.permission.is_some(), "{route:?}");
             let is_read_only = route.permission.is_some_and(Permission::is_read_only);
             // Every member may leave. The state machine checks the removal of others.
-            let is_leaving = route.index == routes::ORGANIZATION_MEMBER_DELETE.index;
+            let is_leaving = route.index == routes::ORGANIZATION_MEMBER_DELETE.index
+                || route.index == routes::ORGANIZER_TEAM_REMOVAL.index;
             assert!(route.method.is_safe() || !is_read_only || is_leaving, "{route:?}");
         }
     }
