@@ -224,11 +224,18 @@ async fn support_finds_an_account_and_only_operators_change_its_roles() {
 async fn an_invited_person_joins_through_pages_and_gets_the_access_of_the_role() {
     let show = SalesFixture::with_fast_hashing().await;
     let (mut owner, mut bob) = (organizer_browser(&show.house), Browser::new(&show.house));
+    let id = OrganizationId::from_owner(ORGANIZER).to_string();
+    let own = ("organization", id.as_str());
     let settings = owner.get("/organizer/settings").await;
-    assert_eq!(owner.submit(&settings, "/organizer/settings", &[("name", "Riverside")]).await.status, 303);
+    assert_eq!(owner.submit(&settings, "/organizer/settings", &[("name", "Riverside")]).await.status, 409);
+    assert_eq!(
+        owner.submit(&settings, "/organizer/settings", &[own, ("name", "Riverside")]).await.status,
+        303
+    );
     let team = owner.get("/organizer/team").await;
-    let invited =
-        owner.submit(&team, "/organizer/team", &[("email", "bob@example.com"), ("role", "finance")]).await;
+    let invited = owner
+        .submit(&team, "/organizer/team", &[own, ("email", "bob@example.com"), ("role", "finance")])
+        .await;
     let (_before, rest) = body_text(&invited).split_once("/invitations/").unwrap();
     let link = format!("/invitations/{}", rest.split('<').next().unwrap());
     let page = bob.get(&link).await;
@@ -242,13 +249,14 @@ async fn an_invited_person_joins_through_pages_and_gets_the_access_of_the_role()
     assert_eq!(bob.get("/organizer/payouts").await.status, 403);
     let page = bob.get(&link).await;
     assert_eq!(bob.submit(&page, &link, &[]).await.header("location"), "/organizer");
-    assert_eq!(bob.cookies["organization"], OrganizationId::from_owner(ORGANIZER).to_string());
+    assert_eq!(bob.cookies["organization"], id);
     assert_eq!(bob.get("/organizer/payouts").await.status, 200);
     assert_eq!(bob.get("/organizer/api-keys").await.status, 403);
     assert!(bob.get(&link).await.status.is_client_error());
 
     let keys = owner.get("/organizer/api-keys").await;
-    let created = owner.submit(&keys, "/organizer/api-keys", &[("name", "CRM"), ("role", "read_only")]).await;
+    let created =
+        owner.submit(&keys, "/organizer/api-keys", &[own, ("name", "CRM"), ("role", "read_only")]).await;
     assert!(body_text(&created).contains(api_keys::PREFIX), "{}", body_text(&created));
     assert_eq!(created.header("cache-control"), "no-store");
     assert!(!body_text(&owner.get("/organizer/api-keys").await).contains(api_keys::PREFIX));

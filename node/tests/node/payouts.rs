@@ -62,7 +62,8 @@ async fn an_organization_connects_an_account_and_sells_on_it() {
 
     let mut browser = organizer_browser(&show.house);
     let page = browser.get("/organizer/payouts").await;
-    let started = browser.submit(&page, "/organizer/payouts", &[]).await;
+    let started =
+        browser.submit(&page, "/organizer/payouts", &[("organization", id.to_string().as_str())]).await;
     let account = stored().account;
     assert!(body_text(&started).contains(&format!("/accounts/{account}/")), "{}", body_text(&started));
     assert_eq!(show.get(&path("payouts"), &seller).await.json()["status"], "onboarding");

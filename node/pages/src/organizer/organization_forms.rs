@@ -30,7 +30,7 @@ impl OrganizationContext {
     /// Like [`load`](Self::load), for a submission. Rejects a form that was opened for another organization.
     pub(super) async fn load_for(visit: PageContext, form: &FormValues) -> Result<Self, Problem> {
         let context = Self::load(visit).await?;
-        if form.get_non_empty("organization").is_some_and(|id| id != context.request.record.id.to_string()) {
+        if form.get("organization") != context.request.record.id.to_string() {
             return Err(Problem::new(kinds::ORGANIZATION_CONFLICT)
                 .detail("you have switched to another organization; open the page again"));
         }

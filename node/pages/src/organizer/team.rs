@@ -25,6 +25,7 @@ struct TeamPage {
     trail: Vec<Breadcrumb>,
     heading: String,
     problem: Option<ProblemView>,
+    organization_id: String,
     is_invited: bool,
     /// The link of a new invitation, if the cluster sends no e-mail.
     link: Option<String>,
@@ -174,6 +175,7 @@ async fn build_page(
         trail: vec![Breadcrumb::dashboard(say)],
         heading: say.t("team-title"),
         problem: filled.problem_view(),
+        organization_id: record.id.to_string(),
         is_invited: false,
         link: None,
         can_manage,
