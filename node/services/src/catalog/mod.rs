@@ -390,6 +390,7 @@ fn affected_resources(action: &Action, organization: OrganizationId) -> Vec<Reso
             PublicationAction::RenewPreview(event, _) | PublicationAction::Promote(event, _),
         ) => Resource::Event(*event),
         Action::EditPictures { of: ImageOwner::Venue(venue), .. } => Resource::Venue(*venue),
+        Action::EditPictures { of: ImageOwner::Organization(id), .. } => Resource::Organization(*id),
         Action::Programme(PublicationAction::Publish(events) | PublicationAction::Schedule(events, _)) => {
             return events.iter().copied().map(Resource::Event).collect();
         }
