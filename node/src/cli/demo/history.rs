@@ -3,10 +3,10 @@
 //! Log time never goes back, so the history must be the first thing in the log. A node opens on the empty data
 //! directory with a clock that is set back, submits ordinary commands while the clock catches up, and closes.
 //!
-//! Buyers have no language, so the ledger queues no e-mails. Online payments name a gateway that is not
+//! Buyers have no language, so they get no e-mails or reminders. Online payments name a gateway that is not
 //! configured, so nothing calls a gateway for them and reconciliation skips them.
 
-use std::net::SocketAddr;
+use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
@@ -55,15 +55,32 @@ pub(super) async fn create(settings: &Settings, address: SocketAddr) -> Result<(
     if settings.storage.data_dir.join("state.redb").exists() {
         return Ok(());
     }
+    if let Err(error) = write(settings, address).await? {
+        output::notice(&format!("Warning: the demo's sales history is incomplete: {}", error.words));
+    }
+    // A closed node releases its cluster port in the background, and the caller binds that port next.
+    if let Some(network) = &settings.network {
+        let released = async {
+            while UdpSocket::bind(network.listen.socket_addr()).is_err() {
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+        };
+        // If the port stays in use, opening the node reports it.
+        _ = tokio::time::timeout(Duration::from_secs(30), released).await;
+    }
+    Ok(())
+}
+
+/// Opens a node, writes the history and closes the node. After the inner error, the directory is still usable.
+async fn write(settings: &Settings, address: SocketAddr) -> Result<Result<(), CliError>, CliError> {
     let lag_ms = Arc::new(AtomicU64::new(SPAN_MS));
     let shared = Arc::clone(&lag_ms);
     let clock: Clock = Arc::new(move || real_time_ms().saturating_sub(shared.load(Ordering::Acquire)));
     let options = store_options(settings)?;
     let node = Box::pin(Node::open_with_clock(settings.clone(), address, options, clock)).await?;
-    if let Err(error) = Box::pin(populate(&node, &lag_ms)).await {
-        output::notice(&format!("Warning: the demo's sales history is incomplete: {}", error.words));
-    }
-    Ok(node.close().await?)
+    let populated = Box::pin(populate(&node, &lag_ms)).await;
+    node.close().await?;
+    Ok(populated)
 }
 
 fn real_time_ms() -> u64 {
@@ -279,4 +296,35 @@ const fn guest(name: String, email: String) -> Buyer {
 /// Returns an access token. Unlike the rest of the history, it must not be predictable.
 fn random_secret() -> Secret {
     Secret(u128::from_be_bytes(random_bytes()))
+}
+
+#[cfg(test)]
+mod tests {
+    use marquee_config::PublicUrl;
+    use marquee_replication::{GroupId, inspect_state};
+    use tokio::net::TcpListener;
+
+    use super::{store_options, write};
+    use crate::cli::{demo, gateway};
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn history_is_complete_and_passes_the_ledger_audit() {
+        let folder = tempfile::tempdir().unwrap();
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let sandbox = gateway::start(listener, None).unwrap();
+        let mut settings = demo::settings().unwrap();
+        settings.storage.data_dir = folder.path().join("data");
+        settings.cluster.payments.url = Some(PublicUrl::try_from(sandbox.base_url()).unwrap());
+        Box::pin(write(&settings, address)).await.unwrap().unwrap();
+        sandbox.stop().await;
+
+        let inspection = inspect_state(&store_options(&settings).unwrap()).unwrap();
+        let state = inspection.begin_read().unwrap();
+        let report = marquee_ledger::audit::audit(&state, &GroupId(1).table_prefix(), &mut |_| {}).unwrap();
+        assert!(report.is_clean(), "{:?}", report.violations);
+        assert_eq!((report.performances, report.holds), (22, 0));
+        // The first 20 days have 120 online and 50 counter orders. The rest depends on the time of day.
+        assert!(report.orders >= 170, "only {} orders", report.orders);
+    }
 }
