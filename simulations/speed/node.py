@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import subprocess
 import sys
 from pathlib import Path
 
@@ -11,6 +12,12 @@ from figures import Run, require, wait_for
 from processes import Process, Workspace, cpu_seconds, free_ports, read_line
 
 SANDBOX_API_KEY = "sk_sandbox"
+
+
+def catalog_flags(marquee: Path) -> list[str]:
+    """Returns the demo's flags for its catalog without sales. An older baseline has no history and no such flag."""
+    usage = subprocess.run([marquee, "demo", "--help"], capture_output=True, check=True, text=True).stdout
+    return ["--no-history"] if "--no-history" in usage else []
 
 
 class CountingServer:
@@ -61,7 +68,7 @@ class Node:
         """Starts the processes. With `cores`, the node runs on the first core and the gateway on the second."""
         data = space.directory / "data"
         # The demo creates the organizer's account, but runs the gateway inside the node's process.
-        flags = ["--single", "--json", "--no-history"] if has_catalog else ["--single", "--json", "--empty"]
+        flags = ["--single", "--json", *(catalog_flags(run.marquee) if has_catalog else ["--empty"])]
         demo = space.start(run.marquee, "demo", *flags, "--listen", "127.0.0.1:0", "--data", data)
         read_line(demo)
         demo.terminate()
