@@ -2,7 +2,6 @@
 
 mod api_keys;
 mod logo;
-mod team;
 pub mod payouts;
 pub mod team;
 
