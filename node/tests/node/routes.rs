@@ -96,6 +96,10 @@ pub(crate) fn access_error_code(answer: &TestResponse) -> Option<&'static str> {
     if answer.status == 303 && answer.header("location").starts_with("/sign-in?then=") {
         return Some("unauthenticated");
     }
+    // The organizer pages' entrances send an account without an organization to the sign-up page.
+    if answer.status == 303 && answer.header("location") == routes::PAGE_SELL.path {
+        return Some("forbidden");
+    }
     let is_page = answer.header("content-type").starts_with("text/html");
     match is_page {
         true => codes.into_iter().find(|code| body_text(answer).contains(&format!("data-code=\"{code}\""))),
