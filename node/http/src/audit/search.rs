@@ -6,7 +6,6 @@ use axum::extract::{Path, State};
 use futures_util::future::join_all;
 use jiff::Timestamp;
 use jiff::civil::Date;
-use jiff::tz::TimeZone;
 use marquee_cluster::queries::audit::AuditQuery;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_services::organizations::api_keys::{format_id, parse_id};
@@ -67,8 +66,9 @@ impl AuditParams {
 /// Parses a timestamp, or a day to whose start it adds `day_offset_ms`.
 fn parse_time(name: &str, text: &str, day_offset_ms: i64) -> Result<u64, Problem> {
     let millis = text.parse::<Timestamp>().map(Timestamp::as_millisecond).or_else(|_not_a_timestamp| {
-        let start = text.parse::<Date>().and_then(|day| day.to_zoned(TimeZone::UTC));
-        start.map(|start| start.timestamp().as_millisecond() + day_offset_ms)
+        // The last valid day is beyond the range of `Timestamp`.
+        let start = text.parse::<Date>().map(|day| day.duration_since(Date::constant(1970, 1, 1)));
+        start.map(|start| start.as_secs() * 1_000 + day_offset_ms)
     });
     millis.map(|millis| u64::try_from(millis).unwrap_or_default()).map_err(|_not_a_day| {
         Problem::new(kinds::INVALID_QUERY)

@@ -31,7 +31,7 @@ pub(super) fn router(app: &App) -> Routes {
 pub struct ReportPeriod {
     /// First day, such as `2026-12-01`. Defaults to the first day of the month of `to`.
     pub from: Option<String>,
-    /// Last day, inclusive. Defaults to today.
+    /// Last day, inclusive. Defaults to today, or to `from` if that is later.
     pub to: Option<String>,
 }
 
@@ -67,8 +67,9 @@ impl VenueReport {
             (catalog.time_zone(venue), sellers)
         };
         let now = Timestamp::from_millisecond(app.now_ms() as i64).unwrap_or(Timestamp::MAX);
-        let to = parse_date_param("to", &period.to)?.unwrap_or_else(|| zone.to_datetime(now).date());
-        let from = parse_date_param("from", &period.from)?.unwrap_or_else(|| to.first_of_month());
+        let (today, from) = (zone.to_datetime(now).date(), parse_date_param("from", &period.from)?);
+        let to = parse_date_param("to", &period.to)?.unwrap_or_else(|| from.unwrap_or(today).max(today));
+        let from = from.unwrap_or_else(|| to.first_of_month());
         if from > to {
             return Err(invalid_param("to", "the last day is before the first day"));
         }
