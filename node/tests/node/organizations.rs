@@ -50,6 +50,10 @@ async fn audit_log_records_changes_once_and_support_access_to_personal_data() {
     );
 
     call_ok(&show, &support, "GET", "support", Value::Null).await;
+    let found = call_ok(&show, &support, "GET", "accounts?email=ann@example.com", Value::Null).await;
+    let search = format!("audit-log?to=9999-12-31&target={}", found["items"][0]["id"].as_str().unwrap());
+    let lookups = call_ok(&show, &operator, "GET", &search, Value::Null).await;
+    assert_eq!(lookups["items"][0]["action"], "accounts.view", "{lookups}");
     let platform = call_ok(&show, &operator, "GET", "audit-log", Value::Null).await;
     let entries = platform["items"].as_array().unwrap();
     for (action, capacity) in [("support.view", "support"), ("organizations.status.update", "operator")] {

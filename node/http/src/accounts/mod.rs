@@ -377,8 +377,6 @@ async fn set_roles(
     let roles = body.roles.into_iter().map(Role::from).collect();
     let version = version.and_then(IfMatch::version);
     let account = app.accounts().set_roles(&subject.by, subject.account, version, roles).await?;
-    let names: Vec<&str> = account.roles.iter().map(Role::name).collect();
-    marquee_cluster::audit_notes::note_change(None, format!("roles={}", names.join(",")));
     Ok(([etag_header(&account)], axum::Json(account_body(&account))).into_response())
 }
 

@@ -20,7 +20,7 @@ use marquee_state::partition::Partition;
 use super::{delivery, rules};
 use crate::extract::{Access, Caller, PageCaller};
 use crate::routing::{AccessRule, Route, find_route};
-use crate::{App, Problem, kinds};
+use crate::{App, Problem, kinds, routes};
 
 /// The longest wait for a conversation. Without it, an entry reaches only the platform's log.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -98,6 +98,10 @@ impl AuditedRequest {
 
     /// A form that returns a page without proposing a command is a preview.
     fn has_succeeded(&self, status: StatusCode, notes: &AuditNotes) -> bool {
+        // A dry run succeeds without a change, and an import that fails midway keeps its changes.
+        if self.route.index == routes::IMPORTS.index {
+            return notes.has_command;
+        }
         if self.route.method.is_safe() || !rules::is_page(self.route) {
             return status.is_success();
         }

@@ -191,7 +191,9 @@ async fn import_file(
             .detail("the changes differ from the preview, so nothing was imported: repeat the dry run"));
     }
     if !options.dry_run {
-        Box::pin(apply(&app, &writer, &plan, &outcome.changes)).await?;
+        let applied = Box::pin(apply(&app, &writer, &plan, &outcome.changes)).await;
+        marquee_cluster::audit_notes::note_change(None, format!("complete={}", applied.is_ok()));
+        applied?;
     }
     Ok(axum::Json(ImportResult::new(outcome, &checked, &options, preview)))
 }

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use marquee_cluster::audit_notes;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, FatalError, OrderId, Request, RequestKey};
@@ -409,7 +410,11 @@ impl<'a> AccountService<'a> {
         if !by.roles.may_act_as(Role::Support) {
             return Err(forbidden(by, "only support and operators can search for accounts"));
         }
-        Ok(Box::pin(self.replica.context().account_by_any_email(self.replica.id(), forms)).await?)
+        let found = Box::pin(self.replica.context().account_by_any_email(self.replica.id(), forms)).await?;
+        if let Some(account) = &found {
+            audit_notes::note_change(None, format!("account={}", account.id));
+        }
+        Ok(found)
     }
 
     /// Updates an account atomically. Users can change their own account, support staff can change customers'
@@ -671,6 +676,8 @@ impl<'a> AccountService<'a> {
         }
         self.replica.submit_accounts(None, Command::SetRoles { account: id, version, roles }).await??;
         tracing::info!(account = %id, by = %by.account, bits = roles.bits(), "account roles changed");
+        let names: Vec<&str> = roles.iter().map(Role::name).collect();
+        audit_notes::note_change(None, format!("roles={}", names.join(",")));
         load_account(self.replica, id)
     }
 
