@@ -13,7 +13,7 @@ const EXPENSIVE_PATH_SUFFIXES: [&str; 8] =
 
 /// Public reads under these paths are browsing. The seat selection page and the seat maps are not, because buyers
 /// and tills need them.
-const BROWSING_PATH_PREFIXES: [&str; 17] = [
+const BROWSING_PATH_PREFIXES: [&str; 18] = [
     "/calendar.ics",
     "/embed/",
     "/events/",
@@ -22,6 +22,7 @@ const BROWSING_PATH_PREFIXES: [&str; 17] = [
     "/lists/",
     "/people/",
     "/search",
+    "/sellers/",
     "/sitemap",
     "/v1/events",
     "/v1/feed",
