@@ -2,18 +2,13 @@
 
 use askama::Template;
 use axum::extract::Path;
-use axum::http::{StatusCode, header};
+use axum::http::StatusCode;
 use axum::response::Response;
-use marquee_http::extract::ORGANIZATION_COOKIE;
-use marquee_http::web::cookies;
-use marquee_http::{Problem, routes};
+use marquee_http::Problem;
 
 use super::super::support::staff_names::load_account_names;
-use super::super::web::visit::{
-    EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to,
-};
-
-const COOKIE_SECONDS: u64 = 365 * 24 * 60 * 60;
+use super::super::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token};
+use super::navigation::redirect_to_dashboard_of;
 
 #[derive(Template)]
 #[template(path = "organizer/invitation.html")]
@@ -71,9 +66,5 @@ pub(super) async fn accept_invitation(
 ) -> Result<Response, Problem> {
     let (by, service) = (visit.caller.caller().account()?, visit.app.organizations());
     let record = Box::pin(service.accept_invitation(posted.idempotency_key(), by, &token)).await?;
-    let mut response = redirect_to(routes::ORGANIZER.path);
-    let cookie =
-        cookies::set_cookie_header(&visit.app, ORGANIZATION_COOKIE, &record.id.to_string(), COOKIE_SECONDS);
-    response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
-    Ok(response)
+    Ok(redirect_to_dashboard_of(&visit, record.id))
 }

@@ -130,10 +130,15 @@ pub(super) async fn switch_organization(
         })?;
     // Selecting an organization that denies access would also make the switcher unreachable.
     visit.app.authorize(visit.caller.caller(), Permission::View, Resource::AnyVenueOf(id))?;
+    Ok(redirect_to_dashboard_of(&visit, id))
+}
+
+/// Redirects to the dashboard, and selects the organization in this browser.
+pub(super) fn redirect_to_dashboard_of(visit: &PageContext, id: OrganizationId) -> Response {
     let cookie = cookies::set_cookie_header(&visit.app, ORGANIZATION_COOKIE, &id.to_string(), COOKIE_SECONDS);
     let mut response = redirect_to(DASHBOARD);
     response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
-    Ok(response)
+    response
 }
 
 #[cfg(test)]
