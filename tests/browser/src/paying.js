@@ -9,7 +9,7 @@ export async function checkOut(page, performance, email, name) {
   await page.getByRole("button", { name: "Find the best seats" }).click();
   await page.getByTestId("proposal-take").click();
   await page.waitForURL("**/checkout/**");
-  await page.getByLabel("E-mail").fill(email);
+  await page.getByLabel("E-mail", { exact: true }).fill(email);
   await page.getByLabel("Name").fill(name);
 }
 

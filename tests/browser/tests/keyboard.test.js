@@ -57,7 +57,7 @@ test("from the event to the tickets and back to the money, by keys alone", async
   await press(page, page.getByTestId("proposal-take"));
   await page.waitForURL("**/checkout/**");
 
-  await type(page, page.getByLabel("E-mail"), "kay@example.org");
+  await type(page, page.getByLabel("E-mail", { exact: true }), "kay@example.org");
   await type(page, page.getByLabel("Name"), "Kay Board");
   await page.locator("[data-testid=payment-form][data-ready=true]").waitFor();
   await press(page, page.getByTestId("pay"));

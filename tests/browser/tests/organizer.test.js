@@ -131,7 +131,7 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   await openSeats(cora.page, performance);
   await (await seatBox(cora.page, "Stalls", "C", 5)).check();
   await cora.page.getByTestId("basket-continue").click();
-  await cora.page.getByLabel("E-mail").fill("cora@example.org");
+  await cora.page.getByLabel("E-mail", { exact: true }).fill("cora@example.org");
   await cora.page.getByLabel("Name").fill("Cora Customer");
   await chooseCard(cora.page, "card_ok");
   await cora.page.getByTestId("pay").click();
@@ -161,7 +161,7 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   await openSeats(cora.page, performance);
   await (await seatBox(cora.page, "Circle", "A", 1)).check();
   await cora.page.getByTestId("basket-continue").click();
-  await cora.page.getByLabel("E-mail").fill("cora@example.org");
+  await cora.page.getByLabel("E-mail", { exact: true }).fill("cora@example.org");
   await cora.page.getByLabel("Name").fill("Cora Customer");
   await chooseCard(cora.page, "card_ok");
   await cora.page.getByTestId("pay").click();

@@ -72,7 +72,7 @@ test("whoever goes back after a declined card pays with the next one", async () 
   await page.getByTestId("pay").click();
   await page.locator("[data-testid=order-status][data-status=declined]").waitFor();
   await page.goBack();
-  await page.getByLabel("E-mail").fill("pia@example.org");
+  await page.getByLabel("E-mail", { exact: true }).fill("pia@example.org");
   await page.getByLabel("Name").fill("Pia Payer");
   await chooseCard(page, "card_ok");
   await page.getByTestId("pay").click();

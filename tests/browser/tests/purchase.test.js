@@ -96,7 +96,7 @@ test("whoever has paid and goes back, reloads or opens another tab comes to the 
   await page.getByTestId("basket-continue").click();
   await page.waitForURL("**/checkout/**");
   const checkout = page.url();
-  await page.getByLabel("E-mail").fill("gus@example.org");
+  await page.getByLabel("E-mail", { exact: true }).fill("gus@example.org");
   await page.getByLabel("Name").fill("Gus Guest");
   await chooseCard(page, "card_ok");
   await page.getByTestId("pay").click();
@@ -143,7 +143,7 @@ test("a guest picks seats with the keyboard on the map, is declined, pays in two
   await page.waitForFunction(() => document.querySelectorAll("[data-testid=basket-seat]").length === 1);
   await page.getByTestId("basket-continue").click();
   await page.waitForURL("**/checkout/**");
-  await page.getByLabel("E-mail").fill("gail@example.org");
+  await page.getByLabel("E-mail", { exact: true }).fill("gail@example.org");
   await page.getByLabel("Name").fill("Gail Guest");
   await chooseCard(page, "card_declined");
   await page.getByTestId("pay").click();
@@ -154,7 +154,7 @@ test("a guest picks seats with the keyboard on the map, is declined, pays in two
   await page.getByRole("button", { name: "Find the best seats" }).click();
   await page.getByTestId("proposal-take").click();
   await page.waitForURL("**/checkout/**");
-  await page.getByLabel("E-mail").fill("gail@example.org");
+  await page.getByLabel("E-mail", { exact: true }).fill("gail@example.org");
   await page.getByLabel("Name").fill("Gail Guest");
   await chooseCard(page, "card_two_step");
   await page.getByTestId("pay").click();
@@ -232,7 +232,7 @@ test("without scripts the best seats can still be bought", async () => {
   await page.goto(`/performances/${stage.performance}`);
   await page.getByTestId("best-available").getByLabel("Tickets").fill("2");
   await page.getByRole("button", { name: "Find the best seats" }).click();
-  await page.getByLabel("E-mail").fill("plain@example.org");
+  await page.getByLabel("E-mail", { exact: true }).fill("plain@example.org");
   await page.getByLabel("Name").fill("Paul Plain");
   await page.getByTestId("pay").click();
   await page.getByTestId("next-step").click();

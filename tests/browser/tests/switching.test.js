@@ -41,7 +41,7 @@ async function settled(page, path) {
 
 /** Fills the form of the checkout as a guest, and sends it. */
 async function pay(page) {
-  await page.getByLabel("E-mail").fill("ada@example.org");
+  await page.getByLabel("E-mail", { exact: true }).fill("ada@example.org");
   await page.getByLabel("Name").fill("Ada Adams");
   await chooseCard(page, "card_ok");
   await page.getByTestId("pay").click();

@@ -46,7 +46,7 @@ test("a visitor queues, is admitted and buys a ticket", async () => {
   await (await seatBox(page, "Stalls", "C", 1)).check();
   await page.locator(".basket-float [data-continue]").click();
   await page.waitForURL("**/checkout/**");
-  await page.getByLabel("E-mail").fill("ada@example.org");
+  await page.getByLabel("E-mail", { exact: true }).fill("ada@example.org");
   await page.getByLabel("Name").fill("Ada");
   await chooseCard(page);
   await page.getByTestId("pay").click();
