@@ -140,6 +140,8 @@ async fn staff_policy_withholds_roles_and_granted_roles_apply_at_once() {
     assert_eq!(call(house.address, "PUT", &path, &headers, &body).await.status, 200);
     assert_eq!(browser.get("/organizer").await.status, 200);
 
+    assert!(body_text(&browser.get("/sign-in?again").await).contains("data-code=\"session-too-old\""));
+
     let roles = Roles::default().with(Role::Operator).with_second_factor();
     let old_session = SessionId::random(now_ms - 3_600_001);
     let (old, _claims) = house.app.tokens.issue(account_of(&operator), old_session, roles, now_ms);

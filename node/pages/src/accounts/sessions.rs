@@ -77,9 +77,13 @@ pub(crate) async fn show_sign_in(
     if visit.caller.claims().is_some() && !is_too_old && !is_renewal {
         return Ok(redirect_to(safe_redirect_path(&then)));
     }
+    let reason = match is_too_old {
+        true => Some(kinds::STAFF_SESSION_EXPIRED),
+        false => is_renewal.then_some(kinds::SESSION_TOO_OLD),
+    };
     visit.render(&SignInPage {
         frame: visit.layout(NavItem::SignIn),
-        problem: is_too_old.then(|| ProblemView::new(&Problem::new(kinds::STAFF_SESSION_EXPIRED))),
+        problem: reason.map(|kind| ProblemView::new(&Problem::new(kind))),
         then: safe_redirect_path(&then).to_owned(),
         email: String::new(),
         sends_mail: visit.app.settings.cluster.mail.is_enabled(),
