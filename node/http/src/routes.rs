@@ -150,6 +150,7 @@ routes! {
     GET    "/v1/accounts/me/two-factor"                      Session       SignedIn  Usual Small => TWO_FACTOR;
     POST   "/v1/accounts/me/two-factor"                      Session       SignedIn  Usual Small => TWO_FACTOR_POST;
     DELETE "/v1/accounts/me/two-factor"                      Session       SignedIn  Usual Small => TWO_FACTOR_DELETE;
+    POST   "/v1/accounts/me/two-factor/key"                  Session       SignedIn  Usual Small => TWO_FACTOR_KEY;
     POST   "/v1/accounts/me/two-factor/recovery-codes"       Session       SignedIn  Usual Small => RECOVERY_CODES;
     POST   "/v1/accounts/{id}/two-factor-reset"              Id            Operator  Usual Small => TWO_FACTOR_RESET;
     GET    "/v1/sessions"                                    Session       SignedIn  Usual Small => SESSIONS;

@@ -34,8 +34,10 @@ async fn call(
 /// Enrolls the session's account. Returns the next unused code from its app, and its recovery codes.
 async fn enroll(node: SocketAddr, bearer: &str, password: &str, now_ms: u64) -> (String, Vec<String>) {
     let headers = [("authorization", bearer)];
-    let status = call(node, "GET", TWO_FACTOR, &headers, &json!({})).await.json();
-    let secret = data_encoding::BASE32_NOPAD.decode(status["secret"].as_str().unwrap().as_bytes()).unwrap();
+    assert!(call(node, "GET", TWO_FACTOR, &headers, &json!({})).await.json()["secret"].is_null());
+    let confirmation = json!({"current_password": password});
+    let key = call(node, "POST", &format!("{TWO_FACTOR}/key"), &headers, &confirmation).await.json();
+    let secret = data_encoding::BASE32_NOPAD.decode(key["secret"].as_str().unwrap().as_bytes()).unwrap();
     let secret = TotpSecret(secret.try_into().unwrap());
     let body = json!({"current_password": password, "code": secret.code_at(now_ms)});
     let enabled = call(node, "POST", TWO_FACTOR, &headers, &body).await;
@@ -129,7 +131,13 @@ async fn staff_policy_withholds_roles_and_granted_roles_apply_at_once() {
     let mut browser = Browser::new(house);
     browser.cookies.insert("marquee_access".to_owned(), operator.clone());
     assert_eq!(browser.get("/support").await.header("location"), "/account/two-factor");
-    assert!(body_text(&browser.get("/account/two-factor").await).contains("otpauth://totp/"));
+    let start = browser.get("/account/two-factor").await;
+    assert!(!body_text(&start).contains("otpauth://totp/"));
+    for (password, shows_key) in [("not the password", false), (cluster::PASSWORD, true)] {
+        let fields = [("change", "show_key"), ("current_password", password)];
+        let page = browser.submit(&start, "/account/two-factor", &fields).await;
+        assert_eq!(body_text(&page).contains("otpauth://totp/"), shows_key);
+    }
 
     let bearer = format!("Bearer {operator}");
     let (code, _recovery) = enroll(house.address, &bearer, cluster::PASSWORD, house.app.now_ms()).await;

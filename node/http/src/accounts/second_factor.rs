@@ -25,6 +25,7 @@ pub const CODE_HEADER: &str = "marquee-otp";
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::TWO_FACTOR, routes!(read_two_factor))
+        .api_route(&routes::TWO_FACTOR_KEY, routes!(read_enrollment_key))
         .api_route(&routes::TWO_FACTOR_POST, routes!(enable_two_factor))
         .api_route(&routes::TWO_FACTOR_DELETE, routes!(disable_two_factor))
         .api_route(&routes::RECOVERY_CODES, routes!(replace_recovery_codes))
@@ -81,17 +82,23 @@ pub const fn notice_title_key(notice: SecondFactorNotice) -> &'static str {
 }
 
 /// The state of your two-factor authentication.
-#[derive(Default, Serialize, ToSchema)]
+#[derive(Serialize, ToSchema)]
 #[schema(as = TwoFactor)]
 struct TwoFactorBody {
     /// Whether signing in requires a one-time code.
     enabled: bool,
     /// The number of unused recovery codes.
     recovery_codes_left: usize,
-    /// The TOTP key to enroll, in base32. Null once enabled.
-    secret: Option<String>,
-    /// The same key as an `otpauth://` URL, for a QR code. Null once enabled.
-    otpauth_url: Option<String>,
+}
+
+/// The key to add to an authenticator app.
+#[derive(Serialize, ToSchema)]
+#[schema(as = TwoFactorKey)]
+struct EnrollmentKeyBody {
+    /// The TOTP key, in base32.
+    secret: String,
+    /// The same key as an `otpauth://` URL, for a QR code.
+    otpauth_url: String,
 }
 
 /// Confirmation for enabling two-factor authentication.
@@ -107,11 +114,11 @@ struct EnrollmentForm {
     code: String,
 }
 
-/// Confirmation for disabling two-factor authentication.
+/// Confirmation for reading the key to enroll, or for disabling two-factor authentication.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = TwoFactorRemoval)]
-struct RemovalForm {
+#[schema(as = TwoFactorConfirmation)]
+struct ConfirmationForm {
     #[serde(deserialize_with = "deserialize_password")]
     #[schema(value_type = String, format = Password, example = "correct horse battery staple")]
     current_password: Password,
@@ -126,30 +133,45 @@ struct RecoveryCodesBody {
 }
 
 /// Get your two-factor authentication status
-///
-/// While two-factor authentication is off, the response has the key to enroll. The key is valid for this session,
-/// until the account changes.
 #[utoipa::path(
     get, path = routes::TWO_FACTOR.path, tag = "accounts",
     responses((status = 200, description = "The status", body = TwoFactorBody)),
 )]
 async fn read_two_factor(State(app): State<App>, caller: Caller) -> Result<Response, Problem> {
     let body = match app.accounts().second_factor_status(caller.account()?)? {
-        Status::Enabled { recovery_codes_left } => {
-            TwoFactorBody { enabled: true, recovery_codes_left, ..TwoFactorBody::default() }
-        }
-        Status::Disabled { secret, email } => TwoFactorBody {
-            secret: Some(secret.to_base32()),
-            otpauth_url: Some(enrollment_url(&app, &secret, &email)),
-            ..TwoFactorBody::default()
-        },
+        Status::Enabled { recovery_codes_left } => TwoFactorBody { enabled: true, recovery_codes_left },
+        Status::Disabled => TwoFactorBody { enabled: false, recovery_codes_left: 0 },
     };
+    Ok(([(header::CACHE_CONTROL, "no-store")], axum::Json(body)).into_response())
+}
+
+/// Get the key to enroll
+///
+/// The key is valid for this session, until the account changes.
+#[utoipa::path(
+    post, path = routes::TWO_FACTOR_KEY.path, tag = "accounts",
+    request_body = ConfirmationForm,
+    responses((status = 200, description = "The key", body = EnrollmentKeyBody)),
+)]
+async fn read_enrollment_key(
+    State(app): State<App>,
+    ClientIp(address): ClientIp,
+    caller: Caller,
+    _key: IdempotencyKey,
+    Json(body): Json<ConfirmationForm>,
+) -> Result<Response, Problem> {
+    let by = caller.account()?;
+    let guess = start_password_attempt(&app, by.account, address)?;
+    let key = app.accounts().enrollment_key(by, Some(body.current_password)).await;
+    let (secret, email) = guess.record_result(key)?;
+    let body =
+        EnrollmentKeyBody { secret: secret.to_base32(), otpauth_url: enrollment_url(&app, &secret, &email) };
     Ok(([(header::CACHE_CONTROL, "no-store")], axum::Json(body)).into_response())
 }
 
 /// Enable two-factor authentication
 ///
-/// Enrolls the key from `GET /v1/accounts/me/two-factor`, and ends your other sessions.
+/// Enrolls the key from `POST /v1/accounts/me/two-factor/key`, and ends your other sessions.
 #[utoipa::path(
     post, path = routes::TWO_FACTOR_POST.path, tag = "accounts",
     request_body = EnrollmentForm,
@@ -184,7 +206,7 @@ async fn enable_two_factor(
 #[utoipa::path(
     delete, path = routes::TWO_FACTOR_DELETE.path, tag = "accounts",
     params(("Marquee-OTP" = Option<String>, Header, description = "A one-time code")),
-    request_body = RemovalForm,
+    request_body = ConfirmationForm,
     responses((status = 204, description = "Two-factor authentication is off")),
 )]
 async fn disable_two_factor(
@@ -193,7 +215,7 @@ async fn disable_two_factor(
     caller: Caller,
     headers: HeaderMap,
     idempotency: IdempotencyKey,
-    Json(body): Json<RemovalForm>,
+    Json(body): Json<ConfirmationForm>,
 ) -> Result<StatusCode, Problem> {
     let by = caller.account()?;
     let guess = start_password_attempt(&app, by.account, address)?;

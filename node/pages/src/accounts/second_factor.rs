@@ -24,7 +24,10 @@ struct TwoFactorPage {
     problem: Option<ProblemView>,
     /// The idempotency key of the page's forms.
     request: String,
-    /// `None` if two-factor authentication is on.
+    is_enabled: bool,
+    /// Whether to ask for the first code, because the visitor has seen the key.
+    is_confirming: bool,
+    /// The key to enroll. Only the response to a correct password contains it.
     enrollment: Option<EnrollmentView>,
     /// The recovery codes that this request created.
     new_codes: Vec<String>,
@@ -51,20 +54,18 @@ fn build_page(
     problem: Option<&Problem>,
     new_codes: Vec<String>,
 ) -> Result<TwoFactorPage, Problem> {
-    let (enrollment, codes_left) =
+    let (is_enabled, codes_left) =
         match visit.app.accounts().second_factor_status(visit.caller.caller().account()?)? {
-            Status::Enabled { recovery_codes_left } => (None, recovery_codes_left),
-            Status::Disabled { secret, email } => {
-                let (url, key) = (enrollment_url(&visit.app, &secret, &email), secret.to_base32());
-                let groups: Vec<_> = key.as_bytes().chunks(4).map(String::from_utf8_lossy).collect();
-                (Some(EnrollmentView { qr: render_qr_svg(&url), url, key: groups.join(" ") }), 0)
-            }
+            Status::Enabled { recovery_codes_left } => (true, recovery_codes_left),
+            Status::Disabled => (false, 0),
         };
     Ok(TwoFactorPage {
         frame: visit.layout(NavItem::Account),
         problem: problem.map(ProblemView::for_form),
         request: random_token(),
-        enrollment,
+        is_enabled,
+        is_confirming: false,
+        enrollment: None,
         new_codes,
         codes_left,
     })
@@ -74,6 +75,7 @@ fn build_page(
 #[derive(Deserialize)]
 pub(crate) struct SettingsForm {
     change: SettingsChange,
+    #[serde(default)]
     code: String,
     #[serde(default, deserialize_with = "deserialize_some_password")]
     current_password: Option<Password>,
@@ -82,6 +84,7 @@ pub(crate) struct SettingsForm {
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum SettingsChange {
+    ShowKey,
     Enable,
     ReplaceCodes,
     Disable,
@@ -102,11 +105,20 @@ pub(crate) async fn change_settings(
     let by = visit.caller.caller().account()?;
     let (key, seed) = (posted.content_idempotency_key(), posted.derive_secret());
     let SettingsForm { change, code, current_password: password } = posted.form;
+    let is_confirming = matches!(change, SettingsChange::Enable);
     let changed = async {
         let guess = start_password_attempt(&visit.app, by.account, address)?;
         let (accounts, request) =
             (visit.app.accounts(), ChangeRequest { by, key, code: Some(code.as_str()) });
         let (notice, codes) = match change {
+            SettingsChange::ShowKey => {
+                let (secret, email) = guess.record_result(accounts.enrollment_key(by, password).await)?;
+                let (url, text) = (enrollment_url(&visit.app, &secret, &email), secret.to_base32());
+                let groups: Vec<_> = text.as_bytes().chunks(4).map(String::from_utf8_lossy).collect();
+                let enrollment = Some(EnrollmentView { qr: render_qr_svg(&url), url, key: groups.join(" ") });
+                let page = build_page(&visit, None, Vec::new())?;
+                return visit.render(&TwoFactorPage { is_confirming: true, enrollment, ..page });
+            }
             SettingsChange::Enable => {
                 (SecondFactorNotice::Enabled, accounts.enable_second_factor(request, password, seed).await)
             }
@@ -121,14 +133,16 @@ pub(crate) async fn change_settings(
         };
         let codes = guess.record_result(codes)?;
         queue_second_factor_notice(&visit.app, by.account, notice, visit.texts().language());
-        Ok::<_, Problem>(codes)
+        if codes.is_empty() {
+            return Ok::<_, Problem>(redirect_to("/account?saved=yes"));
+        }
+        visit.render(&build_page(&visit, None, codes)?)
     };
     match Box::pin(changed).await {
-        Ok(codes) if codes.is_empty() => Ok(redirect_to("/account?saved=yes")),
-        Ok(codes) => visit.render(&build_page(&visit, None, codes)?),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => {
-            visit.render_with_status(problem.status(), &build_page(&visit, Some(&problem), Vec::new())?)
+        Err(problem) if !problem.status().is_server_error() => {
+            let page = build_page(&visit, Some(&problem), Vec::new())?;
+            visit.render_with_status(problem.status(), &TwoFactorPage { is_confirming, ..page })
         }
+        response => response,
     }
 }

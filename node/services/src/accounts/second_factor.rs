@@ -24,12 +24,7 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 #[derive(Debug)]
 pub enum Status {
     /// Two-factor authentication is off.
-    Disabled {
-        /// The key to enroll. It stays the same within a session, so the page can be reloaded.
-        secret: TotpSecret,
-        /// The account's name in the authenticator app.
-        email: EmailAddress,
-    },
+    Disabled,
     /// Two-factor authentication is on.
     Enabled {
         /// The number of unused recovery codes.
@@ -51,14 +46,31 @@ impl AccountService<'_> {
     /// Returns the state of the caller's two-factor authentication.
     ///
     /// # Errors
-    /// If the account was deleted, or storage fails.
+    /// If storage fails.
     pub fn second_factor_status(&self, by: &Claims) -> Result<Status, Error> {
         let credential = self.replica.snapshot()?.accounts().credential(by.account)?;
         if let Some(factor) = credential.and_then(|credential| credential.second_factor) {
             return Ok(Status::Enabled { recovery_codes_left: factor.recovery_codes_left() });
         }
+        Ok(Status::Disabled)
+    }
+
+    /// Returns the key to enroll, and the account's name for the authenticator app. The password is required, so
+    /// that a stolen session does not reveal the key that its owner enrolls later.
+    ///
+    /// # Errors
+    /// [`Error::PasswordWrong`], [`Refusal::SecondFactorEnabled`].
+    pub async fn enrollment_key(
+        &self,
+        by: &Claims,
+        password: Option<Password>,
+    ) -> Result<(TotpSecret, EmailAddress), Error> {
+        self.verify_password(by.account, password).await?;
+        if let Status::Enabled { .. } = self.second_factor_status(by)? {
+            return Err(Refusal::SecondFactorEnabled.into());
+        }
         let account = load_account(self.replica, by.account)?;
-        Ok(Status::Disabled { secret: self.enrollment_secret(by, account.version), email: account.email })
+        Ok((self.enrollment_secret(by, account.version), account.email))
     }
 
     /// Derives the key that a session enrolls. Enabling and disabling change the account's version, so a key
@@ -71,7 +83,7 @@ impl AccountService<'_> {
         TotpSecret(secret)
     }
 
-    /// Enables two-factor authentication with the key from [`second_factor_status`](Self::second_factor_status), and
+    /// Enables two-factor authentication with the key from [`enrollment_key`](Self::enrollment_key), and
     /// returns the recovery codes. `seed` is random, and the same for every retry.
     ///
     /// # Errors

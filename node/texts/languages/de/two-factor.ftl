@@ -10,6 +10,7 @@ two-factor-start-over = Die Zeit für die Eingabe des Codes ist abgelaufen. Meld
 two-factor-scan = 1. Scannen Sie diesen QR-Code mit einer Authenticator-App
 two-factor-qr = QR-Code für Ihre Authenticator-App
 two-factor-key = Oder geben Sie diesen Schlüssel in der App ein:
+two-factor-show-again = QR-Code erneut anzeigen
 two-factor-open-app = App auf diesem Gerät öffnen
 two-factor-confirm = 2. Bestätigen Sie mit Ihrem Passwort und einem Code
 two-factor-first-code = Sechs Ziffern aus der App

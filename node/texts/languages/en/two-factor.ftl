@@ -12,6 +12,7 @@ two-factor-start-over = The time to enter the code has run out. Sign in again.
 two-factor-scan = 1. Scan this QR code with an authenticator app
 two-factor-qr = QR code for your authenticator app
 two-factor-key = Or type this key into the app:
+two-factor-show-again = Show the QR code again
 two-factor-open-app = Open the app on this device
 two-factor-confirm = 2. Confirm with your password and a code
 two-factor-first-code = Six digits from the app

@@ -10,6 +10,7 @@ two-factor-start-over = Se ha agotado el tiempo para escribir el código. Inicie
 two-factor-scan = 1. Escanee este código QR con una aplicación de autenticación
 two-factor-qr = Código QR para su aplicación de autenticación
 two-factor-key = O escriba esta clave en la aplicación:
+two-factor-show-again = Mostrar de nuevo el código QR
 two-factor-open-app = Abrir la aplicación en este dispositivo
 two-factor-confirm = 2. Confirme con su contraseña y un código
 two-factor-first-code = Seis dígitos de la aplicación
