@@ -261,6 +261,9 @@ fn print_steps(outcome: &ImportOutcome) {
                 let sales = if performance.has_sales { ", with sales" } else { "" };
                 output::line(&format!("         currently at {previous}{sales}"));
             }
+            if let Some((currency, prices)) = &performance.previous_prices {
+                output::line(&format!("         currently {currency} {}", prices.join("; ")));
+            }
         }
     }
     let more = steps().count().saturating_sub(LISTED_STEPS_MAX);

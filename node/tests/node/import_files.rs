@@ -207,6 +207,11 @@ async fn upload_applies_only_previewed_and_confirmed_changes() {
     assert_eq!(action(upload(&show, &owner, &apply, &first).await), "create");
     assert_eq!(action(upload(&show, &owner, &query(""), &first).await), "none");
 
+    let repriced = upload(&show, &owner, &query("dry_run=true"), &first.replace(",45", ",50")).await.json();
+    let performance = &repriced["changes"][0]["performance"];
+    assert!(performance["previous_prices"][0].as_str().unwrap().ends_with("=45.00"), "{performance}");
+    assert!(performance["prices"][0].as_str().unwrap().ends_with("=50.00"), "{performance}");
+
     // A seat is held between the preview and its confirmation.
     let preview = upload(&show, &owner, &query("dry_run=true"), &moved).await.json();
     let id = preview["changes"][0]["performance"]["id"].as_str().unwrap();

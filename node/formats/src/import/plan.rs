@@ -59,6 +59,8 @@ struct PlannedPerformance {
     /// Start of the existing performance.
     stored_start_ms: Option<u64>,
     stored_version: Option<u64>,
+    /// The existing performance's currency code and formatted prices, if the file has others.
+    previous_prices: Option<(String, Vec<String>)>,
     has_sales: bool,
     needs_confirmation: bool,
 }
@@ -503,6 +505,11 @@ impl CatalogLookup<'_> {
         }
         let stored_start_ms = found.as_ref().map(|found| found.schedule.starts_at_ms);
         let stored_version = found.as_ref().map(|found| found.stamp.version);
+        let previous_prices = found.as_deref().and_then(|found| {
+            let (currency, prices) = (found.sale.currency, self.stored_prices(found, summary));
+            (currency != offer.currency || prices != offer.prices)
+                .then(|| (currency.code().to_owned(), preview::format_prices(&prices, currency)))
+        });
         let compared = found.map(|found| (found.id, self.is_offer_unchanged(&offer, &found, summary)));
         Ok(PlannedPerformance {
             standing: to_comparison(compared),
@@ -510,6 +517,7 @@ impl CatalogLookup<'_> {
             offer,
             stored_start_ms,
             stored_version,
+            previous_prices,
             has_sales: false,
             needs_confirmation: false,
         })
@@ -523,12 +531,7 @@ impl CatalogLookup<'_> {
         self.replica.catalog_cache().read().is_hall_taken(&hall, window.0, window.1)
     }
 
-    fn is_offer_unchanged(
-        &self,
-        offer: &PerformanceOffer,
-        found: &Performance,
-        document: &SeatMapSummary,
-    ) -> bool {
+    fn stored_prices(&self, found: &Performance, document: &SeatMapSummary) -> Vec<OfferedPrice> {
         let hall = self.replica.catalog_cache().read().hall(found.hall).cloned();
         // Price categories are indexes into the seat map version that the performance uses.
         let summary =
@@ -543,7 +546,16 @@ impl CatalogLookup<'_> {
                 amount: price.amount,
             }
         };
-        let prices: Vec<_> = sale.prices.iter().map(named).collect();
+        sale.prices.iter().map(named).collect()
+    }
+
+    fn is_offer_unchanged(
+        &self,
+        offer: &PerformanceOffer,
+        found: &Performance,
+        document: &SeatMapSummary,
+    ) -> bool {
+        let sale = &found.sale;
         let when = |schedule: &Schedule| Schedule { occupancy: None, ..*schedule };
         when(&found.schedule) == when(&offer.schedule)
             && found.schedule.shares_hall() == offer.schedule.shares_hall()
@@ -551,7 +563,7 @@ impl CatalogLookup<'_> {
             && sale.concessions == offer.concessions
             && sale.refund == offer.refund
             && sale.ticket_limit == offer.ticket_limit
-            && prices == offer.prices
+            && self.stored_prices(found, document) == offer.prices
             && found.accessibility == offer.accessibility
             && offer.formats.as_ref().is_none_or(|formats| *formats == found.formats)
     }

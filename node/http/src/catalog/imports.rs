@@ -115,6 +115,12 @@ struct ImportPerformance {
     currency: String,
     /// Prices in the format `stalls/adult=45.00`.
     prices: Vec<String>,
+    /// Currency before the import, if it or the prices differ.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    previous_currency: Option<String>,
+    /// Prices before the import, if they or the currency differ.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    previous_prices: Option<Vec<String>>,
     /// Whether the update skips it because it has sold or held seats and is not listed in `confirm`.
     needs_confirmation: bool,
 }
@@ -333,6 +339,11 @@ impl ImportChange {
             time_zone: performance.preview.time_zone,
             currency: performance.preview.currency,
             prices: performance.preview.prices,
+            previous_currency: performance
+                .previous_prices
+                .as_ref()
+                .map(|(currency, _prices)| currency.clone()),
+            previous_prices: performance.previous_prices.map(|(_currency, prices)| prices),
             needs_confirmation: update && performance.needs_confirmation,
         });
         Self { kind: change.kind.to_owned(), key: change.key, action: action.to_owned(), title, performance }

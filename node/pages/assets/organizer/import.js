@@ -6,7 +6,7 @@ import { make } from "../elements.js";
 /**
  * @typedef {{line?: number, pointer: string, detail: string}} Note
  * @typedef {{id?: string, hall: string, starts_at: string, previous_starts_at?: string, doors_at?: string, on_sale_from?: string,
- *   currency: string, prices: string[], needs_confirmation: boolean}} Performance
+ *   currency: string, prices: string[], previous_currency?: string, previous_prices?: string[], needs_confirmation: boolean}} Performance
  * @typedef {{action: string, title: string, performance?: Performance}} Change
  * @typedef {{id: string, title: string, hall: string, starts_at: string}} Missing
  * @typedef {{dry_run: boolean, preview: string, changes: Change[], missing: Missing[], notes: Note[]}} Result
@@ -119,14 +119,15 @@ function changeCard({ action, title, performance }, isPreview) {
   const tag = make("span", { class: action === "leave" ? "tag" : "tag good" }, word(action));
   card.append(make("p", { class: "row-between" }, make("strong", {}, title), tag));
   if (!performance) return card;
-  const { id, hall, starts_at, previous_starts_at, doors_at, on_sale_from, currency, prices } = performance;
+  const { id, hall, starts_at, previous_starts_at, doors_at, on_sale_from, currency, prices, previous_currency, previous_prices } = performance;
   const before = previous_starts_at ? [make("s", {}, time(previous_starts_at)), " → "] : [];
+  const oldPrices = previous_prices ? [make("s", {}, `${previous_currency} ${previous_prices.join("; ")}`), " → "] : [];
   const details = [
     `${currency} ${prices.join("; ")}`,
     doors_at && `${word("doors")}: ${time(doors_at)}`,
     on_sale_from && `${word("on-sale")}: ${time(on_sale_from)}`,
   ];
-  card.append(make("p", {}, ...before, `${time(starts_at)} · ${hall}`), make("p", { class: "soft small" }, details.filter(Boolean).join(" · ")));
+  card.append(make("p", {}, ...before, `${time(starts_at)} · ${hall}`), make("p", { class: "soft small" }, ...oldPrices, details.filter(Boolean).join(" · ")));
   if (isPreview && performance.needs_confirmation) {
     const box = make("input", { type: "checkbox", value: id });
     box.addEventListener("change", () => (tag.textContent = word(box.checked ? "update" : "leave")));

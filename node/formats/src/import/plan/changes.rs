@@ -33,6 +33,8 @@ pub struct PerformanceChange {
     pub id: Option<PerformanceId>,
     /// The existing performance's local start time, if the file has another.
     pub previous_starts_at: Option<String>,
+    /// The existing performance's currency code and prices, if the file has others.
+    pub previous_prices: Option<(String, Vec<String>)>,
     /// Whether the performance differs from the file and has sold or held seats, or this node cannot tell.
     pub has_sales: bool,
     /// Whether it stays unchanged, even in an update, until the user confirms the change.
@@ -107,6 +109,7 @@ impl Plan<'_> {
                     preview,
                     id: planned.id(),
                     previous_starts_at: previous_ms.map(|at_ms| format_local_time(at_ms, zone)),
+                    previous_prices: planned.previous_prices.clone(),
                     has_sales: planned.has_sales,
                     needs_confirmation: planned.needs_confirmation,
                 }

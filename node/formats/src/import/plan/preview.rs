@@ -3,6 +3,8 @@
 use std::fmt;
 
 use jiff::civil::DateTime;
+use marquee_ledger::Currency;
+use marquee_state::catalog::command::OfferedPrice;
 use serde::Serialize;
 
 use super::{Plan, PlannedPerformance};
@@ -51,14 +53,6 @@ impl Plan<'_> {
         let offer = &planned.offer;
         let at = |at_ms: u64| format_local_time(at_ms, &venue.zone);
         let is_sale_said = checked.on_sale_days.is_some() || checked.on_sale_from_ms.is_some();
-        let prices = offer.prices.iter().map(|price| {
-            format!(
-                "{}/{}={}",
-                price.category,
-                price.concession,
-                format_decimal(price.amount, offer.currency)
-            )
-        });
         PerformancePreview {
             key: planned.key.clone(),
             title: self.checked.events[checked.event].facts.title.clone(),
@@ -68,9 +62,17 @@ impl Plan<'_> {
             on_sale_from: is_sale_said.then(|| at(offer.schedule.on_sale_from_ms)),
             time_zone: venue.facts.time_zone.clone(),
             currency: offer.currency.code().to_owned(),
-            prices: prices.collect(),
+            prices: format_prices(&offer.prices, offer.currency),
         }
     }
+}
+
+/// Formats each price like `stalls/adult=45.00`.
+pub(super) fn format_prices(prices: &[OfferedPrice], currency: Currency) -> Vec<String> {
+    let format_price = |price: &OfferedPrice| {
+        format!("{}/{}={}", price.category, price.concession, format_decimal(price.amount, currency))
+    };
+    prices.iter().map(format_price).collect()
 }
 
 /// Prints two lines: title, hall and time, then the prices.
