@@ -103,7 +103,7 @@ pub(super) async fn show_audit_log(
         .finish();
     let to_view = |entry: AuditRow| EntryView {
         at: say.format_time(entry.at_ms, &TimeZone::UTC),
-        capacity: say.texts().word("audit-capacity", &entry.capacity),
+        capacity: say.texts().word("audit-capacity", entry.capacity),
         entry,
     };
     visit.render(&AuditLogPage {
