@@ -8,6 +8,7 @@
 //! | [`gateway`] | refunds and disputes at the payment gateway |
 //! | [`recovery`] | backups, rollbacks and the reconciliation with the gateway |
 //! | [`waiting_room`] | the scheduled waiting room in front of web sales |
+//! | [`sellers`] | connected accounts, the operator's fee and marketing consent |
 //! | [`oracle`] | the invariants |
 //!
 //! `MIXED_SEQUENCES` and `MIXED_FIRST_SEED` select the sequences. A failure prints its seed and commands.
@@ -17,6 +18,7 @@ mod gateway;
 mod online;
 mod oracle;
 mod recovery;
+mod sellers;
 mod waiting_room;
 mod world;
 
@@ -29,6 +31,8 @@ use self::world::{Incident, World};
 
 const DEFAULT_SEQUENCES: u64 = 25;
 const STEPS: usize = 70;
+/// Number of steps between two withdrawals of marketing consent.
+const WITHDRAWAL_INTERVAL: usize = 11;
 /// Number of sequences within which a search for a fault or a state must succeed.
 const SEARCH_SEQUENCES_MAX: u64 = 500;
 
@@ -142,6 +146,9 @@ fn the_sequences_reach_the_rare_states() {
         "ReportedAfterWriteOff",
         "PassRequired",
         "BoughtWithPass",
+        "FeePartlyRefunded",
+        "ConnectedPaymentRecovered",
+        "MarketingConsentWithdrawn",
     ]);
     for seed in DEFAULT_SEQUENCES..SEARCH_SEQUENCES_MAX {
         let reached = run_passing_sequence(seed).reached_states();
@@ -154,7 +161,8 @@ fn the_sequences_reach_the_rare_states() {
 }
 
 fn run_passing_sequence(seed: u64) -> World {
-    let world = run_sequence(seed, if seed % 4 < 2 { levels::AFTER_SALES } else { levels::WAITING_ROOMS });
+    let level = [levels::AFTER_SALES, levels::WAITING_ROOMS, levels::ORGANIZATIONS][(seed / 2 % 3) as usize];
+    let world = run_sequence(seed, level);
     assert!(
         world.violations.is_empty(),
         "{}\n{:#?}\nreplay with MIXED_FIRST_SEED={seed} MIXED_SEQUENCES=1",
@@ -172,10 +180,13 @@ fn run_sequence(seed: u64, level: Level) -> World {
         std::iter::repeat_n(*action, (weight * [1, 1, 2, 4][world.rng.usize(..4)]) as usize)
     });
     let actions: Vec<Action> = weighted.collect();
-    for _step in 0..STEPS {
+    for step in 0..STEPS {
         world.ledger.now_ms += 60_000;
         let action = actions[world.rng.usize(..actions.len())];
         action(&mut world);
+        if level >= levels::ORGANIZATIONS && step.is_multiple_of(WITHDRAWAL_INTERVAL) {
+            world.withdraw_consent(step);
+        }
     }
     world.deliver_everything();
     world.check_final_state();

@@ -8,8 +8,8 @@ use marquee_ledger::terms::{HallOccupancy, Rescheduling};
 use marquee_ledger::{AccountId, Command, Outcome};
 
 use super::oracle::Invariant;
-use super::world::{Incident, Message, Method, Purchase, World};
-use crate::fixture::{PERFORMANCE, guest_buyer, hold_seats, sandbox_payment, secret_for};
+use super::world::{Incident, Message, Method, Purchase, World, seat_price};
+use crate::fixture::{PERFORMANCE, guest_buyer, hold_seats, secret_for};
 
 const ORGANIZER: AccountId = AccountId::from_parts(1, 0, 1);
 const HOUR_MS: u64 = 3_600_000;
@@ -21,17 +21,20 @@ impl World {
         if self.chance(30) {
             self.apply(Command::ExpireHolds { limit: 9 });
         }
+        let payment = self.next_payment();
         let buy = Command::Buy {
             hold: hold_seats(&name, &seats),
             buyer: guest_buyer(&name),
-            payment: sandbox_payment(),
+            payment: payment.clone(),
         };
         let pass = self.wait_for_pass(&buy);
         let Outcome::Ordered { order, .. } = self.apply(buy.with_pass(pass))? else {
             panic!("the purchase has no order")
         };
         self.reached.extend(pass.map(|_pass| "BoughtWithPass"));
+        self.record_account(order, &payment, seats.iter().copied().map(seat_price).sum());
         let purchase = self.add_purchase(order, Method::Web, seats);
+        self.purchases[purchase].consent = payment.marketing.map(|choice| choice.is_granted);
         self.check(!self.recovery.are_sales_paused, Invariant::RestorePausesOnlineSales, purchase);
         self.send(Message::Captured(purchase), 85);
         Some(())
@@ -93,7 +96,7 @@ impl World {
         self.apply(command).map(drop)
     }
 
-    /// Applies retention to all orders. Each is erased or left untouched, and the books stay as they are.
+    /// Applies retention to all orders. Each is erased or loses only its consent, and the books stay as they are.
     pub(super) fn check_retention(&mut self) {
         let read = |world: &Self| {
             world.ledger.read(|reader| reader.performance_orders(PERFORMANCE, None, usize::MAX))
@@ -102,15 +105,24 @@ impl World {
         let erasure = Some(Erasure { scope: ErasureScope::Expired, invoices_before_ms: 0 });
         let orders = before.iter().map(|order| order.id).collect();
         self.ledger.apply_command(Command::Anonymise { orders, account: None, erasure }).unwrap();
-        for (before, after) in before.iter().zip(read(self).unwrap()) {
+        for (mut before, after) in before.into_iter().zip(read(self).unwrap()) {
+            let has_consent = |order: &Order| order.choice.marketing.is_some_and(|choice| choice.is_granted);
+            assert!(!has_consent(&after), "{after:?}");
+            assert_eq!(before.choice.connected, after.choice.connected);
+            if has_consent(&before) && after.choice.marketing.is_some() {
+                // A deferred erasure withdraws the consent, and records that in the history.
+                before.choice.marketing = after.choice.marketing;
+                before.postings.extend(after.postings.last().cloned());
+                before.changed_at_index = after.changed_at_index;
+            }
             let is_needed =
                 before.is_on_invoice() || !before.debts().is_empty() || before.has_pending_gateway_work();
             if is_needed {
-                assert_eq!(*before, after);
+                assert_eq!(before, after);
             } else if !before.is_blocked() && before.choice.method != "invoice" {
                 assert!(after.people().all(|who| *who == Buyer::default()), "{after:?}");
             }
-            assert!(*before == after || after.people().all(|who| *who == Buyer::default()), "{after:?}");
+            assert!(before == after || after.people().all(|who| *who == Buyer::default()), "{after:?}");
             assert_eq!(
                 (before.refundable(), before.valid_ticket_indices()),
                 (after.refundable(), after.valid_ticket_indices())

@@ -50,6 +50,12 @@ pub(super) enum Invariant {
     WebSaleNeedsPass,
     /// A waiting room stops neither admitted buyers, nor tills, resellers, branches or rebookings.
     RoomStopsNothingElse,
+    /// An order, its charge and its refunds have the account and fee of the purchase, even after a rollback.
+    AccountNeverChanges,
+    /// The refunded part of the operator's fee is proportional to the paid refunds, and at most the fee.
+    FeeRefundIsProRata,
+    /// Only the buyer's choices set an order's marketing consent. A recovered payment has none.
+    ConsentFollowsBuyer,
 }
 
 /// A value that a buyer or the gateway has received, and that the ledger must therefore never issue again.
@@ -236,6 +242,7 @@ impl World {
         });
         self.reached.extend((!listings.clashes.is_empty()).then_some("Clash"));
         let net = (0..self.purchases.len()).map(|index| self.check_purchase(index, &listings)).sum();
+        (0..self.purchases.len()).for_each(|index| self.check_fee_and_consent(index));
         self.check_sales_totals(net);
         self.check_tills();
         self.check_lost_ranges();

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::change::{Change, OutboxTask};
+use marquee_ledger::connected_charge::ConnectedCharge;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::office::door::Scan;
 use marquee_ledger::order::{Order, OrderStatus, PaymentStatus, TicketStatus};
@@ -34,6 +35,8 @@ pub(super) struct World {
     pub(super) gateway: Vec<GatewayItem>,
     /// The data that the gateway stores with each payment.
     pub(super) charges: BTreeMap<OrderId, lost_payments::Purchase>,
+    /// The connected account and fee of each order that has them. Rollbacks leave them in place.
+    pub(super) accounts: BTreeMap<OrderId, ConnectedCharge>,
     /// The identifiers that the ledger has issued, including those of discarded histories.
     pub(super) issued: BTreeSet<Identifier>,
     pub(super) counters: Counters,
@@ -72,6 +75,8 @@ pub(super) struct Purchase {
     /// Whether a rollback discarded the sale. It stays set after the payment is recovered.
     pub(super) is_lost: bool,
     pub(super) is_reported_after_write_off: bool,
+    /// The buyer's latest choice about marketing, if any.
+    pub(super) consent: Option<bool>,
     pub(super) incidents: BTreeSet<Incident>,
 }
 
@@ -138,6 +143,7 @@ impl Purchase {
             is_voided_at_branch: false,
             is_lost: false,
             is_reported_after_write_off: false,
+            consent: None,
             incidents: BTreeSet::new(),
         };
         if method == Method::Invoice {
@@ -198,6 +204,7 @@ impl World {
             purchases,
             gateway,
             charges: BTreeMap::new(),
+            accounts: BTreeMap::new(),
             issued: BTreeSet::new(),
             counters,
             admissions,
@@ -341,7 +348,11 @@ impl World {
     fn start_task(&mut self, task: OutboxTask) {
         if let OutboxTask::Charge { order, purchase: Some(purchase), .. } = task {
             self.charges.insert(order, *purchase);
-        } else if let OutboxTask::Refund { order, refund, amount, epoch, void_tickets, fees, .. } = task {
+        } else if let OutboxTask::Refund {
+            order, refund, amount, epoch, void_tickets, fees, connected, ..
+        } = task
+        {
+            self.check_account(order, connected.as_deref());
             let purchase = self.purchases.iter().position(|purchase| purchase.id == order).unwrap();
             let (key, void_tickets) = (Some((refund, epoch)), void_tickets.unwrap_or_default());
             self.queue_refund(purchase, amount.amount, RefundMetadata { key, void_tickets, fees });
@@ -352,6 +363,9 @@ impl World {
     fn reload(&mut self, id: OrderId) {
         let Some(index) = self.purchases.iter().position(|purchase| purchase.id == id) else { return };
         let order = self.ledger.read(|reader| reader.order(id)).unwrap();
+        if let Some(order) = &order {
+            self.check_account(id, order.choice.connected.as_deref());
+        }
         let before = std::mem::replace(&mut self.purchases[index].order, order);
         self.check_changed_order(index, before.as_ref());
     }
