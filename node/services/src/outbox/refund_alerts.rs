@@ -77,7 +77,7 @@ impl Outbox {
         };
         let Some((to, language)) = contact else { return true };
         let drafts: Vec<MessageDraft> =
-            alerts.iter().map(|pending| pending.to_draft(owner, &to, &language)).collect();
+            alerts.iter().map(|pending| pending.draft(owner, &to, &language)).collect();
         let mut fanout = MessageFanout::with_unresponsive_shards(unresponsive);
         fanout.enqueue(&self.0.replica, drafts).await;
         fanout.finish_pass().is_ok()
@@ -91,7 +91,7 @@ impl<'o> PendingAlert<'o> {
         Some(Self { task: task.number, order, alert: RefundAlert::from_notice(order, notice)? })
     }
 
-    fn to_draft(&self, owner: AccountId, to: &EmailAddress, language: &str) -> MessageDraft {
+    fn draft(&self, owner: AccountId, to: &EmailAddress, language: &str) -> MessageDraft {
         let (order, alert) = (self.order.id, self.alert);
         let (refund, epoch) = match alert {
             RefundAlert::Failed(refund) => {
