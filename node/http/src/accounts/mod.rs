@@ -19,7 +19,7 @@ use marquee_services::accounts::{self as service, AccountPatch, NewAccount};
 use marquee_state::accounts::{Account, EmailAddress, Password, Role};
 use marquee_texts::Language;
 use serde::{Deserialize, Deserializer, Serialize};
-use utoipa::{IntoParams, ToSchema};
+use utoipa::ToSchema;
 use utoipa_axum::routes;
 use zeroize::Zeroizing;
 
@@ -206,7 +206,7 @@ async fn sign_up(
         .into_response())
 }
 
-#[derive(Deserialize, IntoParams)]
+#[derive(Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct AccountFilter {
     /// The complete e-mail address, in any case.

@@ -12,7 +12,7 @@ use marquee_services::organizations::api_keys::{format_id, parse_id};
 use marquee_state::audit::{AuditCursor, AuditEntry, AuditFilter, Capacity, PLATFORM_LOG};
 use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
+use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
@@ -29,7 +29,7 @@ pub(crate) fn router(app: &App) -> Routes {
 }
 
 /// The filters in a query string. An empty value is no filter.
-#[derive(Debug, Deserialize, IntoParams)]
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct AuditParams {
     /// The id of the acting account or API key.

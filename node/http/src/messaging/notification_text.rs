@@ -184,7 +184,7 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
         MessageSubject::OrganizationDecision { status, .. } => RenderedNotification {
             kind: "organization",
             title: texts.word("decision-title", status.name()),
-            lines: vec![texts.word("decision-text", status.name())],
+            lines: says(&format!("decision-text-{}", status.name())),
             path: Some("/organizer/setup".to_owned()),
         },
         MessageSubject::Invitation { .. } => RenderedNotification {

@@ -73,7 +73,7 @@ impl VenueReport {
         if from > to {
             return Err(invalid_param("to", "the last day is before the first day"));
         }
-        let start_ms = |day: Date| match day.to_zoned(zone.clone()) {
+        let start_ms = |day: Date| match day.to_zoned_datetime(zone.clone()) {
             Ok(start) => u64::try_from(start.timestamp().as_millisecond()).unwrap_or(0),
             Err(_out_of_range) => u64::MAX,
         };

@@ -21,7 +21,7 @@ use marquee_state::organizations::{
     Edit, Organization, OrganizationStatus, PlatformFee, ProfileField, Refusal, SecurityPolicy, VenueShare,
 };
 use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
+use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::accounts::second_factor;
@@ -315,7 +315,7 @@ pub fn parse_color(text: &str) -> Result<Option<u32>, Problem> {
     color.map(Some).ok_or_else(|| Problem::invalid("/color", "must be a color such as #1a2b3c"))
 }
 
-#[derive(Debug, Deserialize, IntoParams)]
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct OrganizationFilter {
     /// For operators: list every organization, not only your own.

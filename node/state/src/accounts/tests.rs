@@ -686,8 +686,7 @@ fn default_address_state_keeps_the_old_encoding() {
     let mut bench = Fixture::new();
     let ann = bench.create_account("ann@example.com");
     let account = bench.account(ann).unwrap();
-    let Account { id, version, created_ms, updated_ms, email, name, zip, roles, address: _ } =
-        account.clone();
+    let Account { id, version, created_ms, updated_ms, email, name, zip, roles, .. } = account.clone();
     let before = (id, version, created_ms, updated_ms, email, name, zip, roles);
     let bytes = rmp_serde::to_vec(&account).unwrap();
     assert_eq!(bytes, rmp_serde::to_vec(&before).unwrap());
