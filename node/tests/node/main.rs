@@ -1,5 +1,8 @@
 //! Integration tests of the node, over real sockets and with a real store in a temporary directory.
 
+// The compiler needs this depth to lay out the futures of tests that open a node.
+#![recursion_limit = "256"]
+
 #![allow(clippy::unwrap_used, reason = "tests fail by panicking")]
 
 mod access_matrix;

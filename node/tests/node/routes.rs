@@ -172,7 +172,7 @@ async fn every_route_enforces_its_declared_access() {
 /// Comparing an owner with the caller bypasses teams, venue limits and security policies.
 #[test]
 fn owners_are_not_compared_with_callers() {
-    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut paths =
         ["http/src", "pages/src", "services/src", "cluster/src"].map(|path| root.join(path)).to_vec();
     let mut found = Vec::new();

@@ -39,7 +39,7 @@ async fn connected_account_passes_the_contract() {
 
 #[tokio::test]
 async fn calls_name_the_account_and_only_a_positive_fee() {
-    let (mock, requests) = recording(400, shape!("error_no_such_intent")).await;
+    let (mock, requests) = recording(400, include_str!("../shapes/error_no_such_intent.json")).await;
     for fee in [100, 0] {
         let gateway = seller(&mock.stripe, fee);
         gateway.charge(charge_request("ord_1", "pm_1")).await.unwrap_err();
