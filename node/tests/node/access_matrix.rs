@@ -22,7 +22,7 @@ use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture, create_in_catalog,
 use crate::test_cluster::TestCluster;
 use crate::test_node::{TestResponse, build_request, send, with_json_body};
 
-/// The expected permissions. The columns are owner, manager, finance, support and read_only; then a manager who
+/// The expected permissions. The columns are owner, manager, finance, support and `read_only`; then a manager who
 /// is limited to venues, and the owner of a pending organization.
 const fn expected_columns(permission: Permission) -> &'static [u8; 7] {
     match permission {
@@ -129,7 +129,7 @@ struct Matrix {
 impl Matrix {
     async fn open() -> Self {
         let show = SalesFixture::open().await;
-        let booking = show.book(&show.hold(&[0]).await, "pm_card_visa").await.json();
+        let booking = show.book(&show.hold(&[0]).await, "card_ok").await.json();
         let performance = show.house.app.selling.performance_details(show.performance).unwrap().performance;
         Self { venue: performance.venue, hall: performance.hall.to_string(), booking, show }
     }

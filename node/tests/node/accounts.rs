@@ -127,7 +127,7 @@ async fn users_sign_up_sign_in_and_sign_out() {
     assert_eq!((&account["name"], &account["zip"]), (&value!("Ann Archer"), &value!("94612")));
     assert_eq!(account["roles"], value!(["customer"]));
     assert!(account["created_at"].as_str().unwrap().ends_with('Z'));
-    assert!(!account.to_string().contains("hash") && account.as_object().unwrap().len() == 8, "{account}");
+    assert!(!account.to_string().contains("hash") && account.as_object().unwrap().len() == 9, "{account}");
 
     let ann = sign_in(&house, "ann@EXAMPLE.com").await;
     assert_eq!(ann.id, id);

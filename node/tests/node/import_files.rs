@@ -230,7 +230,7 @@ async fn upload_applies_only_previewed_and_confirmed_changes() {
     let errors = denied["errors"].to_string();
     assert!(errors.contains("there is no event") && errors.contains("there is no hall"), "{errors}");
 
-    let series = "BEGIN:VCALENDAR\nBEGIN:VEVENT\nUID:run\nDTSTART:21990101T200000\n\
+    let series = "BEGIN:VCALENDAR\nBEGIN:VEVENT\nUID:run\nDTSTART:21900101T200000\n\
                   RRULE:FREQ=DAILY;COUNT=1001\nEND:VEVENT\nEND:VCALENDAR\n";
     let too_many = upload(&show, &owner, &query(""), series).await.assert_problem(422, "invalid");
     assert!(too_many["errors"].to_string().contains("at most 1000 performances"), "{too_many}");

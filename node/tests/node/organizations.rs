@@ -143,7 +143,7 @@ async fn buyers_see_an_organizations_profile_and_logo() {
     let mut browser = Browser::new(&show.house);
     let token = organizer.trim_start_matches("Bearer ").to_owned();
     browser.cookies.insert("marquee_access".to_owned(), token);
-    let order = show.book(&show.hold(&[0]).await, "pm_card_visa").await.json();
+    let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let page = browser.get(&format!("/bookings/{}", order["id"].as_str().unwrap())).await;
     for expected in [logo, public.as_str(), "fill=\"#ffff00\""] {
         assert!(body_text(&page).contains(expected), "{expected}: {page:?}");
@@ -292,7 +292,7 @@ async fn an_organizers_own_organization_shares_a_venue_and_is_suspended() {
     let held = show.hold(&[0]).await;
     call_ok(&show, &operator, "PUT", &status, json!({"status": "suspended"})).await;
     show.post(&holds, &[("idempotency-key", "1")], &seats).await.assert_problem(409, "sales-suspended");
-    show.book(&held, "pm_card_visa").await.assert_problem(409, "sales-suspended");
+    show.book(&held, "card_ok").await.assert_problem(409, "sales-suspended");
     call_ok(&show, &operator, "PUT", &status, json!({"status": "active"})).await;
     show.hold(&[1]).await;
     show.close().await;

@@ -2,7 +2,7 @@
 
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// One privileged action.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -68,7 +68,8 @@ impl Capacity {
 pub type AuditCursor = (u64, u128);
 
 /// The conditions that an entry must all meet. The default matches every entry.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 11, fields = 5)]
 pub struct AuditFilter {
     /// The acting account or API key.
     pub actor: Option<AccountId>,
@@ -92,7 +93,8 @@ impl AuditFilter {
 }
 
 /// One page of search results.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 11, fields = 2)]
 pub struct AuditPage {
     /// The entries, newest first.
     pub entries: Vec<AuditEntry>,

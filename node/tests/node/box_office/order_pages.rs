@@ -43,7 +43,7 @@ async fn history_names_clerks_and_scans_and_a_scan_can_be_undone() {
         &["The order was placed.", "Kim (till 1, receipt ", "Scanned in", "Gate: North · Kim"],
     );
     let export = format!("/organizer/events/{}/orders.csv", show.event);
-    assert_shows(&browser.get(&export).await, &[",attendance", ",admitted", ",not_admitted"]);
+    assert_shows(&browser.get(&export).await, &[",attendance", ",admitted,", ",not_admitted"]);
 
     let (ticket, scan) = (field_value(&page, "ticket"), field_value(&page, "scan"));
     let (undo, fields) =
@@ -57,7 +57,7 @@ async fn history_names_clerks_and_scans_and_a_scan_can_be_undone() {
     let page = browser.get(&path).await;
     assert_shows(&page, &["Kim · Undone", "Scan undone"]);
     assert!(!body_text(&page).contains("data-status=\"used\""));
-    assert!(!body_text(&browser.get(&export).await).contains(",admitted"));
+    assert!(!body_text(&browser.get(&export).await).contains(",admitted,"));
 
     let note = json!({"note": "Reported stolen", "is_blocked": true});
     clerk.send_ok("PUT", &format!("bookings/{}/note", expect_str(&booking["id"])), note).await;

@@ -83,7 +83,7 @@ async fn dashboard_shows_sales_and_switches_only_to_own_organizations() {
             text.split("data-testid=\"sales-week\"").nth(1).and_then(|rest| rest.split("</div>").next());
         week.is_some_and(|week| week.to_lowercase().contains("one ticket") || week.contains("1 ticket"))
     };
-    let page = super::poll_page(&mut browser, "/organizer", |page| shows_sale(&body_text(page))).await;
+    let page = super::poll_page(&mut browser, "/organizer", |page| shows_sale(body_text(page))).await;
     assert!(body_text(&page).contains("aria-current=\"true\" data-testid=\"dashboard-link\""));
 
     let own = marquee_ledger::OrganizationId::from_owner(STRANGER).to_string();
