@@ -297,3 +297,69 @@ async fn an_organizers_own_organization_shares_a_venue_and_is_suspended() {
     show.hold(&[1]).await;
     show.close().await;
 }
+
+#[tokio::test]
+async fn a_guest_sells_in_a_shared_hall_and_the_host_runs_the_door() {
+    let mut show = SalesFixture::with_fast_hashing().await;
+    let guest = show.sign_up("ann@example.com", "Ann").await;
+    let (host, operator) =
+        (show.bearer(ORGANIZER, &[Role::Organizer]), show.bearer(STRANGER, &[Role::Operator]));
+    let created = call_ok(&show, &guest, "POST", "organizations", json!({"name": "Touring"})).await;
+    let guest_id = created["id"].as_str().unwrap();
+    let status = format!("organizations/{guest_id}/status");
+    call_ok(&show, &operator, "PUT", &status, json!({"status": "active"})).await;
+    let event = call_ok(&show, &guest, "POST", "events", json!({"title": "Hamlet", "kind": "theatre"})).await;
+    let hosted =
+        call_ok(&show, &host, "GET", &format!("performances/{}", show.performance), Value::Null).await;
+    let [venue, hall] = ["venue", "hall"].map(|name| hosted[name]["id"].as_str().unwrap());
+    let form = |day: u8| {
+        json!({
+            "event_id": event["id"], "hall_id": hall, "starts_at": format!("2099-06-{day}T19:30"),
+            "currency": "USD", "concessions": ["adult"],
+            "prices": [{"category": "best", "amount": 4_500}, {"category": "floor", "amount": 1_500}],
+        })
+    };
+    call(&show, &guest, "POST", "performances", form(10)).await.assert_problem(403, "forbidden");
+
+    let shares = format!("organizations/{}/shares", OrganizationId::from_owner(ORGANIZER));
+    call_ok(&show, &host, "POST", &shares, json!({"venue_id": venue, "organization_id": guest_id})).await;
+    let scheduled = call_ok(&show, &guest, "POST", "performances", form(10)).await;
+    let performance = format!("/v1/performances/{}", scheduled["id"].as_str().unwrap());
+    let hall_path = format!("/v1/halls/{hall}");
+    for (bearer, path, body, expected) in [
+        (&guest, &hall_path, json!({"name": "Renamed"}), 403),
+        (&host, &performance, form(11), 403),
+        (&guest, &performance, form(11), 200),
+    ] {
+        let headers = [("authorization", bearer.as_str()), ("if-match", "\"1\"")];
+        let response = show.send("PUT", path, &headers, &body).await;
+        assert_eq!(response.status, expected, "{path}: {response:?}");
+    }
+
+    show.performance = scheduled["id"].as_str().unwrap().parse().unwrap();
+    let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    let booking = format!("bookings/{}", order["id"].as_str().unwrap());
+    let (refunds, refund) =
+        (format!("{booking}/refunds"), json!({"amount": 500, "reason": "restricted view"}));
+    call_ok(&show, &guest, "GET", &booking, Value::Null).await;
+    // An order that the caller may not read is reported as not found.
+    assert_eq!(call(&show, &host, "POST", &refunds, refund.clone()).await.status, 404);
+    let scan = json!({"code": order["tickets"][0]["code"], "performance_ids": [scheduled["id"]]});
+    call(&show, &guest, "POST", "checkins", scan.clone()).await.assert_problem(403, "forbidden");
+    let verdict = call_ok(&show, &host, "POST", "checkins", scan).await;
+    assert_eq!(verdict["result"], "admitted", "{verdict}");
+
+    call_ok(&show, &host, "DELETE", &format!("{shares}/{venue}/{guest_id}"), Value::Null).await;
+    call(&show, &guest, "POST", "performances", form(12)).await.assert_problem(403, "forbidden");
+    show.hold(&[1]).await;
+
+    call_ok(&show, &operator, "PUT", &status, json!({"status": "suspended"})).await;
+    let seats = json!({"seats": [show.seat_id(2).await]});
+    show.post(&show.performance_path("holds"), &[], &seats).await.assert_problem(409, "sales-suspended");
+    let refunded = call_ok(&show, &guest, "POST", &refunds, refund).await;
+    assert_eq!(refunded["refunds"][0]["amount"]["amount"], 500, "{refunded}");
+    // The host's own performance stays on sale.
+    show.performance = show.other_performance;
+    show.hold(&[0]).await;
+    show.close().await;
+}

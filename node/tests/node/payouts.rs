@@ -1,9 +1,13 @@
 //! Selling on an organization's own account at the sandbox gateway.
 
+use std::net::SocketAddr;
+use std::time::Duration;
+
 use jiff::Timestamp;
 use marquee_ledger::OrganizationId;
 use marquee_ledger::order::OrderStatus;
 use marquee_node::accounts::Role;
+use marquee_node::http::App;
 use marquee_node::payments::sandbox::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET};
 use marquee_node::payments::{Secret, StandardWebhook};
 use serde_json::{Value, json};
@@ -12,11 +16,13 @@ use crate::organizer::organizer_browser;
 use crate::pages::body_text;
 use crate::payments::run_reconciliation;
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::test_cluster::with_timeout;
 use crate::test_node::{build_request, send};
+use crate::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 
 /// Sends a request to the sandbox, on a connected account if `account` is set.
 async fn call_gateway(
-    show: &SalesFixture,
+    gateway: SocketAddr,
     method: &str,
     path: &str,
     account: Option<&str>,
@@ -30,7 +36,7 @@ async fn call_gateway(
         request = request.header("x-account", account);
     }
     let body = if body.is_null() { String::new() } else { body.to_string() };
-    let response = send(show.gateway_address(), request.body(body.into()).unwrap()).await;
+    let response = send(gateway, request.body(body.into()).unwrap()).await;
     assert!(response.status.is_success(), "{response:?}");
     response.json()
 }
@@ -68,7 +74,8 @@ async fn an_organization_connects_an_account_and_sells_on_it() {
     assert!(body_text(&started).contains(&format!("/accounts/{account}/")), "{}", body_text(&started));
     assert_eq!(show.get(&path("payouts"), &seller).await.json()["status"], "onboarding");
     let control = format!("/control/accounts/{account}");
-    let ready = call_gateway(&show, "POST", &control, None, &json!({"status": "ready"})).await;
+    let ready =
+        call_gateway(show.gateway_address(), "POST", &control, None, &json!({"status": "ready"})).await;
     assert!(body_text(&browser.get("/organizer/payouts").await).contains("data-status=\"ready\""));
     assert!(stored().is_ready);
 
@@ -94,12 +101,12 @@ async fn an_organization_connects_an_account_and_sells_on_it() {
     let settled = async {
         while read(&paid).refunded_platform_fee() == 0 {
             run_reconciliation(&show, "").await;
-            tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+            tokio::time::sleep(Duration::from_millis(50)).await;
         }
     };
-    tokio::time::timeout(std::time::Duration::from_secs(30), settled).await.unwrap();
+    tokio::time::timeout(Duration::from_secs(30), settled).await.unwrap();
     let intent = format!("/v1/intents/{}", order.intent.as_deref().unwrap());
-    let charge = call_gateway(&show, "GET", &intent, Some(&account), &Value::Null).await;
+    let charge = call_gateway(show.gateway_address(), "GET", &intent, Some(&account), &Value::Null).await;
     assert_eq!(charge["connected"], json!({"account": account, "fee_minor": 100, "fee_refunded_minor": 50}));
     let page = browser.get(&format!("/organizer/orders/{}", order.id)).await;
     assert!(body_text(&page).contains("\"platform-fee-refunded\">$0.50<"), "{}", body_text(&page));
@@ -110,11 +117,68 @@ async fn an_organization_connects_an_account_and_sells_on_it() {
         "order": unpaid["id"], "amount_minor": read(&unpaid).total, "currency": "USD", "method": "card_ok",
         "email": "eve@example.com", "return_url": "https://shop.example/",
     });
-    let foreign = call_gateway(&show, "POST", "/v1/intents", Some("acct_other"), &payment).await;
+    let foreign =
+        call_gateway(show.gateway_address(), "POST", "/v1/intents", Some("acct_other"), &payment).await;
     assert_eq!(foreign["status"], "succeeded");
     deliver(&show, "intent.updated", "acct_other", &foreign).await;
     let differences = run_reconciliation(&show, "").await;
     assert!(differences.is_empty(), "{differences:?}");
     assert_eq!(read(&unpaid).status, OrderStatus::AwaitingPayment);
     show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn confined_office_charges_and_refunds_on_the_sellers_current_account() {
+    let cluster = Box::pin(BoxOfficeCluster::open_confined()).await;
+    let (town, gateway) = (&cluster.trio.town, cluster.trio.gateway_address());
+    let id = OrganizationId::from_owner(ORGANIZER);
+    let path = |rest: &str| format!("/v1/organizations/{id}/{rest}");
+    let is_connected = |app: &App| {
+        let catalog = app.replica.catalog_cache().read();
+        let payout = catalog.organizations().get(id).and_then(|record| record.payout_account.as_ref());
+        payout.is_some_and(|payout| payout.is_ready)
+    };
+    let has_level = |app: &App| app.replica.group().level() >= marquee_node::levels::ORGANIZATIONS;
+    cluster.trio.wait_until("the groups support organizations", has_level).await;
+
+    let fee = town.send(1, "PUT", &path("fee"), &json!({"basis_points": 0, "fixed": 100})).await;
+    assert_eq!(fee.status, 200, "{fee:?}");
+    let started = town.send(1, "POST", &path("payouts/onboarding"), &Value::Null).await;
+    assert_eq!(started.status, 200, "{started:?}");
+    let payouts = town.send(1, "GET", &path("payouts"), &Value::Null).await.json();
+    let account = payouts["account"].as_str().unwrap();
+    let control = format!("/control/accounts/{account}");
+    call_gateway(gateway, "POST", &control, None, &json!({"status": "ready"})).await;
+    assert_eq!(town.send(1, "GET", &path("payouts"), &Value::Null).await.json()["status"], "ready");
+    cluster.trio.wait_until("the account has propagated", is_connected).await;
+
+    let bought = cluster.buy(BOX_OFFICE_NODE, 0).await;
+    let office = town.app(BOX_OFFICE_NODE);
+    let order = office.selling.order_with_receipt(bought.id.parse().unwrap()).unwrap().unwrap().order;
+    let refund = json!({"amount": order.total / 2, "reason": "restricted view"});
+    let refunded =
+        town.send(BOX_OFFICE_NODE, "POST", &format!("/v1/bookings/{}/refunds", order.id), &refund).await;
+    assert_eq!(refunded.status, 200, "{refunded:?}");
+    let settled = async {
+        while cluster.get_order(BOX_OFFICE_NODE, &bought).await["refunds"][0]["status"] != "settled" {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    with_timeout("the refund is settled", settled).await;
+    let intent = format!("/v1/intents/{}", order.intent.as_deref().unwrap());
+    let charge = call_gateway(gateway, "GET", &intent, Some(account), &Value::Null).await;
+    assert_eq!(charge["connected"], json!({"account": account, "fee_minor": 100, "fee_refunded_minor": 50}));
+
+    // The full node relays no charge to an account that the seller no longer has.
+    assert_eq!(town.send(1, "DELETE", &path("payouts"), &Value::Null).await.status, 204);
+    town.wait_until("the account is disconnected", 1, |app| !is_connected(app)).await;
+    let request = json!({
+        "key": bought.id, "order": bought.id, "amount": {"minor": order.total, "currency": "USD"},
+        "method": "card_ok", "email": "", "return_url": "",
+    });
+    let call = json!({"Charge": [request, ""]}).to_string();
+    let response = Box::pin(town.app(1).outbox.handle_relayed_call(order.id, call.as_bytes())).await;
+    let response = String::from_utf8(response).unwrap();
+    assert!(response.contains("not on its seller's gateway account"), "{response}");
+    cluster.trio.close().await;
 }

@@ -123,6 +123,11 @@ impl ThreeNodeCluster {
         self.town.send(node, method, path, body).await
     }
 
+    /// Returns the socket address of the sandbox gateway.
+    pub(crate) fn gateway_address(&self) -> SocketAddr {
+        self.sandbox.address()
+    }
+
     /// Returns the HTTP socket addresses of the running nodes.
     pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
         self.town.members().map(|(_node, member)| member.address).collect()

@@ -1,7 +1,7 @@
 //! Tests of two sellers with connected accounts.
 
 use marquee_ledger::connected_charge::ConnectedCharge;
-use marquee_payments::{EventKind, RelayedCall};
+use marquee_payments::EventKind;
 
 use super::*;
 
@@ -116,21 +116,6 @@ async fn made_up_payment_on_a_connected_account_is_not_recovered() {
     let outcome = stage.outbox.recover_account_payment("forgetful", Some(BOB), intent, false).await;
     assert_eq!(outcome.unwrap(), RecoveryOutcome::NotLost);
     assert!(bob.0.lock().refunds.is_empty());
-    stage.close().await;
-}
-
-#[tokio::test(start_paused = true)]
-async fn relayed_charge_needs_the_current_account_of_the_seller() {
-    let stage = Fixture::new().await;
-    let order = buy(&stage, 0, BOB).await;
-    let call = format!(
-        r#"{{"Charge":[{{"key":"{order}","order":"{order}","amount":{{"minor":{PRICE},"currency":"EUR"}},"method":"card","email":"","return_url":""}},""]}}"#
-    );
-    assert!(RelayedCall::decode(call.as_bytes()).is_some());
-    let response = String::from_utf8(stage.outbox.handle_relayed_call(order, call.as_bytes()).await).unwrap();
-    assert!(response.contains("not on its seller's gateway account"), "{response}");
-    let bob = account(&stage, BOB);
-    assert!(bob.0.lock().charges.is_empty());
     stage.close().await;
 }
 
