@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 
 from api import Client
@@ -64,8 +65,12 @@ class Node:
         smtp_port: int | None = None,
         counts_gateway_calls: bool = False,
         cores: tuple[int, int] | None = None,
+        launcher: Sequence[str] = (),
     ) -> None:
-        """Starts the processes. With `cores`, the node runs on the first core and the gateway on the second."""
+        """Starts the processes. With `cores`, the node runs on the first core and the gateway on the second.
+
+        `launcher` is a command that runs the node in its own process, such as valgrind.
+        """
         data = space.directory / "data"
         # The demo creates the organizer's account, but runs the gateway inside the node's process.
         flags = ["--single", "--json", *(catalog_flags(run.marquee) if has_catalog else ["--empty"])]
@@ -98,7 +103,7 @@ class Node:
             with config.open("a") as file:
                 print('cluster.mail.from = "benchmark@marquee.example"', file=file)
                 print(f'cluster.mail.servers = [{{ url = "smtp://127.0.0.1:{smtp_port}" }}]', file=file)
-        self.process = space.start(run.marquee, "serve", "--config", config, core=node_core)
+        self.process = space.start(*launcher, run.marquee, "serve", "--config", config, core=node_core)
         self._monitor = Monitor(monitor_port, self.process)
         wait_for("the node to start", self._monitor.is_ready)
 

@@ -12,6 +12,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
+import instructions
 import pages
 import purchases
 import references
@@ -25,6 +26,7 @@ from figures import BenchmarkError, Figures, Run, Table, Unavailable
 
 BENCHMARKS: dict[str, Callable[[Run], Figures]] = {
     "purchase": purchases.measure_cpu,
+    "instructions": instructions.count_instructions,
     "postgres": references.measure_postgres,
     "etcd": references.measure_etcd,
     "calls": purchases.count_commands_and_calls,

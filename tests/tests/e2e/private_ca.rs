@@ -25,8 +25,13 @@ async fn a_join_token_is_issued_behind_a_private_ca() {
     let ca = write("ca.pem", &authority.pem());
     let (cert, key) = (write("cert.pem", &cert.pem()), write("key.pem", &key.serialize_pem()));
 
-    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-    let quic = std::net::UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    // Below the ephemeral range, so that no other test can take the port before the node binds it.
+    let is_free = |port: &u16| {
+        let address = ("127.0.0.1", *port);
+        std::net::TcpListener::bind(address).is_ok() && std::net::UdpSocket::bind(address).is_ok()
+    };
+    let port = (21_443..22_000).find(is_free).unwrap();
+    let quic = format!("127.0.0.1:{port}");
     let data = folder.path().join("data");
     let settings = format!(
         "storage.data_dir = {data:?}\nnetwork.listen = '{quic}'\nhttp.listen = '127.0.0.1:{port}'\n\

@@ -76,6 +76,11 @@ pub(super) enum RecoveryAction {
     Refund,
 }
 
+fn is_account_id(text: &str) -> bool {
+    let is_id_byte = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
+    text.strip_prefix("acct_").is_some_and(|rest| !rest.is_empty() && rest.bytes().all(is_id_byte))
+}
+
 /// A decision on a lost payment.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -115,6 +120,12 @@ pub(super) async fn recover_payment(
     Json(form): Json<PaymentRecoveryForm>,
 ) -> Result<axum::Json<PaymentRecoveryBody>, Problem> {
     let by = *caller.require(Role::Operator)?;
+    if form.account.as_deref().is_some_and(|account| !is_account_id(account)) {
+        return Err(Problem::invalid(
+            "/account",
+            "must be the id of a connected account, such as acct_1A2b3C",
+        ));
+    }
     let (intent, rebooks) = (IntentId::new(form.intent.as_str()), form.action == RecoveryAction::Rebook);
     let outcome = match app
         .outbox

@@ -208,6 +208,7 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
         ),
         ("Cancellation", json!({"tickets": some(prefixed_id(TicketId::PREFIX)), "reason": reason()})),
         ("RefundWish", json!({"amount": {"minimum": 1}, "reason": reason()})),
+        ("PaymentRecoveryForm", json!({"account": matching_pattern("acct_[A-Za-z0-9_]+", "acct_1A2b3C")})),
         ("RefundSettlement", json!({"reason": reason()})),
         (
             "InvoicePayment",
