@@ -2,7 +2,6 @@
 
 // The compiler needs this depth to lay out the futures of tests that open a node.
 #![recursion_limit = "256"]
-
 #![allow(clippy::unwrap_used, reason = "tests fail by panicking")]
 
 mod access_matrix;

@@ -49,7 +49,10 @@ pub(super) struct TaskReceiver {
 }
 
 /// The next item from the task channel.
-#[expect(clippy::large_enum_variant, reason = "nearly every item is a task, so boxing would only add an allocation")]
+#[expect(
+    clippy::large_enum_variant,
+    reason = "nearly every item is a task, so boxing would only add an allocation"
+)]
 pub(super) enum ChannelEvent {
     /// A task, with its number and whether it may already have been started.
     Task(u64, OutboxTask, PriorAttempt),
