@@ -17,7 +17,7 @@ use crate::pages::body_text;
 use crate::payments::run_reconciliation;
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::test_cluster::with_timeout;
-use crate::test_node::{build_request, send};
+use crate::test_node::{build_request, try_send_unlogged};
 use crate::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 
 /// Sends a request to the sandbox, on a connected account if `account` is set.
@@ -36,7 +36,7 @@ async fn call_gateway(
         request = request.header("x-account", account);
     }
     let body = if body.is_null() { String::new() } else { body.to_string() };
-    let response = send(gateway, request.body(body.into()).unwrap()).await;
+    let response = try_send_unlogged(gateway, request.body(body.into()).unwrap()).await.unwrap();
     assert!(response.status.is_success(), "{response:?}");
     response.json()
 }

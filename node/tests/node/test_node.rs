@@ -109,12 +109,22 @@ pub(crate) async fn try_send(
     address: SocketAddr,
     request: Request<Full<Bytes>>,
 ) -> Result<TestResponse, Box<dyn std::error::Error + Send + Sync>> {
+    let (method, uri) = (request.method().clone(), request.uri().clone());
+    let answer = try_send_unlogged(address, request).await?;
+    response_log::append(&method, uri.path(), &answer);
+    Ok(answer)
+}
+
+/// Like [`try_send`], but bypasses the response log. Use it for servers that the node's OpenAPI document does not
+/// describe, such as the sandbox gateway, whose paths also start with `/v1/`.
+pub(crate) async fn try_send_unlogged(
+    address: SocketAddr,
+    request: Request<Full<Bytes>>,
+) -> Result<TestResponse, Box<dyn std::error::Error + Send + Sync>> {
     let stream = TcpStream::connect(address).await?;
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     let connection = tokio::spawn(connection);
-    let (method, uri) = (request.method().clone(), request.uri().clone());
     let answer = TestResponse::read(sender.send_request(request).await?.map(Body::new)).await?;
-    response_log::append(&method, uri.path(), &answer);
     connection.abort();
     Ok(answer)
 }
