@@ -208,6 +208,7 @@ struct FeeBody {
     /// The share of the total, in hundredths of a percent.
     basis_points: u32,
     /// The amount per order, in minor units of the order's currency.
+    #[schema(format = Int64)]
     fixed: u32,
 }
 
