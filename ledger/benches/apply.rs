@@ -344,6 +344,7 @@ fn hold_command(selection: Selection) -> Command {
         holder: Holder::Guest(7),
         selection,
         secret: Secret(42),
+        options: None,
     })
 }
 
@@ -370,6 +371,7 @@ fn order_command(outcome: Outcome) -> Command {
             seller: String::new(),
             connected: None,
             marketing: None,
+            checkout: None,
         },
     })
 }
@@ -426,5 +428,6 @@ fn default_terms() -> Terms {
         extension_ms: 300_000,
         payment_ms: 600_000,
         occupancy: None,
+        rules: None,
     }
 }

@@ -4,6 +4,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::change::VenueChange;
+use crate::checkout::{Checkout, HoldOptions, Repricing};
 #[doc(hidden)]
 pub use crate::compat::command::*;
 use crate::connected_charge::ConnectedCharge;
@@ -20,6 +21,7 @@ use crate::money::Money;
 use crate::office::{OfficeCommand, OfficeOutcome};
 use crate::on_sales::OnSaleRecord;
 use crate::order::{Buyer, GatewayRefundState, OrderStatus, RefundId};
+use crate::pricing::Pricing;
 use crate::refusal::Refusal;
 use crate::rollback::RollbackCause;
 use crate::sales_totals::UtcOffsets;
@@ -207,6 +209,9 @@ pub enum Command {
         /// The hold's secret.
         secret: Secret,
     },
+    /// Changes a hold's ticket types and options, and prices it under the current terms. The seats stay held.
+    #[stored(since = 12)]
+    Reprice(Box<Repricing>),
     /// Frees the seats of expired holds.
     #[stored(since = 0, fields = 1)]
     ExpireHolds {
@@ -531,6 +536,7 @@ impl Command {
             Self::RecordOnSale(record) => record.performance.partition(),
             Self::ReleaseHold { hold, .. } | Self::ExtendHold { hold, .. } => hold.partition(),
             Self::PlaceOrder(order) => order.hold.partition(),
+            Self::Reprice(repricing) => repricing.hold.partition(),
             Self::SettlePayment { order, .. }
             | Self::CancelTickets { order, .. }
             | Self::RefundOrder { order, .. }
@@ -577,6 +583,10 @@ pub struct HoldRequest {
     pub selection: Selection,
     /// Secret that gives access to the hold.
     pub secret: Secret,
+    /// The promo code, add-ons and donation, if any.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub options: Option<Box<HoldOptions>>,
 }
 
 /// Arguments of [`Command::PlaceOrder`].
@@ -653,6 +663,10 @@ pub struct PaymentChoice {
     #[stored(since = 11)]
     #[serde(default)]
     pub marketing: Option<MarketingChoice>,
+    /// The rest of the checkout form. Always `None` in a stored order.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub checkout: Option<Box<Checkout>>,
 }
 
 /// State of a payment as reported by the gateway.
@@ -780,8 +794,12 @@ pub struct PlacedHold {
     pub places: Vec<PricedSeat>,
     /// Expiry time, in Unix milliseconds.
     pub expires_at_ms: u64,
-    /// Total price of the held seats.
+    /// The amount that the buyer will pay.
     pub total: Money,
+    /// The lines that sum to `total`. `None` below feature level 12.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub pricing: Option<Box<Pricing>>,
 }
 
 /// A seat or area admission with its price.
@@ -794,7 +812,7 @@ pub struct PricedSeat {
     pub category: u8,
     /// Index into the terms' concessions.
     pub concession: u8,
-    /// Price in minor units.
+    /// The all-in price in minor units: after discounts, with tax and per-ticket fees.
     pub price: i64,
 }
 

@@ -3,8 +3,11 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::command::{Holder, PricedSeat, Secret};
-use crate::ids::{OrderId, PerformanceId};
+use crate::checkout::HoldOptions;
+use crate::command::{Holder, Outcome, PlacedHold, PricedSeat, Secret};
+use crate::ids::{HoldId, OrderId, PerformanceId};
+use crate::money::{Currency, Money};
+use crate::pricing::{LineKind, Pricing};
 use crate::quote::quote;
 
 /// An open hold. The record is deleted when the hold expires, is released or is booked.
@@ -28,13 +31,39 @@ pub struct Hold {
     pub order: Option<OrderId>,
     /// The customer identities whose per-customer ticket limit these seats count toward.
     pub customers: Vec<CustomerKey>,
+    /// The order lines. `None` below feature level 12.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub pricing: Option<Box<Pricing>>,
 }
 
 impl Hold {
     /// Returns the total price in minor units.
     #[must_use]
     pub fn total(&self) -> i64 {
-        quote(&self.places).total
+        quote(&self.places).total + self.pricing.as_ref().map_or(0, |pricing| pricing.extras())
+    }
+
+    /// Returns the options that the hold was last priced with.
+    #[must_use]
+    pub fn options(&self) -> HoldOptions {
+        let mut options = HoldOptions::default();
+        let Some(pricing) = &self.pricing else { return options };
+        options.promo_code = pricing.code.as_ref().map(|used| used.code.clone()).unwrap_or_default();
+        for line in &pricing.lines {
+            match &line.kind {
+                LineKind::AddOn { key, quantity } => options.add_ons.push((key.clone(), *quantity)),
+                LineKind::Donation => options.donation = line.amount(),
+                LineKind::Ticket(_) | LineKind::TicketFee(_) | LineKind::OrderFee => {}
+            }
+        }
+        options
+    }
+
+    pub(crate) fn into_outcome(self, id: HoldId, currency: Currency) -> Outcome {
+        let total = Money { amount: self.total(), currency };
+        let Self { places, expires_at_ms, pricing, .. } = self;
+        Outcome::Held(PlacedHold { hold: id, places, expires_at_ms, total, pricing })
     }
 }
 

@@ -33,3 +33,7 @@ pub const WAITING_ROOMS: Level = Level(10);
 pub const ERASURE: Level = Level(10);
 /// From this feature level on, an order records its seller's gateway account and its buyer's marketing consent.
 pub const ORGANIZATIONS: Level = Level(11);
+
+/// From this feature level on, holds and orders store [order lines](crate::pricing), and the other features that
+/// build on them are available.
+pub const ORDER_LINES: Level = Level(12);

@@ -34,7 +34,7 @@
 //!
 //! # Reading order
 //!
-//! 1. Basic types: [`ids`], [`money`], [`layout`], [`terms`].
+//! 1. Basic types: [`ids`], [`money`], [`layout`], [`terms`], [`pricing`].
 //! 2. The public interface: [`command`], [`refusal`], [`hold`], [`order`], [`change`], [`limits`],
 //!    [`sales_totals`], [`gateway_calls`].
 //!    After the sale: [`rules`], [`quote`], [`debts`], [`history`].
@@ -59,6 +59,7 @@ mod best_available;
 mod booking_number;
 mod cache;
 pub mod change;
+pub mod checkout;
 pub mod command;
 mod compat;
 mod compiled_layout;
@@ -85,6 +86,8 @@ pub mod office;
 pub mod on_sales;
 pub mod order;
 mod order_progress;
+pub mod pricing;
+pub mod purchase;
 pub mod quote;
 pub mod read;
 pub mod record;

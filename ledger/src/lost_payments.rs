@@ -12,6 +12,7 @@ use crate::connected_charge::ConnectedCharge;
 use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::money::Money;
 use crate::order::{Buyer, Order, Refund, RefundId};
+use crate::pricing::Pricing;
 
 /// The data needed to create an order again.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -35,6 +36,10 @@ pub struct Purchase {
     #[stored(since = 11)]
     #[serde(default)]
     pub connected: Option<Box<ConnectedCharge>>,
+    /// The order lines, unless they are [plain](Pricing::is_plain).
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub pricing: Option<Box<Pricing>>,
 }
 
 /// A refund at the gateway that the ledger may lack.

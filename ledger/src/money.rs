@@ -21,6 +21,17 @@ impl Currency {
         // The bytes are always ASCII, because `from_str` is the only constructor.
         std::str::from_utf8(&self.0).unwrap_or("XXX")
     }
+
+    /// Returns the number of minor units that every computed price is a multiple of. Card payments in these
+    /// currencies cannot use the last digit, or for MGA the last two.
+    #[must_use]
+    pub const fn price_step(self) -> i64 {
+        match &self.0 {
+            b"BHD" | b"JOD" | b"KWD" | b"OMR" | b"TND" => 10,
+            b"MGA" => 100,
+            _ => 1,
+        }
+    }
 }
 
 /// Error for text that is not a currency code.
@@ -89,8 +100,8 @@ pub enum PostingAccount {
     /// Funds that the payment gateway holds for the seller.
     #[stored(since = 0)]
     Gateway,
-    /// Ticket revenue. Credits are negative, so the balance is minus the total price of the order's valid
-    /// tickets.
+    /// Revenue including tax. Credits are negative, so the balance is minus the order's
+    /// [live amount](crate::Order::live_amount).
     #[stored(since = 0)]
     Sales,
     /// The part of cancelled tickets' prices retained under the refund policy.

@@ -6,6 +6,7 @@
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
+use crate::checkout::OrderDetails;
 use crate::command::{PaymentChoice, PricedSeat, Secret};
 #[doc(hidden)]
 pub use crate::compat::order::*;
@@ -16,6 +17,8 @@ use crate::ids::{AccountId, EventId, HoldId, OrderId, PerformanceId};
 use crate::levels;
 use crate::money::{Currency, PostingAccount};
 use crate::office::till::COUNTER_GATEWAY;
+use crate::pricing::Pricing;
+use crate::purchase::PurchasePart;
 use crate::quote::{Payout, RefundQuote};
 use crate::terms::RefundPolicy;
 
@@ -65,7 +68,7 @@ pub struct Order {
     pub intent: Option<String>,
     /// Currency of all amounts in the order.
     pub currency: Currency,
-    /// Sum of the ticket prices when the order was placed, in minor units.
+    /// The price when the order was placed, in minor units: the tickets plus the [extras](Self::extras).
     pub total: i64,
     /// The order's tickets. The ticket at index `i` has the id `id.ticket(i)`.
     pub tickets: Vec<Ticket>,
@@ -91,6 +94,18 @@ pub struct Order {
     #[stored(since = 2)]
     #[serde(default)]
     pub whole_until_ms: u64,
+    /// The order lines. `None` below feature level 12, where tax is not recorded.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub pricing: Option<Box<Pricing>>,
+    /// The buyer's answers and billing address, if any.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub details: Option<Box<OrderDetails>>,
+    /// The order's part of a purchase with several orders or payments.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub purchase: Option<Box<PurchasePart>>,
 }
 
 /// Returns the feature level that a payment method requires. An order paid at a till requires the level that

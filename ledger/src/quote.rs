@@ -5,6 +5,7 @@
 
 use crate::command::{CancellingParty, PricedSeat};
 use crate::order::Order;
+use crate::pricing::{LineRefund, OrderLine};
 use crate::refusal::Refusal;
 use crate::rules::{Action, DisputeState, Party};
 use crate::terms::Terms;
@@ -21,7 +22,7 @@ pub struct Quote {
 /// The result of canceling tickets. `price` is the sum of the other four amounts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RefundQuote {
-    /// The amount that the tickets cost.
+    /// The amount that the tickets cost. It includes the order's extras if no valid ticket remains.
     pub price: i64,
     /// The part that the seller keeps under the refund policy.
     pub fee: i64,
@@ -64,9 +65,21 @@ pub fn quote<'s>(seats: impl IntoIterator<Item = &'s PricedSeat>) -> Quote {
 #[must_use]
 pub fn refund_quote(order: &Order, tickets: &[usize], party: CancellingParty, now_ms: u64) -> RefundQuote {
     let seats = || tickets.iter().filter_map(|index| order.tickets.get(*index)).map(|ticket| &ticket.place);
-    let price = quote(seats()).total;
+    let line_refund = |line: &OrderLine| match line.refund {
+        LineRefund::ByPolicy => order.refund_for_price(line.amount(), now_ms),
+        LineRefund::Refunded => line.amount(),
+        LineRefund::Retained => 0,
+    };
+    let price = order.price_of(tickets);
     let granted = match party {
         CancellingParty::Seller => price,
+        // The performance was rescheduled, so even retained fees are refunded.
+        CancellingParty::Buyer if now_ms < order.whole_until_ms => price,
+        CancellingParty::Buyer if order.pricing.is_some() => {
+            let granted: i64 = order.lines_reversed_by(tickets).map(line_refund).sum();
+            let step = order.currency.price_step();
+            ((granted + step - 1) / step * step).min(price)
+        }
         CancellingParty::Buyer => seats().map(|seat| order.refund_for_price(seat.price, now_ms)).sum(),
     };
     RefundQuote::split(order, price, granted)
@@ -75,7 +88,7 @@ pub fn refund_quote(order: &Order, tickets: &[usize], party: CancellingParty, no
 /// Returns the refund if the seller cancels all valid tickets.
 #[must_use]
 pub fn full_refund_quote(order: &Order) -> RefundQuote {
-    let price = quote(order.valid_tickets().map(|(_index, ticket)| &ticket.place)).total;
+    let price = order.live_amount();
     RefundQuote::split(order, price, price)
 }
 

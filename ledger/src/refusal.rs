@@ -6,6 +6,7 @@ use serde::Deserialize;
 use crate::ids::{OrderId, PerformanceId};
 use crate::layout::SeatIndex;
 use crate::office::OfficeRefusal;
+use crate::pricing::PricingRefusal;
 use crate::rules::Prohibition;
 
 /// The reason a command was rejected. Journals store the encoded value, so every variant must remain
@@ -251,6 +252,10 @@ pub enum Refusal {
     #[error("the performance has no waiting room")]
     #[stored(since = 10)]
     NoWaitingRoom,
+    /// The basket or the checkout form is not acceptable.
+    #[error(transparent)]
+    #[stored(since = 12)]
+    Pricing(PricingRefusal),
 }
 
 impl Refusal {
@@ -305,6 +310,7 @@ impl Refusal {
             Self::Judged => 75,
             Self::InConflict => 76,
             Self::Office(refusal) => refusal.code(),
+            Self::Pricing(refusal) => refusal.code(),
         }
     }
 

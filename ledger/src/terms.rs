@@ -1,6 +1,7 @@
 //! Sales terms of a performance: times, prices, limits and refund policy.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -9,6 +10,7 @@ use serde::Deserialize;
 pub use crate::compat::terms::*;
 use crate::ids::{EventId, HallId};
 use crate::money::Currency;
+use crate::pricing::{PriceList, SalesRules};
 use crate::refusal::Refusal;
 
 /// The terms under which a performance is sold. Timestamps are Unix milliseconds (UTC).
@@ -56,6 +58,10 @@ pub struct Terms {
     #[stored(since = 2)]
     #[serde(default)]
     pub occupancy: Option<HallOccupancy>,
+    /// Tax, fees and other sales rules; see [`rules`](Self::rules).
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub rules: Option<Arc<SalesRules>>,
 }
 
 /// The period during which a performance occupies its hall.
@@ -128,6 +134,18 @@ pub struct RefundPolicy {
 pub const PRICE_MAX: i64 = 1_000_000_000_000;
 
 impl Terms {
+    /// Returns the sales rules, which are empty if none are set.
+    #[must_use]
+    pub fn rules(&self) -> &SalesRules {
+        self.rules.as_deref().unwrap_or_else(|| SalesRules::none())
+    }
+
+    /// Returns the input of the price calculation.
+    #[must_use]
+    pub fn price_list(&self) -> PriceList<'_> {
+        PriceList { rules: self.rules(), currency: self.currency, starts_at_ms: self.starts_at_ms }
+    }
+
     /// Returns the buyer's cancellation deadline under `policy`, based on the start time in these terms.
     #[must_use]
     pub const fn cancel_until_ms(&self, policy: RefundPolicy) -> u64 {
@@ -201,7 +219,7 @@ impl Terms {
         if self.refund.share_basis_points > 10_000 {
             return wrong("more than the price cannot come back");
         }
-        Ok(())
+        self.rules.as_ref().map_or(Ok(()), |rules| rules.check(self.concessions.len()))
     }
 }
 

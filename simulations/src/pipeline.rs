@@ -201,6 +201,7 @@ impl Stadium {
                 seller: String::new(),
                 connected: None,
                 marketing: None,
+                checkout: None,
             },
         };
         let Outcome::Ordered { order, total, .. } = propose(replica, Some(keys.next()), buy).await? else {
@@ -214,7 +215,13 @@ impl Stadium {
     }
 
     fn hold(self, selection: Selection) -> HoldRequest {
-        HoldRequest { performance: self.performance, holder: Holder::Guest(7), selection, secret: Secret(42) }
+        HoldRequest {
+            performance: self.performance,
+            holder: Holder::Guest(7),
+            selection,
+            secret: Secret(42),
+            options: None,
+        }
     }
 }
 
@@ -284,5 +291,6 @@ pub(crate) fn sale_terms() -> anyhow::Result<Terms> {
         extension_ms: 300_000,
         payment_ms: 600_000,
         occupancy: None,
+        rules: None,
     })
 }

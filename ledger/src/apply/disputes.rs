@@ -22,7 +22,7 @@ use crate::error::FatalError;
 use crate::history::{Actor, OrderAction};
 use crate::money::PostingAccount::{Chargebacks, Goodwill, Owed, Sales};
 use crate::order::{Order, OrderStatus, RefundId, RefundStatus, TicketStatus};
-use crate::quote::{full_refund_quote, quote};
+use crate::quote::full_refund_quote;
 use crate::rules::DisputeState;
 use crate::terms::PerformanceStatus;
 
@@ -120,7 +120,7 @@ impl LedgerEntry<'_> {
         let is_affected = |index: &usize| std::mem::take(&mut order.tickets[*index].is_charged_back);
         let tickets: Vec<usize> = (0..count).filter(is_affected).collect();
         let places: Vec<PricedSeat> = tickets.iter().map(|index| order.tickets[*index].place).collect();
-        let price = quote(&places).total;
+        let price = order.price_of(&tickets);
         if tickets.is_empty() || order.balance(Chargebacks) + price > 0 {
             return Ok(());
         }

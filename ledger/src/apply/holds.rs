@@ -1,17 +1,19 @@
 //! Placing, extending, releasing and expiring holds.
 
 use super::office::RESERVATION_HOLDER;
+use super::pricing::PriceRequest;
 use super::state_updates::{FREE_SEAT, held_by, without_prices};
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
 use crate::cache::LedgerCache;
-use crate::command::{HoldRequest, Outcome, PlacedHold, PricedSeat, Secret};
+use crate::command::{HoldRequest, Outcome, PricedSeat, Secret};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::inventory::Inventory;
 use crate::limits::Limits;
-use crate::money::{Currency, Money};
+use crate::money::Currency;
 use crate::order::OrderStatus;
+use crate::pricing::{Pricing, SaleKind};
 use crate::refusal::Refusal;
 use crate::tables;
 use crate::waiting_room::RoomPass;
@@ -24,6 +26,7 @@ pub(super) struct ValidatedHold {
     pub(super) ticket_limit: u16,
     pub(super) currency: Currency,
     pub(super) expires_at_ms: u64,
+    pub(super) pricing: Option<Box<Pricing>>,
 }
 
 impl LedgerEntry<'_> {
@@ -35,13 +38,7 @@ impl LedgerEntry<'_> {
         let (id, hold) = self.make_hold(request, granted)?;
         self.record_pass_hold(owner_holds, id)?;
         self.save_hold(id, &hold)?;
-        let total = Money { amount: hold.total(), currency };
-        Ok(Outcome::Held(PlacedHold {
-            hold: id,
-            expires_at_ms: hold.expires_at_ms,
-            places: hold.places,
-            total,
-        }))
+        Ok(hold.into_outcome(id, currency))
     }
 
     /// Validates a hold request and selects its seats.
@@ -57,7 +54,11 @@ impl LedgerEntry<'_> {
             ticket_limit: terms.ticket_limit,
             currency: terms.currency,
             expires_at_ms: now_ms.saturating_add(terms.hold_ms),
+            pricing: None,
         };
+        let (performance, options) = (request.performance, request.options.as_deref());
+        let priced = PriceRequest { performance, kind: SaleKind::Online, options, previous: None };
+        granted.pricing = self.price_seats(priced, &mut granted.places)?;
         if granted.ticket_limit > 0 {
             let customer = CustomerKey::from_holder(request.holder);
             self.check_ticket_limit(
@@ -102,6 +103,7 @@ impl LedgerEntry<'_> {
             extended: false,
             order: None,
             customers: granted.customers,
+            pricing: granted.pricing,
         };
         self.inventory_mut(hold.performance)?.transition_seats(
             without_prices(&hold.places),

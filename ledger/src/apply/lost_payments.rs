@@ -89,6 +89,7 @@ impl LedgerEntry<'_> {
             seller: purchase.seller.clone(),
             connected: purchase.connected.clone(),
             marketing: None,
+            checkout: None,
         };
         let mut order = new_order(id, purchase, &terms, &choice, id.millis());
         if terms.ticket_limit > 0 {

@@ -10,7 +10,8 @@
 //! | module | responsibility |
 //! |---|---|
 //! | `performances` | layouts, performances, terms and kills |
-//! | `seat_selection` | choosing and pricing seats |
+//! | `seat_selection` | choosing seats |
+//! | `pricing` | order lines, repricing and the checkout form |
 //! | `holds`, `orders`, `payments`, `refunds` | the purchase lifecycle |
 //! | `hold_preview` | predicting "sold out" and "not on sale yet" without applying a command |
 //! | `gateway_updates`, `gateway_calls` | gateway-initiated refunds and disputes; the gateway call log |
@@ -55,6 +56,7 @@ mod order_recovery;
 mod orders;
 mod payments;
 mod performances;
+mod pricing;
 mod refunds;
 mod rollbacks;
 mod sales_totals;
@@ -82,6 +84,7 @@ use crate::levels;
 use crate::limits::{self, Limits};
 use crate::log_position::LogPosition;
 use crate::migration::{ChangeTracker, MigrationAction, MigrationState};
+use crate::pricing::PricingRefusal;
 use crate::record;
 use crate::refusal::Refusal;
 use crate::rules::Prohibition;
@@ -399,6 +402,7 @@ impl LedgerEntry<'_> {
             Command::Room(performance, command) => self.apply_room_command(*performance, command),
             Command::ReleaseHold { hold, secret } => self.release_hold(*hold, *secret),
             Command::ExtendHold { hold, secret } => self.extend_hold(*hold, *secret),
+            Command::Reprice(request) => self.reprice_hold(request),
             Command::ExpireHolds { limit } => self.expire_holds(*limit),
             Command::PlaceOrder(request) => self.place_order(request),
             Command::Buy { hold, buyer, payment } => self.hold_and_order(hold, buyer, payment, None),
@@ -510,6 +514,12 @@ pub(crate) fn id_counter_from_memo(memo: &[u8]) -> Result<u64, FatalError> {
 impl From<Refusal> for ApplyError {
     fn from(refusal: Refusal) -> Self {
         Self::Refused(refusal)
+    }
+}
+
+impl From<PricingRefusal> for ApplyError {
+    fn from(refusal: PricingRefusal) -> Self {
+        Self::Refused(refusal.into())
     }
 }
 

@@ -5,6 +5,7 @@ use redb::ReadableTable;
 use super::state_updates::{booked_by, held_by, without_prices};
 use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::{OrderNotice, OutboxTask};
+use crate::checkout::OrderDetails;
 use crate::command::{HoldRequest, Holder, OrderRequest, Outcome, PaymentChoice};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
@@ -13,6 +14,7 @@ use crate::lost_payments::Purchase;
 use crate::marketing::MarketingChoice;
 use crate::money::Money;
 use crate::order::{Buyer, Order, OrderStatus, PaymentStatus, Ticket, TicketStatus};
+use crate::pricing::Pricing;
 use crate::quote::quote;
 use crate::refusal::Refusal;
 use crate::tables::order_key;
@@ -40,8 +42,10 @@ impl LedgerEntry<'_> {
         }
         let limit = TicketLimitRule::from_terms(&offer.terms);
         let more = self.check_buyer_limit(&hold, limit, &request.buyer)?;
+        let details =
+            self.check_checkout(hold.performance, hold.pricing.as_deref(), hold.total(), &request.payment)?;
         // All checks passed; no rejection past this point.
-        Ok(self.make_order(request.hold, hold, &more, &request.buyer, &request.payment)?)
+        Ok(self.make_order(request.hold, hold, &more, &request.buyer, &request.payment, details)?)
     }
 
     pub(super) fn hold_and_order(
@@ -60,10 +64,13 @@ impl LedgerEntry<'_> {
         for customer in limit.keys_to_check(buyer, &more) {
             self.check_ticket_limit(request.performance, limit.tickets, *customer, granted.places.len())?;
         }
+        let pricing = granted.pricing.as_deref();
+        let total = quote(&granted.places).total + pricing.map_or(0, Pricing::extras);
+        let details = self.check_checkout(request.performance, pricing, total, payment)?;
         // All checks passed; no rejection past this point.
         let (id, hold) = self.make_hold(request, granted)?;
         self.record_pass_hold(owner_holds, id)?;
-        Ok(self.make_order(id, hold, &more, buyer, payment)?)
+        Ok(self.make_order(id, hold, &more, buyer, payment, details)?)
     }
 
     /// Returns the buyer's identities (account and e-mail address) that the hold does not yet count toward.
@@ -88,6 +95,7 @@ impl LedgerEntry<'_> {
         more_customers: &[CustomerKey],
         buyer: &Buyer,
         payment: &PaymentChoice,
+        details: Option<Box<OrderDetails>>,
     ) -> Result<Outcome, FatalError> {
         let id = OrderId(self.next_id(hold.performance));
         let now_ms = self.at.now_ms;
@@ -95,7 +103,7 @@ impl LedgerEntry<'_> {
         let payment_ms = terms.payment_ms;
         let mut connected = payment.connected.clone();
         if let Some(connected) = &mut connected {
-            connected.fee = connected.fee_on(quote(&hold.places).total);
+            connected.fee = connected.fee_on(hold.total());
         }
         let purchase = Purchase {
             performance: hold.performance,
@@ -106,8 +114,13 @@ impl LedgerEntry<'_> {
             secret: hold.secret,
             seller: payment.seller.clone(),
             connected,
+            pricing: hold.pricing.as_ref().filter(|pricing| !pricing.is_plain()).cloned(),
         };
-        let mut order = new_order(id, &purchase, terms, payment, now_ms);
+        let mut order = Order {
+            pricing: hold.pricing.clone(),
+            details,
+            ..new_order(id, &purchase, terms, payment, now_ms)
+        };
         let total = Money { amount: order.total, currency: order.currency };
         order.customers = [hold.customers.as_slice(), more_customers].concat();
         self.add_live_tickets(hold.performance, more_customers, order.tickets.len())?;
@@ -202,11 +215,16 @@ pub(super) fn new_order(
         secret: purchase.secret,
         placed_at_ms: now_ms,
         status: OrderStatus::AwaitingPayment,
-        choice: PaymentChoice { connected: purchase.connected.clone(), marketing, ..payment.clone() },
+        choice: PaymentChoice {
+            connected: purchase.connected.clone(),
+            marketing,
+            checkout: None,
+            ..payment.clone()
+        },
         payment: PaymentStatus::Pending,
         intent: None,
         currency: terms.currency,
-        total: quote(&purchase.seats).total,
+        total: quote(&purchase.seats).total + purchase.pricing.as_deref().map_or(0, Pricing::extras),
         tickets: purchase.seats.iter().copied().map(ticket).collect(),
         refund_policy: RefundPolicy { halves_up: terms.occupancy.is_some(), ..terms.refund },
         cancel_until_ms: terms.cancel_until_ms(terms.refund),
@@ -216,6 +234,9 @@ pub(super) fn new_order(
         charge_task: None,
         changed_at_index: 0,
         whole_until_ms: 0,
+        pricing: purchase.pricing.clone(),
+        details: None,
+        purchase: None,
     }
 }
 

@@ -29,6 +29,7 @@ use crate::ids::{OrderId, PerformanceId, TicketId};
 use crate::money::{Money, PostingAccount};
 use crate::office::rows::{OfficeRows, UsedReturn};
 use crate::order::{Order, OrderStatus, Posting, Refund, RefundId, RefundStatus, TicketStatus};
+use crate::pricing::PricingRefusal;
 use crate::quote::{Payout, RefundQuote, refund_quote};
 use crate::refusal::Refusal;
 use crate::rules::{Action, Party};
@@ -65,6 +66,11 @@ impl LedgerEntry<'_> {
                 }
                 current.check_cancellation_deadline(now_ms)?;
                 self.check_rules(&order, Action::Cancel, Party::Buyer, &chosen)?;
+                if order.pricing.as_ref().is_some_and(|pricing| pricing.forbids_partial_returns)
+                    && !order.is_ended_by(&chosen)
+                {
+                    return Err(PricingRefusal::PartialGroupReturn.into());
+                }
                 Cause::account(reason, *by, Actor::Buyer)
             }
         };

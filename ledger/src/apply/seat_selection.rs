@@ -135,7 +135,8 @@ fn select_area_admissions(inventory: &Inventory, wishes: &[AreaRequest]) -> Resu
     Ok(places)
 }
 
-fn price_seat(
+/// Returns a seat with its configured price.
+pub(super) fn price_seat(
     inventory: &Inventory,
     place: SeatOrArea,
     category: u8,

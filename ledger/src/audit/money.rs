@@ -17,7 +17,7 @@ pub(super) fn find_violations(order: &Order) -> Vec<String> {
         check(sum == 0, "a posting does not sum to zero");
     }
     let tickets_total: i64 = order.tickets.iter().map(|ticket| ticket.place.price).sum();
-    check(tickets_total == order.total, "its tickets do not sum to its total");
+    check(tickets_total + order.extras() == order.total, "its tickets do not sum to its total");
 
     let first_line = |account| -> i64 {
         let lines = order.capture_posting().into_iter().flat_map(|posting| &posting.lines);
@@ -32,7 +32,7 @@ pub(super) fn find_violations(order: &Order) -> Vec<String> {
     let paid_otherwise = refunds(|status| *status == RefundStatus::PaidOtherwise);
     let (settled, owed) =
         (refunds(RefundStatus::is_refunded) - paid_otherwise, refunds(RefundStatus::is_owed));
-    let valid: i64 = order.valid_tickets().map(|(_index, ticket)| ticket.place.price).sum();
+    let valid = order.live_amount();
     check(
         order.balance(PostingAccount::Gateway) == captured - settled,
         "the gateway's balance is not captured less settled",

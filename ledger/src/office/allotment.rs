@@ -295,6 +295,7 @@ impl CounterSale {
                 seller: self.seller.clone(),
                 connected: None,
                 marketing: None,
+                checkout: None,
             },
             payment,
             intent: Some(self.reference.clone()),
@@ -310,6 +311,9 @@ impl CounterSale {
             charge_task: None,
             changed_at_index: 0,
             whole_until_ms: 0,
+            pricing: None,
+            details: None,
+            purchase: None,
         }
     }
 }

@@ -223,6 +223,7 @@ pub(crate) fn default_terms() -> Terms {
         extension_ms: 300_000,
         payment_ms: 300_000,
         occupancy: None,
+        rules: None,
     }
 }
 
@@ -244,7 +245,7 @@ pub(crate) fn hold_seats(who: &str, seats: &[SeatIndex]) -> HoldRequest {
 /// Builds a guest's hold request.
 pub(crate) fn hold_request(who: &str, selection: Selection) -> HoldRequest {
     let holder = Holder::Guest(name_to_number(who));
-    HoldRequest { performance: PERFORMANCE, holder, selection, secret: secret_for(who) }
+    HoldRequest { performance: PERFORMANCE, holder, selection, secret: secret_for(who), options: None }
 }
 
 /// Builds a buyer without an account.
@@ -266,6 +267,7 @@ pub(crate) fn sandbox_payment() -> PaymentChoice {
         seller: String::new(),
         connected: None,
         marketing: None,
+        checkout: None,
     }
 }
 

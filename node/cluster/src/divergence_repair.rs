@@ -318,6 +318,7 @@ mod tests {
                 seller: String::new(),
                 connected: None,
                 marketing: None,
+                checkout: None,
             },
             payment: if is_paid { PaymentStatus::Captured { at_ms: 1 } } else { PaymentStatus::Pending },
             intent: Some("p1".to_owned()),
@@ -332,6 +333,9 @@ mod tests {
             charge_task: None,
             changed_at_index: 1,
             whole_until_ms: 0,
+            pricing: None,
+            details: None,
+            purchase: None,
         }
     }
 

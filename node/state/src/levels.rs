@@ -22,6 +22,7 @@
 //! | 9 | 10 | One rule table for orders. Refunds wait for disputes, and a lost dispute cancels its tickets. Debts, invoices, clerk permissions and order history. Time windows follow the performance's end, and scans can be undone. Notifications for venue changes. Rollbacks are recorded. Quotas for messages and for the catalog. |
 //! | 10 | 11 | Waiting rooms. Credentials for edge nodes. On-sales are recorded for the demand forecast. Public pages have no form token. Account shards move with their data. Placement rules and retired groups. Signing keys rotate. Erasure for guests, and retention periods. |
 //! | 11 | 12 | Organizations with teams, API keys, shared venues and connected gateway accounts. Two-factor authentication. The audit log. Marketing consent. |
+//! | 12 | 13 | Order lines with tax, fees and discounts. Promo codes. Exchanges and split payments. Waitlist offers. Bank transfers. Numbered documents and the accounting journal. |
 //!
 //! # Changing a stored type or a rule
 //!
@@ -60,7 +61,7 @@ use crate::machine::Command;
 
 /// The highest feature level that this version supports. Leaders raise their groups to it once all replicas
 /// support it.
-pub const LATEST: Level = Level(11);
+pub const LATEST: Level = Level(12);
 
 /// Guests get public pages without a CSRF token. Nothing is stored, but older nodes reject the forms of such pages.
 pub const PUBLIC_PAGES: Level = Level(10);
@@ -177,6 +178,8 @@ pub const ORGANIZATIONS: Level = marquee_ledger::levels::ORGANIZATIONS;
 pub const SECOND_FACTORS: Level = Level(11);
 /// Privileged actions are recorded in the audit log.
 pub const AUDIT_LOG: Level = Level(11);
+/// Performances have sales rules, and orders have lines, numbered documents and journal entries.
+pub const ORDER_LINES: Level = marquee_ledger::levels::ORDER_LINES;
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.

@@ -552,12 +552,14 @@ async fn place_free_order(house: &TestNode, account: AccountId) -> OrderId {
         extension_ms: 300_000,
         payment_ms: 600_000,
         occupancy: None,
+        rules: None,
     };
     let hold = HoldRequest {
         performance,
         holder: Holder::Account(account),
         selection: Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity: 1 }]),
         secret: Secret(7),
+        options: None,
     };
     let buyer = Buyer {
         account: Some(account),
@@ -572,6 +574,7 @@ async fn place_free_order(house: &TestNode, account: AccountId) -> OrderId {
         seller: String::new(),
         connected: None,
         marketing: None,
+        checkout: None,
     };
     apply_ledger_command(house, Command::DefineLayout { hall, version: 1, layout }).await;
     apply_ledger_command(house, Command::OpenPerformance { performance, terms }).await;

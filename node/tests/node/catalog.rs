@@ -312,6 +312,7 @@ async fn performance_with_orders_cannot_be_deleted_or_lose_sold_seats() {
             // The last seat of the last row.
             selection: Selection::Seats(vec![(14, 0)]),
             secret: Secret(7),
+            options: None,
         },
         buyer: Buyer {
             account: None,
@@ -326,6 +327,7 @@ async fn performance_with_orders_cannot_be_deleted_or_lose_sold_seats() {
             seller: String::new(),
             connected: None,
             marketing: None,
+            checkout: None,
         },
     };
     let answer = house.app.replica.submit_ledger(LedgerRequest { key: None, command: buy }).await.unwrap();

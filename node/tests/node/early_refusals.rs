@@ -24,7 +24,13 @@ async fn last_seat_on_sale() -> SellingFixture {
 
 fn last_seat_request(home: &SellingFixture, buyer: u128) -> (Option<RequestKey>, HoldRequest) {
     let (holder, selection) = (Holder::Guest(buyer), Selection::Seats(vec![(0, 0)]));
-    let request = HoldRequest { performance: home.performance, holder, selection, secret: Secret(buyer) };
+    let request = HoldRequest {
+        performance: home.performance,
+        holder,
+        selection,
+        secret: Secret(buyer),
+        options: None,
+    };
     (Some(RequestKey { id: buyer, body: 0 }), request)
 }
 

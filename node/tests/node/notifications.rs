@@ -108,7 +108,8 @@ impl ReplicaFixture {
 
     pub(crate) async fn book(&self, performance: PerformanceId, seat: u32, name: &str) -> OrderId {
         let (secret, selection) = (Secret(u128::from(seat) + 1), Selection::Seats(vec![(seat, 0)]));
-        let hold = HoldRequest { performance, holder: Holder::Guest(secret.0), selection, secret };
+        let hold =
+            HoldRequest { performance, holder: Holder::Guest(secret.0), selection, secret, options: None };
         let held = self.apply_ledger_command(marquee_ledger::Command::Hold(hold)).await;
         let marquee_ledger::Outcome::Held(held) = held else { panic!("{held:?}") };
         let hold = held.hold;
@@ -125,6 +126,7 @@ impl ReplicaFixture {
             seller: String::new(),
             connected: None,
             marketing: None,
+            checkout: None,
         };
         let order = OrderRequest { hold, secret, buyer, payment };
         let ordered = self.apply_ledger_command(marquee_ledger::Command::PlaceOrder(order)).await;

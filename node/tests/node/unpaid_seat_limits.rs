@@ -105,6 +105,7 @@ impl SellingFixture {
             holder: Holder::Guest(secret),
             selection: Selection::BestAvailable(best),
             secret: Secret(secret),
+            options: None,
         };
         let from = ClientNetwork::from_ip(IpAddr::V4(Ipv4Addr::from(0xcb00_7100 + address)));
         self.selling.place_hold(Some(from), None, request).await

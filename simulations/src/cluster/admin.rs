@@ -502,5 +502,6 @@ pub(super) fn sale_terms(hall: HallId, layout_version: u32, show: &PerformanceSp
         extension_ms: 0,
         payment_ms: PAID_HOLD_MS,
         occupancy: None,
+        rules: None,
     }
 }

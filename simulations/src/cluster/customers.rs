@@ -473,6 +473,7 @@ pub(super) fn hold_request(show: &PerformanceSpec, claim: u128, selection: Selec
         holder: Holder::Guest(claim),
         selection,
         secret: Secret(claim),
+        options: None,
     }
 }
 
@@ -488,6 +489,7 @@ pub(super) fn order_command(hold: HoldId, claim: u128, card: &str) -> Command {
         seller: String::new(),
         connected: None,
         marketing: None,
+        checkout: None,
     };
     Command::PlaceOrder(OrderRequest { hold, secret: Secret(claim), buyer, payment })
 }

@@ -101,5 +101,6 @@ pub(super) fn hold_command(seat: SeatIndex) -> Command {
         holder: Holder::Guest(seat.into()),
         selection: Selection::Seats(vec![(seat, 0)]),
         secret: Secret(1),
+        options: None,
     })
 }

@@ -31,6 +31,7 @@ impl LedgerEntry<'_> {
                     holder: RESERVATION_HOLDER,
                     selection: selection.clone(),
                     secret: *secret,
+                    options: None,
                 };
                 self.reserve(&request, reservation)
             }
@@ -125,6 +126,7 @@ impl LedgerEntry<'_> {
             ticket_limit: 0,
             currency: terms.currency,
             expires_at_ms,
+            pricing: None,
         };
         // All checks passed; no rejection past this point.
         let (id, hold) = self.make_hold(request, granted)?;

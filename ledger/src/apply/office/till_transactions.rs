@@ -43,7 +43,7 @@ struct CheckedSale<'s> {
 enum SeatSource {
     Free,
     /// A reservation, with the name it was made under.
-    Reserved(HoldId, Hold, String),
+    Reserved(HoldId, Box<Hold>, String),
     Allotted(Box<ConsignmentStock>),
 }
 
@@ -132,7 +132,7 @@ impl LedgerEntry<'_> {
                     return Err(Refusal::UnknownHold.into());
                 }
                 let currency = self.scheduled_inventory(sale.performance)?.offer.terms.currency;
-                (hold.places.clone(), currency, SeatSource::Reserved(*id, hold, reservation.name))
+                (hold.places.clone(), currency, SeatSource::Reserved(*id, Box::new(hold), reservation.name))
             }
             (_, false) => {
                 let (pick, places) = self.select_allotted_seats(office, sale)?;

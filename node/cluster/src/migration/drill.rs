@@ -253,7 +253,13 @@ async fn sell_ticket(
     number: u128,
 ) -> Result<bool, DrillError> {
     let (holder, secret) = (Holder::Guest(number), Secret(number));
-    let hold = HoldRequest { performance: *performance, holder, selection: selection.clone(), secret };
+    let hold = HoldRequest {
+        performance: *performance,
+        holder,
+        selection: selection.clone(),
+        secret,
+        options: None,
+    };
     let (email, name) = (format!("drill-{number}@example.invalid"), format!("Drill {number}"));
     let buyer = Buyer { account: None, email, name, language: String::new() };
     let (gateway, method) = ("drill".to_owned(), "drill".to_owned());
@@ -264,6 +270,7 @@ async fn sell_ticket(
         seller: String::new(),
         connected: None,
         marketing: None,
+        checkout: None,
     };
     let room = at.snapshot()?.ledger()?.waiting_room(*performance)?;
     if room.is_some() {

@@ -175,7 +175,13 @@ mod tests {
     async fn buy(replica: &Replica, seats: &[u32]) -> (OrderId, i64) {
         let secret = Secret(7);
         let selection = Selection::Seats(seats.iter().map(|seat| (*seat, 0)).collect());
-        let hold = HoldRequest { performance: PERFORMANCE, holder: Holder::Guest(1), selection, secret };
+        let hold = HoldRequest {
+            performance: PERFORMANCE,
+            holder: Holder::Guest(1),
+            selection,
+            secret,
+            options: None,
+        };
         let email = "ann@example.org".to_owned();
         let buyer = Buyer { account: None, email, name: String::new(), language: String::new() };
         let payment = PaymentChoice {
@@ -185,6 +191,7 @@ mod tests {
             seller: String::new(),
             connected: None,
             marketing: None,
+            checkout: None,
         };
         let bought = submit_command(replica, Command::Buy { hold, buyer, payment }).await;
         let Outcome::Ordered { order, total, .. } = bought else { panic!("{bought:?}") };
@@ -233,6 +240,7 @@ mod tests {
             extension_ms: 0,
             payment_ms: 60_000,
             occupancy: None,
+            rules: None,
         };
         submit_command(&replica, Command::OpenPerformance { performance: PERFORMANCE, terms }).await;
         pay(&replica, buy(&replica, &[0, 5]).await).await;

@@ -123,6 +123,7 @@ async fn create_hold(
         holder: caller.hold_owner(secret),
         selection: shop.resolve_selection(&body)?,
         secret,
+        options: None,
     };
     let from = app.limits.buyer_network(&caller, address);
     let pass = super::queue::admit_hold(&app, (&caller, address, &headers), id, idempotency.key()).await?;

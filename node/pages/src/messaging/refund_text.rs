@@ -126,6 +126,7 @@ mod tests {
                 seller: String::new(),
                 connected: None,
                 marketing: None,
+                checkout: None,
             },
             payment: PaymentStatus::Captured { at_ms: 0 },
             intent: None,
@@ -140,6 +141,9 @@ mod tests {
             charge_task: None,
             changed_at_index: 0,
             whole_until_ms: 0,
+            pricing: None,
+            details: None,
+            purchase: None,
         }
     }
 

@@ -378,8 +378,15 @@ async fn build_order_request(
     let (method, return_url) = (form.method.clone(), storefront.bookings_url());
     let seller = visit.app.selling.seller_name();
     let marketing = MarketingChoice::at_checkout(form.marketing_consent == "yes");
-    let payment =
-        PaymentChoice { gateway: gateway.to_owned(), method, return_url, seller, connected: None, marketing };
+    let payment = PaymentChoice {
+        gateway: gateway.to_owned(),
+        method,
+        return_url,
+        seller,
+        connected: None,
+        marketing,
+        checkout: None,
+    };
     Ok(OrderRequest { hold: id, secret: hold.secret, buyer, payment })
 }
 

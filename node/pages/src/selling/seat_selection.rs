@@ -352,7 +352,8 @@ async fn place_hold(
     }
     let secret = posted.derive_token();
     let selection = parse_selection(form, &performance)?;
-    let request = HoldRequest { performance: id, holder: visit.hold_owner(secret), selection, secret };
+    let request =
+        HoldRequest { performance: id, holder: visit.hold_owner(secret), selection, secret, options: None };
     let from = visit.app.limits.buyer_network(visit.caller.caller(), address);
     let mut key = posted.content_idempotency_key();
     loop {

@@ -87,6 +87,7 @@ mod tests {
             secret: Secret(u128::MAX / 3),
             seller: String::new(),
             connected: None,
+            pricing: None,
         };
         let (order, key) = (OrderId(3), [1; 32]);
         let text = encode_purchase(order, &purchase, Some(&key));

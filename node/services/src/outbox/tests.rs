@@ -362,6 +362,7 @@ impl<G: PaymentGateway + Default> OutboxFixture<G> {
             extension_ms: 0,
             payment_ms: HOLD_MS,
             occupancy: None,
+            rules: None,
         };
         stage.submit(Command::OpenPerformance { performance: PERFORMANCE, terms }).await;
         stage
@@ -373,8 +374,13 @@ impl<G: PaymentGateway + Default> OutboxFixture<G> {
 
     async fn buy_both_seats(&self) -> OrderId {
         let selection = Selection::Seats(vec![(0, 0), (1, 0)]);
-        let hold =
-            HoldRequest { performance: PERFORMANCE, holder: Holder::Guest(1), selection, secret: Secret(1) };
+        let hold = HoldRequest {
+            performance: PERFORMANCE,
+            holder: Holder::Guest(1),
+            selection,
+            secret: Secret(1),
+            options: None,
+        };
         let buyer = Buyer {
             account: None,
             email: "ann@example.org".to_owned(),
@@ -388,6 +394,7 @@ impl<G: PaymentGateway + Default> OutboxFixture<G> {
             seller: String::new(),
             connected: None,
             marketing: None,
+            checkout: None,
         };
         let bought = self.submit(Command::Buy { hold, buyer, payment }).await;
         let Outcome::Ordered { order, .. } = bought else { panic!("{bought:?}") };

@@ -154,6 +154,7 @@ impl History<'_> {
                 holder: Holder::Guest(number as u128),
                 selection: best_seats(2 + number % 3),
                 secret: random_secret(),
+                options: None,
             };
             let payment = PaymentChoice {
                 gateway: "demo-history".to_owned(),
@@ -162,6 +163,7 @@ impl History<'_> {
                 marketing: None,
                 seller: SELLER.to_owned(),
                 connected: None,
+                checkout: None,
             };
             let buyer =
                 guest(format!("{first} {last}"), format!("{first}.{last}@example.com").to_lowercase());

@@ -411,6 +411,7 @@ impl Performance {
             extension_ms: self.sale.pace.extension_ms,
             payment_ms: self.sale.pace.payment_ms,
             occupancy: self.schedule.occupancy,
+            rules: None,
         }
     }
 }

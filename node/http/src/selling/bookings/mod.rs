@@ -235,6 +235,7 @@ async fn hold_and_book(
         holder: caller.hold_owner(secret),
         selection: shop.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?,
         secret,
+        options: None,
     };
     let from = app.limits.buyer_network(&caller, address);
     let client = (&caller, address, &headers);
@@ -523,6 +524,7 @@ fn validate_payment_method(
         seller,
         connected: None,
         marketing,
+        checkout: None,
     })
 }
 

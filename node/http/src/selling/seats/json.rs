@@ -341,6 +341,7 @@ mod tests {
             extension_ms: 0,
             payment_ms: 0,
             occupancy: None,
+            rules: None,
         }
     }
 

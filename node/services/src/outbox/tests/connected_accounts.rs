@@ -18,6 +18,7 @@ fn buy_command(seat: u8, account: &str) -> Command {
         holder: Holder::Guest(seat.into()),
         selection,
         secret: Secret(1),
+        options: None,
     };
     let connected =
         ConnectedCharge { account: account.to_owned(), basis_points: 250, fixed: 30, step: 1, fee: 0 };
@@ -28,6 +29,7 @@ fn buy_command(seat: u8, account: &str) -> Command {
         seller: String::new(),
         connected: Some(Box::new(connected)),
         marketing: None,
+        checkout: None,
     };
     Command::Buy { hold, buyer: Buyer { email: "ann@example.org".to_owned(), ..Buyer::default() }, payment }
 }

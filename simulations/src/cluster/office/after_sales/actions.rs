@@ -67,8 +67,13 @@ impl Workload {
         let (claim, selection) = (self.client.dice.next_u128(), self.random_selection());
         let card = if self.client.dice.chance(500) { CARD_OK } else { CARD_REFUND_FAILS };
         let performance = self.records.performance;
-        let hold =
-            HoldRequest { performance, holder: Holder::Guest(claim), selection, secret: Secret(claim) };
+        let hold = HoldRequest {
+            performance,
+            holder: Holder::Guest(claim),
+            selection,
+            secret: Secret(claim),
+            options: None,
+        };
         let payment = PaymentChoice {
             gateway: "sandbox".to_owned(),
             method: card.to_owned(),
@@ -76,6 +81,7 @@ impl Workload {
             seller: String::new(),
             connected: None,
             marketing: None,
+            checkout: None,
         };
         let Outcome::Ordered { order, .. } =
             self.apply(Command::Buy { hold, buyer: guest(claim), payment }).await?

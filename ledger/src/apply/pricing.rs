@@ -1,0 +1,99 @@
+//! Pricing and repricing holds, and checking a checkout against them.
+
+use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
+use crate::checkout::{Checkout, HoldOptions, MAX_ANSWER_CHARS, OrderDetails, Repricing};
+use crate::command::{PaymentChoice, PricedSeat};
+use crate::ids::PerformanceId;
+use crate::levels;
+use crate::pricing::{Basket, Pricing, PricingRefusal, SaleKind};
+use crate::refusal::Refusal;
+
+/// The input of a price calculation besides the seats.
+#[derive(Clone, Copy)]
+pub(super) struct PriceRequest<'r> {
+    pub(super) performance: PerformanceId,
+    pub(super) kind: SaleKind,
+    pub(super) options: Option<&'r HoldOptions>,
+    /// The hold's current pricing, if it is being repriced.
+    pub(super) previous: Option<&'r Pricing>,
+}
+
+impl LedgerEntry<'_> {
+    /// Turns the configured prices of `seats` into all-in prices, and changes nothing else. Returns `None` below
+    /// feature level 12.
+    pub(super) fn price_seats(
+        &mut self,
+        request: PriceRequest<'_>,
+        seats: &mut [PricedSeat],
+    ) -> Result<Option<Box<Pricing>>, ApplyError> {
+        if self.level < levels::ORDER_LINES {
+            return Ok(None);
+        }
+        let PriceRequest { performance, kind, options, previous } = request;
+        let basket = Basket {
+            at_ms: previous.map_or(self.at.now_ms, |pricing| pricing.priced_at_ms),
+            kind,
+            code: None,
+            add_ons: options.map_or(&[], |options| &options.add_ons),
+            donation: options.map_or(0, |options| options.donation),
+        };
+        let terms = &self.inventory(performance)?.offer.terms;
+        let is_hidden = |seat: &PricedSeat| terms.rules().hidden_concessions.contains(&seat.concession);
+        if kind == SaleKind::Online && seats.iter().any(is_hidden) {
+            return Err(Refusal::UnknownPrice.into());
+        }
+        Ok(Some(Box::new(terms.price_list().price(seats, &basket)?)))
+    }
+
+    pub(super) fn reprice_hold(&mut self, request: &Repricing) -> CommandResult {
+        let mut hold = self.load_unexpired_hold(request.hold, request.secret)?;
+        if let Some(order) = hold.order {
+            return Err(Refusal::HoldOrdered { order }.into());
+        }
+        let current = || hold.places.iter().map(|seat| seat.concession).collect();
+        let concessions: Vec<u8> = request.concessions.clone().unwrap_or_else(current);
+        if concessions.len() != hold.places.len() {
+            return Err(PricingRefusal::TicketTypeCount(hold.places.len() as u32).into());
+        }
+        let inventory = self.inventory(hold.performance)?;
+        let currency = inventory.offer.terms.currency;
+        let seats = hold.places.iter().zip(concessions);
+        let mut seats = seats
+            .map(|(seat, concession)| {
+                seat_selection::price_seat(inventory, seat.place, seat.category, concession)
+            })
+            .collect::<Result<Vec<_>, _>>()?;
+        let (options, previous) = (Some(&request.options), hold.pricing.as_deref());
+        let priced =
+            PriceRequest { performance: hold.performance, kind: SaleKind::Online, options, previous };
+        let pricing = self.price_seats(priced, &mut seats)?;
+
+        // All checks passed; no rejection past this point.
+        (hold.places, hold.pricing) = (seats, pricing);
+        self.save_hold(request.hold, &hold)?;
+        Ok(hold.into_outcome(request.hold, currency))
+    }
+
+    /// Checks an order for seats that cost `total`. Returns the details to store with the order.
+    pub(super) fn check_checkout(
+        &mut self,
+        performance: PerformanceId,
+        pricing: Option<&Pricing>,
+        total: i64,
+        payment: &PaymentChoice,
+    ) -> Result<Option<Box<OrderDetails>>, ApplyError> {
+        if self.level < levels::ORDER_LINES {
+            return Ok(None);
+        }
+        let (terms, empty) = (&self.inventory(performance)?.offer.terms, Checkout::default());
+        let checkout = payment.checkout.as_deref().unwrap_or(&empty);
+        if pricing.and_then(|pricing| pricing.tax) != terms.rules().tax {
+            return Err(PricingRefusal::TaxChanged.into());
+        }
+        if checkout.billing_address.chars().count() > MAX_ANSWER_CHARS {
+            return Err(Refusal::Invalid("the billing address is too long".to_owned()).into());
+        }
+        checkout.check_amounts(total, total, terms.currency)?;
+        Ok(checkout.details(&terms.rules().questions)?)
+    }
+}

@@ -1,0 +1,346 @@
+//! The steps of the price calculation, which the [module documentation](super) lists.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use super::lines::{CodeUse, LineKind, OrderLine, Pricing};
+use super::percent::{Percent, scale};
+use super::refusal::PricingRefusal;
+use super::rules::{AddOn, Fee, FeeScope, LineRefund, Reduction, SalesRules, TaxRounding, Tier, is_amount};
+use crate::command::{PricedSeat, SeatOrArea};
+use crate::money::Currency;
+
+/// The part of a performance's terms that turns configured prices into all-in prices.
+#[derive(Debug, Clone, Copy)]
+pub struct PriceList<'r> {
+    /// Rules that have passed [`SalesRules::check`].
+    pub rules: &'r SalesRules,
+    /// The currency, which determines the rounding step.
+    pub currency: Currency,
+    /// Start of the performance, in Unix milliseconds.
+    pub starts_at_ms: u64,
+}
+
+/// The buyer's choices besides the seats.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Basket<'b> {
+    /// The time that selects the tier, in Unix milliseconds.
+    pub at_ms: u64,
+    /// Where and how the tickets are sold.
+    pub kind: SaleKind,
+    /// The effect of a promo code that the caller has looked up.
+    pub code: Option<&'b CodeDiscount>,
+    /// Keys and quantities of add-ons.
+    pub add_ons: &'b [(String, u16)],
+    /// The donation, or 0.
+    pub donation: i64,
+}
+
+/// The circumstances that decide which fees apply.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum SaleKind {
+    /// On the website or through the API.
+    #[default]
+    Online,
+    /// At a till or by a reseller.
+    Counter,
+    /// Complimentary tickets, which are discounted to zero and have no fees.
+    Comp,
+}
+
+/// The effect of a promo code on prices.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct CodeDiscount {
+    /// The code in its normalized spelling.
+    pub code: String,
+    /// `None` for a code that only grants access.
+    pub reduction: Option<Reduction>,
+    /// Indices of the concessions that the code covers, or `None` for all.
+    pub concessions: Option<Vec<u8>>,
+    /// Whether the covered tickets pay no fees.
+    pub waives_fees: bool,
+}
+
+/// A ticket's configured amounts, before any tax is added.
+#[derive(Clone, Copy)]
+struct TicketPrice<'n> {
+    list: i64,
+    paid: i64,
+    /// Name of the tier or discount.
+    name: &'n str,
+    is_covered_by_code: bool,
+    is_discounted_by_code: bool,
+    /// Whether a discount has used the ticket, so that no other one can.
+    is_used: bool,
+    forbids_partial_returns: bool,
+}
+
+const WHOLE: i64 = Percent::WHOLE.0 as i64;
+
+impl<'r> PriceList<'r> {
+    /// Prices a basket. The `price` of each seat must be its configured price, and becomes its all-in price. There
+    /// are at most 200 seats.
+    ///
+    /// # Errors
+    /// If an add-on or the donation is invalid. The seats are then unchanged.
+    pub fn price(&self, seats: &mut [PricedSeat], basket: &Basket<'_>) -> Result<Pricing, PricingRefusal> {
+        let (add_ons, donation) = (self.add_on_lines(basket)?, self.donation_line(basket.donation)?);
+        let tickets = self.discounted_tickets(seats, basket);
+        let waives_fees = basket.code.is_some_and(|code| code.waives_fees);
+        let pays_fees =
+            |ticket: &TicketPrice<'_>| ticket.list > 0 && !(waives_fees && ticket.is_covered_by_code);
+
+        let mut lines = Vec::with_capacity(seats.len());
+        let mut code =
+            basket.code.map(|code| Box::new(CodeUse { code: code.code.clone(), ..CodeUse::default() }));
+        for ((index, seat), ticket) in (0..=u8::MAX).zip(seats).zip(&tickets) {
+            let first = lines.len();
+            lines.push(self.line(LineKind::Ticket(index), ticket.name, ticket.list, ticket.paid, None));
+            if pays_fees(ticket) {
+                let fees = self.fees(FeeScope::Ticket, basket.kind);
+                lines.extend(
+                    fees.filter_map(|fee| self.fee_line(LineKind::TicketFee(index), fee, ticket.paid)),
+                );
+            }
+            seat.price = lines[first..].iter().map(OrderLine::amount).sum();
+            if let Some(code) = &mut code {
+                code.tickets += u32::from(ticket.is_covered_by_code);
+                code.discount += if ticket.is_discounted_by_code { lines[first].discount } else { 0 };
+            }
+        }
+        lines.extend(add_ons);
+        if tickets.iter().any(pays_fees) {
+            let base = tickets.iter().filter(|ticket| pays_fees(ticket)).map(|ticket| ticket.paid).sum();
+            let fees = self.fees(FeeScope::Order, basket.kind);
+            lines.extend(fees.filter_map(|fee| self.fee_line(LineKind::OrderFee, fee, base)));
+        }
+        lines.extend(donation);
+        if self.rules.tax.is_some_and(|tax| tax.rounding == TaxRounding::Total) {
+            round_tax_per_rate(&mut lines);
+        }
+        let forbids_partial_returns = tickets.iter().any(|ticket| ticket.forbids_partial_returns);
+        Ok(Pricing { lines, tax: self.rules.tax, priced_at_ms: basket.at_ms, code, forbids_partial_returns })
+    }
+
+    /// Returns the displayed price of one ticket with this configured price: after the tier, with tax and
+    /// per-ticket fees.
+    #[must_use]
+    pub fn ticket_price(&self, configured: i64, at_ms: u64, kind: SaleKind) -> i64 {
+        let SalesRules { tax, fees, tiers, group_discounts, .. } = self.rules;
+        if tax.is_none_or(|tax| tax.is_included)
+            && fees.is_empty()
+            && tiers.is_empty()
+            && group_discounts.is_empty()
+        {
+            return if kind == SaleKind::Comp { 0 } else { configured };
+        }
+        let mut seats =
+            [PricedSeat { place: SeatOrArea::Area(0), category: 0, concession: 0, price: configured }];
+        // Only add-ons and donations can be invalid.
+        self.price(&mut seats, &Basket { at_ms, kind, ..Basket::default() })
+            .map_or(configured, |_pricing| seats[0].price)
+    }
+
+    /// Returns the displayed price of one unit of an add-on.
+    #[must_use]
+    pub fn add_on_price(&self, add_on: &AddOn) -> i64 {
+        self.with_tax(add_on.amount, add_on.tax_rate)
+    }
+
+    /// Returns the displayed amount of a fee's fixed part.
+    #[must_use]
+    pub fn fixed_fee(&self, fee: &Fee) -> i64 {
+        self.with_tax(fee.fixed, fee.tax_rate)
+    }
+
+    /// Returns the fees of one scope that a sale pays.
+    pub fn fees(&self, scope: FeeScope, kind: SaleKind) -> impl Iterator<Item = &'r Fee> + use<'r> {
+        self.rules.fees.iter().filter(move |fee| {
+            fee.scope == scope
+                && match kind {
+                    SaleKind::Online => true,
+                    SaleKind::Counter => !fee.is_online_only,
+                    SaleKind::Comp => false,
+                }
+        })
+    }
+
+    /// Returns the tier that applies at `at_ms`.
+    #[must_use]
+    pub fn tier_at(&self, at_ms: u64) -> Option<&'r Tier> {
+        let end_ms = |tier: &&Tier| tier.ends.at_ms(self.starts_at_ms);
+        self.rules.tiers.iter().filter(|tier| at_ms < end_ms(tier)).min_by_key(end_ms)
+    }
+
+    fn discounted_tickets<'n>(&'n self, seats: &[PricedSeat], basket: &Basket<'n>) -> Vec<TicketPrice<'n>> {
+        let tier = self.tier_at(basket.at_ms);
+        let at_list_price = |seat: &PricedSeat| {
+            let list = tier.map_or(seat.price, |tier| self.reduce(seat.price, tier.reduction));
+            let covers = |code: &CodeDiscount| {
+                code.concessions.as_ref().is_none_or(|covered| covered.contains(&seat.concession))
+            };
+            TicketPrice {
+                list,
+                paid: if basket.kind == SaleKind::Comp { 0 } else { list },
+                name: tier.filter(|_tier| list < seat.price).map_or("", |tier| &tier.name),
+                is_covered_by_code: basket.code.is_some_and(covers),
+                is_discounted_by_code: false,
+                is_used: list == 0 || basket.kind == SaleKind::Comp,
+                forbids_partial_returns: false,
+            }
+        };
+        let mut without_code: Vec<_> = seats.iter().map(at_list_price).collect();
+        let with_code =
+            basket.code.and_then(|code| Some((code, code.reduction?))).map(|(code, reduction)| {
+                let mut tickets = without_code.clone();
+                for ticket in tickets.iter_mut().filter(|ticket| ticket.is_covered_by_code && !ticket.is_used)
+                {
+                    ticket.paid = self.reduce(ticket.list, reduction);
+                    if ticket.paid < ticket.list {
+                        (ticket.name, ticket.is_discounted_by_code, ticket.is_used) =
+                            (&code.code, true, true);
+                    }
+                }
+                self.apply_group_discounts(&mut tickets);
+                tickets
+            });
+        self.apply_group_discounts(&mut without_code);
+        let sum = |tickets: &[TicketPrice<'_>]| tickets.iter().map(|ticket| ticket.paid).sum::<i64>();
+        with_code.filter(|tickets| sum(tickets) <= sum(&without_code)).unwrap_or(without_code)
+    }
+
+    fn apply_group_discounts<'n>(&'n self, tickets: &mut [TicketPrice<'n>]) {
+        for group in &self.rules.group_discounts {
+            let mut unused: Vec<_> = tickets.iter_mut().filter(|ticket| !ticket.is_used).collect();
+            unused.sort_by_key(|ticket| ticket.list);
+            let size = usize::from(group.min_tickets.max(1));
+            let (used, discounted) = match (unused.len() / size, usize::from(group.cheapest)) {
+                (0, _) => continue,
+                (_, 0) => (unused.len(), unused.len()),
+                (groups, cheapest) => (groups * size, groups * cheapest),
+            };
+            for (rank, ticket) in unused.into_iter().take(used).enumerate() {
+                ticket.is_used = true;
+                ticket.forbids_partial_returns = !group.allows_partial_returns;
+                if rank < discounted {
+                    ticket.paid = self.reduce(ticket.list, Reduction::Percent(group.percent));
+                    ticket.name = &group.name;
+                }
+            }
+        }
+    }
+
+    fn reduce(&self, price: i64, reduction: Reduction) -> i64 {
+        let reduced = match reduction {
+            Reduction::Percent(off) => {
+                scale(price, (WHOLE - i64::from(off.0)).max(0), WHOLE, self.currency.price_step())
+            }
+            Reduction::Amount(off) => price.saturating_sub(off),
+            Reduction::SetPrice(amount) => amount,
+        };
+        reduced.min(price).max(0)
+    }
+
+    fn fee_line(&self, kind: LineKind, fee: &Fee, base: i64) -> Option<OrderLine> {
+        let (percent, step) = (i64::from(fee.percent.0), self.currency.price_step());
+        let amount = if fee.is_grossed_up {
+            scale(base + fee.fixed, WHOLE, WHOLE - percent, step) - base
+        } else {
+            fee.fixed + scale(base, percent, WHOLE, step)
+        };
+        let line =
+            || OrderLine { refund: fee.refund, ..self.line(kind, &fee.name, amount, amount, fee.tax_rate) };
+        (amount > 0).then(line)
+    }
+
+    fn add_on_lines(&self, basket: &Basket<'_>) -> Result<Vec<OrderLine>, PricingRefusal> {
+        let (mut lines, mut seen) = (Vec::new(), BTreeSet::new());
+        for (key, quantity) in basket.add_ons {
+            let add_on =
+                self.rules.add_ons.iter().find(|add_on| add_on.key == *key).filter(|_known| seen.insert(key));
+            let add_on = add_on.ok_or_else(|| PricingRefusal::UnknownAddOn(key.clone()))?;
+            if *quantity > add_on.max_per_order {
+                return Err(PricingRefusal::TooManyAddOns { key: key.clone(), max: add_on.max_per_order });
+            }
+            if *quantity > 0 {
+                // Tax is added per unit, so that the line is a multiple of the displayed price.
+                let list = self.add_on_price(add_on) * i64::from(*quantity);
+                let paid = if basket.kind == SaleKind::Comp { 0 } else { list };
+                let kind = LineKind::AddOn { key: key.clone(), quantity: *quantity };
+                lines.push(split_line(kind, &add_on.name, list, paid, self.rate(add_on.tax_rate)));
+            }
+        }
+        Ok(lines)
+    }
+
+    fn donation_line(&self, amount: i64) -> Result<Option<OrderLine>, PricingRefusal> {
+        if amount == 0 {
+            return Ok(None);
+        }
+        let is_valid = is_amount(amount) && amount % self.currency.price_step() == 0;
+        let cause =
+            self.rules.donation.as_ref().filter(|_cause| is_valid).ok_or(PricingRefusal::InvalidDonation)?;
+        let line = split_line(LineKind::Donation, &cause.name, amount, amount, None);
+        Ok(Some(OrderLine { refund: LineRefund::Refunded, ..line }))
+    }
+
+    /// Builds a line from configured amounts.
+    fn line(&self, kind: LineKind, name: &str, list: i64, paid: i64, own_rate: Option<Percent>) -> OrderLine {
+        split_line(
+            kind,
+            name,
+            self.with_tax(list, own_rate),
+            self.with_tax(paid, own_rate),
+            self.rate(own_rate),
+        )
+    }
+
+    fn rate(&self, own_rate: Option<Percent>) -> Option<Percent> {
+        own_rate.or_else(|| self.rules.tax.map(|tax| tax.rate))
+    }
+
+    fn with_tax(&self, configured: i64, own_rate: Option<Percent>) -> i64 {
+        match self.rules.tax.filter(|tax| !tax.is_included) {
+            Some(tax) => scale(
+                configured,
+                own_rate.unwrap_or(tax.rate).with_whole(),
+                WHOLE,
+                self.currency.price_step(),
+            ),
+            None => configured,
+        }
+    }
+}
+
+/// Builds a line from amounts that include tax.
+fn split_line(
+    kind: LineKind,
+    name: &str,
+    list_price: i64,
+    paid: i64,
+    tax_rate: Option<Percent>,
+) -> OrderLine {
+    let net = tax_rate.map_or(paid, |rate| rate.net_of(paid));
+    let (name, discount, refund) = (name.to_owned(), list_price - paid, LineRefund::ByPolicy);
+    OrderLine { kind, name, list_price, discount, net, tax: paid - net, tax_rate, refund }
+}
+
+/// Rounds the net amount once per rate. Each line gets its exact share rounded down, and the lines with the largest
+/// remainders get one more minor unit.
+fn round_tax_per_rate(lines: &mut [OrderLine]) {
+    let rates: BTreeSet<Percent> = lines.iter().filter_map(|line| line.tax_rate).collect();
+    for rate in rates {
+        let mut taxed: Vec<_> = lines.iter_mut().filter(|line| line.tax_rate == Some(rate)).collect();
+        let divisor = i128::from(rate.with_whole());
+        let dividend = |line: &OrderLine| i128::from(line.amount()) * i128::from(WHOLE);
+        // The cast is safe: the quotient is at most the line's amount.
+        let floor = |line: &OrderLine| (dividend(line) / divisor) as i64;
+        let net = rate.net_of(taxed.iter().map(|line| line.amount()).sum());
+        let spare = net - taxed.iter().map(|line| floor(line)).sum::<i64>();
+        taxed.sort_by_key(|line| Reverse(dividend(line) % divisor));
+        for (rank, line) in (0..).zip(taxed) {
+            let (amount, net) = (line.amount(), floor(line) + i64::from(rank < spare));
+            (line.net, line.tax) = (net, amount - net);
+        }
+    }
+}
