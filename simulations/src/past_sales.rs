@@ -154,6 +154,7 @@ async fn create_hall(replica: &Replica) -> anyhow::Result<HallId> {
         zip: "60601".to_owned(),
         point: None,
         time_zone: "America/Chicago".to_owned(),
+        tax: None,
     };
     let action = Action::CreateVenue { number: None, key: None, facts };
     let Some(CreatedEntity::Venue(venue)) = create(replica, action).await? else {
@@ -223,6 +224,7 @@ async fn create_performance(
         pace: HoldTimeouts { hold_ms: 600_000, extension_ms: 300_000, payment_ms: 600_000 },
         accessibility: std::collections::BTreeSet::new(),
         formats: None,
+        rules: Vec::new(),
     };
     let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
     let Some(CreatedEntity::Performance(performance)) = create(replica, action).await? else {

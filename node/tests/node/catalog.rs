@@ -15,13 +15,13 @@ use crate::test_node::{TestNode, TestResponse, build_request};
 const HOUR_MS: u64 = 60 * 60 * 1_000;
 
 /// An API client for a test node, with an optional access token.
-struct CatalogClient<'h> {
+pub(crate) struct CatalogClient<'h> {
     house: &'h TestNode,
     token: Option<String>,
 }
 
 impl<'h> CatalogClient<'h> {
-    fn guest(house: &'h TestNode) -> Self {
+    pub(crate) fn guest(house: &'h TestNode) -> Self {
         Self { house, token: None }
     }
 
@@ -36,7 +36,7 @@ impl<'h> CatalogClient<'h> {
         Self { house, token: Some(house.app.tokens.sign(&claims)) }
     }
 
-    fn organizer(house: &'h TestNode, account: u64) -> Self {
+    pub(crate) fn organizer(house: &'h TestNode, account: u64) -> Self {
         Self::with_roles(house, account, &[Role::Organizer])
     }
 
@@ -64,15 +64,15 @@ impl<'h> CatalogClient<'h> {
         self.house.send(request).await
     }
 
-    async fn get(&self, path: &str) -> TestResponse {
+    pub(crate) async fn get(&self, path: &str) -> TestResponse {
         self.send("GET", path, &[], None).await
     }
 
-    async fn post(&self, path: &str, body: Value) -> TestResponse {
+    pub(crate) async fn post(&self, path: &str, body: Value) -> TestResponse {
         self.send("POST", path, &[], Some(body)).await
     }
 
-    async fn put(&self, path: &str, etag: &str, body: Value) -> TestResponse {
+    pub(crate) async fn put(&self, path: &str, etag: &str, body: Value) -> TestResponse {
         self.send("PUT", path, &[("if-match", etag)], Some(body)).await
     }
 
@@ -91,7 +91,7 @@ impl<'h> CatalogClient<'h> {
     }
 
     /// Creates a hall in Oakland, an event, and a performance at 19:30 on a day far in the future.
-    async fn create_fixture(&self) -> CatalogFixture {
+    pub(crate) async fn create_fixture(&self) -> CatalogFixture {
         let venue = self.create("/v1/venues", venue_body("Fox Theater", "Oakland", "94612")).await;
         let hall = self.create(&format!("/v1/venues/{venue}/halls"), hall_body()).await;
         let event = self.create("/v1/events", event_body("Hamlet", "theatre")).await;
@@ -100,14 +100,14 @@ impl<'h> CatalogClient<'h> {
     }
 }
 
-struct CatalogFixture {
-    venue: String,
-    hall: String,
-    event: String,
-    performance: String,
+pub(crate) struct CatalogFixture {
+    pub(crate) venue: String,
+    pub(crate) hall: String,
+    pub(crate) event: String,
+    pub(crate) performance: String,
 }
 
-fn venue_body(name: &str, city: &str, zip: &str) -> Value {
+pub(crate) fn venue_body(name: &str, city: &str, zip: &str) -> Value {
     json!({"kind": "theater", "name": name, "address": "1 Main Street", "city": city, "region": "CA", "country": "US",
            "zip": zip, "point": {"lat": 37.808, "lon": -122.27}, "time_zone": "America/Los_Angeles"})
 }
@@ -128,7 +128,7 @@ fn event_body(title: &str, kind: &str) -> Value {
     json!({"title": title, "kind": kind, "description": "To be or not.", "performers": ["Ida Quist"]})
 }
 
-fn performance_body(event: &str, hall: &str) -> Value {
+pub(crate) fn performance_body(event: &str, hall: &str) -> Value {
     json!({"event_id": event, "hall_id": hall, "starts_at": "2099-06-05T19:30", "doors_at": "2099-06-05T18:30",
            "currency": "USD", "concessions": ["adult", "child"],
            "prices": [{"category": "stalls", "amount": 4500},
@@ -172,7 +172,7 @@ async fn published_catalog_is_publicly_readable() {
     assert_eq!(listed["items"][0]["id"], made.event);
     assert_eq!(
         listed["items"][0]["next_performance"]["from_price"],
-        json!({"amount": 2000, "currency": "USD"})
+        json!({"amount": 4500, "currency": "USD"})
     );
     assert_eq!(listed["next"], Value::Null);
     let near = guest.get("/v1/theaters?zip=94610").await.json();

@@ -61,6 +61,7 @@ mod response_log;
 mod reviews_and_follows;
 mod routes;
 mod sales_fixture;
+mod sales_rules;
 mod scheduled_notifications;
 mod search;
 mod shard_moves;

@@ -294,6 +294,7 @@ pub(crate) fn venue_facts(name: &str) -> VenueDetails {
         zip: "94612".to_owned(),
         point: None,
         time_zone: "America/Los_Angeles".to_owned(),
+        tax: None,
     }
 }
 
@@ -381,5 +382,6 @@ pub(crate) fn default_offer(terms: &HoldTerms, now_ms: u64) -> PerformanceOffer 
         pace: HoldTimeouts { hold_ms: terms.hold_ms, extension_ms: 300_000, payment_ms: 600_000 },
         accessibility: BTreeSet::new(),
         formats: None,
+        rules: Vec::new(),
     }
 }

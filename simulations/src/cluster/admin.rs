@@ -456,6 +456,7 @@ fn venue_facts(name: &str) -> VenueDetails {
         zip: "12345".to_owned(),
         point: None,
         time_zone: "UTC".to_owned(),
+        tax: None,
     }
 }
 

@@ -257,6 +257,7 @@ fn to_catalog_venue(venue: &catalog::Venue) -> Venue {
         zip: place.zip,
         point: place.point.and_then(|point| Point::from_degrees(point.lat_deg(), point.lon_deg())),
         time_zone: "America/Chicago".to_owned(),
+        tax: None,
     };
     Venue { id: VenueId(venue.id), stamp: initial_stamp(), facts, pictures: Vec::new(), relocated_ms: None }
 }
@@ -286,6 +287,8 @@ fn sale_terms(event: &catalog::Event) -> anyhow::Result<TermsOfSale> {
         refund: RefundPolicy { until_ms_before: 0, share_basis_points: 10_000, halves_up: false },
         ticket_limit: 0,
         pace: HoldTimeouts { hold_ms: 600_000, extension_ms: 0, payment_ms: 600_000 },
+        rules: None,
+        has_own_tax: false,
     })
 }
 

@@ -188,6 +188,7 @@ fn venue_details(name: &str) -> VenueDetails {
         zip: "94612".to_owned(),
         point: None,
         time_zone: "America/Los_Angeles".to_owned(),
+        tax: None,
     }
 }
 

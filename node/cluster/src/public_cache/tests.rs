@@ -40,6 +40,7 @@ fn venue_change(id: VenueId, name: &str) -> PublicChange {
         zip: String::new(),
         point: None,
         time_zone: "UTC".to_owned(),
+        tax: None,
     };
     let stamp = EntityMetadata { version: 1, created_ms: 0, updated_ms: 0, owner: AccountId(1), key: None };
     PublicChange::Catalog(catalog::Change::Venue(Arc::new(Venue {

@@ -7,6 +7,7 @@ pub mod amount;
 pub mod deserialize;
 pub mod event;
 mod macros;
+pub mod rules;
 pub mod series;
 pub mod terms;
 pub mod venue;
@@ -14,6 +15,7 @@ pub mod venue;
 #[doc(hidden)]
 pub use crate::compat::forms::*;
 pub use event::EventForm;
+pub use rules::RulesForm;
 pub use series::SeriesForm;
 pub use terms::{TermsForm, TimesForm};
 pub use venue::VenueForm;

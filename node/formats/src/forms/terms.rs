@@ -11,6 +11,7 @@ use marquee_state::catalog::command::{OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{
     Aid, Format, HoldTimeouts, Performance, Schedule, SeatMapSummary, TermsOfSale,
 };
+use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::validation::{self, FieldFaults};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -73,6 +74,10 @@ pub struct TermsForm {
     /// because each seat would be sold twice.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shares_hall: bool,
+    /// The sales rules to replace; see [`RulesForm::to_changes`](super::RulesForm::to_changes). Import documents do
+    /// not have this field.
+    #[serde(skip)]
+    pub rules: Vec<RuleChange>,
 }
 
 /// The price of a ticket.
@@ -203,6 +208,7 @@ impl TermsForm {
             accessibility: Vec::new(),
             formats: None,
             shares_hall: false,
+            rules: sale.rule_changes(),
         }
     }
 
@@ -282,6 +288,7 @@ impl TermsForm {
             pace,
             accessibility,
             formats,
+            rules: self.rules.clone(),
         };
         validation::validate_terms(&offer, faults);
         Some(offer)

@@ -2,12 +2,14 @@
 
 use marquee_search::places::{self, AddressResolutionError, Country, LocalitySource};
 use marquee_state::catalog::entity::{Point, VenueDetails};
+use marquee_state::catalog::rules::TaxSetting;
 use marquee_state::catalog::validation::{self, FieldFaults};
 use marquee_state::catalog::{Venue, VenueKind};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::macros::form;
+use super::rules::{TaxForm, nullable};
 #[doc(hidden)]
 pub use crate::compat::forms::venue::*;
 
@@ -26,6 +28,11 @@ form! {
         /// Geographic coordinates.
         #[serde(default)]
         pub point: Option<CoordinatesForm>,
+        /// The tax of performances that have none of their own. In an update, omit it to keep it, or send `null` to
+        /// remove it.
+        #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<TaxForm>)]
+        pub tax: Option<Option<TaxForm>>,
     } with fields of VenueDetails {
         /// Name of the venue.
         #[schema(example = "Fox Theater")]
@@ -77,6 +84,7 @@ impl VenueForm {
             key: venue.stamp.key.clone(),
             kind: kind.word().to_owned(),
             point: point.map(|point| CoordinatesForm { lat: point.lat(), lon: point.lon() }),
+            tax: venue.facts.tax().map(|tax| Some(tax.into())),
             ..Self::default()
         };
         others.with_facts(&venue.facts)
@@ -96,6 +104,9 @@ impl VenueForm {
         let others = VenueDetails {
             kind: kind.unwrap_or_default(),
             point: point.flatten(),
+            tax: self.tax.as_ref().map(|tax| {
+                tax.as_ref().map_or(TaxSetting::Cleared, |tax| TaxSetting::Set(tax.to_tax(faults)))
+            }),
             ..VenueDetails::default()
         };
         let mut facts = self.add_to(others);

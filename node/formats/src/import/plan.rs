@@ -16,6 +16,7 @@ use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX, OfferedPrice, Per
 use marquee_state::catalog::entity::{
     Event, EventDetails, Hall, Performance, Schedule, SeatMapSummary, Venue,
 };
+use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::{CreatedEntity, EntityKind, Outcome, Refusal};
 use marquee_state::quoted::QuotedText;
 
@@ -150,7 +151,8 @@ impl<'c> Plan<'c> {
         };
         for venue in &checked.venues {
             let found = venue.known.is_none().then(|| known.venue_by_key(&venue.key)).flatten();
-            let compared = found.map(|found| (found.id, found.facts == venue.facts));
+            let compared = found
+                .map(|found| (found.id, found.facts == venue.facts.with_tax_resolved(found.facts.tax())));
             plan.venues.push(comparison_unless_resolved(venue.known, compared));
         }
         for hall in &checked.halls {
@@ -603,7 +605,14 @@ fn build_offer(
     };
     let terms = match known {
         Some((known, summary)) => {
-            performance.terms.with_defaults_from(&TermsForm::from_performance(known, summary))
+            let mut terms =
+                performance.terms.with_defaults_from(&TermsForm::from_performance(known, summary));
+            // The terms may be copied from another performance, whose rules must not replace this one's. Only a
+            // ticket type that is new here takes its visibility along.
+            terms.rules.retain(|change| {
+                matches!(change, RuleChange::Visibility { concession, .. } if !known.sale.concessions.contains(concession))
+            });
+            terms
         }
         None => TermsForm::clone(&performance.terms),
     };

@@ -100,6 +100,7 @@ fn sample_venue() -> Venue {
         zip: "94612".to_owned(),
         point: Point::from_degrees(37.8, -122.3),
         time_zone: "America/Los_Angeles".to_owned(),
+        tax: None,
     };
     Venue { id: VenueId(3), stamp: sample_stamp(), facts, pictures: Vec::new(), relocated_ms: None }
 }
@@ -145,6 +146,8 @@ fn sample_performance() -> Performance {
             refund: RefundPolicy { until_ms_before: 0, share_basis_points: 0, halves_up: false },
             ticket_limit: 0,
             pace: HoldTimeouts { hold_ms: 1, extension_ms: 1, payment_ms: 1 },
+            rules: None,
+            has_own_tax: false,
         }),
         status: PerformanceStatus::Scheduled,
         cancelled_because: String::new(),

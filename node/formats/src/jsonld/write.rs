@@ -17,9 +17,9 @@ use crate::amount::format_decimal;
 /// Level of detail of the export.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DetailLevel {
-    /// Summary for search engines.
+    /// Summary for search engines, with all-in prices.
     Briefly,
-    /// Full detail for other systems and for reimport: adds identifiers and one offer per price.
+    /// Full detail for other systems and for reimport: adds identifiers and one offer per configured price.
     Fully,
 }
 
@@ -162,8 +162,12 @@ impl PerformanceExport<'_> {
 
     fn offers(&self) -> Option<Value> {
         let Performance { sale, schedule, .. } = self.performance;
-        let amounts = sale.prices.iter().map(|price| price.amount);
-        let (low, high) = (amounts.clone().min()?, amounts.max()?);
+        let configured = sale.prices.iter().map(|price| price.amount);
+        let (low, high) = match self.told {
+            DetailLevel::Briefly => self.performance.price_range(self.now_ms)?,
+            // A reimport would add tax and fees to all-in prices a second time.
+            DetailLevel::Fully => (configured.clone().min()?, configured.max()?),
+        };
         let mut offers = json!({
             "@type": "AggregateOffer",
             "url": format!("{}/performances/{}", self.front, self.performance.id),

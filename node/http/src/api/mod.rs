@@ -6,6 +6,7 @@ pub mod display_text;
 pub(crate) mod docs;
 pub(crate) mod error_mapping;
 pub(crate) mod openapi;
+pub mod price_text;
 pub(crate) mod references;
 pub mod router;
 pub mod timestamps;

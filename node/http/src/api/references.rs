@@ -63,10 +63,9 @@ impl MoneyBody {
         Self { amount, currency }
     }
 
-    /// Returns the lowest price of a performance.
-    pub(crate) fn lowest_price(performance: &Performance) -> Option<Self> {
-        let lowest = performance.sale.prices.iter().map(|price| price.amount).min()?;
-        Some(Self::new(lowest, performance.sale.currency))
+    /// Returns the "from" price of a performance.
+    pub(crate) fn lowest_price(performance: &Performance, now_ms: u64) -> Option<Self> {
+        Some(Self::new(performance.starting_price(now_ms)?, performance.sale.currency))
     }
 }
 

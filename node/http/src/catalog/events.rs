@@ -99,7 +99,7 @@ pub(crate) struct NextPerformance {
     venue: VenueReference,
     /// The hall.
     hall: HallReference,
-    /// The lowest price.
+    /// The lowest price of the default ticket type, including tax and per-ticket fees.
     from_price: Option<MoneyBody>,
 }
 
@@ -150,14 +150,14 @@ enum EventListCursor {
 }
 
 impl EventBody {
-    fn new(index: &CatalogIndex, event: &Event, next: Option<&Performance>) -> Self {
+    fn new(index: &CatalogIndex, event: &Event, next: Option<&Performance>, now_ms: u64) -> Self {
         Self {
             id: event.id.to_string(),
             told: EventForm::from_event(event),
             version: event.stamp.version,
             is_promoted: event.showcase.is_promoted,
             draft: DraftBody::from_event(event),
-            next_performance: next.and_then(|next| NextPerformance::new(index, next)),
+            next_performance: next.and_then(|next| NextPerformance::new(index, next, now_ms)),
             rating: Some(RatingBody::for_event(index, event.id)).filter(|rating| rating.count > 0),
             pictures: ImageBody::from_images(&event.showcase.pictures),
         }
@@ -184,12 +184,13 @@ impl EventBody {
         let index = copy.read();
         let event = index.event_or_draft(id).filter(|event| kind.is_none_or(|kind| event.facts.kind == kind));
         let event = event.ok_or_else(|| Problem::new(kinds::UNKNOWN_EVENT))?;
-        Ok(Self::new(&index, event, index.next_performance(id, app.now_ms()).map(|next| &**next)))
+        let now_ms = app.now_ms();
+        Ok(Self::new(&index, event, index.next_performance(id, now_ms).map(|next| &**next), now_ms))
     }
 }
 
 impl NextPerformance {
-    fn new(index: &CatalogIndex, next: &Performance) -> Option<Self> {
+    fn new(index: &CatalogIndex, next: &Performance, now_ms: u64) -> Option<Self> {
         let (venue, hall) = (index.venue(next.venue)?, index.hall(next.hall)?);
         let starts_at_ms = next.schedule.starts_at_ms;
         Some(Self {
@@ -199,7 +200,7 @@ impl NextPerformance {
             time_zone: venue.facts.time_zone.clone(),
             venue: VenueReference::new(venue),
             hall: HallReference::new(hall),
-            from_price: MoneyBody::lowest_price(next),
+            from_price: MoneyBody::lowest_price(next, now_ms),
         })
     }
 }
@@ -230,9 +231,12 @@ pub(crate) fn list_events(
     };
     let cursor = page.decode_cursor::<EventListCursor>()?.map(EventCursor::from);
     let index = app.replica.catalog_cache().read();
-    let found = index.events(&filter, cursor, app.now_ms(), page.limit);
-    let items =
-        found.items.iter().map(|listed| EventBody::new(&index, &listed.event, listed.next.as_deref()));
+    let now_ms = app.now_ms();
+    let found = index.events(&filter, cursor, now_ms, page.limit);
+    let items = found
+        .items
+        .iter()
+        .map(|listed| EventBody::new(&index, &listed.event, listed.next.as_deref(), now_ms));
     Ok(PagedList::new(items.collect(), found.next.map(EventListCursor::from)))
 }
 

@@ -2,20 +2,27 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
+use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_cluster::public_cache::SeatAvailability;
 use marquee_formats::drawing::form::CategoryForm;
+use marquee_formats::forms::rules::{
+    AddOnRuleForm, ConcessionForm, DonationRuleForm, FeeForm, GroupDiscountForm, PayLaterRuleForm,
+    QuestionRuleForm, TaxForm, TierForm, nullable,
+};
 use marquee_formats::forms::terms::{PriceForm, RefundPolicyForm};
-use marquee_formats::forms::{TermsForm, TimesForm};
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_formats::forms::{RulesForm, TermsForm, TimesForm};
+use marquee_ledger::pricing::SaleKind;
+use marquee_ledger::terms::{PerformanceStatus, Price};
 use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_services::catalog::CatalogWriter;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, PerformanceOffer};
 use marquee_state::catalog::entity::{Performance, Schedule};
+use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::validation::FieldFaults;
+use marquee_state::organizations::{Permission, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -25,7 +32,7 @@ use crate::api::timestamps::format_timestamp;
 use crate::catalog::organizer_access::{
     check_key_unchanged, created_response, expected_version, updated_response, validate_form,
 };
-use crate::extract::{Access, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json};
+use crate::extract::{Access, Caller, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::web::shared_cache::versioned_response;
@@ -79,12 +86,21 @@ pub(crate) struct PerformanceBody {
     cancelled_because: Option<String>,
     /// ISO 4217 code of all prices.
     currency: String,
-    /// Keys of the concessions; the first is the default.
-    concessions: Vec<String>,
+    /// The concessions; the first is the default. Hidden ones are listed only for the organizer, as objects.
+    concessions: Vec<ConcessionForm>,
     /// The price categories of the seat map.
     price_categories: Vec<CategoryForm>,
-    /// Ticket prices.
+    /// Ticket prices as configured, before tiers, fees and any tax that is not included.
     prices: Vec<PriceForm>,
+    /// The same tickets at the prices that an online buyer pays now, including tax and per-ticket fees.
+    all_in_prices: Vec<PriceForm>,
+    /// The early-bird tier that `all_in_prices` reflects.
+    current_tier: Option<CurrentTier>,
+    /// The tax that applies: the performance's own, or else the venue's.
+    effective_tax: Option<TaxForm>,
+    /// The sales rules.
+    #[serde(flatten)]
+    rules: RulesForm,
     /// The cancellation deadline and refund share for buyers.
     refund_policy: RefundPolicyForm,
     /// Maximum number of tickets per customer; 0 for no limit.
@@ -107,6 +123,15 @@ pub(crate) struct PerformanceBody {
     version: u64,
     /// Capacity and available tickets.
     availability: Availability,
+}
+
+/// The early-bird tier that applies now.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct CurrentTier {
+    /// Name of the tier.
+    name: String,
+    /// Time at which the tier ends.
+    until: String,
 }
 
 /// Summary of an event.
@@ -157,12 +182,42 @@ pub(crate) struct PerformanceForm {
     /// ISO 4217 code of all prices.
     #[schema(example = "USD")]
     currency: String,
-    /// Keys of the concessions; the first is the default. Defaults to `["adult"]`.
+    /// The concessions; the first is the default and cannot be hidden. Defaults to `["adult"]`.
     #[serde(default)]
     #[schema(example = json!(["adult", "child"]))]
-    concessions: Vec<String>,
+    concessions: Vec<ConcessionForm>,
     /// Ticket prices. A price category without a price is not sold.
     prices: Vec<PriceForm>,
+    /// The performance's own tax, or `null` to inherit the venue's. Unchanged if omitted.
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = Option<TaxForm>)]
+    tax: Option<Option<TaxForm>>,
+    /// Booking fees. Unchanged if omitted.
+    #[serde(default)]
+    fees: Option<Vec<FeeForm>>,
+    /// Early-bird tiers. Of those that have not ended, the one that ends first applies. Unchanged if omitted.
+    #[serde(default)]
+    tiers: Option<Vec<TierForm>>,
+    /// Group discounts, in the order in which they are tried. Unchanged if omitted.
+    #[serde(default)]
+    group_discounts: Option<Vec<GroupDiscountForm>>,
+    /// Products that can be bought with tickets. Unchanged if omitted.
+    #[serde(default)]
+    add_ons: Option<Vec<AddOnRuleForm>>,
+    /// The appeal for a donation at checkout, or `null` for none. Unchanged if omitted.
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = Option<DonationRuleForm>)]
+    donation: Option<Option<DonationRuleForm>>,
+    /// Questions at checkout. Unchanged if omitted.
+    #[serde(default)]
+    questions: Option<Vec<QuestionRuleForm>>,
+    /// Whether buyers may exchange their tickets themselves. Off for a new performance, and unchanged if omitted.
+    #[serde(default)]
+    allows_exchange: Option<bool>,
+    /// The conditions for paying by bank transfer, or `null` to not offer it. Unchanged if omitted.
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = Option<PayLaterRuleForm>)]
+    pay_later: Option<Option<PayLaterRuleForm>>,
     /// The refund policy. Defaults to a full refund until 24 hours before the start.
     #[serde(default)]
     refund_policy: Option<RefundPolicyForm>,
@@ -210,27 +265,58 @@ impl PerformanceBody {
         app: &App,
         performances: &[Arc<Performance>],
     ) -> Result<Vec<Self>, Problem> {
+        Self::render(app, performances, false)
+    }
+
+    fn render(app: &App, performances: &[Arc<Performance>], with_hidden: bool) -> Result<Vec<Self>, Problem> {
+        let now_ms = app.now_ms();
         let ids: Vec<_> = performances.iter().map(|performance| performance.id).collect();
         let free = Availability::load_many(app, &ids)?;
         let index = app.replica.catalog_cache().read();
         let listed = performances.iter().zip(free);
-        Ok(listed.filter_map(|(performance, free)| Self::new(&index, performance, free)).collect())
+        Ok(listed
+            .filter_map(|(performance, free)| Self::new(&index, performance, free, now_ms, with_hidden))
+            .collect())
     }
 
+    /// Loads a performance for its organizer, with the hidden ticket types.
     fn load(app: &App, id: PerformanceId) -> Result<Self, Problem> {
-        let performance = find_performance(app, id)?;
-        let mut bodies = Self::from_performances(app, &[performance])?;
+        Self::render_one(app, find_performance(app, id)?, true)
+    }
+
+    fn render_one(app: &App, performance: Arc<Performance>, with_hidden: bool) -> Result<Self, Problem> {
+        let mut bodies = Self::render(app, &[performance], with_hidden)?;
         bodies.pop().ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))
     }
 
     /// Builds the response body. Returns `None` if the event, venue or hall is missing from the catalog,
     /// which means that the performance is being deleted too.
-    fn new(index: &CatalogIndex, performance: &Performance, availability: Availability) -> Option<Self> {
+    fn new(
+        index: &CatalogIndex,
+        performance: &Performance,
+        availability: Availability,
+        now_ms: u64,
+        with_hidden: bool,
+    ) -> Option<Self> {
         let event = index.event_or_draft(performance.event)?;
         let (venue, hall) = (index.venue(performance.venue)?, index.hall(performance.hall)?);
         let categories = &hall.map_summary(performance.seat_map_version)?.categories;
         let (schedule, sale) = (performance.schedule, &performance.sale);
         let is_cancelled = performance.status == PerformanceStatus::Cancelled;
+        let price_form = |price: &Price| {
+            Some(PriceForm {
+                category: categories.get(usize::from(price.category))?.key.clone(),
+                concession: sale.concessions.get(usize::from(price.concession)).cloned(),
+                amount: price.amount,
+            })
+        };
+        let visible = sale.prices.iter().filter(|price| with_hidden || !sale.is_hidden(price.concession));
+        let prices: Vec<_> = visible.filter_map(price_form).collect();
+        let all_in = |price: &PriceForm| PriceForm {
+            amount: performance.price_list().ticket_price(price.amount, now_ms, SaleKind::Online),
+            ..price.clone()
+        };
+        let all_in_prices = prices.iter().map(all_in).collect();
         Some(Self {
             id: performance.id.to_string(),
             event: EventReference {
@@ -250,18 +336,15 @@ impl PerformanceBody {
             status: if is_cancelled { "cancelled" } else { "scheduled" },
             cancelled_because: is_cancelled.then(|| performance.cancelled_because.clone()),
             currency: sale.currency.to_string(),
-            concessions: sale.concessions.clone(),
-            prices: sale
-                .prices
-                .iter()
-                .filter_map(|price| {
-                    Some(PriceForm {
-                        category: categories.get(usize::from(price.category))?.key.clone(),
-                        concession: sale.concessions.get(usize::from(price.concession)).cloned(),
-                        amount: price.amount,
-                    })
-                })
-                .collect(),
+            concessions: ConcessionForm::from_sale(sale, with_hidden),
+            prices,
+            all_in_prices,
+            current_tier: performance.current_tier(now_ms).map(|(tier, ends_ms)| CurrentTier {
+                name: tier.name.clone(),
+                until: format_timestamp(ends_ms),
+            }),
+            effective_tax: sale.rules().tax.map(TaxForm::from),
+            rules: RulesForm::from_performance(performance),
             price_categories: categories
                 .iter()
                 .map(|category| CategoryForm {
@@ -312,10 +395,24 @@ impl PerformanceForm {
         }
     }
 
-    fn to_terms_form(&self) -> TermsForm {
+    fn to_rules_form(&self) -> RulesForm {
+        RulesForm {
+            tax: self.tax.clone(),
+            fees: self.fees.clone(),
+            tiers: self.tiers.clone(),
+            group_discounts: self.group_discounts.clone(),
+            add_ons: self.add_ons.clone(),
+            donation: self.donation.clone(),
+            questions: self.questions.clone(),
+            allows_exchange: self.allows_exchange,
+            pay_later: self.pay_later.clone(),
+        }
+    }
+
+    fn to_terms_form(&self, rules: Vec<RuleChange>) -> TermsForm {
         TermsForm {
             currency: self.currency.clone(),
-            concessions: self.concessions.clone(),
+            concessions: self.concessions.iter().map(|concession| concession.key().to_owned()).collect(),
             prices: self.prices.clone(),
             refund_policy: self.refund_policy,
             ticket_limit: self.ticket_limit,
@@ -325,6 +422,7 @@ impl PerformanceForm {
             accessibility: self.accessibility.clone(),
             formats: self.formats.clone(),
             shares_hall: self.shares_hall,
+            rules,
         }
     }
 
@@ -344,7 +442,9 @@ impl PerformanceForm {
         let schedule = self.to_times_form().to_schedule(&zone, from_ms, selling.sale_ends_before, faults);
         // Validate the terms even if the times are invalid, so that all errors are reported at once.
         let nominal = Schedule::PLACEHOLDER;
-        let offer = self.to_terms_form().to_offer(
+        let mut rules = self.to_rules_form().to_changes(&self.currency, &zone, faults);
+        rules.extend(self.concessions.iter().filter_map(ConcessionForm::to_change));
+        let offer = self.to_terms_form(rules).to_offer(
             schedule.unwrap_or(nominal),
             self.seat_map_version,
             selling,
@@ -365,6 +465,8 @@ fn find_performance(app: &App, id: PerformanceId) -> Result<Arc<Performance>, Pr
 }
 
 /// Get a performance
+///
+/// Hidden ticket types and their prices are included only for the organizer.
 #[utoipa::path(
     operation_id = "read_performance",
     get, path = routes::PERFORMANCE.path, tag = "catalog", params(("id" = String, Path, description = "The performance's id")),
@@ -375,12 +477,20 @@ async fn read_performance(
     Id(id): Id<PerformanceId>,
     own: DraftAccess,
     has: IfNoneMatch,
+    request: Request,
 ) -> Result<Response, Problem> {
-    let body = PerformanceBody::load(&app, id)?;
+    let performance = find_performance(&app, id)?;
+    // The caller is authenticated only if the response depends on it.
+    let with_hidden = !performance.rules().hidden_concessions.is_empty()
+        && Caller::authenticate(&mut request.into_parts().0, &app)
+            .and_then(|caller| app.authorize(&caller, Permission::View, Resource::Performance(id)))
+            .is_ok();
+    let body = PerformanceBody::render_one(&app, performance, with_hidden)?;
     if !own.can_see_performance(&app, id) {
         return Err(Problem::new(kinds::UNKNOWN_PERFORMANCE));
     }
-    versioned_response(&has, body.version, &body).map(|answer| own.prevent_caching(answer))
+    let private = DraftAccess(own.0 || with_hidden);
+    versioned_response(&has, body.version, &body).map(|answer| private.prevent_caching(answer))
 }
 
 /// Create a performance and put it on sale

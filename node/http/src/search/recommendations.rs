@@ -155,8 +155,7 @@ async fn read_feed(
             RecommendationReason::Near => ("near", None),
             RecommendationReason::Popular => ("popular", None),
         };
-        let amounts = performance.sale.prices.iter().map(|price| price.amount);
-        let prices = amounts.clone().min().zip(amounts.max()).map(|(min, max)| PriceRangeBody {
+        let prices = performance.price_range(app.now_ms()).map(|(min, max)| PriceRangeBody {
             min: u64::try_from(min).unwrap_or(0),
             max: u64::try_from(max).unwrap_or(0),
             currency: performance.sale.currency.code().to_owned(),

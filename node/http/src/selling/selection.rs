@@ -266,8 +266,10 @@ impl SeatResolver {
         let concessions = &self.performance.sale.concessions;
         let found = concessions.iter().position(|known| known == key);
         found.and_then(|index| u8::try_from(index).ok()).ok_or_else(|| {
+            // The time does not affect which ticket types are public.
+            let public = self.performance.price_table(0, &[]).concessions;
             Problem::new(kinds::UNKNOWN_PRICE)
-                .with_field_error(pointer(), format!("choose one of: {}", concessions.join(", ")))
+                .with_field_error(pointer(), format!("choose one of: {}", public.join(", ")))
         })
     }
 

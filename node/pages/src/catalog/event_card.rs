@@ -55,7 +55,7 @@ impl EventCard {
                 texts.format_time(next.schedule.starts_at_ms, &catalog.time_zone(next.venue), now_ms)
             }),
             place: venue.map_or_else(String::new, |venue| format_venue_and_city(&venue.facts)),
-            from: next.and_then(|next| format_lowest_price(texts, next)),
+            from: next.and_then(|next| format_lowest_price(texts, next, now_ms)),
             note,
             poster: ImageView::poster(&listed.event),
             stars: catalog.rating(listed.event.id).mean().map(|mean| (mean * 10.0).round() as u64),
@@ -78,8 +78,7 @@ pub(crate) fn format_venue_and_city(VenueDetails { name, city, .. }: &VenueDetai
     if name.ends_with(city.as_str()) { name.clone() } else { format!("{name}, {city}") }
 }
 
-/// Formats the lowest price of a performance.
-pub(crate) fn format_lowest_price(texts: Texts, performance: &Performance) -> Option<String> {
-    let least = performance.sale.prices.iter().map(|price| price.amount).min()?;
-    Some(texts.money(least, performance.sale.currency))
+/// Formats the "from" price of a performance.
+pub(crate) fn format_lowest_price(texts: Texts, performance: &Performance, now_ms: u64) -> Option<String> {
+    Some(texts.money(performance.starting_price(now_ms)?, performance.sale.currency))
 }

@@ -293,6 +293,7 @@ fn current_offer(details: &PerformanceDetails) -> PerformanceOffer {
         pace: sale.pace,
         accessibility: performance.accessibility.clone(),
         formats: None,
+        rules: Vec::new(),
     }
 }
 

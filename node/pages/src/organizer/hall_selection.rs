@@ -5,6 +5,7 @@ use std::sync::Arc;
 use jiff::tz::TimeZone;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::{EventId, HallId};
+use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::{Hall, PriceCategory, Venue};
 use serde::Deserialize;
 
@@ -102,6 +103,19 @@ pub(super) fn initial_form_state(
         Some((stage, fields)) => (Some(stage), FormState::from_fields(fields)),
         None => (None, FormState::default()),
     }
+}
+
+/// Gives a new performance the sales rules of the performance that its form was filled in from. The form has no
+/// fields for them.
+pub(super) fn copy_rules(
+    desk: &OrganizerContext,
+    event: EventId,
+    hall: HallId,
+    offer: &mut PerformanceOffer,
+) {
+    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let last = catalog.performances_of(event).last().filter(|last| last.hall == hall);
+    offer.rules = last.map(|last| last.sale.rule_changes_in(offer.currency)).unwrap_or_default();
 }
 
 fn initial_hall_and_fields(

@@ -20,7 +20,7 @@ use super::super::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, Post
 use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
 use super::form_state::FormState;
-use super::hall_selection::{HallQuery, SelectedHall, initial_form_state};
+use super::hall_selection::{HallQuery, SelectedHall, copy_rules, initial_form_state};
 use super::localizer::Localizer;
 use super::terms_form::{self, SubmittedTerms};
 use super::view_models::Breadcrumb;
@@ -72,8 +72,10 @@ pub(super) async fn create_performance(
     let now_ms = desk.say.now_ms();
     let (key, hall) = (filled.fields.get_non_empty("key"), stage.hall.id);
     let offer = parse_offer(&desk, &mut filled, &stage, &typed, now_ms, |at_ms| at_ms <= now_ms);
-    let action =
-        offer.map(|offer| Action::CreatePerformance { key, event: id, event_owner: None, hall, offer });
+    let action = offer.map(|mut offer| {
+        copy_rules(&desk, id, hall, &mut offer);
+        Action::CreatePerformance { key, event: id, event_owner: None, hall, offer }
+    });
     let field_of = |pointer: &str| typed.field_for_pointer(pointer);
     match desk
         .submit_create_action(&posted, &mut filled, action, field_of, CreatedEntity::performance)

@@ -18,7 +18,7 @@ use super::access::OrganizerContext;
 use super::bulk_actions::run_actions;
 use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
 use super::form_state::FormState;
-use super::hall_selection::{HallQuery, SelectedHall, initial_form_state};
+use super::hall_selection::{HallQuery, SelectedHall, copy_rules, initial_form_state};
 use super::localizer::Localizer;
 use super::terms_form::{self, SubmittedTerms};
 use super::view_models::Breadcrumb;
@@ -99,12 +99,9 @@ pub(super) async fn preview_or_create_series(
         page.preview = Some(build_preview(&desk, &event, &stage, &filled.fields, &series.starts));
         return desk.visit.render(&page);
     }
-    let actions = series.offers.into_iter().map(|offer| Action::CreatePerformance {
-        key: None,
-        event: id,
-        event_owner: None,
-        hall: stage.hall.id,
-        offer,
+    let actions = series.offers.into_iter().map(|mut offer| {
+        copy_rules(&desk, id, stage.hall.id, &mut offer);
+        Action::CreatePerformance { key: None, event: id, event_owner: None, hall: stage.hall.id, offer }
     });
     let (made, problem) = run_actions(&desk.writer, posted.idempotency_key(), actions.collect()).await;
     // Resubmitting the unchanged form resumes where it stopped.

@@ -222,6 +222,7 @@ fn parse_terms(fields: &FormValues, stage: &SelectedHall, faulty: &mut FieldErro
         accessibility: fields.get_all("accessibility"),
         formats: Some(fields.get_all("formats")),
         shares_hall: !fields.get_all("shares_hall").is_empty(),
+        rules: Vec::new(),
     };
     SubmittedTerms { form, cells }
 }

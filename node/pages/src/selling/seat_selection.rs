@@ -9,6 +9,7 @@ use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use marquee_http::Problem;
 use marquee_http::api::display_text::{distinct_hall_name, format_venue, title_with_formats};
+use marquee_http::api::price_text::{order_fee_notice, price_notice};
 use marquee_http::extract::{ClientIp, Id, Query};
 use marquee_http::web::page_cache::SeatMapView;
 use marquee_http::{kinds, selling::queue, selling::waitlist};
@@ -18,7 +19,8 @@ use marquee_ledger::{HoldId, PerformanceId};
 use marquee_services::organizations::suspension;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
-use marquee_state::catalog::entity::{Performance, TermsOfSale};
+use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::prices::PriceTable;
 use marquee_state::catalog::seat_map::SeatFlags;
 use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
@@ -47,6 +49,10 @@ struct PerformancePage {
     /// Whether the venue's box office is selling offline. The map then shows the last known state.
     is_box_office_only: bool,
     legend: Vec<LegendEntry>,
+    /// The early-bird tier and the fees per order. Empty if there are none.
+    price_notice: String,
+    /// The fees that the basket's total does not include.
+    order_fees: Option<String>,
     has_seats: bool,
     has_areas: bool,
     has_accessible: bool,
@@ -146,6 +152,7 @@ fn build_page(
     let showing = selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))?;
     let hall = selling.seat_map(&showing.performance)?;
     let Performance { schedule, sale, .. } = &*showing.performance;
+    let table = showing.performance.price_table(now_ms, &[]);
     let has = |flag: u8| hall.map.seats.flags.iter().any(|flags| flags.0 & flag != 0);
     let limit = match u32::from(sale.ticket_limit) {
         0 => selling.max_seats_per_hold(),
@@ -183,21 +190,23 @@ fn build_page(
         when: texts.format_time(schedule.starts_at_ms, &showing.zone, now_ms),
         venue: format_venue(&showing),
         hall: distinct_hall_name(&showing),
-        geometry_version: marquee_http::selling::seats::geometry_version(&showing.performance),
+        geometry_version: marquee_http::selling::seats::geometry_version_for(&showing.performance, &table),
         problem: problem.map(ProblemView::new),
         closed,
         has_waiting_room,
         returns,
         is_box_office_only,
-        legend: build_price_legend(texts, &hall, sale),
+        legend: build_price_legend(texts, &hall, &table),
+        price_notice: price_notice(texts, &showing.performance, &showing.zone, now_ms),
+        order_fees: order_fee_notice(texts, &showing.performance),
         has_seats: !hall.map.seats.is_empty(),
         has_areas: !hall.map.areas.is_empty(),
         has_accessible: has(SeatFlags::ACCESSIBLE),
         has_restricted: has(SeatFlags::RESTRICTED_VIEW),
         limit,
         hold_words: texts.duration(sale.pace.hold_ms),
-        places: best_available_options(texts, &hall, sale),
-        concessions: sale
+        places: best_available_options(texts, &hall, &table),
+        concessions: table
             .concessions
             .iter()
             .map(|key| SelectOption { key: key.clone(), name: texts.word("concession", key) })
@@ -239,25 +248,25 @@ fn sales_closed_notice(
     }
 }
 
-fn category_prices(sale: &TermsOfSale, category: usize) -> impl Iterator<Item = i64> + Clone {
-    let of_category = sale.prices.iter().filter(move |price| usize::from(price.category) == category);
+fn category_prices(table: &PriceTable, category: usize) -> impl Iterator<Item = i64> + Clone {
+    let of_category = table.prices.iter().filter(move |price| usize::from(price.category) == category);
     of_category.map(|price| price.amount)
 }
 
-fn build_price_legend(texts: Texts, hall: &HallMap, sale: &TermsOfSale) -> Vec<LegendEntry> {
+fn build_price_legend(texts: Texts, hall: &HallMap, table: &PriceTable) -> Vec<LegendEntry> {
     let categories = hall.map.categories.iter().enumerate();
-    let sold = categories.filter(|(index, _category)| category_prices(sale, *index).next().is_some());
+    let sold = categories.filter(|(index, _category)| category_prices(table, *index).next().is_some());
     let shown = sold.map(|(index, category)| LegendEntry {
         key: category.key.clone(),
         color: category.color.clone(),
         name: category.name.clone(),
-        prices: texts.price_range(category_prices(sale, index), sale.currency),
+        prices: texts.price_range(category_prices(table, index), table.currency),
     });
     shown.collect()
 }
 
 /// Returns the options for seated sections (`s0`), price categories of seats (`c0`) and areas (`a0`).
-fn best_available_options(texts: Texts, hall: &HallMap, sale: &TermsOfSale) -> Vec<SeatOptionGroup> {
+fn best_available_options(texts: Texts, hall: &HallMap, table: &PriceTable) -> Vec<SeatOptionGroup> {
     let map = &hall.map;
     let has_seats = |section: usize| map.rows.iter().any(|row| usize::from(row.section) == section);
     let mut of_seats = vec![false; map.categories.len()];
@@ -270,7 +279,7 @@ fn best_available_options(texts: Texts, hall: &HallMap, sale: &TermsOfSale) -> V
         .collect();
     let categories = map.categories.iter().enumerate();
     let categories = categories
-        .filter(|(index, _category)| of_seats[*index] && category_prices(sale, *index).next().is_some())
+        .filter(|(index, _category)| of_seats[*index] && category_prices(table, *index).next().is_some())
         .map(|(index, category)| SelectOption {
             key: format!("c{index}"),
             name: texts.with2(
@@ -278,7 +287,7 @@ fn best_available_options(texts: Texts, hall: &HallMap, sale: &TermsOfSale) -> V
                 "name",
                 &category.name,
                 "price",
-                texts.price_range(category_prices(sale, index), sale.currency),
+                texts.price_range(category_prices(table, index), table.currency),
             ),
         });
     let areas = map.areas.iter().enumerate().map(|(index, area)| SelectOption {
@@ -288,7 +297,7 @@ fn best_available_options(texts: Texts, hall: &HallMap, sale: &TermsOfSale) -> V
             "name",
             &area.name,
             "price",
-            texts.price_range(category_prices(sale, area.category.into()), sale.currency),
+            texts.price_range(category_prices(table, area.category.into()), table.currency),
         ),
     });
     let groups = [

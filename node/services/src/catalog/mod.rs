@@ -21,6 +21,7 @@ use marquee_state::catalog::command::{
 use marquee_state::catalog::entity::{Performance, Schedule, VenueDetails};
 use marquee_state::catalog::images::ImageOwner;
 use marquee_state::catalog::publication::PublicationAction;
+use marquee_state::catalog::rules::{TaxSetting, validate_currency_change};
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
 use marquee_state::catalog::{Catalog, SeatMap};
 use marquee_state::organizations::{Grant, OrganizationId, Resource, is_hall_shared_with};
@@ -111,9 +112,11 @@ impl CatalogWriter {
         if let Action::CreatePerformance { offer, .. } | Action::UpdatePerformance { offer, .. } = &action {
             self.check_prices(offer, &mut faults);
         }
+        self.check_kept_rules(&action, &mut faults);
         faults.finish().map_err(WriteError::Invalid)?;
         self.check_quotas(quotas::added_by(&action))?;
         self.omit_empty_formats(&mut action);
+        self.omit_empty_rules(&mut action);
         let action = self.complete_action(key, action).await?;
         let (context, command) = (self.replica.context(), Command { by, action });
         let is_own_group =
@@ -172,6 +175,14 @@ impl CatalogWriter {
         }
     }
 
+    fn check_kept_rules(&self, action: &Action, faults: &mut FieldFaults) {
+        let Action::UpdatePerformance { performance, offer, .. } = action else { return };
+        let index = self.replica.catalog_cache().read();
+        if let Some(known) = index.performance_or_draft(*performance) {
+            validate_currency_change(&known.sale, offer, faults);
+        }
+    }
+
     /// Omits a performance's empty list of formats where it changes nothing, so that the command does not
     /// need a feature level that the cluster may lack.
     fn omit_empty_formats(&self, action: &mut Action) {
@@ -182,6 +193,23 @@ impl CatalogWriter {
             let has_none =
                 index.performance_or_draft(*performance).is_some_and(|known| known.formats.is_empty());
             offer.formats.take_if(|formats| has_none && formats.is_empty());
+        }
+    }
+
+    /// Omits removals of rules that are not set, for the same reason as [`Self::omit_empty_formats`].
+    fn omit_empty_rules(&self, action: &mut Action) {
+        let index = self.replica.catalog_cache().read();
+        if let Action::CreatePerformance { offer, .. } = action {
+            offer.rules.retain(|change| !change.is_removal());
+        } else if let Action::UpdatePerformance { performance, offer, .. } = action {
+            let has_none =
+                index.performance_or_draft(*performance).is_some_and(|known| known.sale.rules.is_none());
+            offer.rules.retain(|change| !(has_none && change.is_removal()));
+        } else if let Action::CreateVenue { facts, .. } = action {
+            facts.tax.take_if(|tax| *tax == TaxSetting::Cleared);
+        } else if let Action::UpdateVenue { venue, facts, .. } = action {
+            let has_none = index.venue(*venue).is_some_and(|known| known.facts.tax.is_none());
+            facts.tax.take_if(|tax| has_none && *tax == TaxSetting::Cleared);
         }
     }
 

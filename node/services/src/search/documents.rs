@@ -38,6 +38,7 @@ pub fn event_documents(
         .into_iter()
         .map(|(venue, shown)| Document {
             accessibility: accessibility_flags(catalog, &shown),
+            prices: price_range(&shown, now_ms),
             ..event_at_venue_document(event, catalog.venue(venue).map(|venue| &**venue), venue, &shown, sold)
         })
         .collect();
@@ -72,7 +73,6 @@ fn event_at_venue_document(
     Document {
         place: venue.map(venue_location),
         starts: shown.iter().filter_map(|shown| timestamp_from_ms(shown.schedule.starts_at_ms)).collect(),
-        prices: price_range(shown),
         popularity: shown.iter().map(|shown| sold(shown.id)).sum(),
         ..base_document(event, DocumentKey::event_at_venue(event.id.0, at.0))
     }
@@ -147,12 +147,12 @@ pub fn venue_coordinates(venue: &Venue) -> Option<Point> {
     venue.facts.coordinates()
 }
 
-/// Returns the ticket price range of the performances that use the first performance's currency.
-fn price_range(shown: &[&Performance]) -> Option<PriceRange> {
+/// Returns the all-in price range of the performances that use the first performance's currency.
+fn price_range(shown: &[&Performance], now_ms: u64) -> Option<PriceRange> {
     let code = shown.first()?.sale.currency;
     let same = shown.iter().filter(|shown| shown.sale.currency == code);
-    let amounts = same.flat_map(|shown| shown.sale.prices.iter().map(|price| price.amount));
-    let (min, max) = (amounts.clone().min()?, amounts.max()?);
+    let ranges = same.filter_map(|shown| shown.price_range(now_ms));
+    let (min, max) = ranges.reduce(|(min, max), (low, high)| (min.min(low), max.max(high)))?;
     Some(PriceRange {
         currency: Currency::new(code.code())?,
         min_minor: u64::try_from(min).unwrap_or(0),

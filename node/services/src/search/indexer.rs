@@ -103,6 +103,7 @@ async fn keep_indexed(
             wanted = IndexJob::Compare;
             continue;
         }
+        let idle = worker.time_until_tier_ends().min(FULL_SYNC_INTERVAL);
         tokio::select! {
             changed = changes.changed() => {
                 if changed.is_err() {
@@ -114,7 +115,7 @@ async fn keep_indexed(
                 changes.mark_unchanged();
             }
             () = finder.rebuild.notified() => wanted = IndexJob::Whole,
-            () = tokio::time::sleep(FULL_SYNC_INTERVAL) => {}
+            () = tokio::time::sleep(idle) => wanted = IndexJob::Changes,
             () = stopping.cancelled() => return,
         }
     }
@@ -141,11 +142,27 @@ struct Indexer {
     people: PerformerIndex,
     /// The one-degree grid squares that have had events indexed since the last commit.
     put: BTreeSet<GridSquare>,
+    /// When an event's prices change next because an early-bird tier ends, in Unix milliseconds.
+    tier_ends: BTreeSet<(u64, EventId)>,
 }
 
 impl Indexer {
     fn new(finder: Arc<SearchService>, clock: Clock) -> Self {
-        Self { finder, clock, writer: None, people: PerformerIndex::default(), put: BTreeSet::new() }
+        Self {
+            finder,
+            clock,
+            writer: None,
+            people: PerformerIndex::default(),
+            put: BTreeSet::new(),
+            tier_ends: BTreeSet::new(),
+        }
+    }
+
+    fn time_until_tier_ends(&self) -> Duration {
+        let first = self.tier_ends.first();
+        first.map_or(Duration::MAX, |(ends_ms, _event)| {
+            Duration::from_millis(ends_ms.saturating_sub((self.clock)()))
+        })
     }
 
     fn run_job(&mut self, wanted: IndexJob) -> Result<(), IndexError> {
@@ -188,7 +205,10 @@ impl Indexer {
     }
 
     fn index_changes(&mut self) -> Result<(), IndexError> {
-        let DirtyEntities { events, venues } = self.finder.copy.drain_dirty();
+        let DirtyEntities { mut events, venues } = self.finder.copy.drain_dirty();
+        while self.time_until_tier_ends().is_zero() {
+            events.extend(self.tier_ends.pop_first().map(|(_ends_ms, event)| event));
+        }
         if events.is_empty() && venues.is_empty() {
             return Ok(());
         }
@@ -309,7 +329,7 @@ impl Indexer {
     }
 
     /// Builds the documents of some events and venues from one consistent view of the catalog.
-    fn build_documents(&self, events: &[EventId], venues: &[VenueId]) -> DocumentBatch {
+    fn build_documents(&mut self, events: &[EventId], venues: &[VenueId]) -> DocumentBatch {
         let now_ms = (self.clock)();
         let spread = &self.finder.spread;
         let sold = |performance: PerformanceId| {
@@ -318,6 +338,11 @@ impl Indexer {
                 .map_or(0, |told| u64::from(told.capacity.saturating_sub(told.free)))
         };
         let catalog: &CatalogIndex = &self.finder.copy.read();
+        for event in events {
+            let tiers =
+                catalog.upcoming_for_event(*event, now_ms).filter_map(|shown| shown.current_tier(now_ms));
+            self.tier_ends.extend(tiers.map(|(_tier, ends_ms)| (ends_ms, *event)).min());
+        }
         let of = |event: &EventId| EventDocuments {
             event: *event,
             documents: event_documents(catalog, *event, &sold, now_ms),

@@ -15,6 +15,7 @@ use super::entity::{
 use super::images::{IMAGES_MAX, ImageEdit, ImageOwner};
 use super::migration::CatalogMigrationStep;
 use super::publication::{PROMOTED_EVENTS_MAX, PublicationAction};
+use super::rules::RuleChange;
 use super::seat_map::SeatMap;
 #[doc(hidden)]
 pub use crate::compat::catalog::command::*;
@@ -237,6 +238,10 @@ pub struct PerformanceOffer {
     #[stored(since = 8)]
     #[serde(default)]
     pub formats: Option<BTreeSet<Format>>,
+    /// The sales rules to replace. An update keeps all others.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub rules: Vec<RuleChange>,
 }
 
 /// The ticket price for one category and concession.

@@ -10,6 +10,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use marquee_ledger::office::closing::default_closing_ms;
+use marquee_ledger::pricing::SalesRules;
 use marquee_ledger::terms::{
     DEFAULT_DURATION_MS, HallOccupancy, PerformanceStatus, Price, RefundPolicy, Terms,
 };
@@ -19,6 +20,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::presentation::{CatalogImage, EventPresentation};
+use super::rules::TaxSetting;
 #[doc(hidden)]
 pub use crate::compat::catalog::entity::*;
 use crate::levels;
@@ -82,6 +84,10 @@ pub struct VenueDetails {
     pub point: Option<Point>,
     /// The IANA time zone name.
     pub time_zone: String,
+    /// The tax of performances that have none of their own. In an update, `None` leaves it unchanged.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub tax: Option<TaxSetting>,
 }
 
 /// Geographic coordinates in millionths of a degree, which is a precision of 11 cm.
@@ -331,6 +337,14 @@ pub struct TermsOfSale {
     pub ticket_limit: u16,
     /// The hold and payment timeouts.
     pub pace: HoldTimeouts,
+    /// The sales rules, with the effective tax. `None` if they are empty.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub rules: Option<Arc<SalesRules>>,
+    /// Whether the tax in `rules` is the performance's own. Otherwise it follows the venue's.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub has_own_tax: bool,
 }
 
 /// The timeouts for holding seats while a customer decides and pays.
@@ -411,7 +425,7 @@ impl Performance {
             extension_ms: self.sale.pace.extension_ms,
             payment_ms: self.sale.pace.payment_ms,
             occupancy: self.schedule.occupancy,
-            rules: None,
+            rules: self.sale.rules.clone(),
         }
     }
 }

@@ -14,8 +14,8 @@
 //!
 //! When a venue moves to another group, its entities move with it; see [`migration`].
 //!
-//! Reading order: [`entity`], [`seat_map`], [`command`], [`validation`], `part` with its `tables`, [`cache`] with
-//! [`query`].
+//! Reading order: [`entity`], [`seat_map`], [`command`], [`rules`], [`validation`], `part` with its `tables`, [`cache`]
+//! with [`query`] and [`prices`].
 //!
 //! **Architecture invariant**: this module does not deal with JSON, status codes or seat availability.
 
@@ -29,8 +29,10 @@ mod locations;
 pub mod migration;
 mod part;
 pub mod presentation;
+pub mod prices;
 pub mod publication;
 pub mod query;
+pub mod rules;
 pub mod seat_map;
 mod tables;
 #[cfg(test)]

@@ -12,6 +12,7 @@ use redb::{ReadTransaction, WriteTransaction};
 mod images;
 mod migration;
 mod publication;
+mod tax;
 mod venue_changes;
 
 use super::command::{
@@ -271,6 +272,7 @@ impl ApplyContext<'_, '_> {
         facts: &VenueDetails,
     ) -> Result<Outcome, ApplyError> {
         self.check_key_available(EntityKind::Venue, key)?;
+        tax::check_venue_tax(facts)?;
         let number = match number {
             Some(number) => number,
             None => self.tables.next_venue_number()?,
@@ -279,7 +281,7 @@ impl ApplyContext<'_, '_> {
         let venue = Venue {
             id,
             stamp: self.initial_metadata(key),
-            facts: facts.clone(),
+            facts: facts.with_tax_resolved(None),
             pictures: Vec::new(),
             relocated_ms: None,
         };
@@ -297,11 +299,16 @@ impl ApplyContext<'_, '_> {
     ) -> Result<Outcome, ApplyError> {
         let mut venue = self.venue(id)?;
         self.check_owner_and_version(&venue.stamp, version)?;
+        tax::check_venue_tax(facts)?;
         let outcome = self.bump_version(&mut venue.stamp);
         if self.announces_venue_changes {
             self.announce_venue_change(&mut venue, facts)?;
         }
-        venue.facts.clone_from(facts);
+        let previous_tax = venue.facts.tax();
+        venue.facts = facts.with_tax_resolved(previous_tax);
+        if venue.facts.tax() != previous_tax {
+            self.pass_on_tax(id, venue.facts.tax())?;
+        }
         self.tables.venues.put(id.0, &venue)?;
         self.changes.push(Change::Venue(Arc::new(venue)));
         Ok(outcome)
@@ -514,7 +521,8 @@ impl ApplyContext<'_, '_> {
         self.check_owner_and_version(&hall.stamp, None)?;
         self.check_key_available(EntityKind::Performance, key)?;
         let seat_map_version = offer.seat_map_version.unwrap_or_else(|| hall.latest_map_version());
-        let sale = resolve_sale_terms(offer, require_map_summary(&hall, seat_map_version)?)?;
+        let mut sale = resolve_sale_terms(offer, require_map_summary(&hall, seat_map_version)?)?;
+        sale.change_rules(&offer.rules, self.venue_tax(hall.venue)?);
         let id = PerformanceId::from_parts(self.now_ms, hall.venue.partition(), self.tables.next_counter()?);
         let performance = Performance {
             id,
@@ -551,8 +559,11 @@ impl ApplyContext<'_, '_> {
         self.check_owner_and_version(&performance.stamp, version)?;
         let hall = self.hall(performance.hall)?;
         performance.seat_map_version = offer.seat_map_version.unwrap_or(performance.seat_map_version);
-        performance.sale =
-            Arc::new(resolve_sale_terms(offer, require_map_summary(&hall, performance.seat_map_version)?)?);
+        let mut sale = resolve_sale_terms(offer, require_map_summary(&hall, performance.seat_map_version)?)?;
+        // The current rules are applied as changes too, so that hidden ticket types follow their keys.
+        let kept = performance.sale.rule_changes();
+        sale.change_rules(kept.iter().chain(&offer.rules), self.venue_tax(hall.venue)?);
+        performance.sale = Arc::new(sale);
         performance.accessibility.clone_from(&offer.accessibility);
         if let Some(formats) = &offer.formats {
             performance.formats.clone_from(formats);
@@ -570,6 +581,9 @@ impl ApplyContext<'_, '_> {
         let mut performance = self.performance(id)?;
         self.check_owner_and_version(&performance.stamp, version)?;
         replace_schedule(&mut performance, schedule, self.has_drafts);
+        // The venue's tax may have changed after the performance ended.
+        let venue_tax = self.venue_tax(performance.venue)?;
+        tax::inherit_tax(&mut performance, venue_tax);
         self.amend_performance(performance)
     }
 
@@ -715,7 +729,7 @@ fn replace_schedule(performance: &mut Performance, schedule: Schedule, has_draft
     performance.schedule = schedule;
 }
 
-/// Converts an offer to terms of sale, resolving category and concession keys to indices.
+/// Converts an offer to terms of sale, resolving category and concession keys to indices. Sets no rules.
 fn resolve_sale_terms(offer: &PerformanceOffer, map: &SeatMapSummary) -> Result<TermsOfSale, Refusal> {
     let mut prices = Vec::with_capacity(offer.prices.len());
     for (nth, price) in offer.prices.iter().enumerate() {
@@ -738,5 +752,7 @@ fn resolve_sale_terms(offer: &PerformanceOffer, map: &SeatMapSummary) -> Result<
         refund: offer.refund,
         ticket_limit: offer.ticket_limit,
         pace: offer.pace,
+        rules: None,
+        has_own_tax: false,
     })
 }

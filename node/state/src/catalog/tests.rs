@@ -100,6 +100,7 @@ impl Fixture {
             zip: zip.to_owned(),
             point: Point::from_degrees(at.0, at.1),
             time_zone: zone.to_owned(),
+            tax: None,
         };
         let CreatedEntity::Venue(id) = self.create(Action::CreateVenue { number: None, key: None, facts })
         else {
@@ -177,6 +178,7 @@ fn offer_in_hours(in_hours: u64) -> PerformanceOffer {
         pace: HoldTimeouts { hold_ms: 600_000, extension_ms: 300_000, payment_ms: 600_000 },
         accessibility: BTreeSet::from([Aid::Captions]),
         formats: None,
+        rules: Vec::new(),
     }
 }
 

@@ -128,7 +128,8 @@ impl FieldFaults {
 
 /// Strips invisible characters from a venue's fields and validates them.
 pub fn validate_venue(facts: &mut VenueDetails, faults: &mut FieldFaults) {
-    let VenueDetails { name, kind: _, address, city, region, country, zip, point: _, time_zone } = facts;
+    let VenueDetails { name, kind: _, address, city, region, country, zip, point: _, time_zone, tax: _ } =
+        facts;
     [name, address, city, region, country, zip, time_zone].into_iter().for_each(strip_invisible_in_place);
     faults.check_line("/name", &facts.name);
     faults.check_optional_line("/address", &facts.address);
@@ -256,6 +257,7 @@ pub fn validate_terms(offer: &PerformanceOffer, faults: &mut FieldFaults) {
     if offer.refund.share_basis_points > REFUND_PERCENT_MAX * 100 {
         faults.add("/refund_policy/share_percent", format!("must be between 0 and {REFUND_PERCENT_MAX}"));
     }
+    super::rules::validate_rules(offer, faults);
 }
 
 /// Parses a time, either with a UTC offset or as local time in `zone`, into Unix milliseconds.
@@ -350,6 +352,7 @@ mod tests {
             zip: String::new(),
             point: None,
             time_zone: "America/Gotham".to_owned(),
+            tax: None,
         };
         validate_venue(&mut facts, &mut faults);
         let pointers: Vec<_> = faults.finish().unwrap_err().into_iter().map(|fault| fault.pointer).collect();

@@ -99,8 +99,9 @@ impl<'d> ValueGenerator<'d> {
             // A value that one alternative rejects may be valid for another, so keep only the allowed values.
             let edges =
                 choices.iter().flat_map(|choice| self.boundary_values(choice, of)).collect::<Vec<_>>();
-            let nonsense =
-                BoundaryValue { of: of.to_owned(), value: json!("no such thing"), is_allowed: false };
+            let mut patterns = choices.iter().filter_map(|choice| choice["pattern"].as_str());
+            let is_allowed = patterns.any(|pattern| Regex::new(pattern).unwrap().is_match("no such thing"));
+            let nonsense = BoundaryValue { of: of.to_owned(), value: json!("no such thing"), is_allowed };
             return edges.into_iter().filter(|edge| edge.is_allowed).chain([nonsense]).collect();
         }
         if let Some(fields) = schema["properties"].as_object() {

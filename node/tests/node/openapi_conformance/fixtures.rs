@@ -109,6 +109,9 @@ impl ApiFixture {
                 "currency": "USD", "concessions": concession_keys(), "prices": [nth_price(0)],
             }),
             "PriceForm" => nth_price(0),
+            "PerformanceForm/concessions" => json!(concession_keys()),
+            "PercentValue" => json!("19"),
+            "TierForm" => json!({"name": "Early bird", "hours_before": 24, "percent_off": "10"}),
             "PriceForm/category" => json!("c0"),
             "PriceForm/concession" => json!("k0"),
             "SeatWish" | "SeatWish/seat" | "SeatWish/id" => seats[2]["id"].clone(),
@@ -150,7 +153,9 @@ impl ApiFixture {
     pub(super) fn nth_value(&self, of: &str, nth: usize) -> Option<Value> {
         Some(match of {
             "PriceForm" => nth_price(nth),
-            "PerformanceForm/concessions[]" => json!(format!("k{nth}")),
+            "ConcessionForm" => json!(format!("k{nth}")),
+            "AddOnRuleForm" => json!({"key": format!("a{nth}"), "name": "Parking", "amount": 500}),
+            "QuestionRuleForm" => json!({"key": format!("q{nth}"), "label": "Any allergies?"}),
             "AreaForm" => json!({
                 "key": format!("a{nth}"), "name": format!("Area {nth}"), "capacity": 10, "outline": [[0, 0], [9, 0], [9, 9]],
             }),

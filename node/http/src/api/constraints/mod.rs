@@ -9,6 +9,7 @@ mod drawings;
 mod offices;
 mod organizations;
 mod parameters;
+mod sales_rules;
 mod schemas;
 
 use std::ops::RangeInclusive;
@@ -28,6 +29,7 @@ pub(crate) fn add_openapi_constraints(document: &mut Value) -> Result<(), String
     for (schema, fields) in schemas::schema_constraints()
         .into_iter()
         .chain(drawings::drawing_constraints())
+        .chain(sales_rules::sales_rule_constraints())
         .chain(offices::box_office_constraints())
         .chain(organizations::organization_constraints())
     {

@@ -151,7 +151,7 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
                 "key": key(), "event_id": prefixed_id(EventId::PREFIX), "hall_id": prefixed_id(HallId::PREFIX),
                 "starts_at": moment(), "doors_at": moment(), "on_sale_from": moment(), "on_sale_until": moment(),
                 "currency": currency(),
-                "concessions": combine_constraints(array_of(0..=CONCESSIONS_MAX, non_blank_line(TEXT_CHARS_MAX)), json!({"uniqueItems": true})),
+                "concessions": {"minItems": 0, "maxItems": CONCESSIONS_MAX, "uniqueItems": true},
                 "prices": {"minItems": 1, "maxItems": PRICES_MAX}, "ticket_limit": at_most(u16::MAX),
                 "hold_minutes": minutes(1), "extension_minutes": minutes(0), "payment_minutes": minutes(1),
                 "accessibility": aids(), "formats": {"items": one_of(Format::ALL.iter().map(|format| format.word()))},

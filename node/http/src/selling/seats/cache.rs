@@ -12,6 +12,7 @@ use marquee_ledger::{HallId, PerformanceId};
 use marquee_services::selling::SalesService;
 use marquee_services::selling::hall::HallMap;
 use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::prices::PriceTable;
 use moka::sync::Cache;
 
 use super::json::SeatMapTemplate;
@@ -44,9 +45,17 @@ pub struct SeatMapCache {
 pub(super) struct EncodedSeatMap {
     pub(super) written: CachedBody,
     seq: u64,
-    version: u64,
+    version: TermsVersion,
     made: Instant,
     is_large: bool,
+}
+
+/// Identifies a performance's seat map and prices.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct TermsVersion {
+    catalog: u64,
+    /// The end of the current early-bird tier, or 0. A tier ends without a new catalog version.
+    tier_end_ms: u64,
 }
 
 impl Default for SeatMapCache {
@@ -74,26 +83,33 @@ impl SeatMapCache {
         &self,
         selling: &SalesService,
         id: PerformanceId,
+        now_ms: u64,
     ) -> Result<Option<Arc<EncodedSeatMap>>, Problem> {
-        if let Some(known) = self.get_if_fresh(selling, id)? {
+        if let Some(known) = self.get_if_fresh(selling, id, now_ms)? {
             return Ok(Some(known));
         }
         let turn = self.turns.get_with(id, Arc::default);
         let _turn = turn.lock().await;
-        if let Some(known) = self.get_if_fresh(selling, id)? {
+        if let Some(known) = self.get_if_fresh(selling, id, now_ms)? {
             return Ok(Some(known));
         }
         // Read the performance's version before its seats, so that the `ETag` never claims a newer version
         // than the seats reflect.
-        let Some(version) = performance_version(selling, id) else { return Ok(None) };
+        let Some(version) = performance_version(selling, id, now_ms) else { return Ok(None) };
         let reading = selling.clone();
         let templates = self.templates.clone();
         let encode = move || {
             let Some(now) = reading.current_seats(id)? else { return Ok(None) };
             let template = cached_template(&templates, &now.map);
-            let json = template.render(id, &now.performance.terms, &now.availability);
+            let prices = PriceTable::from_terms(&now.performance.terms, now_ms, &[]);
+            let json = template.render(id, &prices, &now.availability);
             let seq = now.availability.seq;
-            let tag = ETag::from_parts(&[&id.0.to_be_bytes(), &version.to_be_bytes(), &seq.to_be_bytes()]);
+            let tag = ETag::from_parts(&[
+                &id.0.to_be_bytes(),
+                &version.catalog.to_be_bytes(),
+                &version.tier_end_ms.to_be_bytes(),
+                &seq.to_be_bytes(),
+            ]);
             Ok::<_, Problem>(Some(EncodedSeatMap {
                 written: CachedBody::new(tag, json),
                 seq,
@@ -109,11 +125,12 @@ impl SeatMapCache {
         Ok(Some(encoded))
     }
 
-    /// Returns a performance's geometry document. `version` must be its geometry version.
+    /// Returns a performance's geometry document. `version` must be its geometry version for `prices`.
     pub(super) async fn geometry(
         &self,
         selling: &SalesService,
         performance: Arc<Performance>,
+        prices: PriceTable,
         version: String,
     ) -> Result<Arc<CachedBody>, Problem> {
         if let Some(known) = self.geometries.get(&version) {
@@ -127,7 +144,7 @@ impl SeatMapCache {
         let (selling, templates, key) = (selling.clone(), self.templates.clone(), version.clone());
         let encode = move || {
             let map = selling.seat_map(&performance)?;
-            let json = cached_template(&templates, &map).render_geometry(&version, &performance.sale);
+            let json = cached_template(&templates, &map).render_geometry(&version, &prices);
             Ok::<_, Problem>(Arc::new(CachedBody::new(ETag::from_parts(&[version.as_bytes()]), json)))
         };
         let encoded =
@@ -141,9 +158,10 @@ impl SeatMapCache {
         &self,
         selling: &SalesService,
         id: PerformanceId,
+        now_ms: u64,
     ) -> Result<Option<Arc<EncodedSeatMap>>, Problem> {
         let Some(known) = self.latest.get(&id) else { return Ok(None) };
-        if performance_version(selling, id) != Some(known.version) {
+        if performance_version(selling, id, now_ms) != Some(known.version) {
             return Ok(None);
         }
         if known.is_large && known.made.elapsed() < LARGE_HALL_TTL {
@@ -154,8 +172,10 @@ impl SeatMapCache {
     }
 }
 
-fn performance_version(selling: &SalesService, id: PerformanceId) -> Option<u64> {
-    selling.performance_or_draft(id).map(|performance| performance.stamp.version)
+fn performance_version(selling: &SalesService, id: PerformanceId, now_ms: u64) -> Option<TermsVersion> {
+    let performance = selling.performance_or_draft(id)?;
+    let tier_end_ms = performance.current_tier(now_ms).map_or(0, |(_tier, ends_ms)| ends_ms);
+    Some(TermsVersion { catalog: performance.stamp.version, tier_end_ms })
 }
 
 fn cached_template(

@@ -10,6 +10,7 @@ use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
 use marquee_ledger::PerformanceId;
 use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::prices::PriceTable;
 use serde::Deserialize;
 
 use crate::extract::{DraftAccess, Id, IfNoneMatch, Query};
@@ -24,13 +25,21 @@ pub(crate) struct GeometryQuery {
     version: Option<String>,
 }
 
-/// Returns the version of a performance's geometry document.
+/// Returns the version of a performance's public geometry document by the system clock. Handlers use
+/// [`geometry_version_for`] with the node's clock.
 #[must_use]
 pub fn geometry_version(performance: &Performance) -> String {
-    let sale = &performance.sale;
+    let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
+    geometry_version_for(performance, &performance.price_table(now_ms, &[]))
+}
+
+/// Returns the version of a performance's geometry document with the prices in `table`.
+#[must_use]
+pub fn geometry_version_for(performance: &Performance, table: &PriceTable) -> String {
     let prices: Vec<_> =
-        sale.prices.iter().map(|price| (price.category, price.concession, price.amount)).collect();
-    let inputs = (performance.hall.0, performance.seat_map_version, prices, &sale.concessions, sale.currency);
+        table.prices.iter().map(|price| (price.category, price.concession, price.amount)).collect();
+    let inputs =
+        (performance.hall.0, performance.seat_map_version, prices, &table.concessions, table.currency);
     // Cannot fail: every value here is representable in JSON.
     let inputs = serde_json::to_vec(&inputs).unwrap_or_default();
     data_encoding::HEXLOWER.encode(&blake3::derive_key(VERSION_CONTEXT, &inputs)[..8])
@@ -51,7 +60,7 @@ pub(super) fn visible_performance(
 /// Returns the seats, areas and prices as `GET /v1/performances/{id}/seats` does, with `geometry_version` and
 /// without `performance_id`, `seq`, the seats' `status` and the areas' `free`. If `version` is the current
 /// version, the response may be cached forever. Otherwise the current geometry is returned and must be
-/// revalidated. The version changes with the seat map and with the prices.
+/// revalidated. The version changes with the seat map and with the prices, also when an early-bird tier ends.
 #[utoipa::path(
     get, operation_id = "read_seat_geometry", path = routes::PERFORMANCE_SEATS_GEOMETRY.path, tag = "selling",
     params(
@@ -69,10 +78,11 @@ pub(crate) async fn read_seat_geometry(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let performance = visible_performance(&app, id, own)?;
-    let version = geometry_version(&performance);
+    let prices = performance.price_table(app.now_ms(), &[]);
+    let version = geometry_version_for(&performance, &prices);
     let is_current = query.version.as_ref() == Some(&version);
     let caching = if is_current { "public, max-age=31536000, immutable" } else { "no-cache" };
-    let document = app.seat_maps.geometry(&app.selling, performance, version).await?;
+    let document = app.seat_maps.geometry(&app.selling, performance, prices, version).await?;
     let response = document.respond(&has, &headers, HeaderValue::from_static(caching)).await?;
     Ok(own.prevent_caching(response))
 }

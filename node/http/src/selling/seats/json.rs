@@ -8,10 +8,9 @@ use bytes::Bytes;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::read::Availability;
-use marquee_ledger::terms::{Price, Terms};
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::live::SeatEvent;
-use marquee_state::catalog::entity::TermsOfSale;
+use marquee_state::catalog::prices::PriceTable;
 use marquee_state::catalog::seat_map::SeatFlags;
 use serde::Serialize;
 
@@ -93,7 +92,12 @@ impl SeatMapTemplate {
     }
 
     /// Builds the complete document with the current availability.
-    pub(crate) fn render(&self, performance: PerformanceId, terms: &Terms, now: &Availability) -> Bytes {
+    pub(crate) fn render(
+        &self,
+        performance: PerformanceId,
+        prices: &PriceTable,
+        now: &Availability,
+    ) -> Bytes {
         let mut out = Vec::with_capacity(self.head.len() + self.seats.len() + self.gaps.len() * 18 + 4_096);
         out.extend_from_slice(b"{\"performance_id\":");
         write_value(&mut out, &performance);
@@ -116,14 +120,13 @@ impl SeatMapTemplate {
             write_field(out, "free", free);
             out.extend_from_slice(after);
         });
-        self.write_prices(&mut out, &terms.prices, &terms.concessions);
-        write_field(&mut out, "currency", &terms.currency);
+        self.write_prices(&mut out, prices);
         out.push(b'}');
         out.into()
     }
 
     /// Builds the document without availability.
-    pub(crate) fn render_geometry(&self, version: &str, sale: &TermsOfSale) -> Bytes {
+    pub(crate) fn render_geometry(&self, version: &str, prices: &PriceTable) -> Bytes {
         let mut out = Vec::with_capacity(self.head.len() + self.seats.len() + 4_096);
         out.extend_from_slice(b"{\"geometry_version\":");
         write_value(&mut out, version);
@@ -136,13 +139,13 @@ impl SeatMapTemplate {
             out.extend_from_slice(before);
             out.extend_from_slice(after);
         });
-        self.write_prices(&mut out, &sale.prices, &sale.concessions);
-        write_field(&mut out, "currency", &sale.currency);
+        self.write_prices(&mut out, prices);
         out.push(b'}');
         out.into()
     }
 
-    fn write_prices(&self, out: &mut Vec<u8>, prices: &[Price], concessions: &[String]) {
+    fn write_prices(&self, out: &mut Vec<u8>, table: &PriceTable) {
+        let PriceTable { currency, concessions, prices } = table;
         out.extend_from_slice(b",\"prices\":");
         write_array(out, prices.iter(), |out, price| {
             let none = String::new();
@@ -153,6 +156,7 @@ impl SeatMapTemplate {
             out.push(b'}');
         });
         write_field(out, "concessions", concessions);
+        write_field(out, "currency", currency);
     }
 }
 
@@ -317,7 +321,7 @@ fn write_array<T>(out: &mut Vec<u8>, items: impl Iterator<Item = T>, mut write: 
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::terms::RefundPolicy;
+    use marquee_ledger::terms::{Price, RefundPolicy, Terms};
     use marquee_ledger::{EventId, HallId};
     use marquee_state::catalog::example::small_map;
     use serde_json::{Value, json};
@@ -357,8 +361,11 @@ mod tests {
         map.seats.flags[4] = map.seats.flags[4].with_restricted_view(true);
         map.sections[0].color = Some("#3b6fd4".to_owned());
         let hall = HallMap::new(HallId(1), 1, map).unwrap();
-        let bytes =
-            SeatMapTemplate::new(&hall).render(PerformanceId(7), &sample_terms(), &sample_availability());
+        let bytes = SeatMapTemplate::new(&hall).render(
+            PerformanceId(7),
+            &PriceTable::from_terms(&sample_terms(), 0, &[]),
+            &sample_availability(),
+        );
         let document: Value = serde_json::from_slice(&bytes).unwrap();
         assert_eq!(document["performance_id"], PerformanceId(7).to_string());
         assert_eq!((&document["seq"], &document["currency"]), (&json!(9), &json!("USD")));

@@ -11,7 +11,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
 pub use cache::SeatMapCache;
-pub use geometry::geometry_version;
+pub use geometry::{geometry_version, geometry_version_for};
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::query::TimeBound;
@@ -59,7 +59,7 @@ struct SeatsBody {
     areas: Vec<AreaBody>,
     /// Prices by category and concession. A combination that is not listed is not sold.
     prices: Vec<PriceBody>,
-    /// The concessions; the first is the default.
+    /// The public concessions; the first is the default.
     #[schema(example = json!(["adult", "child"]))]
     concessions: Vec<String>,
     /// Currency of all prices.
@@ -175,7 +175,7 @@ struct PriceBody {
     /// The category's key.
     category: String,
     concession: String,
-    /// Price in minor units.
+    /// The current price in minor units, including tax and per-ticket fees.
     amount: i64,
 }
 
@@ -198,7 +198,7 @@ struct AvailabilityBody {
     free: u32,
     /// Total capacity.
     capacity: u32,
-    /// The lowest price.
+    /// The lowest price of the default ticket type, including tax and per-ticket fees.
     from_price: Option<MoneyBody>,
 }
 
@@ -220,8 +220,11 @@ async fn read_performance_seats(
     has: IfNoneMatch,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let map =
-        if own.can_see_performance(&app, id) { app.seat_maps.get(&app.selling, id).await? } else { None };
+    let map = if own.can_see_performance(&app, id) {
+        app.seat_maps.get(&app.selling, id, app.now_ms()).await?
+    } else {
+        None
+    };
     let map = map.ok_or_else(|| Problem::not_found("performance"))?;
     map.written
         .respond(&has, &headers, HeaderValue::from_static("no-cache"))
@@ -234,9 +237,10 @@ async fn read_performance_seats(
 pub async fn warm_seat_map(app: &App, id: PerformanceId) {
     let Some(performance) = app.selling.performance(id) else { return };
     _ = app.selling.seat_map(&performance);
-    _ = app.seat_maps.get(&app.selling, id).await;
-    let version = geometry_version(&performance);
-    _ = app.seat_maps.geometry(&app.selling, performance, version).await;
+    _ = app.seat_maps.get(&app.selling, id, app.now_ms()).await;
+    let prices = performance.price_table(app.now_ms(), &[]);
+    let version = geometry_version_for(&performance, &prices);
+    _ = app.seat_maps.geometry(&app.selling, performance, prices, version).await;
 }
 
 /// Get an event's availability
@@ -300,8 +304,6 @@ fn list_availability(
         let free = free.filter(|free| free.is_scheduled)?;
         let showing = app.selling.performance_details(*id)?;
         let starts_at_ms = showing.performance.schedule.starts_at_ms;
-        let sale = &showing.performance.sale;
-        let lowest = sale.prices.iter().map(|price| price.amount).min();
         Some(AvailabilityBody {
             performance_id: *id,
             starts_at: format_timestamp(starts_at_ms),
@@ -310,7 +312,7 @@ fn list_availability(
             hall: HallReference::new(&showing.hall),
             free: free.free,
             capacity: free.capacity,
-            from_price: lowest.map(|amount| MoneyBody::new(amount, sale.currency)),
+            from_price: MoneyBody::lowest_price(&showing.performance, app.now_ms()),
         })
     });
     Ok(axum::Json(PagedList::new(items.collect(), next)))

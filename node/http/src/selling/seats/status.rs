@@ -15,7 +15,7 @@ use tokio::time::Instant;
 use utoipa::ToSchema;
 
 use super::cache::LARGE_HALL_SEATS_MIN;
-use super::geometry::{geometry_version, visible_performance};
+use super::geometry::{geometry_version_for, visible_performance};
 use super::json::pack_statuses;
 use super::source::SeatSource;
 use crate::extract::{DraftAccess, ETag, Id, IfNoneMatch};
@@ -88,7 +88,8 @@ pub(crate) async fn read_seat_status(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let performance = visible_performance(&app, id, own)?;
-    let status = app.seat_maps.statuses.get(&app, id, geometry_version(&performance)).await?;
+    let version = geometry_version_for(&performance, &performance.price_table(app.now_ms(), &[]));
+    let status = app.seat_maps.statuses.get(&app, id, version).await?;
     Ok(own.prevent_caching(status.json.respond(&has, &headers, CACHE_CONTROL).await?))
 }
 

@@ -13,10 +13,10 @@ use bytes::Bytes;
 use marquee_ledger::PerformanceId;
 use marquee_services::selling::live::{SeatSnapshot, SeatStreamItem, SeatWatch, StreamPacer};
 use serde::Deserialize;
-use tokio::time::{Interval, MissedTickBehavior};
+use tokio::time::{Instant, Interval, MissedTickBehavior};
 use tokio_util::sync::CancellationToken;
 
-use super::geometry::{geometry_version, visible_performance};
+use super::geometry::{geometry_version_for, visible_performance};
 use super::json;
 use super::source::SeatSource;
 use crate::extract::{ClientIp, DraftAccess, Id, Query};
@@ -74,7 +74,9 @@ pub(crate) async fn stream_seat_changes(
     ];
     // Check after subscribing, because a later change resets the watch.
     let performance = visible_performance(&app, id, own)?;
-    if query.geometry_version.is_some_and(|loaded| loaded != geometry_version(&performance)) {
+    let now_ms = app.now_ms();
+    let current_version = || geometry_version_for(&performance, &performance.price_table(now_ms, &[]));
+    if query.geometry_version.is_some_and(|loaded| loaded != current_version()) {
         return Ok((headers, json::encode_reset_event(watch.last_seq())).into_response());
     }
     let mut first = VecDeque::from([Bytes::from_static(SSE_RETRY_FIELD)]);
@@ -85,7 +87,10 @@ pub(crate) async fn stream_seat_changes(
     let mut keep_alive = tokio::time::interval(KEEP_ALIVE_INTERVAL);
     keep_alive.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let (pacer, stopping) = (Arc::clone(&app.stream_pacer), app.stopping.clone());
-    let state = SeatEventStream { first, watch, pacer, _share: share, keep_alive, stopping };
+    let tier_end = performance
+        .current_tier(now_ms)
+        .and_then(|(_tier, ends_ms)| Instant::now().checked_add(Duration::from_millis(ends_ms - now_ms)));
+    let state = SeatEventStream { first, watch, pacer, _share: share, keep_alive, stopping, tier_end };
     let events = futures_util::stream::unfold(state, |mut state| async {
         let event = state.next().await?;
         Some((Ok::<_, Infallible>(event), state))
@@ -130,12 +135,17 @@ struct SeatEventStream {
     _share: Option<ConcurrencyPermit>,
     keep_alive: Interval,
     stopping: CancellationToken,
+    /// When the prices change. The stream then ends, and a client that reconnects with its geometry version is reset.
+    tier_end: Option<Instant>,
 }
 
 impl SeatEventStream {
     async fn next(&mut self) -> Option<Bytes> {
         if let Some(first) = self.first.pop_front() {
             return Some(first);
+        }
+        if self.tier_end.is_some_and(|end| end <= Instant::now()) {
+            return None;
         }
         self.keep_alive.reset();
         tokio::select! {

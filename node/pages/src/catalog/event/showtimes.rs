@@ -9,6 +9,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use marquee_cluster::public_cache::SeatAvailability;
+use marquee_http::api::price_text::price_notice;
 use marquee_http::extract::encode_cursor;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
@@ -76,6 +77,8 @@ pub(super) struct ShowtimeButton {
     /// Empty if the venue has only one hall.
     pub(super) hall: String,
     pub(super) from: Option<String>,
+    /// The early-bird tier and the fees per order. Empty if there are none, or if no price is shown.
+    pub(super) price_notice: String,
     /// `open`, `few`, `full`, `soon` or `over`.
     pub(super) state: &'static str,
     /// Label of the state. Empty for `open`.
@@ -196,6 +199,16 @@ impl Showtimes {
     }
 }
 
+impl VenueShowtimes {
+    /// Returns the price notice if it is the same for every button with a price, so that it is shown only once.
+    pub(super) fn shared_price_notice(&self) -> &str {
+        let priced = self.showings.iter().filter(|showing| showing.from.is_some());
+        let mut notices = priced.map(|showing| showing.price_notice.as_str());
+        let first = notices.next().unwrap_or_default();
+        if notices.all(|notice| notice == first) { first } else { "" }
+    }
+}
+
 impl ShowtimeButton {
     fn new(
         catalog: &CatalogIndex,
@@ -224,11 +237,18 @@ impl ShowtimeButton {
         let has_halls = catalog.halls_of(performance.venue).nth(1).is_some();
         let hall = catalog.hall(performance.hall).filter(|_hall| has_halls);
         let is_sold = matches!(state, "open" | "few");
+        let from =
+            format_lowest_price(texts, performance, now_ms).filter(|_price| is_sold || state == "soon");
         Self {
             href: (state != "over").then(|| format!("/performances/{}", performance.id)),
             when: texts.format_time(schedule.starts_at_ms, &zone, now_ms),
             hall: hall.map(|hall| hall.name.clone()).unwrap_or_default(),
-            from: format_lowest_price(texts, performance).filter(|_price| is_sold || state == "soon"),
+            price_notice: if from.is_some() {
+                price_notice(texts, performance, &zone, now_ms)
+            } else {
+                String::new()
+            },
+            from,
             state,
             note,
             taken: free.filter(|_free| is_sold).and_then(|SeatAvailability { free, capacity, .. }| {

@@ -1,0 +1,49 @@
+//! Passes a venue's tax on to the performances that have none of their own.
+
+use std::sync::Arc;
+
+use marquee_ledger::pricing::{SalesRules, Tax};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{PerformanceId, VenueId};
+
+use super::{ApplyContext, ApplyError};
+use crate::catalog::command::Refusal;
+use crate::catalog::entity::{Performance, Venue, VenueDetails};
+
+/// Rejects a tax that the ledger would reject in the terms of a performance.
+pub(super) fn check_venue_tax(facts: &VenueDetails) -> Result<(), Refusal> {
+    SalesRules { tax: facts.tax(), ..SalesRules::default() }.check(1).map_err(Refusal::Sale)
+}
+
+impl ApplyContext<'_, '_> {
+    pub(super) fn venue_tax(&self, id: VenueId) -> Result<Option<Tax>, ApplyError> {
+        Ok(self.tables.venues.get::<Venue>(id.0)?.and_then(|venue| venue.facts.tax()))
+    }
+
+    /// Amends the venue's inheriting performances that have not ended or are still on sale. The ledger cannot refuse,
+    /// because `tax` has passed [`check_venue_tax`] and the rest of the terms stays the same.
+    pub(super) fn pass_on_tax(&mut self, venue: VenueId, tax: Option<Tax>) -> Result<(), ApplyError> {
+        for hall in self.tables.children(venue.0)? {
+            for id in self.tables.children(hall)? {
+                let mut performance = self.performance(PerformanceId(id))?;
+                let schedule = performance.schedule;
+                if performance.status == PerformanceStatus::Scheduled
+                    && self.now_ms < schedule.occupied_until_ms().max(schedule.sold_until_ms())
+                    && inherit_tax(&mut performance, tax)
+                {
+                    self.amend_performance(performance)?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Gives a performance its venue's tax, unless it has its own. Returns whether that changed its terms.
+pub(super) fn inherit_tax(performance: &mut Performance, venue_tax: Option<Tax>) -> bool {
+    let is_outdated = !performance.sale.has_own_tax && performance.rules().tax != venue_tax;
+    if is_outdated {
+        Arc::make_mut(&mut performance.sale).change_rules(std::iter::empty(), venue_tax);
+    }
+    is_outdated
+}

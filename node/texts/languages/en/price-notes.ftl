@@ -1,0 +1,6 @@
+# Notes beside ticket prices.
+
+price-note-order-fees = plus { $fees } per order
+# The amount is a sum of money, a percentage or both. The organizer chooses the name, such as "service fee".
+price-note-fee = { $amount } { $name }
+price-note-tier = { $name } until { $when }
