@@ -9,6 +9,7 @@ use crate::checkout::{Checkout, HoldOptions, Repricing};
 pub use crate::compat::command::*;
 use crate::connected_charge::ConnectedCharge;
 use crate::debts::DebtSettlement;
+use crate::documents::DocumentCommand;
 use crate::erasure::Erasure;
 use crate::gateway_calls::GatewayCall;
 use crate::ids::{AccountId, HallId, HoldId, OfficeId, OrderId, PerformanceId, TicketId, VenueId};
@@ -435,6 +436,9 @@ pub enum Command {
     /// Retries, pays or writes off a debt, or records the payment of an invoice. Requires feature level 9.
     #[stored(since = 9)]
     SettleDebt(DebtSettlement),
+    /// Issues a receipt or invoice, or restarts the numbering. Requires feature level 12.
+    #[stored(since = 12)]
+    Document(DocumentCommand),
     /// Notifies all holders of valid tickets that a venue's street address or time zone changed. Requires
     /// feature level 9.
     #[stored(since = 9, fields = 3)]
@@ -534,6 +538,7 @@ impl Command {
             | Self::Hold(HoldRequest { performance, .. })
             | Self::Buy { hold: HoldRequest { performance, .. }, .. } => performance.partition(),
             Self::RecordOnSale(record) => record.performance.partition(),
+            Self::Document(command) => command.partition(),
             Self::ReleaseHold { hold, .. } | Self::ExtendHold { hold, .. } => hold.partition(),
             Self::PlaceOrder(order) => order.hold.partition(),
             Self::Reprice(repricing) => repricing.hold.partition(),

@@ -22,6 +22,9 @@ use crate::purchase::PurchasePart;
 use crate::quote::{Payout, RefundQuote};
 use crate::terms::RefundPolicy;
 
+/// The [gateway](PaymentChoice::gateway) of an online order that is paid by bank transfer.
+pub const BANK_TRANSFER_GATEWAY: &str = "bank_transfer";
+
 /// A buyer or ticket holder.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]

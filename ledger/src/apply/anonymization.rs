@@ -92,7 +92,10 @@ impl LedgerEntry<'_> {
             ErasureScope::Expired => true,
         };
         let is_unconditional = account.is_none() && erasure.is_none();
-        let waits = erases_buyer && !is_unconditional && order.erasure_obstacle(invoices_before_ms).is_some();
+        let waits = erases_buyer
+            && !is_unconditional
+            && (order.erasure_obstacle(invoices_before_ms).is_some()
+                || self.must_keep_recipient(order.id, invoices_before_ms)?);
         // Resubmitting `Expired` for one order could move the cursor past others. `Account` erases the same people.
         let deferred = if scope == ErasureScope::Expired { ErasureScope::Account } else { scope };
         self.set_deferred(&order, DeferredErasure { account, scope: deferred }, waits)?;
@@ -125,6 +128,7 @@ impl LedgerEntry<'_> {
         if erases_buyer {
             self.anonymize_buyer(&mut order)?;
             self.redact_invoice_receipts(&order)?;
+            self.redact_documents(order.id)?;
         }
         // Anonymizing never adds or removes a person, so the two lists are parallel.
         let pairs = before.people().zip(order.people());

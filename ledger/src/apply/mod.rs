@@ -16,6 +16,7 @@
 //! | `hold_preview` | predicting "sold out" and "not on sale yet" without applying a command |
 //! | `gateway_updates`, `gateway_calls` | gateway-initiated refunds and disputes; the gateway call log |
 //! | `disputes`, `debts` | the outcome of a dispute; failed refunds and invoices |
+//! | `documents` | receipts, invoices and credit notes |
 //! | `history` | checking the rule table, and recording who changed an order |
 //! | `ticket_transfers` | ticket transfers |
 //! | `buyer_changes`, `account_linking` | changing an order's buyer; linking guest orders to an account |
@@ -41,6 +42,7 @@ mod attendance_confirmations;
 mod buyer_changes;
 mod debts;
 mod disputes;
+mod documents;
 mod follow_up;
 mod gateway_calls;
 mod gateway_updates;
@@ -416,6 +418,7 @@ impl LedgerEntry<'_> {
             Command::Cancel(request) => self.cancel_tickets(request, true),
             Command::SettleDebt(settlement) => self.settle_debt(settlement),
             Command::ChangeBuyer(change) => self.change_buyer(change),
+            Command::Document(command) => self.apply_document_command(command),
             Command::WithdrawMarketingConsent { order, by } => self.withdraw_marketing_consent(*order, *by),
             Command::RefundOrder { order, amount, reason, by } => {
                 self.refund_order(*order, *amount, &Cause::account(reason, *by, Actor::System))

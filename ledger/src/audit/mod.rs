@@ -9,10 +9,12 @@
 //! - `money`: each order's balances, from its tickets and refunds.
 //! - `migrations`: the rows that may exist for migrating or migrated venues.
 //! - `offices`: till receipts, attendance counts and allotments.
+//! - `documents`: the numbering of receipts, invoices and credit notes, and their sums.
 //!
 //! It is read-only and runs on any snapshot, including one from a node that is selling. Violations are
 //! reported as readable text. An [`IncrementalCheck`] runs a subset of the checks incrementally.
 
+mod documents;
 mod hash_chain;
 mod incremental;
 mod migrations;

@@ -2,9 +2,10 @@
 
 use redb::ReadableTable;
 
-use super::Findings;
+use super::{Findings, documents};
+use crate::documents::{Document, OrderDocuments};
 use crate::error::FatalError;
-use crate::ids::{AllotmentId, OfficeId, PerformanceId, TillId};
+use crate::ids::{AllotmentId, OfficeId, OrderId, PerformanceId, TillId};
 use crate::migration::venue_from_key;
 use crate::office::door::Visitors;
 use crate::office::rows::{OfficeRecord, OpenAllotment};
@@ -21,12 +22,14 @@ pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<
         let (scope, kind) = (scope & !0xff, scope as u8);
         let fault = record::verify_checksum(bytes.value()).and_then(|_content| match kind {
             // A venue that is not sold here may be mid-migration and missing some rows.
-            Till::KIND | Visitors::KIND | OpenAllotment::KIND
+            Till::KIND | Visitors::KIND | OpenAllotment::KIND | Document::KIND | OrderDocuments::KIND
                 if !ledger.migration_state(venue_from_key(key.value()))?.is_selling() =>
             {
                 Ok(None)
             }
             Till::KIND => check_till(ledger, OfficeId(scope).till(item as u8)),
+            Document::KIND => documents::check_series(ledger, item, bytes.value()),
+            OrderDocuments::KIND => documents::check_order(ledger, OrderId(item)),
             Visitors::KIND => check_attendance(ledger, PerformanceId(scope)),
             OpenAllotment::KIND if OfficeId(scope).is_venue_office() => {
                 check_allotment(ledger, AllotmentId(item))

@@ -13,6 +13,7 @@ use super::allotment::{Allotment, AllottedSeat, Branch, Consignment, CounterSale
 use super::door::{AdmissionRules, TicketAttendance, Visitors};
 use super::member::Member;
 use super::till::{DeviceJob, DoorNote, PendingCardPayment, Receipt, ReceiptAnnotations, Reservation, Till};
+use crate::documents::{Document, DocumentSeries, OrderDocuments};
 use crate::erasure::{DeferredErasures, RetentionCursor};
 use crate::error::FatalError;
 use crate::history::Actor;
@@ -62,6 +63,9 @@ kinds! {
     31 UsedReturn;  // own office, order
     32 DeferredErasures; // own office, order
     33 RetentionCursor;  // performance, 0
+    80 Document;         // own office, `DocumentNumber::key`
+    81 DocumentSeries;   // own office, 0
+    82 OrderDocuments;   // own office, order
     35 OnSaleRecord; // `group_scope`, `record_item`
     40 Rollback;    // `group_scope`, epoch
     50 WaitingRoom; // `group_scope`, room

@@ -17,6 +17,7 @@
 mod booking_numbers;
 mod caches;
 mod category_renumbering;
+mod documents;
 mod erasure;
 mod fixture;
 mod gateway_calls;

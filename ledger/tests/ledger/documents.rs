@@ -1,0 +1,179 @@
+//! Receipts, invoices and credit notes.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use marquee_ledger::command::{CancellingParty, PaymentChoice};
+use marquee_ledger::documents::DocumentKind::{CreditNote, Invoice, Receipt};
+use marquee_ledger::documents::{
+    Document, DocumentCommand, DocumentHeading, DocumentKind, DocumentRequest, MAX_CORRECTIONS, TicketLabel,
+};
+use marquee_ledger::erasure::{Erasure, ErasureScope};
+use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
+use marquee_ledger::pricing::{PayLater, Percent, SalesRules, Tax, TaxRounding};
+use marquee_ledger::rollback::RollbackCause;
+use marquee_ledger::{Command, OrderId, OrganizationId, Outcome, Refusal, levels};
+
+use crate::fixture::{self, HALL, PERFORMANCE, START_MS, TestLedger, VENUE};
+
+/// Tickets cost 10.00 including 19 % tax, and a buyer who cancels gets 80 % back.
+fn open_ledger() -> TestLedger {
+    let mut ledger = TestLedger::new();
+    ledger.level = levels::ORDER_LINES;
+    let layout = fixture::parse_layout("........");
+    ledger.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
+    let mut terms = fixture::default_terms();
+    terms.refund.share_basis_points = 8_000;
+    terms.rules = Some(Arc::new(SalesRules {
+        tax: Some(Tax { rate: Percent(190_000), is_included: true, rounding: TaxRounding::Line }),
+        pay_later: Some(PayLater { days: 7, max_tickets: 8, instructions: "IBAN DE00".to_owned() }),
+        ..SalesRules::default()
+    }));
+    ledger.apply_command(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
+    ledger
+}
+
+/// Orders the seat `first` and the next one.
+fn place_order(ledger: &mut TestLedger, first: u32, payment: PaymentChoice) -> OrderId {
+    let (hold, buyer) = (fixture::hold_seats("ann", &[first, first + 1]), fixture::guest_buyer("ann"));
+    let bought = ledger.apply_command(Command::Buy { hold, buyer, payment });
+    let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
+    order
+}
+
+fn buy(ledger: &mut TestLedger, first: u32) -> OrderId {
+    let order = place_order(ledger, first, fixture::sandbox_payment());
+    ledger.apply_command(fixture::capture_command(order, 2_000)).unwrap();
+    order
+}
+
+fn issue(ledger: &mut TestLedger, seller: u128, order: OrderId, address: &str) -> Result<Outcome, Refusal> {
+    let heading = DocumentHeading {
+        organization: OrganizationId(seller),
+        seller: "Riverside Ltd".to_owned(),
+        street_address: String::new(),
+        tax_number: String::new(),
+        event: "Hamlet".to_owned(),
+        venue: "Riverside".to_owned(),
+        language: "en".to_owned(),
+        utc_offset_s: 0,
+        supply_utc_offset_s: 0,
+    };
+    let tickets = vec![TicketLabel::default(); 2];
+    let request = DocumentRequest { order, billing_address: address.to_owned(), heading, tickets };
+    ledger.apply_command(Command::Document(DocumentCommand::Issue(Box::new(request))))
+}
+
+fn cancel(ledger: &mut TestLedger, order: OrderId, ticket: u8, ground: CancellingParty) {
+    let (tickets, reason) = (vec![order.ticket(ticket)], String::new());
+    ledger.apply_command(Command::CancelTickets { order, tickets, ground, reason, by: None }).unwrap();
+}
+
+fn documents(ledger: &TestLedger, order: OrderId) -> Vec<Document> {
+    ledger.audit();
+    ledger.read(|reader| reader.order_documents(order)).unwrap()
+}
+
+/// Returns the kind, total and tax of each document.
+fn amounts(ledger: &TestLedger, order: OrderId) -> Vec<(DocumentKind, i64, i64)> {
+    let tax = |document: &Document| -> i64 { document.lines.iter().map(|line| line.tax).sum() };
+    documents(ledger, order).iter().map(|document| (document.kind, document.total(), tax(document))).collect()
+}
+
+#[test]
+fn every_reversal_is_credited_with_its_tax() {
+    let mut ledger = open_ledger();
+    let order = buy(&mut ledger, 0);
+    cancel(&mut ledger, order, 0, CancellingParty::Buyer);
+    assert_eq!(amounts(&ledger, order), []);
+    for _request in 0..2 {
+        issue(&mut ledger, 1, order, "").unwrap();
+    }
+    let goodwill = Command::RefundOrder { order, amount: Some(300), reason: String::new(), by: None };
+    ledger.apply_command(goodwill).unwrap();
+    // Only 9.00 of the payment is left to refund.
+    cancel(&mut ledger, order, 1, CancellingParty::Seller);
+    assert_eq!(
+        amounts(&ledger, order),
+        [(Receipt, 2_000, 320), (CreditNote, -800, -128), (CreditNote, -300, -48), (CreditNote, -900, -144)]
+    );
+    assert!(documents(&ledger, order).iter().all(|document| document.recipient.is_empty()));
+}
+
+#[test]
+fn an_unpaid_transfer_is_invoiced_and_credited_when_it_expires() {
+    let mut ledger = open_ledger();
+    let by_card = place_order(&mut ledger, 0, fixture::sandbox_payment());
+    assert_eq!(issue(&mut ledger, 1, by_card, ""), Err(Refusal::NotBooked));
+    let payment = PaymentChoice { gateway: BANK_TRANSFER_GATEWAY.to_owned(), ..fixture::sandbox_payment() };
+    let order = place_order(&mut ledger, 2, payment);
+    issue(&mut ledger, 1, order, "").unwrap();
+    let payment = documents(&ledger, order).remove(0).payment;
+    assert_eq!((payment.amount_due, payment.bank_details.as_str()), (2_000, "IBAN DE00"));
+    ledger.now_ms = payment.due_at_ms.unwrap() + 1;
+    ledger.apply_command(Command::ExpireHolds { limit: 10 }).unwrap();
+    assert_eq!(amounts(&ledger, order), [(Invoice, 2_000, 320), (CreditNote, -2_000, -320)]);
+}
+
+#[test]
+fn each_seller_year_and_rollback_has_its_own_series() {
+    let mut ledger = open_ledger();
+    let orders = [0, 2, 4].map(|first| buy(&mut ledger, first));
+    for (seller, order) in [5, 6, 5].into_iter().zip(orders) {
+        issue(&mut ledger, seller, order, "").unwrap();
+    }
+    let numbers = orders.map(|order| documents(&ledger, order)[0].number.to_string());
+    assert_eq!(numbers, ["7-1-2027-00001", "7-2-2027-00001", "7-1-2027-00002"]);
+    ledger.now_ms += 365 * 86_400_000;
+    issue(&mut ledger, 5, orders[0], "Acme").unwrap();
+    assert_eq!(documents(&ledger, orders[0])[2].number.to_string(), "7-1-2028-00002");
+    let listed = ledger.read(|reader| reader.venue_documents(VENUE, OrganizationId(5), Some(2027), None, 9));
+    assert_eq!(listed.unwrap().len(), 2);
+
+    // Each ledger continues from the same state, like several restores of one backup.
+    let rollback = |cause, clock_ms| Some(Command::RecordRollback { cause, clock_ms });
+    let operations = [
+        None,
+        rollback(RollbackCause::Restore, START_MS + 1),
+        rollback(RollbackCause::Restore, START_MS + 2),
+        rollback(RollbackCause::Recovery, START_MS + 3),
+        Some(Command::Document(DocumentCommand::RestartSeries { venue: VENUE, epoch: START_MS })),
+    ];
+    let numbers = operations.map(|operation| {
+        let mut ledger = open_ledger();
+        let order = buy(&mut ledger, 0);
+        issue(&mut ledger, 1, order, "").unwrap();
+        if let Some(operation) = operation {
+            ledger.apply_command(operation).unwrap();
+        }
+        issue(&mut ledger, 1, order, "Acme").unwrap();
+        documents(&ledger, order)[1].number
+    });
+    assert_eq!(numbers.map(|number| number.sequence), [2, 1, 1, 1, 1]);
+    assert_eq!(BTreeSet::from(numbers).len(), 5);
+}
+
+#[test]
+fn corrections_are_limited_and_erasure_waits_for_the_legal_period() {
+    let mut ledger = open_ledger();
+    let order = buy(&mut ledger, 0);
+    for nth in 0..=MAX_CORRECTIONS {
+        for _request in 0..2 {
+            issue(&mut ledger, 1, order, &format!("Acme {nth}")).unwrap();
+        }
+    }
+    assert_eq!(issue(&mut ledger, 1, order, "Other"), Err(Refusal::HistoryFull));
+    let issued = documents(&ledger, order);
+    assert_eq!(issued.len(), 1 + 2 * usize::from(MAX_CORRECTIONS));
+    let recipients: Vec<_> = issued[..3].iter().map(|known| (known.kind, known.recipient.as_str())).collect();
+    assert_eq!(recipients, [(Invoice, "Acme 0"), (CreditNote, "Acme 0"), (Invoice, "Acme 1")]);
+
+    let erase = |invoices_before_ms| {
+        let erasure = Some(Erasure { scope: ErasureScope::Buyer { changes: 0 }, invoices_before_ms });
+        Command::Anonymise { orders: vec![order], account: None, erasure }
+    };
+    assert_eq!(ledger.apply_command(erase(START_MS)), Ok(Outcome::Treated { count: 0 }));
+    assert_eq!(documents(&ledger, order), issued);
+    assert_eq!(ledger.apply_command(erase(START_MS + 1)), Ok(Outcome::Treated { count: 1 }));
+    assert!(documents(&ledger, order).iter().all(|known| known.is_redacted && known.recipient.is_empty()));
+}
