@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use marquee_ledger::command::PaymentResult;
+use marquee_ledger::documents::DocumentCommand;
 use marquee_ledger::migration::OrderImport;
 use marquee_ledger::order::{OrderStatus, PaymentStatus, TicketStatus};
 use marquee_ledger::read::Reader;
@@ -99,6 +100,7 @@ async fn repair_orders(replica: &Replica, leftover: &DivergedState) -> Result<bo
         return Ok(true);
     }
     tracing::trace!(target: "probe", diverged_replica_had_answered = true);
+    restart_document_series(replica, leftover).await?;
     let mut is_all = has_no_office_activity(replica, leftover)?;
     for (order, owed) in plan_repairs(replica, leftover)? {
         let (id, status) = (order.id, order.status);
@@ -141,6 +143,28 @@ async fn repair_orders(replica: &Replica, leftover: &DivergedState) -> Result<bo
         }
     }
     Ok(is_all)
+}
+
+/// Starts new invoice series at the venues that have documents in the saved diverged state. The epoch comes from that
+/// state, so a retry starts no further series.
+async fn restart_document_series(replica: &Replica, leftover: &DivergedState) -> Result<(), Failure> {
+    let (venues, epoch) = {
+        let snapshot = replica.snapshot()?;
+        let aside = snapshot
+            .ledger_renamed(|name| leftover.table_name(name).unwrap_or_else(|| format!("{name}.none")))?;
+        let epoch = aside.chain_head()?.map_or(0, |head| head.now_ms);
+        (aside.venues_with_documents()?, epoch)
+    };
+    for venue in venues {
+        if !replica.sells_venue(venue)? {
+            continue;
+        }
+        let command = Command::Document(DocumentCommand::RestartSeries { venue, epoch });
+        if let Err(refusal) = replica.submit_ledger(Request { key: None, command }).await?.result {
+            tracing::warn!(venue, %refusal, "failed to start new invoice series after a divergence; the old ones continue");
+        }
+    }
+    Ok(())
 }
 
 /// Returns whether the saved diverged state has no receipts, scans or branch sales since the divergence.

@@ -362,6 +362,10 @@ routes! {
     POST   "/v1/bookings/{id}/cancellation"                  Id            Holder(Refund) Usual Small => BOOKING_CANCELLATION;
     POST   "/v1/bookings/{id}/erasure"                       Id            Holder    Usual Small => BOOKING_ERASURE;
     GET    "/v1/bookings/{id}/tickets.pdf"                   Id            Holder(EditOrders) Usual Small => BOOKING_TICKETS;
+    GET    "/v1/bookings/{id}/documents"                     Id            Holder(ViewOrders) Usual Small => BOOKING_DOCUMENTS;
+    POST   "/v1/bookings/{id}/documents"                     Id            Holder(Refund) Usual Small => BOOKING_DOCUMENTS_POST;
+    GET    "/v1/bookings/{id}/documents/{document}/document.pdf" Id            Holder(ViewOrders) Usual Small => BOOKING_DOCUMENT_PDF;
+    GET    "/v1/venues/{id}/documents"                       Id            Organizer(ViewOrders) Usual Small => VENUE_DOCUMENTS;
     POST   "/v1/bookings/{id}/refunds"                       Id            Holder(Refund) Usual Small => BOOKING_REFUNDS;
     POST   "/v1/bookings/{id}/refunds/{refund}/settlement"   Id            SignedIn(SettleBalances) Usual Small => BOOKING_REFUND_SETTLEMENT;
     POST   "/v1/bookings/{id}/invoice-payments"              Id            SignedIn(SettleBalances) Usual Small => BOOKING_INVOICE_PAYMENTS;
@@ -434,6 +438,9 @@ routes! {
     POST   "/organizer/venues/{id}"                          Id            Organizer(EditCatalog) Usual Small => ORGANIZER_VENUE_POST;
     POST   "/organizer/venues/{id}/deletion"                 Id            Organizer(EditCatalog) Usual Small => ORGANIZER_VENUE_DELETION;
     GET    "/organizer/venues/{id}/office"                   Id            Organizer(ManageBoxOffice) Usual Small => ORGANIZER_OFFICE;
+    GET    "/organizer/venues/{id}/documents"                Id            Organizer(ViewOrders) Usual Small => ORGANIZER_DOCUMENTS;
+    GET    "/organizer/venues/{id}/documents.csv"            Id            Organizer(ViewOrders) Usual Small => ORGANIZER_DOCUMENTS_CSV;
+    GET    "/organizer/venues/{id}/documents.xlsx"           Id            Organizer(ViewOrders) Usual Small => ORGANIZER_DOCUMENTS_XLSX;
     GET    "/organizer/venues/{id}/balances"                 Id            Organizer(ViewOrders) Usual Small => ORGANIZER_BALANCES;
     GET    "/organizer/venues/{id}/pictures"                 Id            Organizer(EditCatalog) Usual Small => ORGANIZER_VENUE_PICTURES;
     GET    "/organizer/events/{id}/pictures"                 Events        Organizer(EditCatalog) Usual Small => ORGANIZER_EVENT_PICTURES;
@@ -523,6 +530,8 @@ routes! {
     GET    "/bookings"                                       FullNode      Anyone    Usual Small => PAGE_BOOKINGS;
     GET    "/bookings/{id}"                                  Id            Holder(ViewOrders) Usual Small => PAGE_BOOKING;
     GET    "/bookings/{id}/tickets.pdf"                      Id            Holder(EditOrders) Usual Small => PAGE_TICKETS;
+    POST   "/bookings/{id}/documents"                        Id            Holder(Refund) Usual Small => PAGE_DOCUMENTS_POST;
+    GET    "/bookings/{id}/documents/{document}/document.pdf" Id            Holder(ViewOrders) Usual Small => PAGE_DOCUMENT_PDF;
     GET    "/bookings/{id}/calendar.ics"                     Id            Holder    Usual Small => PAGE_BOOKING_CALENDAR;
     GET    "/bookings/{id}/cancel"                           Id            Holder(Refund) Usual Small => PAGE_CANCEL;
     POST   "/bookings/{id}/cancel"                           Id            Holder(Refund) Usual Small => PAGE_CANCEL_POST;

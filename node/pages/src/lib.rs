@@ -121,6 +121,8 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_CANCEL_POST, selling::cancellation::cancel_tickets)
         .route(&routes::PAGE_BOOKING_ERASURE, selling::erasure::review_booking_erasure)
         .route(&routes::PAGE_BOOKING_ERASURE_POST, selling::erasure::erase_booking)
+        .route(&routes::PAGE_DOCUMENTS_POST, selling::documents::request_document)
+        .route(&routes::PAGE_DOCUMENT_PDF, selling::documents::download_document)
         .route(&routes::PAGE_TICKET_ERASURE, selling::erasure::review_ticket_erasure)
         .route(&routes::PAGE_TICKET_ERASURE_POST, selling::erasure::erase_ticket)
         .route(&routes::PAGE_COMING, selling::booking::confirm_attendance)

@@ -10,7 +10,8 @@
 //! Modules, in reading order: `fonts` has the fonts; [`typeface`] measures text and breaks lines; `text_run`
 //! splits a line by font and direction; `qr_code` encodes QR codes; `painter` draws on a page and tags the
 //! content for screen readers; `column` stacks blocks; [`ticket`] lays out tickets for each paper format, and
-//! [`receipt`] till receipts; [`escpos`] encodes both for receipt printers; [`link_preview`] renders link
+//! [`receipt`] till receipts, which [`invoice`] puts on A4 pages;
+//! [`escpos`] encodes both for receipt printers; [`link_preview`] renders link
 //! previews, and [`art`] generates posters.
 
 pub mod art;
@@ -18,6 +19,7 @@ mod column;
 mod compat;
 pub mod escpos;
 mod fonts;
+pub mod invoice;
 pub mod link_preview;
 mod painter;
 mod qr_code;

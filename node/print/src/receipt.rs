@@ -86,7 +86,7 @@ fn paginate(slip: &ReceiptPrintout) -> Vec<Column<'_>> {
 }
 
 /// Returns a line's block and its margin above and below.
-fn line_to_block(line: &PrintoutLine) -> (LayoutBlock<'_>, f32) {
+pub(super) fn line_to_block(line: &PrintoutLine) -> (LayoutBlock<'_>, f32) {
     match line {
         PrintoutLine::Heading(text) => (
             LayoutBlock::Text { role: TextRole::Heading, style: HEADING_STYLE, text, lines_max: LINES_MAX },

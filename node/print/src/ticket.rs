@@ -100,7 +100,7 @@ impl FromStr for PaperFormat {
 }
 
 pub(super) const BRAND_NAME: &str = "Marquee";
-const A4_SIZE: (f32, f32) = (mm_to_points(210.0), mm_to_points(297.0));
+pub(super) const A4_SIZE: (f32, f32) = (mm_to_points(210.0), mm_to_points(297.0));
 const MARGIN: f32 = mm_to_points(12.0);
 const PADDING: f32 = mm_to_points(7.0);
 /// Width of the tear-off stub that carries the QR code. At 150 dpi, each square of the densest code is still
@@ -170,7 +170,7 @@ pub(super) fn add_roll_page(
     add_page(document, tags, size, |pen| column.draw(pen, (ROLL_MARGIN, ROLL_MARGIN)))
 }
 
-fn add_page(
+pub(super) fn add_page(
     document: &mut Document,
     tags: &mut TagTree,
     (width, height): (f32, f32),

@@ -220,6 +220,7 @@ fn valid_body(route: &Route) -> Option<&'static str> {
         ("POST", "/cancellation") => "{}",
         ("POST", "/refunds" | "/invoice-payments") => r#"{"amount": 1, "reason": "Goodwill"}"#,
         ("POST", "/invoice-write-off") => r#"{"reason": "Goodwill"}"#,
+        ("POST", "/documents") => "{}",
         ("POST", "/refunds/{refund}/settlement") => r#"{"action": "retry"}"#,
         _other => return None,
     })

@@ -39,6 +39,7 @@ mod http_server;
 mod images;
 mod import_files;
 mod import_notations;
+mod invoices;
 mod key_rotation;
 mod languages;
 mod locations;

@@ -79,9 +79,11 @@ impl Access {
 }
 
 /// Returns whether the route may name another organization's resource, because it only selects among the
-/// caller's own data: messages about an event, or the balances of a performance in a shared hall.
+/// caller's own data: messages about an event, or balances and documents in a shared hall.
 fn returns_only_own_data(route: &Route) -> bool {
-    route.decider == RoutingRule::Session || route.index == routes::ORGANIZER_BALANCES.index
+    route.decider == RoutingRule::Session
+        || route.index == routes::ORGANIZER_BALANCES.index
+        || route.path.contains("/venues/{id}/documents")
 }
 
 /// Returns whether the resource's organization has the id of the caller's account. Messages under that id are

@@ -4,6 +4,8 @@ pub mod analytics;
 pub mod bookings;
 pub mod customers;
 pub mod debts;
+pub mod document_pdf;
+pub mod documents;
 pub mod erasure;
 pub mod guest_tokens;
 pub(crate) mod holds;

@@ -25,6 +25,7 @@
 //! | [`orders`], [`order`], [`refunds`] | orders and refunds; support has the order pages under `/support` |
 //! | [`order_history`] | who changed an order or scanned its tickets |
 //! | [`balances`], [`settlement`] | unpaid refunds and open invoices, and the forms that settle them |
+//! | [`documents`] | receipts, invoices and credit notes, and their export |
 //! | [`csv_exports`] | exports of performances, orders and tickets |
 //! | [`spreadsheet`] | tables that download as CSV or `.xlsx` |
 //! | [`venue_reports`] | till closings, voids and comps, and what resellers owe |
@@ -55,6 +56,7 @@ mod change_buyer;
 mod csv_exports;
 mod customers;
 mod dashboard;
+mod documents;
 mod event;
 mod event_form;
 mod form;
@@ -193,6 +195,9 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_ORDER_SETTLEMENT_POST, settlement::submit_settlement)
         .route(&routes::ORGANIZER_ORDER_BUYER, change_buyer::show_buyer_form)
         .route(&routes::ORGANIZER_ORDER_BUYER_POST, change_buyer::submit_buyer_change)
+        .route(&routes::ORGANIZER_DOCUMENTS, documents::list_documents)
+        .route(&routes::ORGANIZER_DOCUMENTS_CSV, documents::export_documents)
+        .route(&routes::ORGANIZER_DOCUMENTS_XLSX, documents::export_documents)
         .route(&routes::ORGANIZER_CUSTOMERS, customers::list_customers)
         .route(&routes::ORGANIZER_CUSTOMERS_CSV, customers::export_customers)
         .route(&routes::ORGANIZER_CUSTOMERS_XLSX, customers::export_customers)

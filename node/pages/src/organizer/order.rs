@@ -21,6 +21,7 @@ use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
 use super::super::selling::booking::till_payment_key;
+use super::super::selling::documents::DocumentsSection;
 use super::super::selling::transfers::describe_recipient;
 use super::super::support::staff_names::load_account_names;
 use super::super::web::visit::{PageContext, PageLayout, PostedForm, redirect_to};
@@ -62,6 +63,9 @@ struct OrderPage {
     cancel_until: Option<FormattedTime>,
     refunds: Vec<RefundRow>,
     balances: Vec<OpenBalance>,
+    documents: Option<DocumentsSection>,
+    /// Link to the venue's documents. `None` for support agents.
+    documents_href: Option<String>,
     /// The note that scanners show for this order; may be empty.
     door_note: String,
     history: Vec<(FormattedTime, HistoryEntry)>,
@@ -250,6 +254,9 @@ pub(super) async fn show_order(
         cancel_until: can_buyer_cancel.then(|| at(order.cancel_until_ms)),
         refunds: refunds.collect(),
         balances: open_balances(&desk, order),
+        documents: DocumentsSection::load(&desk.visit, order, desk.order_path(id))?,
+        documents_href: (!desk.is_support_agent())
+            .then(|| format!("/organizer/venues/{}/documents", showing.venue.id)),
         door_note: note.text,
         history: history.entries().into_iter().map(|entry| (at(entry.at_ms), entry)).collect(),
         can_undo_scans: !desk.is_support_agent()

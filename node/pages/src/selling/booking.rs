@@ -34,6 +34,7 @@ use serde::Deserialize;
 use crate::catalog::event::details::LabeledValue;
 use crate::selling::cancellation::{cancellable_tickets, describe_restriction};
 use crate::selling::consent::{self, ConsentNotice};
+use crate::selling::documents::DocumentsSection;
 use crate::selling::payment_notices::{
     PaymentNotice, RefundView, build_balance_notices, build_payment_notice, refund_view,
 };
@@ -83,6 +84,7 @@ struct BookingPage {
     has_offer: bool,
     cancel_href: Option<String>,
     consent: Option<ConsentNotice>,
+    documents: Option<DocumentsSection>,
     placed: FormattedTime,
     payment_words: String,
     refunds: Vec<RefundView>,
@@ -271,6 +273,7 @@ fn build_page(
         tickets,
         cancel_href: can_cancel.then(|| format!("{here}/cancel")),
         consent: consent::build_notice(visit, order, standing, &showing),
+        documents: DocumentsSection::load(visit, order, here.clone())?,
         placed: when(order.placed_at_ms),
         payment_words: describe_payment(texts, order),
         refunds: order.refunds.iter().filter_map(|refund| refund_view(texts, order, refund)).collect(),

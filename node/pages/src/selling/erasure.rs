@@ -10,6 +10,7 @@ use marquee_http::extract::Id;
 use marquee_http::selling::erasure::{authorize_booking_erasure, authorize_ticket_erasure};
 use marquee_ledger::erasure::{ErasureObstacle, ErasureScope};
 use marquee_ledger::{Order, OrderId, TicketId};
+use marquee_services::office::read_ledger;
 
 use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm};
 
@@ -30,7 +31,8 @@ pub(crate) async fn review_booking_erasure(
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
     let (order, _scope) = authorize_booking_erasure(&visit.app, id, &visit.credentials())?;
-    render(&visit, format!("/bookings/{id}"), false, order.erasure_obstacle(0))
+    let obstacle = read_ledger(&visit.app.replica, |ledger| ledger.erasure_obstacle(&order, 0))?;
+    render(&visit, format!("/bookings/{id}"), false, obstacle)
 }
 
 /// Erases the buyer's data.

@@ -5,6 +5,7 @@ pub(crate) mod bookings;
 pub(crate) mod cancellation;
 pub(crate) mod checkout;
 pub(crate) mod consent;
+pub(crate) mod documents;
 pub(crate) mod downloads;
 pub(crate) mod erasure;
 pub mod legal;

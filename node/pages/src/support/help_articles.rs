@@ -54,7 +54,7 @@ const fn email_only_paragraph(key: &'static str, href: &'static str) -> Paragrap
 }
 
 /// All articles, with the most common questions first.
-pub(crate) static ARTICLES: [HelpArticle; 10] = [
+pub(crate) static ARTICLES: [HelpArticle; 12] = [
     HelpArticle {
         name: "no-ticket",
         title: "art-no-ticket",
@@ -126,6 +126,23 @@ pub(crate) static ARTICLES: [HelpArticle; 10] = [
         parts: &[plain_paragraph("help-refunds-words")],
         also: "help-refunds-also",
         own: BookingActions::Nothing,
+    },
+    HelpArticle {
+        name: "receipt",
+        title: "art-receipt",
+        parts: &[
+            linked_paragraph("art-receipt-how", "/bookings"),
+            linked_paragraph("art-receipt-name", "/help/invoice"),
+        ],
+        also: "art-receipt-also",
+        own: BookingActions::Bookings,
+    },
+    HelpArticle {
+        name: "invoice",
+        title: "art-invoice",
+        parts: &[linked_paragraph("art-invoice-how", "/bookings"), plain_paragraph("art-invoice-credit")],
+        also: "art-invoice-also",
+        own: BookingActions::Bookings,
     },
     HelpArticle {
         name: "account",
@@ -223,6 +240,10 @@ mod tests {
             (Language::English, "postponed", "moved"),
             (Language::English, "delete my account", "account"),
             (Language::English, "become an organizer", "selling"),
+            (Language::English, "receipt", "receipt"),
+            (Language::English, "invoice", "invoice"),
+            (Language::German, "Rechnung", "invoice"),
+            (Language::Spanish, "recibo", "receipt"),
             (Language::German, "Ich bin krank", "cannot-come"),
             (Language::German, "verschoben", "moved"),
             (Language::German, "Rollstuhl", "seats"),

@@ -66,6 +66,16 @@ pub const ARTICLES: &[Article] = &[
         about: "Contact, support, customer service, ask a question, complaint.",
         address: "/conversations/new",
     },
+    Article {
+        title: "How do I get a receipt?",
+        about: "Receipt, proof of purchase, expenses, tax, VAT.",
+        address: "/help/receipt",
+    },
+    Article {
+        title: "How do I get an invoice?",
+        about: "Invoice for a company, billing address, credit note.",
+        address: "/help/invoice",
+    },
 ];
 
 /// Returns the articles' search documents.

@@ -63,7 +63,7 @@ impl SalesService {
     }
 
     /// Returns a snapshot, unless the venue is moving: its orders may already have changed in the new group.
-    fn venue_snapshot(&self, venue: u32) -> Result<Snapshot, Failure> {
+    pub(super) fn venue_snapshot(&self, venue: u32) -> Result<Snapshot, Failure> {
         let snapshot = self.0.replica.snapshot()?;
         let is_selling = snapshot.ledger()?.migration_state(venue)?.is_selling();
         if is_selling { Ok(snapshot) } else { Err(Failure::Moved { group: self.0.replica.id() }) }

@@ -57,7 +57,8 @@ impl SalesService {
         let current = current.ok_or(Refusal::UnknownOrder)?;
         // If the obstacle has ended in the meantime, the request is stored all the same.
         let obstacle = current.erasure_obstacle(0).or_else(|| order.erasure_obstacle(0));
-        Ok(Some(obstacle.unwrap_or(ErasureObstacle::Payment)))
+        // Only an issued invoice defers an erasure without showing in the order.
+        Ok(Some(obstacle.unwrap_or(ErasureObstacle::Invoice)))
     }
 
     /// Erases a guest from all orders, as buyer, ticket holder or recipient of a transfer, and deletes their support

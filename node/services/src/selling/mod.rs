@@ -16,6 +16,7 @@ pub mod branding;
 pub mod codes;
 pub mod consistency_check;
 mod debts;
+mod documents;
 pub mod door_status;
 mod early_refusal;
 pub mod erasure;
@@ -76,6 +77,8 @@ struct SalesServiceInner {
     organizations: marquee_config::OrganizationSettings,
     /// The seller's name from the settings.
     seller: String,
+    /// The seller's street address from the settings.
+    seller_address: String,
     /// Whether e-mail is enabled.
     writes: bool,
     counts: RevenueCache,
@@ -164,6 +167,7 @@ impl SalesService {
             gateway: settings.payments.gateway,
             organizations: settings.organizations.clone(),
             seller: settings.seller.name.clone(),
+            seller_address: settings.seller.address.clone(),
             writes: settings.mail.is_enabled(),
             counts: RevenueCache::default(),
             unpaid,

@@ -128,7 +128,8 @@ async fn complete_deferred(replica: &Replica, venue: u32, invoices_before_ms: u6
         let deferred = replica.snapshot()?.ledger()?.deferred_erasures(venue, after, BATCH_SIZE)?;
         for (id, requests) in &deferred {
             let order = replica.snapshot()?.ledger()?.order(*id)?;
-            if order.is_none_or(|order| order.erasure_obstacle(invoices_before_ms).is_some()) {
+            let Some(order) = order else { continue };
+            if replica.snapshot()?.ledger()?.erasure_obstacle(&order, invoices_before_ms)?.is_some() {
                 continue;
             }
             for request in requests {

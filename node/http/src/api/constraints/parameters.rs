@@ -45,6 +45,7 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "limit" => integer_range(PAGE_SIZE_RANGE),
         "refund" => integer_range(0..=usize::from(u16::MAX)),
         "delivery" => matching_pattern("whd_[0-9a-f]{32}", "whd_0197f3a0b2c44d5e8f90a1b2c3d4e5f6"),
+        "document" => matching_pattern("[0-9]+-[0-9]+-[0-9]+(-[0-9A-F]+)?-[0-9]{5,}", "7-1-2027-00012"),
         "days" => integer_range(payments::RECONCILE_DAYS_RANGE),
         "after" if is(&routes::PAYMENTS_RECONCILIATION) => matching_pattern("[A-Za-z0-9_]+", "evt_1"),
         "venues" => integer_range(0..=cluster::MAX_LISTED_VENUES),

@@ -215,6 +215,10 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
             json!({"amount": {"minimum": 1}, "reason": non_blank_line(bookings::REASON_CHARS_MAX)}),
         ),
         ("InvoiceWriteOff", json!({"reason": non_blank_line(bookings::REASON_CHARS_MAX)})),
+        (
+            "BillingDocumentRequest",
+            json!({"billing_address": optional_text(marquee_ledger::checkout::MAX_ANSWER_CHARS)}),
+        ),
         ("Transfer", json!({"email": email_constraint(), "name": holder()})),
         ("Acceptance", json!({"token": token_constraint(), "email": email_constraint(), "name": holder()})),
         // Reviews.

@@ -65,6 +65,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::BOOKING_CONSENT_WITHDRAWAL, routes!(consent::withdraw_consent))
         .merge(super::customers::router(app))
         .merge(debts::router(app))
+        .merge(super::documents::router(app))
         .merge(super::erasure::router(app))
 }
 

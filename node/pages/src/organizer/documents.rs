@@ -1,0 +1,172 @@
+//! `/organizer/venues/{id}/documents`: an organization's receipts, invoices and credit notes at a venue, and their export.
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use futures_util::stream::{self, StreamExt};
+use jiff::tz::TimeZone;
+use marquee_http::extract::{Id, Query};
+use marquee_http::selling::document_pdf::shift_to_local_ms;
+use marquee_http::selling::documents::authorize_document_list;
+use marquee_http::{Problem, kinds};
+use marquee_ledger::documents::{Document, DocumentNumber};
+use marquee_ledger::{BookingNumber, VenueId};
+use serde::Deserialize;
+
+use super::access::OrganizerContext;
+use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
+use super::view_models::Breadcrumb;
+use crate::selling::documents::DocumentLink;
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+const PAGE_SIZE: usize = 50;
+const EXPORT_BATCH_SIZE: usize = 200;
+
+/// One row for each document and tax rate.
+const TABLE: Spreadsheet = Spreadsheet {
+    name: "documents",
+    columns: &[
+        "number",
+        "kind",
+        "issued_at",
+        "refers_to",
+        "booking_number",
+        "seller",
+        "recipient",
+        "event",
+        "supplied_at",
+        "payment_method",
+        "currency",
+        "tax_rate_percent",
+        "net",
+        "tax",
+        "gross",
+    ],
+};
+
+#[derive(Template)]
+#[template(path = "organizer/documents.html")]
+struct DocumentsPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    venue: String,
+    here: String,
+    /// The year filter; empty for all years.
+    year: String,
+    rows: Vec<DocumentRow>,
+    next: Option<String>,
+}
+
+struct DocumentRow {
+    link: DocumentLink,
+    order_href: String,
+    booking_number: String,
+    /// The first line of the recipient.
+    recipient: String,
+}
+
+/// The year filter and the cursor. Both may be empty.
+#[derive(Debug, Deserialize)]
+pub(super) struct DocumentsQuery {
+    #[serde(default)]
+    year: String,
+    #[serde(default)]
+    after: String,
+}
+
+impl DocumentsQuery {
+    fn parse_year(&self) -> Result<Option<u16>, Problem> {
+        let parsed = (!self.year.is_empty()).then(|| self.year.parse::<u16>()).transpose();
+        parsed.map_err(|_no_year| {
+            Problem::new(kinds::INVALID_QUERY).detail("year: expected a year such as 2027")
+        })
+    }
+}
+
+/// Lists the documents by number.
+pub(super) async fn list_documents(
+    visit: PageContext,
+    Id(id): Id<VenueId>,
+    Query(query): Query<DocumentsQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let (app, organization) = (&desk.visit.app, desk.grant.organization);
+    authorize_document_list(app, desk.visit.caller.caller(), id, organization).await?;
+    let year = query.parse_year()?;
+    let after = query.after.parse::<DocumentNumber>().ok();
+    let mut documents = app.selling.venue_documents(id, organization, year, after, PAGE_SIZE + 1).await?;
+    let has_more = documents.len() > PAGE_SIZE;
+    documents.truncate(PAGE_SIZE);
+    let here = format!("/organizer/venues/{id}/documents");
+    let year = year.map_or_else(String::new, |year| year.to_string());
+    let next = documents
+        .last()
+        .filter(|_last| has_more)
+        .map(|last| format!("{here}?year={year}&after={}", last.number));
+    let rows = documents.iter().map(|document| DocumentRow {
+        link: DocumentLink::new(desk.visit.texts(), document),
+        order_href: desk.order_path(document.order),
+        booking_number: BookingNumber::from(document.order).to_string(),
+        recipient: document.recipient.lines().next().unwrap_or_default().to_owned(),
+    });
+    let venue = app.replica.catalog_cache().read().venue(id).map(|venue| venue.facts.name.clone());
+    let page = DocumentsPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(&desk.say)],
+        venue: venue.unwrap_or_default(),
+        here,
+        year,
+        rows: rows.collect(),
+        next,
+    };
+    desk.visit.render(&page)
+}
+
+/// Exports the documents as CSV or as a workbook.
+pub(super) async fn export_documents(
+    visit: PageContext,
+    Id(id): Id<VenueId>,
+    uri: Uri,
+    Query(query): Query<DocumentsQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let (app, organization) = (&desk.visit.app, desk.grant.organization);
+    authorize_document_list(app, desk.visit.caller.caller(), id, organization).await?;
+    let (year, selling) = (query.parse_year()?, app.selling.clone());
+    let batches = stream::try_unfold(None, move |after: Option<DocumentNumber>| {
+        let selling = selling.clone();
+        async move {
+            let documents = selling.venue_documents(id, organization, year, after, EXPORT_BATCH_SIZE).await?;
+            let rows: Vec<Row> = documents.iter().flat_map(export_rows).collect();
+            Ok::<_, Problem>(documents.last().map(|last| (rows, Some(last.number))))
+        }
+    });
+    Ok(TABLE.stream(Format::from_uri(&uri), batches.boxed()))
+}
+
+fn export_rows(document: &Document) -> Vec<Row> {
+    let heading = &document.heading;
+    let local = |at_ms, offset_s| Cell::LocalTime(shift_to_local_ms(at_ms, offset_s), TimeZone::UTC);
+    let money = |amount| Cell::Money(amount, document.currency);
+    let if_recorded = |amount| if document.is_tax_recorded { money(amount) } else { Cell::Empty };
+    let rows = document.tax_totals().into_iter().map(|total| {
+        vec![
+            Cell::text(document.number.to_string()),
+            Cell::text(document.kind.as_str()),
+            local(document.issued_at_ms, heading.utc_offset_s),
+            document.refers_to.map_or(Cell::Empty, |number| Cell::text(number.to_string())),
+            Cell::text(BookingNumber::from(document.order).to_string()),
+            Cell::text(heading.seller.as_str()),
+            Cell::text(document.recipient.replace('\n', ", ")),
+            Cell::text(heading.event.as_str()),
+            local(document.supplied_at_ms, heading.supply_utc_offset_s),
+            Cell::text(document.payment.method.as_str()),
+            Cell::text(document.currency.code()),
+            total.rate.map_or(Cell::Empty, |rate| Cell::text(rate.to_string())),
+            if_recorded(total.net),
+            if_recorded(total.tax),
+            money(total.net + total.tax),
+        ]
+    });
+    rows.collect()
+}

@@ -1,0 +1,121 @@
+//! An order's receipts, invoices and credit notes, on the booking page and on the staff's order page.
+
+use std::borrow::Cow;
+
+use axum::extract::Path;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_http::selling::document_pdf::{document_title, format_issue_date};
+use marquee_http::selling::documents::{document_path, document_pdf_response, validate_recipient};
+use marquee_ledger::checkout::MAX_ANSWER_CHARS;
+use marquee_ledger::documents::{Document, DocumentKind};
+use marquee_ledger::{Order, OrderId};
+use marquee_state::levels;
+use marquee_state::organizations::Permission;
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use crate::selling::booking::load_visible_order;
+use crate::web::visit::{PageContext, PostedForm, redirect_to, safe_redirect_path};
+
+/// The data of `document_section.html`.
+pub(crate) struct DocumentsSection {
+    pub(crate) links: Vec<DocumentLink>,
+    /// Action URL of both forms.
+    pub(crate) action: String,
+    /// Path of the page that shows the section.
+    pub(crate) back: String,
+    /// Label of the button that issues the first document, if the visitor can.
+    pub(crate) first_label: Option<Cow<'static, str>>,
+    /// Heading of the form for a billing address, if the visitor can send one.
+    pub(crate) address_label: Option<Cow<'static, str>>,
+    /// The recipient of the latest document.
+    pub(crate) recipient: String,
+    pub(crate) max_chars: usize,
+}
+
+/// A document in a list.
+pub(crate) struct DocumentLink {
+    pub(crate) href: String,
+    pub(crate) title: String,
+    pub(crate) date: String,
+    pub(crate) total: String,
+}
+
+/// Form that requests a document.
+#[derive(Deserialize)]
+pub(crate) struct DocumentForm {
+    #[serde(default)]
+    billing_address: String,
+    #[serde(default)]
+    back: String,
+}
+
+impl DocumentsSection {
+    /// Returns `None` if the section would be empty. `back` is the path of the page.
+    pub(crate) fn load(visit: &PageContext, order: &Order, back: String) -> Result<Option<Self>, Problem> {
+        let (app, texts) = (&visit.app, visit.texts());
+        if app.replica.group().level() < levels::ORDER_LINES {
+            return Ok(None);
+        }
+        let documents = app.selling.unconfirmed_documents(order.id)?;
+        let may_issue = order.can_have_documents()
+            && app.selling.order_role(order, &visit.credentials()).is_some_and(|role| {
+                app.authorize_seller(visit.caller.caller(), Permission::Refund, order, role).is_ok()
+            });
+        if documents.is_empty() && !may_issue {
+            return Ok(None);
+        }
+        let has_invoice = documents.iter().any(|document| document.kind == DocumentKind::Invoice);
+        let first_key = if order.needs_invoice() { "invoicing-get-invoice" } else { "invoicing-get-receipt" };
+        let address_key = if has_invoice { "invoicing-correct" } else { "invoicing-with-address" };
+        let takes_address = may_issue && (documents.is_empty() || order.billable_amount() > 0);
+        Ok(Some(Self {
+            links: documents.iter().map(|document| DocumentLink::new(texts, document)).collect(),
+            action: format!("/bookings/{}/documents", order.id),
+            back,
+            first_label: documents.is_empty().then(|| texts.t(first_key)),
+            address_label: takes_address.then(|| texts.t(address_key)),
+            recipient: documents.last().map_or_else(String::new, |document| document.recipient.clone()),
+            max_chars: MAX_ANSWER_CHARS,
+        }))
+    }
+}
+
+impl DocumentLink {
+    pub(crate) fn new(texts: Texts, document: &Document) -> Self {
+        Self {
+            href: document_path(document),
+            title: document_title(texts, document),
+            date: format_issue_date(texts, document),
+            total: texts.money(document.total(), document.currency),
+        }
+    }
+}
+
+/// Issues the order's first document, or corrects its recipient.
+pub(crate) async fn request_document(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    posted: PostedForm<DocumentForm>,
+) -> Result<Response, Problem> {
+    let (found, role) = load_visible_order(&visit, id)?;
+    visit.app.authorize_seller(visit.caller.caller(), Permission::Refund, &found.order, role)?;
+    let address = validate_recipient(&posted.form.billing_address)?;
+    let (key, language) = (posted.idempotency_key(), visit.texts().language().tag());
+    visit.app.selling.request_document(key, &found.order, address, language).await?;
+    let back = match safe_redirect_path(&posted.form.back) {
+        "/" => format!("/bookings/{id}"),
+        path => path.to_owned(),
+    };
+    Ok(redirect_to(&format!("{back}#documents")))
+}
+
+/// Returns the PDF of an existing document.
+pub(crate) async fn download_document(
+    visit: PageContext,
+    Path((id, number)): Path<(String, String)>,
+) -> Result<Response, Problem> {
+    document_pdf_response(&visit.app, &id, &number, &visit.credentials()).await
+}
