@@ -668,7 +668,8 @@ pub struct PaymentChoice {
     #[stored(since = 11)]
     #[serde(default)]
     pub marketing: Option<MarketingChoice>,
-    /// The rest of the checkout form. Always `None` in a stored order.
+    /// The rest of the checkout form. An order without a form, such as a drill's, need not answer required questions.
+    /// Always `None` in a stored order.
     #[stored(since = 12)]
     #[serde(default)]
     pub checkout: Option<Box<Checkout>>,

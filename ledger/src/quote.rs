@@ -146,6 +146,7 @@ impl Order {
         }
         let is_allowed =
             |index: &usize| self.permits(Action::Cancel, Party::Buyer, *index, used.contains(index)).is_ok();
-        (0..self.tickets.len()).filter(is_allowed).collect()
+        let tickets: Vec<usize> = (0..self.tickets.len()).filter(is_allowed).collect();
+        if self.allows_return_of(&tickets) { tickets } else { Vec::new() }
     }
 }

@@ -115,7 +115,7 @@ pub struct DaySales {
     pub tickets: i64,
     /// Number of tickets sold that day that were later cancelled.
     pub cancelled: i64,
-    /// Amount paid for the tickets sold that day.
+    /// Total of the orders sold that day, including order fees, add-ons and donations.
     pub sold: i64,
     /// Amount refunded that day, regardless of when the tickets were sold.
     pub refunded: i64,

@@ -242,6 +242,7 @@ impl LedgerEntry<'_> {
         self.unlink_pass_hold(order)?;
         order.buyer = anonymous_buyer();
         order.choice.marketing = None;
+        order.details = None;
         // Customer keys are personal data too: anyone who knows the e-mail address can match its hash.
         let customers = std::mem::take(&mut order.customers);
         if order.occupies_seats() {

@@ -20,12 +20,13 @@ use crate::command::{Outcome, PaymentChoice, PricedSeat, SeatOrArea};
 use crate::hold::Hold;
 use crate::ids::{HoldId, OrderId};
 use crate::inventory::Inventory;
+use crate::levels;
 use crate::lost_payments::{GatewayRefund, PaymentRecovery};
 use crate::money::PostingAccount::{Fees, Gateway, Goodwill, Owed, Sales};
 use crate::order::{
     GatewayRefundState, Order, OrderStatus, PaymentStatus, RefundId, RefundStatus, TicketStatus,
 };
-use crate::quote::{full_refund_quote, quote};
+use crate::quote::full_refund_quote;
 use crate::refusal::Refusal;
 use crate::tables::{self, order_key};
 use crate::terms::PerformanceStatus;
@@ -104,9 +105,13 @@ impl LedgerEntry<'_> {
         }
         let seats: Vec<PricedSeat> = order.valid_tickets().map(|(_index, ticket)| ticket.place).collect();
         let rebooks = lost.rebooks && !seats.is_empty();
-        // The buyer's hold may have survived the rollback.
+        // The buyer's hold may have survived the rollback, possibly with the prices that it had before a change.
         let hold: Option<Hold> = tables::read_hold(&*self.tables.holds, purchase.hold.0)?.filter(|hold| {
-            hold.order.is_none() && hold.performance == performance && hold.places == purchase.seats
+            let is_repriced = self.level >= levels::ORDER_LINES
+                && without_prices(&hold.places).eq(without_prices(&purchase.seats));
+            hold.order.is_none()
+                && hold.performance == performance
+                && (is_repriced || hold.places == purchase.seats)
         });
         if rebooks && status == PerformanceStatus::Cancelled {
             return Err(Refusal::PerformanceCancelled.into());
@@ -186,7 +191,7 @@ impl LedgerEntry<'_> {
             .collect();
         let mut tickets = order.valid_ticket_indices();
         tickets.retain(|index| is_all || named.contains(index));
-        let price = quote(tickets.iter().map(|index| &order.tickets[*index].place)).total;
+        let price = order.price_of(&tickets);
         let covered = amount.min(price);
 
         let mut rest = amount - covered;
@@ -238,8 +243,12 @@ fn check_purchase(lost: &PaymentRecovery, inventory: &Inventory) -> Result<(), R
         return Err(Refusal::Invalid("the performance does not have these seats or prices".to_owned()));
     }
     let add = |sum: i64, seat: &PricedSeat| sum.checked_add(seat.price).filter(|_sum| seat.price >= 0);
-    let is_paid = purchase.seats.iter().try_fold(0, add) == Some(lost.paid.amount)
-        && lost.paid.amount > 0
-        && lost.paid.currency == terms.currency;
+    let adds_up = match &purchase.pricing {
+        Some(pricing) => {
+            pricing.is_consistent_with(purchase.seats.iter().map(|seat| seat.price), lost.paid.amount)
+        }
+        None => purchase.seats.iter().try_fold(0, add) == Some(lost.paid.amount),
+    };
+    let is_paid = adds_up && lost.paid.amount > 0 && lost.paid.currency == terms.currency;
     if is_paid { Ok(()) } else { Err(Refusal::AmountMismatch) }
 }

@@ -1,7 +1,8 @@
 //! Pricing and repricing holds, and checking a checkout against them.
 
+use super::office::RESERVATION_HOLDER;
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
-use crate::checkout::{Checkout, HoldOptions, MAX_ANSWER_CHARS, OrderDetails, Repricing};
+use crate::checkout::{HoldOptions, MAX_ANSWER_CHARS, OrderDetails, Repricing};
 use crate::command::{PaymentChoice, PricedSeat};
 use crate::ids::PerformanceId;
 use crate::levels;
@@ -50,6 +51,10 @@ impl LedgerEntry<'_> {
         if let Some(order) = hold.order {
             return Err(Refusal::HoldOrdered { order }.into());
         }
+        // A reservation is priced at the till that sells it.
+        if hold.holder == RESERVATION_HOLDER {
+            return Err(Refusal::UnknownHold.into());
+        }
         let current = || hold.places.iter().map(|seat| seat.concession).collect();
         let concessions: Vec<u8> = request.concessions.clone().unwrap_or_else(current);
         if concessions.len() != hold.places.len() {
@@ -85,11 +90,11 @@ impl LedgerEntry<'_> {
         if self.level < levels::ORDER_LINES {
             return Ok(None);
         }
-        let (terms, empty) = (&self.inventory(performance)?.offer.terms, Checkout::default());
-        let checkout = payment.checkout.as_deref().unwrap_or(&empty);
+        let terms = &self.inventory(performance)?.offer.terms;
         if pricing.and_then(|pricing| pricing.tax) != terms.rules().tax {
             return Err(PricingRefusal::TaxChanged.into());
         }
+        let Some(checkout) = payment.checkout.as_deref() else { return Ok(None) };
         if checkout.billing_address.chars().count() > MAX_ANSWER_CHARS {
             return Err(Refusal::Invalid("the billing address is too long".to_owned()).into());
         }

@@ -66,9 +66,7 @@ impl LedgerEntry<'_> {
                 }
                 current.check_cancellation_deadline(now_ms)?;
                 self.check_rules(&order, Action::Cancel, Party::Buyer, &chosen)?;
-                if order.pricing.as_ref().is_some_and(|pricing| pricing.forbids_partial_returns)
-                    && !order.is_ended_by(&chosen)
-                {
+                if !order.allows_return_of(&chosen) {
                     return Err(PricingRefusal::PartialGroupReturn.into());
                 }
                 Cause::account(reason, *by, Actor::Buyer)

@@ -18,6 +18,10 @@ pub(super) fn find_violations(order: &Order) -> Vec<String> {
     }
     let tickets_total: i64 = order.tickets.iter().map(|ticket| ticket.place.price).sum();
     check(tickets_total + order.extras() == order.total, "its tickets do not sum to its total");
+    if let Some(pricing) = &order.pricing {
+        let prices = order.tickets.iter().map(|ticket| ticket.place.price);
+        check(pricing.is_consistent_with(prices, order.total), "its lines do not sum to its prices");
+    }
 
     let first_line = |account| -> i64 {
         let lines = order.capture_posting().into_iter().flat_map(|posting| &posting.lines);

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::lines::{CodeUse, LineKind, OrderLine, Pricing};
+use super::lines::{CodeUse, LineKind, OrderLine, Pricing, are_within_limits};
 use super::percent::{Percent, scale};
 use super::refusal::PricingRefusal;
 use super::rules::{AddOn, Fee, FeeScope, LineRefund, Reduction, SalesRules, TaxRounding, Tier, is_amount};
@@ -82,7 +82,8 @@ impl<'r> PriceList<'r> {
     /// are at most 200 seats.
     ///
     /// # Errors
-    /// If an add-on or the donation is invalid. The seats are then unchanged.
+    /// If an add-on or the donation is invalid, or the order would be too large. The caller must then discard the
+    /// seats.
     pub fn price(&self, seats: &mut [PricedSeat], basket: &Basket<'_>) -> Result<Pricing, PricingRefusal> {
         let (add_ons, donation) = (self.add_on_lines(basket)?, self.donation_line(basket.donation)?);
         let tickets = self.discounted_tickets(seats, basket);
@@ -115,6 +116,9 @@ impl<'r> PriceList<'r> {
             lines.extend(fees.filter_map(|fee| self.fee_line(LineKind::OrderFee, fee, base)));
         }
         lines.extend(donation);
+        if !are_within_limits(&lines) {
+            return Err(PricingRefusal::OrderTooLarge);
+        }
         if self.rules.tax.is_some_and(|tax| tax.rounding == TaxRounding::Total) {
             round_tax_per_rate(&mut lines);
         }
@@ -136,7 +140,7 @@ impl<'r> PriceList<'r> {
         }
         let mut seats =
             [PricedSeat { place: SeatOrArea::Area(0), category: 0, concession: 0, price: configured }];
-        // Only add-ons and donations can be invalid.
+        // One ticket without add-ons or a donation is never rejected.
         self.price(&mut seats, &Basket { at_ms, kind, ..Basket::default() })
             .map_or(configured, |_pricing| seats[0].price)
     }
@@ -144,13 +148,13 @@ impl<'r> PriceList<'r> {
     /// Returns the displayed price of one unit of an add-on.
     #[must_use]
     pub fn add_on_price(&self, add_on: &AddOn) -> i64 {
-        self.with_tax(add_on.amount, add_on.tax_rate)
+        self.with_tax(self.round(add_on.amount), add_on.tax_rate)
     }
 
     /// Returns the displayed amount of a fee's fixed part.
     #[must_use]
     pub fn fixed_fee(&self, fee: &Fee) -> i64 {
-        self.with_tax(fee.fixed, fee.tax_rate)
+        self.with_tax(self.round(fee.fixed), fee.tax_rate)
     }
 
     /// Returns the fees of one scope that a sale pays.
@@ -235,10 +239,14 @@ impl<'r> PriceList<'r> {
             Reduction::Percent(off) => {
                 scale(price, (WHOLE - i64::from(off.0)).max(0), WHOLE, self.currency.price_step())
             }
-            Reduction::Amount(off) => price.saturating_sub(off),
-            Reduction::SetPrice(amount) => amount,
+            Reduction::Amount(off) => self.round(price.saturating_sub(off).max(0)),
+            Reduction::SetPrice(amount) => self.round(amount),
         };
         reduced.min(price).max(0)
+    }
+
+    fn round(&self, amount: i64) -> i64 {
+        scale(amount, 1, 1, self.currency.price_step())
     }
 
     fn fee_line(&self, kind: LineKind, fee: &Fee, base: i64) -> Option<OrderLine> {
@@ -246,7 +254,7 @@ impl<'r> PriceList<'r> {
         let amount = if fee.is_grossed_up {
             scale(base + fee.fixed, WHOLE, WHOLE - percent, step) - base
         } else {
-            fee.fixed + scale(base, percent, WHOLE, step)
+            self.round(fee.fixed) + scale(base, percent, WHOLE, step)
         };
         let line =
             || OrderLine { refund: fee.refund, ..self.line(kind, &fee.name, amount, amount, fee.tax_rate) };

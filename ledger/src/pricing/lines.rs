@@ -10,7 +10,17 @@ use serde::Deserialize;
 
 use super::percent::Percent;
 use super::rules::{LineRefund, Tax};
+use crate::ids::TICKETS_PER_ORDER_MAX;
 use crate::order::{Order, TicketStatus};
+use crate::terms::PRICE_MAX;
+
+/// Maximum sum of an order's list prices. It leaves room to add up many orders without overflow.
+const LIST_TOTAL_MAX: i64 = PRICE_MAX * TICKETS_PER_ORDER_MAX as i64;
+
+/// Maximum size of an order's lines, which are rewritten with every change to the order. A line counts as its name
+/// plus `LINE_OVERHEAD_BYTES`.
+const LINES_BYTES_MAX: usize = 128 << 10;
+const LINE_OVERHEAD_BYTES: usize = 40;
 
 /// The priced content of a hold or order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
@@ -110,7 +120,34 @@ pub fn tax_totals<'l>(lines: impl IntoIterator<Item = &'l OrderLine>) -> Vec<Tax
     totals.into_values().collect()
 }
 
+/// Returns whether lines with non-negative list prices are small enough for one order.
+pub(super) fn are_within_limits(lines: &[OrderLine]) -> bool {
+    lines.iter().map(|line| line.name.len() + LINE_OVERHEAD_BYTES).sum::<usize>() <= LINES_BYTES_MAX
+        && lines.iter().fold(0, |sum, line| line.list_price.saturating_add(sum)) <= LIST_TOTAL_MAX
+}
+
+impl LineKind {
+    /// Returns the name that the API and webhooks use.
+    #[must_use]
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Self::Ticket(_) => "ticket",
+            Self::TicketFee(_) => "ticket_fee",
+            Self::OrderFee => "order_fee",
+            Self::AddOn { .. } => "add_on",
+            Self::Donation => "donation",
+        }
+    }
+}
+
 impl OrderLine {
+    /// Returns the key and quantity of an add-on's line.
+    #[must_use]
+    pub fn add_on(&self) -> Option<(&str, u16)> {
+        let LineKind::AddOn { key, quantity } = &self.kind else { return None };
+        Some((key, *quantity))
+    }
+
     /// Returns what the buyer pays for the line.
     #[must_use]
     pub const fn amount(&self) -> i64 {
@@ -144,6 +181,31 @@ impl Pricing {
     #[must_use]
     pub fn extras(&self) -> i64 {
         self.lines.iter().filter(|line| line.ticket().is_none()).map(OrderLine::amount).sum()
+    }
+
+    /// Returns whether every line adds up, and the lines sum to each ticket's price and to `total`. The input may be
+    /// untrusted: no value causes an overflow.
+    #[must_use]
+    pub fn is_consistent_with(&self, ticket_prices: impl IntoIterator<Item = i64>, total: i64) -> bool {
+        let adds_up = |line: &OrderLine| {
+            let parts = [line.discount, line.net, line.tax];
+            parts.iter().all(|part| *part >= 0)
+                && parts.into_iter().map(i128::from).sum::<i128>() == i128::from(line.list_price)
+        };
+        if !self.lines.iter().all(adds_up) || !are_within_limits(&self.lines) {
+            return false;
+        }
+        let prices: Vec<i64> = ticket_prices.into_iter().collect();
+        let mut sums = vec![0; prices.len()];
+        for line in &self.lines {
+            let Some(index) = line.ticket() else { continue };
+            let Some(sum) = sums.get_mut(index) else { return false };
+            *sum += line.amount();
+        }
+        let is_in_range = |used: &CodeUse| {
+            used.tickets as usize <= prices.len() && (0..=LIST_TOTAL_MAX).contains(&used.discount)
+        };
+        sums == prices && self.total() == total && self.code.as_deref().is_none_or(is_in_range)
     }
 
     /// Returns whether the lines add nothing to the tickets' prices: there is no tax, discount, code or further line.
@@ -200,6 +262,14 @@ impl Order {
     #[must_use]
     pub fn live_amount(&self) -> i64 {
         self.price_of(&self.valid_ticket_indices())
+    }
+
+    /// Returns whether the order's group discount lets the buyer cancel the tickets at these indices without the
+    /// others.
+    #[must_use]
+    pub fn allows_return_of(&self, tickets: &[usize]) -> bool {
+        self.pricing.as_ref().is_none_or(|pricing| !pricing.forbids_partial_returns)
+            || self.is_ended_by(tickets)
     }
 
     /// Returns whether there are `tickets`, and the order has no valid ticket besides them.

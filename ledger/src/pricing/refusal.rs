@@ -50,6 +50,14 @@ pub enum PricingRefusal {
     #[error("tickets with a group discount can only be canceled together")]
     #[stored(since = 12)]
     PartialGroupReturn,
+    /// The order would have too many lines, or too high a total.
+    #[error("the order has too many lines or too high a total")]
+    #[stored(since = 12)]
+    OrderTooLarge,
+    /// The hold was repriced too often. The leader returns this without submitting a command.
+    #[error("the hold was changed too often")]
+    #[stored(since = 12)]
+    TooManyChanges,
 }
 
 impl PricingRefusal {
@@ -66,6 +74,8 @@ impl PricingRefusal {
             Self::BelowMinimum(_) => 116,
             Self::InvalidAnswer(_) => 117,
             Self::PartialGroupReturn => 118,
+            Self::OrderTooLarge => 119,
+            Self::TooManyChanges => 109,
         }
     }
 }
