@@ -8,6 +8,7 @@
 //!   the outside world.
 //! - [`idempotency`], [`limits`], [`hall_overlaps`] and [`occupancy_rules`] cover retries, replicated limits, hall overlaps
 //!   and the rules tied to hall occupancy.
+//! - [`order_lines`] has worked examples of the price calculation, and follows the lines through an order's life.
 //! - [`venue_migration`] migrates a venue between ledgers using a test coordinator, the [`migration_coordinator`].
 //! - [`models`] checks the migration and allotment protocols exhaustively.
 //! - [`tampering`] verifies that the audit detects corruption.
@@ -32,6 +33,7 @@ mod models;
 mod occupancy_rules;
 mod office;
 mod on_sales;
+mod order_lines;
 mod order_recovery;
 mod properties;
 mod reference_model;

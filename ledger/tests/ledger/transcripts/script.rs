@@ -280,7 +280,7 @@ impl TranscriptRunner {
     fn format_outcome(&mut self, outcome: Outcome) -> String {
         match outcome {
             Outcome::Done => String::new(),
-            Outcome::Held(PlacedHold { hold, places, expires_at_ms, total, pricing: None }) => {
+            Outcome::Held(PlacedHold { hold, places, expires_at_ms, total, .. }) => {
                 self.holds.push(hold);
                 let (name, until) = (self.hold_name(hold), seconds_since_start(expires_at_ms));
                 format!("{name} keeps {} for {} until {until}", format_seats(&places), total.amount)
