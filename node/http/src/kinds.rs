@@ -228,6 +228,28 @@ kinds! {
         "Use section names from GET /v1/performances/{id}/seats.";
     UNKNOWN_PRICE = 422 "unknown-price", "No price exists for this category and concession",
         "Use a category and concession from the performance's \"prices\".";
+    UNKNOWN_ADD_ON = 422 "unknown-add-on", "Unknown add-on",
+        "List each add-on once, with a key that the performance offers.";
+    TOO_MANY_ADD_ONS = 422 "too-many-add-ons", "Too many units of an add-on",
+        "Reduce the quantity to \"max\".";
+    INVALID_DONATION = 422 "invalid-donation", "The donation is not accepted",
+        "Send a positive amount in minor units, and only for a performance that accepts donations.";
+    TICKET_TYPE_COUNT = 422 "ticket-type-count", "Each seat needs one concession",
+        "List one concession for each seat of the hold.";
+    TAX_CHANGED = 409 "tax-changed", "The tax changed after the seats were held",
+        "Reprice the hold with an empty PATCH request, show the new total, and book again.";
+    TOTAL_CHANGED = 409 "total-changed", "The total differs from the expected total",
+        "Show the buyer the amount in \"total\", and book again with it.";
+    BELOW_MINIMUM_CHARGE = 422 "below-minimum-charge", "The total is below the gateway's minimum charge",
+        "Raise the total to \"minimum\", for example with another ticket.";
+    INVALID_ANSWER = 422 "invalid-answer", "An answer is missing or invalid",
+        "Answer every required question, use the listed choices, and send no other keys.";
+    PARTIAL_GROUP_RETURN = 409 "partial-group-return", "Tickets with a group discount must be canceled together",
+        "Cancel all tickets, or ask the organizer to cancel some.";
+    ORDER_TOO_LARGE = 422 "order-too-large", "The order has too many lines or too high a total",
+        "Split the purchase into smaller orders.";
+    TOO_MANY_HOLD_CHANGES = 409 "too-many-hold-changes", "The hold was changed too often",
+        "Book the hold as it is, or release it and place a new one.";
     HOLD_TOKEN_NEEDED = 401 "hold-token-needed", "Hold token required",
         "Send the token that was returned with the hold in the X-Hold-Token header.";
     HOLD_LAPSED = 410 "hold-lapsed", "The hold has expired or does not exist", "Place a new hold.";

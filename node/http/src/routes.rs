@@ -354,6 +354,7 @@ routes! {
     POST   "/v1/webhooks/mail"                               Anywhere      Anyone    Usual Small => WEBHOOK_MAIL;
     POST   "/v1/webhooks/{gateway}"                          Anywhere      Anyone    Usual Small => WEBHOOK;
     GET    "/v1/holds/{id}"                                  Id            Holder    Usual Small => HOLD;
+    PATCH  "/v1/holds/{id}"                                  Id            Holder    Usual Small => HOLD_PATCH;
     DELETE "/v1/holds/{id}"                                  Id            Holder    Usual Small => HOLD_DELETE;
     POST   "/v1/holds/{id}/extension"                        Id            Holder    Usual Small => HOLD_EXTENSION;
     POST   "/v1/bookings"                                    HoldId        Holder    Usual Small => BOOKINGS;

@@ -47,6 +47,7 @@ mod multi_node;
 mod nearest_node;
 mod notifications;
 mod openapi_conformance;
+mod order_lines;
 mod organizations;
 mod organizer;
 mod page_cache;

@@ -157,6 +157,9 @@ async fn endpoint_gets_signed_events_for_its_organizers_sales() {
     let amount = json!({"amount": 9_000, "currency": "USD"});
     assert_eq!((&told["type"], &told["data"]["amount"]), (&json!("booking.paid"), &amount), "{told}");
     assert_eq!(told["data"]["booking_id"], booked["id"]);
+    for field in ["net", "tax", "tax_totals", "promo_code", "lines"] {
+        assert_eq!(told["data"][field], booked[field], "{field}");
+    }
     assert_eq!(told["data"]["event_id"], show.event.to_string());
     assert!(!told.to_string().contains("ada"), "the payload must not contain personal data: {told}");
     let secret = endpoint["secret"].as_str().unwrap().strip_prefix("whsec_").unwrap();

@@ -22,7 +22,7 @@ pub mod ssrf;
 #[doc(hidden)]
 pub use crate::compat::*;
 pub use download::{DownloadError, Downloader};
-pub use payload::{Amount, PayloadData, WebhookPayload};
+pub use payload::{Amount, BookingPrices, PayloadData, PayloadLine, PayloadTaxTotal, WebhookPayload};
 pub use relay::{RelayConfigError, RelayMessage, SmsPushRelay};
 pub use sender::{NoResponseError, ReceiverResponse, WebhookClient, WebhookTarget, format_secret};
 pub use ssrf::{DestinationPolicy, ForbiddenUrl, check_url};

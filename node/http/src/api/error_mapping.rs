@@ -9,6 +9,7 @@ use marquee_cluster::planning::PlanError;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::Refusal;
 use marquee_ledger::office::OfficeRefusal;
+use marquee_ledger::pricing::PricingRefusal;
 use marquee_ledger::rules::Prohibition;
 use marquee_services::accounts as service;
 use marquee_services::catalog::WriteError;
@@ -108,6 +109,39 @@ impl From<OfficeRefusal> for Problem {
     }
 }
 
+impl From<PricingRefusal> for Problem {
+    fn from(refusal: PricingRefusal) -> Self {
+        let detail = refusal.to_string();
+        let json = |money: marquee_ledger::Money| serde_json::json!({"amount": money.amount, "currency": money.currency.code()});
+        match refusal {
+            PricingRefusal::UnknownAddOn(key) => {
+                Self::new(kinds::UNKNOWN_ADD_ON).detail(detail).with_extension("key", key)
+            }
+            PricingRefusal::TooManyAddOns { key, max } => Self::new(kinds::TOO_MANY_ADD_ONS)
+                .detail(detail)
+                .with_extension("key", key)
+                .with_extension("max", max),
+            PricingRefusal::InvalidDonation => Self::new(kinds::INVALID_DONATION),
+            PricingRefusal::TicketTypeCount(seats) => {
+                Self::new(kinds::TICKET_TYPE_COUNT).detail(detail).with_extension("count", seats)
+            }
+            PricingRefusal::TaxChanged => Self::new(kinds::TAX_CHANGED),
+            PricingRefusal::TotalChanged(total) => {
+                Self::new(kinds::TOTAL_CHANGED).with_extension("total", json(total))
+            }
+            PricingRefusal::BelowMinimum(minimum) => {
+                Self::new(kinds::BELOW_MINIMUM_CHARGE).with_extension("minimum", json(minimum))
+            }
+            PricingRefusal::InvalidAnswer(key) => {
+                Self::new(kinds::INVALID_ANSWER).detail(detail).with_extension("key", key)
+            }
+            PricingRefusal::PartialGroupReturn => Self::new(kinds::PARTIAL_GROUP_RETURN),
+            PricingRefusal::OrderTooLarge => Self::new(kinds::ORDER_TOO_LARGE),
+            PricingRefusal::TooManyChanges => Self::new(kinds::TOO_MANY_HOLD_CHANGES),
+        }
+    }
+}
+
 impl From<Prohibition> for Problem {
     fn from(prohibition: Prohibition) -> Self {
         match prohibition {
@@ -132,6 +166,7 @@ impl From<Refusal> for Problem {
         let detail = refusal.to_string();
         match refusal {
             Refusal::Office(refusal) => refusal.into(),
+            Refusal::Pricing(refusal) => refusal.into(),
             Refusal::Prohibited(prohibition) => prohibition.into(),
             Refusal::NoDebt => Self::new(kinds::NO_DEBT),
             Refusal::HistoryFull => Self::new(kinds::HISTORY_FULL),

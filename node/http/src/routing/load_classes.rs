@@ -43,7 +43,8 @@ impl Route {
             && EXPENSIVE_PATH_SUFFIXES.iter().any(|suffix| self.path.ends_with(suffix));
         let scans_customers =
             self.is_one_of(&[&routes::CUSTOMERS, &routes::ORGANIZER_CUSTOMERS, &routes::ORGANIZER_CUSTOMER]);
-        if is_expensive || scans_customers { EXPENSIVE_COST } else { 1 }
+        let reprices = self.is_one_of(&[&routes::HOLD_PATCH]);
+        if is_expensive || scans_customers || reprices { EXPENSIVE_COST } else { 1 }
     }
 
     /// Returns the class with which the route is shed, or `None` if it never is.
@@ -75,8 +76,12 @@ impl Route {
 
 /// Returns the [cost](Route::cost) of a request. A request that matches no route costs 1.
 pub(crate) fn request_cost(method: &Method, path: &str) -> u32 {
-    // Only reads have a higher cost, which spares purchases the lookup.
-    if method.is_safe() { find_route(method, path).map_or(1, |found| found.route.cost()) } else { 1 }
+    // Only reads and patches have a higher cost, which spares purchases the lookup.
+    if method.is_safe() || method == Method::PATCH {
+        find_route(method, path).map_or(1, |found| found.route.cost())
+    } else {
+        1
+    }
 }
 
 #[cfg(test)]

@@ -3,9 +3,11 @@
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
+use marquee_ledger::checkout::{HoldOptions, Repricing};
 use marquee_ledger::command::{HoldRequest, PlacedHold, PricedSeat, SeatOrArea, Secret};
+use marquee_ledger::pricing::PricingRefusal;
 use marquee_ledger::{Currency, Hold, HoldId, OrderId, PerformanceId};
-use serde::Serialize;
+use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
@@ -15,15 +17,57 @@ use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
-use crate::selling::selection::{SeatResolver, SeatSelectionBody};
+use crate::selling::checkout_input::{AddOnChoice, merge_options};
+use crate::selling::lines::{OrderLineBody, PriceBreakdown, TaxTotalBody};
+use crate::selling::selection::{
+    AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
+};
 use crate::{App, kinds, routes, selling::guest_tokens};
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::PERFORMANCE_HOLDS, routes!(create_hold))
         .api_route(&routes::HOLD, routes!(read_hold))
+        .api_route(&routes::HOLD_PATCH, routes!(change_hold))
         .api_route(&routes::HOLD_DELETE, routes!(release_hold))
         .api_route(&routes::HOLD_EXTENSION, routes!(extend_hold))
+}
+
+/// The seats to hold, and the choices that change their price. Specify exactly one of `seats`, `best_available` and
+/// `areas`.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct HoldForm {
+    /// Specific seats, all or none.
+    #[schema(value_type = Option<Vec<SeatRequestSchema>>)]
+    seats: Option<Vec<SeatRequest>>,
+    /// The best available adjacent seats.
+    best_available: Option<BestAvailableRequest>,
+    /// General-admission tickets.
+    areas: Option<Vec<AreaTicketsRequest>>,
+    /// A promo or presale code, in any letter case.
+    promo_code: Option<String>,
+    /// Add-ons that the performance offers.
+    add_ons: Option<Vec<AddOnChoice>>,
+    /// A donation in minor units, if the performance accepts donations.
+    donation: Option<i64>,
+}
+
+/// Changes to a hold. Omitted fields keep their values.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct HoldPatch {
+    /// One concession key for each entry of the hold's `seats` or `areas`, in the same order.
+    concessions: Option<Vec<String>>,
+    /// A promo or presale code, in any letter case. Null or an empty string removes the code.
+    #[serde(default, deserialize_with = "null_as_empty")]
+    promo_code: Option<String>,
+    /// Replaces all add-ons. Null or an empty list removes them.
+    #[serde(default, deserialize_with = "null_as_empty")]
+    add_ons: Option<Vec<AddOnChoice>>,
+    /// The donation in minor units. Null or 0 removes it.
+    #[serde(default, deserialize_with = "null_as_empty")]
+    donation: Option<i64>,
 }
 
 /// A hold.
@@ -44,8 +88,18 @@ struct HoldBody<'a> {
     areas: Vec<HeldAreaBody<'a>>,
     /// Expiry time.
     expires_at: String,
-    /// Total price.
+    /// The amount that the buyer will pay.
     total: MoneyBody,
+    /// The total without tax. Null if the tax is not recorded.
+    net: Option<MoneyBody>,
+    /// The tax in the total. Null if the tax is not recorded.
+    tax: Option<MoneyBody>,
+    /// The sums of the lines by tax rate.
+    tax_totals: Vec<TaxTotalBody>,
+    /// The promo code that was applied.
+    promo_code: Option<String>,
+    /// The items that sum to the total. Empty if the tax is not recorded.
+    lines: Vec<OrderLineBody>,
     /// The order placed for this hold, while its payment is pending.
     #[schema(value_type = Option<String>)]
     order_id: Option<OrderId>,
@@ -104,7 +158,7 @@ struct HoldExtensionBody {
         ("id" = String, Path, description = "The performance"),
         ("x-queue-pass" = Option<String>, Header, description = "The pass, if the performance has a waiting room"),
     ),
-    request_body = SeatSelectionBody,
+    request_body = HoldForm,
     responses((status = 201, description = "The seats are held", body = HoldBody<'_>)),
 )]
 async fn create_hold(
@@ -114,16 +168,17 @@ async fn create_hold(
     ClientIp(address): ClientIp,
     headers: HeaderMap,
     idempotency: IdempotencyKey,
-    Json(body): Json<SeatSelectionBody>,
+    Json(body): Json<HoldForm>,
 ) -> Result<impl IntoResponse, Problem> {
     let shop = SeatResolver::for_published(&app, id)?;
     let secret = guest_tokens::new_secret(&idempotency);
+    let HoldForm { seats, best_available, areas, promo_code, add_ons, donation } = body;
     let request = HoldRequest {
         performance: id,
         holder: caller.hold_owner(secret),
-        selection: shop.resolve_selection(&body)?,
+        selection: shop.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?,
         secret,
-        options: None,
+        options: merge_options(HoldOptions::default(), promo_code.as_deref(), add_ons, donation)?.boxed(),
     };
     let from = app.limits.buyer_network(&caller, address);
     let pass = super::queue::admit_hold(&app, (&caller, address, &headers), id, idempotency.key()).await?;
@@ -158,6 +213,42 @@ async fn read_hold(
     )?;
     let shop = SeatResolver::for_published(&app, hold.performance)?;
     Ok(axum::Json(shop.render_hold(id, &hold)).into_response())
+}
+
+/// Change a hold
+///
+/// Changes the ticket types, promo code, add-ons or donation, and prices the hold under the current terms. The hold
+/// keeps its seats, its expiry time and its early-bird tier. A rejected change leaves it as it was. Requires the hold's
+/// token in the `X-Hold-Token` header, or the account that placed the hold.
+#[utoipa::path(
+    patch, operation_id = "change_hold", path = routes::HOLD_PATCH.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The hold"),
+        ("x-hold-token" = Option<String>, Header, description = "The hold's token"),
+    ),
+    request_body = HoldPatch,
+    responses((status = 200, description = "The changed hold", body = HoldBody<'_>)),
+)]
+async fn change_hold(
+    State(app): State<App>,
+    Id(id): Id<HoldId>,
+    caller: Caller,
+    idempotency: IdempotencyKey,
+    headers: HeaderMap,
+    Json(body): Json<HoldPatch>,
+) -> Result<impl IntoResponse, Problem> {
+    let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
+    let hold = load_authorized_hold(&app, id, &caller, token)?;
+    let shop = SeatResolver::for_published(&app, hold.performance)?;
+    let concessions = body.concessions.map(|keys| shop.resolve_seat_concessions(&keys, hold.places.len()));
+    let repricing = Repricing {
+        hold: id,
+        secret: hold.secret,
+        concessions: concessions.transpose()?,
+        options: merge_options(hold.options(), body.promo_code.as_deref(), body.add_ons, body.donation)?,
+    };
+    let held = app.selling.reprice_hold(idempotency.key(), repricing).await?;
+    Ok(axum::Json(shop.render_new_hold(&held, hold.secret)).into_response())
 }
 
 /// Release a hold
@@ -249,9 +340,27 @@ pub(crate) fn resolve_hold_secret(
     Ok(app.selling.hold_secret(id, account)?.unwrap_or_else(|| Secret(app.random())))
 }
 
+/// Deserializes null as the empty value, so that it differs from an omitted field.
+fn null_as_empty<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
+    deserializer: D,
+) -> Result<Option<T>, D::Error> {
+    Ok(Some(Option::<T>::deserialize(deserializer)?.unwrap_or_default()))
+}
+
 impl SeatResolver {
+    fn resolve_seat_concessions(&self, keys: &[String], seats: usize) -> Result<Vec<u8>, Problem> {
+        if keys.len() != seats {
+            // The cast is safe: a hold has at most 200 seats.
+            return Err(PricingRefusal::TicketTypeCount(seats as u32).into());
+        }
+        let keys = keys.iter().enumerate();
+        keys.map(|(at, key)| self.resolve_concession(Some(key), || format!("/concessions/{at}"))).collect()
+    }
+
     fn render_new_hold(&self, held: &PlacedHold, secret: Secret) -> HoldBody<'_> {
         let (seats, areas) = self.render_held_seats(&held.places, held.total.currency);
+        let PriceBreakdown { net, tax, tax_totals, promo_code, lines } =
+            PriceBreakdown::new(held.pricing.as_deref(), held.total.currency);
         HoldBody {
             id: held.hold,
             token: guest_tokens::encode(secret),
@@ -260,6 +369,11 @@ impl SeatResolver {
             areas,
             expires_at: format_timestamp(held.expires_at_ms),
             total: MoneyBody::new(held.total.amount, held.total.currency),
+            net,
+            tax,
+            tax_totals,
+            promo_code,
+            lines,
             order_id: None,
         }
     }
@@ -267,6 +381,8 @@ impl SeatResolver {
     fn render_hold(&self, id: HoldId, hold: &Hold) -> HoldBody<'_> {
         let currency = self.performance.sale.currency;
         let (seats, areas) = self.render_held_seats(&hold.places, currency);
+        let PriceBreakdown { net, tax, tax_totals, promo_code, lines } =
+            PriceBreakdown::new(hold.pricing.as_deref(), currency);
         HoldBody {
             id,
             token: guest_tokens::encode(hold.secret),
@@ -275,6 +391,11 @@ impl SeatResolver {
             areas,
             expires_at: format_timestamp(hold.expires_at_ms),
             total: MoneyBody::new(hold.total(), currency),
+            net,
+            tax,
+            tax_totals,
+            promo_code,
+            lines,
             order_id: hold.order,
         }
     }

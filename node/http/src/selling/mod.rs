@@ -2,6 +2,7 @@
 
 pub mod analytics;
 pub mod bookings;
+pub(crate) mod checkout_input;
 pub mod customers;
 pub mod debts;
 pub mod document_pdf;
@@ -10,6 +11,7 @@ pub mod erasure;
 pub mod guest_tokens;
 pub(crate) mod holds;
 pub mod kills;
+pub mod lines;
 pub mod lost_payments;
 pub mod payments;
 pub mod queue;

@@ -261,7 +261,11 @@ impl SeatResolver {
         Ok(())
     }
 
-    fn resolve_concession(&self, key: Option<&str>, pointer: impl FnOnce() -> String) -> Result<u8, Problem> {
+    pub(crate) fn resolve_concession(
+        &self,
+        key: Option<&str>,
+        pointer: impl FnOnce() -> String,
+    ) -> Result<u8, Problem> {
         let Some(key) = key else { return Ok(0) };
         let concessions = &self.performance.sale.concessions;
         let found = concessions.iter().position(|known| known == key);

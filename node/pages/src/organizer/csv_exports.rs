@@ -27,6 +27,7 @@ use serde::Deserialize;
 
 use super::super::web::visit::PageContext;
 use super::access::OrganizerContext;
+use super::order_lines::{amount_cells, detail_cells, extra_cells};
 use super::spreadsheet::{Cell, Format, Row, Spreadsheet, csv_response, with_byte_order_mark};
 
 /// Batch sizes for performances and for orders.
@@ -64,6 +65,14 @@ const TICKETS: Spreadsheet = Spreadsheet {
         "payment_method",
         "order_refunded",
         "order_amount_due",
+        "price_before_tax",
+        "tax",
+        "discount",
+        "fees",
+        "promo_code",
+        "answers",
+        "billing_address",
+        "order_extras",
     ],
 };
 
@@ -89,6 +98,15 @@ const ORDERS: Spreadsheet = Spreadsheet {
         "tickets",
         "valid_tickets",
         "admitted_tickets",
+        "total_before_tax",
+        "tax",
+        "discount",
+        "fees",
+        "promo_code",
+        "answers",
+        "billing_address",
+        "add_ons",
+        "donation",
     ],
 };
 
@@ -309,6 +327,9 @@ fn order_row(exported: &ExportedOrder, showing: &PerformanceDetails) -> Row {
         Cell::Integer(order.valid_tickets().count() as i64),
         exported.used.as_ref().map_or(Cell::Empty, |used| Cell::Integer(used.len() as i64)),
     ]);
+    row.extend(amount_cells(order, None));
+    row.extend(detail_cells(order));
+    row.extend(extra_cells(order));
     row
 }
 
@@ -364,5 +385,8 @@ fn ticket_row(
     cells.extend(sale_cells(order, showing));
     // The order's amounts appear only once, so that a column's sum is correct.
     cells.extend(if nth == 0 { balance_cells(order) } else { [Cell::Empty, Cell::Empty] });
+    cells.extend(amount_cells(order, Some(nth.into())));
+    cells.extend(detail_cells(order));
+    cells.push(if nth == 0 { Cell::Money(order.extras(), order.currency) } else { Cell::Empty });
     cells
 }

@@ -74,6 +74,7 @@ mod logo;
 pub(crate) mod navigation;
 mod order;
 mod order_history;
+mod order_lines;
 mod orders;
 mod organization_forms;
 mod payouts;

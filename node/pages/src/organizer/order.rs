@@ -29,6 +29,7 @@ use super::access::OrganizerContext;
 use super::form::FormValues;
 use super::localizer::Localizer;
 use super::order_history::{HistoryEntry, OrderHistory, acting_accounts};
+use super::order_lines::OrderLinesView;
 use super::orders::order_badge;
 use super::refunds::{can_refund, max_refund};
 use super::settlement::{OpenBalance, open_balances};
@@ -51,6 +52,7 @@ struct OrderPage {
     has_account: bool,
     tickets: Vec<TicketRow>,
     total: String,
+    breakdown: OrderLinesView,
     /// The total after refunds, if there were any.
     remains: Option<String>,
     /// The operator's fee and its refunded part, for an order on a connected account.
@@ -239,6 +241,7 @@ pub(super) async fn show_order(
         has_account: order.buyer.account.is_some(),
         tickets,
         total: say.format_money(order.total, order.currency),
+        breakdown: OrderLinesView::new(say, order, &seats),
         platform_fee: order.choice.connected.as_ref().map(|connected| {
             let refunded = say.format_money(order.refunded_platform_fee(), order.currency);
             (say.format_money(connected.fee, order.currency), refunded)

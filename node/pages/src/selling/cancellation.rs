@@ -9,6 +9,7 @@ use marquee_http::Problem;
 use marquee_http::api::display_text::{format_line_item, format_order_refund_terms};
 use marquee_http::extract::Id;
 use marquee_http::{kinds, selling::guest_tokens};
+use marquee_ledger::command::CancellingParty;
 use marquee_ledger::order::Ticket;
 use marquee_ledger::quote::{Payout, refund_quote};
 use marquee_ledger::rules::{Action, Prohibition};
@@ -166,6 +167,9 @@ fn build_page(
     let (review, lines) = match chosen {
         TicketSelection::NotYet => (None, lines),
         TicketSelection::All | TicketSelection::Named(_) => {
+            if party == CancellingParty::Buyer && !order.allows_return_of(&indices) {
+                return Err(Problem::new(kinds::PARTIAL_GROUP_RETURN));
+            }
             let quote = refund_quote(order, &indices, party, now_ms);
             let payout = texts.t(match quote.payout {
                 Payout::Gateway => "cancel-warning",

@@ -67,6 +67,11 @@ const MINIMUM_CHARGES: &[(&str, i64)] = &[
     ("USD", 50),
 ];
 
+/// Returns the lowest amount that Stripe charges in the currency, in minor units.
+pub fn minimum_charge(currency: &str) -> i64 {
+    MINIMUM_CHARGES.iter().find(|(known, _least)| *known == currency).map_or(1, |(_known, least)| *least)
+}
+
 /// Returns the maximum amount that Stripe accepts, in Stripe's units.
 fn maximum_charge(currency: &str) -> i64 {
     match currency {
@@ -88,8 +93,7 @@ pub fn check_price(minor: i64, currency: &str) -> Result<(), String> {
     }
     let number = to_stripe(&Money { minor, currency: currency.to_owned() })
         .map_err(|_refused| format!("Stripe cannot charge {}", format_amount(minor, currency)))?;
-    let least =
-        MINIMUM_CHARGES.iter().find(|(known, _least)| *known == currency).map_or(1, |(_known, least)| *least);
+    let least = minimum_charge(currency);
     if minor < least {
         return Err(format!(
             "Stripe's minimum charge is {}; free tickets are also allowed",

@@ -50,7 +50,7 @@ mod methods;
 mod webhook;
 mod wire;
 
-pub use amount::{amount_step, check_price};
+pub use amount::{amount_step, check_price, minimum_charge};
 
 #[cfg(test)]
 mod tests;

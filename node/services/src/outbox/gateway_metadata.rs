@@ -9,6 +9,9 @@ use marquee_ledger::command::Secret;
 use marquee_ledger::lost_payments::Purchase;
 use marquee_ledger::{OrderId, record};
 
+/// Maximum length of an encoded purchase. Stripe stores 20,000 characters, including the cluster's tag.
+const PURCHASE_CHARS_MAX: usize = 19_900;
+
 /// The key that encrypts order secrets.
 pub(super) type MetadataKey = [u8; 32];
 
@@ -28,14 +31,22 @@ pub(super) fn strip_tag<'t>(own: Option<&str>, text: &'t str) -> Option<&'t str>
     own.is_none_or(|own| own == tag).then_some(rest)
 }
 
-/// Encodes a purchase. Without a key, the secret is left out.
+/// Encodes a purchase. Without a key, the secret is left out. Order lines that do not fit are left out too if the
+/// seats' prices add up to the total, because an order without lines can still be recovered.
 pub(super) fn encode_purchase(order: OrderId, purchase: &Purchase, key: Option<&MetadataKey>) -> String {
     let (secret, check) = key.map_or((0, 0), |key| {
         let (pad, check) = keystream(key, order);
         (purchase.secret.0 ^ pad, check)
     });
     let purchase = Purchase { secret: Secret(secret), ..purchase.clone() };
-    BASE64URL_NOPAD.encode(&record::encode(&(purchase, check)))
+    let encode = |purchase: &Purchase| BASE64URL_NOPAD.encode(&record::encode(&(purchase, check)));
+    let text = encode(&purchase);
+    if text.len() > PURCHASE_CHARS_MAX
+        && purchase.pricing.as_ref().is_some_and(|pricing| pricing.extras() == 0)
+    {
+        return encode(&Purchase { pricing: None, ..purchase });
+    }
+    text
 }
 
 /// Decodes a purchase. If another key encrypted the secret, the purchase gets a random one.

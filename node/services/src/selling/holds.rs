@@ -119,6 +119,9 @@ impl SalesService {
     /// # Errors
     /// If storage fails.
     pub fn seat_count_if_free(&self, request: &HoldRequest) -> Result<Option<u32>, Failure> {
+        if self.may_be_discounted_to_zero(request) {
+            return Ok(Some(seat_count(&request.selection)));
+        }
         let Some(performance) = self.performance(request.performance) else { return Ok(None) };
         let free_prices = || performance.sale.prices.iter().filter(|price| price.amount == 0);
         if free_prices().next().is_none() {

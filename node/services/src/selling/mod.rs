@@ -30,6 +30,7 @@ pub mod orders;
 pub(crate) mod payouts;
 pub mod permissions;
 pub mod reports;
+mod repricing;
 pub mod retention;
 pub mod sales_totals;
 mod table_detection;

@@ -45,6 +45,9 @@ impl SalesService {
         self.choose_account_for_hold(&mut request.payment, request.hold)?;
         let (hold, secret) = (request.hold, request.secret);
         self.check_hold_not_suspended(hold)?;
+        self.complete_checkout(&mut request.payment, || {
+            Ok(self.find_hold(hold)?.map(|found| found.performance))
+        })?;
         let pending = self.0.replica.context().traces.begin_order(secret);
         let outcome = match self.submit(key, Command::PlaceOrder(request)).await {
             // A retry with a different idempotency key learns whether the first attempt created an order.
@@ -93,6 +96,7 @@ impl SalesService {
     ) -> Result<OrderId, SalesError> {
         self.check_on_sale(key, hold.performance).await?;
         self.choose_account(&mut payment, Some(hold.performance));
+        self.complete_checkout(&mut payment, || Ok(Some(hold.performance)))?;
         let (asked, performance) = (self.count_unpaid_seats(from, key, &hold)?, hold.performance);
         let pending = self.0.replica.context().traces.begin_order(hold.secret);
         let command = Command::Buy { hold, buyer, payment }.with_pass(pass);

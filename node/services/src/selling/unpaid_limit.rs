@@ -30,6 +30,8 @@ const MIN_SEAT_CAP: u32 = 10;
 const IPV6_SITE_MULTIPLIER: u32 = 4;
 /// How long an unpaid seat keeps counting after its release, as a multiple of the time it was held.
 const COOLDOWN_MULTIPLIER: u64 = 2;
+/// The maximum number of attempts to reprice one hold. Each is a log entry that takes no further seats.
+const CHANGES_PER_HOLD_MAX: u8 = 50;
 /// The maximum number of tracked holds and orders, at about 300 bytes each.
 const GRANTS_MAX: usize = 1 << 16;
 /// The table size at which expired entries are first removed. The removal is repeated whenever the table has
@@ -128,6 +130,8 @@ struct SeatGrant {
     until_ms: u64,
     /// The identifiers of the request, the hold and the order; 0 if absent.
     names: [u128; 3],
+    /// The number of attempts to reprice the hold.
+    changes: u8,
 }
 
 impl UnpaidSeatLimiter {
@@ -208,6 +212,15 @@ impl UnpaidSeatLimiter {
     /// Returns the performance of a tracked hold.
     pub(super) fn performance_of(&self, hold: u128) -> Option<PerformanceId> {
         self.book.lock().names.get(&hold).map(|entry| entry.performance)
+    }
+
+    /// Counts an attempt to reprice a hold. Returns `false` if the hold is tracked and has had too many.
+    pub(super) fn try_count_change(&self, hold: u128) -> bool {
+        let mut book = self.book.lock();
+        let entry = book.names.get(&hold).copied();
+        let Some(grant) = entry.and_then(|entry| book.grants.get_mut(&entry)) else { return true };
+        grant.changes = grant.changes.saturating_add(1);
+        grant.changes <= CHANGES_PER_HOLD_MAX
     }
 
     /// Records that a hold was extended to `until_ms`.
@@ -295,7 +308,7 @@ impl GrantTable {
         let counts_until_ms = cooldown_end_ms(since_ms, until_ms);
         let entry = GrantKey { performance, network, counts_until_ms, number: self.counter };
         names.iter().filter(|name| **name != 0).for_each(|name| _ = self.names.insert(*name, entry));
-        self.grants.insert(entry, SeatGrant { places, since_ms, until_ms, names });
+        self.grants.insert(entry, SeatGrant { places, since_ms, until_ms, names, changes: 0 });
     }
 
     /// Sets one of a grant's identifiers, replacing the previous one at index `place`.
@@ -398,6 +411,15 @@ mod tests {
         /// Places holds of ten seats until one is rejected, and returns the number of seats held.
         fn hold_until_rejected(&self, address: &str, now_ms: u64) -> u32 {
             (0..).take_while(|_hold| self.hold(address, 10, now_ms).is_ok()).count() as u32 * 10
+        }
+    }
+
+    #[test]
+    fn changes_are_limited_per_hold() {
+        let hall = LimiterFixture::with_capacity(490);
+        for _hold in 0..2 {
+            let hold = hall.hold("192.0.2.1", 1, 0).unwrap();
+            assert_eq!((0..300).filter(|_attempt| hall.unpaid.try_count_change(hold)).count(), 50);
         }
     }
 

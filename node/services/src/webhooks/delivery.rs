@@ -164,13 +164,15 @@ impl WebhookDispatcher {
                 line.under_way.insert(delivery.id);
                 self.in_flight.insert((endpoint.id, delivery.id), guard.clone());
                 let (sender, endpoint) = (Arc::clone(&self.sender), endpoint.clone());
-                let clock_ms = self.replica.clock_ms();
+                let (replica, clock_ms) = (self.replica.clone(), self.replica.clock_ms());
                 let worker = worker.clone();
                 let trace =
                     delivery.happening.order.and_then(|order| self.replica.context().traces.get(order));
                 self.attempts.spawn(trace::scope(trace, async move {
                     let attempted = worker
-                        .catch_panic(attempt_delivery(sender, endpoint, &delivery, now_ms, clock_ms))
+                        .catch_panic(attempt_delivery(
+                            &replica, sender, endpoint, &delivery, now_ms, clock_ms,
+                        ))
                         .await;
                     attempted.unwrap_or_else(|panicked| result_after_panic(&delivery, now_ms, &panicked))
                 }));
@@ -202,6 +204,7 @@ impl WebhookDispatcher {
 }
 
 async fn attempt_delivery(
+    replica: &Replica,
     sender: Arc<WebhookClient>,
     endpoint: Endpoint,
     delivery: &Delivery,
@@ -211,10 +214,10 @@ async fn attempt_delivery(
     let former = endpoint.former.filter(|(_secret, until_ms)| *until_ms > now_ms);
     let secrets = std::iter::once(endpoint.secret).chain(former.map(|(secret, _until_ms)| secret));
     let receiver = WebhookTarget { url: endpoint.url, secrets: secrets.map(|secret| secret.0).collect() };
+    let mut payload = build_payload(delivery.id, &delivery.happening);
+    payload.data.prices = Box::pin(super::prices::fetch_prices(replica, &delivery.happening)).await;
     let begun = Instant::now();
-    let answer = sender
-        .send(&receiver, &build_payload(delivery.id, &delivery.happening), timestamp_from_ms(clock_ms))
-        .await;
+    let answer = sender.send(&receiver, &payload, timestamp_from_ms(clock_ms)).await;
     let took_ms = u32::try_from(begun.elapsed().as_millis()).unwrap_or(u32::MAX);
     let is_gone = matches!(&answer, Ok(answer) if answer.status == StatusCode::GONE);
     let state = match &answer {
@@ -292,6 +295,7 @@ fn build_payload(id: DeliveryId, happening: &WebhookEvent) -> WebhookPayload {
             booking_number: order.map(|order| BookingNumber::from(order).to_string()),
             ticket_id: ticket.map(|ticket| ticket.to_string()),
             amount: amount.map(|money| Amount { amount: money.amount, currency: money.currency.to_string() }),
+            prices: None,
         },
     }
 }

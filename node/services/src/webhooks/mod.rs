@@ -4,6 +4,7 @@
 //! from the leader of the group that owns the organizer's account.
 
 pub mod delivery;
+mod prices;
 
 #[doc(hidden)]
 pub use crate::compat::webhooks::*;

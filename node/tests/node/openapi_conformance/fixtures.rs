@@ -115,7 +115,7 @@ impl ApiFixture {
             "PriceForm/category" => json!("c0"),
             "PriceForm/concession" => json!("k0"),
             "SeatWish" | "SeatWish/seat" | "SeatWish/id" => seats[2]["id"].clone(),
-            "Selection" => json!({"seats": [seats[2]["id"]]}),
+            "Selection" | "HoldForm" => json!({"seats": [seats[2]["id"]]}),
             "AreaPlaces" => json!({"area": self.seats["areas"][0]["id"], "quantity": 1}),
             "Purchase" => json!({
                 "performance_id": self.show.performance.to_string(), "seats": [seats[3]["id"]],
@@ -169,7 +169,7 @@ impl ApiFixture {
     /// Returns `usual` without the fields that are mutually exclusive with `field`.
     pub(super) fn without_alternatives(&self, of: &str, field: &str, usual: &Value) -> Value {
         let alternatives: &[&str] = match of {
-            "Selection" | "Purchase" => &["seats", "best_available", "areas"],
+            "Selection" | "HoldForm" | "Purchase" => &["seats", "best_available", "areas"],
             "SaleForm" => &["selection", "reservation_id"],
             "AllotmentForm" => &["seats", "share"],
             "BlockForm" => &["seats", "seats_by_row", "wedge"],

@@ -1,6 +1,7 @@
 //! Constraints on request bodies, by schema and field.
 
 use marquee_formats::forms::terms::{REFUND_HOURS_MAX, TIMEOUT_MINUTES_MAX};
+use marquee_ledger::checkout::MAX_ANSWER_CHARS;
 use marquee_ledger::ids::{EventId, HallId, HoldId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
 use marquee_ledger::waiting_room;
 use marquee_services::catalog::REASON_CHARS_MAX;
@@ -34,6 +35,7 @@ use crate::cluster::edge_credentials::EDGE_NAME_CHARS_MAX;
 use crate::cluster::signing_keys::KEY_DELAY_SECONDS;
 use crate::cluster::{SEATS_PER_HOLD_RANGE, TOKEN_LIFETIME_SECONDS};
 use crate::selling::bookings::{self, PAYMENT_METHOD_BYTES_MAX};
+use crate::selling::checkout_input::ENTERED_CODE_CHARS_MAX;
 
 /// A local date and time, optionally with a UTC offset.
 const DATE_TIME_PATTERN: &str = concat!(
@@ -56,6 +58,18 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
     };
     let person = || non_blank_line(NAME_CHARS_MAX);
     let holder = || optional_line(bookings::NAME_CHARS_MAX);
+    let hold_options = || {
+        json!({
+            "promo_code": optional_line(ENTERED_CODE_CHARS_MAX), "add_ons": {"maxItems": marquee_ledger::pricing::MAX_RULES},
+            "donation": {"minimum": 0},
+        })
+    };
+    let checkout = || {
+        json!({
+            "expected_total": {"minimum": 0}, "answers": {"maxProperties": marquee_ledger::pricing::MAX_RULES},
+            "billing_address": optional_text(MAX_ANSWER_CHARS),
+        })
+    };
     let reason = || optional_line(bookings::REASON_CHARS_MAX);
     let key = || non_blank_line(KEY_CHARS_MAX);
     let fact = || optional_line(TEXT_CHARS_MAX);
@@ -188,6 +202,16 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
         (
             "Selection",
             json!({"": {"minProperties": 1, "maxProperties": 1}, "seats": some(json!({})), "areas": some(json!({}))}),
+        ),
+        ("HoldForm", json!({"seats": some(json!({})), "areas": some(json!({}))})),
+        ("HoldForm", hold_options()),
+        ("HoldPatch", hold_options()),
+        ("Purchase", hold_options()),
+        ("Purchase", checkout()),
+        ("Booking", checkout()),
+        (
+            "AddOnChoice",
+            json!({"key": {"maxLength": marquee_ledger::pricing::MAX_TEXT_CHARS}, "quantity": at_most(u16::MAX)}),
         ),
         ("BestWish", json!({"quantity": places(), "concessions": some(json!({}))})),
         ("AreaPlaces", json!({"quantity": places()})),

@@ -23,6 +23,7 @@ use crate::api::timestamps::format_timestamp;
 use crate::problem::Problem;
 use crate::selling::customers::MarketingConsentBody;
 use crate::selling::guest_tokens;
+use crate::selling::lines::{OrderAnswerBody, OrderLineBody, PriceBreakdown, TaxTotalBody};
 
 /// An order.
 #[derive(Debug, Serialize, ToSchema)]
@@ -55,8 +56,22 @@ pub(crate) struct OrderBody {
     local_starts_at: String,
     /// Time at which the order was placed.
     placed_at: String,
-    /// Total price.
+    /// The price when the order was placed, including tax and fees. Cancellations do not change it or its lines.
     total: MoneyBody,
+    /// The total without tax. Null if the tax is not recorded.
+    net: Option<MoneyBody>,
+    /// The tax in the total. Null if the tax is not recorded.
+    tax: Option<MoneyBody>,
+    /// The sums of the lines by tax rate.
+    tax_totals: Vec<TaxTotalBody>,
+    /// The promo code that was applied.
+    promo_code: Option<String>,
+    /// The items that sum to the total. Empty if the tax is not recorded.
+    lines: Vec<OrderLineBody>,
+    /// The buyer's answers to the checkout questions.
+    answers: Vec<OrderAnswerBody>,
+    /// The recipient of the invoice, as lines of text.
+    billing_address: Option<String>,
     /// The unpaid part of the invoice. Present only for an order sold on invoice.
     #[serde(skip_serializing_if = "Option::is_none")]
     amount_due: Option<MoneyBody>,
@@ -94,7 +109,7 @@ pub(crate) struct OrderBody {
     /// Deadline for cancellation by the buyer.
     cancel_until: String,
     /// Ids of the tickets that the buyer can cancel now. Excludes used and transferred tickets, and those sold
-    /// by a box office or reseller.
+    /// by a box office or reseller. Tickets with a group discount may have to be canceled together.
     #[schema(value_type = Vec<String>)]
     cancellable_tickets: Vec<TicketId>,
     /// Amount refunded if the buyer cancels all `cancellable_tickets` now.
@@ -293,6 +308,9 @@ impl<'a> OrderRenderer<'a> {
         let tickets = tickets.map(|(index, ticket)| self.render_ticket(order, index, ticket, &door, asker));
         let is_captured = matches!(order.payment, PaymentStatus::Captured { .. });
         let connected = order.choice.connected.as_deref().filter(|_connected| is_for_seller && is_captured);
+        let PriceBreakdown { net, tax, tax_totals, promo_code, lines } =
+            PriceBreakdown::new(order.pricing.as_deref(), order.currency);
+        let details = order.details.as_deref();
         Ok(OrderBody {
             id: order.id,
             number: BookingNumber::from(order.id).to_string(),
@@ -306,6 +324,15 @@ impl<'a> OrderRenderer<'a> {
             local_starts_at: format_local_time(starts_at_ms, zone),
             placed_at: format_timestamp(order.placed_at_ms),
             total: money(order.total),
+            net,
+            tax,
+            tax_totals,
+            promo_code,
+            lines,
+            answers: details.iter().flat_map(|details| &details.answers).map(OrderAnswerBody::from).collect(),
+            billing_address: details
+                .map(|details| details.billing_address.clone())
+                .filter(|text| !text.is_empty()),
             marketing_consent: order.choice.marketing.map(MarketingConsentBody::new),
             amount_due: order.is_on_invoice().then(|| money(order.receivable())),
             amount_owed: (owed > 0).then(|| money(owed)),

@@ -4,7 +4,7 @@
 use marquee_ledger::command::{HoldRequest, OrderRequest, PaymentChoice, Selection};
 use marquee_ledger::order::{Buyer, PaymentStatus};
 use marquee_ledger::waiting_room::RoomPass;
-use marquee_ledger::{OrderId, RequestKey};
+use marquee_ledger::{Hold, OrderId, RequestKey};
 use marquee_services::selling::SalesError;
 
 use crate::App;
@@ -21,12 +21,19 @@ pub async fn place_order(
     app: &App,
     network: Option<ClientNetwork>,
     key: Option<RequestKey>,
-    request: OrderRequest,
+    mut request: OrderRequest,
 ) -> Result<OrderId, Problem> {
     if let Some(network) = network {
         // The ledger handles a missing hold: it replays a retry and rejects anything else.
-        let hold = app.selling.find_hold(request.hold)?;
-        if let Some(hold) = hold.filter(|hold| hold.secret == request.secret && hold.total() == 0) {
+        let hold = app.selling.find_hold(request.hold)?.filter(|hold| hold.secret == request.secret);
+        // The order is tied to the total that is checked here, so a concurrent change cannot make it free.
+        let mut total = hold.as_ref().map(Hold::total);
+        if app.selling.has_order_lines() {
+            let checkout = request.payment.checkout.get_or_insert_default();
+            total = checkout.expected_total.or(total);
+            checkout.expected_total = total;
+        }
+        if let Some(hold) = hold.filter(|_hold| total == Some(0)) {
             let seats = u32::try_from(hold.places.len()).unwrap_or(u32::MAX);
             let performance = hold.performance;
             // Boxed, so that paid orders do not carry this large future.
@@ -54,7 +61,8 @@ pub(super) async fn purchase_quotas<'a>(
 }
 
 /// Completes a purchase that exceeds a quota for free bookings, if its seats cost money after all. Returns `None`
-/// if they are free. The price of best-available seats in any category is known only once they are held.
+/// if they are free. With options, discounts or best-available seats in any category, the total is known only once the
+/// seats are held.
 pub(super) async fn buy_unless_free(
     app: &App,
     network: Option<ClientNetwork>,
@@ -63,7 +71,10 @@ pub(super) async fn buy_unless_free(
     (buyer, payment): (Buyer, PaymentChoice),
     pass: Option<RoomPass>,
 ) -> Result<Option<OrderId>, SalesError> {
-    if !matches!(&hold.selection, Selection::BestAvailable(best) if best.category.is_none()) {
+    let may_cost_money = hold.options.is_some()
+        || app.selling.may_be_discounted_to_zero(&hold)
+        || matches!(&hold.selection, Selection::BestAvailable(best) if best.category.is_none());
+    if !may_cost_money {
         return Ok(None);
     }
     // The order uses the request's idempotency key, so the hold needs another one.

@@ -7,6 +7,7 @@ mod debts;
 pub mod free;
 mod history;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use axum::extract::State;
@@ -14,6 +15,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use body::OrderBody;
 pub use body::{OrderRenderer, TicketBody, ticket_link};
+use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::command::{Cancellation, HoldRequest, OrderRequest, PaymentChoice};
 use marquee_ledger::marketing::MarketingChoice;
 use marquee_ledger::order::Buyer;
@@ -36,6 +38,7 @@ use crate::extract::{
 };
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::selling::checkout_input::{AddOnChoice, merge_options, validate_checkout};
 use crate::selling::selection::{
     AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
 };
@@ -90,6 +93,12 @@ struct BookHoldForm {
     /// consent.
     #[serde(default)]
     marketing_consent: bool,
+    /// The total that the buyer agreed to, in minor units. The order is rejected if its total differs.
+    expected_total: Option<i64>,
+    /// Answers to the performance's checkout questions, by the questions' keys.
+    answers: Option<BTreeMap<String, String>>,
+    /// The recipient of the invoice, as lines of text.
+    billing_address: Option<String>,
 }
 
 /// Seats to buy in one step, with payment details.
@@ -117,6 +126,18 @@ struct DirectPurchaseForm {
     /// consent.
     #[serde(default)]
     marketing_consent: bool,
+    /// A promo or presale code, in any letter case.
+    promo_code: Option<String>,
+    /// Add-ons that the performance offers.
+    add_ons: Option<Vec<AddOnChoice>>,
+    /// A donation in minor units, if the performance accepts donations.
+    donation: Option<i64>,
+    /// The total that the buyer agreed to, in minor units. The order is rejected if its total differs.
+    expected_total: Option<i64>,
+    /// Answers to the performance's checkout questions, by the questions' keys.
+    answers: Option<BTreeMap<String, String>>,
+    /// The recipient of the invoice, as lines of text.
+    billing_address: Option<String>,
 }
 
 /// The payment method of an order.
@@ -189,7 +210,8 @@ async fn book_hold(
         Some(text) => Some(guest_tokens::decode(text).ok_or_else(Problem::hold_expired)?),
         None => guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN),
     };
-    let payment = validate_payment_method(&app, body.payment, body.marketing_consent, &storefront)?;
+    let mut payment = validate_payment_method(&app, body.payment, body.marketing_consent, &storefront)?;
+    payment.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
     let language = buyer_language(&app, &headers);
     let buyer = Buyer { language, ..resolve_buyer(&app, &caller, body.email.as_deref(), body.name).await? };
     let secret = crate::selling::holds::resolve_hold_secret(&app, body.hold_id, &caller, token)?;
@@ -227,7 +249,10 @@ async fn hold_and_book(
     }
     let DirectPurchaseForm { seats, best_available, areas, payment, email, name, marketing_consent, .. } =
         body;
-    let payment = validate_payment_method(&app, payment, marketing_consent, &storefront)?;
+    let mut payment = validate_payment_method(&app, payment, marketing_consent, &storefront)?;
+    payment.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
+    let options =
+        merge_options(HoldOptions::default(), body.promo_code.as_deref(), body.add_ons, body.donation)?;
     let language = buyer_language(&app, &headers);
     let buyer = Buyer { language, ..resolve_buyer(&app, &caller, email.as_deref(), name).await? };
     let secret = guest_tokens::new_secret(&idempotency);
@@ -236,7 +261,7 @@ async fn hold_and_book(
         holder: caller.hold_owner(secret),
         selection: shop.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?,
         secret,
-        options: None,
+        options: options.boxed(),
     };
     let from = app.limits.buyer_network(&caller, address);
     let client = (&caller, address, &headers);

@@ -1,0 +1,82 @@
+//! Validates a buyer's input besides the seats. Only sizes are checked here; the ledger checks the content against the
+//! sales rules.
+
+use std::collections::BTreeMap;
+
+use marquee_ledger::checkout::{Checkout, HoldOptions, MAX_ANSWER_CHARS};
+use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS};
+use marquee_state::sanitize::strip_invisible;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use crate::problem::Problem;
+use crate::selling::bookings::validate_line;
+
+/// Maximum length of a promo code as the buyer enters it.
+pub(crate) const ENTERED_CODE_CHARS_MAX: usize = 64;
+
+/// Some units of an add-on.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = AddOnChoice)]
+pub(crate) struct AddOnChoice {
+    /// The add-on's key.
+    #[schema(example = "program")]
+    key: String,
+    /// Number of units.
+    quantity: u16,
+}
+
+/// Returns `options` with the given values in place of its own.
+pub(crate) fn merge_options(
+    mut options: HoldOptions,
+    promo_code: Option<&str>,
+    add_ons: Option<Vec<AddOnChoice>>,
+    donation: Option<i64>,
+) -> Result<HoldOptions, Problem> {
+    if let Some(code) = promo_code {
+        validate_line(code, "/promo_code", ENTERED_CODE_CHARS_MAX)?
+            .trim()
+            .clone_into(&mut options.promo_code);
+    }
+    if let Some(add_ons) = add_ons {
+        check_keys(add_ons.iter().map(|choice| &choice.key), "/add_ons")?;
+        options.add_ons = add_ons.into_iter().map(|choice| (choice.key, choice.quantity)).collect();
+    }
+    options.donation = donation.unwrap_or(options.donation);
+    Ok(options)
+}
+
+/// Returns the checkout form, or `None` if it is empty, which every feature level accepts.
+pub(crate) fn validate_checkout(
+    expected_total: Option<i64>,
+    answers: Option<BTreeMap<String, String>>,
+    billing_address: Option<&str>,
+) -> Result<Option<Box<Checkout>>, Problem> {
+    let given = answers.unwrap_or_default();
+    check_keys(given.keys(), "/answers")?;
+    let mut answers = Vec::with_capacity(given.len());
+    for (key, answer) in given {
+        let pointer = format!("/answers/{}", key.replace('~', "~0").replace('/', "~1"));
+        answers.push((key, validate_text(&answer, &pointer)?));
+    }
+    let billing_address = validate_text(billing_address.unwrap_or_default(), "/billing_address")?;
+    let checkout = Checkout { expected_total, answers, billing_address, ..Checkout::default() };
+    Ok((checkout != Checkout::default()).then(|| Box::new(checkout)))
+}
+
+fn check_keys<'k>(mut keys: impl ExactSizeIterator<Item = &'k String>, pointer: &str) -> Result<(), Problem> {
+    if keys.len() > MAX_RULES || keys.any(|key| key.chars().count() > MAX_TEXT_CHARS) {
+        let detail = format!("at most {MAX_RULES} entries, with keys of at most {MAX_TEXT_CHARS} characters");
+        return Err(Problem::invalid(pointer, &detail));
+    }
+    Ok(())
+}
+
+fn validate_text(text: &str, pointer: &str) -> Result<String, Problem> {
+    let text = strip_invisible(text);
+    if text.chars().count() > MAX_ANSWER_CHARS {
+        return Err(Problem::invalid(pointer, &format!("at most {MAX_ANSWER_CHARS} characters")));
+    }
+    Ok(text)
+}

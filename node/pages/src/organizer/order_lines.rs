@@ -1,0 +1,117 @@
+//! An order's lines and checkout details, for the seller's order page and the exports.
+
+use marquee_ledger::Order;
+use marquee_ledger::order::TicketStatus;
+use marquee_ledger::pricing::{LineKind, OrderLine, tax_totals};
+
+use super::localizer::Localizer;
+use super::spreadsheet::Cell;
+
+/// The price breakdown and the checkout details on the order page.
+pub(super) struct OrderLinesView {
+    pub(super) is_recorded: bool,
+    /// Empty if the lines add nothing to the list of tickets.
+    pub(super) rows: Vec<LineRow>,
+    /// A description and the tax for each rate.
+    pub(super) taxes: Vec<(String, String)>,
+    pub(super) promo_code: Option<String>,
+    /// Questions with their answers, and the billing address.
+    pub(super) details: Vec<(String, String)>,
+}
+
+pub(super) struct LineRow {
+    pub(super) label: String,
+    pub(super) note: String,
+    pub(super) amount: String,
+    pub(super) is_reversed: bool,
+}
+
+impl OrderLinesView {
+    /// `seats` has the label of each ticket's seat.
+    pub(super) fn new(say: &Localizer, order: &Order, seats: &[String]) -> Self {
+        let money = |amount| say.format_money(amount, order.currency);
+        let pricing = order.pricing.as_deref();
+        let lines = if pricing.is_some_and(|pricing| !pricing.is_plain()) { order.lines() } else { &[] };
+        let is_canceled = |index: usize| {
+            order.tickets.get(index).is_some_and(|ticket| ticket.status == TicketStatus::Cancelled)
+        };
+        let is_ended = (0..order.tickets.len()).all(is_canceled);
+        let row = |line: &OrderLine| {
+            let seat = line.ticket().and_then(|index| seats.get(index)).cloned().unwrap_or_default();
+            let (label, subject) = match &line.kind {
+                LineKind::Ticket(_) => (seat, line.name.clone()),
+                LineKind::AddOn { quantity, .. } => (format!("{quantity} × {}", line.name), seat),
+                LineKind::TicketFee(_) | LineKind::OrderFee | LineKind::Donation => (line.name.clone(), seat),
+            };
+            let mut notes = vec![subject];
+            if line.discount > 0 {
+                notes.push(say.with("order-lines-discount", "amount", &money(line.discount)));
+            }
+            notes.retain(|note| !note.is_empty());
+            let is_reversed = line.ticket().map_or(is_ended, is_canceled);
+            LineRow { label, note: notes.join(" · "), amount: money(line.amount()), is_reversed }
+        };
+        let taxes = tax_totals(lines).into_iter().filter_map(|sum| {
+            let rate = sum.rate?.to_string();
+            Some((say.with2("order-lines-tax", "rate", &rate, "net", &money(sum.net)), money(sum.tax)))
+        });
+        let mut details = Vec::new();
+        if let Some(given) = &order.details {
+            details.extend(given.answers.iter().map(|answer| (answer.label.clone(), answer.answer.clone())));
+            if !given.billing_address.is_empty() {
+                details.push((say.t("order-lines-billing"), given.billing_address.clone()));
+            }
+        }
+        Self {
+            is_recorded: pricing.is_some(),
+            rows: lines.iter().map(row).collect(),
+            taxes: taxes.collect(),
+            promo_code: promo_code(order).map(str::to_owned),
+            details,
+        }
+    }
+}
+
+/// Returns the amount before tax, the tax, the discount and the fees of one ticket, or of the whole order for `None`.
+/// The cells are empty if the tax is not recorded.
+pub(super) fn amount_cells(order: &Order, ticket: Option<usize>) -> [Cell; 4] {
+    let is_fee = |line: &OrderLine| matches!(line.kind, LineKind::TicketFee(_) | LineKind::OrderFee);
+    let is_selected = |line: &OrderLine| ticket.is_none() || line.ticket() == ticket;
+    [
+        sum_cell(order, is_selected, |line| line.net),
+        sum_cell(order, is_selected, |line| line.tax),
+        sum_cell(order, is_selected, |line| line.discount),
+        sum_cell(order, |line| is_selected(line) && is_fee(line), OrderLine::amount),
+    ]
+}
+
+/// Returns the amounts of the order's add-ons and of its donation.
+pub(super) fn extra_cells(order: &Order) -> [Cell; 2] {
+    [
+        sum_cell(order, |line| line.add_on().is_some(), OrderLine::amount),
+        sum_cell(order, |line| line.kind == LineKind::Donation, OrderLine::amount),
+    ]
+}
+
+/// Returns the promo code, the answers as lines of `key: answer`, and the billing address.
+pub(super) fn detail_cells(order: &Order) -> [Cell; 3] {
+    let details = order.details.as_deref();
+    let answers = details.into_iter().flat_map(|details| &details.answers);
+    let answers: Vec<String> = answers.map(|given| format!("{}: {}", given.key, given.answer)).collect();
+    [
+        promo_code(order).map_or(Cell::Empty, Cell::text),
+        Cell::text(answers.join("\n")),
+        details.map_or(Cell::Empty, |details| Cell::text(&details.billing_address)),
+    ]
+}
+
+fn promo_code(order: &Order) -> Option<&str> {
+    Some(&order.pricing.as_ref()?.code.as_ref()?.code)
+}
+
+fn sum_cell(order: &Order, is_counted: impl Fn(&OrderLine) -> bool, amount: fn(&OrderLine) -> i64) -> Cell {
+    if order.pricing.is_none() {
+        return Cell::Empty;
+    }
+    Cell::Money(order.lines().iter().filter(|line| is_counted(line)).map(amount).sum(), order.currency)
+}

@@ -1,0 +1,78 @@
+//! Repricing holds, and the parts of a checkout that the node decides.
+
+use marquee_cluster::replica::Failure;
+use marquee_ledger::checkout::Repricing;
+use marquee_ledger::command::{HoldRequest, PaymentChoice, PlacedHold};
+use marquee_ledger::pricing::{Percent, PricingRefusal, SaleKind};
+use marquee_ledger::{Command, Outcome, PerformanceId, Refusal, RequestKey};
+use marquee_payments::stripe;
+use marquee_state::levels;
+
+use super::{SalesError, SalesService, unexpected_outcome};
+
+impl SalesService {
+    /// Returns whether this group stores order lines. Until it does, requests must have no options and no checkout form.
+    #[must_use]
+    pub fn has_order_lines(&self) -> bool {
+        self.0.replica.group().level() >= levels::ORDER_LINES
+    }
+
+    /// Changes a hold's ticket types and options. The hold keeps its seats and its expiry time, so it counts toward the
+    /// unpaid-seat limit as before.
+    ///
+    /// # Errors
+    /// If the seller is suspended, the hold was changed too often, or the ledger rejects the command or does not respond.
+    pub async fn reprice_hold(
+        &self,
+        key: Option<RequestKey>,
+        repricing: Repricing,
+    ) -> Result<PlacedHold, SalesError> {
+        let (hold, secret) = (repricing.hold, repricing.secret);
+        // Only the hold's owner may use up its changes, and other requests are not worth a log entry.
+        if self.find_hold(hold)?.is_none_or(|found| found.secret != secret) {
+            return Err(self.missing_hold_refusal(hold, Some(secret), None)?.into());
+        }
+        self.check_hold_not_suspended(hold)?;
+        if !self.0.unpaid.try_count_change(hold.0) {
+            return Err(Refusal::from(PricingRefusal::TooManyChanges).into());
+        }
+        let outcome = self.submit(key, Command::Reprice(Box::new(repricing))).await?;
+        let Outcome::Held(held) = outcome else { return Err(unexpected_outcome(&outcome)) };
+        Ok(held)
+    }
+
+    /// Returns whether a promo code, tier or group discount may reduce the price of a request's tickets to zero.
+    #[must_use]
+    pub fn may_be_discounted_to_zero(&self, request: &HoldRequest) -> bool {
+        if request.options.as_ref().is_some_and(|options| !options.promo_code.is_empty()) {
+            return true;
+        }
+        let Some(performance) = self.performance(request.performance) else { return false };
+        let list = performance.price_list();
+        let is_free_now = |amount: i64| {
+            amount > 0 && list.ticket_price(amount, self.0.replica.now_ms(), SaleKind::Online) == 0
+        };
+        list.rules.group_discounts.iter().any(|group| group.percent == Percent::WHOLE)
+            || (!list.rules.tiers.is_empty()
+                && performance.sale.prices.iter().any(|price| is_free_now(price.amount)))
+    }
+
+    /// Gives an order a checkout form, so that the ledger checks required questions, and sets the gateway's minimum
+    /// charge. `performance` is called only for a gateway that has a minimum.
+    pub(super) fn complete_checkout(
+        &self,
+        payment: &mut PaymentChoice,
+        performance: impl FnOnce() -> Result<Option<PerformanceId>, Failure>,
+    ) -> Result<(), Failure> {
+        if !self.has_order_lines() {
+            return Ok(());
+        }
+        let checkout = payment.checkout.get_or_insert_default();
+        if payment.gateway == "stripe"
+            && let Some(performance) = performance()?.and_then(|id| self.performance_or_draft(id))
+        {
+            checkout.minimum_charge = stripe::minimum_charge(performance.sale.currency.code());
+        }
+        Ok(())
+    }
+}
