@@ -28,6 +28,7 @@ use crate::rollback::RollbackCause;
 use crate::sales_totals::UtcOffsets;
 use crate::terms::Terms;
 use crate::waiting_room::{RoomCommand, RoomPass};
+use crate::waitlist::WaitlistCommand;
 
 /// A command with an optional idempotency key that makes retries safe.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -481,6 +482,9 @@ pub enum Command {
     /// Changes the waiting room of a performance. Requires feature level 10.
     #[stored(since = 10, fields = 2)]
     Room(PerformanceId, Box<RoomCommand>),
+    /// Changes the waitlist of a performance.
+    #[stored(since = 12, fields = 2)]
+    Waitlist(PerformanceId, Box<WaitlistCommand>),
     /// Like [`Hold`](Self::Hold) or [`Buy`](Self::Buy), for a visitor whom a waiting room has admitted. Requires
     /// feature level 10.
     #[stored(since = 10, fields = 3)]
@@ -534,6 +538,7 @@ impl Command {
             | Self::Kill { performance, .. }
             | Self::Revive { performance, .. }
             | Self::Room(performance, _)
+            | Self::Waitlist(performance, _)
             | Self::WithPass { hold: HoldRequest { performance, .. }, .. }
             | Self::Hold(HoldRequest { performance, .. })
             | Self::Buy { hold: HoldRequest { performance, .. }, .. } => performance.partition(),

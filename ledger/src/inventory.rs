@@ -17,6 +17,7 @@ use crate::record;
 use crate::tables::{
     self, AreaCount, InventoryCounts, PerformanceRecord, SEATS_PER_BLOCK, SeatBlock, Tables,
 };
+use crate::waitlist::{Waitlist, read_waitlist};
 
 /// Owner of a seat: the id of a hold, order or kill, or [`NO_OWNER`].
 pub(crate) type SeatOwner = u128;
@@ -47,6 +48,10 @@ pub(crate) struct Inventory {
     touched: PendingChanges,
     /// Log index of the last use, for LRU eviction.
     pub(crate) used_at: u64,
+    /// A copy of the stored state, so that a hold needs no table read.
+    pub(crate) waitlist: Waitlist,
+    /// Whether the current command may have made room for a waiting party. Always false between commands.
+    pub(crate) has_new_seats: bool,
 }
 
 /// The seats and areas changed by the log entry being applied.
@@ -108,6 +113,8 @@ impl Inventory {
             plan,
             touched: PendingChanges::default(),
             used_at: 0,
+            waitlist: read_waitlist(&*tables.offices, performance)?,
+            has_new_seats: false,
         };
         (0..rows).for_each(|row| inventory.recount_row(row));
         Ok(inventory)
@@ -179,10 +186,16 @@ impl Inventory {
         self.touched.any = true;
     }
 
+    /// Requests offers to the waiting parties, if any, when the current command ends.
+    pub(crate) const fn flag_new_seats(&mut self) {
+        self.has_new_seats = self.waitlist.waiting > 0;
+    }
+
     /// Replaces the terms and status, and rebuilds the price list.
     pub(crate) fn set_performance(&mut self, offer: PerformanceRecord) {
         self.prices = price_list(&offer, &self.plan);
         self.offer = offer;
+        self.flag_new_seats();
         self.mark_changed();
     }
 
@@ -213,6 +226,9 @@ impl Inventory {
         to: (SeatStatus, SeatOwner),
     ) -> Result<(), FatalError> {
         self.mark_changed();
+        if to.0 == SeatStatus::Free {
+            self.flag_new_seats();
+        }
         let mut row = None;
         for place in places {
             match place {

@@ -22,7 +22,7 @@
 //!
 //! A venue can migrate to another Raft group's ledger while sales continue: see [`migration`]. Tills, door
 //! scanning and seats allotted to resellers are in [`office`]. [`rollback`] keeps identifiers unique after a restore.
-//! A [`waiting_room`] restricts holds to the visitors that it has admitted.
+//! A [`waiting_room`] restricts holds to the visitors that it has admitted. A [`waitlist`] gets freed seats first.
 //!
 //! # Usage
 //!
@@ -101,6 +101,7 @@ mod tables;
 pub mod terms;
 mod visitor;
 pub mod waiting_room;
+pub mod waitlist;
 
 #[doc(hidden)]
 pub use crate::compat::*;

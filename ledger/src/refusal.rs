@@ -8,6 +8,7 @@ use crate::layout::SeatIndex;
 use crate::office::OfficeRefusal;
 use crate::pricing::PricingRefusal;
 use crate::rules::Prohibition;
+use crate::waitlist::WaitlistRefusal;
 
 /// The reason a command was rejected. Journals store the encoded value, so every variant must remain
 /// decodable. The HTTP layer maps each variant to a problem code for clients.
@@ -252,6 +253,10 @@ pub enum Refusal {
     #[error("the performance has no waiting room")]
     #[stored(since = 10)]
     NoWaitingRoom,
+    /// A waitlist rejected the command.
+    #[error(transparent)]
+    #[stored(since = 12)]
+    Waitlist(WaitlistRefusal),
     /// The basket or the checkout form is not acceptable.
     #[error(transparent)]
     #[stored(since = 12)]
@@ -277,6 +282,7 @@ impl Refusal {
             Self::SalesPaused => 22,
             Self::PassRequired => 23,
             Self::NoWaitingRoom => 24,
+            Self::Waitlist(refusal) => refusal.code(),
             Self::EmptySelection => 30,
             Self::TooManyPlaces { .. } => 31,
             Self::UnknownSeat(_) => 32,

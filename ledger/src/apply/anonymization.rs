@@ -233,6 +233,9 @@ impl LedgerEntry<'_> {
             if !email.is_empty() && !order.people().any(|who| who.email.eq_ignore_ascii_case(email)) {
                 let (email, was_buyer) = (email.clone(), *email == buyer.email);
                 self.add_task(OutboxTask::ForgetRecipient { order: order.id, email, was_buyer })?;
+                if was_buyer {
+                    self.erase_party(order.performance, buyer)?;
+                }
             }
         }
         Ok(())

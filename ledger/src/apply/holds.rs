@@ -47,6 +47,7 @@ impl LedgerEntry<'_> {
         check_may_hold(self.memory, limits, request)?;
         let inventory = self.inventory(request.performance)?;
         let places = select_on_sale(inventory, limits, request, now_ms)?;
+        super::waitlist::check_no_offers_pending(inventory, now_ms)?;
         let terms = &inventory.offer.terms;
         let mut granted = ValidatedHold {
             places,

@@ -27,6 +27,7 @@
 //! | `lost_payments` | booking the payments and refunds that a rollback lost |
 //! | `sales_totals` | sales totals |
 //! | `waiting_rooms` | waiting rooms and their passes |
+//! | `waitlist` | waiting parties and their offers |
 //! | `office` | tills, doors and allotments |
 //! | `on_sales` | signals and outcomes of on-sales |
 //! | `migration` | moving venues between groups |
@@ -66,7 +67,9 @@ mod seat_selection;
 mod state_updates;
 mod ticket_transfers;
 mod waiting_rooms;
+mod waitlist;
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use marquee_schema::Level;
@@ -81,6 +84,7 @@ use crate::change::Change;
 use crate::command::{Answer, Cancellation, Command, Outcome, Request};
 use crate::error::FatalError;
 use crate::history::Actor;
+use crate::ids::PerformanceId;
 use crate::journal::{ChainLink, Journal, KeyLookup};
 use crate::levels;
 use crate::limits::{self, Limits};
@@ -92,6 +96,7 @@ use crate::refusal::Refusal;
 use crate::rules::Prohibition;
 use crate::tables::{TableNames, Tables};
 use crate::visitor::TableVisitor;
+use crate::waitlist::WaitlistRefusal;
 
 /// Cache size, and the default [`Limits`] that apply until a command sets them.
 ///
@@ -152,6 +157,8 @@ pub struct LedgerEntry<'a> {
     notebook: Rc<ChangeTracker>,
     next_expiry_ms: u64,
     changes: Vec<Change>,
+    /// The performances with waiting parties that the current command may have changed.
+    waitlisted: BTreeSet<PerformanceId>,
     tells_programs: bool,
     writes_to_all: bool,
     guards_counter_sales: bool,
@@ -250,6 +257,7 @@ impl Ledger {
             memory: &mut self.memory,
             numbers: &mut self.numbers,
             changes: Vec::new(),
+            waitlisted: BTreeSet::new(),
             tells_programs: level >= levels::WEBHOOKS,
             writes_to_all: level >= levels::HOLDER_NOTIFICATIONS,
             guards_counter_sales: level >= levels::COUNTER_SALES,
@@ -329,9 +337,13 @@ impl LedgerEntry<'_> {
             Err(ApplyError::Refused(refusal)) => Err(refusal),
             Err(ApplyError::Broken(broken)) => return Err(broken),
         };
+        if !self.waitlisted.is_empty() {
+            self.offer_freed_seats()?;
+        }
         match request.key {
             // The client will repeat the request with a pass and the same key.
             Some(_) if matches!(result, Err(Refusal::PassRequired)) => {}
+            Some(_) if matches!(result, Err(Refusal::Waitlist(WaitlistRefusal::OffersPending))) => {}
             Some(key) => {
                 let owner = request.command.partition().unwrap_or(0);
                 self.journal.record(key, owner, &record::encode_without_checksum(&result));
@@ -402,6 +414,7 @@ impl LedgerEntry<'_> {
                 Some((buyer, payment)) => self.hold_and_order(hold, buyer, payment, Some(&**pass)),
             },
             Command::Room(performance, command) => self.apply_room_command(*performance, command),
+            Command::Waitlist(performance, command) => self.apply_waitlist_command(*performance, command),
             Command::ReleaseHold { hold, secret } => self.release_hold(*hold, *secret),
             Command::ExtendHold { hold, secret } => self.extend_hold(*hold, *secret),
             Command::Reprice(request) => self.reprice_hold(request),

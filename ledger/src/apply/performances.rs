@@ -16,6 +16,7 @@ use crate::ids::{HallId, HoldId, OrderId, PerformanceId};
 use crate::inventory::{Inventory, SeatOwner};
 use crate::layout::{Layout, SeatIndex};
 use crate::office::OfficeRefusal;
+use crate::office::rows::group_scope;
 use crate::record;
 use crate::refusal::Refusal;
 use crate::tables::{
@@ -23,6 +24,7 @@ use crate::tables::{
     customer_key, id_key, layout_key, order_key,
 };
 use crate::terms::{PerformanceStatus, Terms};
+use crate::waitlist::Waitlist;
 
 impl LedgerEntry<'_> {
     pub(super) fn define_layout(&mut self, hall: HallId, version: u32, layout: &Layout) -> CommandResult {
@@ -130,6 +132,7 @@ impl LedgerEntry<'_> {
         self.memory.evict_performance(performance);
         self.leave_room(performance)?;
         self.tables.offices.delete_scope(performance.0)?;
+        self.tables.offices.delete_record::<Waitlist>(group_scope(performance.partition()), performance.0)?;
         self.tables.offers.remove(&id_key(performance.0))?;
         self.tables.headers.remove(&id_key(performance.0))?;
         // Remove the sales totals only if they exist. During a migration, every removal is sent to the

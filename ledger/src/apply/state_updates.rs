@@ -43,6 +43,9 @@ impl LedgerEntry<'_> {
     pub(super) fn inventory_mut(&mut self, performance: PerformanceId) -> Result<&mut Inventory, FatalError> {
         self.memory.mark_changed(performance);
         let inventory = self.memory.inventory(&self.tables, performance, self.at.index)?;
+        if inventory.as_ref().is_some_and(|inventory| inventory.waitlist.waiting > 0) {
+            self.waitlisted.insert(performance);
+        }
         inventory.ok_or_else(|| {
             FatalError::contradiction(format!("{performance} is gone, but not all of its holds are"))
         })

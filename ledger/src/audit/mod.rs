@@ -22,6 +22,7 @@ mod money;
 mod offices;
 mod sales_totals;
 mod seat_ownership;
+mod waitlists;
 
 use std::collections::BTreeMap;
 

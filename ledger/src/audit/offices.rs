@@ -3,7 +3,7 @@
 use redb::ReadableTable;
 
 use super::{Findings, documents};
-use crate::documents::{Document, OrderDocuments};
+use crate::documents::{Document, OrderDocuments}, waitlists};
 use crate::error::FatalError;
 use crate::ids::{AllotmentId, OfficeId, OrderId, PerformanceId, TillId};
 use crate::migration::venue_from_key;
@@ -13,6 +13,7 @@ use crate::office::till::{ReceiptEvent, Session, Till};
 use crate::read::Reader;
 use crate::record;
 use crate::tables::{self, KillRecord, split_pair};
+use crate::waitlist::{PartyEntry, Waitlist};
 
 pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<(), FatalError> {
     let Some(rows) = ledger.open_office_table()? else { return Ok(()) };
@@ -22,7 +23,7 @@ pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<
         let (scope, kind) = (scope & !0xff, scope as u8);
         let fault = record::verify_checksum(bytes.value()).and_then(|_content| match kind {
             // A venue that is not sold here may be mid-migration and missing some rows.
-            Till::KIND | Visitors::KIND | OpenAllotment::KIND | Document::KIND | OrderDocuments::KIND
+            Till::KIND | Visitors::KIND | OpenAllotment::KIND | Document::KIND | OrderDocuments::KIND | Waitlist::KIND | PartyEntry::KIND
                 if !ledger.migration_state(venue_from_key(key.value()))?.is_selling() =>
             {
                 Ok(None)
@@ -31,6 +32,10 @@ pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<
             Document::KIND => documents::check_series(ledger, item, bytes.value()),
             OrderDocuments::KIND => documents::check_order(ledger, OrderId(item)),
             Visitors::KIND => check_attendance(ledger, PerformanceId(scope)),
+            Waitlist::KIND => waitlists::check_counts(ledger, rows, PerformanceId(item)),
+            PartyEntry::KIND => {
+                waitlists::check_entry(ledger, rows, PerformanceId(scope), &record::decode(bytes.value())?)
+            }
             OpenAllotment::KIND if OfficeId(scope).is_venue_office() => {
                 check_allotment(ledger, AllotmentId(item))
             }

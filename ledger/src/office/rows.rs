@@ -25,6 +25,7 @@ use crate::record;
 use crate::rollback::Rollback;
 use crate::tables::{PairKey, pair_key, split_pair};
 use crate::waiting_room::{PassHolds, RoomLink, WaitingRoom};
+use crate::waitlist::{OpenOffer, PartyEntry, QueuedParty, Waitlist};
 
 /// A record type stored in the office table.
 pub(crate) trait OfficeRecord: Serialize + DeserializeOwned {
@@ -71,6 +72,10 @@ kinds! {
     50 WaitingRoom; // `group_scope`, room
     51 RoomLink;    // performance, 0
     52 PassHolds;   // room or performance, customer
+    70 Waitlist;    // `group_scope`, performance
+    71 PartyEntry;  // performance, customer
+    72 QueuedParty; // performance, `Party::queue_item`
+    73 OpenOffer;   // performance, hold
 }
 
 /// Index entry for an order that has a debt or a receivable.

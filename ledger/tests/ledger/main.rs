@@ -43,3 +43,4 @@ mod tampering;
 mod transcripts;
 mod venue_migration;
 mod waiting_rooms;
+mod waitlists;

@@ -1,0 +1,291 @@
+//! Waitlists of parties. Freed seats are offered as a hold to the earliest party that fits them.
+//!
+//! Offers are made directly after the command that freed the seats, in the same log entry, so no other buyer and no
+//! failover can come between the two. If that takes more than [`OFFER_STEPS_MAX`] steps, or sales are paused, the
+//! list [is behind](Waitlist::is_behind) and online holds are rejected until [`WaitlistCommand::Offer`] catches up.
+//!
+//! An offer's hold first lasts until shortly before the performance. Its deadline starts only when the leader reports
+//! that the e-mail was sent, so a mail outage cannot make it expire unseen.
+//!
+//! The queue is ordered by [`Party`] and then by place. Finding the next party therefore reads one row per distinct
+//! party, however long the list is.
+
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use crate::command::Secret;
+use crate::error::FatalError;
+use crate::hold::{CustomerKey, Hold};
+use crate::ids::{HoldId, PerformanceId};
+use crate::office::rows::{OfficeRows, group_scope};
+use crate::order::Buyer;
+use crate::read::Reader;
+use crate::rollback;
+use crate::terms::Terms;
+
+/// Maximum number of people in a party.
+pub const PARTY_SIZE_MAX: u8 = 10;
+/// Maximum number of waiting parties per performance.
+pub const WAITING_PARTIES_MAX: u32 = 10_000;
+/// Maximum number of lists examined and entries served after one command.
+pub const OFFER_STEPS_MAX: u32 = 64;
+
+/// No offers are made this close to the start.
+const CUTOFF_MS: u64 = 60 * 60_000;
+/// The shortest and the longest time to accept an offer.
+const WINDOW_MS_MIN: u64 = 30 * 60_000;
+const WINDOW_MS_MAX: u64 = 12 * 60 * 60_000;
+
+/// The seats that a party waits for.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 12, fields = 3)]
+pub struct Party {
+    /// Number of people, from 1 to [`PARTY_SIZE_MAX`].
+    pub size: u8,
+    /// Key of the price category, or `None` for any. Unlike an index, it stays valid when the layout changes.
+    pub category: Option<String>,
+    /// Whether the party accepts seats that are not adjacent.
+    pub may_sit_apart: bool,
+}
+
+/// Identifies an entry of a performance's list and gives access to it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 12, fields = 2)]
+pub struct EntryToken {
+    /// The hash of the entry's e-mail address.
+    pub key: CustomerKey,
+    /// See [`PartyEntry::secret`].
+    pub secret: Secret,
+}
+
+/// A party on a performance's list. The record is deleted when the party leaves or its offer has ended.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 12, fields = 5)]
+pub struct PartyEntry {
+    /// The requested seats.
+    pub party: Party,
+    /// The recipient of the offer. The name is empty.
+    pub contact: Buyer,
+    /// The secret of the links in the party's e-mails.
+    pub secret: Secret,
+    /// Increases in the order in which parties joined.
+    pub place: u64,
+    /// The hold of the entry's only offer.
+    pub offer: Option<HoldId>,
+}
+
+/// The state of a performance's list. It exists while the list has entries.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 12, fields = 3)]
+pub struct Waitlist {
+    /// Number of parties that have no offer yet.
+    pub waiting: u32,
+    /// Whether a waiting party may fit seats that are free. Online holds are rejected meanwhile.
+    pub is_behind: bool,
+    pub(crate) next_place: u64,
+}
+
+/// An offer whose entry has not been deleted yet. Its hold may have ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 12, fields = 2)]
+pub struct OpenOffer {
+    /// The key of the offer's entry.
+    pub key: CustomerKey,
+    /// Whether [`WaitlistCommand::StartDeadline`] was applied.
+    pub has_deadline: bool,
+}
+
+/// The key of a waiting party's entry, stored under [`Party::queue_item`].
+#[derive(Stored, Deserialize)]
+#[stored(since = 12)]
+pub(crate) struct QueuedParty(pub(crate) CustomerKey);
+
+/// A change to a performance's list. All of these commands are idempotent.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+pub enum WaitlistCommand {
+    /// Adds a party at the end. An existing entry of the e-mail address is kept if it has an offer or the same party,
+    /// and is replaced otherwise.
+    #[stored(since = 12, fields = 3)]
+    Join {
+        /// The requested seats.
+        party: Party,
+        /// The recipient of the offer. The caller has verified the e-mail address.
+        contact: Buyer,
+        /// See [`PartyEntry::secret`].
+        secret: Secret,
+    },
+    /// Deletes an entry, if it exists, and passes on the seats of its offer unless they were ordered.
+    #[stored(since = 12)]
+    Leave(EntryToken),
+    /// Continues making offers for a list that is behind.
+    #[stored(since = 12)]
+    Offer,
+    /// Shortens an offer's hold to [`offer_deadline_ms`], once its e-mail was sent.
+    #[stored(since = 12)]
+    StartDeadline(HoldId),
+    /// Deletes the entries of all waiting parties. Open offers remain valid.
+    #[stored(since = 12)]
+    Close,
+}
+
+/// The reason why a waitlist rejected a command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
+pub enum WaitlistRefusal {
+    /// The list has [`WAITING_PARTIES_MAX`] waiting parties.
+    #[error("the waitlist is full")]
+    #[stored(since = 12)]
+    Full,
+    /// The party can be seated now. An immediate offer would bypass the waiting room and the unpaid-seat limit.
+    #[error("seats are available for this party")]
+    #[stored(since = 12)]
+    SeatsAvailable,
+    /// The performance starts too soon for offers.
+    #[error("the waitlist has closed")]
+    #[stored(since = 12)]
+    Closed,
+    /// The list [is behind](Waitlist::is_behind). The response is not stored, so a retry can use the same key.
+    #[error("free seats are being offered to the waitlist")]
+    #[stored(since = 12)]
+    OffersPending,
+}
+
+impl WaitlistRefusal {
+    /// See [`Refusal::code`](crate::Refusal::code).
+    #[must_use]
+    pub const fn code(&self) -> u16 {
+        match self {
+            Self::Full => 140,
+            Self::SeatsAvailable => 141,
+            Self::Closed => 142,
+            Self::OffersPending => 143,
+        }
+    }
+}
+
+impl Party {
+    /// Returns the item key in the queue: a hash of the party, followed by `place`.
+    pub(crate) fn queue_item(&self, place: u64) -> u128 {
+        let mut hash = [0; 8];
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(&[self.size, self.may_sit_apart.into(), self.category.is_some().into()]);
+        hasher.update(self.category.as_deref().unwrap_or_default().as_bytes()).finalize_xof().fill(&mut hash);
+        u128::from(u64::from_be_bytes(hash)) << 64 | u128::from(place)
+    }
+}
+
+impl PartyEntry {
+    /// Returns the token for the party's links.
+    #[must_use]
+    pub fn token(&self) -> EntryToken {
+        EntryToken { key: CustomerKey::from_email(&self.contact.email), secret: self.secret }
+    }
+}
+
+/// An entry with its offer.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 12, fields = 2)]
+pub struct EntryStatus {
+    /// The stored entry.
+    pub entry: PartyEntry,
+    /// The hold of the offer, or `None` while the party waits.
+    pub hold: Option<Hold>,
+}
+
+/// Returns the time from which no offers are made, given the start of the performance and the end of its sale.
+#[must_use]
+pub fn offers_end_ms(starts_at_ms: u64, sales_end_ms: u64) -> u64 {
+    starts_at_ms.saturating_sub(CUTOFF_MS).min(sales_end_ms)
+}
+
+/// Returns the deadline of an offer that is e-mailed at `now_ms`: a quarter of the time until the start, within 30
+/// minutes and 12 hours. It never decreases with `now_ms`, so the hold outlasts the deadline that its e-mail states.
+#[must_use]
+pub fn offer_deadline_ms(hold: &Hold, starts_at_ms: u64, now_ms: u64) -> u64 {
+    let window_ms = (starts_at_ms.saturating_sub(now_ms) / 4).clamp(WINDOW_MS_MIN, WINDOW_MS_MAX);
+    now_ms.saturating_add(window_ms).min(hold.expires_at_ms)
+}
+
+/// Returns the expiry time of an offer that has not been e-mailed.
+pub(crate) const fn latest_expiry_ms(terms: &Terms) -> u64 {
+    terms.starts_at_ms.saturating_sub(CUTOFF_MS - WINDOW_MS_MIN)
+}
+
+pub(crate) fn read_waitlist(
+    rows: &impl OfficeRows,
+    performance: PerformanceId,
+) -> Result<Waitlist, FatalError> {
+    Ok(rows.one(group_scope(performance.partition()), performance.0)?.unwrap_or_default())
+}
+
+impl Reader<'_> {
+    /// Returns the state of a performance's list.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn waitlist(&self, performance: PerformanceId) -> Result<Waitlist, FatalError> {
+        self.open_office_table()?.map_or(Ok(Waitlist::default()), |rows| read_waitlist(rows, performance))
+    }
+
+    /// Returns the lists that have entries, for the venues that this group sells.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn waitlists(&self) -> Result<Vec<(PerformanceId, Waitlist)>, FatalError> {
+        let Some(rows) = self.open_office_table()? else { return Ok(Vec::new()) };
+        let mut lists = Vec::new();
+        for venue in rollback::office_partitions(rows)? {
+            let found = rows.all::<Waitlist>(group_scope(venue))?;
+            if !found.is_empty() && self.migration_state(venue)?.is_selling() {
+                lists.extend(found.into_iter().map(|(id, list)| (PerformanceId(id), list)));
+            }
+        }
+        Ok(lists)
+    }
+
+    /// Returns the entry with this key, even if its offer has ended.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn party_entry(
+        &self,
+        performance: PerformanceId,
+        key: CustomerKey,
+    ) -> Result<Option<PartyEntry>, FatalError> {
+        self.open_office_table()?.map_or(Ok(None), |rows| rows.one(performance.0, key.0))
+    }
+
+    /// Returns all entries of a performance, in no particular order.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn party_entries(&self, performance: PerformanceId) -> Result<Vec<PartyEntry>, FatalError> {
+        let Some(rows) = self.open_office_table()? else { return Ok(Vec::new()) };
+        Ok(rows.all::<PartyEntry>(performance.0)?.into_iter().map(|(_key, entry)| entry).collect())
+    }
+
+    /// Returns an entry with its offer, or `None` if the token is wrong or the offer has ended at `now_ms`.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn entry_status(
+        &self,
+        performance: PerformanceId,
+        token: EntryToken,
+        now_ms: u64,
+    ) -> Result<Option<EntryStatus>, FatalError> {
+        let entry = self.party_entry(performance, token.key)?.filter(|entry| entry.secret == token.secret);
+        let Some(entry) = entry else { return Ok(None) };
+        let Some(id) = entry.offer else { return Ok(Some(EntryStatus { entry, hold: None })) };
+        let hold = self.hold(id)?.filter(|hold| hold.expires_at_ms > now_ms);
+        Ok(hold.is_some().then_some(EntryStatus { entry, hold }))
+    }
+
+    /// Returns a performance's offers, oldest first.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn open_offers(&self, performance: PerformanceId) -> Result<Vec<(HoldId, OpenOffer)>, FatalError> {
+        let Some(rows) = self.open_office_table()? else { return Ok(Vec::new()) };
+        Ok(rows.all::<OpenOffer>(performance.0)?.into_iter().map(|(id, offer)| (HoldId(id), offer)).collect())
+    }
+}
