@@ -40,6 +40,7 @@ use marquee_services::selling::live::LiveUpdates;
 use marquee_services::selling::retention;
 use marquee_services::selling::sales_totals::{self, ChangedPerformances};
 use marquee_services::selling::unpaid_limit::UnpaidSeatLimiter;
+use marquee_services::selling::waitlist_offers;
 use marquee_services::selling::wallets::pass_updates;
 use marquee_services::support::emails::{self, SupportEmailSignal};
 use marquee_services::webhooks::delivery;
@@ -340,6 +341,7 @@ impl GroupWorkers<'_> {
                 bells.relayed,
             ));
         }
+        self.spawn(waitlist_offers::run_offer_worker(replica.clone(), resources.post.is_some()));
         if let Some(post) = resources.post.clone() {
             self.spawn(email_delivery::run_email_worker(replica.clone(), post, composer, bells.written));
             self.spawn(emails::run_support_email_worker(replica.clone(), bells.answered));

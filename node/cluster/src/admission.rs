@@ -9,7 +9,7 @@ use std::net::Ipv6Addr;
 use marquee_ledger::migration::MigrationAction;
 use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::allotment::AllotmentCommand;
-use marquee_ledger::{OfficeId, Order};
+use marquee_ledger::{OfficeId, Order, PerformanceId};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::catalog::Action;
 use marquee_state::directory::{self, ConfinedOffice, DirectoryView, Placement};
@@ -187,9 +187,19 @@ impl ConfinedSender<'_> {
             MessageSubject::Reminder(held) => self.office.covers_partition(held.order.partition()),
             _ => false,
         };
+        let is_allowed = |about: &MessageSubject, performance: Option<PerformanceId>| match about {
+            MessageSubject::Waitlist(_) | MessageSubject::WaitlistCancelled => {
+                self.covers_performance(performance)
+            }
+            _ => is_own(about),
+        };
         match command {
-            Of::Write { messages, .. } => messages.iter().all(|draft| is_own(&draft.about)),
-            Of::Tell { notes, .. } => notes.iter().all(|note| is_own(&note.noted.about)),
+            Of::Write { messages, .. } => {
+                messages.iter().all(|draft| is_allowed(&draft.about, draft.performance))
+            }
+            Of::Tell { notes, .. } => {
+                notes.iter().all(|note| is_allowed(&note.noted.about, note.noted.performance))
+            }
             Of::ForgetRecipient { order: Some(order), .. } => self.office.covers_partition(order.partition()),
             // Clears the bounce status of an e-mail address, which is part of resending an e-mail.
             Of::Return { news: messages::DeliveryFeedback::AddressRight, .. } => true,
@@ -215,11 +225,16 @@ impl ConfinedSender<'_> {
                 orders.0.iter().all(|order| self.office.covers_partition(order.partition()))
             }
             Query::MessagesAbout(asked) => self.office.covers_partition(asked.order.partition()),
+            Query::WaitlistMessages(asked) => self.covers_performance(asked.performance),
             // Lookups that need a known account: buyers' details, and the notification preferences of buyers
             // and organizers.
             Query::Account(_) | Query::WantReminder(_) | Query::KindsWanted(_) | Query::LanguageOf(_) => true,
             _ => false,
         }
+    }
+
+    fn covers_performance(&self, performance: Option<PerformanceId>) -> bool {
+        performance.is_some_and(|performance| self.office.covers_partition(performance.partition()))
     }
 
     /// Returns the placement of a venue, if it belongs to the box office.

@@ -215,6 +215,12 @@ kinds! {
     SOLD_OUT = 409 "sold-out", "All tickets are sold", "Join the waitlist, or choose another performance.";
     NOT_SOLD_OUT = 409 "not-sold-out", "Tickets are still available", "Choose seats instead of joining the waitlist.";
     LINE_FULL = 409 "line-full", "The waitlist is full", "Choose another performance.";
+    WAITLIST_CLOSED = 409 "waitlist-closed", "The performance's waitlist takes no parties",
+        "Its event has not opted in, it is not on sale, or it starts within an hour. Ask for a notification instead.";
+    WAITLIST_ENTRY_ENDED = 410 "waitlist-entry-ended", "The waitlist entry has ended",
+        "The party has left, its offer was booked or has expired, or the token is wrong. Join again if necessary.";
+    WAITLIST_OFFERS_PENDING = 409 "waitlist-offers-pending", "Free seats are being offered to the waitlist",
+        "Retry in a few seconds. The same idempotency key can be used.";
     PERFORMANCE_CANCELLED = 409 "performance-cancelled", "The performance was cancelled",
         "Choose another performance; existing tickets are refunded automatically.";
     EMPTY_SELECTION = 422 "empty-selection", "The selection is empty or contains a duplicate seat",

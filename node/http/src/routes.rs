@@ -336,6 +336,9 @@ routes! {
     DELETE "/v1/events/{id}/messages/{message}"              Session       Organizer(ContactCustomers) Usual Small => EVENT_MESSAGE_DELETE;
     POST   "/v1/performances/{id}/returns"                   FullNode      Anyone    Usual Small => PERFORMANCE_RETURNS_POST;
     DELETE "/v1/performances/{id}/returns"                   FullNode      SignedIn  Usual Small => PERFORMANCE_RETURNS_DELETE;
+    POST   "/v1/performances/{id}/waitlist"                  Id            Anyone    Usual Small => WAITLIST_POST;
+    GET    "/v1/performances/{id}/waitlist/entry"            Id            Holder    Usual Small => WAITLIST_ENTRY;
+    DELETE "/v1/performances/{id}/waitlist/entry"            Id            Holder    Usual Small => WAITLIST_ENTRY_DELETE;
     GET    "/v1/performances/{id}/seats"                     Id            Anyone    Usual Small => PERFORMANCE_SEATS;
     GET    "/v1/performances/{id}/seats/geometry"            Copy          Anyone    Usual Small => PERFORMANCE_SEATS_GEOMETRY;
     GET    "/v1/performances/{id}/seats/status"              Id            Anyone    Usual Small => PERFORMANCE_SEATS_STATUS;
@@ -616,6 +619,12 @@ routes! {
     GET    "/performances/{id}/queue"                        Id            Anyone    Usual Small => PAGE_QUEUE;
     POST   "/performances/{id}/queue"                        Id            Anyone    Usual Small => PAGE_QUEUE_POST;
     POST   "/performances/{id}/returns"                      FullNode      Anyone    Usual Small => PAGE_RETURNS;
+    POST   "/performances/{id}/waitlist"                     Id            Anyone    Usual Small => PAGE_WAITLIST_JOIN;
+    GET    "/waitlist/{id}"                                  Id            Holder    Usual Small => PAGE_WAITLIST_ENTRY;
+    POST   "/waitlist/{id}"                                  Id            Holder    Usual Small => PAGE_WAITLIST_LEAVE;
+    GET    "/waitlist/{id}/confirmation"                     Id            Holder    Usual Small => PAGE_WAITLIST_CONFIRMATION;
+    POST   "/waitlist/{id}/confirmation"                     Id            Holder    Usual Small => PAGE_WAITLIST_CONFIRMATION_POST;
+    GET    "/waitlist/{id}/acceptance"                       Id            Holder    Usual Small => PAGE_WAITLIST_ACCEPTANCE;
     POST   "/language"                                       Anywhere      Anyone    Usual Small => PAGE_LANGUAGE;
     GET    "/till"                                           Anywhere      Anyone    Usual Small => PAGE_TILL;
     GET    "/preview/{id}"                                   Anywhere      Anyone    Usual Small => PAGE_PREVIEW;
@@ -642,7 +651,7 @@ routes! {
 }
 
 /// Path prefixes of personal pages, which must be neither cached nor indexed by search engines.
-pub const PRIVATE_PATH_PREFIXES: [&str; 11] = [
+pub const PRIVATE_PATH_PREFIXES: [&str; 12] = [
     "/account",
     "/bookings",
     "/checkout",
@@ -654,6 +663,7 @@ pub const PRIVATE_PATH_PREFIXES: [&str; 11] = [
     "/preview",
     "/support",
     "/tickets",
+    "/waitlist",
 ];
 /// Path prefixes that are public but that search engines should not index. Performance pages are excluded
 /// because the event's page covers them.

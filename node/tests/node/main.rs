@@ -82,6 +82,7 @@ mod venue_moves;
 mod venue_takeover;
 mod visitor_quotas;
 mod waiting_rooms;
+mod waitlist_offers;
 mod wallets;
 mod watchlists;
 mod webhooks;

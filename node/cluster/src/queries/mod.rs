@@ -20,6 +20,7 @@ pub mod rebalancing;
 pub mod sales;
 pub mod support;
 pub mod venues;
+pub mod waitlist;
 pub mod webhooks;
 
 use accounts::{
@@ -36,6 +37,7 @@ use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::migration::MigrationState;
 use marquee_ledger::office::allotment::Branch;
+use marquee_ledger::waitlist::EntryStatus;
 use marquee_ledger::{AccountId, FatalError, OfficeId, OrderId, TicketId};
 use marquee_state::accounts::event_lists::EventList;
 use marquee_state::accounts::{Account, Follow};
@@ -63,6 +65,7 @@ use support::{
 use venues::{
     ConflictList, ConflictsQuery, MoveProgressQuery, SeatOwnersQuery, VenueManifestQuery, VenueStateQuery,
 };
+use waitlist::{WaitlistEntryQuery, WaitlistMessagesQuery};
 use webhooks::SubscribedEventsQuery;
 
 #[doc(hidden)]
@@ -237,6 +240,8 @@ queries! {
     SeatKills(SeatKills) { SeatKills(SeatKillsQuery) }
     /// The status of a performance's waiting room.
     WaitingRoom(Option<Box<StatusUpdate>>) { WaitingRoom(RoomQuery) }
+    /// A party's waitlist entry, unless it has ended.
+    WaitlistEntry(Option<Box<EntryStatus>>) { WaitlistEntry(WaitlistEntryQuery) }
     /// The venues that have an active waiting room.
     ActiveRooms(std::collections::BTreeSet<u32>) { ActiveRooms(ActiveRoomsQuery) }
     /// The data and pending work that prevent a group's retirement.
@@ -266,7 +271,7 @@ queries! {
     /// How often each seat and area was sold.
     SoldPlaces(SeatSalesCounts) { SoldPlaces(SeatSalesQuery) }
     /// Messages sent to a recipient.
-    Messages(Vec<Message>) { MessagesAbout(OrderMessagesQuery) }
+    Messages(Vec<Message>) { MessagesAbout(OrderMessagesQuery), WaitlistMessages(WaitlistMessagesQuery) }
     /// A page of an audit log.
     AuditEntries(AuditPage) { AuditEntries(AuditQuery) }
     /// A support conversation.

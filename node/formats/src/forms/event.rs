@@ -58,6 +58,10 @@ form! {
         #[serde(default)]
         #[schema(example = 72)]
         pub reminder_hours: Option<u16>,
+        /// Whether freed seats are held for the earliest party on the waitlist that fits them. Turning it off
+        /// deletes the waiting entries. Omitted from responses when false.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        pub waitlist_offers: bool,
     }
 }
 

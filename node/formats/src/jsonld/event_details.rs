@@ -66,6 +66,7 @@ pub(super) fn read(
         duration_min: read_duration_minutes(node, faults).or(before.duration_min),
         age_rating: rating.unwrap_or_else(|| before.age_rating.clone()),
         reminder_hours: before.reminder_hours,
+        waitlist_offers: before.waitlist_offers,
         trailer: super::screening::read_trailer_url(node).unwrap_or_else(|| before.trailer.clone()),
     }
 }

@@ -118,6 +118,7 @@ fn sample_event() -> Event {
         age_rating: "PG".to_owned(),
         subtitle_languages: vec!["de".to_owned(), "fr".to_owned()],
         reminder_hours: None,
+        waitlist_offers: false,
         trailer: String::new(),
     };
     Event { id: EventId(4), stamp: sample_stamp(), facts, showcase: Default::default() }

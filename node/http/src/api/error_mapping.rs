@@ -11,6 +11,7 @@ use marquee_ledger::Refusal;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::pricing::PricingRefusal;
 use marquee_ledger::rules::Prohibition;
+use marquee_ledger::waitlist::WaitlistRefusal;
 use marquee_services::accounts as service;
 use marquee_services::catalog::WriteError;
 use marquee_state::accounts;
@@ -191,6 +192,12 @@ impl From<Refusal> for Problem {
             Refusal::SalesPaused => Self::new(kinds::SALES_PAUSED),
             Refusal::PassRequired => Self::new(kinds::WAITING_ROOM).retry_after(Duration::from_secs(5)),
             Refusal::NoWaitingRoom => Self::new(kinds::NO_WAITING_ROOM),
+            Refusal::Waitlist(WaitlistRefusal::Full) => Self::new(kinds::LINE_FULL),
+            Refusal::Waitlist(WaitlistRefusal::SeatsAvailable) => Self::new(kinds::NOT_SOLD_OUT),
+            Refusal::Waitlist(WaitlistRefusal::Closed) => Self::new(kinds::WAITLIST_CLOSED),
+            Refusal::Waitlist(WaitlistRefusal::OffersPending) => {
+                Self::new(kinds::WAITLIST_OFFERS_PENDING).retry_after(TRANSIENT_RETRY_AFTER)
+            }
             Refusal::EmptySelection => Self::new(kinds::EMPTY_SELECTION),
             Refusal::TooManyPlaces { max } => {
                 Self::new(kinds::TOO_MANY_PLACES).detail(detail).with_extension("max", max)

@@ -66,6 +66,7 @@ fn api_routes(app: &App) -> Routes {
         .merge(announcements::router(app))
         .merge(scheduled::router(app))
         .merge(waitlist::router(app))
+        .merge(crate::selling::waitlist_offers::router(app))
         .merge(crate::selling::queue::router(app))
         .merge(crate::selling::waiting_rooms::router(app))
         .merge(wallets::router(app))

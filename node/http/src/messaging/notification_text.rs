@@ -7,12 +7,14 @@ use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{OrderId, PerformanceId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::accounts::UserAgent;
+use marquee_state::messages::waitlist_notice::WaitlistNotice;
 use marquee_state::messages::{MessageSubject, NotificationContent, RefundAlert};
 use marquee_texts::Texts;
 
 use crate::App;
 use crate::api::display_text::format_venue;
 use crate::messaging::notifications::ticket_page_path;
+use crate::selling::waitlist_offers::entry_path;
 
 /// A rendered notification.
 pub struct RenderedNotification {
@@ -135,6 +137,21 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
             lines: place(),
             path: noted.performance.map(|performance| format!("/performances/{performance}")),
         },
+        MessageSubject::Waitlist(notice) => {
+            let (key, token) = match notice {
+                WaitlistNotice::Confirm { .. } => ("email-waitlist-confirm", None),
+                WaitlistNotice::Joined(token) => ("email-waitlist-joined", Some(*token)),
+                WaitlistNotice::Offer(token) => ("email-waitlist-offer", Some(*token)),
+            };
+            let path =
+                noted.performance.zip(token).map(|(performance, token)| entry_path(performance, token));
+            RenderedNotification {
+                kind: "waitlist",
+                title: texts.with(key, "title", &title),
+                lines: place(),
+                path,
+            }
+        }
         MessageSubject::WaitlistCancelled => RenderedNotification {
             kind: "cancelled",
             title: texts.with("letter-off", "title", &title),

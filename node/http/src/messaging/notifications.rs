@@ -43,7 +43,7 @@ pub(crate) struct NotificationBody {
     /// Whether you have read it.
     read: bool,
     /// `booked`, `unfulfilled`, `unpaid`, `cancelled`, `refunded`, `moved`, `offered`, `given`, `reminder`, `announcement`, `news`,
-    /// `returned`, `venue_changed`, `refund_failed`, `refund_sent`, `charged_back`, `reissued`, `blocked`, `valid_again`,
+    /// `returned`, `waitlist`, `venue_changed`, `refund_failed`, `refund_sent`, `charged_back`, `reissued`, `blocked`, `valid_again`,
     /// `dispute`, `refund_alert`, `conversation`, `question` or `password`.
     #[schema(example = "reminder")]
     kind: &'static str,

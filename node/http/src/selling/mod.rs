@@ -22,4 +22,5 @@ pub mod ticket_pdf;
 pub mod tickets;
 pub mod waiting_rooms;
 pub mod waitlist;
+pub mod waitlist_offers;
 pub mod wallets;

@@ -56,6 +56,7 @@ pub fn check_form(app: &App, caller: &PageCaller, request: &Parts, token: &str) 
         found.is(&routes::PAGE_HOLD)
             || found.is(&routes::PAGE_QUEUE_POST)
             || found.is(&routes::PAGE_RETURNS)
+            || found.is(&routes::PAGE_WAITLIST_JOIN)
             || found.is(&routes::PAGE_LANGUAGE)
     });
     check_token_or_origin(app, caller, &request.headers, token, is_public_form)

@@ -66,6 +66,7 @@ impl MessageComposer {
             | MessageSubject::RefundAlert { .. }
             | MessageSubject::Returned
             | MessageSubject::WaitlistCancelled
+            | MessageSubject::Waitlist(_)
             | MessageSubject::Question { .. } => return None,
         };
         let link = AccountLink::new(*account, right, &message.draft.to, message.written_ms);

@@ -142,6 +142,10 @@ impl EmailComposer for MessageComposer {
                     let words = self.compose_refund_alert(texts, *order, *alert).await?;
                     Ok(words.map(|words| (words, Vec::new())))
                 }
+                MessageSubject::Waitlist(notice) => {
+                    let words = self.compose_party_email(texts, &message.draft, notice).await?;
+                    Ok(words.map(|words| (words, Vec::new())))
+                }
                 MessageSubject::Reminder(_)
                 | MessageSubject::Announcement { .. }
                 | MessageSubject::News { .. }

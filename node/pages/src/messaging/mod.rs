@@ -11,3 +11,4 @@ pub(crate) mod sms_and_push;
 pub(crate) mod support_emails;
 pub(crate) mod transfer_emails;
 pub(crate) mod unsubscribe;
+pub(crate) mod waitlist_emails;

@@ -50,7 +50,7 @@ impl MessageComposer {
             MessageSubject::WaitlistCancelled => {
                 draft.performance.map(|id| self.compose_waitlist_cancellation(texts, id)).transpose()?
             }
-            MessageSubject::Question { .. } => None,
+            MessageSubject::Question { .. } | MessageSubject::Waitlist(_) => None,
         };
         let link = draft.about.topic().map(|topic| {
             let link =

@@ -219,6 +219,16 @@ fn field_groups(say: &Localizer, is_new: bool) -> Vec<FieldGroup> {
             .with_json_kind(JsonValueKind::List),
         Field::text("age_rating", say.t("org-age-rating")).with_hint(say.t("org-age-rating-hint")),
         Field::number("reminder_hours", say.t("org-reminder")).with_hint(say.t("org-reminder-hint")),
+        Field::select(
+            "waitlist_offers",
+            say.t("org-waitlist"),
+            vec![
+                FieldOption::new("", say.t("org-waitlist-notify")),
+                FieldOption::new("true", say.t("org-waitlist-offers")),
+            ],
+        )
+        .with_hint(say.t("org-waitlist-hint"))
+        .with_json_kind(JsonValueKind::Flag),
     ];
     if is_new {
         facts.push(Field::text("key", say.t("org-key")).with_hint(say.t("org-key-hint")).with_max_chars(200));

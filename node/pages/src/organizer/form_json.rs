@@ -16,6 +16,8 @@ pub(super) enum JsonValueKind {
     Text,
     /// An integer.
     Number,
+    /// A boolean, which is true for the text `true`.
+    Flag,
     /// An array, split at commas and line breaks.
     List,
     /// An array, split at line breaks.
@@ -41,6 +43,7 @@ pub(super) fn fields_to_document<T: DeserializeOwned>(
         let value = match field.holds {
             JsonValueKind::Text => Value::from(text),
             JsonValueKind::Number => Value::from(fields.parse_number::<u32>(&field.name, faulty)),
+            JsonValueKind::Flag => Value::from(text == "true"),
             JsonValueKind::List => list(&[',', '\n']),
             JsonValueKind::Lines => list(&['\n']),
         };

@@ -48,6 +48,8 @@ struct LiveSalesPage {
     /// Success message shown after the performance was cancelled or rescheduled.
     told: Option<String>,
     bar: OccupancyBar,
+    /// The number of parties that wait for an offer, if the event has opted in.
+    waiting_parties: Option<String>,
     free: String,
     held: String,
     killed: String,
@@ -120,7 +122,10 @@ pub(super) async fn show_live_sales(
     let takings = desk.visit.app.selling.revenue(RevenueScope::Performance(id), REVENUE_TIMEOUT).await;
     let reservations = reservation_rows(&desk, &showing)?;
     let page = build_page(&desk, &showing, &seats, &minutes, takings.as_deref(), reservations, &done);
-    desk.visit.render(&page)
+    let waitlist = desk.visit.app.replica.snapshot()?.ledger()?.waitlist(id).map_err(Failure::from)?;
+    let waiting_parties =
+        showing.event.facts.waitlist_offers.then(|| desk.say.format_number(waitlist.waiting.into()));
+    desk.visit.render(&LiveSalesPage { waiting_parties, ..page })
 }
 
 fn build_page(
@@ -171,6 +176,7 @@ fn build_page(
             _nothing => None,
         },
         bar: OccupancyBar::new(say, Some(counts)),
+        waiting_parties: None,
         free: say.format_number(counts.free.into()),
         held: say.format_number(counts.held.into()),
         killed: say.format_number(counts.killed.into()),

@@ -360,6 +360,7 @@ fn email_kind_label(say: &Localizer, about: &MessageSubject) -> String {
         | MessageSubject::SecondFactor(_)
         | MessageSubject::SignIn { .. }
         | MessageSubject::WaitlistCancelled
+        | MessageSubject::Waitlist(_)
         | MessageSubject::Invitation { .. }
         | MessageSubject::OrganizationDecision { .. }
         | MessageSubject::Question { .. } => return String::new(),

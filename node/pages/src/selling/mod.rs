@@ -14,4 +14,5 @@ pub(crate) mod seat_selection;
 pub(crate) mod ticket;
 pub(crate) mod transfers;
 pub(crate) mod waiting_room;
+pub(crate) mod waitlist;
 pub(crate) mod wallets;

@@ -26,6 +26,7 @@ use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
 use crate::selling::waiting_room::redirect_to_queue;
+use crate::selling::waitlist::party_form_limit;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
@@ -46,6 +47,8 @@ struct PerformancePage {
     has_waiting_room: bool,
     /// Whether the visitor has just joined the waitlist. `None` if no waitlist is offered.
     returns: Option<bool>,
+    /// The largest party that can join the waitlist for offers. `None` if that form is not shown.
+    party_max: Option<u32>,
     /// Whether the venue's box office is selling offline. The map then shows the last known state.
     is_box_office_only: bool,
     legend: Vec<LegendEntry>,
@@ -134,11 +137,17 @@ pub(crate) async fn join_waitlist(
     {
         Ok(()) => Ok(redirect_to(&format!("/performances/{id}?returns=asked"))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => {
-            let page = build_page(&visit, id, Some(&problem), false)?;
-            visit.render_with_status(problem.status(), &page)
-        }
+        Err(problem) => show_rejected_form(&visit, id, &problem),
     }
+}
+
+/// Shows the seat map with the reason why a waitlist form was rejected.
+pub(super) fn show_rejected_form(
+    visit: &PageContext,
+    id: PerformanceId,
+    problem: &Problem,
+) -> Result<Response, Problem> {
+    visit.render_with_status(problem.status(), &build_page(visit, id, Some(problem), false)?)
 }
 
 fn build_page(
@@ -171,7 +180,10 @@ fn build_page(
     let is_selling = closed.is_none() && !is_box_office_only && (!is_sold_out || has_held_seats);
     let has_waiting_room = needs_pass && (is_soon || is_selling);
     let is_awaited = is_soon || is_box_office_only || (is_sold_out && !has_waiting_room);
-    let returns = (is_awaited && visit.app.settings.cluster.mail.is_enabled()).then_some(false);
+    let party_max = party_form_limit(&visit.app, id, is_sold_out, problem, limit)
+        .filter(|_max| closed.is_none() && !is_box_office_only && !has_waiting_room);
+    let returns =
+        (is_awaited && party_max.is_none() && visit.app.settings.cluster.mail.is_enabled()).then_some(false);
     let closed = closed.or_else(|| {
         has_waiting_room.then(|| SalesClosedNotice {
             title: texts.t("problem-waiting-room"),
@@ -195,6 +207,7 @@ fn build_page(
         closed,
         has_waiting_room,
         returns,
+        party_max,
         is_box_office_only,
         legend: build_price_legend(texts, &hall, &table),
         price_notice: price_notice(texts, &showing.performance, &showing.zone, now_ms),

@@ -45,6 +45,8 @@ pub(crate) struct PageContext {
     pub(crate) organization: Option<OrganizationId>,
     /// Identifies the browser. It survives signing in, so holds placed as a guest stay accessible.
     visitor: Option<VisitorId>,
+    /// The holder of a waitlist offer that this browser has accepted. Read from a cookie.
+    offer_holder: Option<Secret>,
     /// A guest's access token for the booking or conversation at this path.
     order_token: Option<Secret>,
     /// On a checkout page, the order that this browser has already placed there. Read from a cookie.
@@ -335,7 +337,10 @@ impl PageContext {
     pub(crate) fn owns_hold(&self, holder: Holder) -> bool {
         match holder {
             Holder::Account(account) => self.caller.caller().account_id() == Some(account),
-            Holder::Guest(guest) => self.visitor.is_some_and(|visitor| visitor.0 == guest),
+            Holder::Guest(guest) => {
+                self.visitor.is_some_and(|visitor| visitor.0 == guest)
+                    || self.offer_holder == Some(Secret(guest))
+            }
         }
     }
 
@@ -388,6 +393,16 @@ impl PageContext {
             HELD_PERFORMANCE_COOKIE,
             &performance.to_string(),
             &format!("/checkout/{hold}"),
+        )
+    }
+
+    /// Builds the cookie that makes this browser the owner of a waitlist offer's hold below `path`.
+    pub(crate) fn offer_cookie(&self, holder: u128, path: &str) -> Option<HeaderValue> {
+        self.cookie_with_max_age(
+            HELD_COOKIE_SECONDS,
+            OFFER_COOKIE,
+            &guest_tokens::encode(Secret(holder)),
+            path,
         )
     }
 
@@ -444,6 +459,7 @@ fn is_under_any_path(path: &str, roots: &[&str]) -> bool {
 const ORDER_COOKIE: &str = "marquee_order";
 const PAID_CHECKOUT_COOKIE: &str = "marquee_paid";
 const TICKET_COOKIE: &str = "marquee_ticket";
+const OFFER_COOKIE: &str = "marquee_offer";
 const ORDER_COOKIE_SECONDS: u64 = 365 * 24 * 60 * 60;
 const HELD_PERFORMANCE_COOKIE: &str = "marquee_held";
 const HELD_COOKIE_SECONDS: u64 = 24 * 60 * 60;
@@ -500,6 +516,7 @@ impl FromRequestParts<App> for PageContext {
             app: app.clone(),
             caller,
             visitor,
+            offer_holder: cookies::get(&parts.headers, OFFER_COOKIE).and_then(guest_tokens::decode),
             order_token,
             paid: cookies::get(&parts.headers, PAID_CHECKOUT_COOKIE).and_then(|order| order.parse().ok()),
             held: cookies::get(&parts.headers, HELD_PERFORMANCE_COOKIE).and_then(|held| held.parse().ok()),

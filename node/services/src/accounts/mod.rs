@@ -588,6 +588,8 @@ impl<'a> AccountService<'a> {
         }
         let (next, left) = (account.address.next, account.address.left.map(|left| left.email));
         for address in std::iter::once(account.email).chain(next).chain(left) {
+            Box::pin(crate::selling::waitlist_offers::erase_entries(self.replica, &address, Some(id)))
+                .await?;
             queueing::delete_account_messages(self.replica, address, id).await?;
         }
         for owner in closed {

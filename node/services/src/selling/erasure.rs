@@ -103,6 +103,7 @@ impl SalesService {
                 }
             }
         }
+        Box::pin(super::waitlist_offers::erase_entries(replica, email, None)).await?;
         // Neither command is ever rejected.
         _ = Box::pin(replica.submit_support(None, support::Command::forget_guest(email.clone()))).await?;
         _ = Box::pin(replica.submit_messages(messages::Command::forget_recipient(email, None))).await?;

@@ -38,6 +38,7 @@ pub mod tickets;
 pub mod unpaid_limit;
 pub mod view_counts;
 pub mod waitlist;
+pub mod waitlist_offers;
 pub mod wallets;
 
 use std::collections::btree_map::Entry;

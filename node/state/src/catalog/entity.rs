@@ -195,6 +195,10 @@ pub struct EventDetails {
     #[stored(since = 8)]
     #[serde(default)]
     pub trailer: String,
+    /// Whether freed seats are offered to the parties on a [waitlist](marquee_ledger::waitlist).
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub waitlist_offers: bool,
 }
 
 impl EventDetails {

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use super::command::{AGENT_ALERTS_PER_DAY_MAX, PER_RECIPIENT_DAILY_MAX};
 use super::opt_outs::Topic;
 use super::refund_alerts::RefundAlert;
+use super::waitlist_notice::WaitlistNotice;
 use crate::accounts::second_factor::SecondFactorNotice;
 use crate::accounts::{EmailAddress, UserAgent};
 #[doc(hidden)]
@@ -172,6 +173,9 @@ pub enum MessageSubject {
     /// level 9.
     #[stored(since = 9)]
     WaitlistCancelled,
+    /// An e-mail to a party that waits for an offer.
+    #[stored(since = 12)]
+    Waitlist(WaitlistNotice),
     /// Notifies the organizer of a refund that needs a decision. Requires feature level 9.
     #[stored(since = 9, fields = 2)]
     RefundAlert {
@@ -215,7 +219,7 @@ pub enum RateLimitCategory {
     SignIns,
     /// Waitlist notifications.
     Returns,
-    /// Ticket transfer offers and invitations to organizations. Strangers can trigger them.
+    /// Ticket transfer offers, waitlist confirmations and invitations to organizations. Strangers can trigger them.
     Offers,
     /// Notifications of new questions, for support agents.
     Helping,
@@ -262,6 +266,8 @@ impl MessageSubject {
             | Self::OrganizationDecision { .. }
             | Self::RefundAlert { .. } => None,
             Self::Returned | Self::WaitlistCancelled => Some(RateLimitCategory::Returns),
+            Self::Waitlist(WaitlistNotice::Confirm { .. }) => Some(RateLimitCategory::Offers),
+            Self::Waitlist(WaitlistNotice::Joined(_) | WaitlistNotice::Offer(_)) => None,
             Self::Invitation { .. } => Some(RateLimitCategory::Offers),
             Self::Question { .. } => Some(RateLimitCategory::Helping),
         }
@@ -273,6 +279,7 @@ impl MessageSubject {
         match self {
             // The recipient requested these.
             Self::Password { .. }
+            | Self::Waitlist(_)
             | Self::Bookings
             | Self::Conversation { .. }
             | Self::Address { .. }
@@ -344,6 +351,7 @@ impl MessageSubject {
             | Self::SignIn { .. }
             | Self::Returned
             | Self::WaitlistCancelled
+            | Self::Waitlist(_)
             | Self::RefundAlert { .. }
             | Self::Invitation { .. }
             | Self::Question { .. } => None,
@@ -366,6 +374,7 @@ impl MessageSubject {
             | Self::SignIn { .. }
             | Self::RefundAlert { .. }
             | Self::Invitation { .. }
+            | Self::Waitlist(_)
             | Self::Question { .. } => None,
             Self::Reminder(_) => Some(Topic::Reminders),
             Self::Announcement { .. } => Some(Topic::Announcements),

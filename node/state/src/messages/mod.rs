@@ -45,6 +45,7 @@ mod tables;
 #[cfg(test)]
 mod tests;
 pub mod waitlist;
+pub mod waitlist_notice;
 
 #[doc(hidden)]
 pub use crate::compat::messages::*;

@@ -8,6 +8,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::entity::MessageSubject;
+use super::waitlist_notice::WaitlistNotice;
 #[doc(hidden)]
 pub use crate::compat::messages::preferences::*;
 
@@ -132,6 +133,8 @@ impl NotificationKind {
             MessageSubject::Reminder(_) => Some(Self::Reminders),
             MessageSubject::Announcement { .. } => Some(Self::Announcements),
             MessageSubject::Returned | MessageSubject::WaitlistCancelled => Some(Self::Returns),
+            MessageSubject::Waitlist(WaitlistNotice::Offer(_)) => Some(Self::Returns),
+            MessageSubject::Waitlist(WaitlistNotice::Confirm { .. } | WaitlistNotice::Joined(_)) => None,
             MessageSubject::News { .. } => Some(Self::News),
             MessageSubject::Conversation { line: 2.., .. } => Some(Self::Support),
             MessageSubject::Conversation { .. }

@@ -412,6 +412,25 @@ impl<'t> Snapshot<'t> {
         messages.get((shard, id.0))?.map(|record| decode(record.value())).transpose()
     }
 
+    /// Returns the waitlist messages to the e-mail address from which `recipient` was derived.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn waitlist_messages(&self, shard: u32, recipient: MessageId) -> Result<Vec<Message>, FatalError> {
+        let mut found = Vec::new();
+        let Some(messages) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.messages)? else {
+            return Ok(found);
+        };
+        let cause = u128::from(u64::MAX);
+        for row in messages.range((shard, recipient.0 & !cause)..=(shard, recipient.0 | cause))? {
+            let message: Message = decode(row?.1.value())?;
+            if matches!(message.draft.about, MessageSubject::Waitlist(_)) {
+                found.push(message);
+            }
+        }
+        Ok(found)
+    }
+
     /// Guesses a recipient's language: returns that of the newest among up to 50 messages to the e-mail
     /// address, or `None` if there are no messages.
     ///

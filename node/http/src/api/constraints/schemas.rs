@@ -119,6 +119,13 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
         ("PhoneForm", json!({"number": matching_pattern("[+][1-9][0-9]{6,14}", "+12025550143")})),
         ("PhoneProof", json!({"code": matching_pattern("[0-9]{6}", "204816")})),
         ("ReturnsForm", json!({"email": email_constraint()})),
+        (
+            "WaitlistPartyForm",
+            json!({
+                "quantity": number_range(1..=marquee_ledger::waitlist::PARTY_SIZE_MAX),
+                "price_category": non_blank_line(KEY_CHARS_MAX), "email": email_constraint(),
+            }),
+        ),
         ("GuestErasureForm", json!({"email": email_constraint()})),
         ("WebhookEndpointForm", json!({"url": {"maxLength": URL_BYTES_MAX}, "kinds": happenings()})),
         ("WebhookEndpointPatch", json!({"url": {"maxLength": URL_BYTES_MAX}, "kinds": happenings()})),

@@ -1,0 +1,56 @@
+//! Queries about parties on waitlists. Nodes below feature level 12 do not understand them.
+
+use marquee_ledger::PerformanceId;
+use marquee_ledger::waitlist::{EntryStatus, EntryToken};
+use marquee_state::messages::{Message, MessageId};
+use serde::{Deserialize, Serialize};
+
+use super::ReadQuery;
+use crate::replica::{Failure, Replica, Snapshot};
+
+/// Fetches an entry with its offer, unless the entry has ended.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct WaitlistEntryQuery {
+    /// The performance that the party waits for.
+    pub performance: PerformanceId,
+    /// The entry's token.
+    pub token: EntryToken,
+}
+
+impl ReadQuery for WaitlistEntryQuery {
+    type Answer = Option<Box<EntryStatus>>;
+
+    fn sold(&self) -> Vec<u32> {
+        vec![self.performance.partition()]
+    }
+
+    fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        Ok(state.ledger()?.entry_status(self.performance, self.token, replica.now_ms())?.map(Box::new))
+    }
+}
+
+/// Lists the waitlist messages to an e-mail address.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct WaitlistMessagesQuery {
+    /// The shard of the e-mail address.
+    pub shard: u32,
+    /// Any message id that was derived from the e-mail address.
+    pub recipient: MessageId,
+    /// Restricts the result to one performance.
+    pub performance: Option<PerformanceId>,
+}
+
+impl ReadQuery for WaitlistMessagesQuery {
+    type Answer = Vec<Message>;
+
+    fn shards(&self) -> Vec<u32> {
+        vec![self.shard]
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let mut messages = state.messages().waitlist_messages(self.shard, self.recipient)?;
+        messages
+            .retain(|message| self.performance.is_none() || message.draft.performance == self.performance);
+        Ok(messages)
+    }
+}

@@ -1,0 +1,263 @@
+//! `/waitlist/{performance}`: confirming a party's entry, and accepting or declining its offer. The links in e-mails
+//! change nothing until a form is submitted, because mail scanners open them.
+
+use askama::Template;
+use axum::http::header;
+use axum::response::Response;
+use marquee_http::api::display_text::{format_seat, format_venue};
+use marquee_http::extract::{ClientIp, Id, Query};
+use marquee_http::selling::waitlist_offers::{
+    WaitlistPartyForm, acceptance_path, add_party, decode_confirmation_token, entry_path, load_entry,
+    remove_entry,
+};
+use marquee_http::{App, Problem, kinds};
+use marquee_ledger::command::{Holder, Secret};
+use marquee_ledger::order::Buyer;
+use marquee_ledger::waitlist::{PARTY_SIZE_MAX, Party, offer_deadline_ms};
+use marquee_ledger::{Hold, PerformanceId};
+use marquee_services::selling::{PerformanceDetails, waitlist_offers};
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use crate::selling::seat_selection::show_rejected_form;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+
+#[derive(Template)]
+#[template(path = "waitlist.html")]
+struct WaitlistPage {
+    frame: PageLayout,
+    heading: String,
+    words: String,
+    title: String,
+    event_href: String,
+    facts: Vec<String>,
+    accept_href: Option<String>,
+    form: Option<TokenForm>,
+}
+
+/// A button that posts the page's token.
+struct TokenForm {
+    action: String,
+    token: String,
+    label: String,
+    is_primary: bool,
+}
+
+/// The token of an e-mailed link, in a query or a form.
+#[derive(Deserialize)]
+pub(crate) struct LinkToken {
+    #[serde(default)]
+    token: String,
+}
+
+/// The form on the seat page.
+#[derive(Debug, Deserialize)]
+pub(crate) struct PartyForm {
+    quantity: u32,
+    #[serde(default)]
+    price_category: String,
+    #[serde(default)]
+    may_sit_apart: String,
+    email: Option<String>,
+}
+
+/// Returns the largest party for the seat page's form, or `None` if the page has no such form. Besides a sold-out
+/// page, it is shown to a party that could not be seated, and again after a mistake in it.
+pub(crate) fn party_form_limit(
+    app: &App,
+    id: PerformanceId,
+    is_sold_out: bool,
+    problem: Option<&Problem>,
+    tickets_max: u32,
+) -> Option<u32> {
+    let codes = [kinds::NONE_SIDE_BY_SIDE.code, kinds::AREA_FULL.code, kinds::INVALID.code];
+    let is_wanted = is_sold_out || problem.is_some_and(|problem| codes.contains(&problem.code()));
+    (is_wanted && app.selling.takes_waiting_parties(id)).then(|| tickets_max.min(PARTY_SIZE_MAX.into()))
+}
+
+/// Adds the visitor's party to the waitlist, or e-mails a confirmation link.
+pub(crate) async fn join(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    address: ClientIp,
+    posted: PostedForm<PartyForm>,
+) -> Result<Response, Problem> {
+    let (language, secret) = (visit.texts().language(), posted.derive_token());
+    let PartyForm { quantity, price_category, may_sit_apart, email } = posted.form;
+    let price_category = Some(price_category).filter(|key| !key.is_empty());
+    let form =
+        WaitlistPartyForm { quantity, price_category, may_sit_apart: !may_sit_apart.is_empty(), email };
+    match add_party(&visit.app, (visit.caller.caller(), address), id, form, (language, secret)).await {
+        Ok(Some(token)) => Ok(redirect_to(&entry_path(id, token))),
+        Ok(None) => Ok(redirect_to(&format!("/waitlist/{id}/confirmation"))),
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => show_rejected_form(&visit, id, &problem),
+    }
+}
+
+/// Shows a request to join with a button that confirms it. Without a token, asks the visitor to open the e-mail.
+pub(crate) async fn show_confirmation(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    Query(LinkToken { token }): Query<LinkToken>,
+) -> Result<Response, Problem> {
+    let (texts, showing) = (visit.texts(), load_performance(&visit, id)?);
+    if token.is_empty() {
+        return visit.render(&build_page(&visit, &showing, "waitlist-inbox", "waitlist-inbox-words"));
+    }
+    let (party, _contact, _secret) = load_request(&visit, id, &token).await?;
+    let mut page = build_page(&visit, &showing, "waitlist-confirm", "waitlist-confirm-words");
+    page.facts.extend(describe_party(&visit.app, texts, &showing, &party)?);
+    let (action, label) = (format!("/waitlist/{id}/confirmation"), texts.t("returns-tell").into_owned());
+    page.form = Some(TokenForm { action, token, label, is_primary: true });
+    visit.render(&page)
+}
+
+/// Adds the party of a confirmation link to the waitlist.
+pub(crate) async fn confirm(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    posted: PostedForm<LinkToken>,
+) -> Result<Response, Problem> {
+    let (party, contact, secret) = load_request(&visit, id, &posted.form.token).await?;
+    match Box::pin(visit.app.selling.join_as_party(id, party, contact, secret)).await.map_err(Problem::from) {
+        Ok(token) => Ok(redirect_to(&entry_path(id, token))),
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => show_rejected_form(&visit, id, &problem),
+    }
+}
+
+/// Shows an entry or its offer, with a button to leave or decline.
+pub(crate) async fn show_entry(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    Query(LinkToken { token }): Query<LinkToken>,
+) -> Result<Response, Problem> {
+    let (texts, showing) = (visit.texts(), load_performance(&visit, id)?);
+    if token.is_empty() {
+        return visit.render(&build_page(&visit, &showing, "waitlist-left", "waitlist-left-words"));
+    }
+    let status = load_entry(&visit.app, id, &token).await?;
+    let (mut page, label) = if let Some(hold) = &status.hold {
+        let mut page = build_page(&visit, &showing, "waitlist-offer", "waitlist-offer-words");
+        page.facts.extend(describe_offer(&visit.app, texts, &showing, hold)?);
+        page.accept_href = Some(acceptance_path(id, status.entry.token()));
+        (page, texts.t("waitlist-decline"))
+    } else {
+        let mut page = build_page(&visit, &showing, "waitlist-joined", "waitlist-joined-words");
+        page.facts.extend(describe_party(&visit.app, texts, &showing, &status.entry.party)?);
+        (page, texts.t("waitlist-leave"))
+    };
+    let (action, label) = (format!("/waitlist/{id}"), label.into_owned());
+    page.form = Some(TokenForm { action, token, label, is_primary: false });
+    visit.render(&page)
+}
+
+/// Leaves the waitlist, declining the offer if there is one.
+pub(crate) async fn leave(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    posted: PostedForm<LinkToken>,
+) -> Result<Response, Problem> {
+    remove_entry(&visit.app, id, &posted.form.token).await?;
+    Ok(redirect_to(&format!("/waitlist/{id}")))
+}
+
+/// Gives this browser access to the offer's hold, and redirects to its checkout.
+pub(crate) async fn accept(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    Query(LinkToken { token }): Query<LinkToken>,
+) -> Result<Response, Problem> {
+    let status = load_entry(&visit.app, id, &token).await?;
+    let (Some(hold), Some(Holder::Guest(guest))) = (status.entry.offer, status.hold.map(|hold| hold.holder))
+    else {
+        return Ok(redirect_to(&entry_path(id, status.entry.token())));
+    };
+    let checkout = format!("/checkout/{hold}");
+    let mut response = redirect_to(&checkout);
+    // After a declined payment, the booking page links back to the checkout only for the hold's owner.
+    for path in [checkout.as_str(), "/bookings"] {
+        if let Some(cookie) = visit.offer_cookie(guest, path) {
+            response.headers_mut().append(header::SET_COOKIE, cookie);
+        }
+    }
+    Ok(response)
+}
+
+/// Returns the lines that name a performance's time and venue.
+pub(crate) fn describe_performance(texts: Texts, showing: &PerformanceDetails) -> Vec<String> {
+    vec![
+        texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, 0).text,
+        format_venue(showing),
+    ]
+}
+
+/// Returns the lines that describe the seats that a party waits for.
+pub(crate) fn describe_party(
+    app: &App,
+    texts: Texts,
+    showing: &PerformanceDetails,
+    party: &Party,
+) -> Result<Vec<String>, Problem> {
+    let hall = app.selling.seat_map(&showing.performance)?;
+    let category = hall.map.categories.iter().find(|category| party.category.as_ref() == Some(&category.key));
+    let key = if party.may_sit_apart { "waitlist-party-apart" } else { "waitlist-party-together" };
+    let mut lines = vec![texts.count(key, u64::from(party.size))];
+    lines.extend(category.map(|category| category.name.clone()));
+    Ok(lines)
+}
+
+/// Returns the lines that state an offer's seats, total and deadline.
+pub(crate) fn describe_offer(
+    app: &App,
+    texts: Texts,
+    showing: &PerformanceDetails,
+    hold: &Hold,
+) -> Result<Vec<String>, Problem> {
+    let (hall, now_ms) = (app.selling.seat_map(&showing.performance)?, app.now_ms());
+    let deadline_ms = offer_deadline_ms(hold, showing.performance.schedule.starts_at_ms, now_ms);
+    let mut lines: Vec<String> =
+        hold.places.iter().map(|seat| format_seat(texts, &hall, seat.place)).collect();
+    lines.push(texts.with(
+        "waitlist-total",
+        "total",
+        texts.money(hold.total(), showing.performance.sale.currency),
+    ));
+    lines.push(texts.with(
+        "waitlist-deadline",
+        "when",
+        texts.format_time(deadline_ms, &showing.zone, now_ms).text,
+    ));
+    Ok(lines)
+}
+
+async fn load_request(
+    visit: &PageContext,
+    id: PerformanceId,
+    token: &str,
+) -> Result<(Party, Buyer, Secret), Problem> {
+    let ended = || Problem::new(kinds::WAITLIST_ENTRY_ENDED);
+    let token = decode_confirmation_token(token).ok_or_else(ended)?;
+    let (party, contact) =
+        waitlist_offers::find_request(&visit.app.replica, id, token).await?.ok_or_else(ended)?;
+    Ok((party, contact, token.secret))
+}
+
+fn load_performance(visit: &PageContext, id: PerformanceId) -> Result<PerformanceDetails, Problem> {
+    visit.app.selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))
+}
+
+fn build_page(visit: &PageContext, showing: &PerformanceDetails, heading: &str, words: &str) -> WaitlistPage {
+    let texts = visit.texts();
+    WaitlistPage {
+        frame: visit.layout(NavItem::Events),
+        heading: texts.t(heading).into_owned(),
+        words: texts.t(words).into_owned(),
+        title: showing.event.facts.title.clone(),
+        event_href: format!("/events/{}", showing.event.id),
+        facts: describe_performance(texts, showing),
+        accept_href: None,
+        form: None,
+    }
+}

@@ -1,0 +1,116 @@
+//! Parties on a waitlist are offered freed seats by e-mail.
+
+use marquee_mail::MailCatcher;
+use marquee_node::catalog::entity::EventDetails;
+use marquee_node::catalog::{Action, Actor, Command};
+use marquee_services::selling::waitlist_offers::process_waitlists;
+use serde_json::{Value, json};
+
+use crate::pages::{Browser, assert_page, body_text, field_value};
+use crate::sales_fixture::{self, ORGANIZER, SalesFixture};
+use crate::transactional_email::{first_link, start_with_mail, wait_for_email};
+
+async fn set_offers(show: &SalesFixture, waitlist_offers: bool) {
+    let facts = EventDetails { waitlist_offers, ..sales_fixture::event_facts() };
+    let action = Action::UpdateEvent { event: show.event, version: None, facts };
+    let command = Command { by: Actor { account: ORGANIZER, operator: false }, action };
+    show.house.app.replica.submit_catalog(None, command).await.unwrap().unwrap();
+    let applied = async {
+        while show.house.app.selling.takes_waiting_parties(show.performance) != waitlist_offers {
+            tokio::task::yield_now().await;
+        }
+    };
+    tokio::time::timeout(std::time::Duration::from_secs(30), applied).await.unwrap();
+}
+
+/// Opts in and holds every place. Returns the hold of the numbered seats.
+async fn sell_out(show: &SalesFixture) -> Value {
+    set_offers(show, true).await;
+    let map = show.seat_map().await;
+    let floor = json!({"areas": [{"area": map["areas"][0]["id"], "quantity": 10}]});
+    for _nth in 0..map["areas"][0]["free"].as_u64().unwrap() / 10 {
+        assert_eq!(show.post(&show.performance_path("holds"), &[], &floor).await.status, 201);
+    }
+    show.hold(&(0..10).collect::<Vec<_>>()).await
+}
+
+/// Confirms a guest's request through the e-mailed link. Returns the entry's token.
+async fn confirm(show: &SalesFixture, catcher: &MailCatcher, email: &str) -> String {
+    let link = first_link(
+        &wait_for_email(catcher, email, "Confirm your place on the waiting list: Harbour Lights").await,
+    );
+    let mut browser = Browser::new(&show.house);
+    let page = browser.get(&link).await;
+    let (path, token) = (link.split('?').next().unwrap(), field_value(&page, "token"));
+    let joined = browser.submit(&page, path, &[("token", &token)]).await;
+    let entry = browser.follow(&joined).await;
+    assert_page(&entry, 200, "You are on the waiting list");
+    field_value(&entry, "token")
+}
+
+async fn join(show: &SalesFixture, catcher: &MailCatcher, email: &str, mut party: Value) -> String {
+    party["email"] = json!(email);
+    assert_eq!(show.post(&show.performance_path("waitlist"), &[], &party).await.status, 202);
+    confirm(show, catcher, email).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn party_of_four_buys_the_seats_that_another_party_declined() {
+    let (show, catcher) = start_with_mail().await;
+    let seats = Box::pin(sell_out(&show)).await;
+    let ann =
+        Box::pin(join(&show, &catcher, "ann@example.com", json!({"quantity": 10, "may_sit_apart": true})))
+            .await;
+    let (mut browser, page) = (Browser::new(&show.house), format!("/performances/{}", show.performance));
+    let form = browser.get(&page).await;
+    assert!(body_text(&form).contains("name=\"may_sit_apart\""), "{}", body_text(&form));
+    let fields = [("quantity", "4"), ("price_category", ""), ("email", "bob@example.com")];
+    let asked = browser.submit(&form, &format!("{page}/waitlist"), &fields).await;
+    assert_page(&browser.follow(&asked).await, 200, "Check your inbox");
+    Box::pin(confirm(&show, &catcher, "bob@example.com")).await;
+
+    let hold = format!("/v1/holds/{}", seats["id"].as_str().unwrap());
+    let token = [("x-hold-token", seats["token"].as_str().unwrap())];
+    assert_eq!(show.send("DELETE", &hold, &token, &Value::Null).await.status, 204);
+    let entry = show.performance_path("waitlist/entry");
+    assert!(show.get(&entry, &[("x-waitlist-token", &ann)]).await.json()["offer"]["hold_id"].is_string());
+    let decline = format!("/waitlist/{}", show.performance);
+    let offer = browser.get(&format!("{decline}?token={ann}")).await;
+    assert_page(&offer, 200, "Seats are held for you");
+    assert_eq!(browser.submit(&offer, &decline, &[("token", &ann)]).await.status, 303);
+    show.get(&entry, &[("x-waitlist-token", &ann)]).await.assert_problem(410, "waitlist-entry-ended");
+
+    Box::pin(process_waitlists(&show.house.app.replica, true)).await.unwrap();
+    let email = wait_for_email(&catcher, "bob@example.com", "Seats are held for you: Harbour Lights").await;
+    assert_eq!(email.matches(", seat ").count(), 4, "{email}");
+    let mut phone = Browser::new(&show.house);
+    let accepted = phone.get(&first_link(&email)).await;
+    let checkout = phone.follow(&accepted).await;
+    assert_page(&checkout, 200, "Checkout");
+    let buyer = [("method", "card_ok"), ("email", "bob@example.com"), ("name", "Bob Baker")];
+    let paid = phone.submit(&checkout, accepted.header("location"), &buyer).await;
+    assert_eq!(body_text(&phone.follow(&paid).await).matches("data-testid=\"qr\"").count(), 4);
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn erasure_and_opting_out_delete_entries() {
+    let (show, catcher) = start_with_mail().await;
+    let (path, entry) = (show.performance_path("waitlist"), show.performance_path("waitlist/entry"));
+    let party = json!({"quantity": 2, "email": "ann@example.com"});
+    show.post(&path, &[], &party).await.assert_problem(409, "waitlist-closed");
+    Box::pin(sell_out(&show)).await;
+    show.post(&path, &[], &json!({"quantity": 11, "email": "ann@example.com"}))
+        .await
+        .assert_problem(422, "invalid");
+    let ann = Box::pin(join(&show, &catcher, "ann@example.com", party)).await;
+    let bob = Box::pin(join(&show, &catcher, "bob@example.com", json!({"quantity": 2}))).await;
+
+    Box::pin(show.house.app.selling.erase_guest(&"ann@example.com".parse().unwrap(), false)).await.unwrap();
+    assert_eq!(show.get(&entry, &[("x-waitlist-token", &ann)]).await.status, 410);
+    assert_eq!(show.get(&entry, &[("x-waitlist-token", &bob)]).await.status, 200);
+    Box::pin(set_offers(&show, false)).await;
+    Box::pin(process_waitlists(&show.house.app.replica, true)).await.unwrap();
+    assert_eq!(show.get(&entry, &[("x-waitlist-token", &bob)]).await.status, 410);
+    show.close().await;
+}

@@ -1,0 +1,46 @@
+waitlist-heading = Auf Plätze warten
+waitlist-words = Tragen Sie sich in die Warteliste ein. Sobald genug Plätze frei werden, reservieren wir sie in der Reihenfolge der Anmeldung und schreiben Ihnen eine E-Mail.
+waitlist-size = Anzahl der Personen
+waitlist-category = Preiskategorie
+waitlist-any-category = Jede Kategorie
+waitlist-apart = Wir können getrennt sitzen
+waitlist-party-together = { $count ->
+    [one] { $count } Ticket
+   *[other] { $count } Tickets, zusammen
+}
+waitlist-party-apart = { $count ->
+    [one] { $count } Ticket
+   *[other] { $count } Tickets, zusammen oder getrennt
+}
+waitlist-inbox = Sehen Sie in Ihr Postfach
+waitlist-inbox-words = Wir haben Ihnen eine E-Mail geschickt. Öffnen Sie den Link darin innerhalb von 24 Stunden, um auf die Warteliste zu kommen.
+waitlist-confirm = Eintrag bestätigen
+waitlist-confirm-words = Der Eintrag ist kostenlos und verpflichtet Sie nicht zum Kauf.
+waitlist-joined = Sie stehen auf der Warteliste
+waitlist-joined-words = Wenn Sie an der Reihe sind und genug Plätze frei sind, reservieren wir sie und schreiben Ihnen eine E-Mail. Die Liste schließt eine Stunde vor Beginn oder mit dem Ende des Verkaufs.
+waitlist-manage = Eintrag ansehen oder löschen
+waitlist-leave = Warteliste verlassen
+waitlist-left = Sie haben die Warteliste verlassen
+waitlist-left-words = Plätze, die für Sie reserviert waren, gehen an die nächsten Wartenden.
+waitlist-offer = Plätze sind für Sie reserviert
+waitlist-offer-words = Sie sind auf der Warteliste an der Reihe. Die Ticketarten können Sie an der Kasse ändern. Wenn Sie ablehnen oder die Frist abläuft, endet Ihr Eintrag und die Plätze gehen an die nächsten Wartenden.
+waitlist-total = Summe: { $total }
+waitlist-deadline = Reserviert bis { $when }
+waitlist-accept = Diese Tickets kaufen
+waitlist-decline = Angebot ablehnen
+email-waitlist-confirm = Bestätigen Sie Ihren Eintrag in die Warteliste: { $title }
+email-waitlist-confirm-words = Öffnen Sie den Link innerhalb von 24 Stunden, um auf die Warteliste zu kommen. Wenn Sie das nicht angefordert haben, ignorieren Sie diese E-Mail.
+email-waitlist-joined = Sie stehen auf der Warteliste: { $title }
+email-waitlist-offer = Plätze sind für Sie reserviert: { $title }
+email-waitlist-foot = Sie bekommen diese E-Mail, weil Ihre E-Mail-Adresse für eine Warteliste angegeben wurde. Leiten Sie sie nicht weiter: Jeder kann die Links darin benutzen.
+org-waitlist = Warteliste
+org-waitlist-notify = Über freie Plätze benachrichtigen
+org-waitlist-offers = Freie Plätze für Wartende reservieren
+org-waitlist-hint = Plätze werden bis zu 12 Stunden für die erste passende Gruppe reserviert. Der Wechsel zurück zu Benachrichtigungen löscht die wartenden Gruppen.
+org-waitlist-parties = Gruppen auf der Warteliste
+problem-waitlist-closed = Die Warteliste ist geschlossen
+problem-waitlist-closed-words = Für diese Vorstellung werden keine Plätze für Wartende reserviert.
+problem-waitlist-entry-ended = Dieser Link ist nicht mehr gültig
+problem-waitlist-entry-ended-words = Der Link oder das Angebot ist abgelaufen, die Plätze wurden gekauft oder abgelehnt, oder die Warteliste ist geschlossen. Solange sie offen ist, können Sie sich erneut eintragen.
+problem-waitlist-offers-pending = Die Warteliste hat Vorrang
+problem-waitlist-offers-pending-words = Freie Plätze werden gerade den Wartenden angeboten. Versuchen Sie es in ein paar Sekunden noch einmal.

@@ -1,0 +1,48 @@
+# The waitlist on which parties are offered seats.
+
+waitlist-heading = Wait for seats
+waitlist-words = Join the waiting list. When enough seats become free, we hold them for you and e-mail you, in the order people joined.
+waitlist-size = Number of people
+waitlist-category = Price category
+waitlist-any-category = Any category
+waitlist-apart = We can sit apart
+waitlist-party-together = { $count ->
+    [one] { $count } ticket
+   *[other] { $count } tickets, together
+}
+waitlist-party-apart = { $count ->
+    [one] { $count } ticket
+   *[other] { $count } tickets, together or apart
+}
+waitlist-inbox = Check your inbox
+waitlist-inbox-words = We sent you an e-mail. Open its link within 24 hours to take your place on the waiting list.
+waitlist-confirm = Confirm your place
+waitlist-confirm-words = Joining is free, and you do not have to buy the seats that we offer you.
+waitlist-joined = You are on the waiting list
+waitlist-joined-words = When it is your turn and enough seats are free, we hold them for you and e-mail you. The list closes an hour before the start, or when sales end.
+waitlist-manage = View or leave the waiting list
+waitlist-leave = Leave the waiting list
+waitlist-left = You have left the waiting list
+waitlist-left-words = Any seats that we held for you go to the next people waiting.
+waitlist-offer = Seats are held for you
+waitlist-offer-words = It is your turn on the waiting list. You can change the ticket types at checkout. If you decline or the deadline passes, you leave the list and the seats go to the next people waiting.
+waitlist-total = Total: { $total }
+waitlist-deadline = Held until { $when }
+waitlist-accept = Buy these tickets
+waitlist-decline = Decline the offer
+email-waitlist-confirm = Confirm your place on the waiting list: { $title }
+email-waitlist-confirm-words = Open the link within 24 hours to join the waiting list. If you did not ask for this, ignore this e-mail.
+email-waitlist-joined = You are on the waiting list: { $title }
+email-waitlist-offer = Seats are held for you: { $title }
+email-waitlist-foot = You are receiving this e-mail because your e-mail address was entered for a waiting list. Do not forward it: anyone can use its links.
+org-waitlist = Waiting list
+org-waitlist-notify = Notify people of free seats
+org-waitlist-offers = Hold free seats for waiting parties
+org-waitlist-hint = Seats are held for up to 12 hours for the first party that fits. Switching back to notifications removes the waiting parties.
+org-waitlist-parties = Parties on the waiting list
+problem-waitlist-closed = The waiting list is closed
+problem-waitlist-closed-words = Seats are not held for waiting parties for this performance.
+problem-waitlist-entry-ended = This link is no longer valid
+problem-waitlist-entry-ended-words = The link or its offer has expired, the seats were bought or declined, or the waiting list has closed. While the list is open, you can join again.
+problem-waitlist-offers-pending = The waiting list comes first
+problem-waitlist-offers-pending-words = Free seats are being offered to people on the waiting list. Try again in a few seconds.

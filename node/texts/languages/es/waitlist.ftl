@@ -1,0 +1,46 @@
+waitlist-heading = Esperar asientos
+waitlist-words = Apúntese a la lista de espera. Cuando queden libres suficientes asientos, se los reservaremos por orden de inscripción y le enviaremos un correo.
+waitlist-size = Número de personas
+waitlist-category = Categoría de precio
+waitlist-any-category = Cualquier categoría
+waitlist-apart = Podemos sentarnos separados
+waitlist-party-together = { $count ->
+    [one] { $count } entrada
+   *[other] { $count } entradas, juntas
+}
+waitlist-party-apart = { $count ->
+    [one] { $count } entrada
+   *[other] { $count } entradas, juntas o separadas
+}
+waitlist-inbox = Revise su correo
+waitlist-inbox-words = Le hemos enviado un correo. Abra su enlace en un plazo de 24 horas para entrar en la lista de espera.
+waitlist-confirm = Confirmar la inscripción
+waitlist-confirm-words = Apuntarse es gratis y no le obliga a comprar.
+waitlist-joined = Está en la lista de espera
+waitlist-joined-words = Cuando sea su turno y haya suficientes asientos libres, se los reservaremos y le enviaremos un correo. La lista se cierra una hora antes del comienzo o al terminar la venta.
+waitlist-manage = Ver o cancelar la inscripción
+waitlist-leave = Salir de la lista de espera
+waitlist-left = Ha salido de la lista de espera
+waitlist-left-words = Si teníamos asientos reservados para usted, pasan a las siguientes personas en espera.
+waitlist-offer = Tiene asientos reservados
+waitlist-offer-words = Es su turno en la lista de espera. Puede cambiar los tipos de entrada al pagar. Si rechaza la oferta o vence el plazo, saldrá de la lista y los asientos pasarán a las siguientes personas en espera.
+waitlist-total = Total: { $total }
+waitlist-deadline = Reserva válida hasta: { $when }
+waitlist-accept = Comprar estas entradas
+waitlist-decline = Rechazar la oferta
+email-waitlist-confirm = Confirme su inscripción en la lista de espera: { $title }
+email-waitlist-confirm-words = Abra el enlace en un plazo de 24 horas para entrar en la lista de espera. Si no lo ha solicitado, ignore este correo.
+email-waitlist-joined = Está en la lista de espera: { $title }
+email-waitlist-offer = Tiene asientos reservados: { $title }
+email-waitlist-foot = Recibe este correo porque se indicó su dirección para una lista de espera. No lo reenvíe: cualquiera puede usar sus enlaces.
+org-waitlist = Lista de espera
+org-waitlist-notify = Avisar de los asientos libres
+org-waitlist-offers = Reservar los asientos libres para quienes esperan
+org-waitlist-hint = Los asientos se reservan hasta 12 horas para el primer grupo que quepa. Volver a los avisos elimina los grupos en espera.
+org-waitlist-parties = Grupos en lista de espera
+problem-waitlist-closed = La lista de espera está cerrada
+problem-waitlist-closed-words = Para esta función no se reservan asientos a quienes esperan.
+problem-waitlist-entry-ended = Este enlace ya no es válido
+problem-waitlist-entry-ended-words = El enlace o la oferta ha caducado, los asientos se compraron o se rechazaron, o la lista se ha cerrado. Mientras siga abierta, puede volver a apuntarse.
+problem-waitlist-offers-pending = La lista de espera tiene prioridad
+problem-waitlist-offers-pending-words = Se están ofreciendo los asientos libres a quienes esperan. Vuelva a intentarlo en unos segundos.
