@@ -2,8 +2,8 @@
 
 use redb::ReadableTable;
 
-use super::{Findings, documents};
-use crate::documents::{Document, OrderDocuments}, waitlists};
+use super::{Findings, documents, waitlists};
+use crate::documents::{Document, OrderDocuments};
 use crate::error::FatalError;
 use crate::ids::{AllotmentId, OfficeId, OrderId, PerformanceId, TillId};
 use crate::migration::venue_from_key;
@@ -23,7 +23,13 @@ pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<
         let (scope, kind) = (scope & !0xff, scope as u8);
         let fault = record::verify_checksum(bytes.value()).and_then(|_content| match kind {
             // A venue that is not sold here may be mid-migration and missing some rows.
-            Till::KIND | Visitors::KIND | OpenAllotment::KIND | Document::KIND | OrderDocuments::KIND | Waitlist::KIND | PartyEntry::KIND
+            Till::KIND
+            | Visitors::KIND
+            | OpenAllotment::KIND
+            | Document::KIND
+            | OrderDocuments::KIND
+            | Waitlist::KIND
+            | PartyEntry::KIND
                 if !ledger.migration_state(venue_from_key(key.value()))?.is_selling() =>
             {
                 Ok(None)
