@@ -20,6 +20,7 @@ use crate::query::{
 };
 use crate::schema::{encode_language, tag};
 use crate::text::{self, QueryChunk};
+use crate::trailing_city::TrailingCity;
 use crate::venue_locations::{IndexGazetteer, grid_cell_tags};
 
 /// Maximum length, in days, of a date range that is prefiltered with one index term per day. Longer ranges
@@ -38,14 +39,27 @@ pub(crate) struct InterpretedQuery {
     pub(crate) understood: QueryInterpretation,
     /// Whether a location, date or price was extracted from the text.
     pub(crate) has_understood: bool,
+    /// Set if the location is a city name without a preposition.
+    pub(crate) trailing_city: Option<TrailingCity>,
 }
 
-/// Interprets a query at time `now`. With `understand`, extracts locations, dates and prices from the text.
+/// The constraints to extract from the text of a query.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Extraction {
+    /// The text is plain words.
+    Nothing,
+    /// Dates, prices, event kinds, and locations that are marked as such.
+    Explicit,
+    /// Also a [`TrailingCity`].
+    WithTrailingCity,
+}
+
+/// Interprets a query at time `now`.
 pub(crate) fn interpret_query(
     snapshot: &Snapshot,
     query: &Query,
     now: Timestamp,
-    understand: bool,
+    extraction: Extraction,
 ) -> Result<InterpretedQuery, SearchError> {
     let is_name = |signs: &str| document_frequency(snapshot, signs).is_ok_and(|count| count > 0);
     let mut chunks = text::parse_keeping_symbols(&query.text, is_name).map_err(Refusal::from)?;
@@ -63,8 +77,14 @@ pub(crate) fn interpret_query(
         dates: None,
         area: None,
         located: None,
+        trailing_city: None,
     };
-    let readings = if understand { asking.extract_constraints(now, &chunks)? } else { Vec::new() };
+    let readings = match extraction {
+        Extraction::Nothing => Vec::new(),
+        Extraction::Explicit | Extraction::WithTrailingCity => {
+            asking.extract_constraints(now, &chunks, extraction)?
+        }
+    };
     let mut taken = vec![None; chunks.len()];
     let mut has_understood = false;
     for reading in readings {
@@ -185,6 +205,7 @@ struct QueryInterpreter<'a> {
     area: Option<GeoCircle>,
     /// The location named in the text.
     located: Option<ResolvedPlace>,
+    trailing_city: Option<TrailingCity>,
 }
 
 impl QueryInterpreter<'_> {
@@ -198,6 +219,7 @@ impl QueryInterpreter<'_> {
         &mut self,
         now: Timestamp,
         chunks: &[QueryChunk],
+        extraction: Extraction,
     ) -> Result<Vec<ConstraintSpan>, TantivyError> {
         let (snapshot, query, reader) = (self.snapshot, self.query, self.place_resolver());
         let mut habits = LocaleContext {
@@ -207,9 +229,14 @@ impl QueryInterpreter<'_> {
         };
         // An invalid radius is rejected later, where it is applied.
         let radius_km = validate_radius(query.radius_km).unwrap_or(RADIUS_KM_DEFAULT);
-        let all =
-            constraints::parse_constraints(chunks, &habits, &IndexGazetteer { snapshot, reader, radius_km });
+        let gazetteer = IndexGazetteer { snapshot, reader, radius_km };
+        let all = constraints::parse_constraints(chunks, &habits, &gazetteer);
         let mut readings = drop_spans_in_names(snapshot, chunks, &all)?;
+        // A span is dropped if it is part of a name, as in "Chicago Tonight".
+        if extraction == Extraction::WithTrailingCity && readings.len() == all.len() {
+            self.trailing_city = TrailingCity::find(&gazetteer, chunks, &readings)?;
+            readings.extend(self.trailing_city.as_ref().map(TrailingCity::to_span));
+        }
         self.located = readings.iter().find_map(|reading| match &reading.meaning {
             QueryConstraint::Code(text) => reader.resolve_postal_code(text, snapshot).ok(),
             QueryConstraint::City { name, region } => {
@@ -296,6 +323,10 @@ impl QueryInterpreter<'_> {
     ) -> Result<InterpretedQuery, SearchError> {
         let (query, filters) = (self.query, &self.query.filters);
         let mut tags = self.filter_tag_queries();
+        let mut trailing_city = self.trailing_city.take().filter(|_| self.area.is_some());
+        if let Some(city) = &mut trailing_city {
+            city.tags = self.filter_tag_queries();
+        }
         let mut origin = self.area.map(|area| area.middle);
         if let Some(place) = &filters.place {
             let (area, city) = self.resolve_location_filter(place)?;
@@ -353,7 +384,15 @@ impl QueryInterpreter<'_> {
             now: now.as_second(),
             has_origin: origin.is_some(),
         };
-        Ok(InterpretedQuery { words, tags, exact, order, understood: self.understood, has_understood })
+        Ok(InterpretedQuery {
+            words,
+            tags,
+            exact,
+            order,
+            understood: self.understood,
+            has_understood,
+            trailing_city,
+        })
     }
 
     /// Returns queries on the `tags` field for the kind, genre, venue, language and accessibility filters.

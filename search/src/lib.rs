@@ -58,6 +58,7 @@ mod interpret;
 mod plan;
 mod search;
 mod snippet;
+mod trailing_city;
 mod venue_locations;
 
 pub mod feed;

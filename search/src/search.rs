@@ -13,7 +13,7 @@ use crate::cursor::{Cursor, Rank, query_fingerprint};
 use crate::document::DocumentKey;
 use crate::facets::{self, CityFacetCollector};
 use crate::index::{Index, Snapshot};
-use crate::interpret::{InterpretedQuery, interpret_query};
+use crate::interpret::{Extraction, InterpretedQuery, interpret_query};
 use crate::plan::{Planner, with_tag_filters};
 use crate::query::{Hit, MatchStrictness, PAGE_SIZE_MAX, Query, Refusal, Results, SearchError};
 use crate::snippet::Highlighter;
@@ -46,11 +46,10 @@ impl Index {
             Some(cursor) => Timestamp::from_second(cursor.now).map_err(|_range| Refusal::Cursor)?,
             None => query.now,
         };
-        let mut asked = interpret_query(&snapshot, query, now, query.understand)?;
-        let mut found = find_matches(&snapshot, query, &asked, is_available)?;
+        let (mut asked, mut found) = interpret_and_match(&snapshot, query, now, is_available)?;
         if found.groups.is_empty() && asked.has_understood && query.text.contains(char::is_whitespace) {
             // An extracted location or date may have been meant literally, so retry with plain words.
-            let literally = interpret_query(&snapshot, query, now, false)?;
+            let literally = interpret_query(&snapshot, query, now, Extraction::Nothing)?;
             let other = find_matches(&snapshot, query, &literally, is_available)?;
             if !other.groups.is_empty() && other.effort == MatchStrictness::Strict {
                 (asked, found) = (literally, other);
@@ -109,6 +108,37 @@ struct QueryMatches {
     wanted: Highlighter,
     /// Present only if facets were requested.
     cities: Option<CityFacetCollector>,
+}
+
+/// Runs the query. A city name without a preposition is a location, unless it matches better as plain words.
+fn interpret_and_match(
+    snapshot: &Snapshot,
+    query: &Query,
+    now: Timestamp,
+    is_available: Option<AvailabilityCheck<'_>>,
+) -> Result<(InterpretedQuery, QueryMatches), SearchError> {
+    let extraction = if !query.understand {
+        Extraction::Nothing
+    } else if query.filters.place.is_some() || query.filters.venue.is_some() {
+        Extraction::Explicit
+    } else {
+        Extraction::WithTrailingCity
+    };
+    let asked = interpret_query(snapshot, query, now, extraction)?;
+    let mut found = find_matches(snapshot, query, &asked, is_available)?;
+    let Some(city) = &asked.trailing_city else { return Ok((asked, found)) };
+    // Without the city, the query is invalid if it sorts by distance and has no other location.
+    if (found.groups.is_empty() || found.effort != MatchStrictness::Strict)
+        && let Ok(as_words) = interpret_query(snapshot, query, now, Extraction::Explicit)
+    {
+        let other = find_matches(snapshot, query, &as_words, is_available)?;
+        let is_better = found.groups.is_empty() || other.effort < found.effort;
+        if is_better && !other.groups.is_empty() && other.effort <= MatchStrictness::Tolerant {
+            return Ok((as_words, other));
+        }
+    }
+    city.add_namesakes(snapshot, &asked, is_available, &mut found.groups)?;
+    Ok((asked, found))
 }
 
 /// Runs the query, relaxing it step by step (see [`MatchStrictness`]) until it finds enough results.

@@ -140,6 +140,17 @@ pub(crate) struct IndexGazetteer<'a> {
 }
 
 impl IndexGazetteer<'_> {
+    /// Returns whether a name without "in" or "near" plausibly refers to this town. `is_alone` means that no other
+    /// words precede the name.
+    pub(crate) fn is_city_without_preposition(&self, name: &str, town: &Locality, is_alone: bool) -> bool {
+        let is_likely = if town.is_well_known() {
+            is_alone || self.has_venues_around(town)
+        } else {
+            town.has_known_population() && self.has_unknown_word(name) && self.has_venues_around(town)
+        };
+        town.source == LocalitySource::Venues || is_likely && self.is_plausible_town(name, town)
+    }
+
     /// Returns whether a query word without a region plausibly refers to this town. The check is needed
     /// because almost every word is the name of a village somewhere.
     fn is_plausible_town(&self, name: &str, town: &Locality) -> bool {

@@ -12,6 +12,7 @@ use std::ops::Range;
 
 use jiff::{Timestamp, ZonedDateTime};
 
+pub(crate) use self::place::{CITY_WORDS_MAX, could_be_city};
 pub use self::price::parse_amount;
 use crate::document::{Currency, Kind};
 use crate::places::{LocalitySource, Zip};

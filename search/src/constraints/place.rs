@@ -7,7 +7,7 @@ use crate::places::{Country, LocalitySource, state_code};
 use crate::synonyms;
 
 /// Maximum number of words in a city name.
-const CITY_WORDS_MAX: usize = 4;
+pub(crate) const CITY_WORDS_MAX: usize = 4;
 /// Maximum number of words in a postal code with its city and country.
 const POSTAL_CODE_WORDS_MAX: usize = 5;
 /// Minimum length of an unambiguous postal code. Shorter ones could be a year or a band: "1984", "M83".
@@ -120,7 +120,7 @@ fn parse_city(
 }
 
 /// Rejects names that are only stop words or an event kind, even if a village has that name.
-fn could_be_city(words: &[&str]) -> bool {
+pub(crate) fn could_be_city(words: &[&str]) -> bool {
     match words {
         [word] => !is_stop_word(word) && synonyms::kind_for_word(word).is_none(),
         [..] => !words.iter().all(|word| is_stop_word(word)),

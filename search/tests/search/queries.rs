@@ -57,6 +57,32 @@ fn expect_refusal(query: &Query) -> Refusal {
 }
 
 #[test]
+fn trailing_city_name_is_a_location() {
+    for (text, label, words, nearby) in [
+        ("san francisco", "San Francisco, CA", "", "sunday-brunch"),
+        ("stand-up brooklyn", "Brooklyn, NY", "stand-up", "cellar-late"),
+        ("jazz oakland this weekend", "Oakland, CA", "jazz", "sunday-brunch"),
+    ] {
+        let results = run_search(&test_query(text));
+        assert!(hit_names(&results).contains(&nearby), "{text}");
+        assert_eq!(results.understood.text, words);
+        assert_eq!(results.understood.place.unwrap().label, label);
+    }
+    for text in ["hamilton", "casablanca", "music for hamburg", "\"san francisco\""] {
+        assert_eq!(run_search(&test_query(text)).understood.place, None, "{text}");
+    }
+}
+
+#[test]
+fn event_named_like_a_city_comes_before_the_events_there() {
+    // The musical plays in Los Angeles, and the folk jam in Evanston.
+    let found = hit_names(&run_search(&test_query("chicago")));
+    assert_eq!(found[0], "chicago-musical");
+    assert!(found.contains(&"free-folk"));
+    assert!(!hit_names(&run_search(&test_query("comedy chicago"))).contains(&"chicago-musical"));
+}
+
+#[test]
 fn filters_hold_for_every_result() {
     let mut by_kind = test_query("");
     by_kind.filters.kinds = BTreeSet::from([Kind::Opera]);
