@@ -1,6 +1,7 @@
 //! `/search`: search results and filters.
 
 use askama::Template;
+use axum::http::HeaderMap;
 use axum::response::Response;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
@@ -19,6 +20,7 @@ use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
 use super::catalog::images::ImageView;
+use super::catalog::visitor_location::VisitorLocation;
 use super::support::help_articles;
 use super::web::error_pages::{ProblemView, UNKNOWN_LOCATION_MESSAGE};
 use super::web::visit::{NavItem, PageContext, PageLayout};
@@ -136,12 +138,15 @@ const SORT_OPTIONS: [&str; 5] = ["relevance", "date", "distance", "price", "rati
 pub(super) async fn show_search_results(
     visit: PageContext,
     ClientIp(address): ClientIp,
+    headers: HeaderMap,
     Query(form): Query<SearchForm>,
 ) -> Result<Response, Problem> {
     let account = visit.caller.claims().map(|signed| signed.account);
-    let asker = CallerLocation::infer(&visit.app, account, address)
-        .await
-        .with_country(locations::location_parser(visit.texts()).country);
+    let asker = match VisitorLocation::remembered(&visit, &headers) {
+        Some(location) => CallerLocation::at(location.point),
+        None => CallerLocation::infer(&visit.app, account, address).await,
+    };
+    let asker = asker.with_country(locations::location_parser(visit.texts()).country);
     let found = form.run_search(&visit, &asker).await;
     let now_ms = visit.app.now_ms();
     let frame = visit.layout(NavItem::Elsewhere);
@@ -344,7 +349,7 @@ impl SearchForm {
                 .clone()
                 .map(|text| TextLink { href: self.build_url(|form| form.q.clone_from(&text)), text }),
             near_zips,
-            help: asked.help_article_links(texts),
+            help: if place.is_some() { Vec::new() } else { asked.help_article_links(texts) },
             next: found.next.clone().map(|cursor| self.build_url(|form| form.cursor = cursor)),
             cards: found
                 .items

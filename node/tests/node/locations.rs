@@ -3,7 +3,7 @@
 use http_body_util::Full;
 
 use crate::organizer::{expect_redirect, organizer_browser};
-use crate::pages::{body_text, field_value};
+use crate::pages::{Browser, body_text, field_value};
 use crate::sales_fixture::SalesFixture;
 use crate::search::{result_titles, search_page, wait_for_index};
 use crate::test_node::{TestNode, build_request};
@@ -84,5 +84,37 @@ async fn all_routes_resolve_locations_the_same_way() {
             .await;
         assert!(body_text(&answer).replace('\u{a0}', " ").contains(expected), "{line}");
     }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn home_page_remembers_the_location_of_each_visitor() {
+    let show = SalesFixture::open().await;
+    let near = "Near Oakland, CA 94610";
+    let entered = show.get("/?place=94610", &[]).await;
+    assert!(body_text(&entered).contains(near));
+    assert_eq!(entered.header("cache-control"), "private, no-cache");
+
+    let mut browser = Browser::new(&show.house);
+    browser.get("/?place=94610").await;
+    assert!(body_text(&browser.get("/").await).contains(near));
+    browser.get("/?place=Xyzzyville").await;
+    assert!(body_text(&browser.get("/").await).contains(near), "an unknown location changes nothing");
+    browser.get("/?place=").await;
+    assert!(!body_text(&browser.get("/").await).contains(near));
+
+    // These requests are served from the page cache.
+    let oakland = show.get("/", &[("cookie", "marquee_place=94610+Oakland%2C+CA")]).await;
+    assert!(body_text(&oakland).contains(near) && !body_text(&oakland).contains("nothing-near"));
+    assert_eq!(oakland.header("cache-control"), "private, no-cache");
+    let tokyo = show.get("/", &[("cookie", "marquee_place=Tokyo%2C+JP")]).await;
+    for expected in ["Near Tokyo, JP", "nothing-near", "Harbour Lights"] {
+        assert!(body_text(&tokyo).contains(expected), "{expected}");
+    }
+    let invalid = show.get("/", &[("cookie", "marquee_place=%FF%00")]).await;
+    assert!(body_text(&invalid).contains("location-prompt"));
+    let other = show.get("/", &[]).await;
+    assert!(body_text(&other).contains("location-prompt") && !body_text(&other).contains(near));
+    assert_eq!(other.header("cache-control"), "public, max-age=0, s-maxage=1");
     show.close().await;
 }

@@ -107,6 +107,12 @@ impl CallerLocation {
         Self { point: origin.point, is_own: origin.kind == LocationSource::AddressRange, country: None }
     }
 
+    /// Creates the location that a visitor has entered.
+    #[must_use]
+    pub const fn at(point: Point) -> Self {
+        Self { point: Some(point), is_own: true, country: None }
+    }
+
     /// Adds the browser's country. Use it only for responses that are not shared between callers.
     #[must_use]
     pub const fn with_country(self, country: Option<Country>) -> Self {

@@ -1,4 +1,4 @@
-//! Cookies used by the web pages: session tokens, guest identity and language.
+//! Cookies used by the web pages: session tokens, guest identity, language and location.
 
 use axum::http::{HeaderMap, HeaderValue, header};
 use data_encoding::BASE64URL_NOPAD;
@@ -17,6 +17,10 @@ pub(crate) const REFRESH_TOKEN_COOKIE: &str = "marquee_refresh";
 
 /// The cookie with the visitor's chosen language.
 pub const LANGUAGE: &str = "marquee_lang";
+/// The cookie with the location that the visitor entered on the home page.
+pub const LOCATION: &str = "marquee_place";
+/// A longer location cookie is ignored.
+const LOCATION_BYTES_MAX: usize = 512;
 
 /// Cookie that lists hashes of the accounts that most recently signed in with this browser.
 const KNOWN_BROWSER_COOKIE: &str = "marquee_known";
@@ -82,6 +86,11 @@ fn parse(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
 /// Returns the guest's identity, if the request has the guest cookie.
 pub fn visitor_id(headers: &HeaderMap) -> Option<VisitorId> {
     get(headers, GUEST_COOKIE).filter(|cookie| !cookie.is_empty()).map(VisitorId::from_cookie)
+}
+
+/// Returns the URL-encoded value of the location cookie.
+pub fn location(headers: &HeaderMap) -> Option<&str> {
+    get(headers, LOCATION).filter(|value| (1..=LOCATION_BYTES_MAX).contains(&value.len()))
 }
 
 /// Returns the `Set-Cookie` headers for a sign-in or a token refresh.

@@ -91,7 +91,10 @@ pub struct PageCache(Cache<PageKey, Arc<CachedPage>>);
 impl Default for PageCache {
     fn default() -> Self {
         let weigh = |key: &PageKey, page: &Arc<CachedPage>| {
-            let overhead = u32::try_from(key.url.len() + ENTRY_OVERHEAD_BYTES).unwrap_or(u32::MAX);
+            let overhead = u32::try_from(
+                key.url.len() + key.location.as_ref().map_or(0, String::len) + ENTRY_OVERHEAD_BYTES,
+            )
+            .unwrap_or(u32::MAX);
             page.body.as_ref().map_or(0, CachedBody::cache_weight).saturating_add(overhead)
         };
         // The default policy would prefer popular pages of an outdated catalog to their replacements.
@@ -111,6 +114,8 @@ struct PageKey {
     country: Option<String>,
     /// The region of the client's IP address, if the page depends on it and the IP address is in a configured range.
     region: Option<String>,
+    /// The location cookie, if the page depends on it.
+    location: Option<String>,
     catalog_generation: u64,
     /// Zero for pages that do not use the search index.
     index_generation: u64,
@@ -163,11 +168,13 @@ async fn respond(front: &GroupServer, key: PageKey, request: &Parts) -> Option<R
     let ttl = if is_overloaded { OVERLOAD_PAGE_TTL } else { PAGE_TTL };
     let page = match app.pages.0.get(&key).await {
         Some(page) if !page.is_expired(ttl) => page,
-        // Clients can invent any number of queries, so leave these requests to load shedding.
-        Some(_) | None if is_overloaded && request.uri.query().is_some() => return None,
+        // Clients can invent any number of queries and locations, so leave these requests to load shedding.
+        Some(_) | None if is_overloaded && (request.uri.query().is_some() || key.location.is_some()) => {
+            return None;
+        }
         Some(_) | None => {
             // Concurrent misses wait for one rendering.
-            let rendering = Box::pin(render(front, request, language));
+            let rendering = Box::pin(render(front, request, language, key.location.clone()));
             let is_expired = move |page: &Arc<CachedPage>| page.is_expired(ttl);
             app.pages.0.entry(key).or_insert_with_if(rendering, is_expired).await.into_value()
         }
@@ -193,7 +200,12 @@ async fn respond(front: &GroupServer, key: PageKey, request: &Parts) -> Option<R
     Some(response)
 }
 
-async fn render(front: &GroupServer, original: &Parts, language: &'static str) -> Arc<CachedPage> {
+async fn render(
+    front: &GroupServer,
+    original: &Parts,
+    language: &'static str,
+    location: Option<String>,
+) -> Arc<CachedPage> {
     let mut request = Request::new(Body::empty());
     *request.uri_mut() = original.uri.clone();
     for name in [header::HOST, header::ACCEPT_LANGUAGE] {
@@ -201,7 +213,8 @@ async fn render(front: &GroupServer, original: &Parts, language: &'static str) -
             request.headers_mut().insert(name, value.clone());
         }
     }
-    if let Ok(cookie) = HeaderValue::try_from(format!("{}={language}", cookies::LANGUAGE)) {
+    let location = location.map(|value| format!("; {}={value}", cookies::LOCATION)).unwrap_or_default();
+    if let Ok(cookie) = HeaderValue::try_from(format!("{}={language}{location}", cookies::LANGUAGE)) {
         request.headers_mut().insert(header::COOKIE, cookie);
     }
     if let Some(peer) = original.extensions.get::<PeerIp>() {
@@ -245,11 +258,16 @@ impl PageKey {
         {
             return None;
         }
+        // The response to a location in the home page's query sets a cookie.
+        let has_place = |query: &str| query.split('&').any(|pair| pair.starts_with("place="));
+        if found.is(&routes::PAGE_EVENTS) && uri.query().is_some_and(has_place) {
+            return None;
+        }
         let sale = match found.is(&routes::PAGE_PERFORMANCE) {
             true => Some(SaleState::read(app, headers, found.id?.parse().ok()?)?),
             false => None,
         };
-        let (mut region, mut index_generation) = (None, 0);
+        let (mut region, mut entered, mut index_generation) = (None, None, 0);
         if found.is(&routes::PAGE_EVENTS) || found.is(&routes::PAGE_SEARCH) {
             let peer = request.extensions().get::<PeerIp>();
             let client = peer.map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |peer| peer.0);
@@ -257,6 +275,7 @@ impl PageKey {
             if location.kind == LocationSource::AddressRange {
                 region = location.region;
             }
+            entered = cookies::location(headers).map(str::to_owned);
             index_generation = app.finder.generation();
         }
         let language = Language::negotiate(headers, cookies::get(headers, cookies::LANGUAGE));
@@ -268,6 +287,7 @@ impl PageKey {
             language: language.tag(),
             country: texts.country().map(str::to_owned),
             region,
+            location: entered,
             catalog_generation,
             index_generation,
             sale,

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use marquee_cluster::geo::IpPrefix;
 use marquee_http::search::{FeedRequest, build_feed};
+use marquee_search::places::Point;
 use marquee_services::search::recommendations::{Recommendation, RecommendationReason};
 use marquee_services::search::themed_lists::MAX_EVENTS_PER_LIST;
 use marquee_state::catalog::cache::CatalogIndex;
@@ -43,13 +44,23 @@ pub(crate) struct EventShelf {
 
 impl HomeHighlights {
     /// Builds the featured event and the shelves. Recommendations are omitted if the search index fails.
-    pub(crate) async fn load(visit: &PageContext, address: IpAddr, now_ms: u64) -> Self {
+    /// Without an `entered` location, the account's postal code or the IP address is used.
+    pub(crate) async fn load(
+        visit: &PageContext,
+        address: IpAddr,
+        entered: Option<Point>,
+        now_ms: u64,
+    ) -> Self {
         let (app, texts) = (&visit.app, visit.texts());
-        let request = FeedRequest { limit: Some(FEED_EVENT_COUNT.to_string()), ..FeedRequest::default() };
+        let request = FeedRequest {
+            near: entered.map(|point| format!("{},{}", point.lat_deg(), point.lon_deg())),
+            limit: Some(FEED_EVENT_COUNT.to_string()),
+            ..FeedRequest::default()
+        };
         let account = visit.caller.claims().map(|signed| signed.account);
         let made = build_feed(app, account, IpPrefix::from_ip(address), &request).await;
         let (picked, near) = made.map(|made| (made.picked, made.near)).unwrap_or_default();
-        let around = app.finder.themed_lists(near.map(|(point, _by)| point), now_ms).await;
+        let around = app.finder.themed_lists(entered.or(near.map(|(point, _by)| point)), now_ms).await;
 
         let catalog = app.replica.catalog_cache().read();
         let card = |listed: &ListedEvent| EventCard::new(&catalog, texts, listed, now_ms);

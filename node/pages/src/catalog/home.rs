@@ -1,10 +1,12 @@
 //! `/`: the home page with the list of events.
 
 use askama::Template;
+use axum::http::{HeaderMap, HeaderValue, Uri, header};
 use axum::response::Response;
 use marquee_formats::datetime::parse_date;
 use marquee_http::Problem;
 use marquee_http::extract::{ClientIp, Pagination, Query, encode_cursor};
+use marquee_http::web::cookies;
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_search::places::PlaceResolver;
 use marquee_state::catalog::entity::EventKind;
@@ -15,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::catalog::billboard::HomeHighlights;
 use crate::catalog::event_card::EventCard;
+use crate::catalog::visitor_location::VisitorLocation;
 use crate::web::error_pages::{
     INVALID_DATE_MESSAGE, INVALID_KIND_MESSAGE, ProblemView, UNKNOWN_LOCATION_MESSAGE,
 };
@@ -35,7 +38,12 @@ struct EventsPage {
     /// URL of this list without the kind filter.
     any_kind: String,
     problem: Option<ProblemView>,
-    /// Empty when a filter is active.
+    /// Name of the location that the page is centered on.
+    location: Option<String>,
+    /// Whether the list covers all locations, because the visitor's has no events.
+    is_nothing_near: bool,
+    is_form_open: bool,
+    /// Empty when a kind or date filter is active.
     billboard: HomeHighlights,
     cards: Vec<EventCard>,
     next: Option<String>,
@@ -61,10 +69,12 @@ struct KindFilterLink {
     href: String,
 }
 
-/// Lists upcoming events.
+/// Lists upcoming events. A `place` parameter replaces the remembered location, and an empty one clears it.
 pub(crate) async fn list_events(
     visit: PageContext,
     ClientIp(address): ClientIp,
+    uri: Uri,
+    headers: HeaderMap,
     Query(filter): Query<EventListQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
@@ -73,24 +83,49 @@ pub(crate) async fn list_events(
     let cursor = page
         .decode_cursor::<(u64, EventListPosition)>()?
         .map(|(from_ms, after)| EventCursor { from_ms, after: after.into() });
-    let (wanted, problem) = match filter
+    let query = uri.query().unwrap_or_default();
+    let has_param = |name: &str| form_urlencoded::parse(query.as_bytes()).any(|(key, _value)| key == name);
+    let has_place = has_param("place");
+    let location = match has_place {
+        true => VisitorLocation::resolve(&visit, &filter.place),
+        false => VisitorLocation::remembered(&visit, &headers),
+    };
+    let cookie = match &location {
+        Some(location) if has_place => location.to_cookie(&visit.app),
+        None if has_place && filter.place.trim().is_empty() => {
+            cookies::set_cookie_header(&visit.app, cookies::LOCATION, "", 0)
+        }
+        Some(_) | None => None,
+    };
+    // Links to other lists are built from `filter`, because a URL without `place` can be served from the cache.
+    let mut applied = filter.clone();
+    if !has_place && let Some(location) = &location {
+        applied.place.clone_from(&location.label);
+    }
+    let (wanted, problem) = match applied
         .to_event_filter(&visit.app, Some(marquee_http::search::locations::location_parser(texts)))
     {
         Ok(wanted) => (wanted, None),
         Err(problem) => (EventFilter::default(), Some(ProblemView::new(&problem))),
     };
-    let kind = filter.kind.clone();
-    let billboard = match filter.is_empty() && cursor.is_none() {
-        true => HomeHighlights::load(&visit, address, now_ms).await,
+    let point = location.as_ref().map(|location| location.point);
+    let is_unfiltered = filter.kind.is_empty()
+        && filter.date.is_empty()
+        && (point.is_some() || filter.place.trim().is_empty());
+    let billboard = match is_unfiltered && cursor.is_none() {
+        true => HomeHighlights::load(&visit, address, point, now_ms).await,
         false => HomeHighlights::default(),
     };
     let limit = if billboard.shelves.is_empty() { PAGE_SIZE } else { PAGE_SIZE_WITH_SHELVES };
-    let (cards, next) = {
+    let (cards, next, is_nothing_near) = {
         let catalog = visit.app.replica.catalog_cache().read();
+        let is_nothing_near =
+            is_unfiltered && point.is_some() && catalog.events(&wanted, None, now_ms, 1).items.is_empty();
+        let wanted = if is_nothing_near { EventFilter::default() } else { wanted };
         let found = catalog.events(&wanted, cursor, now_ms, limit);
         let cards: Vec<_> =
             found.items.iter().map(|listed| EventCard::new(&catalog, texts, listed, now_ms)).collect();
-        (cards, found.next)
+        (cards, found.next, is_nothing_near)
     };
     let next = next.and_then(|next| encode_cursor((next.from_ms, EventListPosition::from(next.after))));
     let page = EventsPage {
@@ -104,15 +139,23 @@ pub(crate) async fn list_events(
             })
             .collect(),
         any_kind: EventListQuery { kind: String::new(), ..filter.clone() }.build_url("/", None),
+        location: location.map(|location| location.name),
+        is_nothing_near,
+        is_form_open: problem.is_some() || has_param("locate"),
         problem,
         billboard,
         cards,
         next: next.map(|cursor| filter.build_url("/", Some(&cursor))),
-        feed: filter.build_url("/feed.atom", None),
-        calendar: filter.build_url("/calendar.ics", None),
-        filter: EventListQuery { kind, ..filter },
+        feed: applied.build_url("/feed.atom", None),
+        calendar: applied.build_url("/calendar.ics", None),
+        filter: applied,
     };
-    visit.render(&page)
+    let mut response = visit.render(&page)?;
+    if let Some(cookie) = cookie {
+        response.headers_mut().append(header::SET_COOKIE, cookie);
+        response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
+    }
+    Ok(response)
 }
 
 /// List position as encoded in a pagination cursor.
@@ -176,10 +219,6 @@ impl EventListQuery {
             }
         };
         Ok(EventFilter { kind, place: wanted, from, ..EventFilter::default() })
-    }
-
-    fn is_empty(&self) -> bool {
-        self.kind.is_empty() && self.place.trim().is_empty() && self.date.is_empty()
     }
 
     /// Builds the URL of a list with this filter and an optional cursor.

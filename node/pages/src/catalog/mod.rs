@@ -11,3 +11,4 @@ pub(crate) mod performer;
 pub(crate) mod preview;
 pub(crate) mod reviews;
 pub(crate) mod venue;
+pub(crate) mod visitor_location;
