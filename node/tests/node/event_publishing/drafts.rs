@@ -31,7 +31,8 @@ async fn routes_revealing_event(show: &SalesFixture, event: &str, date: &str) ->
         if answer.body.starts_with(br#"{"items":[]"#) {
             continue;
         }
-        let told = format!("{path} {}", String::from_utf8_lossy(&answer.body));
+        // A search that matches no title reads the word as a city.
+        let told = format!("{path} {}", String::from_utf8_lossy(&answer.body)).replace("Zanzibar, TZ", "");
         if told.contains("Zanzibar") || answer.status == 200 && (told.contains(event) || told.contains(date))
         {
             telling.insert(route.path);
