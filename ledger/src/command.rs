@@ -23,6 +23,7 @@ use crate::office::{OfficeCommand, OfficeOutcome};
 use crate::on_sales::OnSaleRecord;
 use crate::order::{Buyer, GatewayRefundState, OrderStatus, RefundId};
 use crate::pricing::Pricing;
+use crate::promo_codes::PromoCommand;
 use crate::refusal::Refusal;
 use crate::rollback::RollbackCause;
 use crate::sales_totals::UtcOffsets;
@@ -192,6 +193,9 @@ pub enum Command {
         /// The seats to put back on sale. If any is held or booked, the command is rejected.
         seats: Vec<SeatIndex>,
     },
+    /// Creates, changes or copies an event's promo codes.
+    #[stored(since = 12)]
+    Promo(Box<PromoCommand>),
     /// Holds seats for a customer.
     #[stored(since = 0)]
     Hold(HoldRequest),
@@ -544,6 +548,7 @@ impl Command {
             | Self::Buy { hold: HoldRequest { performance, .. }, .. } => performance.partition(),
             Self::RecordOnSale(record) => record.performance.partition(),
             Self::Document(command) => command.partition(),
+            Self::Promo(command) => command.partition,
             Self::ReleaseHold { hold, .. } | Self::ExtendHold { hold, .. } => hold.partition(),
             Self::PlaceOrder(order) => order.hold.partition(),
             Self::Reprice(repricing) => repricing.hold.partition(),

@@ -88,6 +88,7 @@ pub mod on_sales;
 pub mod order;
 mod order_progress;
 pub mod pricing;
+pub mod promo_codes;
 pub mod purchase;
 pub mod quote;
 pub mod read;

@@ -7,6 +7,7 @@ use crate::ids::{OrderId, PerformanceId};
 use crate::layout::SeatIndex;
 use crate::office::OfficeRefusal;
 use crate::pricing::PricingRefusal;
+use crate::promo_codes::PromoRefusal;
 use crate::rules::Prohibition;
 use crate::waitlist::WaitlistRefusal;
 
@@ -89,6 +90,10 @@ pub enum Refusal {
     #[error("there is no price for this category and concession")]
     #[stored(since = 0)]
     UnknownPrice,
+    /// A promo code cannot be used or created.
+    #[error(transparent)]
+    #[stored(since = 12)]
+    Promo(PromoRefusal),
     /// Some of the seats are taken. Choose others, or retry in case another customer's hold expires.
     #[error("{} of the seats are taken", seats.len())]
     #[stored(since = 0, fields = 1)]
@@ -289,6 +294,7 @@ impl Refusal {
             Self::UnknownArea(_) => 33,
             Self::UnknownSection(_) => 34,
             Self::UnknownPrice => 35,
+            Self::Promo(refusal) => refusal.code(),
             Self::SeatsTaken { .. } => 40,
             Self::AreaFull { .. } => 41,
             Self::NoneSideBySide { .. } => 42,

@@ -35,6 +35,9 @@ impl Reader<'_> {
     /// Fails on a storage error or a corrupt record.
     pub fn may_refuse_hold(&self, command: &Command, now_ms: u64) -> Result<bool, FatalError> {
         let Some((hold, _buyer)) = requested_hold(command) else { return Ok(false) };
+        if has_code(hold) {
+            return Ok(false);
+        }
         let Some(offer) = self.performance_record(hold.performance)? else { return Ok(false) };
         if let Err(refusal) = seat_selection::check_on_sale(&offer, now_ms) {
             return Ok(matches!(refusal, Refusal::NotOnSaleYet { .. }));
@@ -78,6 +81,7 @@ impl Ledger {
         };
         if request.key.is_some_and(|key| self.journal.knows_key(key))
             || !self.memory.sells_venue(venue)
+            || has_code(hold)
             || buyer.is_some_and(|buyer| check_buyer(buyer).is_err())
             || check_may_hold(&self.memory, self.limits, hold).is_err()
         {
@@ -112,6 +116,11 @@ fn requested_hold(command: &Command) -> Option<(&HoldRequest, Option<&Buyer>)> {
         return Some((hold, purchase.as_deref().map(|(buyer, _payment)| buyer)));
     }
     None
+}
+
+/// A promo code may open a presale or held-back seats, so only the command itself can decide.
+fn has_code(hold: &HoldRequest) -> bool {
+    hold.options.as_ref().is_some_and(|options| !options.promo_code.trim().is_empty())
 }
 
 /// Returns whether a rejection is for lack of seats. Losing particular seats counts only if no others are left.

@@ -45,8 +45,9 @@ impl LedgerEntry<'_> {
     pub(super) fn validate_hold(&mut self, request: &HoldRequest) -> Result<ValidatedHold, ApplyError> {
         let (now_ms, limits) = (self.at.now_ms, *self.limits);
         check_may_hold(self.memory, limits, request)?;
+        let with_code = if request.options.is_some() { self.select_with_code(request)? } else { None };
         let inventory = self.inventory(request.performance)?;
-        let places = select_on_sale(inventory, limits, request, now_ms)?;
+        let places = with_code.map_or_else(|| select_on_sale(inventory, limits, request, now_ms), Ok)?;
         super::waitlist::check_no_offers_pending(inventory, now_ms)?;
         let terms = &inventory.offer.terms;
         let mut granted = ValidatedHold {
@@ -106,6 +107,8 @@ impl LedgerEntry<'_> {
             customers: granted.customers,
             pricing: granted.pricing,
         };
+        self.take_held_back(id, &hold)?;
+        self.reserve_code(hold.performance, hold.pricing.as_deref())?;
         self.inventory_mut(hold.performance)?.transition_seats(
             without_prices(&hold.places),
             FREE_SEAT,
@@ -216,6 +219,7 @@ impl LedgerEntry<'_> {
             held_by(id),
             FREE_SEAT,
         )?;
+        self.return_held_back(id, hold)?;
         self.remove_hold(id, hold)?;
         let Some(order_id) = hold.order else {
             return self.subtract_live_tickets(hold.performance, &hold.customers, hold.places.len());

@@ -121,8 +121,12 @@ impl LedgerEntry<'_> {
         }
         // All checks passed; no rejection past this point.
         if let Some(hold) = &hold {
+            if rebooks {
+                self.forget_held_back(purchase.hold, hold)?;
+            }
             self.free_hold(purchase.hold, hold)?;
         }
+        self.consume_code(performance, order.pricing.as_deref())?;
         order.hold = HoldId(self.next_id(performance));
         self.count_hold(performance, order.hold)?;
         let notice = if rebooks {

@@ -12,6 +12,7 @@
 //! | `performances` | layouts, performances, terms and kills |
 //! | `seat_selection` | choosing seats |
 //! | `pricing` | order lines, repricing and the checkout form |
+//! | `promo_codes`, `code_access` | promo codes and their counters; presales and held-back seats |
 //! | `holds`, `orders`, `payments`, `refunds` | the purchase lifecycle |
 //! | `hold_preview` | predicting "sold out" and "not on sale yet" without applying a command |
 //! | `gateway_updates`, `gateway_calls` | gateway-initiated refunds and disputes; the gateway call log |
@@ -41,6 +42,7 @@ mod account_linking;
 mod anonymization;
 mod attendance_confirmations;
 mod buyer_changes;
+mod code_access;
 mod debts;
 mod disputes;
 mod documents;
@@ -60,6 +62,7 @@ mod orders;
 mod payments;
 mod performances;
 mod pricing;
+mod promo_codes;
 mod refunds;
 mod rollbacks;
 mod sales_totals;
@@ -408,6 +411,7 @@ impl LedgerEntry<'_> {
             }
             Command::Kill { performance, seats, reason } => self.kill_seats(*performance, seats, reason),
             Command::Revive { performance, seats } => self.revive_seats(*performance, seats),
+            Command::Promo(command) => self.apply_promo_command(command),
             Command::Hold(request) => self.place_hold(request, None),
             Command::WithPass { pass, hold, purchase } => match purchase.as_deref() {
                 None => self.place_hold(hold, Some(&**pass)),

@@ -103,6 +103,7 @@ impl LedgerEntry<'_> {
             order.payment = payment.clone();
             let total = order.total;
             self.add_posting(order, &[(PostingAccount::Receivable, total), (PostingAccount::Sales, -total)]);
+            self.consume_code(order.performance, order.pricing.as_deref())?;
             set_booked(order);
             self.save_order(order)?;
         }

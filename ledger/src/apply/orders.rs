@@ -132,6 +132,7 @@ impl LedgerEntry<'_> {
                 booked_by(id),
             )?;
             self.remove_hold(hold_id, &hold)?;
+            self.consume_code(order.performance, order.pricing.as_deref())?;
             set_booked(&mut order);
             self.notify_buyer(&order, OrderNotice::Booked)?;
         } else {

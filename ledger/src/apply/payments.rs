@@ -222,6 +222,7 @@ impl LedgerEntry<'_> {
         let to = booked_by(order.id);
         self.inventory_mut(order.performance)?.transition_seats(without_prices(places), from, to)?;
         self.add_live_tickets(order.performance, customers, places.len())?;
+        self.consume_code(order.performance, order.pricing.as_deref())?;
         set_booked(order);
         let total = order.total;
         self.add_posting(order, &[(PostingAccount::Gateway, total), (PostingAccount::Sales, -total)]);
@@ -236,6 +237,13 @@ impl LedgerEntry<'_> {
     ) -> Result<SeatAvailability, ApplyError> {
         let hold = tables::read_hold(&*self.tables.holds, order.hold.0)?;
         let now_ms = self.at.now_ms;
+        // A restored order was already confirmed to its buyer, so it may exceed the limits of its promo code.
+        let released = hold.as_ref().and_then(|hold| hold.pricing.as_deref());
+        if came == CaptureTiming::Now
+            && self.check_code_limits(order.performance, order.pricing.as_deref(), released)?.is_err()
+        {
+            return Ok(SeatAvailability::Gone("the promo code was used up when the payment arrived"));
+        }
         let inventory = self.inventory(order.performance)?;
         match inventory.offer.status {
             PerformanceStatus::Cancelled => {

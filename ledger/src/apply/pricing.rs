@@ -7,6 +7,7 @@ use crate::command::{PaymentChoice, PricedSeat};
 use crate::ids::PerformanceId;
 use crate::levels;
 use crate::pricing::{Basket, Pricing, PricingRefusal, SaleKind};
+use crate::promo_codes::PromoRefusal;
 use crate::refusal::Refusal;
 
 /// The input of a price calculation besides the seats.
@@ -31,19 +32,33 @@ impl LedgerEntry<'_> {
             return Ok(None);
         }
         let PriceRequest { performance, kind, options, previous } = request;
+        let code = self.entered_code(request)?;
+        let now_ms = self.at.now_ms;
+        let terms = &self.inventory(performance)?.offer.terms;
+        let code = code.map(|code| code.discount(terms)).transpose()?;
         let basket = Basket {
-            at_ms: previous.map_or(self.at.now_ms, |pricing| pricing.priced_at_ms),
+            at_ms: previous.map_or(now_ms, |pricing| pricing.priced_at_ms),
             kind,
-            code: None,
+            code: code.as_ref(),
             add_ons: options.map_or(&[], |options| &options.add_ons),
             donation: options.map_or(0, |options| options.donation),
         };
-        let terms = &self.inventory(performance)?.offer.terms;
-        let is_hidden = |seat: &PricedSeat| terms.rules().hidden_concessions.contains(&seat.concession);
+        let unlocked = code.as_ref().and_then(|code| code.concessions.as_deref()).unwrap_or_default();
+        let is_hidden = |seat: &PricedSeat| {
+            terms.rules().hidden_concessions.contains(&seat.concession)
+                && !unlocked.contains(&seat.concession)
+        };
         if kind == SaleKind::Online && seats.iter().any(is_hidden) {
             return Err(Refusal::UnknownPrice.into());
         }
-        Ok(Some(Box::new(terms.price_list().price(seats, &basket)?)))
+        let pricing = Box::new(terms.price_list().price(seats, &basket)?);
+        if let Some(taken) = &pricing.code {
+            if taken.tickets == 0 {
+                return Err(PromoRefusal::NotCovered.into());
+            }
+            self.check_code_limits(performance, Some(&pricing), previous)??;
+        }
+        Ok(Some(pricing))
     }
 
     pub(super) fn reprice_hold(&mut self, request: &Repricing) -> CommandResult {
@@ -72,8 +87,11 @@ impl LedgerEntry<'_> {
         let priced =
             PriceRequest { performance: hold.performance, kind: SaleKind::Online, options, previous };
         let pricing = self.price_seats(priced, &mut seats)?;
+        self.check_access_kept(request.hold, &hold, pricing.as_deref())?;
 
         // All checks passed; no rejection past this point.
+        self.release_code(hold.performance, hold.pricing.as_deref())?;
+        self.reserve_code(hold.performance, pricing.as_deref())?;
         (hold.places, hold.pricing) = (seats, pricing);
         self.save_hold(request.hold, &hold)?;
         Ok(hold.into_outcome(request.hold, currency))

@@ -89,9 +89,11 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Deletes a hold. The caller frees or reassigns its seats.
+    /// Deletes a hold and releases its uses of a promo code. The caller frees or reassigns its seats.
     pub(super) fn remove_hold(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
         self.memory.unindex_hold(id, hold);
+        self.release_code(hold.performance, hold.pricing.as_deref())?;
+        self.forget_held_back(id, hold)?;
         if hold.holder == RESERVATION_HOLDER {
             self.tables.offices.delete_record::<Reservation>(hold.performance.0, id.0)?;
         }

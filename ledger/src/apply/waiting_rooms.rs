@@ -80,7 +80,7 @@ impl LedgerEntry<'_> {
         pass: Option<&RoomPass>,
         granted: &mut ValidatedHold,
     ) -> Result<Option<OwnerHolds>, ApplyError> {
-        if self.level < levels::WAITING_ROOMS {
+        if self.level < levels::WAITING_ROOMS || self.skips_waiting_room(performance, granted) {
             return Ok(None);
         }
         let room = read_room(&*self.tables.offices, performance)?;

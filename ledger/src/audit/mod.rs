@@ -7,6 +7,7 @@
 //! - `seat_ownership`: seat owners and seat counts, from holds, orders and kills.
 //! - `sales_totals`: the sales totals of each performance, from its orders.
 //! - `money`: each order's balances, from its tickets and refunds.
+//! - `promo_codes`: the counters of promo codes, from holds and orders.
 //! - `migrations`: the rows that may exist for migrating or migrated venues.
 //! - `offices`: till receipts, attendance counts and allotments.
 //! - `documents`: the numbering of receipts, invoices and credit notes, and their sums.
@@ -20,6 +21,7 @@ mod incremental;
 mod migrations;
 mod money;
 mod offices;
+mod promo_codes;
 mod sales_totals;
 mod seat_ownership;
 mod waitlists;

@@ -12,13 +12,14 @@ use std::collections::BTreeMap;
 
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, ReadableTableMetadata, TableError};
 
+use super::promo_codes::CodeAudit;
 use super::{Findings, migrations, money, sales_totals};
 use crate::apply::RESERVATION_HOLDER;
 use crate::change::{OutboxTask, SeatStatus};
 use crate::command::SeatOrArea;
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
-use crate::ids::{HallId, OrderId, PerformanceId};
+use crate::ids::{EventId, HallId, OrderId, PerformanceId};
 use crate::layout::{Layout, SeatIndex};
 use crate::migration::MigrationState;
 use crate::office::rows::{OfficeRows, OpenBalance};
@@ -45,6 +46,7 @@ struct SeatAuditor {
     /// Live ticket counts by customer, derived from holds and orders.
     customers: BTreeMap<(PerformanceId, CustomerKey), u32>,
     turnovers: sales_totals::SalesTotalsAudit,
+    codes: CodeAudit,
     /// The most recently read block, cached because adjacent seats share it.
     last_block: Option<(SeatsKey, SeatBlock)>,
 }
@@ -52,6 +54,7 @@ struct SeatAuditor {
 /// A performance's seat counts from three sources: its stored counts, its seat blocks, and its holds, orders
 /// and kills.
 struct SeatTally {
+    event: EventId,
     status: PerformanceStatus,
     seat_count: usize,
     area_capacities: Vec<u32>,
@@ -83,6 +86,7 @@ pub(super) fn check(
         turnovers: sales_totals::SalesTotalsAudit::read(state, names, &standings, findings)?,
         standings,
         customers: BTreeMap::new(),
+        codes: CodeAudit::default(),
         last_block: None,
     };
     books.tally_seat_blocks(findings)?;
@@ -99,6 +103,7 @@ pub(super) fn check(
     )?;
     migrations::check_conflicts(&state.open_table(names.conflicts())?, &books.standings, findings)?;
     books.check_counts(findings);
+    books.codes.check(books.offices.as_ref(), &books.standings, findings)?;
     let tallies = &books.tallies;
     books.turnovers.check(findings, |performance| tallies.contains_key(&performance));
     Ok(())
@@ -154,7 +159,11 @@ fn load_tallies(
         let (seat_count, area_capacities) = hall.clone();
         let areas = vec![(0, 0); area_capacities.len()];
         let (status, stored, claimed) = (offer.status, [0; 4], [0; 4]);
-        tallies.insert(id, SeatTally { status, seat_count, area_capacities, header, stored, claimed, areas });
+        let event = offer.terms.event;
+        tallies.insert(
+            id,
+            SeatTally { event, status, seat_count, area_capacities, header, stored, claimed, areas },
+        );
     }
     Ok(tallies)
 }
@@ -228,6 +237,9 @@ impl SeatAuditor {
                 self.claim_seat(hold.performance, place.place, by, findings, || id.to_string())?;
             }
             let tally = self.tallies.get(&hold.performance);
+            if let Some(tally) = tally {
+                self.codes.add_hold(&hold, tally.event);
+            }
             // A reservation outlasts its performance's cancellation.
             let is_allowed = |tally: &SeatTally| {
                 tally.status == PerformanceStatus::Scheduled || hold.holder == RESERVATION_HOLDER
@@ -277,6 +289,7 @@ impl SeatAuditor {
                 findings.report.tickets_valid += 1;
             }
             self.turnovers.add_order(&order);
+            self.codes.add_order(&order);
             self.check_order_links(&order, findings)?;
             let listed = index.get(&tables::order_key(order.performance, id))?.is_some();
             findings.check(listed, || format!("{id} is missing in the list of {}", order.performance));

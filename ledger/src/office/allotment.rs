@@ -33,6 +33,7 @@ use crate::ids::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId};
 use crate::layout::{SeatIndex, SeatKind};
 use crate::money::PostingAccount;
 use crate::order::{Buyer, Order, OrderStatus, PaymentStatus, Posting, Ticket, TicketStatus};
+use crate::promo_codes::PromoCode;
 use crate::quote::quote;
 use crate::terms::{RefundPolicy, Terms};
 
@@ -177,6 +178,10 @@ pub struct AllotmentGrant {
     pub seq: (u64, u64),
     /// The allotted seats, best rows first.
     pub lots: Vec<AllottedSeat>,
+    /// The unlimited promo codes that are active at the venue.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub codes: Vec<PromoCode>,
 }
 
 /// The branch's record of an allotment.
@@ -199,6 +204,10 @@ pub struct Consignment {
     pub entries: u32,
     /// Whether the branch has given up the right of sale.
     pub is_relinquished: bool,
+    /// See [`AllotmentGrant::codes`].
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub codes: Vec<PromoCode>,
 }
 
 impl Consignment {

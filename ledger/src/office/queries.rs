@@ -166,7 +166,8 @@ impl Reader<'_> {
         let Some(sold) = self.performance(allotment.performance)? else { return Ok(None) };
         let lots = self.allotted_seats(allotment.performance.office(), id)?;
         let seq = (self.migration_state(id.partition())?.epoch, sold.seq);
-        Ok(Some(AllotmentGrant { allotment, terms: sold.terms, seq, lots }))
+        let codes = self.branch_codes(id.partition(), sold.terms.event)?;
+        Ok(Some(AllotmentGrant { allotment, terms: sold.terms, seq, lots, codes }))
     }
 
     /// Returns an allotment's seats. A venue's own office has all of them until the allotment is reclaimed; a

@@ -21,6 +21,7 @@ use crate::ids::{AllotmentId, OrderId, PerformanceId, TicketId, pack};
 use crate::migration::{TrackedTable, venue_from_key};
 use crate::on_sales::OnSaleRecord;
 use crate::order::Order;
+use crate::promo_codes::{CodeUsage, EventCodes, HeldBackSeats, PromoCode};
 use crate::record;
 use crate::rollback::Rollback;
 use crate::tables::{PairKey, pair_key, split_pair};
@@ -76,6 +77,10 @@ kinds! {
     71 PartyEntry;  // performance, customer
     72 QueuedParty; // performance, `Party::queue_item`
     73 OpenOffer;   // performance, hold
+    60 PromoCode;   // `event_scope`, `code_key`
+    61 CodeUsage;   // `event_scope`, `code_key`
+    62 EventCodes;  // `group_scope`, event
+    63 HeldBackSeats; // performance, hold
 }
 
 /// Index entry for an order that has a debt or a receivable.

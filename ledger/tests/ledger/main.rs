@@ -35,6 +35,7 @@ mod office;
 mod on_sales;
 mod order_lines;
 mod order_recovery;
+mod promo_codes;
 mod properties;
 mod reference_model;
 mod rollbacks;

@@ -41,6 +41,9 @@ impl LedgerEntry<'_> {
             )?;
             self.add_live_tickets(order.performance, &order.customers, places.len())?;
         }
+        if matches!(order.status, OrderStatus::Booked | OrderStatus::Cancelled) {
+            self.consume_code(order.performance, order.pricing.as_deref())?;
+        }
         let holders = order.tickets.iter().filter_map(|ticket| ticket.gift.as_ref()?.holder.account);
         let accounts: BTreeSet<_> = order.buyer.account.into_iter().chain(holders).collect();
         for account in accounts {

@@ -57,7 +57,7 @@ impl LedgerEntry<'_> {
     }
 
     fn accept_allotment(&mut self, branch: OfficeId, grant: &AllotmentGrant) -> Result<(), ApplyError> {
-        let AllotmentGrant { allotment, terms, seq, lots } = grant;
+        let AllotmentGrant { allotment, terms, seq, lots, codes } = grant;
         let id = allotment.id;
         if allotment.branch != branch || allotment.performance.partition() != branch.venue() {
             return Err(not_found_refusal("allotment"));
@@ -65,7 +65,7 @@ impl LedgerEntry<'_> {
         // A branch never deletes its record of an allotment, so the same seats cannot be accepted twice.
         let consignment = match self.tables.offices.one::<Consignment>(branch.0, id.0)? {
             Some(known) if known.seq >= *seq => return Ok(()),
-            Some(known) => Consignment { terms: terms.clone(), seq: *seq, ..known },
+            Some(known) => Consignment { terms: terms.clone(), seq: *seq, codes: codes.clone(), ..known },
             // The venue has received sales reports for this allotment, but this branch has no record of it.
             // Accepting it could sell the reported seats again.
             None if allotment.reported > 0 => return Err(not_found_refusal("allotment")),
@@ -81,6 +81,7 @@ impl LedgerEntry<'_> {
                     orders: 0,
                     entries: 0,
                     is_relinquished: false,
+                    codes: codes.clone(),
                 }
             }
         };

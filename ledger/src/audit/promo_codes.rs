@@ -1,0 +1,68 @@
+//! Verifies the counters of promo codes against the open holds and the orders.
+
+use std::collections::BTreeMap;
+
+use redb::{ReadOnlyTable, ReadableTable};
+
+use super::{Findings, migrations};
+use crate::error::FatalError;
+use crate::hold::Hold;
+use crate::ids::EventId;
+use crate::migration::{MigrationState, venue_from_key};
+use crate::office::rows::OfficeRecord;
+use crate::order::{Order, OrderStatus};
+use crate::pricing::CodeUse;
+use crate::promo_codes::{CodeUsage, code_key, event_scope};
+use crate::record;
+use crate::tables::{PairKey, split_pair};
+
+/// The recomputed counters, by the scope and item of their rows.
+#[derive(Default)]
+pub(super) struct CodeAudit(BTreeMap<(u128, u128), CodeUsage>);
+
+impl CodeAudit {
+    pub(super) fn add_hold(&mut self, hold: &Hold, event: EventId) {
+        if let Some(taken) = hold.pricing.as_ref().and_then(|pricing| pricing.code.as_deref()) {
+            self.usage(hold.performance.partition(), event, taken).reserve(taken);
+        }
+    }
+
+    pub(super) fn add_order(&mut self, order: &Order) {
+        if let Some(taken) = order.pricing.as_ref().and_then(|pricing| pricing.code.as_deref())
+            && matches!(order.status, OrderStatus::Booked | OrderStatus::Cancelled)
+        {
+            self.usage(order.performance.partition(), order.event, taken).consume(taken);
+        }
+    }
+
+    pub(super) fn check(
+        mut self,
+        offices: Option<&ReadOnlyTable<&'static PairKey, &'static [u8]>>,
+        standings: &BTreeMap<u32, MigrationState>,
+        findings: &mut Findings<'_>,
+    ) -> Result<(), FatalError> {
+        for row in offices.map(ReadableTable::iter).transpose()?.into_iter().flatten() {
+            let (key, bytes) = row?;
+            let ((scope, item), venue) = (split_pair(key.value()), venue_from_key(key.value()));
+            if scope as u8 != CodeUsage::KIND || !migrations::is_venue_complete(standings, venue) {
+                continue;
+            }
+            let expected = self.0.remove(&(scope & !0xff, item)).unwrap_or_default();
+            // The audit of the office table reports corrupt rows.
+            let Ok(stored) = record::decode::<CodeUsage>(bytes.value()) else { continue };
+            findings.check(stored == expected, || {
+                format!("promo code {item:x} of venue {venue} counts {stored:?}, but its holds and orders have {expected:?}")
+            });
+        }
+        for ((_scope, item), expected) in self.0 {
+            findings.add_violation(|| {
+                format!("promo code {item:x} has no counters, but its holds and orders have {expected:?}")
+            });
+        }
+        Ok(())
+    }
+
+    fn usage(&mut self, venue: u32, event: EventId, taken: &CodeUse) -> &mut CodeUsage {
+        self.0.entry((event_scope(venue, event), code_key(&taken.code))).or_default()
+    }
+}
