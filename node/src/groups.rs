@@ -37,11 +37,11 @@ use marquee_services::outbox::{Gateways, Outbox, TaskChannel};
 use marquee_services::selling::SalesService;
 use marquee_services::selling::codes::TicketKeys;
 use marquee_services::selling::live::LiveUpdates;
-use marquee_services::selling::retention;
 use marquee_services::selling::sales_totals::{self, ChangedPerformances};
 use marquee_services::selling::unpaid_limit::UnpaidSeatLimiter;
 use marquee_services::selling::waitlist_offers;
 use marquee_services::selling::wallets::pass_updates;
+use marquee_services::selling::{promo_codes, retention};
 use marquee_services::support::emails::{self, SupportEmailSignal};
 use marquee_services::webhooks::delivery;
 use marquee_services::{
@@ -318,6 +318,7 @@ impl GroupWorkers<'_> {
         if let Some(sender) = resources.sender.clone() {
             self.spawn(delivery::run_webhook_worker(replica.clone(), sender, bells.reported));
         }
+        self.spawn(promo_codes::run_code_copy_worker(replica.clone()));
         self.spawn(waiting_room::run_room_worker(replica.clone()));
         if replica.id().0 == resources.node.0 {
             // The node's own group stays open for as long as the node runs.

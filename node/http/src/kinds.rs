@@ -194,6 +194,18 @@ kinds! {
         "Book fewer seats, or ask the organizer to book them for you.";
     TICKET_LIMIT = 409 "ticket-limit", "Ticket limit per customer exceeded",
         "Request fewer tickets; \"limit\" includes the tickets that you have booked or are holding.";
+    PROMO_CODE_INVALID = 422 "promo-code-invalid", "The promo code is not valid for this performance",
+        "Check the spelling, or continue without the code.";
+    PROMO_CODE_USED_UP = 409 "promo-code-used-up", "The promo code has too few uses or too little budget left",
+        "Request fewer tickets, or continue without the code.";
+    PROMO_CODE_CURRENCY = 422 "promo-code-currency", "The promo code is in another currency than the performance",
+        "Continue without the code.";
+    PROMO_CODE_NOT_APPLICABLE = 422 "promo-code-not-applicable", "The promo code does not apply to these ticket types",
+        "Choose ticket types that the code covers.";
+    PROMO_CODE_REQUIRED = 409 "promo-code-required", "These seats are only available with their promo code",
+        "Keep the code, or release the hold.";
+    PROMO_CODE_GUESSES = 429 "promo-code-guesses", "Too many wrong promo codes were entered",
+        "Retry after the time in the Retry-After header, or continue without a code.";
     NOT_ON_SALE_YET = 409 "not-on-sale-yet", "Tickets are not on sale yet",
         "Try again at the time in \"from\".";
     SALE_OVER = 409 "sale-over", "Ticket sales have ended", "Choose another performance.";

@@ -327,6 +327,10 @@ routes! {
     GET    "/v1/performances/{id}/kills"                     Id            Organizer(View) Usual Small => PERFORMANCE_KILLS;
     POST   "/v1/performances/{id}/kills"                     Id            Organizer(EditCatalog) Usual Small => PERFORMANCE_KILLS_POST;
     DELETE "/v1/performances/{id}/kills"                     Id            Organizer(EditCatalog) Usual Small => PERFORMANCE_KILLS_DELETE;
+    GET    "/v1/events/{id}/promo-codes"                      Events        Organizer(EditCatalog) Usual Small => EVENT_PROMO_CODES;
+    POST   "/v1/events/{id}/promo-codes"                      Events        Organizer(EditCatalog) Usual Small => EVENT_PROMO_CODES_POST;
+    PATCH  "/v1/events/{id}/promo-codes/{code}"               Events        Organizer(EditCatalog) Usual Small => EVENT_PROMO_CODE_PATCH;
+    DELETE "/v1/events/{id}/promo-codes/{code}"               Events        Organizer(EditCatalog) Usual Small => EVENT_PROMO_CODE_DELETE;
     GET    "/v1/performances/{id}/announcements"             Session       Organizer(ContactCustomers) Usual Small => PERFORMANCE_ANNOUNCEMENTS;
     POST   "/v1/performances/{id}/announcements"             Session       Organizer(ContactCustomers) Usual Small => PERFORMANCE_ANNOUNCEMENTS_POST;
     POST   "/v1/events/{id}/announcements"                   Session       Organizer(ContactCustomers) Usual Small => EVENT_ANNOUNCEMENTS_POST;
@@ -342,6 +346,7 @@ routes! {
     GET    "/v1/performances/{id}/seats"                     Id            Anyone    Usual Small => PERFORMANCE_SEATS;
     GET    "/v1/performances/{id}/seats/geometry"            Copy          Anyone    Usual Small => PERFORMANCE_SEATS_GEOMETRY;
     GET    "/v1/performances/{id}/seats/status"              Id            Anyone    Usual Small => PERFORMANCE_SEATS_STATUS;
+    GET    "/v1/performances/{id}/promo-codes/{code}"         Id            Anyone    Usual Small => PERFORMANCE_PROMO_CODE;
     GET    "/v1/performances/{id}/seats/stream"              Id            Anyone    Usual Small => PERFORMANCE_SEATS_STREAM;
     POST   "/v1/performances/{id}/holds"                     Id            Anyone    Usual Small => PERFORMANCE_HOLDS;
 
@@ -460,6 +465,10 @@ routes! {
     GET    "/organizer/events/{id}/edit"                     Events        Organizer(EditCatalog) Usual Small => ORGANIZER_EVENT_EDIT;
     POST   "/organizer/events/{id}/edit"                     Events        Organizer(EditCatalog) Usual Small => ORGANIZER_EVENT_EDIT_POST;
     POST   "/organizer/events/{id}/deletion"                 Events        Organizer(EditCatalog) Usual Small => ORGANIZER_EVENT_DELETION;
+    GET    "/organizer/events/{id}/promo-codes"               Events        Organizer(EditCatalog) Usual Small => ORGANIZER_PROMO_CODES;
+    POST   "/organizer/events/{id}/promo-codes"               Events        Organizer(EditCatalog) Usual Small => ORGANIZER_PROMO_CODES_POST;
+    GET    "/organizer/events/{id}/promo-codes.csv"           Events        Organizer(EditCatalog) Usual Small => ORGANIZER_PROMO_CODES_CSV;
+    GET    "/organizer/events/{id}/promo-codes.xlsx"          Events        Organizer(EditCatalog) Usual Small => ORGANIZER_PROMO_CODES_XLSX;
     GET    "/organizer/events/{id}/orders"                   Events        Organizer(ViewOrders) Usual Small => ORGANIZER_EVENT_ORDERS;
     GET    "/organizer/events/{id}/performances/new"         Events        Organizer(EditCatalog) Usual Small => ORGANIZER_PERFORMANCE_NEW;
     POST   "/organizer/events/{id}/performances/new"         Events        Organizer(EditCatalog) Usual Small => ORGANIZER_PERFORMANCE_NEW_POST;

@@ -56,6 +56,7 @@ mod pages;
 mod payment_notifications;
 mod payments;
 mod payouts;
+mod promo_codes;
 mod rebalance;
 mod recorded_data;
 mod redirect_reads;

@@ -6,6 +6,7 @@ use marquee_ledger::office::allotment::{
     Allotment, AllotmentGrant, AllotmentStatus, AutoAllotmentRule, Branch,
 };
 use marquee_ledger::office::till::LATE_SALE_WINDOW_MS;
+use marquee_ledger::promo_codes::PromoCode;
 use marquee_ledger::terms::{PerformanceStatus, Terms};
 use marquee_ledger::{AllotmentId, OfficeId, record};
 use serde::{Deserialize, Serialize};
@@ -27,7 +28,7 @@ pub struct AllotmentsQuery {
     pub accepted: Vec<(AllotmentId, TermsVersion)>,
 }
 
-/// The [`AllotmentGrant::seq`] and the [`terms_fingerprint`] of the terms that a branch currently uses.
+/// The [`AllotmentGrant::seq`] and the [`grant_fingerprint`] of the terms and promo codes that a branch currently uses.
 pub type TermsVersion = ((u64, u64), [u8; 8]);
 
 /// The venue's response to a branch.
@@ -47,8 +48,19 @@ pub struct AllotmentsResponse {
 /// Returns a short hash for detecting changed terms.
 #[must_use]
 pub fn terms_fingerprint(terms: &Terms) -> [u8; 8] {
-    let mut print = [0; 8];
-    blake3::Hasher::new().update(&record::encode(terms)).finalize_xof().fill(&mut print);
+    grant_fingerprint(terms, &[])
+}
+
+/// Returns a short hash for detecting changed terms or promo codes. Without codes, it equals the hash that earlier
+/// releases compute.
+#[must_use]
+pub fn grant_fingerprint(terms: &Terms, codes: &[PromoCode]) -> [u8; 8] {
+    let (mut hasher, mut print) = (blake3::Hasher::new(), [0; 8]);
+    hasher.update(&record::encode(terms));
+    for code in codes {
+        hasher.update(&record::encode(code));
+    }
+    hasher.finalize_xof().fill(&mut print);
     print
 }
 
@@ -85,7 +97,11 @@ impl ReadQuery for AllotmentsQuery {
             };
             let Some(sold) = ledger.performance(performance)? else { continue };
             let is_news = match accepted.get(&id) {
-                Some((seq, print)) => *seq < (epoch, sold.seq) && *print != terms_fingerprint(&sold.terms),
+                Some((seq, print)) => {
+                    *seq < (epoch, sold.seq)
+                        && *print
+                            != grant_fingerprint(&sold.terms, &ledger.branch_codes(venue, sold.terms.event)?)
+                }
                 None => allotment.reported == 0,
             };
             if is_news && news.grants.len() < GRANTS_MAX {

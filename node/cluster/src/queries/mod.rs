@@ -16,6 +16,7 @@ pub mod kills;
 pub mod messages;
 pub mod orders;
 pub mod payments;
+pub mod promo_codes;
 pub mod rebalancing;
 pub mod sales;
 pub mod support;
@@ -55,6 +56,7 @@ use orders::{
     UsedTicketsQuery,
 };
 use payments::{GatewayCallsQuery, PaidOrdersQuery, PendingPayment, PendingPaymentsQuery};
+use promo_codes::{PromoCodesQuery, StoredCodes};
 use rebalancing::{ActiveRoomsQuery, RemainingWorkQuery};
 use sales::{SalesQuery, SeatSalesQuery};
 use serde::{Deserialize, Serialize};
@@ -238,6 +240,8 @@ queries! {
     SeatOwners(Vec<Option<Vec<(u8, u128)>>>) { SeatOwners(SeatOwnersQuery) }
     /// The killed and the free seats of a performance.
     SeatKills(SeatKills) { SeatKills(SeatKillsQuery) }
+    /// An event's promo codes at one partition.
+    PromoCodes(StoredCodes) { PromoCodes(PromoCodesQuery) }
     /// The status of a performance's waiting room.
     WaitingRoom(Option<Box<StatusUpdate>>) { WaitingRoom(RoomQuery) }
     /// A party's waitlist entry, unless it has ended.

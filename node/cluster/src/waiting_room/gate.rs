@@ -176,7 +176,9 @@ pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -
         return Ok(Verdict::Allow(None));
     };
     if scheduled.is_some() {
-        return Ok(Verdict::PassRequired);
+        // Nobody has a pass before the public sale. The ledger rejects every hold that has no presale code.
+        let is_in_presale = ledger.is_in_presale(performance, now_ms)?;
+        return Ok(if is_in_presale { Verdict::Allow(None) } else { Verdict::PassRequired });
     }
 
     let (context, id) = (replica.context(), (replica.id(), performance.0));

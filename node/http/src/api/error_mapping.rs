@@ -210,6 +210,7 @@ impl From<Refusal> for Problem {
             }
             Refusal::UnknownSection(_) => Self::new(kinds::UNKNOWN_SECTION).detail(detail),
             Refusal::UnknownPrice => Self::new(kinds::UNKNOWN_PRICE),
+            Refusal::Promo(refusal) => refusal.into(),
             Refusal::SeatsTaken { seats } => {
                 Self::new(kinds::SEATS_TAKEN).detail(detail).with_extension("seats", seats)
             }

@@ -83,6 +83,7 @@ fn api_routes(app: &App) -> Routes {
         .merge(performances::router(app))
         .merge(analytics::router(app))
         .merge(kills::router(app))
+        .merge(crate::selling::promo_codes::router(app))
         .merge(office::router(app))
         .merge(seats::router(app))
         .merge(holds::router(app))

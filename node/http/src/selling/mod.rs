@@ -14,6 +14,7 @@ pub mod kills;
 pub mod lines;
 pub mod lost_payments;
 pub mod payments;
+pub mod promo_codes;
 pub mod queue;
 pub mod remote_seat_maps;
 pub mod seats;

@@ -17,6 +17,7 @@
 //! | [`halls`] | the editors for seat maps and kills |
 //! | [`event_form`], [`event`], [`performance_table`] | event forms, and an event with its performances |
 //! | [`publishing`] | drafts and their publication; promoted events |
+//! | [`promo_codes`] | an event's promo and presale codes |
 //! | [`performance_form`], [`performance_series`] | time, hall and sales terms of one performance or a series |
 //! | [`bulk_edit`], [`bulk_form`], [`bulk_change`] | one change to many performances, with a preview |
 //! | [`import`] | importing performances from a file |
@@ -81,6 +82,7 @@ mod payouts;
 mod performance_form;
 mod performance_series;
 mod performance_table;
+mod promo_codes;
 mod publishing;
 mod refunds;
 mod rescheduling;
@@ -135,6 +137,10 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_EVENT_EDIT, event_form::show_edit_event)
         .route(&routes::ORGANIZER_EVENT_EDIT_POST, event_form::update_event)
         .route(&routes::ORGANIZER_EVENT_DELETION, event_form::delete_event)
+        .route(&routes::ORGANIZER_PROMO_CODES, promo_codes::show_codes)
+        .route(&routes::ORGANIZER_PROMO_CODES_POST, promo_codes::submit_codes)
+        .route(&routes::ORGANIZER_PROMO_CODES_CSV, promo_codes::export_codes)
+        .route(&routes::ORGANIZER_PROMO_CODES_XLSX, promo_codes::export_codes)
         .route(&routes::ORGANIZER_EVENT_ORDERS, orders::list_event_orders)
         .route(&routes::ORGANIZER_PERFORMANCE_NEW, performance_form::show_new_performance)
         .route(&routes::ORGANIZER_PERFORMANCE_NEW_POST, performance_form::create_performance)

@@ -10,10 +10,11 @@ pub mod reviews;
 
 #[doc(hidden)]
 pub use crate::compat::catalog::*;
+use futures_util::FutureExt as _;
 use jiff::{Timestamp, ZonedDateTime};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::terms::{DEFAULT_DURATION_MS, HallOccupancy, Rescheduling};
-use marquee_ledger::{AccountId, EventId, PerformanceId, RequestKey};
+use marquee_ledger::{AccountId, EventId, PerformanceId, RequestKey, VenueId};
 use marquee_state::catalog::cache::CatalogUsage;
 use marquee_state::catalog::command::{
     Action, Actor, Command, CreatedEntity, Outcome, PerformanceOffer, Refusal,
@@ -30,6 +31,8 @@ use marquee_state::partition::Partition;
 use marquee_state::sanitize::strip_invisible_in_place;
 use marquee_state::{directory, levels};
 use quotas::QuotaExceeded;
+
+use crate::selling::promo_codes::copy_to_venues;
 
 /// The maximum length of a cancellation reason, in characters.
 pub const REASON_CHARS_MAX: usize = 1_000;
@@ -118,6 +121,7 @@ impl CatalogWriter {
         self.omit_empty_formats(&mut action);
         self.omit_empty_rules(&mut action);
         let action = self.complete_action(key, action).await?;
+        let new_venue = self.new_venue_of_event(&action);
         let (context, command) = (self.replica.context(), Command { by, action });
         let is_own_group =
             context.owning_group(Catalog::partition(&command), self.replica.id()) == self.replica.id();
@@ -130,12 +134,26 @@ impl CatalogWriter {
         {
             context.await_catalog_update(outcome).await;
         }
+        if let Some((event, venue)) = new_venue.filter(|_new| answer.is_ok()) {
+            copy_to_venues(&self.replica, event, [venue].into()).boxed().await;
+        }
         match answer {
             Err(Refusal::Sale(marquee_ledger::Refusal::HallTaken { by })) => {
                 Err(WriteError::HallTaken { by, detail: self.describe_hall_conflict(by) })
             }
             answered => Ok(answered?),
         }
+    }
+
+    /// Returns the event and the venue if the action schedules the event's only upcoming performance there. The venue
+    /// then needs the event's promo codes.
+    fn new_venue_of_event(&self, action: &Action) -> Option<(EventId, VenueId)> {
+        let Action::CreatePerformance { event, hall, .. } = action else { return None };
+        let now_ms = self.replica.now_ms();
+        let catalog = self.replica.catalog_cache().read();
+        let venue = catalog.hall(*hall)?.venue;
+        let is_new = catalog.upcoming_for_event(*event, now_ms).all(|other| other.venue != venue);
+        is_new.then_some((*event, venue))
     }
 
     /// Checks the member's venue limit, and returns the command's actor. The state machine checks ownership.

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use marquee_cluster::queries::branches::{
-    AllotmentsQuery, AllotmentsResponse, return_deadline_ms, terms_fingerprint,
+    AllotmentsQuery, AllotmentsResponse, grant_fingerprint, return_deadline_ms,
 };
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::workers::Worker;
@@ -109,8 +109,10 @@ impl BranchSyncer<'_> {
             let open = ledger.open_allotments(branch)?.into_iter();
             open.filter_map(|(id, _performance)| ledger.consignment(branch, id).transpose()).collect()
         })?;
-        let accepted =
-            held.iter().map(|held| (held.id, (held.seq, terms_fingerprint(&held.terms)))).collect();
+        let accepted = held
+            .iter()
+            .map(|held| (held.id, (held.seq, grant_fingerprint(&held.terms, &held.codes))))
+            .collect();
         let question = AllotmentsQuery { branch, accepted };
         let asked =
             timeout(REQUEST_TIMEOUT, replica.context().query_venue(replica.id(), branch.venue(), &question));

@@ -82,13 +82,17 @@ impl SalesService {
         Ok(())
     }
 
-    /// Counts a request toward its network's unpaid-seat limit. Returns `None` if it is exempt.
+    /// Counts a request toward its network's limits on wrong promo codes and unpaid seats. Returns `None` if it is
+    /// exempt from the latter.
     pub(super) fn count_unpaid_seats(
         &self,
         from: Option<ClientNetwork>,
         key: Option<RequestKey>,
         request: &HoldRequest,
     ) -> Result<Option<CountedRequest>, SalesError> {
+        if let Some(options) = &request.options {
+            self.check_hold_guess(from, request.performance, options)?;
+        }
         let Some(network) = from else { return Ok(None) };
         let now_ms = self.0.replica.now_ms();
         // The ledger rejects unknown performances itself.

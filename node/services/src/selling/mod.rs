@@ -13,6 +13,7 @@
 //! whether a seat is available.
 
 pub mod branding;
+mod code_guesses;
 pub mod codes;
 pub mod consistency_check;
 mod debts;
@@ -29,6 +30,7 @@ pub mod order_lists;
 pub mod orders;
 pub(crate) mod payouts;
 pub mod permissions;
+pub mod promo_codes;
 pub mod reports;
 mod repricing;
 pub mod retention;
@@ -85,6 +87,7 @@ struct SalesServiceInner {
     writes: bool,
     counts: RevenueCache,
     unpaid: Arc<UnpaidSeatLimiter>,
+    guesses: code_guesses::GuessLimiter,
     previews: early_refusal::Previews,
 }
 
@@ -173,6 +176,7 @@ impl SalesService {
             writes: settings.mail.is_enabled(),
             counts: RevenueCache::default(),
             unpaid,
+            guesses: code_guesses::GuessLimiter::default(),
             previews: early_refusal::Previews::default(),
         }))
     }
@@ -354,6 +358,9 @@ impl SalesService {
 
     /// Submits a command to the ledger and returns its outcome.
     async fn submit(&self, key: Option<RequestKey>, command: Command) -> Result<Outcome, SalesError> {
+        if let Command::Reprice(request) = &command {
+            self.check_reprice_guess(request)?;
+        }
         if let Some(order) = order_with_follow_up(&command) {
             self.0.replica.context().traces.record(order);
             tracing::debug!(target: BOOKING_TARGET, %order, "submitting a change to an order");

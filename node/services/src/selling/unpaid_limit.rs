@@ -223,6 +223,11 @@ impl UnpaidSeatLimiter {
         grant.changes <= CHANGES_PER_HOLD_MAX
     }
 
+    /// Returns the network that placed a tracked hold.
+    pub(super) fn network_of(&self, hold: u128) -> Option<ClientNetwork> {
+        self.book.lock().names.get(&hold).map(|entry| entry.network)
+    }
+
     /// Records that a hold was extended to `until_ms`.
     pub(super) fn record_extension(&self, hold: u128, until_ms: u64) {
         self.book.lock().update_expiry(hold, |_before| until_ms);

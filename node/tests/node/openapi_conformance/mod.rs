@@ -55,6 +55,7 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
     ("PerformanceForm/doors_at", "the date must exist, and doors must open before the start"),
     ("PerformanceForm/on_sale_from", "the date must exist, and the sale must end after it starts"),
     ("PerformanceForm/on_sale_until", "the date must exist, and the sale must end after it starts"),
+    ("PromoCodeForm", "discount, limits, venue and currency depend on each other and on the event"),
     ("PublicationForm/at", "must be in the future"),
     ("UndoScanForm/code", "the code must name a ticket"),
     ("TimesForm", "the dates must exist and be in order"),

@@ -53,6 +53,7 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "cursor" => matching_pattern("[A-Za-z0-9_-]+", "kgcB"),
         "after" | "order_id" => prefixed_id(OrderId::PREFIX),
         "performance_id" if path.starts_with("/v1/offices/") => prefixed_id(PerformanceId::PREFIX),
+        "venue_id" if path.contains("/promo-codes/") => prefixed_id(VenueId::PREFIX),
         "list" => non_blank_line(LIST_NAME_CHARS_MAX),
         "gate" => optional_line(NAME_CHARS_MAX),
         "event" => prefixed_id(EventId::PREFIX),

@@ -1,0 +1,402 @@
+//! Promo and presale codes: the organizer's routes, and the lookup for buyers.
+
+mod form;
+
+use std::time::Duration;
+
+use axum::extract::{Path, State};
+use axum::http::{StatusCode, header};
+use axum::response::IntoResponse;
+pub use form::{PercentInput, PromoCodeForm, WaivedFees};
+use marquee_ledger::pricing::Reduction;
+use marquee_ledger::promo_codes::{CodeChange, CodeUsage, PromoCode, PromoRefusal, normalize_code};
+use marquee_ledger::{EventId, PerformanceId, RequestKey, VenueId};
+use marquee_services::selling::hall::SeatIdPrefix;
+use marquee_services::selling::promo_codes::random_codes;
+use marquee_state::organizations::{Permission, Resource};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::{App, kinds, routes};
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::EVENT_PROMO_CODES, routes!(list_codes))
+        .api_route(&routes::EVENT_PROMO_CODES_POST, routes!(post_codes))
+        .api_route(&routes::EVENT_PROMO_CODE_PATCH, routes!(patch_code))
+        .api_route(&routes::EVENT_PROMO_CODE_DELETE, routes!(delete_code))
+        .api_route(&routes::PERFORMANCE_PROMO_CODE, routes!(look_up_code))
+}
+
+/// A promo code with its counters. Amounts are in minor units of `currency`.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = PromoCode)]
+struct PromoCodeBody {
+    /// The code in upper case.
+    code: String,
+    /// The share taken off each ticket.
+    #[schema(example = "12.5")]
+    percent_off: Option<String>,
+    /// The amount taken off each ticket.
+    amount_off: Option<i64>,
+    /// The price that replaces any higher ticket price.
+    set_price: Option<i64>,
+    /// ISO 4217 code; null if the code has neither an amount nor a budget.
+    currency: Option<String>,
+    /// Maximum number of tickets.
+    max_uses: Option<u32>,
+    /// Maximum sum of the discounts.
+    budget: Option<i64>,
+    /// Start of the period in which the code is valid.
+    valid_from: Option<String>,
+    /// End of the period in which the code is valid.
+    valid_until: Option<String>,
+    /// The only venue at which the code applies.
+    venue_id: Option<String>,
+    /// Keys of the covered ticket types; empty for all public ones.
+    concessions: Vec<String>,
+    /// The time from which the code can buy before the public sale.
+    presale_from: Option<String>,
+    /// The reason of the kills whose seats the code can buy.
+    kill_reason: Option<String>,
+    /// Whether covered tickets pay fees.
+    fees: WaivedFees,
+    /// Whether buyers can use the code.
+    active: bool,
+    /// Number of tickets booked with the code, including canceled ones.
+    uses: u32,
+    /// Number of tickets in open holds. They also count toward `max_uses`.
+    held: u32,
+    /// The discount on booked and held tickets; null without a `budget`.
+    budget_used: Option<i64>,
+    /// Number of uses beyond `max_uses`. Only orders that were restored after a data loss can exceed a limit.
+    uses_overrun: u32,
+    /// The discount beyond `budget`.
+    budget_overrun: i64,
+    /// All codes that the request created. Only the response to a creation has it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    codes: Vec<String>,
+}
+
+/// A page of an event's promo codes.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = PromoCodeList)]
+struct PromoCodeListBody {
+    /// The codes in alphabetical order.
+    items: Vec<PromoCodeBody>,
+    /// The `cursor` of the next page; null on the last page.
+    next: Option<String>,
+    /// Ids of venues that did not respond. Their limited codes and their uses are missing.
+    unreachable_venues: Vec<String>,
+}
+
+/// A change to a promo code.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct PromoCodePatch {
+    /// Whether buyers can use the code.
+    active: bool,
+}
+
+/// The effect of a promo code on a performance. Amounts are in minor units of the performance's currency.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = PromoCodeAccess)]
+struct CodeAccessBody {
+    /// The code in upper case.
+    code: String,
+    /// The share taken off each covered ticket.
+    percent_off: Option<String>,
+    /// The amount taken off each covered ticket.
+    amount_off: Option<i64>,
+    /// The price that replaces any higher price of a covered ticket.
+    set_price: Option<i64>,
+    /// Whether covered tickets pay fees.
+    fees: WaivedFees,
+    /// Keys of the covered ticket types.
+    concessions: Vec<String>,
+    /// Keys of the hidden ticket types that the code unlocks.
+    unlocked_concessions: Vec<String>,
+    /// Start of the presale; null unless the code can buy before the public sale.
+    presale_from: Option<String>,
+    /// Ids of the seats that are off sale, except with this code.
+    held_back_seats: Vec<String>,
+}
+
+#[derive(Debug, Deserialize)]
+struct VenueFilter {
+    venue_id: Option<VenueId>,
+}
+
+/// List an event's promo codes
+#[utoipa::path(
+    get, operation_id = "list_promo_codes", path = routes::EVENT_PROMO_CODES.path, tag = "organizing",
+    params(("id" = String, Path, description = "The event"), Pagination),
+    responses((status = 200, description = "The codes with their uses", body = PromoCodeListBody)),
+)]
+async fn list_codes(
+    State(app): State<App>,
+    Id(event): Id<EventId>,
+    caller: Caller,
+    page: Pagination,
+) -> Result<axum::Json<PromoCodeListBody>, Problem> {
+    authorize_event(&app, &caller, event)?;
+    let after = page.decode_cursor::<(String, Option<VenueId>)>()?;
+    let mut list = Box::pin(app.selling.promo_codes(event, None)).await?;
+    if let Some((text, venue)) = &after {
+        list.codes.retain(|(code, _usage)| (&code.code, code.venue) > (text, *venue));
+    }
+    let has_more = list.codes.len() > page.limit;
+    list.codes.truncate(page.limit);
+    let last = list.codes.last().filter(|_last| has_more);
+    let next = last.and_then(|(code, _usage)| encode_cursor((&code.code, code.venue)));
+    Ok(axum::Json(PromoCodeListBody {
+        items: list.codes.into_iter().map(|(code, usage)| PromoCodeBody::new(code, usage)).collect(),
+        next,
+        unreachable_venues: list.unreachable.iter().map(ToString::to_string).collect(),
+    }))
+}
+
+/// Create promo codes
+///
+/// Creates one code, or `count` random ones. A code with `max_uses` or a `budget` belongs to one venue. Other codes
+/// apply wherever the event plays, including at branches.
+#[utoipa::path(
+    post, operation_id = "create_promo_codes", path = routes::EVENT_PROMO_CODES_POST.path, tag = "organizing",
+    params(("id" = String, Path, description = "The event")),
+    request_body = PromoCodeForm,
+    responses((status = 201, description = "The first code, with all created ones in `codes`", body = PromoCodeBody)),
+)]
+async fn post_codes(
+    State(app): State<App>,
+    Id(event): Id<EventId>,
+    caller: Caller,
+    key: IdempotencyKey,
+    Json(form): Json<PromoCodeForm>,
+) -> Result<(StatusCode, axum::Json<PromoCodeBody>), Problem> {
+    let secret = key.derive_secret("promo codes");
+    let (first, codes) = Box::pin(create_codes(&app, &caller, event, form, (key.key(), secret))).await?;
+    Ok((
+        StatusCode::CREATED,
+        axum::Json(PromoCodeBody { codes, ..PromoCodeBody::new(first, CodeUsage::default()) }),
+    ))
+}
+
+/// Activate or deactivate a promo code
+///
+/// Open holds keep their prices.
+#[utoipa::path(
+    patch, operation_id = "update_promo_code", path = routes::EVENT_PROMO_CODE_PATCH.path, tag = "organizing",
+    params(
+        ("id" = String, Path, description = "The event"),
+        ("code" = String, Path, description = "The code, in any letter case"),
+        ("venue_id" = Option<String>, Query, description = "Selects one of several limited codes with the same text"),
+    ),
+    request_body = PromoCodePatch,
+    responses((status = 204, description = "The code was changed")),
+)]
+async fn patch_code(
+    State(app): State<App>,
+    Path((event, code)): Path<(String, String)>,
+    Query(filter): Query<VenueFilter>,
+    caller: Caller,
+    Json(patch): Json<PromoCodePatch>,
+) -> Result<StatusCode, Problem> {
+    let event = event.parse::<EventId>().map_err(|_invalid| Problem::not_found("event"))?;
+    let change = CodeChange::SetActive(patch.active);
+    Box::pin(change_code(&app, &caller, event, (code.as_str(), filter.venue_id), change)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Delete a promo code
+///
+/// Open holds keep their prices. A code that is created again with the same text continues with its earlier uses.
+#[utoipa::path(
+    delete, operation_id = "delete_promo_code", path = routes::EVENT_PROMO_CODE_DELETE.path, tag = "organizing",
+    params(
+        ("id" = String, Path, description = "The event"),
+        ("code" = String, Path, description = "The code, in any letter case"),
+        ("venue_id" = Option<String>, Query, description = "Selects one of several limited codes with the same text"),
+    ),
+    responses((status = 204, description = "The code was deleted")),
+)]
+async fn delete_code(
+    State(app): State<App>,
+    Path((event, code)): Path<(String, String)>,
+    Query(filter): Query<VenueFilter>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    let event = event.parse::<EventId>().map_err(|_invalid| Problem::not_found("event"))?;
+    Box::pin(change_code(&app, &caller, event, (code.as_str(), filter.venue_id), CodeChange::Delete)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Look up a promo code
+///
+/// Returns the discount and the access that a hold would get with the code. Wrong codes are rate-limited.
+#[utoipa::path(
+    get, operation_id = "look_up_promo_code", path = routes::PERFORMANCE_PROMO_CODE.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The performance"),
+        ("code" = String, Path, description = "The code, in any letter case"),
+    ),
+    responses((status = 200, description = "The code is valid", body = CodeAccessBody)),
+)]
+async fn look_up_code(
+    State(app): State<App>,
+    Path((id, code)): Path<(String, String)>,
+    ClientIp(address): ClientIp,
+) -> Result<impl IntoResponse, Problem> {
+    let performance = id.parse::<PerformanceId>().ok().and_then(|id| app.selling.performance(id));
+    let performance = performance.ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))?;
+    let access = app.selling.look_up_code(app.limits.limited_network(address), performance.id, &code)?;
+    let keys = |indices: &[u8]| -> Vec<String> {
+        indices
+            .iter()
+            .filter_map(|index| performance.sale.concessions.get(usize::from(*index)))
+            .cloned()
+            .collect()
+    };
+    let prefix = SeatIdPrefix::new(performance.hall, performance.seat_map_version);
+    let (percent_off, amount_off, set_price) = reduction_fields(access.discount.reduction);
+    let body = CodeAccessBody {
+        concessions: keys(access.discount.concessions.as_deref().unwrap_or_default()),
+        unlocked_concessions: keys(&access.unlocked_concessions),
+        fees: WaivedFees::new(access.discount.waives_fees),
+        code: access.discount.code,
+        percent_off,
+        amount_off,
+        set_price,
+        presale_from: access.presale_from_ms.map(format_timestamp),
+        held_back_seats: access
+            .held_back_seats
+            .iter()
+            .map(|seat| prefix.seat_id(*seat).to_string())
+            .collect(),
+    };
+    Ok(([(header::CACHE_CONTROL, "private, no-store")], axum::Json(body)))
+}
+
+/// Validates a form and creates its codes. Random codes are derived from `secret`. Returns the first code and the
+/// texts of all.
+///
+/// # Errors
+/// If the caller may not edit the event, the form is invalid, or a code already exists.
+pub async fn create_codes(
+    app: &App,
+    caller: &Caller,
+    event: EventId,
+    form: PromoCodeForm,
+    (key, secret): (Option<RequestKey>, [u8; 32]),
+) -> Result<(PromoCode, Vec<String>), Problem> {
+    authorize_event(app, caller, event)?;
+    let random_count = form.count.or_else(|| form.code.is_none().then_some(1));
+    let mut definition = form.validate(app, event)?;
+    let texts = match random_count {
+        Some(count) => random_codes(&secret, &definition.code, count as usize),
+        None => vec![definition.code.clone()],
+    };
+    app.selling.create_promo_codes(key, event, definition.clone(), texts.clone()).await?;
+    definition.code = texts.first().cloned().unwrap_or_default();
+    Ok((definition, texts))
+}
+
+/// Changes the codes with a text, at one venue or at all.
+///
+/// # Errors
+/// If the caller may not edit the event, there is no such code, or a venue that may have it does not respond.
+pub async fn change_code(
+    app: &App,
+    caller: &Caller,
+    event: EventId,
+    (text, venue): (&str, Option<VenueId>),
+    change: CodeChange,
+) -> Result<(), Problem> {
+    authorize_event(app, caller, event)?;
+    let text = normalize_code(text).ok_or_else(|| Problem::not_found("promo code"))?;
+    let mut list = app.selling.promo_codes(event, Some(text.as_str())).await?;
+    list.codes.retain(|(code, _usage)| venue.is_none() || code.venue == venue);
+    for (code, _usage) in &list.codes {
+        app.selling.change_promo_code(event, code, change).await?;
+    }
+    let may_be_missed = list.codes.iter().all(|(code, _usage)| code.is_limited())
+        && list.unreachable.iter().any(|other| venue.is_none_or(|venue| venue == *other));
+    if may_be_missed {
+        return Err(Problem::new(kinds::NOT_HOME).detail("a venue that may have the code did not respond"));
+    }
+    if list.codes.is_empty() { Err(Problem::not_found("promo code")) } else { Ok(()) }
+}
+
+fn authorize_event(app: &App, caller: &Caller, event: EventId) -> Result<(), Problem> {
+    if app.replica.catalog_cache().read().event_or_draft(event).is_none() {
+        return Err(Problem::new(kinds::UNKNOWN_EVENT));
+    }
+    app.authorize(caller, Permission::EditCatalog, Resource::Event(event)).map(drop)
+}
+
+/// Returns `percent_off`, `amount_off` and `set_price`.
+#[must_use]
+pub fn reduction_fields(reduction: Option<Reduction>) -> (Option<String>, Option<i64>, Option<i64>) {
+    match reduction {
+        Some(Reduction::Percent(percent)) => (Some(percent.to_string()), None, None),
+        Some(Reduction::Amount(amount)) => (None, Some(amount), None),
+        Some(Reduction::SetPrice(price)) => (None, None, Some(price)),
+        None => (None, None, None),
+    }
+}
+
+impl PromoCodeBody {
+    fn new(code: PromoCode, usage: CodeUsage) -> Self {
+        let (percent_off, amount_off, set_price) = reduction_fields(code.reduction);
+        let (uses_overrun, budget_overrun) = code.overrun(usage);
+        Self {
+            code: code.code,
+            percent_off,
+            amount_off,
+            set_price,
+            currency: code.currency.map(|currency| currency.to_string()),
+            max_uses: code.max_uses,
+            budget: code.budget,
+            valid_from: code.valid_from_ms.map(format_timestamp),
+            valid_until: code.valid_until_ms.map(format_timestamp),
+            venue_id: code.venue.map(|venue| venue.to_string()),
+            concessions: code.concessions,
+            presale_from: code.presale_from_ms.map(format_timestamp),
+            kill_reason: code.kill_reason,
+            fees: WaivedFees::new(code.waives_fees),
+            active: code.is_active,
+            uses: usage.used,
+            held: usage.held,
+            budget_used: code.budget.map(|_budget| usage.discount()),
+            uses_overrun,
+            budget_overrun,
+            codes: Vec::new(),
+        }
+    }
+}
+
+impl From<PromoRefusal> for Problem {
+    fn from(refusal: PromoRefusal) -> Self {
+        let detail = refusal.to_string();
+        match refusal {
+            PromoRefusal::Unknown => Self::new(kinds::PROMO_CODE_INVALID),
+            PromoRefusal::UsedUp(left) => {
+                let problem = Self::new(kinds::PROMO_CODE_USED_UP).with_extension("remaining", left);
+                if left > 0 { problem.detail(detail) } else { problem }
+            }
+            PromoRefusal::OverBudget => Self::new(kinds::PROMO_CODE_USED_UP).detail(detail),
+            PromoRefusal::OtherCurrency(_) => Self::new(kinds::PROMO_CODE_CURRENCY).detail(detail),
+            PromoRefusal::NotCovered => Self::new(kinds::PROMO_CODE_NOT_APPLICABLE),
+            PromoRefusal::Required => Self::new(kinds::PROMO_CODE_REQUIRED),
+            PromoRefusal::Duplicate(_) => Self::new(kinds::ALREADY_EXISTS).with_field_error("/code", detail),
+            PromoRefusal::TooManyCodes(max) => Self::invalid("/count", &detail).with_extension("max", max),
+            PromoRefusal::TooManyGuesses(wait_ms) => {
+                Self::new(kinds::PROMO_CODE_GUESSES).retry_after(Duration::from_millis(wait_ms))
+            }
+        }
+    }
+}

@@ -1,0 +1,450 @@
+//! `/organizer/events/{id}/promo-codes`: an event's promo codes, their links and exports, and the form for new ones.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use marquee_formats::forms::amount::{normalize_currency_code, parse_amount};
+use marquee_http::extract::{Id, Query};
+use marquee_http::selling::promo_codes::{
+    PercentInput, PromoCodeForm, WaivedFees, change_code, create_codes, reduction_fields,
+};
+use marquee_http::{Problem, kinds};
+use marquee_ledger::pricing::Reduction;
+use marquee_ledger::promo_codes::{CodeChange, CodeUsage, MAX_CODE_CHARS, MAX_CODE_TEXT_CHARS, PromoCode};
+use marquee_ledger::{Currency, EventId, PerformanceId, VenueId};
+use serde::Deserialize;
+
+use super::access::OrganizerContext;
+use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
+use super::form_state::FormState;
+use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
+use super::view_models::Breadcrumb;
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+
+const CODES_PER_PAGE: usize = 20;
+/// Maximum number of upcoming performances that links can lead to.
+const MAX_LINK_TARGETS: usize = 100;
+
+const EXPORT: Spreadsheet = Spreadsheet {
+    name: "promo-codes",
+    columns: &[
+        "code",
+        "link",
+        "active",
+        "venue",
+        "percent_off",
+        "amount_off",
+        "set_price",
+        "currency",
+        "max_uses",
+        "uses",
+        "held",
+        "budget",
+        "budget_used",
+        "uses_overrun",
+        "budget_overrun",
+        "valid_from",
+        "valid_until",
+        "presale_from",
+        "ticket_types",
+        "kill_reason",
+        "fees",
+    ],
+};
+
+#[derive(Template)]
+#[template(path = "organizer/promo_codes.html")]
+struct CodesPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    here: String,
+    problem: Option<ProblemView>,
+    /// Confirmation with the number of codes just created.
+    made: Option<String>,
+    is_partial: bool,
+    has_codes: bool,
+    search: String,
+    link_targets: Vec<FieldOption>,
+    rows: Vec<CodeRow>,
+    next: Option<String>,
+    form: FormView,
+}
+
+struct CodeRow {
+    code: String,
+    venue_id: String,
+    is_active: bool,
+    is_overrun: bool,
+    /// The discount, the counters and the conditions, one short phrase each.
+    facts: Vec<String>,
+    link: String,
+}
+
+/// The query parameters of the list.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct CodeListQuery {
+    /// A part of the codes to show.
+    q: String,
+    /// The performance that the links lead to, or empty for the event.
+    performance: String,
+    skip: usize,
+    made: Option<u64>,
+}
+
+/// The choices that an event's performances offer.
+#[derive(Default)]
+struct EventChoices {
+    venues: BTreeMap<VenueId, (String, TimeZone)>,
+    currencies: BTreeSet<Currency>,
+    concessions: BTreeSet<String>,
+    /// Upcoming performances with their start times and venues.
+    upcoming: Vec<(PerformanceId, u64, VenueId)>,
+}
+
+/// Shows the codes and the form.
+pub(super) async fn show_codes(
+    visit: PageContext,
+    Id(id): Id<EventId>,
+    Query(query): Query<CodeListQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let page = Box::pin(build_page(&desk, id, &query, &FormState::default())).await?;
+    desk.visit.render(&page)
+}
+
+/// Creates codes, or applies the `action` of a listed code's button.
+pub(super) async fn submit_codes(
+    visit: PageContext,
+    Id(id): Id<EventId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    desk.load_event(id)?;
+    let (app, caller, here) = (&desk.visit.app, desk.visit.caller.caller(), page_path(id));
+    let change = match posted.form.get("action").as_str() {
+        "" => None,
+        "activate" => Some(CodeChange::SetActive(true)),
+        "deactivate" => Some(CodeChange::SetActive(false)),
+        "delete" => Some(CodeChange::Delete),
+        _unknown => return Err(Problem::new(kinds::INVALID_BODY)),
+    };
+    if let Some(change) = change {
+        let (code, venue) = (posted.form.get("code"), posted.form.get("venue_id").parse::<VenueId>().ok());
+        Box::pin(change_code(app, caller, id, (code.as_str(), venue), change)).await?;
+        return Ok(redirect_to(&here));
+    }
+    let mut filled = FormState::from_submission(&posted);
+    let form = parse_form(&mut filled);
+    if filled.faulty.is_empty() {
+        let keys = (posted.idempotency_key(), posted.derive_secret());
+        let created = Box::pin(create_codes(app, caller, id, form, keys)).await;
+        if let Some((first, texts)) = filled.record_result(created, first_pointer_segment)? {
+            // Both texts are valid codes or empty, so they need no escaping.
+            let search = if texts.len() == 1 { first.code } else { posted.form.get("code") };
+            return Ok(redirect_to(&format!("{here}?made={}&q={search}", texts.len())));
+        }
+    }
+    let page = Box::pin(build_page(&desk, id, &CodeListQuery::default(), &filled)).await?;
+    desk.show_rejected_form(&filled, &page)
+}
+
+/// Downloads all codes. Fails if a venue does not respond, because a file cannot show that it is incomplete.
+pub(super) async fn export_codes(
+    visit: PageContext,
+    Id(id): Id<EventId>,
+    uri: Uri,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    desk.load_event(id)?;
+    let list = Box::pin(desk.visit.app.selling.promo_codes(id, None)).await?;
+    if !list.unreachable.is_empty() {
+        return Err(Problem::new(kinds::NOT_HOME));
+    }
+    let (choices, link) = (EventChoices::new(&desk, id), desk.visit.absolute_url(&format!("/events/{id}")));
+    let rows = list.codes.iter().map(|(code, usage)| export_row(&choices, &link, code, *usage)).collect();
+    Ok(EXPORT.respond(Format::from_uri(&uri), rows))
+}
+
+fn page_path(id: EventId) -> String {
+    format!("/organizer/events/{id}/promo-codes")
+}
+
+async fn build_page(
+    desk: &OrganizerContext,
+    id: EventId,
+    query: &CodeListQuery,
+    filled: &FormState,
+) -> Result<CodesPage, Problem> {
+    let event = desk.load_event(id)?;
+    let mut list = desk.visit.app.selling.promo_codes(id, None).await?;
+    let (say, here, choices) = (&desk.say, page_path(id), EventChoices::new(desk, id));
+    let (has_codes, search) = (!list.codes.is_empty(), query.q.trim().to_ascii_uppercase());
+    list.codes.retain(|(code, _usage)| code.code.contains(&search));
+    let mut link_targets = vec![FieldOption::new("", say.t("promo-link-event"))];
+    for (performance, starts_at_ms, venue) in &choices.upcoming {
+        let (name, zone) = choices.venue(Some(*venue));
+        let label = format!("{}, {name}", say.format_time(*starts_at_ms, &zone).text);
+        let value = performance.to_string();
+        link_targets.push(FieldOption { is_chosen: value == query.performance, value, label });
+    }
+    let path = match link_targets.iter().find(|target| target.is_chosen) {
+        Some(target) => format!("/performances/{}", target.value),
+        None => format!("/events/{id}"),
+    };
+    let (link, end) = (desk.visit.absolute_url(&path), query.skip.saturating_add(CODES_PER_PAGE));
+    let shown = list.codes.iter().skip(query.skip).take(CODES_PER_PAGE);
+    let next = (end < list.codes.len()).then(|| {
+        let mut next = form_urlencoded::Serializer::new(String::new());
+        next.append_pair("q", &search).append_pair("performance", &query.performance);
+        format!("{here}?{}&skip={end}", next.finish())
+    });
+    Ok(CodesPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: vec![
+            Breadcrumb::dashboard(say),
+            Breadcrumb::new(format!("/organizer/events/{id}"), event.facts.title.clone()),
+        ],
+        problem: filled.problem_view(),
+        made: query.made.map(|count| say.count("promo-created", count)),
+        is_partial: !list.unreachable.is_empty(),
+        has_codes,
+        rows: shown.map(|(code, usage)| CodeRow::new(desk, &choices, &link, code, *usage)).collect(),
+        next,
+        form: FormView::new(say, here.clone(), form_groups(desk, &choices), filled)
+            .with_submit_label(say.t("promo-create")),
+        search,
+        link_targets,
+        here,
+    })
+}
+
+impl EventChoices {
+    fn new(desk: &OrganizerContext, event: EventId) -> Self {
+        let (catalog, mut choices) = (desk.visit.app.replica.catalog_cache().read(), Self::default());
+        for shown in catalog.performances_of(event) {
+            choices.venues.entry(shown.venue).or_insert_with(|| {
+                let name = catalog.venue(shown.venue).map(|venue| venue.facts.name.clone());
+                (name.unwrap_or_default(), catalog.time_zone(shown.venue))
+            });
+            choices.currencies.insert(shown.sale.currency);
+            choices.concessions.extend(shown.sale.concessions.iter().cloned());
+        }
+        let upcoming = catalog.upcoming_for_event(event, desk.say.now_ms()).take(MAX_LINK_TARGETS);
+        choices.upcoming =
+            upcoming.map(|shown| (shown.id, shown.schedule.starts_at_ms, shown.venue)).collect();
+        choices
+    }
+
+    /// Returns a venue's name and time zone. Without a venue, returns no name and the zone of the next performance.
+    fn venue(&self, id: Option<VenueId>) -> (String, TimeZone) {
+        if let Some(known) = id.and_then(|id| self.venues.get(&id)) {
+            return known.clone();
+        }
+        let next = self.upcoming.first().and_then(|(_id, _starts_at_ms, venue)| self.venues.get(venue));
+        let known = next.or_else(|| self.venues.values().next());
+        (String::new(), known.map_or(TimeZone::UTC, |(_name, zone)| zone.clone()))
+    }
+}
+
+impl CodeRow {
+    fn new(
+        desk: &OrganizerContext,
+        choices: &EventChoices,
+        link: &str,
+        code: &PromoCode,
+        usage: CodeUsage,
+    ) -> Self {
+        let (say, (venue, zone)) = (&desk.say, choices.venue(code.venue));
+        let money = |amount: i64| {
+            code.currency.map(|currency| say.format_money(amount, currency)).unwrap_or_default()
+        };
+        let time =
+            |key: &str, at_ms: Option<u64>| Some(say.with(key, "time", &say.format_time(at_ms?, &zone).text));
+        let number = |count: u32| say.format_number(count.into());
+        let types: Vec<String> = code.concessions.iter().map(|key| say.concession_label(key)).collect();
+        let facts = [
+            code.reduction.map(|reduction| match reduction {
+                Reduction::Percent(percent) => {
+                    say.with("promo-fact-percent", "percent", &percent.to_string())
+                }
+                Reduction::Amount(amount) => say.with("promo-fact-amount", "amount", &money(amount)),
+                Reduction::SetPrice(price) => say.with("promo-fact-price", "amount", &money(price)),
+            }),
+            Some(match code.max_uses {
+                Some(max) => {
+                    say.with2("promo-fact-uses-of", "used", &number(usage.used), "max", &number(max))
+                }
+                None => say.with("promo-fact-uses", "used", &number(usage.used)),
+            }),
+            (usage.held > 0).then(|| say.with("promo-fact-held", "held", &number(usage.held))),
+            code.budget.map(|max| {
+                say.with2("promo-fact-budget", "used", &money(usage.discount()), "max", &money(max))
+            }),
+            (!venue.is_empty()).then_some(venue),
+            (!types.is_empty()).then(|| types.join(", ")),
+            time("promo-fact-from", code.valid_from_ms),
+            time("promo-fact-until", code.valid_until_ms),
+            time("promo-fact-presale", code.presale_from_ms),
+            code.kill_reason.as_ref().map(|reason| say.with("promo-fact-held-back", "reason", reason)),
+            code.waives_fees.then(|| say.t("promo-fees-waived")),
+        ];
+        Self {
+            code: code.code.clone(),
+            venue_id: code.venue.map(|venue| venue.to_string()).unwrap_or_default(),
+            is_active: code.is_active,
+            is_overrun: code.overrun(usage) != (0, 0),
+            facts: facts.into_iter().flatten().collect(),
+            link: format!("{link}?code={}", code.code),
+        }
+    }
+}
+
+fn export_row(choices: &EventChoices, link: &str, code: &PromoCode, usage: CodeUsage) -> Row {
+    let (venue, zone) = choices.venue(code.venue);
+    let money = |amount: Option<i64>| {
+        amount.zip(code.currency).map_or(Cell::Empty, |(amount, currency)| Cell::Money(amount, currency))
+    };
+    let time = |at_ms: Option<u64>| at_ms.map_or(Cell::Empty, |at_ms| Cell::Timestamp(at_ms, zone.clone()));
+    let (percent_off, amount_off, set_price) = reduction_fields(code.reduction);
+    let (uses_overrun, budget_overrun) = code.overrun(usage);
+    vec![
+        Cell::text(code.code.as_str()),
+        Cell::Text(format!("{link}?code={}", code.code)),
+        Cell::text(if code.is_active { "yes" } else { "no" }),
+        Cell::Text(venue),
+        percent_off.map_or(Cell::Empty, Cell::Text),
+        money(amount_off),
+        money(set_price),
+        code.currency.map_or(Cell::Empty, |currency| Cell::text(currency.code())),
+        code.max_uses.map_or(Cell::Empty, |max| Cell::Integer(max.into())),
+        Cell::Integer(usage.used.into()),
+        Cell::Integer(usage.held.into()),
+        money(code.budget),
+        money(code.budget.map(|_budget| usage.discount())),
+        Cell::Integer(uses_overrun.into()),
+        money(code.budget.map(|_budget| budget_overrun)),
+        time(code.valid_from_ms),
+        time(code.valid_until_ms),
+        time(code.presale_from_ms),
+        Cell::Text(code.concessions.join(", ")),
+        code.kill_reason.clone().map_or(Cell::Empty, Cell::Text),
+        Cell::text(if code.waives_fees { "waived" } else { "charged" }),
+    ]
+}
+
+fn form_groups(desk: &OrganizerContext, choices: &EventChoices) -> Vec<FieldGroup> {
+    let say = &desk.say;
+    let decimal = |name: &str, label: String| Field {
+        inputmode: "decimal",
+        ..Field::text(name, label).with_max_chars(20)
+    };
+    let time = |name: &str, label: String| Field::with_kind("datetime-local", name, label);
+    let currency = match choices.currencies.is_empty() {
+        true => Field::text("currency", say.t("org-currency")).with_max_chars(3),
+        false => {
+            let options =
+                choices.currencies.iter().map(|currency| FieldOption::new(currency.code(), currency.code()));
+            Field::select("currency", say.t("org-currency"), options.collect()).required()
+        }
+    };
+    let mut venues = vec![FieldOption::new("", say.t("promo-all-venues"))];
+    venues.extend(
+        choices.venues.iter().map(|(id, (name, _zone))| FieldOption::new(id.to_string(), name.as_str())),
+    );
+    let fees = vec![
+        FieldOption::new("", say.t("promo-fees-default")),
+        FieldOption::new("charged", say.t("promo-fees-charged")),
+        FieldOption::new("waived", say.t("promo-fees-waived")),
+    ];
+    let code = vec![
+        Field::text("code", say.t("promo-code"))
+            .with_max_chars(MAX_CODE_CHARS)
+            .with_hint(say.t("promo-code-hint")),
+        Field::number("count", say.t("promo-count")).with_hint(say.t("promo-count-hint")),
+    ];
+    let discount = vec![
+        decimal("percent_off", say.t("promo-percent-off")),
+        decimal("amount_off", say.t("promo-amount-off")),
+        decimal("set_price", say.t("promo-set-price")),
+        currency,
+        Field::select("fees", say.t("promo-fees"), fees),
+    ];
+    let limits = vec![
+        Field::number("max_uses", say.t("promo-max-uses")).with_hint(say.t("promo-max-uses-hint")),
+        decimal("budget", say.t("promo-budget")).with_hint(say.t("promo-budget-hint")),
+        time("valid_from", say.t("promo-valid-from")),
+        time("valid_until", say.t("promo-valid-until")),
+        Field::select("venue_id", say.t("promo-venue"), venues),
+    ];
+    let mut access = vec![
+        time("presale_from", say.t("promo-presale-from")).with_hint(say.t("promo-presale-hint")),
+        Field::text("kill_reason", say.t("promo-kill-reason"))
+            .with_max_chars(MAX_CODE_TEXT_CHARS)
+            .with_hint(say.t("promo-kill-reason-hint")),
+    ];
+    if !choices.concessions.is_empty() {
+        let options =
+            choices.concessions.iter().map(|key| FieldOption::new(key.as_str(), say.concession_label(key)));
+        let types = Field::with_kind("checks", "concessions", say.t("promo-types"))
+            .with_hint(say.t("promo-types-hint"));
+        access.push(Field { options: options.collect(), ..types });
+    }
+    vec![
+        FieldGroup::new(say.t("promo-new"), code),
+        FieldGroup::new(say.t("promo-discount"), discount).with_hint(say.t("promo-discount-hint")),
+        FieldGroup::new(say.t("promo-limits"), limits).with_hint(say.t("promo-limits-hint")),
+        FieldGroup::new(say.t("promo-access"), access),
+    ]
+}
+
+/// Converts the fields to the API's form, and records those that cannot be read.
+fn parse_form(filled: &mut FormState) -> PromoCodeForm {
+    let FormState { fields, faulty, .. } = filled;
+    let currency =
+        match fields.get_non_empty("currency").map(|code| normalize_currency_code(&code).parse::<Currency>())
+        {
+            Some(Err(error)) => {
+                faulty.add("currency", error.to_string());
+                None
+            }
+            parsed => parsed.and_then(Result::ok),
+        };
+    let mut amount = |name: &str| {
+        let text = fields.get_non_empty(name)?;
+        let Some(currency) = currency else {
+            faulty.add("currency", "is required for an amount or a budget");
+            return None;
+        };
+        parse_amount(&text, currency).map_err(|error| faulty.add(name, error.to_string())).ok()
+    };
+    let (amount_off, set_price, budget) = (amount("amount_off"), amount("set_price"), amount("budget"));
+    let percent =
+        fields.get_non_empty("percent_off").map(|text| text.trim_end_matches(['%', ' ']).replace(',', "."));
+    PromoCodeForm {
+        code: fields.get_non_empty("code"),
+        count: fields.parse_number("count", faulty),
+        percent_off: percent.map(PercentInput::Text),
+        amount_off,
+        set_price,
+        // The form always sends a currency, but only amounts need to match the venue's.
+        currency: currency.filter(|_currency| amount_off.or(set_price).or(budget).is_some()),
+        max_uses: fields.parse_number("max_uses", faulty),
+        budget,
+        valid_from: fields.get_non_empty("valid_from"),
+        valid_until: fields.get_non_empty("valid_until"),
+        venue_id: fields.get("venue_id").parse().ok(),
+        concessions: Some(fields.get_all("concessions")),
+        presale_from: fields.get_non_empty("presale_from"),
+        kill_reason: fields.get_non_empty("kill_reason"),
+        fees: match fields.get("fees").as_str() {
+            "waived" => Some(WaivedFees::Waived),
+            "charged" => Some(WaivedFees::Charged),
+            _default => None,
+        },
+    }
+}

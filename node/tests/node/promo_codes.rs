@@ -1,0 +1,120 @@
+//! Promo codes through the API and the organizer's page.
+
+use futures_util::future::join_all;
+use marquee_ledger::Refusal;
+use marquee_ledger::promo_codes::PromoRefusal;
+use marquee_node::accounts::Role;
+use marquee_node::selling::SalesError;
+use marquee_node::selling::unpaid_limit::ClientNetwork;
+use serde_json::{Value, json};
+
+use crate::organizer::{expect_redirect, organizer_browser};
+use crate::pages::{assert_page, body_text};
+use crate::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::test_node::TestResponse;
+
+async fn manage(show: &SalesFixture, method: &str, suffix: &str, body: Value) -> TestResponse {
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let path = format!("/v1/events/{}/promo-codes{suffix}", show.event);
+    Box::pin(show.send(method, &path, &[("authorization", &bearer)], &body)).await
+}
+
+#[tokio::test]
+async fn concurrent_holds_cannot_exceed_a_limit() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let created =
+        manage(&show, "POST", "", json!({"code": "Spring", "percent_off": 20, "max_uses": 3})).await;
+    assert_eq!((created.status.as_u16(), &created.json()["code"]), (201, &json!("SPRING")), "{created:?}");
+    let (path, seats) = (show.performance_path("holds"), show.seat_map().await);
+    let bodies: Vec<_> =
+        (0..8).map(|seat| json!({"seats": [seats["seats"][seat]["id"]], "promo_code": "spring"})).collect();
+    let responses = join_all(bodies.iter().map(|body| show.post(&path, &[], body))).await;
+    let (held, refused): (Vec<_>, Vec<_>) = responses.iter().partition(|response| response.status == 201);
+    assert_eq!((held.len(), &held[0].json()["total"]["amount"]), (3, &json!(3_600)));
+    assert!(refused.iter().all(|response| response.json()["code"] == "promo-code-used-up"));
+    assert_eq!(Box::pin(show.book(&held[0].json(), "card_ok")).await.status, 201);
+    let listed = manage(&show, "GET", "", Value::Null).await.json();
+    assert_eq!((&listed["items"][0]["uses"], &listed["items"][0]["held"]), (&json!(1), &json!(2)));
+
+    for (body, pointer) in [
+        (json!({"code": "A", "amount_off": -1}), "/amount_off"),
+        (json!({"code": "A", "amount_off": 500, "currency": "EUR"}), "/currency"),
+        (json!({"code": "A", "percent_off": "100.5"}), "/percent_off"),
+        (json!({"code": "SPRING", "percent_off": "5"}), "/code"),
+    ] {
+        assert_eq!(manage(&show, "POST", "", body).await.json()["errors"][0]["pointer"], pointer);
+    }
+    assert_eq!(manage(&show, "DELETE", "/spring", Value::Null).await.status, 204);
+    assert_eq!(manage(&show, "GET", "", Value::Null).await.json()["items"], json!([]));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn unlimited_code_reaches_a_later_venue_and_guessing_is_limited() {
+    let show = Box::pin(SalesFixture::open()).await;
+    assert_eq!(manage(&show, "POST", "", json!({"code": "ALL", "percent_off": "12.5"})).await.status, 201);
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let create = async |path: &str, body: Value| {
+        let created = Box::pin(show.post(path, &[("authorization", &bearer)], &body)).await;
+        assert_eq!(created.status, 201, "{created:?}");
+        created.json()["id"].as_str().unwrap().to_owned()
+    };
+    let venue = json!({"name": "Annex", "kind": "theater", "city": "Chicago", "country": "US", "time_zone": "America/Chicago"});
+    let venue = create("/v1/venues", venue).await;
+    let seat_map = json!({
+        "price_categories": [{"key": "a", "name": "A", "color": "#336699"}],
+        "sections": [{"key": "s", "name": "S", "price_category": "a", "blocks": [{"rows": "A", "seats": 2, "at": [0, 5]}]}],
+    });
+    let hall =
+        create(&format!("/v1/venues/{venue}/halls"), json!({"name": "Main", "seat_map": seat_map})).await;
+    let performance = json!({
+        "event_id": show.event.to_string(), "hall_id": hall, "starts_at": "2099-12-05T19:30", "currency": "USD",
+        "prices": [{"category": "a", "amount": 1_000}],
+    });
+    let lookup =
+        format!("/v1/performances/{}/promo-codes/all", create("/v1/performances", performance).await);
+    assert_eq!(show.get(&lookup, &[]).await.json()["percent_off"], "12.5");
+    let limited = manage(&show, "POST", "", json!({"code": "FEW", "percent_off": 5, "max_uses": 1})).await;
+    assert_eq!(limited.json()["errors"][0]["pointer"], "/venue_id");
+
+    let look_up = |ip: &str, code: &str| {
+        let from = Some(ClientNetwork::from_ip(ip.parse().unwrap()));
+        show.house.app.selling.look_up_code(from, show.performance, code).err()
+    };
+    for number in 0..10 {
+        let refused = look_up("192.0.2.1", &format!("GUESS{number}"));
+        assert!(matches!(refused, Some(SalesError::Refused(Refusal::Promo(PromoRefusal::Unknown)))));
+    }
+    let blocked = look_up("192.0.2.1", "ALL");
+    assert!(matches!(blocked, Some(SalesError::Refused(Refusal::Promo(PromoRefusal::TooManyGuesses(_))))));
+    assert!(look_up("192.0.2.2", "ALL").is_none());
+
+    assert_eq!(manage(&show, "PATCH", "/all", json!({"active": false})).await.status, 204);
+    assert_eq!(show.get(&lookup, &[]).await.json()["code"], "promo-code-invalid");
+    show.close().await;
+}
+
+#[tokio::test]
+async fn organizer_creates_exports_and_deactivates_codes() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let mut organizer = organizer_browser(&show.house);
+    let here = format!("/organizer/events/{}/promo-codes", show.event);
+    let form = organizer.get(&here).await;
+    assert_page(&form, 200, "Promo codes");
+    let fields =
+        [("code", "vip-"), ("count", "30"), ("amount_off", "5.50"), ("currency", "USD"), ("max_uses", "2")];
+    let list = expect_redirect(&organizer.submit(&form, &here, &fields).await);
+    let list = organizer.get(&list).await;
+    assert_eq!(body_text(&list).matches(&format!("/events/{}?code=VIP-", show.event)).count(), 20);
+    assert!(body_text(&list).contains("$5.50 off"));
+
+    let export = organizer.get(&format!("{here}.csv")).await;
+    let lines: Vec<_> = body_text(&export).lines().collect();
+    let code = lines[1].split(',').next().unwrap();
+    assert_eq!((lines.len(), code.len()), (31, 14));
+    let lookup = show.performance_path(&format!("promo-codes/{code}"));
+    assert_eq!(show.get(&lookup, &[]).await.json()["amount_off"], 550);
+    expect_redirect(&organizer.submit(&list, &here, &[("action", "deactivate"), ("code", code)]).await);
+    assert_eq!(show.get(&lookup, &[]).await.status, 422);
+    show.close().await;
+}
