@@ -151,6 +151,9 @@ pub enum OrderNotice {
     /// A chargeback was reversed, and its tickets are valid again with new codes.
     #[stored(since = 9)]
     Reissued,
+    /// The order is booked, and its tickets replace those of an earlier order.
+    #[stored(since = 12)]
+    Exchanged,
     /// The venue's street address or time zone changed. Requires feature level 9.
     #[stored(since = 9)]
     VenueChanged(VenueChange),

@@ -11,6 +11,7 @@ use crate::connected_charge::ConnectedCharge;
 use crate::debts::DebtSettlement;
 use crate::documents::DocumentCommand;
 use crate::erasure::Erasure;
+use crate::exchange::{ExchangeRequest, Replacement};
 use crate::gateway_calls::GatewayCall;
 use crate::ids::{AccountId, HallId, HoldId, OfficeId, OrderId, PerformanceId, TicketId, VenueId};
 use crate::layout::{Layout, SeatIndex};
@@ -262,6 +263,10 @@ pub enum Command {
         #[serde(default)]
         by: Option<AccountId>,
     },
+    /// Holds seats that replace tickets of an order. [`PlaceOrder`](Self::PlaceOrder) completes the
+    /// [exchange](crate::exchange).
+    #[stored(since = 12)]
+    Exchange(Box<ExchangeRequest>),
     /// Refunds money without cancelling any tickets.
     #[stored(since = 0, fields = 3)]
     RefundOrder {
@@ -568,6 +573,7 @@ impl Command {
             Self::TransferTicket { ticket, .. }
             | Self::AcceptTicket { ticket, .. }
             | Self::CallBackTicket { ticket } => ticket.partition(),
+            Self::Exchange(exchange) => exchange.order.partition(),
             Self::Office(office, _act) => office.partition(),
             Self::Restore(lost) => lost.order.performance.partition(),
             Self::RecoverPayment(lost) => lost.order.partition(),
@@ -816,6 +822,10 @@ pub struct PlacedHold {
     #[stored(since = 12)]
     #[serde(default)]
     pub pricing: Option<Box<Pricing>>,
+    /// The tickets that the seats replace, if the hold is for an exchange. Their credit pays a part of `total`.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub exchange: Option<Box<Replacement>>,
 }
 
 /// A seat or area admission with its price.

@@ -50,7 +50,7 @@ impl Order {
     pub fn refunded_platform_fee(&self) -> i64 {
         let fee = self.choice.connected.as_ref().map_or(0, |connected| connected.fee);
         let paid = self.refunds.iter().filter(|refund| refund.status == RefundStatus::Settled);
-        share(fee, paid.map(|refund| refund.amount).sum(), self.total.max(1)).min(fee)
+        share(fee, paid.map(|refund| refund.amount).sum(), self.amount_due().max(1)).min(fee)
     }
 }
 

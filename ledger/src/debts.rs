@@ -157,7 +157,8 @@ impl Order {
     }
 
     /// Returns the time and amount of everything that reduced the order's revenue: paid and owed refunds,
-    /// chargebacks, and cancellations or write-offs that reduced its invoice.
+    /// chargebacks, and cancellations or write-offs that reduced its invoice. A refund counts for the order that granted
+    /// it, whichever payment of the purchase it draws on. The [exchanged amount](Self::exchanged_amount) does not count.
     pub fn returned_amounts(&self) -> impl Iterator<Item = (u64, i64)> {
         let refunds =
             self.refunds.iter().filter(|refund| refund.status.is_refunded() || refund.status.is_owed());
@@ -166,6 +167,8 @@ impl Order {
             let (bank, receivable) = (line(PostingAccount::Bank), line(PostingAccount::Receivable));
             // An overpayment counts as negative, because its refund does not reduce the revenue.
             let credit = if bank > 0 { -bank - receivable } else { (-receivable).max(0) };
+            let drawn = if line(PostingAccount::Sales) == 0 { line(PostingAccount::Exchange) } else { 0 };
+            let credit = credit - drawn;
             (credit != 0).then_some((posting.at_ms, credit))
         });
         refunds.map(|refund| (refund.requested_at_ms, refund.amount)).chain(credits)

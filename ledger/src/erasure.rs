@@ -12,8 +12,9 @@ use crate::history::OrderAction;
 use crate::ids::{AccountId, OfficeId, OrderId, PerformanceId, TillId};
 use crate::office::rows::OfficeRows;
 use crate::office::till::{INVOICE_METHOD, Receipt};
-use crate::order::{Buyer, GatewayRefundState, Order, OrderStatus};
+use crate::order::{Buyer, Order, OrderStatus};
 use crate::read::Reader;
+use crate::rules::DisputeState;
 
 /// The shortest retention period, in milliseconds. No order that is younger can have expired.
 pub(crate) const RETENTION_MIN_MS: u64 = 24 * 3_600_000;
@@ -122,8 +123,7 @@ impl Order {
             || self.receivable() > 0
         {
             Some(ErasureObstacle::Payment)
-        } else if statuses.clone().any(|status| status.gateway_state() == Some(GatewayRefundState::Disputed))
-        {
+        } else if self.dispute_state() == DisputeState::Open {
             Some(ErasureObstacle::Dispute)
         } else if statuses.any(|status| status.is_owed()) || !self.debts().is_empty() {
             Some(ErasureObstacle::Refund)

@@ -8,7 +8,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::Secret;
-use crate::ids::{AccountId, TillId};
+use crate::ids::{AccountId, OrderId, TillId};
 use crate::order::{Order, RefundId};
 
 /// Maximum number of times that an order's buyer can be changed.
@@ -137,6 +137,20 @@ pub enum OrderAction {
     /// A chargeback was reversed, and this number of tickets became valid again.
     #[stored(since = 9)]
     TicketsReissued(u16),
+    /// Tickets were exchanged for those of this later order.
+    #[stored(since = 12)]
+    ExchangedFor(OrderId),
+    /// The order's tickets replaced those of this earlier order.
+    #[stored(since = 12)]
+    ExchangedFrom(OrderId),
+    /// A part of a refund was drawn from the payment of another order of the purchase.
+    #[stored(since = 12, fields = 2)]
+    RefundedThrough {
+        /// The order whose refunds list that part.
+        order: OrderId,
+        /// Amount in minor units.
+        amount: i64,
+    },
     /// The buyer's marketing consent was withdrawn.
     #[stored(since = 11)]
     MarketingConsentWithdrawn,
@@ -203,6 +217,9 @@ impl OrderAction {
             | Self::TransferWithdrawn(ticket) => usize::from(ticket) == index,
             Self::Cancelled { .. }
             | Self::Sold
+            | Self::ExchangedFor(_)
+            | Self::ExchangedFrom(_)
+            | Self::RefundedThrough { .. }
             | Self::Printed
             | Self::PaidOut(_)
             | Self::UsedTicketsReturned { .. }

@@ -5,6 +5,7 @@ use serde::Deserialize;
 
 use crate::checkout::HoldOptions;
 use crate::command::{Holder, Outcome, PlacedHold, PricedSeat, Secret};
+use crate::exchange::Replacement;
 use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::money::{Currency, Money};
 use crate::pricing::{LineKind, Pricing};
@@ -35,6 +36,10 @@ pub struct Hold {
     #[stored(since = 12)]
     #[serde(default)]
     pub pricing: Option<Box<Pricing>>,
+    /// The tickets that these seats replace, if the hold is for an exchange.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub exchange: Option<Box<Replacement>>,
 }
 
 impl Hold {
@@ -62,8 +67,8 @@ impl Hold {
 
     pub(crate) fn into_outcome(self, id: HoldId, currency: Currency) -> Outcome {
         let total = Money { amount: self.total(), currency };
-        let Self { places, expires_at_ms, pricing, .. } = self;
-        Outcome::Held(PlacedHold { hold: id, places, expires_at_ms, total, pricing })
+        let Self { places, expires_at_ms, pricing, exchange, .. } = self;
+        Outcome::Held(PlacedHold { hold: id, places, expires_at_ms, total, pricing, exchange })
     }
 }
 

@@ -37,7 +37,7 @@
 //! 1. Basic types: [`ids`], [`money`], [`layout`], [`terms`], [`pricing`].
 //! 2. The public interface: [`command`], [`refusal`], [`hold`], [`order`], [`change`], [`limits`],
 //!    [`sales_totals`], [`gateway_calls`].
-//!    After the sale: [`rules`], [`quote`], [`debts`], [`history`], [`documents`].
+//!    After the sale: [`rules`], [`quote`], [`debts`], [`history`], [`documents`], [`exchange`], [`purchase`].
 //! 3. Storage: `tables`, the [`record`] encoding and the [`journal`].
 //! 4. Seat selection: `compiled_layout`, `inventory` (a performance's seats in memory) and `best_available`.
 //! 5. The business rules in `apply`, and the [`audit`], which verifies their results independently.
@@ -68,6 +68,7 @@ pub mod debts;
 pub mod documents;
 pub mod erasure;
 mod error;
+pub mod exchange;
 pub mod gateway_calls;
 pub mod hall_schedule;
 pub mod history;

@@ -40,6 +40,10 @@ pub struct Purchase {
     #[stored(since = 12)]
     #[serde(default)]
     pub pricing: Option<Box<Pricing>>,
+    /// The order whose tickets these replace. The payment is then only the difference, and can only be refunded.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub replaces: Option<OrderId>,
 }
 
 /// A refund at the gateway that the ledger may lack.

@@ -122,4 +122,7 @@ pub enum PostingAccount {
     /// The amount that banks charged back, minus the tickets and refunds that it paid for.
     #[stored(since = 9)]
     Chargebacks,
+    /// Credit that the order received from other orders of its purchase. It sums to zero over the purchase.
+    #[stored(since = 12)]
+    Exchange,
 }

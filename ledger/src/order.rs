@@ -143,7 +143,7 @@ pub enum OrderStatus {
 /// Status of an order's payment.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum PaymentStatus {
-    /// The total is zero, so no payment is needed.
+    /// No payment is needed: the total is zero, or exchanged tickets pay for it.
     #[stored(since = 0)]
     Free,
     /// The gateway has not reported a final result.
@@ -444,25 +444,31 @@ impl Order {
     pub fn counter_refund_amount(&self, price: i64) -> i64 {
         let quote = RefundQuote::split(self, price, price);
         match quote.payout {
-            Payout::BoxOffice => quote.amount - self.balance(PostingAccount::Owed),
+            Payout::BoxOffice => {
+                quote.amount.min(self.own_funds().max(0)) - self.balance(PostingAccount::Owed)
+            }
             Payout::BankTransfer => quote.credited,
             Payout::Gateway | Payout::AfterDispute => 0,
         }
     }
 
-    /// Returns whether the tickets are blocked by an open dispute or a chargeback.
+    /// Returns whether the tickets are blocked by an open dispute or a chargeback of any payment of the purchase.
     #[must_use]
     pub fn is_blocked(&self) -> bool {
         self.refunds.iter().any(|refund| refund.status.is_dispute())
+            || self.purchase.as_ref().is_some_and(|part| part.has_open_dispute || part.has_lost_dispute)
     }
 
-    /// Returns whether a lost dispute resulted in a chargeback.
+    /// Returns whether a lost dispute resulted in a chargeback of any payment of the purchase.
     #[must_use]
     pub fn is_charged_back(&self) -> bool {
-        let is_lost = |refund: &Refund| {
-            matches!(refund.status, RefundStatus::AtGateway { act: GatewayRefundState::DisputeLost, .. })
-        };
-        self.refunds.iter().any(is_lost)
+        self.has_gateway_state(GatewayRefundState::DisputeLost)
+            || self.purchase.as_ref().is_some_and(|part| part.has_lost_dispute)
+    }
+
+    /// Returns whether the order's own payment has a refund or dispute in this state.
+    pub(crate) fn has_gateway_state(&self, state: GatewayRefundState) -> bool {
+        self.refunds.iter().any(|refund| refund.status.gateway_state() == Some(state))
     }
 
     /// Returns whether two records describe the same purchase.
@@ -516,11 +522,11 @@ impl Order {
             .sum()
     }
 
-    /// Returns the amount that can still be refunded, in minor units: the captured amount minus settled and
-    /// pending refunds. It is negative if a bank charged back money that was already refunded.
+    /// Returns the amount that can still be refunded, in minor units: the captured amount and exchange credit, minus
+    /// settled and pending refunds. It is negative if a bank charged back money that was already refunded.
     #[must_use]
     pub fn refundable(&self) -> i64 {
-        [PostingAccount::Gateway, PostingAccount::Bank, PostingAccount::Owed]
+        [PostingAccount::Gateway, PostingAccount::Bank, PostingAccount::Owed, PostingAccount::Exchange]
             .map(|account| self.balance(account))
             .iter()
             .sum()

@@ -6,11 +6,19 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::error::FatalError;
+use crate::exchange::{Replacement, Successor};
 use crate::ids::OrderId;
+use crate::money::PostingAccount;
+use crate::order::Order;
+use crate::read::Reader;
+
+/// Maximum number of orders in a purchase: the first one, and one for each exchange.
+pub const MAX_ORDERS: usize = 20;
 
 /// An order's part of a purchase.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[stored(since = 12, fields = 2)]
+#[stored(since = 12, fields = 6)]
 pub struct PurchasePart {
     /// The purchase's first order, which identifies the purchase.
     pub first_order: OrderId,
@@ -18,6 +26,36 @@ pub struct PurchasePart {
     /// [`Gateway`](crate::money::PostingAccount::Gateway) balance. Empty if all of it moved by the order's payment
     /// method and without rounding.
     pub till_payments: Vec<TillPayment>,
+    /// The exchange that the order was placed for. The order joins the purchase only when it is booked.
+    pub replaces: Option<Replacement>,
+    /// The exchanges that replaced tickets of this order, oldest first.
+    pub successors: Vec<Successor>,
+    /// Whether the payment of another order of the purchase is disputed.
+    pub has_open_dispute: bool,
+    /// Whether the payment of another order of the purchase was charged back.
+    pub has_lost_dispute: bool,
+}
+
+/// A whole purchase, assembled from its orders.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PurchaseRecord {
+    /// The first order, which identifies the purchase.
+    pub id: OrderId,
+    /// The orders, oldest first.
+    pub orders: Vec<Order>,
+    /// The money that arrived and was paid back, by order.
+    pub payments: Vec<PurchasePayment>,
+}
+
+/// One movement of money between the buyer and the seller.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PurchasePayment {
+    /// The order that the payment belongs to.
+    pub order: OrderId,
+    /// The name of the gateway, or the means of payment at a till: `cash`, `card` or `invoice`.
+    pub method: String,
+    /// Amount in minor units. Negative for a refund or chargeback.
+    pub amount: i64,
 }
 
 /// One movement of money through a till.
@@ -41,4 +79,89 @@ pub enum TillMethod {
     /// Card, through a terminal.
     #[stored(since = 12)]
     Card,
+}
+
+impl PurchasePart {
+    /// Creates the part of an order that has no exchange and lists no payments.
+    #[must_use]
+    pub const fn new(first_order: OrderId) -> Self {
+        Self {
+            first_order,
+            till_payments: Vec::new(),
+            replaces: None,
+            successors: Vec::new(),
+            has_open_dispute: false,
+            has_lost_dispute: false,
+        }
+    }
+}
+
+impl Order {
+    /// Returns the first order of the order's purchase.
+    #[must_use]
+    pub fn purchase_id(&self) -> OrderId {
+        let part = self.purchase.as_ref().filter(|_part| self.completed_replacement().is_some());
+        part.map_or(self.id, |part| part.first_order)
+    }
+
+    /// Returns what the order's own payment can still refund, in minor units. Unlike [`refundable`](Self::refundable),
+    /// it ignores the credit that exchanges moved.
+    #[must_use]
+    pub fn own_funds(&self) -> i64 {
+        self.refundable() - self.balance(PostingAccount::Exchange)
+    }
+
+    /// Loads the other orders of the purchase in the sequence in which refunds draw on their payments: the orders that
+    /// this one descends from, nearest first, and then the rest.
+    pub(crate) fn other_orders(
+        &self,
+        load: impl Fn(OrderId) -> Result<Self, FatalError>,
+    ) -> Result<Vec<Self>, FatalError> {
+        let mut others: Vec<Self> = Vec::new();
+        let is_new = |others: &[Self], id| id != self.id && others.iter().all(|known| known.id != id);
+        while let Some(replacement) = others.last().unwrap_or(self).completed_replacement()
+            && is_new(&others, replacement.order)
+        {
+            others.push(load(replacement.order)?);
+        }
+        loop {
+            let successors = std::iter::once(self).chain(&others).flat_map(Self::successors);
+            let next = successors.map(|later| later.order).find(|id| is_new(&others, *id));
+            let Some(id) = next else { return Ok(others) };
+            others.push(load(id)?);
+        }
+    }
+
+    fn payments(&self) -> Vec<PurchasePayment> {
+        let payment =
+            |method: &str, amount| PurchasePayment { order: self.id, method: method.to_owned(), amount };
+        if let Some(part) = self.purchase.as_ref().filter(|part| !part.till_payments.is_empty()) {
+            let name = |method| match method {
+                TillMethod::Cash => "cash",
+                TillMethod::Card => "card",
+            };
+            return part.till_payments.iter().map(|paid| payment(name(paid.method), paid.amount)).collect();
+        }
+        let method = if self.is_paid_at_counter() { &self.choice.method } else { &self.choice.gateway };
+        let lines = self.postings.iter().flat_map(|posting| &posting.lines);
+        let moved = lines.filter(|line| matches!(line.0, PostingAccount::Gateway | PostingAccount::Bank));
+        moved.map(|line| payment(method, line.1)).collect()
+    }
+}
+
+impl Reader<'_> {
+    /// Returns the purchase that an order belongs to, or `None` if there is no such order.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn purchase(&self, id: OrderId) -> Result<Option<PurchaseRecord>, FatalError> {
+        let Some(order) = self.order(id)? else { return Ok(None) };
+        let missing = |other| FatalError::contradiction(format!("{id} names {other}, which does not exist"));
+        let mut orders = order.other_orders(|other| self.order(other)?.ok_or_else(|| missing(other)))?;
+        let id = order.purchase_id();
+        orders.push(order);
+        orders.sort_by_key(|order| order.id);
+        let payments = orders.iter().flat_map(Order::payments).collect();
+        Ok(Some(PurchaseRecord { id, orders, payments }))
+    }
 }

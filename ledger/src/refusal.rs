@@ -3,6 +3,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::exchange::ExchangeRefusal;
 use crate::ids::{OrderId, PerformanceId};
 use crate::layout::SeatIndex;
 use crate::office::OfficeRefusal;
@@ -236,6 +237,10 @@ pub enum Refusal {
     #[error(transparent)]
     #[stored(since = 9)]
     Prohibited(Prohibition),
+    /// The tickets cannot be exchanged as requested.
+    #[error(transparent)]
+    #[stored(since = 12)]
+    Exchange(ExchangeRefusal),
     /// The refund or invoice has no open amount that can be settled in this way. Retrying does not help.
     #[error("there is no open amount that can be settled in this way")]
     #[stored(since = 9)]
@@ -312,6 +317,7 @@ impl Refusal {
             Self::AmountMismatch => 66,
             Self::NotOffered => 67,
             Self::Prohibited(_) => 100,
+            Self::Exchange(refusal) => refusal.code(),
             Self::NoDebt => 101,
             Self::HistoryFull => 102,
             Self::Moved => 70,

@@ -26,7 +26,7 @@ pub enum Action {
     Refund,
     /// Undo a sale in the till session, or at the reseller, that made it.
     Void,
-    /// Return the ticket and buy another one on the same receipt.
+    /// Replace the ticket with another one.
     Exchange,
     /// Offer the ticket to another person, or accept that offer.
     Transfer,
@@ -187,9 +187,14 @@ fn check_party(action: Action, party: Party, channel: Channel) -> Result<(), Pro
     use Action::{Admit, Cancel, Exchange, Refund, Remind, Reprint, Transfer, Void};
     use Party::{Buyer, Clerk, Holder, Reseller, Scanner, Seller, System};
     match (action, party) {
-        (Cancel, Buyer) => match channel {
+        (Cancel | Exchange, Buyer) => match channel {
             Channel::Online => Ok(()),
             Channel::Counter | Channel::Reseller => Err(Prohibition::SoldAtCounter),
+        },
+        // The reseller has the buyer's money, so it cannot pay for the new tickets.
+        (Exchange, Seller) => match channel {
+            Channel::Online | Channel::Counter => Ok(()),
+            Channel::Reseller => Err(Prohibition::SoldAtCounter),
         },
         (Cancel | Refund | Exchange, Clerk(permissions)) => permissions.require(ClerkPermission::Refund),
         (Void, Clerk(permissions)) => match channel {
@@ -208,7 +213,7 @@ fn check_party(action: Action, party: Party, channel: Channel) -> Result<(), Pro
         (Cancel, Holder | Reseller | Scanner)
         | (Refund, Buyer | Holder | Reseller | Scanner)
         | (Void, Buyer | Holder | Seller | Scanner | System)
-        | (Exchange, Buyer | Holder | Seller | Reseller | Scanner | System)
+        | (Exchange, Holder | Reseller | Scanner | System)
         | (Transfer, Clerk(_) | Reseller | Scanner | System)
         | (Admit, Buyer | Holder | Reseller | System)
         | (Reprint, Scanner)
@@ -263,13 +268,16 @@ const fn check_holder(action: Action, party: Party, ticket: TicketState) -> Resu
     use TicketState::{Cancelled, Offered, OfferedOnward, Own, Pending, Transferred};
     match (action, ticket) {
         (Admit | Reprint, Offered | OfferedOnward) => Err(Prohibition::TicketOffered),
+        // The new ticket would go to the buyer, not to the holder.
+        (Exchange, Transferred | OfferedOnward) => match party {
+            Buyer | Seller => Err(Prohibition::TicketTransferred),
+            Holder | Clerk(_) | Reseller | Scanner | System => Ok(()),
+        },
         // Otherwise a buyer could resell a ticket privately and then take it back.
-        (Cancel | Void | Exchange | Transfer, Transferred | OfferedOnward) | (Reprint, Transferred) => {
-            match party {
-                Buyer => Err(Prohibition::TicketTransferred),
-                Holder | Seller | Clerk(_) | Reseller | Scanner | System => Ok(()),
-            }
-        }
+        (Cancel | Void | Transfer, Transferred | OfferedOnward) | (Reprint, Transferred) => match party {
+            Buyer => Err(Prohibition::TicketTransferred),
+            Holder | Seller | Clerk(_) | Reseller | Scanner | System => Ok(()),
+        },
         (
             Cancel | Refund | Void | Exchange | Transfer | Admit | Reprint | Remind,
             Pending | Cancelled | Own,
@@ -342,8 +350,9 @@ impl Order {
     #[must_use]
     pub const fn payment_state(&self) -> PaymentState {
         match self.payment {
-            PaymentStatus::Free => PaymentState::Free,
-            PaymentStatus::Captured { .. } => PaymentState::Paid,
+            PaymentStatus::Free if self.total == 0 => PaymentState::Free,
+            // Exchanged tickets paid for the order.
+            PaymentStatus::Free | PaymentStatus::Captured { .. } => PaymentState::Paid,
             PaymentStatus::Invoiced => PaymentState::Invoiced,
             PaymentStatus::Pending
             | PaymentStatus::ActionRequired { .. }
@@ -351,13 +360,14 @@ impl Order {
         }
     }
 
-    /// Returns the state of the order's disputes. An open dispute takes precedence over a lost one.
+    /// Returns the state of the disputes in the order's purchase. An open dispute takes precedence over a lost one.
     #[must_use]
     pub fn dispute_state(&self) -> DisputeState {
-        let has = |state| self.refunds.iter().any(|refund| refund.status.gateway_state() == Some(state));
-        if has(GatewayRefundState::Disputed) {
+        if self.has_gateway_state(GatewayRefundState::Disputed)
+            || self.purchase.as_ref().is_some_and(|part| part.has_open_dispute)
+        {
             DisputeState::Open
-        } else if has(GatewayRefundState::DisputeLost) {
+        } else if self.is_charged_back() {
             DisputeState::Lost
         } else {
             DisputeState::Undisputed

@@ -234,7 +234,9 @@ impl SalesTotals {
                 true
             }
             OrderStatus::Cancelled => {
-                self.cancelled += sign;
+                if order.exchanged_ticket_count() < order.tickets.len() {
+                    self.cancelled += sign;
+                }
                 true
             }
         };
@@ -273,12 +275,14 @@ impl CurrencySales {
         self.sums.net += sign * order.net_revenue();
         if is_sale {
             let cancelled = self.count_tickets(order, sign);
+            // An exchanged ticket and its credit count as sold only in the order that replaced it.
+            let exchanged = order.exchanged_ticket_count() as i64;
             self.sums.at_stake += sign * full_refund_quote(order).amount;
             update_map_entry(&mut self.days, clock.day(sold_at_ms(order)), |day| {
                 // The cast is safe: an order has at most `TICKETS_PER_ORDER_MAX` tickets.
-                day.tickets += sign * order.tickets.len() as i64;
-                day.cancelled += sign * cancelled;
-                day.sold += sign * order.total;
+                day.tickets += sign * (order.tickets.len() as i64 - exchanged);
+                day.cancelled += sign * (cancelled - exchanged);
+                day.sold += sign * (order.total - order.exchanged_amount());
             });
         }
     }

@@ -138,7 +138,21 @@ impl LedgerEntry<'_> {
         if order != before {
             self.save_order(&mut order)?;
         }
+        if erases_buyer && matches!(scope, ErasureScope::Buyer { .. }) {
+            self.erase_predecessor(&before, invoices_before_ms)?;
+        }
         Ok(is_found)
+    }
+
+    /// Erases an order's buyer also from the order that it replaced, if that one has no valid ticket left.
+    fn erase_predecessor(&mut self, order: &Order, invoices_before_ms: u64) -> Result<(), FatalError> {
+        let Some(replacement) = order.completed_replacement() else { return Ok(()) };
+        let old = self.load_linked_order(replacement.order)?;
+        if old.status == OrderStatus::Cancelled && old.buyer.email.eq_ignore_ascii_case(&order.buyer.email) {
+            let erasure = Erasure { scope: old.buyer_erasure_scope(), invoices_before_ms };
+            self.erase_or_defer(old, None, Some(erasure))?;
+        }
+        Ok(())
     }
 
     /// Adds a request to the order's deferred ones if it `waits`, and removes it otherwise.
@@ -272,7 +286,7 @@ impl LedgerEntry<'_> {
     fn clear_charge_email(&mut self, order: &Order) -> Result<(), FatalError> {
         let Some(number) = order.charge_task else { return Ok(()) };
         let (choice, email) = (order.choice.clone(), String::new());
-        let total = Money { amount: order.total, currency: order.currency };
+        let total = Money { amount: order.amount_due(), currency: order.currency };
         let task = OutboxTask::Charge { order: order.id, total, choice, email, purchase: None };
         self.tables.outbox.insert(number, &task)?;
         Ok(())

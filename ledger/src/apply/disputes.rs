@@ -31,6 +31,12 @@ const REMAINDER_REASON: &str = "Owed after the bank's decision on a dispute.";
 impl LedgerEntry<'_> {
     /// Cancels the tickets of an order whose chargeback is already posted. The caller must save the order.
     pub(super) fn apply_lost_dispute(&mut self, order: &mut Order) -> Result<(), FatalError> {
+        self.cancel_charged_back_tickets(order)?;
+        self.close_dispute(order)
+    }
+
+    /// Cancels all valid tickets and posts their price against the chargeback. The caller must save the order.
+    pub(super) fn cancel_charged_back_tickets(&mut self, order: &mut Order) -> Result<(), FatalError> {
         let (tickets, price) = (order.valid_ticket_indices(), full_refund_quote(order).price);
         if !tickets.is_empty() {
             // The seats are always freed. An occupied seat matters only while a till can still sell it.
@@ -45,7 +51,7 @@ impl LedgerEntry<'_> {
             self.add_cancellation_remark(order, &tickets, &Cause::by(Actor::Gateway));
             self.notify_buyer(order, OrderNotice::ChargedBack)?;
         }
-        self.close_dispute(order)
+        Ok(())
     }
 
     /// Unblocks or reissues the tickets of an order whose money is back at the gateway. The caller must save the
@@ -97,14 +103,24 @@ impl LedgerEntry<'_> {
     }
 
     /// Sends the refunds that are still owed, unless another dispute is open.
-    fn close_dispute(&mut self, order: &mut Order) -> Result<(), FatalError> {
+    pub(super) fn close_dispute(&mut self, order: &mut Order) -> Result<(), FatalError> {
         self.offset_chargebacks(order)?;
         self.drop_covered_debts(order);
         if order.dispute_state() == DisputeState::Open {
             return Ok(());
         }
         for index in 0..order.refunds.len() {
-            if order.refunds[index].status == RefundStatus::Held {
+            if order.refunds[index].status != RefundStatus::Held {
+                continue;
+            }
+            if order.has_exchanges() && order.own_funds() < 0 {
+                // The chargeback emptied the order's own payment, so the refund must draw on the others.
+                let (amount, reason) = (order.refunds[index].amount, order.refunds[index].reason.clone());
+                order.refunds[index].status = RefundStatus::Retried;
+                if let Some(refund) = self.request_refund(order, amount, &Cause::system(&reason))? {
+                    self.notify_buyer(order, OrderNotice::RefundSent { refund })?;
+                }
+            } else {
                 let refund = RefundId(index as u16);
                 self.send_refund(order, refund)?;
                 self.notify_buyer(order, OrderNotice::RefundSent { refund })?;
@@ -115,7 +131,7 @@ impl LedgerEntry<'_> {
 
     /// Makes the tickets that a chargeback canceled valid again, with new codes. Does so only if all of their seats
     /// are free and no part of their price has been refunded since.
-    fn reissue_tickets(&mut self, order: &mut Order) -> Result<(), FatalError> {
+    pub(super) fn reissue_tickets(&mut self, order: &mut Order) -> Result<(), FatalError> {
         let count = order.tickets.len();
         let is_affected = |index: &usize| std::mem::take(&mut order.tickets[*index].is_charged_back);
         let tickets: Vec<usize> = (0..count).filter(is_affected).collect();

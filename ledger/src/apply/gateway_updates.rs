@@ -78,9 +78,16 @@ impl LedgerEntry<'_> {
             }
             RefundFailed => {}
         }
+        if order.has_exchanges() && matches!(update.act, Disputed | DisputeWon | DisputeLost) {
+            self.apply_purchase_dispute(order, update.act, was_blocked)?;
+            return Ok(Outcome::Done);
+        }
         if self.has_after_sales_rules() {
             match update.act {
-                Refunded => self.drop_covered_debts(&mut order),
+                Refunded => {
+                    self.drop_covered_debts(&mut order);
+                    self.reclaim_credit(&mut order)?;
+                }
                 RefundFailed if before.is_some() => self.owe_failed_gateway_refund(&mut order, amount)?,
                 Disputed if !was_blocked => {
                     self.notify_holders(&order, &order.valid_ticket_indices(), TicketNotice::Blocked)?

@@ -106,6 +106,7 @@ impl LedgerEntry<'_> {
             order: None,
             customers: granted.customers,
             pricing: granted.pricing,
+            exchange: None,
         };
         self.take_held_back(id, &hold)?;
         self.reserve_code(hold.performance, hold.pricing.as_deref())?;

@@ -17,6 +17,7 @@ use super::state_updates::{FREE_SEAT, booked_by, without_prices};
 use super::{CommandResult, LedgerEntry};
 use crate::change::{OrderNotice, OutboxTask};
 use crate::command::{Outcome, PaymentChoice, PricedSeat, SeatOrArea};
+use crate::exchange::ExchangeRefusal;
 use crate::hold::Hold;
 use crate::ids::{HoldId, OrderId};
 use crate::inventory::Inventory;
@@ -66,6 +67,7 @@ impl LedgerEntry<'_> {
             let refund = last_paid.map(|index| RefundId(index as u16));
             self.notify_buyer(&order, OrderNotice::Cancelled { refund })?;
         }
+        self.reclaim_credit(&mut order)?;
         self.save_order(&mut order)?;
         Ok(Outcome::Done)
     }
@@ -75,6 +77,9 @@ impl LedgerEntry<'_> {
         let performance = purchase.performance;
         if tables::read_order(&*self.tables.orders, id)?.is_some() {
             return Err(Refusal::AlreadyExists.into());
+        }
+        if purchase.replaces.is_some() {
+            return Err(ExchangeRefusal::NotImportable.into());
         }
         // Without an epoch, the id and the refund keys of the order could be issued again.
         if self.rollback_epoch(id.partition()) == 0 {

@@ -19,6 +19,7 @@
 //! | `disputes`, `debts` | the outcome of a dispute; failed refunds and invoices |
 //! | `documents` | receipts, invoices and credit notes |
 //! | `history` | checking the rule table, and recording who changed an order |
+//! | `exchanges`, `purchases` | swapping tickets; refunds and disputes across the orders of a purchase |
 //! | `ticket_transfers` | ticket transfers |
 //! | `buyer_changes`, `account_linking` | changing an order's buyer; linking guest orders to an account |
 //! | `attendance_confirmations` | attendance confirmations after a rescheduling |
@@ -46,6 +47,7 @@ mod code_access;
 mod debts;
 mod disputes;
 mod documents;
+mod exchanges;
 mod follow_up;
 mod gateway_calls;
 mod gateway_updates;
@@ -63,6 +65,7 @@ mod payments;
 mod performances;
 mod pricing;
 mod promo_codes;
+mod purchases;
 mod refunds;
 mod rollbacks;
 mod sales_totals;
@@ -433,6 +436,7 @@ impl LedgerEntry<'_> {
                 self.cancel_tickets(&request, false)
             }
             Command::Cancel(request) => self.cancel_tickets(request, true),
+            Command::Exchange(request) => self.place_exchange_hold(request),
             Command::SettleDebt(settlement) => self.settle_debt(settlement),
             Command::ChangeBuyer(change) => self.change_buyer(change),
             Command::Document(command) => self.apply_document_command(command),

@@ -10,6 +10,7 @@ use super::state_updates::{FREE_SEAT, booked_by, without_prices};
 use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OutboxTask;
 use crate::command::{Outcome, PaymentResult, PricedSeat};
+use crate::exchange::ExchangeRefusal;
 use crate::ids::{HoldId, OrderId};
 use crate::migration::OrderImport;
 use crate::money::{Money, PostingAccount};
@@ -24,6 +25,9 @@ impl LedgerEntry<'_> {
         if offer.terms.layout_version != lost.layout_version {
             let words = "the hall has another seat map than when the order was placed";
             return Err(Refusal::Invalid(words.to_owned()).into());
+        }
+        if lost.order.replacement().is_some() || lost.order.has_exchanges() {
+            return Err(ExchangeRefusal::NotImportable.into());
         }
         let is_invoice_changed =
             lost.order.payment == PaymentStatus::Invoiced && lost.order.receivable() != lost.order.total;

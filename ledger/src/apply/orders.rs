@@ -4,7 +4,7 @@ use redb::ReadableTable;
 
 use super::state_updates::{booked_by, held_by, without_prices};
 use super::{ApplyError, CommandResult, LedgerEntry};
-use crate::change::{OrderNotice, OutboxTask};
+use crate::change::OutboxTask;
 use crate::checkout::OrderDetails;
 use crate::command::{HoldRequest, Holder, OrderRequest, Outcome, PaymentChoice};
 use crate::error::FatalError;
@@ -12,7 +12,7 @@ use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OrderId};
 use crate::lost_payments::Purchase;
 use crate::marketing::MarketingChoice;
-use crate::money::Money;
+use crate::money::{Money, PostingAccount};
 use crate::order::{Buyer, Order, OrderStatus, PaymentStatus, Ticket, TicketStatus};
 use crate::pricing::Pricing;
 use crate::quote::quote;
@@ -29,7 +29,9 @@ impl LedgerEntry<'_> {
             return Err(Refusal::HoldOrdered { order }.into());
         }
         self.check_sales_open(hold.performance.partition())?;
-        check_buyer(&request.buyer)?;
+        if hold.exchange.is_none() {
+            check_buyer(&request.buyer)?;
+        }
         check_account(&request.payment)?;
         let now_ms = self.at.now_ms;
         let offer = &self.inventory(hold.performance)?.offer;
@@ -41,6 +43,9 @@ impl LedgerEntry<'_> {
             return Err(Refusal::SaleOver.into());
         }
         let limit = TicketLimitRule::from_terms(&offer.terms);
+        if let Some(replacement) = hold.exchange.clone() {
+            return self.order_exchange(request, hold, &replacement);
+        }
         let more = self.check_buyer_limit(&hold, limit, &request.buyer)?;
         let details =
             self.check_checkout(hold.performance, hold.pricing.as_deref(), hold.total(), &request.payment)?;
@@ -88,7 +93,7 @@ impl LedgerEntry<'_> {
         Ok(more)
     }
 
-    fn make_order(
+    pub(super) fn make_order(
         &mut self,
         hold_id: HoldId,
         mut hold: Hold,
@@ -103,7 +108,7 @@ impl LedgerEntry<'_> {
         let payment_ms = terms.payment_ms;
         let mut connected = payment.connected.clone();
         if let Some(connected) = &mut connected {
-            connected.fee = connected.fee_on(hold.total());
+            connected.fee = connected.fee_on(hold.amount_due());
         }
         let purchase = Purchase {
             performance: hold.performance,
@@ -115,16 +120,20 @@ impl LedgerEntry<'_> {
             seller: payment.seller.clone(),
             connected,
             pricing: hold.pricing.as_ref().filter(|pricing| !pricing.is_plain()).cloned(),
+            replaces: hold.exchange.as_ref().map(|replacement| replacement.order),
         };
         let mut order = Order {
             pricing: hold.pricing.clone(),
             details,
             ..new_order(id, &purchase, terms, payment, now_ms)
         };
+        if let Some(replacement) = &hold.exchange {
+            self.join_purchase(&mut order, (**replacement).clone())?;
+        }
         let total = Money { amount: order.total, currency: order.currency };
         order.customers = [hold.customers.as_slice(), more_customers].concat();
         self.add_live_tickets(hold.performance, more_customers, order.tickets.len())?;
-        if order.total == 0 {
+        if order.amount_due() == 0 {
             order.payment = PaymentStatus::Free;
             self.inventory_mut(hold.performance)?.transition_seats(
                 without_prices(&hold.places),
@@ -134,10 +143,17 @@ impl LedgerEntry<'_> {
             self.remove_hold(hold_id, &hold)?;
             self.consume_code(order.performance, order.pricing.as_deref())?;
             set_booked(&mut order);
-            self.notify_buyer(&order, OrderNotice::Booked)?;
+            let credit = total.amount;
+            self.add_posting(
+                &mut order,
+                &[(PostingAccount::Exchange, credit), (PostingAccount::Sales, -credit)],
+            );
+            let notice = self.swap_tickets(&mut order)?;
+            self.notify_buyer(&order, notice)?;
         } else {
             let (choice, email) = (order.choice.clone(), buyer.email.clone());
             let purchase = (self.level >= levels::ROLLBACK_EPOCHS).then(|| Box::new(purchase));
+            let total = Money { amount: order.amount_due(), ..total };
             order.charge_task =
                 Some(self.add_task(OutboxTask::Charge { order: id, total, choice, email, purchase })?);
             let expires_at_ms = hold.expires_at_ms.max(now_ms.saturating_add(payment_ms));

@@ -155,6 +155,11 @@ impl LedgerEntry<'_> {
         }
         let places: Vec<PricedSeat> = order.tickets.iter().map(|ticket| ticket.place).collect();
         let whereabouts = self.seat_availability(order, &places, came)?;
+        let obstacle = if amount == order.amount_due() {
+            self.exchange_obstacle(order, !matches!(whereabouts, SeatAvailability::Held(_)))?
+        } else {
+            Some("another amount was paid than the order costs")
+        };
         // All checks passed; no rejection past this point.
         self.remove_task(order.charge_task.take())?;
         order.intent = Some(intent.to_owned());
@@ -163,7 +168,7 @@ impl LedgerEntry<'_> {
             CaptureTiming::Earlier(at_ms) => at_ms,
         };
         order.payment = PaymentStatus::Captured { at_ms };
-        let refund_reason = if amount == order.total {
+        let refund_reason = if obstacle.is_none() {
             match whereabouts {
                 SeatAvailability::Held(hold) => {
                     // If an earlier decline detached the hold from this order, the tickets are counted under
@@ -192,7 +197,7 @@ impl LedgerEntry<'_> {
             {
                 self.free_hold(order.hold, &hold)?;
             }
-            Some("another amount was paid than the order costs")
+            obstacle
         };
         if let Some(reason) = refund_reason {
             order.status = OrderStatus::Unfulfilled;
@@ -200,13 +205,14 @@ impl LedgerEntry<'_> {
             self.add_posting(order, &[(PostingAccount::Gateway, amount), (PostingAccount::Owed, -amount)]);
             self.request_refund(order, amount, &Cause::system(reason))?;
         }
+        let notice =
+            if refund_reason.is_none() { self.swap_tickets(order)? } else { OrderNotice::Unfulfilled };
         match (refund_reason, came) {
             // Also notify the buyer of a restored order, who already received tickets from the diverged
             // replica.
-            (Some(_reason), CaptureTiming::Now | CaptureTiming::Earlier(_)) => {
-                self.notify_buyer(order, OrderNotice::Unfulfilled)?
+            (Some(_), CaptureTiming::Now | CaptureTiming::Earlier(_)) | (None, CaptureTiming::Now) => {
+                self.notify_buyer(order, notice)?;
             }
-            (None, CaptureTiming::Now) => self.notify_buyer(order, OrderNotice::Booked)?,
             (None, CaptureTiming::Earlier(_)) => {}
         }
         Ok(self.save_order(order)?)
@@ -224,8 +230,15 @@ impl LedgerEntry<'_> {
         self.add_live_tickets(order.performance, customers, places.len())?;
         self.consume_code(order.performance, order.pricing.as_deref())?;
         set_booked(order);
-        let total = order.total;
-        self.add_posting(order, &[(PostingAccount::Gateway, total), (PostingAccount::Sales, -total)]);
+        let (total, due) = (order.total, order.amount_due());
+        self.add_posting(
+            order,
+            &[
+                (PostingAccount::Gateway, due),
+                (PostingAccount::Exchange, total - due),
+                (PostingAccount::Sales, -total),
+            ],
+        );
         Ok(())
     }
 

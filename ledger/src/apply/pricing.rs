@@ -4,6 +4,7 @@ use super::office::RESERVATION_HOLDER;
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
 use crate::checkout::{HoldOptions, MAX_ANSWER_CHARS, OrderDetails, Repricing};
 use crate::command::{PaymentChoice, PricedSeat};
+use crate::exchange::ExchangeRefusal;
 use crate::ids::PerformanceId;
 use crate::levels;
 use crate::pricing::{Basket, Pricing, PricingRefusal, SaleKind};
@@ -69,6 +70,9 @@ impl LedgerEntry<'_> {
         // A reservation is priced at the till that sells it.
         if hold.holder == RESERVATION_HOLDER {
             return Err(Refusal::UnknownHold.into());
+        }
+        if hold.exchange.is_some() {
+            return Err(ExchangeRefusal::FixedPrice.into());
         }
         let current = || hold.places.iter().map(|seat| seat.concession).collect();
         let concessions: Vec<u8> = request.concessions.clone().unwrap_or_else(current);

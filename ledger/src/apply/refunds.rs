@@ -327,13 +327,14 @@ impl LedgerEntry<'_> {
     }
 
     /// Adds a refund whose amount is already posted as owed, and sends it if its [`Payout`] allows. Returns `None`
-    /// for an amount of zero. The caller must save the order.
+    /// for an amount of zero, or if other payments of the purchase refund all of it. The caller must save the order.
     pub(super) fn request_refund(
         &mut self,
         order: &mut Order,
         amount: i64,
         cause: &Cause<'_>,
     ) -> Result<Option<RefundId>, FatalError> {
+        let amount = self.draw_on_purchase(order, amount, cause, true)?;
         if amount == 0 {
             return Ok(None);
         }

@@ -8,6 +8,7 @@
 //! - `sales_totals`: the sales totals of each performance, from its orders.
 //! - `money`: each order's balances, from its tickets and refunds.
 //! - `promo_codes`: the counters of promo codes, from holds and orders.
+//! - `purchases`: the links, credit and disputes between the orders of a purchase.
 //! - `migrations`: the rows that may exist for migrating or migrated venues.
 //! - `offices`: till receipts, attendance counts and allotments.
 //! - `documents`: the numbering of receipts, invoices and credit notes, and their sums.
@@ -22,6 +23,7 @@ mod migrations;
 mod money;
 mod offices;
 mod promo_codes;
+mod purchases;
 mod sales_totals;
 mod seat_ownership;
 mod waitlists;

@@ -69,10 +69,20 @@ pub(super) fn find_violations(order: &Order) -> Vec<String> {
         + if is_crossed { 0 } else { owed };
     check(own <= captured + transferred, "more goes back than came");
 
+    check(
+        order.has_exchanges() || order.balance(PostingAccount::Exchange) == 0,
+        "it has exchange credit without an exchange",
+    );
+    check(
+        order.valid_tickets().all(|(index, _ticket)| order.exchanged_for(index).is_none()),
+        "an exchanged ticket is still valid",
+    );
+
     let all = |wanted: TicketStatus| order.tickets.iter().all(|ticket| ticket.status == wanted);
     let is_paid = match order.payment_state() {
         PaymentState::Paid | PaymentState::Invoiced => {
-            captured + first_line(PostingAccount::Receivable) == order.total
+            captured + first_line(PostingAccount::Receivable) == order.amount_due()
+                && first_line(PostingAccount::Exchange) == order.total - order.amount_due()
         }
         PaymentState::Free => order.total == 0,
         PaymentState::Unpaid => false,

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, ReadableTableMetadata, TableError};
 
 use super::promo_codes::CodeAudit;
-use super::{Findings, migrations, money, sales_totals};
+use super::{Findings, migrations, money, purchases, sales_totals};
 use crate::apply::RESERVATION_HOLDER;
 use crate::change::{OutboxTask, SeatStatus};
 use crate::command::SeatOrArea;
@@ -287,6 +287,9 @@ impl SeatAuditor {
                 let by = (SeatStatus::Booked, id.0);
                 self.claim_seat(order.performance, ticket.place.place, by, findings, || id.to_string())?;
                 findings.report.tickets_valid += 1;
+            }
+            for fault in purchases::find_violations(&order, |id| self.load_order(id)) {
+                findings.add_violation(|| fault);
             }
             self.turnovers.add_order(&order);
             self.codes.add_order(&order);

@@ -20,6 +20,7 @@ mod caches;
 mod category_renumbering;
 mod documents;
 mod erasure;
+mod exchanges;
 mod fixture;
 mod gateway_calls;
 mod gateway_updates;

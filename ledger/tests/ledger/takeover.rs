@@ -47,7 +47,7 @@ fn read_order(stage: &TestLedger, order: OrderId) -> Order {
 
 /// Makes `to` own the venue as `from` currently has it, without informing `from`. Returns the point in the
 /// history of `from` at which the data was copied.
-fn take_over(from: &TestLedger, to: &mut TestLedger) -> HandoverPoint {
+pub(crate) fn take_over(from: &TestLedger, to: &mut TestLedger) -> HandoverPoint {
     to.now_ms = from.now_ms;
     let (rows, digest, base) = from.read(|reader| {
         let mut rows = Vec::new();

@@ -6,6 +6,7 @@ use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::{OutboxTask, SeatStatus};
 use crate::command::{Outcome, PricedSeat, SeatOrArea};
+use crate::exchange::ExchangeRefusal;
 use crate::migration::OrderImport;
 use crate::office::rows::{OfficeRows, ReportedOrder};
 use crate::order::{Order, OrderStatus};
@@ -28,6 +29,9 @@ impl LedgerEntry<'_> {
             } else {
                 Ok(Outcome::Done)
             };
+        }
+        if order.has_exchanges() {
+            return Err(ExchangeRefusal::NotImportable.into());
         }
         let places: Vec<PricedSeat> = order.valid_tickets().map(|(_index, ticket)| ticket.place).collect();
         self.check_adoptable(adoption, &places)?;

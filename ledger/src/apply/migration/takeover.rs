@@ -223,6 +223,28 @@ impl LedgerEntry<'_> {
         }
     }
 
+    /// Returns whether a refund of another order may draw on this order's payment. After a takeover, it may not if the
+    /// new owner has the order, because the payment still pays for its tickets there. Otherwise the order's conflict
+    /// stays open until that refund is paid.
+    pub(in crate::apply) fn claim_for_refund(&mut self, id: OrderId) -> Result<bool, FatalError> {
+        let venue = id.partition();
+        if !matches!(self.migration_state(venue).stage, MigrationPhase::Yielded(_)) {
+            return Ok(true);
+        }
+        let known = self.tables.conflicts.get((venue, id.0))?;
+        let known: Option<Conflict> = known.map(|bytes| record::decode(bytes.value())).transpose()?;
+        let Some(conflict) = known.filter(|conflict| conflict.origin == ConflictCause::Late) else {
+            return Ok(false);
+        };
+        if !conflict.is_open() {
+            self.save_conflict(
+                venue,
+                &Conflict { verdict: Some(ConflictVerdict::Refund), end: None, ..conflict },
+            )?;
+        }
+        Ok(true)
+    }
+
     fn load_open_conflict(&self, venue: u32, epoch: u64, id: OrderId) -> Result<Conflict, ApplyError> {
         let conflict = self.load_conflict(venue, epoch, id)?;
         if conflict.is_open() { Ok(conflict) } else { Err(Refusal::NoConflict.into()) }

@@ -1,0 +1,344 @@
+//! [Exchanges](crate::exchange): holding the new seats, and swapping the tickets when their order is booked.
+//!
+//! Every channel takes the same steps: `check_exchange`, [`ExchangeSource::price`], `join_purchase` for the new order,
+//! and `swap_tickets` once that order has its seats.
+
+use super::history::Cause;
+use super::holds::{ValidatedHold, check_may_hold};
+use super::orders::customer_keys;
+use super::refunds::resolve_ticket_indices;
+use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
+use crate::change::OrderNotice;
+use crate::command::{HoldRequest, OrderRequest, PaymentChoice, PricedSeat};
+use crate::error::FatalError;
+use crate::exchange::pricing::{ExchangeSource, ExchangeTerms};
+use crate::exchange::{ExchangeRefusal, ExchangeRequest, ReplacedTicket, Replacement, Successor};
+use crate::history::{Actor, OrderAction};
+use crate::hold::{CustomerKey, Hold};
+use crate::ids::{PerformanceId, TicketId};
+use crate::money::PostingAccount::{Exchange, Fees, Goodwill, Owed, Sales};
+use crate::office::rows::OfficeRows;
+use crate::office::till::{DoorNote, Till};
+use crate::order::{Order, OrderStatus};
+use crate::pricing::{PricingRefusal, SaleKind};
+use crate::purchase::{MAX_ORDERS, PurchasePart};
+use crate::refusal::Refusal;
+use crate::rules::{Action, Party, Prohibition};
+use crate::terms::{PerformanceStatus, Terms};
+
+const DIFFERENCE_REASON: &str = "Price difference of an exchange.";
+const CHANGED_REASON: &str = "The tickets could no longer be exchanged when the payment arrived.";
+
+impl LedgerEntry<'_> {
+    pub(super) fn place_exchange_hold(&mut self, request: &ExchangeRequest) -> CommandResult {
+        let by = request.by.map_or(Actor::Buyer, Actor::Account);
+        let (party, performance, now_ms) = (party_of(&by), request.hold.performance, self.at.now_ms);
+        if request.waives_difference && party == Party::Buyer {
+            return Err(Prohibition::WrongParty.into());
+        }
+        if request.hold.options.is_some() {
+            return Err(ExchangeRefusal::FixedPrice.into());
+        }
+        let order = self.load_order(request.order)?;
+        let source = self.check_exchange(order, &request.tickets, party, performance)?;
+        self.check_buyer_may_exchange(&source.order, party)?;
+        let mut places = self.select_new_seats(&source, &request.hold, party)?;
+        let terms = &self.inventory(performance)?.offer.terms;
+        let waives_difference = request.waives_difference;
+        let exchange = ExchangeTerms { terms, kind: SaleKind::Online, by, waives_difference, now_ms };
+        let (pricing, replacement) = source.price(&mut places, exchange)?;
+        let (ticket_limit, currency, hold_ms) = (terms.ticket_limit, terms.currency, terms.hold_ms);
+        let mut granted = ValidatedHold {
+            places,
+            customers: self.check_exchange_limit(&source, performance, ticket_limit)?,
+            ticket_limit,
+            currency,
+            expires_at_ms: now_ms.saturating_add(hold_ms),
+            pricing: Some(Box::new(pricing)),
+        };
+        let owner_holds = match party == Party::Buyer {
+            true => self.check_pass(performance, request.pass.as_ref(), &mut granted)?,
+            false => None,
+        };
+        // All checks passed; no rejection past this point.
+        let (id, mut hold) = self.make_hold(&request.hold, granted)?;
+        hold.exchange = Some(Box::new(replacement));
+        self.record_pass_hold(owner_holds, id)?;
+        self.save_hold(id, &hold)?;
+        Ok(hold.into_outcome(id, currency))
+    }
+
+    /// Orders the hold of an exchange for the old order's buyer. The request's buyer and answers are ignored.
+    pub(super) fn order_exchange(
+        &mut self,
+        request: &OrderRequest,
+        hold: Hold,
+        replacement: &Replacement,
+    ) -> CommandResult {
+        let old = self.recheck_exchange(replacement, hold.performance)?;
+        self.check_buyer_may_exchange(&old, party_of(&replacement.by))?;
+        let tax = self.inventory(hold.performance)?.offer.terms.rules().tax;
+        if hold.pricing.as_ref().and_then(|pricing| pricing.tax) != tax {
+            return Err(PricingRefusal::TaxChanged.into());
+        }
+        if hold.amount_due() > 0 && request.payment.method.is_empty() {
+            return Err(ExchangeRefusal::PaymentRequired.into());
+        }
+        if let Some(checkout) = &request.payment.checkout {
+            checkout.check_amounts(hold.total(), hold.amount_due(), old.currency)?;
+        }
+        // All checks passed; no rejection past this point. The caller may be staff, who cannot consent for the buyer.
+        let payment = PaymentChoice { marketing: None, ..request.payment.clone() };
+        Ok(self.make_order(request.hold, hold, &[], &old.buyer, &payment, old.details)?)
+    }
+
+    /// Returns why the captured payment of an exchange must be refunded, if it must. `is_late` is set once the order's
+    /// hold is gone.
+    pub(super) fn exchange_obstacle(
+        &mut self,
+        order: &Order,
+        is_late: bool,
+    ) -> Result<Option<&'static str>, FatalError> {
+        let Some(replacement) = order.replacement() else { return Ok(None) };
+        match self.recheck_exchange(replacement, order.performance) {
+            Ok(old) => {
+                let is_overdue = is_late
+                    && replacement.by == Actor::Buyer
+                    && old.check_cancellation_deadline(self.at.now_ms).is_err();
+                Ok(is_overdue.then_some(CHANGED_REASON))
+            }
+            Err(ApplyError::Refused(_)) => Ok(Some(CHANGED_REASON)),
+            Err(ApplyError::Broken(error)) => Err(error),
+        }
+    }
+
+    /// Checks that `party` may exchange `tickets` of `order` for seats of `performance`. An empty list selects all
+    /// valid tickets that were not transferred. The caller must check that both performances have the same seller.
+    pub(in crate::apply) fn check_exchange(
+        &mut self,
+        order: Order,
+        tickets: &[TicketId],
+        party: Party,
+        performance: PerformanceId,
+    ) -> Result<ExchangeSource, ApplyError> {
+        if order.status != OrderStatus::Booked {
+            return Err(Refusal::NotBooked.into());
+        }
+        if performance.partition() != order.performance.partition()
+            || self.inventory(performance)?.offer.terms.currency != order.currency
+        {
+            return Err(ExchangeRefusal::OtherPerformance.into());
+        }
+        let mut chosen = resolve_ticket_indices(&order, tickets)?;
+        let is_own = |index: &usize| order.tickets[*index].gift.is_none();
+        if tickets.is_empty() && chosen.iter().any(is_own) {
+            chosen.retain(is_own);
+        }
+        self.check_rules(&order, Action::Exchange, party, &chosen)?;
+        let is_group = order.pricing.as_ref().is_some_and(|pricing| pricing.forbids_partial_returns);
+        if party == Party::Buyer && is_group && !order.is_ended_by(&chosen) {
+            return Err(PricingRefusal::PartialGroupReturn.into());
+        }
+        self.check_payment_arrived(&order)?;
+        if self.other_orders(&order)?.len() + 1 >= MAX_ORDERS {
+            return Err(ExchangeRefusal::TooManyExchanges.into());
+        }
+        let used = self.used_among(&order, &chosen)?;
+        let describe = |index: &usize| ReplacedTicket {
+            // The cast is safe: an order has at most 200 tickets.
+            index: *index as u8,
+            serial: order.tickets[*index].serial,
+            is_used: used.contains(index),
+        };
+        let tickets = chosen.iter().map(describe).collect();
+        let offer = &self.inventory(order.performance)?.offer;
+        if offer.status == PerformanceStatus::Cancelled {
+            return Err(Refusal::PerformanceCancelled.into());
+        }
+        let (order, concessions) =
+            (order.with_current_deadlines(&offer.terms), offer.terms.concessions.clone());
+        Ok(ExchangeSource { order, tickets, concessions })
+    }
+
+    /// Makes a new order the replacement of another order's tickets, with the stricter of the two refund deadlines
+    /// and shares. Does not change the old order.
+    pub(in crate::apply) fn join_purchase(
+        &mut self,
+        order: &mut Order,
+        replacement: Replacement,
+    ) -> Result<(), FatalError> {
+        let old = self.load_linked_order(replacement.order)?;
+        let terms = &self.inventory_mut(old.performance)?.offer.terms;
+        let old = old.with_current_deadlines(terms);
+        let starts_at_ms = self.inventory_mut(order.performance)?.offer.terms.starts_at_ms;
+        order.cancel_until_ms = order.cancel_until_ms.min(old.cancel_until_ms);
+        // Deadlines are recomputed from the policy, so the policy itself must state the inherited one.
+        let policy = &mut order.refund_policy;
+        policy.until_ms_before = policy.until_ms_before.max(starts_at_ms.saturating_sub(old.cancel_until_ms));
+        policy.share_basis_points = policy.share_basis_points.min(old.refund_policy.share_basis_points);
+        let part = order.purchase_part();
+        (part.first_order, part.replaces) = (old.purchase_id(), Some(replacement));
+        Ok(())
+    }
+
+    /// Cancels the tickets that a newly booked order replaces, refunds any difference and saves the old order. Returns
+    /// the notice for the buyer. An order that replaces nothing is left alone.
+    ///
+    /// The caller must have posted the new order's sale with its credit, and must save the new order.
+    pub(in crate::apply) fn swap_tickets(&mut self, order: &mut Order) -> Result<OrderNotice, FatalError> {
+        let Some(replacement) = order.replacement().cloned() else { return Ok(OrderNotice::Booked) };
+        let Replacement { price, credit, refund, fee, .. } = replacement;
+        let (mut old, tickets) = (self.load_linked_order(replacement.order)?, replacement.indices());
+        let cause = Cause::by(replacement.by.clone());
+        let occupied = self.record_used_returns(&mut old, &tickets, false, &cause)?;
+        self.revoke_tickets(&mut old, &tickets, &occupied)?;
+        let returned = price - credit - refund - fee;
+        let lines =
+            [(Sales, price), (Exchange, -credit), (Fees, -fee), (Goodwill, -returned), (Owed, -refund)];
+        self.add_posting(&mut old, &lines);
+        self.add_remark(&mut old, OrderAction::ExchangedFor(order.id), &cause);
+        self.add_remark(order, OrderAction::ExchangedFrom(old.id), &cause);
+
+        // The new order is not linked yet, so the refund cannot draw on its outdated stored version.
+        let cause = Cause { reason: DIFFERENCE_REASON, ..cause };
+        let own = self.draw_on_purchase(&mut old, refund, &cause, false)?;
+        self.request_refund(&mut old, own, &cause)?;
+        let (first_order, tickets) =
+            (old.purchase_id(), replacement.tickets.iter().map(|ticket| ticket.index).collect());
+        let part = old.purchase_part();
+        part.first_order = first_order;
+        part.successors.push(Successor { order: order.id, tickets, credit });
+
+        // Otherwise an exchange would lift a block by staff.
+        if let Some(note) = self.tables.offices.one::<DoorNote>(old.performance.0, old.id.0)? {
+            self.tables.offices.put_record(order.performance.0, order.id.0, &note)?;
+        }
+        self.save_order(&mut old)?;
+        Ok(OrderNotice::Exchanged)
+    }
+
+    /// Checks that the replaced tickets and their money are as they were when the exchange was priced. Returns their
+    /// order with its current deadlines.
+    fn recheck_exchange(
+        &mut self,
+        replacement: &Replacement,
+        performance: PerformanceId,
+    ) -> Result<Order, ApplyError> {
+        let order = self.load_order(replacement.order)?;
+        let valid = order.valid_ticket_indices();
+        if !replacement.indices().iter().all(|index| valid.contains(index)) {
+            return Err(ExchangeRefusal::TicketsChanged.into());
+        }
+        let ids: Vec<TicketId> = replacement.tickets.iter().map(|old| order.id.ticket(old.index)).collect();
+        let source = self.check_exchange(order, &ids, party_of(&replacement.by), performance)?;
+        let value = (replacement.price, replacement.credit + replacement.refund + replacement.fee);
+        if source.tickets != replacement.tickets || source.value() != value {
+            return Err(ExchangeRefusal::TicketsChanged.into());
+        }
+        Ok(source.order)
+    }
+
+    /// Checks the conditions that apply only to buyers. The order needs its current deadlines.
+    fn check_buyer_may_exchange(&mut self, order: &Order, party: Party) -> Result<(), ApplyError> {
+        if party != Party::Buyer {
+            return Ok(());
+        }
+        if !self.inventory(order.performance)?.offer.terms.rules().allows_exchange {
+            return Err(ExchangeRefusal::NotAllowed.into());
+        }
+        Ok(order.check_cancellation_deadline(self.at.now_ms)?)
+    }
+
+    /// Rejects an order whose money may never arrive, because the new order would keep it as credit.
+    fn check_payment_arrived(&self, order: &Order) -> Result<(), ApplyError> {
+        if order.has_unpaid_invoice() {
+            return Err(Prohibition::InvoiceUnpaid.into());
+        }
+        if order.is_paid_at_counter() {
+            let tills = self.tables.offices.all::<Till>(order.performance.office().0)?;
+            if tills.iter().flat_map(|(_number, till)| &till.unpaid).any(|unpaid| unpaid.order == order.id) {
+                return Err(ExchangeRefusal::CardPaymentOpen.into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Selects one seat for each replaced ticket. The seller is not bound by the online sales window.
+    fn select_new_seats(
+        &mut self,
+        source: &ExchangeSource,
+        request: &HoldRequest,
+        party: Party,
+    ) -> Result<Vec<PricedSeat>, ApplyError> {
+        let (now_ms, limits) = (self.at.now_ms, *self.limits);
+        check_may_hold(self.memory, limits, request)?;
+        let inventory = self.inventory(request.performance)?;
+        let offer = &inventory.offer;
+        if party == Party::Buyer || offer.status == PerformanceStatus::Cancelled {
+            seat_selection::check_on_sale(offer, now_ms)?;
+        } else if offer.terms.has_ended(now_ms) {
+            return Err(Refusal::SaleOver.into());
+        }
+        let seats = seat_selection::select_seats(inventory, &request.selection, limits.max_seats_per_hold())?;
+        if seats.len() != source.tickets.len() {
+            return Err(ExchangeRefusal::TicketCount(source.tickets.len() as u32).into());
+        }
+        if party == Party::Buyer && gains_hidden_concession(source, &seats, &offer.terms) {
+            return Err(Refusal::UnknownPrice.into());
+        }
+        Ok(seats)
+    }
+
+    /// Returns the customers whose ticket limit the new seats count toward. Replaced tickets of the same performance
+    /// do not count against it.
+    fn check_exchange_limit(
+        &self,
+        source: &ExchangeSource,
+        performance: PerformanceId,
+        limit: u16,
+    ) -> Result<Vec<CustomerKey>, ApplyError> {
+        let old = &source.order;
+        if limit == 0 {
+            return Ok(Vec::new());
+        }
+        let mut customers = customer_keys(&old.buyer);
+        // The first key is the account's, if there is one. Other people can enter its e-mail address.
+        if let Some(customer) = customers.first() {
+            let is_counted = old.performance == performance && old.customers.contains(customer);
+            let added = if is_counted { 0 } else { source.tickets.len() };
+            self.check_ticket_limit(performance, limit, *customer, added)?;
+        }
+        for customer in &old.customers {
+            if !customers.contains(customer) {
+                customers.push(*customer);
+            }
+        }
+        Ok(customers)
+    }
+}
+
+impl Order {
+    fn purchase_part(&mut self) -> &mut PurchasePart {
+        let id = self.id;
+        self.purchase.get_or_insert_with(|| Box::new(PurchasePart::new(id)))
+    }
+}
+
+impl From<ExchangeRefusal> for ApplyError {
+    fn from(refusal: ExchangeRefusal) -> Self {
+        Self::Refused(refusal.into())
+    }
+}
+
+const fn party_of(actor: &Actor) -> Party {
+    if matches!(actor, Actor::Buyer) { Party::Buyer } else { Party::Seller }
+}
+
+/// Returns whether `seats` have more tickets of a hidden type than the buyer gives up.
+fn gains_hidden_concession(source: &ExchangeSource, seats: &[PricedSeat], terms: &Terms) -> bool {
+    terms.rules().hidden_concessions.iter().any(|hidden| {
+        let key = terms.concessions.get(usize::from(*hidden));
+        let given_up = source.indices().into_iter().filter(|index| source.concession(*index) == key).count();
+        seats.iter().filter(|seat| seat.concession == *hidden).count() > given_up
+    })
+}

@@ -1,0 +1,39 @@
+//! Verifies that the orders of a purchase agree with each other.
+
+use crate::error::FatalError;
+use crate::ids::OrderId;
+use crate::money::PostingAccount;
+use crate::order::{GatewayRefundState, Order};
+
+/// Describes each inconsistency between an order and the other orders of its purchase.
+pub(super) fn find_violations(order: &Order, load: impl Fn(OrderId) -> Option<Order>) -> Vec<String> {
+    let Some(part) = order.purchase.as_ref().filter(|_part| order.has_exchanges()) else { return Vec::new() };
+    let missing = |id| FatalError::contradiction(format!("{id} does not exist"));
+    let others = match order.other_orders(|id| load(id).ok_or_else(|| missing(id))) {
+        Ok(others) => others,
+        Err(error) => return vec![format!("{}: its purchase cannot be read: {error}", order.id)],
+    };
+    let find = |id| others.iter().find(|other| other.id == id);
+    let is_listed = order.completed_replacement().is_none_or(|replacement| {
+        find(replacement.order)
+            .is_some_and(|old| old.successors().iter().any(|later| later.order == order.id))
+    });
+    let is_succeeded = order.successors().iter().all(|later| {
+        find(later.order).and_then(Order::completed_replacement).is_some_and(|replacement| {
+            (replacement.order, replacement.credit) == (order.id, later.credit)
+                && replacement.tickets.iter().map(|ticket| &ticket.index).eq(&later.tickets)
+        })
+    });
+    let credit: i64 = others.iter().chain([order]).map(|order| order.balance(PostingAccount::Exchange)).sum();
+    let others_have = |state| others.iter().any(|other| other.has_gateway_state(state));
+    let disputes = (others_have(GatewayRefundState::Disputed), others_have(GatewayRefundState::DisputeLost));
+    let checks = [
+        (is_listed, "the order that it replaces does not list it"),
+        (is_succeeded, "an exchange that it lists did not take place as recorded"),
+        (credit == 0, "the exchange credit of its purchase does not sum to zero"),
+        (disputes == (part.has_open_dispute, part.has_lost_dispute), "it misses a dispute of its purchase"),
+        (others.iter().all(|other| other.currency == order.currency), "its purchase has several currencies"),
+    ];
+    let failed = checks.into_iter().filter(|(holds, _fault)| !holds);
+    failed.map(|(_holds, fault)| format!("{}: {fault}", order.id)).collect()
+}
