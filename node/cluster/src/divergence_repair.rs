@@ -114,7 +114,7 @@ async fn repair_orders(replica: &Replica, leftover: &DivergedState) -> Result<bo
                 Request { key, command: Command::Restore(Box::new(lost)) }
             }
             RepairAction::Payment { intent } => {
-                let result = PaymentResult::Captured { intent, amount: order.total };
+                let result = PaymentResult::Captured { intent, amount: order.amount_due() };
                 Request { key: None, command: Command::SettlePayment { order: id, result } }
             }
             RepairAction::Judgement => {

@@ -314,6 +314,16 @@ kinds! {
         "Wait until it is paid. An unpaid order costs nothing and does not need to be cancelled.";
     TOO_LATE_TO_CANCEL = 409 "too-late-to-cancel", "The cancellation deadline has passed",
         "Transfer the tickets to someone else, or contact the organizer.";
+    EXCHANGE_NOT_ALLOWED = 409 "exchange-not-allowed", "The organizer does not let buyers exchange tickets",
+        "Ask the event's organizer to exchange them.";
+    EXCHANGE_TICKET_COUNT = 422 "exchange-ticket-count", "An exchange needs one seat for each ticket",
+        "Select as many seats as \"tickets\" states, or list fewer tickets.";
+    EXCHANGE_OTHER_PERFORMANCE = 422 "exchange-other-performance", "The tickets cannot be exchanged for this performance",
+        "Choose a performance with the same venue, seller and currency.";
+    EXCHANGE_OUTDATED = 409 "exchange-outdated", "The tickets changed after the exchange was started",
+        "Release the hold, read the order again and start a new exchange.";
+    PAYMENT_METHOD_REQUIRED = 422 "payment-method-required", "A payment method is required",
+        "Send the request again with \"payment\". Only an exchange for which nothing is due needs none.";
     PAYMENT_DISPUTED = 409 "payment-disputed", "The payment is disputed or was charged back",
         "Wait for the bank's decision. After a chargeback, the tickets are no longer valid.";
     TICKET_TRANSFERRED = 409 "ticket-transferred", "The ticket was transferred to someone else",

@@ -369,6 +369,7 @@ routes! {
     GET    "/v1/bookings/{id}"                               Id            Holder(ViewOrders) Usual Small => BOOKING;
     PATCH  "/v1/bookings/{id}"                               Id            SignedIn(EditOrders) Usual Small => BOOKING_PATCH;
     POST   "/v1/bookings/{id}/cancellation"                  Id            Holder(Refund) Usual Small => BOOKING_CANCELLATION;
+    POST   "/v1/bookings/{id}/exchanges"                     Id            Holder(EditOrders) Usual Small => BOOKING_EXCHANGES;
     POST   "/v1/bookings/{id}/erasure"                       Id            Holder    Usual Small => BOOKING_ERASURE;
     GET    "/v1/bookings/{id}/tickets.pdf"                   Id            Holder(EditOrders) Usual Small => BOOKING_TICKETS;
     GET    "/v1/bookings/{id}/documents"                     Id            Holder(ViewOrders) Usual Small => BOOKING_DOCUMENTS;

@@ -218,6 +218,7 @@ fn valid_body(route: &Route) -> Option<&'static str> {
     Some(match (route.method.as_str(), route.path.strip_prefix("/v1/bookings/{id}")?) {
         ("PATCH", "") => r#"{"name": "Eve", "reason": "Typo"}"#,
         ("POST", "/cancellation") => "{}",
+        ("POST", "/exchanges") => r#"{"selection": {}}"#,
         ("POST", "/refunds" | "/invoice-payments") => r#"{"amount": 1, "reason": "Goodwill"}"#,
         ("POST", "/invoice-write-off") => r#"{"reason": "Goodwill"}"#,
         ("POST", "/documents") => "{}",

@@ -31,6 +31,7 @@ mod email_verification;
 mod endpoints;
 mod erasure;
 mod event_publishing;
+mod exchanges;
 mod follow_up;
 mod forecast;
 mod holder_notifications;

@@ -169,6 +169,7 @@ impl From<Refusal> for Problem {
             Refusal::Office(refusal) => refusal.into(),
             Refusal::Pricing(refusal) => refusal.into(),
             Refusal::Prohibited(prohibition) => prohibition.into(),
+            Refusal::Exchange(refusal) => refusal.into(),
             Refusal::NoDebt => Self::new(kinds::NO_DEBT),
             Refusal::HistoryFull => Self::new(kinds::HISTORY_FULL),
             Refusal::KeyReused => Self::new(kinds::KEY_REUSED),

@@ -78,10 +78,11 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
                 | OrderNotice::RefundSent { .. }
                 | OrderNotice::ChargedBack
                 | OrderNotice::Reissued
+                | OrderNotice::Exchanged
                 | OrderNotice::Declined => booking_page_path(*order),
             };
             let lines = match notice {
-                OrderNotice::Booked => place(),
+                OrderNotice::Booked | OrderNotice::Exchanged => place(),
                 OrderNotice::Unfulfilled => says("letter-unfulfilled-words"),
                 OrderNotice::Declined => says("letter-unpaid-words"),
                 OrderNotice::Cancelled { .. }
@@ -284,6 +285,7 @@ pub fn kind_and_title_key(
         OrderNotice::RefundSent { .. } => ("refund_sent", "letter-refund-sent"),
         OrderNotice::ChargedBack => ("charged_back", "letter-charged-back"),
         OrderNotice::Reissued => ("reissued", "letter-reissued"),
+        OrderNotice::Exchanged => ("exchanged", "email-exchanged"),
         OrderNotice::Moved { .. } => ("moved", "letter-moved"),
         OrderNotice::VenueChanged(_) => ("venue_changed", "letter-venue-changed"),
         OrderNotice::Declined => ("unpaid", "letter-unpaid"),

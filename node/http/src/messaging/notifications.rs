@@ -44,7 +44,7 @@ pub(crate) struct NotificationBody {
     read: bool,
     /// `booked`, `unfulfilled`, `unpaid`, `cancelled`, `refunded`, `moved`, `offered`, `given`, `reminder`, `announcement`, `news`,
     /// `returned`, `waitlist`, `venue_changed`, `refund_failed`, `refund_sent`, `charged_back`, `reissued`, `blocked`, `valid_again`,
-    /// `dispute`, `refund_alert`, `conversation`, `question` or `password`.
+    /// `exchanged`, `dispute`, `refund_alert`, `conversation`, `question` or `password`.
     #[schema(example = "reminder")]
     kind: &'static str,
     /// Title, in the first supported language of `Accept-Language`.

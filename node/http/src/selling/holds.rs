@@ -19,6 +19,7 @@ use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::selling::checkout_input::{AddOnChoice, merge_options};
 use crate::selling::lines::{OrderLineBody, PriceBreakdown, TaxTotalBody};
+use crate::selling::exchanges::ExchangeBody;
 use crate::selling::selection::{
     AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
 };
@@ -73,7 +74,7 @@ struct HoldPatch {
 /// A hold.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Hold)]
-struct HoldBody<'a> {
+pub(super) struct HoldBody<'a> {
     /// Unique id of the hold.
     #[schema(value_type = String, example = "hld_01kc0000000000000000000000")]
     id: HoldId,
@@ -103,6 +104,9 @@ struct HoldBody<'a> {
     /// The order placed for this hold, while its payment is pending.
     #[schema(value_type = Option<String>)]
     order_id: Option<OrderId>,
+    /// The tickets that these seats replace, and the difference. Present only for an exchange.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exchange: Option<ExchangeBody>,
 }
 
 /// A held seat.
@@ -357,7 +361,7 @@ impl SeatResolver {
         keys.map(|(at, key)| self.resolve_concession(Some(key), || format!("/concessions/{at}"))).collect()
     }
 
-    fn render_new_hold(&self, held: &PlacedHold, secret: Secret) -> HoldBody<'_> {
+    pub(super) fn render_new_hold(&self, held: &PlacedHold, secret: Secret) -> HoldBody<'_> {
         let (seats, areas) = self.render_held_seats(&held.places, held.total.currency);
         let PriceBreakdown { net, tax, tax_totals, promo_code, lines } =
             PriceBreakdown::new(held.pricing.as_deref(), held.total.currency);
@@ -375,6 +379,10 @@ impl SeatResolver {
             promo_code,
             lines,
             order_id: None,
+            exchange: held
+                .exchange
+                .as_deref()
+                .map(|old| ExchangeBody::new(old, held.total.amount, held.total.currency)),
         }
     }
 
@@ -397,6 +405,7 @@ impl SeatResolver {
             promo_code,
             lines,
             order_id: hold.order,
+            exchange: hold.exchange.as_deref().map(|old| ExchangeBody::new(old, hold.total(), currency)),
         }
     }
 

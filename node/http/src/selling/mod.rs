@@ -8,6 +8,7 @@ pub mod debts;
 pub mod document_pdf;
 pub mod documents;
 pub mod erasure;
+mod exchanges;
 pub mod guest_tokens;
 pub(crate) mod holds;
 pub mod kills;

@@ -266,6 +266,7 @@ impl MessageComposer {
             OrderNotice::Booked
             | OrderNotice::Moved { .. }
             | OrderNotice::VenueChanged(_)
+            | OrderNotice::Exchanged
             | OrderNotice::Reissued => self.buyer_attachments(texts, &order).await?,
             OrderNotice::Unfulfilled
             | OrderNotice::Cancelled { .. }

@@ -12,7 +12,7 @@ use marquee_state::messages::RefundAlert;
 use marquee_texts::Texts;
 
 use crate::messaging::emails::{EmailContent, EmailListItem};
-use crate::messaging::refund_text::{describe_cancellation, describe_refund};
+use crate::messaging::refund_text::{describe_cancellation, describe_exchange, describe_refund};
 
 /// Context for composing an e-mail about an order.
 pub(crate) struct OrderEmailContext<'s> {
@@ -54,7 +54,16 @@ impl OrderEmailContext<'_> {
                 let policy = order.is_paid_at_counter().then(|| say("counter-policy"));
                 std::iter::once(unless_blocked("letter-booked-words")).chain(policy).collect()
             }
-            OrderNotice::Unfulfilled => vec![say("letter-unfulfilled-words")],
+            OrderNotice::Unfulfilled => {
+                let exchange = order.replacement().map(|_failed| say("email-exchange-failed"));
+                std::iter::once(say("letter-unfulfilled-words")).chain(exchange).collect()
+            }
+            OrderNotice::Exchanged => {
+                let mut paragraphs = describe_exchange(texts, order);
+                paragraphs.push(unless_blocked("letter-booked-words"));
+                paragraphs.push(format_order_refund_terms(texts, order, when, now_ms));
+                paragraphs
+            }
             OrderNotice::Cancelled { refund } => {
                 reason.into_iter().chain(describe_cancellation(texts, order, refund)).collect()
             }
@@ -117,6 +126,7 @@ pub(crate) fn is_outdated(order: &Order, notice: OrderNotice) -> bool {
     match notice {
         OrderNotice::Booked
         | OrderNotice::Reissued
+        | OrderNotice::Exchanged
         | OrderNotice::Moved { .. }
         | OrderNotice::VenueChanged(_) => !has_valid,
         OrderNotice::ChargedBack => has_valid,

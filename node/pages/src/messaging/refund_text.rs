@@ -21,6 +21,25 @@ pub(crate) fn describe_cancellation(texts: Texts, order: &Order, refund: Option<
     })
 }
 
+/// Describes to the buyer which tickets an order replaces, and what was charged or refunded for it.
+pub(crate) fn describe_exchange(texts: Texts, order: &Order) -> Vec<String> {
+    let Some(replacement) = order.replacement() else { return Vec::new() };
+    let number = marquee_ledger::BookingNumber::from(replacement.order).to_string();
+    let mut paragraphs = vec![texts.with("email-exchanged-words", "number", number)];
+    let amounts = [
+        ("email-exchange-paid", order.amount_due()),
+        ("email-exchange-refund", replacement.refund),
+        ("email-exchange-retained", replacement.fee),
+    ];
+    for (key, amount) in amounts.into_iter().filter(|(_key, amount)| *amount > 0) {
+        paragraphs.push(texts.with(key, "amount", texts.money(amount, order.currency)));
+    }
+    if paragraphs.len() == 1 {
+        paragraphs.push(texts.t("email-exchange-even").into_owned());
+    }
+    paragraphs
+}
+
 /// Describes to the buyer whether and how a refund reaches them. Returns `None` for a dispute or a write-off.
 pub(crate) fn describe_refund(texts: Texts, order: &Order, id: RefundId) -> Option<String> {
     use GatewayRefundState::{DisputeLost, DisputeWon, Disputed, RefundFailed, Refunded};

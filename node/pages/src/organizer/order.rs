@@ -342,6 +342,7 @@ fn email_kind_label(say: &Localizer, about: &MessageSubject) -> String {
         MessageSubject::Order { notice: OrderNotice::RefundFailed { .. }, .. } => "org-letter-refund-failed",
         MessageSubject::Order { notice: OrderNotice::ChargedBack, .. } => "org-letter-charged-back",
         MessageSubject::Order { notice: OrderNotice::Reissued, .. } => "org-letter-reissued",
+        MessageSubject::Order { notice: OrderNotice::Exchanged, .. } => "exchange-email-kind",
         MessageSubject::Order { notice: OrderNotice::Moved { .. }, .. } => "org-letter-moved",
         MessageSubject::Order { notice: OrderNotice::VenueChanged(_), .. } => "org-letter-venue-changed",
         MessageSubject::Order { notice: OrderNotice::Declined, .. } => "org-letter-unpaid",

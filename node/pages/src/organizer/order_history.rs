@@ -8,7 +8,7 @@ use marquee_ledger::money::PostingAccount;
 use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::order::{GatewayRefundState, Posting, Refund, RefundId, RefundStatus};
 use marquee_ledger::rules::Channel;
-use marquee_ledger::{AccountId, Order, TicketId};
+use marquee_ledger::{AccountId, BookingNumber, Order, OrderId, TicketId};
 
 use super::super::selling::booking::{till_payment_key, translate_reason};
 use super::localizer::Localizer;
@@ -149,6 +149,7 @@ impl OrderHistory<'_> {
 
     fn remark_entry(&self, at_ms: u64, remark: &AuditRemark) -> Option<HistoryEntry> {
         let say = self.say;
+        let number = |order: OrderId| BookingNumber::from(order).to_string();
         let text = match remark.deed {
             // The first entry already names the seller.
             OrderAction::Sold => return None,
@@ -179,6 +180,12 @@ impl OrderHistory<'_> {
                 self.with_amount("org-history-invoice-written-off", amount)
             }
             OrderAction::TicketsReissued(tickets) => say.count("org-history-reissued", tickets.into()),
+            OrderAction::ExchangedFor(order) => say.with("exchange-history-for", "number", &number(order)),
+            OrderAction::ExchangedFrom(order) => say.with("exchange-history-from", "number", &number(order)),
+            OrderAction::RefundedThrough { order, amount } => {
+                let amount = say.format_money(amount, self.order.currency);
+                say.with2("exchange-history-refund", "amount", &amount, "number", &number(order))
+            }
         };
         Some(HistoryEntry::new(at_ms, text, &[self.remark_details(remark)]))
     }
@@ -200,6 +207,7 @@ impl OrderHistory<'_> {
         let by_gateway = vec![self.actor((!order.is_paid_at_counter()).then_some(&Actor::Gateway), None)];
         let is_capture = order.capture_posting().is_some_and(|capture| std::ptr::eq(capture, posting));
         let (text, details) = match (gateway, sales, chargebacks) {
+            (0, _, _) if sum(posting, PostingAccount::Exchange) != 0 => return None,
             (0, ..=-1, 0) => (self.with_amount("org-history-invoiced", -sales), Vec::new()),
             (1.., ..=-1, 0) if order.is_paid_at_counter() => {
                 let amount = self.say.format_money(gateway, order.currency);

@@ -99,6 +99,7 @@ mod tests {
             seller: String::new(),
             connected: None,
             pricing: None,
+            replaces: None,
         };
         let (order, key) = (OrderId(3), [1; 32]);
         let text = encode_purchase(order, &purchase, Some(&key));

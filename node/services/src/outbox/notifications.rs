@@ -391,6 +391,7 @@ fn message_for_notice(order: &Order, notice: OrderNotice, index: u64) -> Option<
         OrderNotice::RefundSent { refund } => (7, refund.0.into()),
         OrderNotice::ChargedBack => (8, 0),
         OrderNotice::Reissued => (9, 0),
+        OrderNotice::Exchanged => (65, 0),
         OrderNotice::Ticket { ticket, what } => return message_for_holder(order, ticket, what, index),
     };
     if language.is_empty() {

@@ -180,6 +180,10 @@ fn event_from_notice(order: &Order, notice: OrderNotice, now_ms: u64) -> Option<
     };
     let (kind, (at_ms, amount)) = match notice {
         OrderNotice::Booked => (WebhookEventType::BookingPaid, (paid_ms, Some(order.total))),
+        OrderNotice::Exchanged => {
+            let difference = order.replacement().map(|replacement| replacement.difference(order.total));
+            (WebhookEventType::BookingExchanged, (paid_ms, difference))
+        }
         OrderNotice::Unfulfilled => (WebhookEventType::BookingUnfulfilled, back(order.refunds.first())),
         OrderNotice::Cancelled { refund: paid_back } => {
             (WebhookEventType::BookingCancelled, back(paid_back.and_then(refund)))

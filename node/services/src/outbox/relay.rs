@@ -90,7 +90,9 @@ impl Outbox {
             if !self.sells_performance(merchant, order.performance) {
                 return Err(retry("the order is not on its seller's gateway account"));
             }
-            if request.amount != to_gateway_money(Money { amount: order.total, currency: order.currency }) {
+            if request.amount
+                != to_gateway_money(Money { amount: order.amount_due(), currency: order.currency })
+            {
                 return Err(rejection("the amount is not the order's total"));
             }
             if request.method == HOSTED_PAGE_METHOD {

@@ -66,7 +66,7 @@ impl SalesService {
         Ok(attendances)
     }
 
-    fn door_snapshot(&self, order: &Order) -> Result<Option<Snapshot>, Failure> {
+    pub(super) fn door_snapshot(&self, order: &Order) -> Result<Option<Snapshot>, Failure> {
         let own = &self.0.replica;
         let group = own.context().owning_group(Partition::Venue(order.id.partition()), own.id());
         if group == own.id() {

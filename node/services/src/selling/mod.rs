@@ -21,6 +21,7 @@ mod documents;
 pub mod door_status;
 mod early_refusal;
 pub mod erasure;
+pub mod exchanges;
 mod guest_linking;
 pub mod hall;
 pub mod holds;

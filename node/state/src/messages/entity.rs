@@ -297,6 +297,7 @@ impl MessageSubject {
                     | OrderNotice::VenueChanged(_)
                     | OrderNotice::ChargedBack
                     | OrderNotice::Reissued
+                    | OrderNotice::Exchanged
                     | OrderNotice::RefundFailed { .. }
                     | OrderNotice::Ticket {
                         what:

@@ -119,6 +119,7 @@ impl NotificationKind {
                 | OrderNotice::VenueChanged(_)
                 | OrderNotice::ChargedBack
                 | OrderNotice::Reissued
+                | OrderNotice::Exchanged
                 | OrderNotice::Ticket {
                     what:
                         TicketNotice::Cancelled

@@ -112,11 +112,14 @@ pub enum WebhookEventType {
     /// A chargeback was reversed, and its tickets are valid again with new codes.
     #[stored(since = 9)]
     BookingReissued,
+    /// A booking's tickets replaced those of an earlier booking.
+    #[stored(since = 12)]
+    BookingExchanged,
 }
 
 impl WebhookEventType {
     /// The event types that endpoints can subscribe to.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::BookingPaid,
         Self::BookingUnfulfilled,
         Self::BookingCancelled,
@@ -125,6 +128,7 @@ impl WebhookEventType {
         Self::BookingRefundSent,
         Self::BookingDisputed,
         Self::BookingReissued,
+        Self::BookingExchanged,
         Self::TicketPassed,
         Self::PerformanceScheduled,
         Self::PerformanceChanged,
@@ -150,6 +154,7 @@ impl WebhookEventType {
             Self::BookingRefundSent => "booking.refund_sent",
             Self::BookingDisputed => "booking.disputed",
             Self::BookingReissued => "booking.reissued",
+            Self::BookingExchanged => "booking.exchanged",
             Self::TicketPassed => "ticket.passed",
             Self::PerformanceScheduled => "performance.scheduled",
             Self::PerformanceChanged => "performance.changed",
@@ -179,6 +184,7 @@ impl WebhookEventType {
             Self::BookingRefundFailed => 1 << 9,
             Self::BookingRefundSent => 1 << 10,
             Self::BookingReissued => 1 << 11,
+            Self::BookingExchanged => 1 << 12,
             Self::Test => 0,
         }
     }

@@ -124,9 +124,10 @@ impl ApiFixture {
             "Booking" => json!({
                 "hold_id": self.hold["id"], "hold_token": self.hold["token"], "payment": {"method": "card_ok"},
             }),
+            "ExchangeForm" => json!({"selection": self.schema_value("Selection")}),
             "PaymentWish/gateway" => json!("sandbox"),
             "KillForm/seats[]" | "ReviveForm/seats[]" => seats[4]["id"].clone(),
-            "Cancellation/tickets[]" => self.order["tickets"][0]["id"].clone(),
+            "Cancellation/tickets[]" | "ExchangeForm/tickets[]" => self.order["tickets"][0]["id"].clone(),
             "RefundSettlement" => json!({"action": "retry", "reason": "The card was replaced"}),
             "MemberForm" => json!({"name": "Kim", "duty": "clerk", "password": PASSWORD}),
             "ScanForm" | "UndoScanForm" => json!({"code": self.order["tickets"][0]["code"]}),

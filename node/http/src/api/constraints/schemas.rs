@@ -238,6 +238,10 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
             json!({"method": combine_constraints(length_range(1..=PAYMENT_METHOD_BYTES_MAX), matching_pattern("[!-~]+", "card_ok"))}),
         ),
         ("Cancellation", json!({"tickets": some(prefixed_id(TicketId::PREFIX)), "reason": reason()})),
+        (
+            "ExchangeForm",
+            json!({"tickets": some(prefixed_id(TicketId::PREFIX)), "performance_id": prefixed_id(PerformanceId::PREFIX)}),
+        ),
         ("RefundWish", json!({"amount": {"minimum": 1}, "reason": reason()})),
         ("PaymentRecoveryForm", json!({"account": matching_pattern("acct_[A-Za-z0-9_]+", "acct_1A2b3C")})),
         ("RefundSettlement", json!({"reason": reason()})),

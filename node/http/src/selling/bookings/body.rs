@@ -22,6 +22,7 @@ use crate::api::references::{MoneyBody, format_local_time};
 use crate::api::timestamps::format_timestamp;
 use crate::problem::Problem;
 use crate::selling::customers::MarketingConsentBody;
+use crate::selling::exchanges::{ExchangeBody, PurchaseBody};
 use crate::selling::guest_tokens;
 use crate::selling::lines::{OrderAnswerBody, OrderLineBody, PriceBreakdown, TaxTotalBody};
 
@@ -114,6 +115,16 @@ pub(crate) struct OrderBody {
     cancellable_tickets: Vec<TicketId>,
     /// Amount refunded if the buyer cancels all `cancellable_tickets` now.
     refund_if_cancelled_now: MoneyBody,
+    /// Ids of the tickets that the buyer can exchange now. Omitted if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    exchangeable_tickets: Vec<TicketId>,
+    /// The exchange that the order was placed for. It took place if the order is or was `booked`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exchange: Option<ExchangeBody>,
+    /// All orders and payments of the purchase, if it has exchanges or split payments. May be omitted in lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    purchase: Option<PurchaseBody>,
     /// Position and hash of the entry in the hash-chained journal that records the order's current state.
     receipt: Option<JournalReceiptBody>,
 }
@@ -122,7 +133,8 @@ pub(crate) struct OrderBody {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Payment)]
 struct PaymentBody {
-    /// `free`, `pending`, `action_required`, `captured`, `declined`, or `invoiced` until an invoice is paid.
+    /// `free`, `pending`, `action_required`, `captured`, `declined`, or `invoiced` until an invoice is paid. An
+    /// exchange for which nothing was due is `free`.
     #[schema(example = "captured")]
     status: &'static str,
     /// URL at which the buyer must complete the payment.
@@ -149,6 +161,10 @@ pub struct TicketBody {
     /// Whether the ticket was used for entry. Visible to the event's organizer and support.
     #[serde(skip_serializing_if = "Option::is_none")]
     used: Option<bool>,
+    /// The order that replaced the ticket. An exchanged ticket is `cancelled`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    exchanged_for: Option<OrderId>,
     /// The section's name.
     section: String,
     /// The row; null in an area.
@@ -304,6 +320,7 @@ impl<'a> OrderRenderer<'a> {
         };
         // An index fits in a `u8`, because an order has at most 200 tickets.
         let cancellable_tickets = cancellable.iter().map(|index| order.id.ticket(*index as u8)).collect();
+        let exchangeable = order.exchangeable_by_buyer(performance.rules(), &door.used, now_ms);
         let tickets = (0..).zip(&order.tickets);
         let tickets = tickets.map(|(index, ticket)| self.render_ticket(order, index, ticket, &door, asker));
         let is_captured = matches!(order.payment, PaymentStatus::Captured { .. });
@@ -348,6 +365,9 @@ impl<'a> OrderRenderer<'a> {
             cancel_until: format_timestamp(order.cancel_until_ms),
             cancellable_tickets,
             refund_if_cancelled_now: money(refund.amount),
+            exchangeable_tickets: exchangeable.iter().map(|index| order.id.ticket(*index as u8)).collect(),
+            exchange: order.replacement().map(|old| ExchangeBody::new(old, order.total, order.currency)),
+            purchase: selling.purchase(order)?.map(|purchase| PurchaseBody::new(purchase, order.currency)),
             receipt: receipt.as_ref().map(|link| JournalReceiptBody {
                 index: link.index,
                 chain: data_encoding::HEXLOWER.encode(&link.hash),
@@ -392,6 +412,7 @@ impl<'a> OrderRenderer<'a> {
                 ticket_status_name(ticket.status)
             },
             used: self.app.selling.may_manage_order(order, asker).then(|| door.is_used(usize::from(index))),
+            exchanged_for: order.exchanged_for(usize::from(index)),
             section,
             row,
             number,

@@ -33,7 +33,7 @@ pub async fn place_order(
             total = checkout.expected_total.or(total);
             checkout.expected_total = total;
         }
-        if let Some(hold) = hold.filter(|_hold| total == Some(0)) {
+        if let Some(hold) = hold.filter(|hold| total == Some(0) && hold.exchange.is_none()) {
             let seats = u32::try_from(hold.places.len()).unwrap_or(u32::MAX);
             let performance = hold.performance;
             // Boxed, so that paid orders do not carry this large future.

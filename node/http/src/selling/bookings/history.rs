@@ -4,7 +4,7 @@
 use marquee_ledger::history::{Actor, AuditRemark, OrderAction};
 use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::order::GatewayRefundState;
-use marquee_ledger::{AccountId, Order, TicketId, TillId};
+use marquee_ledger::{AccountId, Order, OrderId, TicketId, TillId};
 use marquee_services::organizations::api_keys;
 use marquee_state::catalog::cache::CatalogIndex;
 use serde::Serialize;
@@ -23,7 +23,7 @@ pub(super) struct HistoryEntryBody {
     /// `attendance_confirmed`, `door_note_changed`, `transfer_offered`, `transfer_accepted`,
     /// `transfer_withdrawn`, `entered`, `exited`, `scan_undone`, `refund`, `paid_out`, `refund_failed`,
     /// `refund_paid_otherwise`, `refund_written_off`, `dispute`, `tickets_reissued`, `invoice_paid`,
-    /// `invoice_written_off` or `marketing_consent_withdrawn`.
+    /// `exchanged_for`, `exchanged_from`, `refunded_through`, `invoice_written_off` or `marketing_consent_withdrawn`.
     #[schema(example = "refund")]
     what: &'static str,
     /// The person or system that acted. Missing in events that earlier releases recorded without it.
@@ -38,6 +38,10 @@ pub(super) struct HistoryEntryBody {
     /// The `id` of the affected entry in the order's `refunds`.
     #[serde(skip_serializing_if = "Option::is_none")]
     refund_id: Option<u16>,
+    /// The other order of an exchange, or the order whose payment a refund drew on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    booking_id: Option<OrderId>,
     /// The ticket that was scanned or transferred.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
@@ -103,6 +107,12 @@ impl HistoryEntryBody {
             OrderAction::TransferOffered(index)
             | OrderAction::TransferAccepted(index)
             | OrderAction::TransferWithdrawn(index) => entry.ticket_id = Some(order.id.ticket(index)),
+            OrderAction::ExchangedFor(other) | OrderAction::ExchangedFrom(other) => {
+                entry.booking_id = Some(other)
+            }
+            OrderAction::RefundedThrough { order: other, amount } => {
+                (entry.booking_id, entry.amount) = (Some(other), money(amount));
+            }
             OrderAction::DoorNoteChanged { is_blocked } => entry.blocked = Some(is_blocked),
             OrderAction::RefundFailed(refund)
             | OrderAction::RefundPaidOtherwise(refund)
@@ -229,6 +239,9 @@ pub(super) const fn action_name(action: OrderAction) -> &'static str {
         OrderAction::InvoicePaid(_) => "invoice_paid",
         OrderAction::InvoiceWrittenOff(_) => "invoice_written_off",
         OrderAction::TicketsReissued(_) => "tickets_reissued",
+        OrderAction::ExchangedFor(_) => "exchanged_for",
+        OrderAction::ExchangedFrom(_) => "exchanged_from",
+        OrderAction::RefundedThrough { .. } => "refunded_through",
     }
 }
 

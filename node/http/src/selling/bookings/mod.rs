@@ -68,6 +68,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::BOOKING_CONSENT_WITHDRAWAL, routes!(consent::withdraw_consent))
         .merge(super::customers::router(app))
         .merge(debts::router(app))
+        .merge(super::exchanges::router(app))
         .merge(super::documents::router(app))
         .merge(super::erasure::router(app))
 }
@@ -82,9 +83,9 @@ struct BookHoldForm {
     hold_id: HoldId,
     /// The hold's token. Omit it if you send `X-Hold-Token` or your account placed the hold.
     hold_token: Option<String>,
-    /// The payment method.
-    payment: PaymentMethodForm,
-    /// E-mail address for the tickets. Required for guests; defaults to the account's.
+    /// The payment method. Required, except for an exchange for which nothing is due.
+    payment: Option<PaymentMethodForm>,
+    /// E-mail address for the tickets. Required for guests; defaults to the account's. An exchange keeps its buyer.
     #[schema(example = "ada@example.com")]
     email: Option<String>,
     /// The name on the tickets.
@@ -210,10 +211,22 @@ async fn book_hold(
         Some(text) => Some(guest_tokens::decode(text).ok_or_else(Problem::hold_expired)?),
         None => guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN),
     };
-    let mut payment = validate_payment_method(&app, body.payment, body.marketing_consent, &storefront)?;
+    // An exchange needs no buyer. If the hold is gone, the ledger replays a retry and rejects anything else.
+    let is_incomplete = body.payment.is_none() || (body.email.is_none() && caller.account_id().is_none());
+    let skips_buyer =
+        is_incomplete && app.selling.find_hold(body.hold_id)?.is_none_or(|hold| hold.exchange.is_some());
+    let mut payment = match body.payment {
+        Some(method) => validate_payment_method(&app, method, body.marketing_consent, &storefront)?,
+        None if skips_buyer => payment_choice(&app, String::new(), false, &storefront),
+        None => return Err(Problem::new(kinds::PAYMENT_METHOD_REQUIRED)),
+    };
     payment.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
     let language = buyer_language(&app, &headers);
-    let buyer = Buyer { language, ..resolve_buyer(&app, &caller, body.email.as_deref(), body.name).await? };
+    let buyer = if skips_buyer {
+        Buyer::default()
+    } else {
+        Buyer { language, ..resolve_buyer(&app, &caller, body.email.as_deref(), body.name).await? }
+    };
     let secret = crate::selling::holds::resolve_hold_secret(&app, body.hold_id, &caller, token)?;
     let request = OrderRequest { hold: body.hold_id, secret, buyer, payment };
     let from = app.limits.buyer_network(&caller, address);
@@ -497,13 +510,20 @@ async fn await_payment_and_respond(
     let longest = MAX_PAYMENT_WAIT.min(app.settings.limits.request_timeout / 2);
     let settled = app.selling.await_payment(id, prefer.wait_duration(DEFAULT_PAYMENT_WAIT, longest)).await?;
     let proved = settled.ok_or_else(|| Problem::not_found("order"))?;
-    let is_guest = caller.account_id().is_none();
-    let asker = match caller {
-        Caller::Account(signed) => CallerCredentials::from_claims(signed),
-        Caller::Guest(_) => {
-            CallerCredentials { account: None, token: Some(proved.order.secret), ticket_token: None }
-        }
+    let signed_in = match caller {
+        Caller::Account(signed) => Some(CallerCredentials::from_claims(signed)),
+        Caller::Guest(_) => None,
     };
+    // The exchange of a guest's order stays a guest's order, even if the caller is signed in.
+    let signed_in = signed_in.filter(|asker| {
+        proved.order.replacement().is_none() || app.selling.order_role(&proved.order, asker).is_some()
+    });
+    let is_guest = signed_in.is_none();
+    let asker = signed_in.unwrap_or(CallerCredentials {
+        account: None,
+        token: Some(proved.order.secret),
+        ticket_token: None,
+    });
     let body = OrderRenderer::for_performance(app, proved.order.performance)?
         .render_order(&proved, &asker, is_guest)?;
     created_response(format!("/v1/bookings/{id}"), &body)
@@ -541,17 +561,21 @@ fn validate_payment_method(
             ),
         ));
     }
-    let (gateway, seller) = (gateway.to_owned(), app.selling.seller_name());
+    Ok(payment_choice(app, wish.method, marketing_consent, at))
+}
+
+fn payment_choice(app: &App, method: String, marketing_consent: bool, at: &StorefrontUrl) -> PaymentChoice {
+    let (gateway, seller) = (app.selling.gateway_name().to_owned(), app.selling.seller_name());
     let marketing = MarketingChoice::at_checkout(marketing_consent);
-    Ok(PaymentChoice {
+    PaymentChoice {
         gateway,
-        method: wish.method,
+        method,
         return_url: at.bookings_url(),
         seller,
         connected: None,
         marketing,
         checkout: None,
-    })
+    }
 }
 
 /// Returns the language for the buyer's e-mails.

@@ -1,0 +1,222 @@
+//! Exchanges: replacing a booking's tickets with other seats or another performance.
+
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::Response;
+use marquee_ledger::command::HoldRequest;
+use marquee_ledger::exchange::{ExchangeRefusal, ExchangeRequest, Replacement};
+use marquee_ledger::purchase::PurchaseRecord;
+use marquee_ledger::{BookingNumber, Currency, OrderId, PerformanceId, TicketId};
+use marquee_services::selling::exchanges::exchange_holder;
+use marquee_state::organizations::Permission;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::bookings::body::order_status_name;
+use super::bookings::load_authorized_order;
+use super::holds::HoldBody;
+use super::selection::{SeatResolver, SeatSelectionBody};
+use crate::api::created::created_response;
+use crate::api::references::MoneyBody;
+use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json};
+use crate::problem::Problem;
+use crate::routing::Routes;
+use crate::{App, kinds, routes, selling::guest_tokens};
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app).api_route(&routes::BOOKING_EXCHANGES, routes!(start_exchange))
+}
+
+/// Tickets to exchange, and their new seats.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct ExchangeForm {
+    /// Ids of the tickets to exchange. Defaults to all valid tickets that were not transferred.
+    #[schema(value_type = Option<Vec<String>>)]
+    tickets: Option<Vec<TicketId>>,
+    /// The new performance. Defaults to the booking's.
+    #[schema(value_type = Option<String>)]
+    performance_id: Option<PerformanceId>,
+    /// The new seats, one for each ticket.
+    selection: SeatSelectionBody,
+    /// Whether to discount the new tickets so that the buyer pays nothing more. For the event's organizer and support.
+    #[serde(default)]
+    waive_difference: bool,
+}
+
+/// The tickets that a hold or order replaces, and the resulting payment or refund.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Exchange)]
+pub(super) struct ExchangeBody {
+    /// The order that has the replaced tickets.
+    #[schema(value_type = String)]
+    booking_id: OrderId,
+    /// Ids of the replaced tickets.
+    #[schema(value_type = Vec<String>)]
+    tickets: Vec<TicketId>,
+    /// The part of `total` that the replaced tickets pay for.
+    credit: MoneyBody,
+    /// The amount that the buyer pays. It is negative if the buyer gets a refund.
+    difference: MoneyBody,
+    /// The part of a lower price that the seller keeps under the refund policy.
+    retained: MoneyBody,
+}
+
+/// The orders that exchanges link, and their payments.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = PurchaseRecord)]
+pub(super) struct PurchaseBody {
+    /// Id of the first order, which identifies the purchase.
+    #[schema(value_type = String)]
+    id: OrderId,
+    /// The orders, oldest first.
+    bookings: Vec<PurchaseOrderBody>,
+    /// The money that was paid and paid back, by order. Refunds that are still owed are not listed.
+    payments: Vec<PurchasePaymentBody>,
+}
+
+/// An order of a purchase.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = PurchaseOrder)]
+struct PurchaseOrderBody {
+    /// Unique id of the order.
+    #[schema(value_type = String)]
+    id: OrderId,
+    /// The booking number.
+    number: String,
+    /// `booked`, or `cancelled` once all of its tickets are canceled or exchanged.
+    status: &'static str,
+    /// The performance.
+    #[schema(value_type = String)]
+    performance_id: PerformanceId,
+    /// Total price, including the credit of exchanged tickets.
+    total: MoneyBody,
+}
+
+/// One movement of money in a purchase.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = PurchasePayment)]
+struct PurchasePaymentBody {
+    /// The order that the payment belongs to.
+    #[schema(value_type = String)]
+    booking_id: OrderId,
+    /// The name of the gateway, or the means of payment at a till: `cash`, `card` or `invoice`.
+    method: String,
+    /// The amount. It is negative for a refund or chargeback.
+    amount: MoneyBody,
+}
+
+/// Start an exchange
+///
+/// Holds new seats for tickets of a booking, within one venue, seller and currency. The hold's `exchange` states the
+/// difference. Book the hold with `POST /v1/bookings` to swap the tickets; until then, the old ones stay valid. A buyer
+/// can exchange the order's `exchangeable_tickets`. The event's organizer and support are not bound by the
+/// performance's rules or the cancellation deadline.
+#[utoipa::path(
+    post, operation_id = "start_exchange", path = routes::BOOKING_EXCHANGES.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The order"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-queue-pass" = Option<String>, Header, description = "The pass, if the new performance has a waiting room"),
+    ),
+    request_body = ExchangeForm,
+    responses((status = 201, description = "The new seats are held", body = HoldBody<'_>)),
+)]
+async fn start_exchange(
+    State(app): State<App>,
+    Id(id): Id<OrderId>,
+    caller: Caller,
+    ClientIp(address): ClientIp,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
+    Json(body): Json<ExchangeForm>,
+) -> Result<Response, Problem> {
+    let asker = guest_tokens::caller_credentials(&caller, &headers);
+    let (found, role) = load_authorized_order(&app, id, &asker)?;
+    // The hold's token gives access to the new tickets, and a lower price causes a refund.
+    for permission in [Permission::EditOrders, Permission::Refund] {
+        app.authorize_seller(&caller, permission, &found.order, role)?;
+    }
+    let by = caller.account_id().filter(|_by| role.may_act_for_seller());
+    if body.waive_difference && by.is_none() {
+        return Err(Problem::forbidden("only the event's organizer and support can waive a difference"));
+    }
+    // The ledger treats an empty list as all tickets.
+    if body.tickets.as_ref().is_some_and(Vec::is_empty) {
+        return Err(
+            Problem::new(kinds::EMPTY_SELECTION).with_field_error("/tickets", "select at least one ticket")
+        );
+    }
+    let performance = body.performance_id.unwrap_or(found.order.performance);
+    // This node may not have the seat map of another venue.
+    if performance.partition() != id.partition() {
+        return Err(ExchangeRefusal::OtherPerformance.into());
+    }
+    let shop = SeatResolver::for_published(&app, performance)?;
+    let secret = guest_tokens::new_secret(&idempotency);
+    let selection = shop.resolve_selection(&body.selection)?;
+    let hold =
+        HoldRequest { performance, holder: exchange_holder(&found.order), selection, secret, options: None };
+    let (from, pass) = if by.is_some() {
+        (None, None)
+    } else {
+        let client = (&caller, address, &headers);
+        let pass = super::queue::admit_hold(&app, client, performance, idempotency.key()).await?;
+        (app.limits.buyer_network(&caller, address), pass)
+    };
+    let (tickets, waives_difference) = (body.tickets.unwrap_or_default(), body.waive_difference);
+    let request = ExchangeRequest { order: id, tickets, hold, pass, by, waives_difference };
+    let held = app.selling.start_exchange(from, idempotency.key(), request).await;
+    let held = held.map_err(|error| shop.error_to_problem(error))?;
+    created_response(format!("/v1/holds/{}", held.hold), &shop.render_new_hold(&held, secret))
+}
+
+impl ExchangeBody {
+    /// Describes an exchange for new tickets that cost `total`.
+    pub(super) fn new(replacement: &Replacement, total: i64, currency: Currency) -> Self {
+        Self {
+            booking_id: replacement.order,
+            tickets: replacement.tickets.iter().map(|old| replacement.order.ticket(old.index)).collect(),
+            credit: MoneyBody::new(replacement.credit, currency),
+            difference: MoneyBody::new(replacement.difference(total), currency),
+            retained: MoneyBody::new(replacement.fee, currency),
+        }
+    }
+}
+
+impl PurchaseBody {
+    pub(super) fn new(purchase: PurchaseRecord, currency: Currency) -> Self {
+        let bookings = purchase.orders.iter().map(|order| PurchaseOrderBody {
+            id: order.id,
+            number: BookingNumber::from(order.id).to_string(),
+            status: order_status_name(order.status),
+            performance_id: order.performance,
+            total: MoneyBody::new(order.total, currency),
+        });
+        let payments = purchase.payments.into_iter().map(|payment| PurchasePaymentBody {
+            booking_id: payment.order,
+            method: payment.method,
+            amount: MoneyBody::new(payment.amount, currency),
+        });
+        Self { id: purchase.id, bookings: bookings.collect(), payments: payments.collect() }
+    }
+}
+
+impl From<ExchangeRefusal> for Problem {
+    fn from(refusal: ExchangeRefusal) -> Self {
+        match refusal {
+            ExchangeRefusal::NotAllowed => Self::new(kinds::EXCHANGE_NOT_ALLOWED),
+            ExchangeRefusal::TicketCount(tickets) => Self::new(kinds::EXCHANGE_TICKET_COUNT)
+                .detail(refusal.to_string())
+                .with_extension("tickets", tickets),
+            ExchangeRefusal::OtherPerformance => Self::new(kinds::EXCHANGE_OTHER_PERFORMANCE),
+            ExchangeRefusal::TicketsChanged => Self::new(kinds::EXCHANGE_OUTDATED),
+            ExchangeRefusal::TooManyExchanges => Self::new(kinds::HISTORY_FULL).detail(refusal.to_string()),
+            ExchangeRefusal::PaymentRequired => Self::new(kinds::PAYMENT_METHOD_REQUIRED),
+            ExchangeRefusal::FixedPrice
+            | ExchangeRefusal::NotImportable
+            | ExchangeRefusal::CardPaymentOpen => Self::new(kinds::NOT_POSSIBLE).detail(refusal.to_string()),
+        }
+    }
+}
