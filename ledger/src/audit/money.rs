@@ -41,6 +41,11 @@ pub(super) fn find_violations(order: &Order) -> Vec<String> {
         order.balance(PostingAccount::Gateway) == captured - settled,
         "the gateway's balance is not captured less settled",
     );
+    let at_tills: i64 = order.till_payments().iter().map(|payment| payment.amount).sum();
+    check(
+        order.till_payments().is_empty() || at_tills == order.balance(PostingAccount::Gateway),
+        "its till payments do not sum to the money that the tills hold",
+    );
     check(
         order.balance(PostingAccount::Bank) == transferred - paid_otherwise,
         "the bank balance differs from the invoice payments minus the refunds paid another way",

@@ -34,6 +34,8 @@ use crate::layout::{SeatIndex, SeatKind};
 use crate::money::PostingAccount;
 use crate::order::{Buyer, Order, OrderStatus, PaymentStatus, Posting, Ticket, TicketStatus};
 use crate::promo_codes::PromoCode;
+use crate::pricing::Pricing;
+use crate::purchase::TillPayment;
 use crate::quote::quote;
 use crate::terms::{RefundPolicy, Terms};
 
@@ -256,13 +258,22 @@ pub struct CounterSale {
     #[stored(since = 9)]
     #[serde(default)]
     pub sold_by: Option<Actor>,
+    /// The order lines. `None` below feature level 12. A branch also omits them if it knows no sales rules and the
+    /// sale has no code, because its venue may then be below that level.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub pricing: Option<Box<Pricing>>,
+    /// The payments, if the sale was split or rounded.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub payments: Vec<TillPayment>,
 }
 
 impl CounterSale {
     /// Returns the total price in minor units.
     #[must_use]
     pub fn total(&self) -> i64 {
-        quote(&self.places).total
+        quote(&self.places).total + self.pricing.as_ref().map_or(0, |pricing| pricing.extras())
     }
 
     /// Builds the booked order for this sale.
@@ -288,7 +299,7 @@ impl CounterSale {
                 AuditRemark { deed: OrderAction::Sold, reason: String::new(), by: None, actor: Some(actor) };
             Posting { at_ms, lines: Vec::new(), remark: Some(remark) }
         });
-        Order {
+        let mut order = Order {
             id: self.order,
             performance,
             event: terms.event,
@@ -320,10 +331,12 @@ impl CounterSale {
             charge_task: None,
             changed_at_index: 0,
             whole_until_ms: 0,
-            pricing: None,
+            pricing: self.pricing.clone(),
             details: None,
             purchase: None,
-        }
+        };
+        order.add_till_payments(self.payments.clone());
+        order
     }
 }
 

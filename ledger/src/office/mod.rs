@@ -5,7 +5,7 @@
 //! be stored in any group's ledger, usually on another node. A branch sells its allotted seats without
 //! contacting the venue and reports its sales when it is online.
 //!
-//! Reading order: [`member`], [`door`], [`till`], [`allotment`], then `rows` for the storage layout.
+//! Reading order: [`member`], [`door`], [`till`], [`counter_pricing`], [`payments`], [`allotment`], then `rows` for the storage layout.
 //!
 //! **Invariants**, checked by the [audit](crate::audit):
 //!
@@ -17,8 +17,10 @@
 pub mod activity;
 pub mod allotment;
 pub mod closing;
+pub mod counter_pricing;
 pub mod door;
 pub mod member;
+pub mod payments;
 mod queries;
 pub(crate) mod rows;
 pub mod till;

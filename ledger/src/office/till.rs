@@ -11,12 +11,16 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::member::ClerkPermissions;
+use super::payments::{PaymentTotals, SPLIT_METHOD};
+use crate::checkout::HoldOptions;
 use crate::command::{PricedSeat, Secret, Selection};
 #[doc(hidden)]
 pub use crate::compat::office::till::*;
 use crate::ids::{HoldId, OrderId, PerformanceId, TicketId};
 use crate::money::Currency;
 use crate::order::Buyer;
+use crate::pricing::OrderLine;
+use crate::purchase::TillPayment;
 use crate::record;
 
 /// Gateway name of orders paid at a box office. Their refunds bypass the gateways and remain owed until a
@@ -68,13 +72,21 @@ pub struct Session {
     pub sold: u32,
     /// Number of tickets returned.
     pub returned: u32,
+    /// The multiple that cash payments are rounded to, or 0 if they are not rounded.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub cash_increment: i64,
+    /// Cash that rounding added to the drawer, or took from it if negative. `cash` does not include it.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub rounding: i64,
 }
 
 impl Session {
     /// Returns the expected cash balance of the drawer.
     #[must_use]
     pub const fn drawer_balance(&self) -> i64 {
-        self.float.saturating_add(self.moved).saturating_add(self.cash)
+        self.float.saturating_add(self.moved).saturating_add(self.cash).saturating_add(self.rounding)
     }
 
     /// Returns the session after applying `receipt`, or `None` if the till is then closed.
@@ -93,17 +105,20 @@ impl Session {
                 invoice: 0,
                 sold: 0,
                 returned: 0,
+                cash_increment: receipt.cash_increment,
+                rounding: 0,
             }),
             ReceiptEvent::Moved { .. } => {
                 before.map(|session| Self { moved: session.moved.saturating_add(amount), ..session })
             }
             ReceiptEvent::Traded { sold, returned, tender, .. } => before.map(|mut session| {
-                let sum = match tender {
-                    Tender::Cash { .. } | Tender::Free { .. } => &mut session.cash,
-                    Tender::Card => &mut session.card,
-                    Tender::Invoice { .. } => &mut session.invoice,
-                };
-                *sum = sum.saturating_add(amount);
+                let PaymentTotals { cash, card, rounding } = receipt.payment_totals();
+                session.cash = session.cash.saturating_add(cash);
+                session.card = session.card.saturating_add(card);
+                session.rounding = session.rounding.saturating_add(rounding);
+                if let Tender::Invoice { .. } = tender {
+                    session.invoice = session.invoice.saturating_add(amount);
+                }
                 session.sold += tickets(sold);
                 session.returned += tickets(returned);
                 session
@@ -141,7 +156,8 @@ pub struct Receipt {
     pub clerk: String,
     /// Currency of the receipt's amounts.
     pub currency: Currency,
-    /// Amount received in minor units, or paid out if negative. On a closing receipt, the cash counted.
+    /// Amount received in minor units, or paid out if negative, before cash rounding. On a closing receipt, the cash
+    /// counted.
     pub amount: i64,
     /// The operation that the receipt records.
     pub event: ReceiptEvent,
@@ -151,6 +167,10 @@ pub struct Receipt {
     #[stored(since = 10)]
     #[serde(default)]
     pub original_hash: Option<[u8; 32]>,
+    /// On an opening receipt, the [`Session::cash_increment`]. Otherwise 0.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub cash_increment: i64,
 }
 
 impl Receipt {
@@ -174,6 +194,15 @@ impl Receipt {
         (event != self.event).then(|| Self { event, original_hash: Some(self.hash()), ..self.clone() })
     }
 
+    /// Returns the cash and card amounts of a sale, return or exchange. They are zero for any other receipt.
+    #[must_use]
+    pub fn payment_totals(&self) -> PaymentTotals {
+        let ReceiptEvent::Traded { sold, returned, tender, .. } = &self.event else {
+            return PaymentTotals::default();
+        };
+        tender.totals(self.amount, sold.iter().chain(returned).flat_map(|lines| &lines.payments))
+    }
+
     /// Returns the order whose tickets are handed out with this receipt, if any.
     #[must_use]
     pub fn ticket_order_id(&self) -> Option<OrderId> {
@@ -187,6 +216,7 @@ impl Receipt {
 
 /// The operation recorded on a receipt.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[allow(clippy::large_enum_variant, reason = "most receipts are trades, and few are in memory at once")]
 pub enum ReceiptEvent {
     /// A session was opened. The receipt's amount is the float.
     #[stored(since = 7)]
@@ -240,6 +270,14 @@ pub struct ReceiptLines {
     #[stored(since = 9)]
     #[serde(default)]
     pub used: u16,
+    /// The order lines that were sold or reversed. Their ticket indices refer to `places`. Empty if the order has none.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub lines: Vec<OrderLine>,
+    /// How `amount` was paid, with negative amounts for a return. Empty if it was neither split nor rounded.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub payments: Vec<TillPayment>,
 }
 
 /// Payment method at a till.
@@ -266,6 +304,14 @@ pub enum Tender {
         /// Reason for the comp.
         reason: String,
     },
+    /// Card for a part of a sale, and cash for the rest. It also refunds such a sale, but cannot pay for an exchange.
+    #[stored(since = 12, fields = 2)]
+    Split {
+        /// The card part of a sale, in minor units. A return ignores it.
+        card: i64,
+        /// Cash received from the customer in minor units, or `None` for the exact amount.
+        given: Option<i64>,
+    },
 }
 
 impl Tender {
@@ -277,6 +323,20 @@ impl Tender {
             Self::Card => "card",
             Self::Invoice { .. } => INVOICE_METHOD,
             Self::Free { .. } => "free",
+            Self::Split { .. } => SPLIT_METHOD,
+        }
+    }
+
+    /// Divides the net amount `due` of a trade into cash and card. `payments` are the trade's split or rounded
+    /// payments and payouts.
+    #[must_use]
+    pub fn totals<'p>(&self, due: i64, payments: impl IntoIterator<Item = &'p TillPayment>) -> PaymentTotals {
+        let listed: PaymentTotals = payments.into_iter().collect();
+        match self {
+            Self::Cash { .. } | Self::Free { .. } => PaymentTotals { cash: due, card: 0, ..listed },
+            Self::Card => PaymentTotals { card: due, ..PaymentTotals::default() },
+            Self::Invoice { .. } => PaymentTotals::default(),
+            Self::Split { .. } => listed,
         }
     }
 }
@@ -351,6 +411,9 @@ pub enum Operation {
     /// Closes the session with the counted cash amount.
     #[stored(since = 7)]
     Close(i64),
+    /// Like [`Open`](Self::Open), with a [cash rounding increment](Session::cash_increment) as the third value.
+    #[stored(since = 12, fields = 3)]
+    OpenWithRounding(Currency, i64, i64),
 }
 
 /// A sale, a return, or an exchange.
@@ -381,6 +444,10 @@ pub struct Sale {
     pub secret: Secret,
     /// The seller of record.
     pub seller: String,
+    /// The promo code, add-ons and donation.
+    #[stored(since = 12)]
+    #[serde(default)]
+    pub options: Option<Box<HoldOptions>>,
 }
 
 /// The seats requested in a sale.

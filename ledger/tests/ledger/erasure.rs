@@ -210,6 +210,7 @@ fn an_invoice_is_erased_once_it_is_paid_and_its_legal_period_has_ended() {
         buyer: guest_buyer("ulla"),
         secret: secret_for("ulla"),
         seller: String::new(),
+        options: None,
     };
     let tender = Tender::Invoice { to: "ulla".to_owned() };
     let trade = TillTransaction { sale: Some(sale), back: None, tender, expected: None };

@@ -150,6 +150,7 @@ async fn counter_tickets_cannot_be_cancelled_online_at_feature_level_8() {
         buyer: Buyer::default(),
         secret: Secret(1),
         seller: String::new(),
+        options: None,
     };
     let trade = TillTransaction {
         sale: Some(sale),

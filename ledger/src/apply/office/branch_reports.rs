@@ -14,12 +14,15 @@ use crate::error::FatalError;
 use crate::history::Actor;
 use crate::ids::{OrderId, TICKETS_PER_ORDER_MAX, TicketId};
 use crate::layout::SeatIndex;
+use crate::levels;
 use crate::money::PostingAccount;
 use crate::office::OfficeOutcome;
 use crate::office::allotment::{Allotment, AllotmentStatus, CounterSale, MAX_ALLOTMENT_SEATS, SalesLogEntry};
+use crate::office::counter_pricing::price_by_terms;
 use crate::office::door::TicketAttendance;
 use crate::office::rows::{AllottedSeatList, OfficeRows, ReportedOrder};
 use crate::order::{Order, OrderStatus, TicketStatus};
+use crate::pricing::SaleKind;
 use crate::quote::full_refund_quote;
 use crate::tables::{self, KillRecord};
 use crate::terms::PRICE_MAX;
@@ -95,6 +98,7 @@ impl LedgerEntry<'_> {
                     && sale.places.iter().all(|place| {
                         matches!(place.place, SeatOrArea::Seat(seat) if seats.is_none_or(|seats| seats.contains(&seat))) && (0..=PRICE_MAX).contains(&place.price)
                     })
+                    && sale.has_valid_amounts()
             }
         };
         if is_sound { Ok(()) } else { Err(invalid_refusal("an entry is none of this allotment")) }
@@ -120,11 +124,18 @@ impl LedgerEntry<'_> {
             }
             return Ok(is_same);
         }
-        let (performance, now_ms) = (allotment.performance, self.at.now_ms);
+        let (performance, now_ms, level) = (allotment.performance, self.at.now_ms, self.level);
         let inventory = self.inventory_mut(performance)?;
         // The branch's clock may be wrong, so clamp the sale time to between the allotment and this report.
         let sale = CounterSale { at_ms: sale.at_ms.max(allotment.id.millis()).min(now_ms), ..sale.clone() };
-        let mut order = sale.to_order(performance, &inventory.offer.terms);
+        let terms = &inventory.offer.terms;
+        let mut order = sale.to_order(performance, terms);
+        if level >= levels::ORDER_LINES && order.pricing.is_none() && terms.rules.is_none() {
+            // Without rules, the calculation only writes one line per ticket at its reported price.
+            let plain =
+                price_by_terms(terms, sale.places.clone(), (SaleKind::Counter, sale.at_ms), None, None);
+            order.pricing = plain.ok().and_then(|plain| plain.pricing);
+        }
         let from = if allotment.is_open() { killed_by(allotment.id.0) } else { FREE_SEAT };
         let is_there = |place| matches!(place, SeatOrArea::Seat(seat) if inventory.status(seat).zip(inventory.owner(seat)) == Some(from));
         let gets_seats = !allotment.is_written_off && without_prices(&sale.places).all(is_there);
@@ -184,7 +195,7 @@ impl LedgerEntry<'_> {
         let is_owed = order.counter_refund_amount(-order.balance(PostingAccount::Sales)) == order.total;
         let (valid, cause) =
             (order.valid_ticket_indices(), Cause { reason: VOID_REASON, actor: actor.clone() });
-        self.refund_at_till(&mut order, &valid, false, &cause)?;
+        self.refund_at_till(&mut order, &valid, false, 0, &cause)?;
         Ok(is_unused && is_owed)
     }
 
@@ -204,7 +215,7 @@ impl LedgerEntry<'_> {
                 ));
             }
             (false, false) if theirs.counter_refund_amount(0) == 0 => {
-                self.refund_at_till(&mut known, &valid, false, &Cause::system(VOID_REASON))?
+                self.refund_at_till(&mut known, &valid, false, 0, &Cause::system(VOID_REASON))?
             }
             (false, false) => {
                 self.cancel_order(&mut known, VOID_REASON)?;

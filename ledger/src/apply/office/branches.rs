@@ -15,6 +15,7 @@ use crate::office::rows::{
 use crate::office::till::{INVOICE_METHOD, RequestedSeats, Sale, Till};
 use crate::office::{OfficeOutcome, OfficeRefusal};
 use crate::order::Buyer;
+use crate::pricing::SaleKind;
 use crate::refusal::Refusal;
 use crate::rules::{Action, Party};
 
@@ -91,11 +92,13 @@ impl LedgerEntry<'_> {
     fn sell_as_reseller(&mut self, branch: OfficeId, sale: &Sale) -> CommandResult {
         let (pick, places) = self.select_allotted_seats(branch, sale)?;
         seat_selection::check_sale_times(&pick.consignment.terms, self.at.now_ms)?;
+        let priced =
+            self.price_at_branch(&pick.consignment, places, SaleKind::Counter, sale.options.as_deref())?;
         // All checks passed; no rejection past this point.
         let order = pick.next_order_id();
         let reseller = Actor::Reseller(pick.channel.clone());
         let made =
-            self.build_counter_sale(order, sale, places, INVOICE_METHOD, pick.channel.clone(), &reseller);
+            self.build_counter_sale(order, sale, priced, INVOICE_METHOD, pick.channel.clone(), &reseller);
         self.record_branch_sale(branch, pick, made, None)?;
         Ok(OfficeOutcome::Resold(order).into())
     }
@@ -139,7 +142,7 @@ impl LedgerEntry<'_> {
         &mut self,
         branch: OfficeId,
         pick: ConsignmentStock,
-        sale: CounterSale,
+        mut sale: CounterSale,
         session: Option<(u8, u32)>,
     ) -> Result<(), FatalError> {
         let ConsignmentStock { mut consignment, mut lots, .. } = pick;
@@ -148,6 +151,9 @@ impl LedgerEntry<'_> {
         });
         self.tables.offices.put_record(branch.0, consignment.id.0, &AllottedSeatList(lots))?;
         consignment.orders += 1;
+        // Rules or a code prove that the venue's group can read order lines. Without them, the lines add nothing.
+        sale.pricing =
+            sale.pricing.filter(|pricing| consignment.terms.rules.is_some() || pricing.code.is_some());
         let sold = BranchOrder { allotment: consignment.id, sale, session, is_void: false, voided_by: None };
         self.append_sales_log(branch, consignment, &sold)
     }

@@ -5,6 +5,7 @@ mod branch_reports;
 mod branches;
 mod door;
 mod members;
+mod sale_pricing;
 mod service_desk;
 mod till_transactions;
 mod tills;

@@ -11,9 +11,11 @@ use crate::history::{Actor, MAX_REMARKS, OrderAction};
 use crate::hold::Hold;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId};
 use crate::office::OfficeOutcome;
+use crate::office::counter_pricing::PricedSale;
 use crate::office::member::{ClerkPermission, ClerkPermissions};
 use crate::office::rows::OfficeRows;
 use crate::office::till::{DeskCommand, DoorNote, Reservation};
+use crate::pricing::SaleKind;
 use crate::refusal::Refusal;
 use crate::tables;
 
@@ -120,13 +122,16 @@ impl LedgerEntry<'_> {
             ));
         }
         let places = seat_selection::select_seats(inventory, &request.selection, places_max)?;
+        let currency = terms.currency;
+        let PricedSale { places, pricing } =
+            self.price_at_venue(request.performance, places, SaleKind::Counter, None, None)?;
         let granted = ValidatedHold {
             places,
             customers: Vec::new(),
             ticket_limit: 0,
-            currency: terms.currency,
+            currency,
             expires_at_ms,
-            pricing: None,
+            pricing,
         };
         // All checks passed; no rejection past this point.
         let (id, hold) = self.make_hold(request, granted)?;

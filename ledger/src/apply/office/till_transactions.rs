@@ -10,7 +10,7 @@ use crate::apply::refunds::resolve_ticket_indices;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
 use crate::apply::{ApplyError, LedgerEntry, seat_selection};
 use crate::change::OrderNotice;
-use crate::command::{CancellingParty, PricedSeat};
+use crate::command::CancellingParty;
 use crate::error::FatalError;
 use crate::history::{Actor, OrderAction};
 use crate::hold::Hold;
@@ -18,6 +18,7 @@ use crate::ids::{HoldId, OfficeId, OrderId, TillId};
 use crate::money::{Currency, PostingAccount};
 use crate::office::OfficeRefusal;
 use crate::office::allotment::{Consignment, CounterSale};
+use crate::office::counter_pricing::PricedSale;
 use crate::office::member::ClerkPermission;
 use crate::office::rows::{BranchOrder, OfficeRows, ReturnedUnpaidSale};
 use crate::office::till::{
@@ -25,7 +26,8 @@ use crate::office::till::{
     Session, Tender, Till, TillTransaction,
 };
 use crate::order::{Order, RefundStatus};
-use crate::quote::{quote, refund_quote};
+use crate::purchase::TillPayment;
+use crate::quote::refund_quote;
 use crate::refusal::Refusal;
 use crate::rules::{Action, Party};
 use crate::tables::order_key;
@@ -34,7 +36,8 @@ use crate::terms::{PRICE_MAX, Terms};
 /// A validated sale.
 struct CheckedSale<'s> {
     sale: &'s Sale,
-    places: Vec<PricedSeat>,
+    priced: PricedSale,
+    payments: Vec<TillPayment>,
     currency: Currency,
     source: SeatSource,
 }
@@ -73,28 +76,36 @@ impl LedgerEntry<'_> {
         clerk: &Clerk,
     ) -> Result<(i64, ReceiptEvent), ApplyError> {
         let (office, tender) = (id.office(), &trade.tender);
-        let sale = trade.sale.as_ref().map(|sale| self.check_sale(office, sale, tender)).transpose()?;
+        if matches!(tender, Tender::Split { .. }) && trade.sale.is_some() && trade.back.is_some() {
+            return Err(invalid_refusal(
+                "an exchange cannot be split; return the tickets and sell the new ones separately",
+            ));
+        }
+        let increment = session.cash_increment;
+        let sale =
+            trade.sale.as_ref().map(|sale| self.check_sale(office, sale, tender, increment)).transpose()?;
         if sale.is_some() && matches!(tender, Tender::Free { .. }) {
             clerk.permissions.require(ClerkPermission::Comp)?;
         }
-        let back = trade.back.as_ref().map(|back| self.check_return(id, till, back)).transpose()?;
+        let back =
+            trade.back.as_ref().map(|back| self.check_return(id, till, back, increment)).transpose()?;
         if let Some(back) = &back {
             self.check_return_rules(id, session, back, sale.is_some(), Party::Clerk(clerk.permissions))?;
         }
-        let due = validate_tender(till, session, trade, sale.as_ref(), back.as_ref())?;
+        let (due, card_due) = validate_tender(till, session, trade, sale.as_ref(), back.as_ref())?;
         // All checks passed; no rejection past this point.
         let reason = trade.back.as_ref().map(|back| back.reason.clone()).unwrap_or_default();
         let cause = Cause { reason: &reason, actor: clerk.actor.clone() };
-        let returned = back.map(|back| self.apply_return(office, back, &cause)).transpose()?;
+        let returned = back.map(|back| self.apply_return(office, back, increment, &cause)).transpose()?;
         let sold = sale.map(|sale| self.apply_sale(id, till, sale, tender, &clerk.actor)).transpose()?;
-        if *tender == Tender::Card
+        if uses_card(tender)
             && let Some(lines) = sold.as_ref().or(returned.as_ref())
         {
             // If the returned order's card payment was never confirmed, do not refund it to the card.
             let is_undone = |unpaid: &mut PendingCardPayment| {
                 unpaid.amount > 0 && returned.as_ref().is_some_and(|lines| lines.order == unpaid.order)
             };
-            let (mut amount, receipt) = (due, till.receipts + 1);
+            let (mut amount, receipt) = (card_due, till.receipts + 1);
             for undone in till.unpaid.extract_if(.., is_undone) {
                 amount += undone.amount;
                 let late = PendingCardPayment { amount: -undone.amount, ..undone };
@@ -112,17 +123,21 @@ impl LedgerEntry<'_> {
         office: OfficeId,
         sale: &'s Sale,
         tender: &Tender,
+        cash_increment: i64,
     ) -> Result<CheckedSale<'s>, ApplyError> {
         check_same_venue(office, sale.performance.partition(), Refusal::UnknownPerformance)?;
         let (now_ms, places_max) = (self.at.now_ms, self.limits.max_seats_per_hold());
-        let level = self.level();
-        let (mut places, currency, source) = match (&sale.places, office.is_venue_office()) {
+        let (level, options) = (self.level(), sale.options.as_deref());
+        let kind = tender.sale_kind(options)?;
+        let (priced, currency, source) = match (&sale.places, office.is_venue_office()) {
             (RequestedSeats::Free(selection), true) => {
                 let inventory = self.scheduled_inventory(sale.performance)?;
                 check_counter_sale_window(&inventory.offer.terms, now_ms, level)?;
+                let places = seat_selection::select_seats(inventory, selection, places_max)?;
+                let currency = inventory.offer.terms.currency;
                 (
-                    seat_selection::select_seats(inventory, selection, places_max)?,
-                    inventory.offer.terms.currency,
+                    self.price_at_venue(sale.performance, places, kind, options, None)?,
+                    currency,
                     SeatSource::Free,
                 )
             }
@@ -132,18 +147,18 @@ impl LedgerEntry<'_> {
                     return Err(Refusal::UnknownHold.into());
                 }
                 let currency = self.scheduled_inventory(sale.performance)?.offer.terms.currency;
-                (hold.places.clone(), currency, SeatSource::Reserved(*id, Box::new(hold), reservation.name))
+                let priced = self.price_reserved(&hold, kind, options)?;
+                (priced, currency, SeatSource::Reserved(*id, Box::new(hold), reservation.name))
             }
             (_, false) => {
                 let (pick, places) = self.select_allotted_seats(office, sale)?;
                 check_counter_sale_window(&pick.consignment.terms, now_ms, level)?;
-                (places, pick.consignment.terms.currency, SeatSource::Allotted(Box::new(pick)))
+                let priced = self.price_at_branch(&pick.consignment, places, kind, options)?;
+                (priced, pick.consignment.terms.currency, SeatSource::Allotted(Box::new(pick)))
             }
         };
-        if let Tender::Free { .. } = tender {
-            places.iter_mut().for_each(|place| place.price = 0);
-        }
-        Ok(CheckedSale { sale, places, currency, source })
+        let payments = tender.sale_payments(priced.total(), cash_increment)?;
+        Ok(CheckedSale { sale, priced, payments, currency, source })
     }
 
     fn apply_sale(
@@ -154,16 +169,26 @@ impl LedgerEntry<'_> {
         tender: &Tender,
         clerk: &Actor,
     ) -> Result<ReceiptLines, FatalError> {
-        let CheckedSale { sale, places, source, .. } = checked;
+        let CheckedSale { sale, priced, payments, source, .. } = checked;
         let performance = sale.performance;
         let reference = format!("{}/{}", id.number(), till.receipts + 1);
         let (order, reference) = match &source {
             SeatSource::Allotted(pick) => (pick.next_order_id(), format!("{} {reference}", pick.channel)),
             SeatSource::Free | SeatSource::Reserved(..) => (OrderId(self.next_id(performance)), reference),
         };
-        let mut made =
-            self.build_counter_sale(order, sale, places.clone(), tender.method(), reference, clerk);
-        let lines = ReceiptLines { order, performance, places, amount: made.total(), used: 0 };
+        let lines = ReceiptLines {
+            order,
+            performance,
+            places: priced.places.clone(),
+            amount: priced.total(),
+            used: 0,
+            lines: priced.lines().to_vec(),
+            payments: payments.clone(),
+        };
+        let mut made = CounterSale {
+            payments,
+            ..self.build_counter_sale(order, sale, priced, tender.method(), reference, clerk)
+        };
         let is_hold_counted = matches!(source, SeatSource::Reserved(..)) && !self.separates_counter_sales();
         let (from, hold) = match source {
             SeatSource::Allotted(pick) => {
@@ -193,7 +218,7 @@ impl LedgerEntry<'_> {
         &self,
         order: OrderId,
         sale: &Sale,
-        places: Vec<PricedSeat>,
+        priced: PricedSale,
         method: &str,
         reference: String,
         sold_by: &Actor,
@@ -202,13 +227,15 @@ impl LedgerEntry<'_> {
         CounterSale {
             order,
             at_ms: self.at.now_ms,
-            places,
+            places: priced.places,
             buyer: buyer.clone(),
             secret: *secret,
             method: method.to_owned(),
             seller: seller.clone(),
             reference,
             sold_by: self.stored_actor(sold_by),
+            pricing: priced.pricing,
+            payments: Vec::new(),
         }
     }
 
@@ -223,7 +250,13 @@ impl LedgerEntry<'_> {
         self.save_order(order)
     }
 
-    fn check_return(&self, id: TillId, till: &Till, back: &Return) -> Result<CheckedReturn, ApplyError> {
+    fn check_return(
+        &self,
+        id: TillId,
+        till: &Till,
+        back: &Return,
+        cash_increment: i64,
+    ) -> Result<CheckedReturn, ApplyError> {
         let office = id.office();
         check_same_venue(office, back.order.partition(), Refusal::UnknownOrder)?;
         if !office.is_venue_office() {
@@ -232,13 +265,8 @@ impl LedgerEntry<'_> {
             if back.tickets.is_some() {
                 return Err(OfficeRefusal::OtherOffice.into());
             }
-            let lines = ReceiptLines {
-                order: back.order,
-                performance: consignment.performance,
-                places: sold.sale.places.clone(),
-                amount: sold.sale.total(),
-                used: 0,
-            };
+            let order = sold.sale.to_order(consignment.performance, &consignment.terms);
+            let lines = ReceiptLines::for_return(&order, &order.valid_ticket_indices(), cash_increment);
             let (currency, method) = (consignment.terms.currency, sold.sale.method.clone());
             return Ok(CheckedReturn {
                 lines,
@@ -254,14 +282,12 @@ impl LedgerEntry<'_> {
             Some([]) => Vec::new(),
             tickets => resolve_ticket_indices(&order, tickets.unwrap_or_default())?,
         };
-        let places: Vec<PricedSeat> = chosen.iter().map(|index| order.tickets[*index].place).collect();
-        let amount = order.counter_refund_amount(quote(&places).total);
-        if chosen.is_empty() && amount == 0 {
+        let mut lines = ReceiptLines::for_return(&order, &chosen, cash_increment);
+        if chosen.is_empty() && lines.amount == 0 {
             return Err(Refusal::NotBooked.into());
         }
         // The cast is safe: an order has at most 200 tickets.
-        let used = self.used_among(&order, &chosen)?.len() as u16;
-        let lines = ReceiptLines { order: order.id, performance: order.performance, places, amount, used };
+        lines.used = self.used_among(&order, &chosen)?.len() as u16;
         let (currency, method) = (order.currency, order.choice.method.clone());
         let undo = ReturnTarget::Tickets(Box::new(order), chosen);
         Ok(CheckedReturn { lines, currency, method, undo, frees_used_seats: back.frees_used_seats })
@@ -306,11 +332,12 @@ impl LedgerEntry<'_> {
         &mut self,
         office: OfficeId,
         back: CheckedReturn,
+        cash_increment: i64,
         cause: &Cause<'_>,
     ) -> Result<ReceiptLines, FatalError> {
         match back.undo {
             ReturnTarget::Tickets(mut order, chosen) => {
-                self.refund_at_till(&mut order, &chosen, back.frees_used_seats, cause)?
+                self.refund_at_till(&mut order, &chosen, back.frees_used_seats, cash_increment, cause)?
             }
             ReturnTarget::Allotted(both) => self.void_branch_sale(office, both.0, both.1, &cause.actor)?,
         }
@@ -324,6 +351,7 @@ impl LedgerEntry<'_> {
         order: &mut Order,
         tickets: &[usize],
         frees_used_seats: bool,
+        cash_increment: i64,
         cause: &Cause<'_>,
     ) -> Result<(), FatalError> {
         if !tickets.is_empty() {
@@ -340,6 +368,7 @@ impl LedgerEntry<'_> {
         if owed > 0 {
             let open = order.refunds.iter_mut().filter(|refund| refund.status == RefundStatus::Requested);
             open.for_each(|refund| refund.status = RefundStatus::Settled);
+            order.record_till_payouts(order.till_payouts(owed, cash_increment));
             self.add_posting(order, &[(PostingAccount::Gateway, -owed), (PostingAccount::Owed, owed)]);
             self.add_remark(order, OrderAction::PaidOut(owed), &Cause::by(cause.actor.clone()));
         }
@@ -355,15 +384,15 @@ fn is_sold_in_session(order: &Order, till: TillId, session: &Session) -> bool {
     )
 }
 
-/// Validates the currency and tender of a trade. Returns the amount due from the customer, which is negative
-/// for a payout.
+/// Validates the currency and tender of a trade. Returns the amount due from the customer and its card part,
+/// which are negative for a payout.
 fn validate_tender(
     till: &Till,
     session: &Session,
     trade: &TillTransaction,
     sale: Option<&CheckedSale<'_>>,
     back: Option<&CheckedReturn>,
-) -> Result<i64, ApplyError> {
+) -> Result<(i64, i64), ApplyError> {
     if sale.is_none() && back.is_none() {
         return Err(Refusal::EmptySelection.into());
     }
@@ -377,7 +406,7 @@ fn validate_tender(
     if let Some(back) = back.filter(|back| back.lines.amount > 0 && back.method != trade.tender.method()) {
         return Err(OfficeRefusal::OtherTender { method: back.method.clone() }.into());
     }
-    let price = quote(sale.iter().flat_map(|sale| &sale.places)).total;
+    let price = sale.map_or(0, |sale| sale.priced.total());
     let due = price - back.map_or(0, |back| back.lines.amount);
     if trade.expected.is_some_and(|expected| expected != due) {
         return Err(OfficeRefusal::OtherAmount { due }.into());
@@ -390,17 +419,27 @@ fn validate_tender(
         // Otherwise, one unconfirmed card payment would cover two orders.
         return Err(OfficeRefusal::CardsOpen.into());
     }
-    match trade.tender {
-        Tender::Cash { given: Some(given) } if !(due.max(0)..=PRICE_MAX).contains(&given) => {
-            Err(OfficeRefusal::OtherAmount { due })
+    let payments =
+        sale.iter().flat_map(|sale| &sale.payments).chain(back.iter().flat_map(|back| &back.lines.payments));
+    let totals = trade.tender.totals(due, payments);
+    if let Tender::Cash { given } | Tender::Split { given, .. } = trade.tender {
+        let cash = totals.cash + totals.rounding;
+        if given.is_some_and(|given| !(cash.max(0)..=PRICE_MAX).contains(&given)) {
+            return Err(OfficeRefusal::OtherAmount { due }.into());
         }
-        Tender::Cash { .. } => check_drawer_balance(session, due),
-        Tender::Card if till.unpaid.len() >= MAX_PENDING_CARD_PAYMENTS && !till.unpaid.iter().any(undoes) => {
-            Err(OfficeRefusal::CardsOpen)
-        }
-        Tender::Card | Tender::Invoice { .. } | Tender::Free { .. } => Ok(()),
-    }?;
-    Ok(due)
+        check_drawer_balance(session, cash)?;
+    }
+    if uses_card(&trade.tender)
+        && till.unpaid.len() >= MAX_PENDING_CARD_PAYMENTS
+        && !till.unpaid.iter().any(undoes)
+    {
+        return Err(OfficeRefusal::CardsOpen.into());
+    }
+    Ok((due, totals.card))
+}
+
+const fn uses_card(tender: &Tender) -> bool {
+    matches!(tender, Tender::Card | Tender::Split { .. })
 }
 
 /// Rejects a till sale outside the box office sales window.

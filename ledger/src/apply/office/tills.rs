@@ -8,6 +8,7 @@ use crate::error::FatalError;
 use crate::history::{Actor, MAX_REMARKS, OrderAction};
 use crate::ids::{OfficeId, OrderId, TillId};
 use crate::office::member::{ClerkPermission, ClerkPermissions};
+use crate::office::payments::MAX_CASH_INCREMENT;
 use crate::office::rows::{BranchOrder, OfficeRows, ReturnedUnpaidSale};
 use crate::office::till::{
     DeviceJob, Operation, Receipt, ReceiptAnnotations, ReceiptEvent, Session, Till, TillCommand,
@@ -77,12 +78,19 @@ impl LedgerEntry<'_> {
         let number = till.receipts + 1;
         let actor = Actor::Clerk { name: name.to_owned(), receipt: Some((id, number)) };
         let clerk = Clerk { actor, permissions };
+        let cash_increment =
+            if let Operation::OpenWithRounding(.., increment) = operation { *increment } else { 0 };
+        if !(0..=MAX_CASH_INCREMENT).contains(&cash_increment) {
+            return Err(invalid_refusal("the cash rounding increment is negative or too high"));
+        }
         let (currency, (amount, event)) = match (operation, till.session) {
-            (Operation::Open(currency, float), None) => {
+            (Operation::Open(currency, float) | Operation::OpenWithRounding(currency, float, _), None) => {
                 till.sessions = till.sessions.max(series_start(self.rollback_epoch(id.partition()))) + 1;
                 (*currency, (check_cash_amount(*float)?, ReceiptEvent::Opened))
             }
-            (Operation::Open(..), Some(_)) => return Err(OfficeRefusal::TillOpen.into()),
+            (Operation::Open(..) | Operation::OpenWithRounding(..), Some(_)) => {
+                return Err(OfficeRefusal::TillOpen.into());
+            }
             (
                 Operation::Move(..) | Operation::Trade(_) | Operation::HandOut(_) | Operation::Close(_),
                 None,
@@ -123,6 +131,7 @@ impl LedgerEntry<'_> {
             event,
             follows: till.hash,
             original_hash: None,
+            cash_increment,
         };
         let till = Till {
             receipts: number,

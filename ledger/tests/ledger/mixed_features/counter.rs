@@ -335,5 +335,6 @@ fn sale(seats: &[SeatIndex]) -> Sale {
         buyer: guest_buyer("walk-in"),
         secret: secret_for("till"),
         seller: String::new(),
+        options: None,
     }
 }

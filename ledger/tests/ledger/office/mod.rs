@@ -3,6 +3,7 @@
 mod after_sales;
 mod allotments;
 mod doors;
+mod prices;
 mod rollbacks;
 mod script;
 mod tills;

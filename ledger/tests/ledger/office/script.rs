@@ -5,6 +5,7 @@
 //! numbered from 0 in creation order; `0.1` is the second ticket of the first order. Both ledgers are audited
 //! and reopened after each line.
 
+use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::command::{BestAvailable, CancellingParty, Selection};
 use marquee_ledger::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::office::allotment::{
@@ -49,7 +50,11 @@ pub(super) struct ScriptRunner {
 
 #[track_caller]
 pub(super) fn run_script(layout: &str, table: &str) -> ScriptRunner {
-    let mut house = ScriptRunner::new(layout);
+    continue_script(ScriptRunner::new(layout), table)
+}
+
+#[track_caller]
+pub(super) fn continue_script(mut house: ScriptRunner, table: &str) -> ScriptRunner {
     for line in table.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
         let (deed, expected) = line.split_once("=>").unwrap_or((line, "ok"));
         assert_eq!(house.run_line(deed), expected.trim(), "{line}");
@@ -166,6 +171,11 @@ impl ScriptRunner {
     fn parse_counter_command(&self, words: &ScriptLine<'_>) -> Option<OfficeCommand> {
         let till = words.value_after("till").unwrap_or(1);
         let operation = match words.0[0] {
+            "open" if words.has("rounding") => Operation::OpenWithRounding(
+                default_terms().currency,
+                words.first_argument(),
+                words.value_after("rounding").unwrap(),
+            ),
             "open" => Operation::Open(
                 words.value_after("in").unwrap_or(default_terms().currency),
                 words.first_argument(),
@@ -222,6 +232,16 @@ impl ScriptRunner {
             buyer: Buyer::default(),
             secret: secret_for("till"),
             seller: String::new(),
+            options: HoldOptions {
+                promo_code: words.value_after("code").unwrap_or_default(),
+                add_ons: words
+                    .value_after("programs")
+                    .map(|count| ("program".to_owned(), count))
+                    .into_iter()
+                    .collect(),
+                donation: words.value_after("donation").unwrap_or(0),
+            }
+            .boxed(),
         }
     }
 
@@ -237,6 +257,10 @@ impl ScriptRunner {
         });
         let mut others = [
             Tender::Card,
+            Tender::Split {
+                card: words.value_after("split").unwrap_or(0),
+                given: words.value_after("given"),
+            },
             Tender::Invoice { to: "School".to_owned() },
             Tender::Free { reason: "press".to_owned() },
         ]
@@ -615,6 +639,7 @@ fn refusal_name(refusal: &Refusal) -> String {
     }
     format!("{refusal:?}")
         .trim_start_matches("Office(")
+        .trim_start_matches("Pricing(")
         .chars()
         .take_while(char::is_ascii_alphabetic)
         .collect()

@@ -253,6 +253,7 @@ impl History<'_> {
             buyer: guest(String::new(), String::new()),
             secret: random_secret(),
             seller: SELLER.to_owned(),
+            options: None,
         };
         let trade = TillTransaction { sale: Some(sale), back: None, tender, expected: None };
         self.ring(Operation::Trade(Box::new(trade))).await

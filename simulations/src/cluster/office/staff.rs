@@ -106,6 +106,7 @@ impl Staff {
             buyer: Buyer::default(),
             secret: Secret(dice.next_u128()),
             seller: String::new(),
+            options: None,
         }
     }
 

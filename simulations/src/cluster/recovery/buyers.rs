@@ -50,6 +50,7 @@ impl Shopper {
                 buyer: Buyer::default(),
                 secret: Secret(self.client.dice.next_u128()),
                 seller: String::new(),
+                options: None,
             };
             let tender = Tender::Cash { given: None };
             let trade = TillTransaction { sale: Some(sale), back: None, tender, expected: None };

@@ -357,6 +357,7 @@ impl Workload {
             buyer: Buyer::default(),
             secret: Secret(self.client.dice.next_u128()),
             seller: String::new(),
+            options: None,
         }
     }
 

@@ -1,0 +1,74 @@
+//! Pricing the sales and reservations of a venue's own office and of its branches.
+
+use super::invalid_refusal;
+use crate::apply::pricing::PriceRequest;
+use crate::apply::{ApplyError, LedgerEntry};
+use crate::checkout::HoldOptions;
+use crate::command::PricedSeat;
+use crate::hold::Hold;
+use crate::ids::PerformanceId;
+use crate::levels;
+use crate::office::allotment::Consignment;
+use crate::office::counter_pricing::{PricedSale, price_by_terms, seats_to_reprice};
+use crate::pricing::{Pricing, SaleKind};
+
+impl LedgerEntry<'_> {
+    /// Prices seats that have their configured prices at a venue's own office.
+    pub(super) fn price_at_venue(
+        &mut self,
+        performance: PerformanceId,
+        mut places: Vec<PricedSeat>,
+        kind: SaleKind,
+        options: Option<&HoldOptions>,
+        previous: Option<&Pricing>,
+    ) -> Result<PricedSale, ApplyError> {
+        if self.level < levels::ORDER_LINES {
+            return Ok(without_lines(places, kind));
+        }
+        let pricing = self.price_seats(PriceRequest { performance, kind, options, previous }, &mut places)?;
+        Ok(PricedSale { places, pricing })
+    }
+
+    /// Prices the sale of a reservation.
+    pub(super) fn price_reserved(
+        &mut self,
+        hold: &Hold,
+        kind: SaleKind,
+        options: Option<&HoldOptions>,
+    ) -> Result<PricedSale, ApplyError> {
+        match seats_to_reprice(hold, &self.inventory(hold.performance)?.offer.terms, kind, options)? {
+            Some(places) => {
+                self.price_at_venue(hold.performance, places, kind, options, hold.pricing.as_deref())
+            }
+            None => Ok(PricedSale { places: hold.places.clone(), pricing: hold.pricing.clone() }),
+        }
+    }
+
+    /// Prices allotted seats by the terms that the branch last received.
+    pub(super) fn price_at_branch(
+        &self,
+        consignment: &Consignment,
+        places: Vec<PricedSeat>,
+        kind: SaleKind,
+        options: Option<&HoldOptions>,
+    ) -> Result<PricedSale, ApplyError> {
+        if self.level < levels::ORDER_LINES {
+            return Ok(without_lines(places, kind));
+        }
+        let code = None;
+        let sale =
+            price_by_terms(&consignment.terms, places, (kind, self.at.now_ms), options, code.as_ref())?;
+        // The venue would reject the report, and with it every later sale of the allotment.
+        if sale.pricing.as_ref().is_some_and(|pricing| !pricing.is_valid_for(&sale.places)) {
+            return Err(invalid_refusal("an amount is too high for a branch"));
+        }
+        Ok(sale)
+    }
+}
+
+fn without_lines(mut places: Vec<PricedSeat>, kind: SaleKind) -> PricedSale {
+    if kind == SaleKind::Comp {
+        places.iter_mut().for_each(|place| place.price = 0);
+    }
+    PricedSale { places, pricing: None }
+}
