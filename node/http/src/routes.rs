@@ -106,6 +106,7 @@ routes! {
     POST   "/v1/tills/{id}/opening"                          Id            Staff(ManageBoxOffice) Usual Small => TILL_OPENING;
     POST   "/v1/tills/{id}/movements"                        Id            Staff(ManageBoxOffice) Usual Small => TILL_MOVEMENTS;
     POST   "/v1/tills/{id}/trades"                           Id            Staff(ManageBoxOffice) Usual Small => TILL_TRADES;
+    POST   "/v1/tills/{id}/quotes"                           Id            Staff(ManageBoxOffice) Usual Small => TILL_QUOTES;
     POST   "/v1/tills/{id}/handouts"                         Id            Staff(ManageBoxOffice) Usual Small => TILL_HANDOUTS;
     POST   "/v1/tills/{id}/closing"                          Id            Staff(ManageBoxOffice) Usual Small => TILL_CLOSING;
     GET    "/v1/tills/{id}/receipts"                         Id            Staff(ManageBoxOffice) Usual Small => TILL_RECEIPTS;

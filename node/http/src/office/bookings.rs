@@ -24,6 +24,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
+use super::order_lines::{DoorAddOn, DoorAnswer};
 use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
@@ -51,7 +52,7 @@ pub(super) struct OfficeBooking {
     performance_id: PerformanceId,
     /// The buyer's name; may be empty.
     name: String,
-    /// `online`, or the payment method at a counter: `cash`, `card`, `invoice` or `free`.
+    /// `online`, or the payment method at a counter: `cash`, `card`, `split`, `invoice` or `free`.
     tender: String,
     #[schema(value_type = String)]
     currency: Currency,
@@ -68,6 +69,12 @@ pub(super) struct OfficeBooking {
     is_disputed: bool,
     /// Note for door staff.
     note: String,
+    /// The buyer's answers that are meant for door staff. Omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    answers: Vec<DoorAnswer>,
+    /// The add-ons of the whole booking. Omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    add_ons: Vec<DoorAddOn>,
     /// Whether the venue has blocked the booking's tickets.
     is_blocked: bool,
     tickets: Vec<OfficeTicket>,
@@ -272,6 +279,8 @@ impl OfficeBooking {
             },
             is_disputed: order.dispute_state() != DisputeState::Undisputed,
             note: note.text,
+            answers: DoorAnswer::list(order),
+            add_ons: DoorAddOn::list(order),
             is_blocked: note.is_blocked,
             tickets,
         })

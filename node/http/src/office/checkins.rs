@@ -20,6 +20,7 @@ use utoipa_axum::routes;
 
 use super::bookings::OfficeSeat;
 use super::fields::RequestLanguage;
+use super::order_lines::{DoorAddOn, DoorAnswer};
 use super::staff::{StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{IdempotencyKey, Json, PagedList};
@@ -136,6 +137,12 @@ pub(super) struct TicketHolderInfo {
     category: u8,
     /// The box office's note for door staff.
     note: String,
+    /// The buyer's answers that are meant for door staff. Omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    answers: Vec<DoorAnswer>,
+    /// The add-ons of the whole booking. Omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    add_ons: Vec<DoorAddOn>,
 }
 
 /// Attendance counts.
@@ -172,6 +179,8 @@ impl TicketHolderInfo {
             kind,
             category: ticket.place.category,
             note: note.text.clone(),
+            answers: DoorAnswer::list(order),
+            add_ons: DoorAddOn::list(order),
         })
     }
 }

@@ -198,7 +198,8 @@ impl TillWorker<'_> {
         let opens_drawer = self.devices.drawer != CashDrawer::None
             && matches!(
                 receipt.event,
-                ReceiptEvent::Moved { .. } | ReceiptEvent::Traded { tender: Tender::Cash { .. }, .. }
+                ReceiptEvent::Moved { .. }
+                    | ReceiptEvent::Traded { tender: Tender::Cash { .. } | Tender::Split { .. }, .. }
             )
             && self.app.replica.now_ms() < receipt.at_ms + DRAWER_OPEN_WINDOW_MS;
         let (tickets, slip) = build_printout(self.app, self.till, number, texts)?;

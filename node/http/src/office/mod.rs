@@ -2,7 +2,7 @@
 //!
 //! - Access: `staff` checks permissions, `members` manages people and devices, and `offices` provides the
 //!   data that a till or scanner loads first.
-//! - Counter: `tills`, `bookings`, `receipts`, and the `receipt_layout` that [`devices`] prints.
+//! - Counter: `tills`, `quotes`, `bookings`, `receipts`, and the `receipt_layout` that [`devices`] prints.
 //! - Accounting: [`reports`] sums a venue's closings, voids and reseller sales.
 //! - Door: `checkins`, `door_rules`, and the `door_manifest` for offline scanning.
 //! - Allotments: `allotments` is the venue's side, and `branches` is the branch's.
@@ -20,6 +20,8 @@ pub(crate) mod door_rules;
 pub(crate) mod fields;
 mod members;
 mod offices;
+mod order_lines;
+mod quotes;
 mod receipt_layout;
 mod receipts;
 pub mod reports;
@@ -34,6 +36,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(members::router(app))
         .merge(bookings::router(app))
         .merge(tills::router(app))
+        .merge(quotes::router(app))
         .merge(receipts::router(app))
         .merge(reports::router(app))
         .merge(checkins::router(app))

@@ -2,6 +2,7 @@
 
 use axum::extract::State;
 use marquee_ledger::office::till::{LATE_SALE_WINDOW_MS, Till};
+use marquee_ledger::pricing::SaleKind;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Currency, OfficeId, PerformanceId, TillId, VenueId};
 use marquee_services::office::{office_level, read_ledger, staff};
@@ -92,8 +93,25 @@ struct OfficePerformance {
     currency: Currency,
     /// Number of decimal digits of the currency.
     currency_digits: u32,
-    /// The prices, starting with the default concession.
+    /// The prices, starting with the default concession. They include ticket types that are hidden online.
     prices: Vec<OfficePrice>,
+    /// Products that a till can sell with tickets.
+    add_ons: Vec<OfficeAddOn>,
+    /// The cause that donations go to; null if the performance accepts none.
+    donation: Option<String>,
+}
+
+/// A product that is sold with tickets.
+#[derive(Debug, Serialize, ToSchema)]
+struct OfficeAddOn {
+    /// Identifies the add-on in a sale.
+    key: String,
+    /// The name that customers see.
+    name: String,
+    /// Price of one unit in minor units, including tax.
+    amount: i64,
+    /// Maximum quantity per sale.
+    max_per_order: u16,
 }
 
 /// The price of a ticket type.
@@ -105,7 +123,7 @@ struct OfficePrice {
     concession: String,
     /// Localized name of the concession.
     concession_name: String,
-    /// Price in minor units.
+    /// Current price of one ticket at a till in minor units, including tax and per-ticket fees.
     amount: i64,
 }
 
@@ -214,13 +232,19 @@ async fn list_office_performances(
     let mut items = Vec::with_capacity(dates.len());
     for showing in dates.iter().filter_map(|date| app.selling.performance_details(date.1)) {
         let (performance, map) = (&showing.performance, app.selling.seat_map(&showing.performance)?);
-        let sale = &performance.sale;
+        let (sale, list, now_ms) = (&performance.sale, performance.price_list(), app.replica.now_ms());
+        let add_ons = list.rules.add_ons.iter().map(|add_on| OfficeAddOn {
+            key: add_on.key.clone(),
+            name: add_on.name.clone(),
+            amount: list.add_on_price(add_on),
+            max_per_order: add_on.max_per_order,
+        });
         let prices = (0..=u8::MAX).zip(&sale.concessions).flat_map(|(index, key)| {
             sale.prices.iter().filter(move |price| price.concession == index).map(|price| OfficePrice {
                 price_category: map.category(price.category).to_owned(),
                 concession: key.clone(),
                 concession_name: texts.word("concession", key),
-                amount: price.amount,
+                amount: list.ticket_price(price.amount, now_ms, SaleKind::Counter),
             })
         });
         items.push(OfficePerformance {
@@ -233,6 +257,8 @@ async fn list_office_performances(
             currency: sale.currency,
             currency_digits: marquee_texts::currency::decimal_places(sale.currency.code()),
             prices: prices.collect(),
+            add_ons: add_ons.collect(),
+            donation: list.rules.donation.as_ref().map(|donation| donation.name.clone()),
         });
     }
     Ok(axum::Json(PagedList::new(items, dates.last().filter(|_last| dates.len() == page.limit))))

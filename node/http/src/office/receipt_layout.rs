@@ -1,15 +1,17 @@
 //! The printed content of till receipts.
 
+use marquee_ledger::office::payments::{PaymentTotals, SPLIT_METHOD};
 use marquee_ledger::office::till::{Receipt, ReceiptEvent, Session};
 use marquee_ledger::quote::Payout;
-use marquee_ledger::{AccountId, TillId};
+use marquee_ledger::{AccountId, Currency, TillId};
 use marquee_print::receipt::{PrintoutLine, ReceiptPrintout};
 use marquee_print::ticket::PrintableBooking;
 use marquee_services::office::read_ledger;
 use marquee_texts::Texts;
 
-use super::bookings::buyer_credentials;
+use super::bookings::{OfficeSeat, buyer_credentials};
 use super::devices::configured_devices;
+use super::order_lines::ReceiptTax;
 use super::receipts::{ReceiptLinesBody, ReceiptTickets, TillReceiptBody, load_receipt};
 use crate::{App, Problem, selling::ticket_pdf};
 
@@ -83,24 +85,32 @@ fn layout_receipt(
             ));
         }
         lines.push(pair("printed-booking", traded.booking_number.clone()));
-        lines.extend(traded.places.iter().map(|place| {
-            PrintoutLine::Pair(format!("{} ({})", place.place, place.kind), money(sign * place.price))
-        }));
+        lines.extend(item_lines(traded, sign, receipt.currency, texts));
         lines.extend(difference_line(app, till, traded)?.map(|(key, amount)| pair(key, money(amount))));
         lines.extend((traded.used > 0).then(|| pair("slip-used", traded.used.to_string())));
+        lines.extend(tax_lines(&traded.tax, sign, receipt.currency, texts));
         lines.push(PrintoutLine::Rule);
     }
+    let PaymentTotals { cash, card, rounding } = receipt.payment_totals();
     if let ReceiptEvent::Closed { session } = &receipt.event {
+        lines.extend(closing_tax_lines(session, &body.tax, texts));
         lines.extend(closing_summary_lines(session, receipt.amount, texts));
     } else {
         lines.push(PrintoutLine::Total(texts.t("slip-total").into_owned(), money(receipt.amount)));
     }
-    lines.extend(body.tender.map(|tender| {
-        PrintoutLine::Pair(
-            texts.word("slip-tender", tender),
-            money(receipt.amount + body.change.unwrap_or(0)),
-        )
-    }));
+    lines.extend((rounding != 0).then(|| pair("slip-rounding", money(rounding))));
+    let extra_cash = rounding + body.change.unwrap_or(0);
+    match body.tender {
+        Some(SPLIT_METHOD) => {
+            lines.extend([
+                pair("slip-tender-card", money(card)),
+                pair("slip-tender-cash", money(cash + extra_cash)),
+            ]);
+        }
+        Some(tender) => lines
+            .push(PrintoutLine::Pair(texts.word("slip-tender", tender), money(receipt.amount + extra_cash))),
+        None => {}
+    }
     lines.extend(body.change.map(|change| pair("slip-change", money(change))));
     // Omit account ids, which mean nothing to a customer.
     let is_name = |who: &String| who.parse::<AccountId>().is_err();
@@ -129,10 +139,73 @@ fn layout_receipt(
     Ok(ReceiptPrintout { title, language: texts.language().tag().to_owned(), lines })
 }
 
-fn closing_summary_lines(session: &Session, counted: i64, texts: Texts) -> [PrintoutLine; 11] {
+/// Lists the order lines with their discounts, or only the tickets if the order has no lines. `sign` is -1 for a return.
+fn item_lines(traded: &ReceiptLinesBody, sign: i64, currency: Currency, texts: Texts) -> Vec<PrintoutLine> {
+    let pair = |label: String, amount: i64| PrintoutLine::Pair(label, texts.money(sign * amount, currency));
+    let seat_label = |seat: &OfficeSeat| format!("{} ({})", seat.place, seat.kind);
+    if traded.items.is_empty() {
+        return traded.places.iter().map(|seat| pair(seat_label(seat), seat.price)).collect();
+    }
+    let mut lines = Vec::new();
+    for item in &traded.items {
+        let seat = item.ticket.filter(|_index| item.is_ticket()).and_then(|index| traded.places.get(index));
+        let label = match seat {
+            Some(seat) => seat_label(seat),
+            None if item.quantity > 1 => format!("{} x {}", item.quantity, item.name),
+            None => item.name.clone(),
+        };
+        lines.push(pair(label, item.list_price));
+        if item.discount != 0 {
+            let name = if seat.is_some() { item.name.as_str() } else { "" };
+            lines.push(pair(
+                format!("{} {name}", texts.t("slip-discount")).trim_end().to_owned(),
+                -item.discount,
+            ));
+        }
+    }
+    lines
+}
+
+fn tax_lines(rows: &[ReceiptTax], sign: i64, currency: Currency, texts: Texts) -> Vec<PrintoutLine> {
+    let pair = |label: String, amount: i64| PrintoutLine::Pair(label, texts.money(sign * amount, currency));
+    let mut lines = Vec::from_iter((!rows.is_empty()).then_some(PrintoutLine::Rule));
+    for row in rows {
+        let Some(rate) = &row.rate_percent else {
+            lines.push(pair(texts.t("slip-untaxed").into_owned(), row.net));
+            continue;
+        };
+        // The cast is safe, because a rate has at most four decimals.
+        let decimals = rate.split_once('.').map_or(0, |(_whole, decimals)| decimals.len() as u8);
+        let rate = texts.decimal(rate.parse().unwrap_or_default(), decimals);
+        lines.push(pair(texts.with("slip-net", "rate", &rate), row.net));
+        lines.push(pair(texts.with("slip-tax", "rate", &rate), row.tax));
+    }
+    lines
+}
+
+/// Lists a session's takings by tax rate. Takings without order lines, such as payouts of amounts owed, get a line of
+/// their own, so that the lines sum to the session's sales.
+fn closing_tax_lines(session: &Session, rows: &[ReceiptTax], texts: Texts) -> Vec<PrintoutLine> {
+    let mut lines = tax_lines(rows, 1, session.currency, texts);
+    if !rows.is_empty() {
+        let rest = session.cash + session.card + session.invoice
+            - rows.iter().map(|row| row.net + row.tax).sum::<i64>();
+        let other = || {
+            PrintoutLine::Pair(
+                texts.t("slip-without-lines").into_owned(),
+                texts.money(rest, session.currency),
+            )
+        };
+        lines.extend((rest != 0).then(other));
+        lines.push(PrintoutLine::Rule);
+    }
+    lines
+}
+
+fn closing_summary_lines(session: &Session, counted: i64, texts: Texts) -> Vec<PrintoutLine> {
     let money = |amount| texts.money(amount, session.currency);
     let pair = |key: &str, value: String| PrintoutLine::Pair(texts.t(key).into_owned(), value);
-    [
+    let mut lines = vec![
         pair("slip-sold", texts.number(session.sold.into())),
         pair("slip-returned", texts.number(session.returned.into())),
         pair("slip-tender-card", money(session.card)),
@@ -140,6 +213,9 @@ fn closing_summary_lines(session: &Session, counted: i64, texts: Texts) -> [Prin
         PrintoutLine::Rule,
         pair("slip-float", money(session.float)),
         pair("slip-tender-cash", money(session.cash)),
+    ];
+    lines.extend((session.cash_increment > 1).then(|| pair("slip-rounding", money(session.rounding))));
+    lines.extend([
         pair("slip-moved", money(session.moved)),
         pair("slip-expected", money(session.drawer_balance())),
         pair("slip-counted", money(counted)),
@@ -147,5 +223,6 @@ fn closing_summary_lines(session: &Session, counted: i64, texts: Texts) -> [Prin
             texts.t("slip-difference").into_owned(),
             money(counted - session.drawer_balance()),
         ),
-    ]
+    ]);
+    lines
 }

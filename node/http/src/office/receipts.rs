@@ -7,10 +7,11 @@ use data_encoding::HEXLOWER;
 use marquee_cluster::replica::Failure;
 use marquee_formats::csv_escape::escape_formulas;
 use marquee_formats::{amount, csv_table};
+use marquee_ledger::office::payments::PaymentTotals;
 use marquee_ledger::office::till::{
     Receipt, ReceiptAnnotations, ReceiptEvent, ReceiptLines, Session, Tender,
 };
-use marquee_ledger::quote::quote;
+use marquee_ledger::pricing::tax_totals;
 use marquee_ledger::{BookingNumber, Currency, Order, OrderId, PerformanceId, TillId};
 use marquee_print::receipt;
 use marquee_services::office::read_ledger;
@@ -23,6 +24,7 @@ use utoipa_axum::routes;
 use super::bookings::{OfficeBooking, OfficeSeat};
 use super::devices::configured_devices;
 use super::fields::RequestLanguage;
+use super::order_lines::{ReceiptItem, ReceiptTax};
 use super::receipt_layout::build_printout;
 use super::staff::{IdAndNumber, StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
@@ -57,9 +59,15 @@ pub(super) struct TillReceiptBody {
     pub(super) kind: &'static str,
     #[schema(value_type = String)]
     currency: Currency,
-    /// Amount received; negative if paid out. For a closing, the cash counted.
+    /// Amount received before cash rounding; negative if paid out. For a closing, the cash counted.
     amount: i64,
-    /// `cash`, `card`, `invoice` or `free`.
+    /// For a sale, return or exchange: the part of `amount` that was settled in cash. Otherwise 0.
+    cash: i64,
+    /// For a sale, return or exchange: the part of `amount` that was settled by card. Otherwise 0.
+    card: i64,
+    /// The cash that entered the drawer beyond `cash`, because of cash rounding. May be negative.
+    rounding: i64,
+    /// `cash`, `card`, `split`, `invoice` or `free`.
     pub(super) tender: Option<&'static str>,
     /// Change due to the customer.
     pub(super) change: Option<i64>,
@@ -69,6 +77,8 @@ pub(super) struct TillReceiptBody {
     pub(super) returned: Option<ReceiptLinesBody>,
     /// For a closing: the session's totals.
     sums: Option<TillSessionBody>,
+    /// For a closing: the session's sales minus returns by tax rate. Empty if nothing was taxed.
+    pub(super) tax: Vec<ReceiptTax>,
     /// For a closing: cash counted minus cash expected.
     difference: Option<i64>,
     /// Pending card amount; negative for a refund.
@@ -94,7 +104,11 @@ pub(super) struct ReceiptLinesBody {
     #[schema(value_type = String)]
     pub(super) performance_id: PerformanceId,
     pub(super) places: Vec<OfficeSeat>,
-    /// Total price of these tickets.
+    /// The order lines that were sold or reversed. Empty if the booking has none.
+    pub(super) items: Vec<ReceiptItem>,
+    /// The sums of `items` by tax rate. Empty if nothing is taxed.
+    pub(super) tax: Vec<ReceiptTax>,
+    /// Total price of these tickets, and of the order fees, add-ons and donation in `items`.
     pub(super) price: i64,
     /// Amount that the till received or paid out for these tickets, or credited to their invoice.
     pub(super) amount: i64,
@@ -142,6 +156,10 @@ pub(super) struct TillSessionBody {
     card: i64,
     /// Invoice sales minus invoice returns.
     invoice: i64,
+    /// Cash that rounding added to the drawer; negative if it took some. `cash` does not include it.
+    rounding: i64,
+    /// The multiple that cash payments are rounded to; 1 if they are not rounded.
+    cash_increment: i64,
     /// Cash expected in the drawer.
     drawer: i64,
     tickets_sold: u32,
@@ -178,6 +196,8 @@ impl TillSessionBody {
             cash,
             card,
             invoice,
+            rounding: session.rounding,
+            cash_increment: if session.cash_increment > 1 { session.cash_increment } else { 1 },
             drawer: session.drawer_balance(),
             tickets_sold: sold,
             tickets_returned: returned,
@@ -189,6 +209,7 @@ impl TillReceiptBody {
     pub(super) fn load(app: &App, till: TillId, number: u64, texts: Texts) -> Result<Self, Problem> {
         let (receipt, ReceiptAnnotations { card, signature }) = load_receipt(app, till, number)?;
         let hash = HEXLOWER.encode(&receipt.hash());
+        let PaymentTotals { cash, card: by_card, rounding } = receipt.payment_totals();
         let Receipt { session, at_ms, clerk, currency, amount, event, .. } = receipt;
         let body = Self {
             till_id: till,
@@ -199,12 +220,16 @@ impl TillReceiptBody {
             kind: "opening",
             currency,
             amount,
+            cash,
+            card: by_card,
+            rounding,
             tender: None,
             change: None,
             note: String::new(),
             sold: None,
             returned: None,
             sums: None,
+            tax: Vec::new(),
             difference: None,
             card_due: tills::card_amount_due(&app.replica, till, number)?,
             card_approval: card,
@@ -221,12 +246,17 @@ impl TillReceiptBody {
             ReceiptEvent::Closed { session: sums } => Self {
                 kind: "closing",
                 sums: Some(TillSessionBody::new(session, sums)),
+                tax: ReceiptTax::list(&read_ledger(&app.replica, |ledger| {
+                    ledger.receipts_tax(till, sums.first_receipt, number)
+                })?),
                 difference: Some(amount - sums.drawer_balance()),
                 ..body
             },
             ReceiptEvent::Traded { sold, returned, reason, tender } => {
                 let (change, note) = match &tender {
-                    Tender::Cash { given } => (given.map(|given| given - amount), ""),
+                    Tender::Cash { given } | Tender::Split { given, .. } => {
+                        (given.map(|given| given - cash - rounding), "")
+                    }
                     Tender::Card => (None, ""),
                     Tender::Invoice { to: note } | Tender::Free { reason: note } => (None, note.as_str()),
                 };
@@ -264,7 +294,7 @@ impl TillReceiptBody {
         Ok(Self { booking, ..Self::load(app, till, number, texts)? })
     }
 
-    const CSV_COLUMNS: [&str; 18] = [
+    const CSV_COLUMNS: [&str; 22] = [
         "receipt",
         "session",
         "at",
@@ -283,9 +313,13 @@ impl TillReceiptBody {
         "signature",
         "hash",
         "used_tickets_returned",
+        "cash",
+        "card",
+        "cash_rounding",
+        "tax",
     ];
 
-    fn into_csv_row(self) -> [String; 18] {
+    fn into_csv_row(self) -> [String; 22] {
         let money = |minor: i64| {
             format!(
                 "{}{}",
@@ -293,6 +327,15 @@ impl TillReceiptBody {
                 amount::format_decimal(minor.abs(), self.currency)
             )
         };
+        let tax_of = |lines: &Option<ReceiptLinesBody>| -> i64 {
+            lines
+                .iter()
+                .filter(|lines| lines.amount != 0)
+                .flat_map(|lines| &lines.tax)
+                .map(|row| row.tax)
+                .sum()
+        };
+        let tax = tax_of(&self.sold) - tax_of(&self.returned);
         let used = self.returned.as_ref().map(|lines| lines.used.to_string()).unwrap_or_default();
         let [sold, returned] = [self.sold, self.returned].map(|lines| {
             lines.map(|lines| (lines.booking_number, lines.places.len().to_string())).unwrap_or_default()
@@ -316,6 +359,10 @@ impl TillReceiptBody {
             escape_formulas(&self.signature.unwrap_or_default()),
             self.hash,
             used,
+            money(self.cash),
+            money(self.card),
+            money(self.rounding),
+            money(tax),
         ]
     }
 }
@@ -328,7 +375,9 @@ impl ReceiptLinesBody {
             booking_number: BookingNumber::from(lines.order).to_string(),
             performance_id: lines.performance,
             places: lines.places.iter().map(|place| OfficeSeat::new(&shop, texts, place)).collect(),
-            price: quote(&lines.places).total,
+            items: ReceiptItem::list(&lines.lines),
+            tax: ReceiptTax::list(&tax_totals(&lines.lines)),
+            price: lines.price(),
             amount: lines.amount,
             used: lines.used,
         })

@@ -130,6 +130,8 @@ struct TillClosingBody {
     currency: Currency,
     /// Cash that the drawer should have held.
     expected: i64,
+    /// The part of `expected` that comes from cash rounding. May be negative.
+    rounding: i64,
     /// Cash that the clerk counted.
     counted: i64,
     /// Counted minus expected cash; negative if the drawer was short.
@@ -229,6 +231,7 @@ async fn read_venue_report(
         closed_at: format_timestamp(closing.receipt.at_ms),
         currency: closing.receipt.currency,
         expected: closing.session.drawer_balance(),
+        rounding: closing.session.rounding,
         counted: closing.receipt.amount,
         difference: closing.difference(),
         card: closing.session.card,

@@ -3,8 +3,10 @@
 
 use axum::http::StatusCode;
 use axum::http::request::Parts;
+use marquee_ledger::office::payments::MAX_CASH_INCREMENT;
 use marquee_ledger::office::till::{Operation, RequestedSeats, Return, Sale, Tender, TillTransaction};
 use marquee_ledger::order::Buyer;
+use marquee_ledger::terms::PRICE_MAX;
 use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId, TillId};
 use marquee_services::office::read_ledger;
 use marquee_services::office::tills::{self, Clerk};
@@ -15,6 +17,7 @@ use utoipa_axum::routes;
 
 use super::devices::{DeviceFault, configured_devices};
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, validate_required_line};
+use super::quotes::{TillAddOnForm, sale_options};
 use super::receipts::{TillReceiptBody, TillSessionBody};
 use super::staff::{AuthorizedStaff, StaffCredentials, StaffPermission};
 use crate::extract::{Id, IdempotencyKey, Json};
@@ -67,6 +70,8 @@ struct OpenTillForm {
     currency: Currency,
     /// Starting cash in the drawer, in minor units.
     float: i64,
+    /// Rounds the session's cash payments to a multiple of this many minor units, such as 5. Defaults to 1.
+    cash_increment: Option<i64>,
 }
 
 /// Cash paid in or out.
@@ -98,14 +103,37 @@ struct TicketPickupForm {
 }
 
 /// A payment method at a till.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = TenderWord)]
-enum TenderType {
+pub(super) enum TenderType {
     Cash,
     Card,
     Invoice,
     Free,
+    Split,
+}
+
+impl TenderType {
+    /// Builds the ledger's tender from the fields of a request that apply to it.
+    pub(super) fn to_tender(
+        self,
+        card: Option<i64>,
+        given: Option<i64>,
+        note: String,
+    ) -> Result<Tender, Problem> {
+        let card = card.unwrap_or(0);
+        if !(0..=PRICE_MAX).contains(&card) {
+            return Err(Problem::invalid("/card", &format!("must be from 0 to {PRICE_MAX}")));
+        }
+        Ok(match self {
+            Self::Cash => Tender::Cash { given },
+            Self::Card => Tender::Card,
+            Self::Invoice => Tender::Invoice { to: note },
+            Self::Free => Tender::Free { reason: note },
+            Self::Split => Tender::Split { card, given },
+        })
+    }
 }
 
 /// A sale, a return, or both (an exchange).
@@ -119,9 +147,12 @@ struct TransactionForm {
     tender: TenderType,
     /// Cash received from the customer, in minor units.
     given: Option<i64>,
+    /// The card part of a `split` sale, in minor units. The rest is paid in cash.
+    card: Option<i64>,
     /// The invoice recipient, or the reason for a comp. Required for `invoice` and `free` sales.
     note: Option<String>,
-    /// The total shown to the clerk; negative for a refund. The request fails if the actual total differs.
+    /// The total shown to the clerk, before cash rounding; negative for a refund. The request fails if the actual
+    /// total differs.
     expected: Option<i64>,
 }
 
@@ -138,6 +169,13 @@ pub(super) struct SaleForm {
     name: Option<String>,
     /// E-mail address that receives the tickets and any rescheduling notice.
     email: Option<String>,
+    /// A promo code in any letter case. A branch accepts only unlimited codes.
+    promo_code: Option<String>,
+    /// Add-ons to sell with the tickets.
+    #[serde(default)]
+    add_ons: Vec<TillAddOnForm>,
+    /// A donation in minor units.
+    donation: Option<i64>,
 }
 
 /// Tickets to return at full price. Online payments are refunded through their gateway. An unpaid invoice is
@@ -190,6 +228,7 @@ impl SaleForm {
                 buyer,
                 secret: guest_tokens::new_secret(key),
                 seller: app.selling.seller_name(),
+                options: sale_options(self.promo_code.as_deref(), &self.add_ons, self.donation)?,
             },
             shop,
         ))
@@ -277,7 +316,19 @@ async fn read_till(at: TillContext) -> Result<axum::Json<TillBody>, Problem> {
     responses((status = 201, description = "The receipt", body = TillReceiptBody)),
 )]
 async fn open_till(at: TillContext, Json(form): Json<OpenTillForm>) -> ReceiptResponse {
-    at.submit_operation(Operation::Open(form.currency, form.float), None).await
+    let operation = match form.cash_increment.unwrap_or(1) {
+        1 => Operation::Open(form.currency, form.float),
+        increment @ 2..=MAX_CASH_INCREMENT => {
+            Operation::OpenWithRounding(form.currency, form.float, increment)
+        }
+        _invalid => {
+            return Err(Problem::invalid(
+                "/cash_increment",
+                &format!("must be from 1 to {MAX_CASH_INCREMENT}"),
+            ));
+        }
+    };
+    at.submit_operation(operation, None).await
 }
 
 /// Pay cash in or out
@@ -299,7 +350,7 @@ async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> Recei
 /// Sell, return or exchange tickets
 ///
 /// The transaction is atomic. To void a sale, return all of it. A card sale takes effect immediately; settle
-/// its payment with `…/card`.
+/// its payment with `…/card`. The tender `split` pays for a sale by card and in cash, or refunds such a sale.
 ///
 /// Returning a sale of the till's current session needs the permission `void`, and any other return needs `refund`.
 /// Tickets that were used for entry also need `return_used`. The tender `free` needs `comp`.
@@ -311,15 +362,9 @@ async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> Recei
 async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) -> ReceiptResponse {
     let (sale, shop) = form.sale.map(|sale| sale.to_sale(&at.app, &at.key, at.texts)).transpose()?.unzip();
     let note = validate_line(&form.note.unwrap_or_default(), "/note", TEXT_CHARS_MAX)?;
-    let needed = || {
-        if sale.is_some() { validate_required_line(&note, "/note", TEXT_CHARS_MAX) } else { Ok(note.clone()) }
-    };
-    let tender = match form.tender {
-        TenderType::Cash => Tender::Cash { given: form.given },
-        TenderType::Card => Tender::Card,
-        TenderType::Invoice => Tender::Invoice { to: needed()? },
-        TenderType::Free => Tender::Free { reason: needed()? },
-    };
+    let needs_note = sale.is_some() && matches!(form.tender, TenderType::Invoice | TenderType::Free);
+    let note = if needs_note { validate_required_line(&note, "/note", TEXT_CHARS_MAX)? } else { note };
+    let tender = form.tender.to_tender(form.card, form.given, note)?;
     let back = form.back.map(|back| {
         validate_required_line(&back.reason, "/return/reason", TEXT_CHARS_MAX).map(|reason| Return {
             order: back.booking_id,

@@ -458,6 +458,7 @@ pub(crate) fn till_payment_key(order: &Order) -> &'static str {
     match order.choice.method.as_str() {
         "cash" => "counter-cash",
         "card" => "counter-card",
+        "split" => "counter-split",
         _invoice => "counter-invoice",
     }
 }

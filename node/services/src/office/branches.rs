@@ -118,18 +118,24 @@ impl BranchSyncer<'_> {
             timeout(REQUEST_TIMEOUT, replica.context().query_venue(replica.id(), branch.venue(), &question));
         let AllotmentsResponse { now_ms, rule, open, grants } =
             asked.await.unwrap_or(Err(Failure::OutcomeUnknown))?;
+        let mut refused = Ok(());
         for grant in grants {
-            self.submit_to_branch(BranchCommand::Accept(Box::new(grant))).await?;
+            match self.submit_to_branch(BranchCommand::Accept(Box::new(grant))).await {
+                // Terms that need a higher feature level than the branch has must not block its reports.
+                Err(too_new @ SalesError::Failed(Failure::TooNew { .. })) => refused = Err(too_new),
+                accepted => accepted?,
+            }
         }
         let mut all: BTreeMap<_, _> = held.iter().map(|held| (held.id, (0, true))).collect();
         all.extend(
             open.iter().map(|(allotment, is_wanted)| (allotment.id, (allotment.reported, *is_wanted))),
         );
-        let mut refused = Ok(());
         for (id, (reported, is_wanted)) in all {
             match self.sync_allotment(id, reported, is_wanted).await {
                 // One rejected allotment must not block the others.
                 Err(SalesError::Refused(refusal)) => refused = Err(refusal.into()),
+                // A split or rounded sale waits until the venue's group has the feature level for it.
+                Err(too_new @ SalesError::Failed(Failure::TooNew { .. })) => refused = Err(too_new),
                 tended => tended?,
             }
         }

@@ -10,7 +10,6 @@ use marquee_ledger::history::{Actor, OrderAction};
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::office::allotment::Allotment;
 use marquee_ledger::office::till::{Receipt, ReceiptEvent, ReceiptLines, Session, Tender};
-use marquee_ledger::quote::quote;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{Currency, FatalError, OfficeId, Order, OrganizationId, PerformanceId, TillId, levels};
 
@@ -69,7 +68,7 @@ pub struct ClerkTotals {
 /// Sales minus returns, by payment method.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Takings {
-    /// Paid through the drawer.
+    /// Paid through the drawer, before cash rounding.
     pub cash: i64,
     /// Paid by card.
     pub card: i64,
@@ -190,12 +189,12 @@ impl OfficeReport {
             let Some(lines) = lines.as_ref().filter(|lines| lines.amount != 0) else { continue };
             let seller = sellers.get(&lines.performance).copied();
             let takings = self.takings.entry((seller, receipt.currency)).or_default();
-            let sum = match tender {
-                Tender::Cash { .. } | Tender::Free { .. } => &mut takings.cash,
-                Tender::Card => &mut takings.card,
-                Tender::Invoice { .. } => &mut takings.invoice,
-            };
-            *sum += sign * lines.amount;
+            let totals = tender.totals(sign * lines.amount, &lines.payments);
+            takings.cash += totals.cash;
+            takings.card += totals.card;
+            if let Tender::Invoice { .. } = tender {
+                takings.invoice += sign * lines.amount;
+            }
         }
         if let (Some(lines), Tender::Free { .. }) = (sold, tender) {
             self.clerk_totals(receipt).comps += lines.places.len() as i64;
@@ -208,7 +207,7 @@ impl OfficeReport {
                 (&mut totals.returned_tickets, &mut totals.returned)
             };
             *tickets += lines.places.len() as i64;
-            *amount += quote(&lines.places).total;
+            *amount += lines.price();
         }
         Ok(())
     }

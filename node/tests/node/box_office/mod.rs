@@ -4,6 +4,7 @@ mod branches;
 mod devices;
 mod doors;
 mod order_pages;
+mod prices;
 mod reports;
 mod returns;
 mod tills;

@@ -134,7 +134,9 @@ impl ApiFixture {
             "SaleForm" => {
                 json!({"performance_id": self.show.performance, "selection": self.schema_value("Selection")})
             }
-            "TradeForm" => json!({"sale": self.schema_value("SaleForm"), "tender": "cash", "note": "School"}),
+            "TradeForm" => {
+                json!({"sale": self.schema_value("SaleForm"), "tender": "cash", "card": 1, "note": "School"})
+            }
             "AllotmentForm" => json!({"branch_id": self.show.performance.office(), "share": {"percent": 1}}),
             "SectionForm" => nth_section(0),
             "BlockForm" => json!({"rows": "A", "seats": 3, "at": [100, 100]}),

@@ -1,6 +1,9 @@
 //! Constraints on box office request bodies.
 
+use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::office::member::ClerkPermission;
+use marquee_ledger::office::payments::MAX_CASH_INCREMENT;
+use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS};
 use marquee_ledger::terms::PRICE_MAX;
 use marquee_ledger::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId, TicketId};
 use marquee_state::accounts::passwords::{CHARS_MAX, CHARS_MIN};
@@ -23,6 +26,7 @@ pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
         [OrderId::PREFIX, TicketId::PREFIX, PerformanceId::PREFIX].map(prefixed_id);
     let password = length_range(CHARS_MIN..=CHARS_MAX);
     let permissions = json!({"items": {"enum": ClerkPermission::ALL.map(ClerkPermission::name)}});
+    let options = json!({"promo_code": optional_line(MAX_TEXT_CHARS), "add_ons": {"maxItems": MAX_RULES}, "donation": cash});
     vec![
         (
             "MemberForm",
@@ -34,10 +38,21 @@ pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
         ("NoteForm", json!({"note": text_or_none})),
         ("ReservationForm", json!({"name": name, "phone": name_or_none, "until_minutes_before": minutes})),
         ("OpeningForm", json!({"currency": matching_pattern("[A-Z]{3}", "USD"), "float": cash})),
+        ("OpeningForm", json!({"cash_increment": number_range(1..=MAX_CASH_INCREMENT)})),
         ("MovementForm", json!({"amount": number_range(-PRICE_MAX..=PRICE_MAX), "reason": text})),
         ("ClosingForm", json!({"counted": cash})),
         ("HandoutForm", json!({"booking_id": booking})),
-        ("TradeForm", json!({"given": cash, "note": text_or_none})),
+        ("TradeForm", json!({"given": cash, "card": cash, "note": text_or_none})),
+        ("TillQuoteForm", json!({"card": cash})),
+        (
+            "QuotedSaleForm",
+            json!({"performance_id": performance, "reservation_id": prefixed_id(HoldId::PREFIX)}),
+        ),
+        ("QuotedSaleForm", json!({"tickets": {"maxItems": TICKETS_PER_ORDER_MAX}})),
+        ("QuotedSaleForm", options.clone()),
+        ("QuotedReturnForm", json!({"booking_id": booking, "ticket_ids": {"items": ticket}})),
+        ("TillAddOnForm", json!({"key": optional_line(MAX_TEXT_CHARS), "quantity": at_most(u16::MAX)})),
+        ("SaleForm", options),
         ("SaleForm", json!({"performance_id": performance, "reservation_id": prefixed_id(HoldId::PREFIX)})),
         ("SaleForm", json!({"name": name_or_none, "email": email_constraint()})),
         ("ReturnForm", json!({"booking_id": booking, "ticket_ids": {"items": ticket}, "reason": text})),

@@ -1,0 +1,234 @@
+//! Quotes: the amounts of a trade before a till makes it. They come from the till's own ledger, so they work offline.
+
+use axum::extract::State;
+use marquee_ledger::checkout::HoldOptions;
+use marquee_ledger::command::{PricedSeat, SeatOrArea};
+use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
+use marquee_ledger::office::counter_pricing::{PricedSale, SaleQuery};
+use marquee_ledger::office::payments::PaymentTotals;
+use marquee_ledger::office::till::{ReceiptLines, Tender};
+use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS, tax_totals};
+use marquee_ledger::{HoldId, OfficeId, OrderId, PerformanceId, Refusal, TicketId, TillId};
+use marquee_services::office::read_ledger;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::order_lines::{ReceiptItem, ReceiptTax};
+use super::staff::{StaffCredentials, StaffPermission};
+use super::tills::TenderType;
+use crate::extract::{Id, IdempotencyKey, Json};
+use crate::routing::Routes;
+use crate::selling::bookings::validate_line;
+use crate::selling::selection::SeatResolver;
+use crate::{App, Problem, kinds, routes};
+
+pub(super) fn router(app: &App) -> Routes {
+    Routes::new(app).api_route(&routes::TILL_QUOTES, routes!(quote_trade))
+}
+
+/// A sale, a return, or both, to price.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct TillQuoteForm {
+    sale: Option<QuotedSaleForm>,
+    #[serde(rename = "return")]
+    back: Option<QuotedReturnForm>,
+    tender: TenderType,
+    /// The card part of a `split` sale, in minor units.
+    card: Option<i64>,
+}
+
+/// The tickets to price, or a reservation.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct QuotedSaleForm {
+    #[schema(value_type = String)]
+    performance_id: PerformanceId,
+    /// One entry per ticket. Ignored for a reservation.
+    #[serde(default)]
+    tickets: Vec<QuotedTicketForm>,
+    #[schema(value_type = Option<String>)]
+    reservation_id: Option<HoldId>,
+    /// A promo code in any letter case.
+    promo_code: Option<String>,
+    /// Add-ons to sell with the tickets.
+    #[serde(default)]
+    add_ons: Vec<TillAddOnForm>,
+    /// A donation in minor units.
+    donation: Option<i64>,
+}
+
+/// A ticket to price.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct QuotedTicketForm {
+    /// The price category's key.
+    price_category: String,
+    /// The concession's key. Defaults to the performance's first concession.
+    concession: Option<String>,
+}
+
+/// The tickets whose return to price.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct QuotedReturnForm {
+    #[schema(value_type = String)]
+    booking_id: OrderId,
+    /// Defaults to all valid tickets.
+    #[schema(value_type = Option<Vec<String>>)]
+    ticket_ids: Option<Vec<TicketId>>,
+}
+
+/// Some units of an add-on.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct TillAddOnForm {
+    /// The add-on's key.
+    key: String,
+    /// Number of units.
+    quantity: u16,
+}
+
+/// The amounts of a trade, in minor units. Payouts are negative.
+#[derive(Debug, Serialize, ToSchema)]
+struct TillQuote {
+    /// The sale's total minus `credit`, before cash rounding. Send it as the trade's `expected`.
+    amount: i64,
+    /// The amount that the till refunds or credits for the return.
+    credit: i64,
+    /// The part of `amount` that is settled in cash.
+    cash: i64,
+    /// The part of `amount` that is settled by card.
+    card: i64,
+    /// The cash that changes hands beyond `cash`, because of cash rounding.
+    rounding: i64,
+    /// The all-in price of each ticket of the sale.
+    ticket_prices: Vec<i64>,
+    /// The order lines of the sale.
+    items: Vec<ReceiptItem>,
+    /// The sale's tax by rate. Empty if nothing is taxed.
+    tax: Vec<ReceiptTax>,
+}
+
+/// Converts a sale's code, add-ons and donation. The ledger checks them against the sales rules.
+pub(super) fn sale_options(
+    promo_code: Option<&str>,
+    add_ons: &[TillAddOnForm],
+    donation: Option<i64>,
+) -> Result<Option<Box<HoldOptions>>, Problem> {
+    if add_ons.len() > MAX_RULES {
+        return Err(Problem::invalid("/add_ons", &format!("at most {MAX_RULES} add-ons")));
+    }
+    let add_on = |form: &TillAddOnForm| -> Result<(String, u16), Problem> {
+        Ok((validate_line(&form.key, "/add_ons", MAX_TEXT_CHARS)?, form.quantity))
+    };
+    let code = validate_line(promo_code.unwrap_or_default(), "/promo_code", MAX_TEXT_CHARS)?;
+    let options = HoldOptions {
+        promo_code: code.trim().to_owned(),
+        add_ons: add_ons.iter().map(add_on).collect::<Result<_, _>>()?,
+        donation: donation.unwrap_or(0),
+    };
+    Ok(options.boxed())
+}
+
+/// Get a quote for a sale, return or exchange
+///
+/// Uses the same calculation as the trade, and changes nothing. It does not check that seats are free or that the
+/// clerk may make the trade.
+#[utoipa::path(
+    post, operation_id = "quote_trade", path = routes::TILL_QUOTES.path, tag = "box office", request_body = TillQuoteForm,
+    params(("id" = String, Path, description = "The till's id")),
+    responses((status = 200, description = "The amounts and order lines", body = TillQuote)),
+)]
+async fn quote_trade(
+    State(app): State<App>,
+    Id(till): Id<TillId>,
+    who: StaffCredentials,
+    _harmless_twice: IdempotencyKey,
+    Json(form): Json<TillQuoteForm>,
+) -> Result<axum::Json<TillQuote>, Problem> {
+    let office = till.office();
+    who.authorize(&app, office, StaffPermission::Counter)?;
+    let session = read_ledger(&app.replica, |ledger| ledger.till(till))?.session;
+    let increment = session.map_or(0, |session| session.cash_increment);
+    let tender = form.tender.to_tender(form.card, None, String::new())?;
+    let (sold, mut payments) = match &form.sale {
+        Some(sale) => {
+            let sold = price_sale(&app, office, sale, &tender)?;
+            let payments = tender.sale_payments(sold.total(), increment)?;
+            (sold, payments)
+        }
+        None => (PricedSale { places: Vec::new(), pricing: None }, Vec::new()),
+    };
+    let mut credit = 0;
+    if let Some(back) = &form.back {
+        let returned = price_return(&app, office, back, increment)?;
+        credit = returned.amount;
+        payments.extend(returned.payments);
+    }
+    let amount = sold.total() - credit;
+    let PaymentTotals { cash, card, rounding } = tender.totals(amount, &payments);
+    Ok(axum::Json(TillQuote {
+        amount,
+        credit,
+        cash,
+        card,
+        rounding,
+        ticket_prices: sold.places.iter().map(|place| place.price).collect(),
+        items: ReceiptItem::list(sold.lines()),
+        tax: ReceiptTax::list(&tax_totals(sold.lines())),
+    }))
+}
+
+fn price_sale(
+    app: &App,
+    office: OfficeId,
+    form: &QuotedSaleForm,
+    tender: &Tender,
+) -> Result<PricedSale, Problem> {
+    if form.tickets.len() > TICKETS_PER_ORDER_MAX {
+        return Err(Refusal::TooManyPlaces { max: TICKETS_PER_ORDER_MAX as u32 }.into());
+    }
+    let shop = SeatResolver::for_published(app, form.performance_id)?;
+    let seat = |ticket: &QuotedTicketForm| {
+        let concession = match &ticket.concession {
+            Some(key) => shop.performance.sale.concessions.iter().position(|known| known == key)?,
+            None => 0,
+        };
+        Some(PricedSeat {
+            place: SeatOrArea::Area(0),
+            category: shop.map.category_index(&ticket.price_category)?,
+            concession: u8::try_from(concession).ok()?,
+            price: 0,
+        })
+    };
+    let seats: Option<Vec<PricedSeat>> = form.tickets.iter().map(seat).collect();
+    let seats = seats.ok_or_else(|| Problem::new(kinds::UNKNOWN_PRICE))?;
+    let options = sale_options(form.promo_code.as_deref(), &form.add_ons, form.donation)?;
+    let query = SaleQuery {
+        performance: form.performance_id,
+        seats: &seats,
+        reservation: form.reservation_id,
+        tender,
+        options: options.as_deref(),
+        now_ms: app.replica.now_ms(),
+    };
+    Ok(read_ledger(&app.replica, |ledger| ledger.quote_counter_sale(office, &query))??)
+}
+
+fn price_return(
+    app: &App,
+    office: OfficeId,
+    form: &QuotedReturnForm,
+    increment: i64,
+) -> Result<ReceiptLines, Problem> {
+    let order = read_ledger(&app.replica, |ledger| ledger.office_order(office, form.booking_id))?
+        .ok_or(Refusal::UnknownOrder)?;
+    let mut tickets = order.valid_ticket_indices();
+    if let Some(ids) = &form.ticket_ids {
+        // The cast is safe, because an order has at most 200 tickets.
+        tickets.retain(|index| ids.contains(&order.id.ticket(*index as u8)));
+    }
+    Ok(ReceiptLines::for_return(&order, &tickets, increment))
+}

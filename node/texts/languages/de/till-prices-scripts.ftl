@@ -1,0 +1,15 @@
+till-options = Code und Extras
+till-promo-code = Aktionscode
+till-donation = Spende: { $cause }
+till-apply = Übernehmen
+till-discount = Rabatt
+till-price-change = Preisänderung
+till-tax = Steuer zu { $rate } %: { $tax } auf { $net } netto
+till-untaxed = Ohne Steuer: { $amount }
+till-tender-split = Geteilte Zahlung
+till-card-part = Betrag mit Karte
+till-card-part-invalid = Geben Sie einen Kartenbetrag über null und unter der Summe ein.
+till-cash-increment = Bargeld runden auf
+till-cash-increment-hint = Die kleinste Münze, etwa 0,05. Leer lassen, um nicht zu runden.
+till-sum-rounding = Barrundung
+door-add-ons = Extras der gesamten Buchung

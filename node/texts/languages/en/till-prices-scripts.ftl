@@ -1,0 +1,15 @@
+till-options = Code and extras
+till-promo-code = Promo code
+till-donation = Donation: { $cause }
+till-apply = Apply
+till-discount = Discount
+till-price-change = Price change
+till-tax = Tax at { $rate }%: { $tax } on { $net } net
+till-untaxed = Not taxed: { $amount }
+till-tender-split = Split payment
+till-card-part = Amount by card
+till-card-part-invalid = Enter a card amount above zero and below the total.
+till-cash-increment = Round cash to
+till-cash-increment-hint = The smallest coin, such as 0.05. Leave blank for no rounding.
+till-sum-rounding = Cash rounding
+door-add-ons = Add-ons for the whole booking

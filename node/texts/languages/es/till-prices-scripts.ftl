@@ -1,0 +1,15 @@
+till-options = Código y extras
+till-promo-code = Código promocional
+till-donation = Donativo: { $cause }
+till-apply = Aplicar
+till-discount = Descuento
+till-price-change = Cambio de precio
+till-tax = Impuesto al { $rate } %: { $tax } sobre una base de { $net }
+till-untaxed = Sin impuesto: { $amount }
+till-tender-split = Pago dividido
+till-card-part = Importe con tarjeta
+till-card-part-invalid = Introduzca un importe con tarjeta mayor que cero y menor que el total.
+till-cash-increment = Redondear el efectivo a
+till-cash-increment-hint = La moneda más pequeña, por ejemplo 0,05. Déjelo en blanco para no redondear.
+till-sum-rounding = Redondeo de efectivo
+door-add-ons = Extras de toda la reserva
