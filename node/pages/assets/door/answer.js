@@ -1,6 +1,7 @@
 /** The answer to a scan, over the whole screen: colour, sign, word and sound all say the same. Scanning goes on behind it. */
 
 import { make } from "../elements.js";
+import { bookingNotes } from "../office/booking-notes.js";
 import { t } from "../texts.js";
 import { passes } from "./gate.js";
 import { button, dotted, icon, verdictWords, when } from "./parts.js";
@@ -45,7 +46,7 @@ export class Answer {
       button(t("door-next"), () => this.close(), "wide"));
     this.element.showModal();
     signal(tone);
-    if (tone === "go" && !ticket?.note) this.#timer = setTimeout(() => this.close(), GREEN_MS);
+    if (tone === "go" && !ticket?.note && bookingNotes(ticket ?? {}, t("door-add-ons")).length === 0) this.#timer = setTimeout(() => this.close(), GREEN_MS);
   }
 
   close() {
@@ -55,12 +56,13 @@ export class Answer {
   }
 
   /** @param {NonNullable<Verdict["ticket"]>} ticket */
-  #ticket({ name, place, kind, note, title, starts_at, booking_number }) {
+  #ticket(ticket) {
+    const { name, place, kind, note, title, starts_at, booking_number } = ticket;
     return make("div", { class: "door-ticket" },
       paragraph("door-place", place),
       paragraph("door-name", name),
       paragraph("", kind),
-      paragraph("door-note", note),
+      ...[note, ...bookingNotes(ticket, t("door-add-ons"))].map((text) => paragraph("door-note", text)),
       paragraph("door-stub", dotted(title, when(this.#lists, starts_at), booking_number)));
   }
 }

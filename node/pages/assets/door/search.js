@@ -1,13 +1,14 @@
 /** One field for a name, a booking number or a code. Names are searched at the node, and are forgotten when the list is closed. */
 
 import { make } from "../elements.js";
+import { bookingNotes } from "../office/booking-notes.js";
 import { t } from "../texts.js";
 import { TICKET_NUMBER, TICKET_PREFIX } from "./codes.js";
 import { button, dotted, form, notice, when } from "./parts.js";
 
 /** @import { Lists } from "./lists.js" */
 /** @typedef {{id: string, name: string, place: string, kind: string, is_valid: boolean, entries: number, exits: number}} Ticket */
-/** @typedef {{id: string, number: string, name: string, note: string, performance_id: string, tickets: Ticket[]}} Booking */
+/** @typedef {{id: string, number: string, name: string, note: string, performance_id: string, tickets: Ticket[]} & import("../office/booking-notes.js").Extras} Booking */
 /** @typedef {(found: {ticket: string, performance: string}, isExit: boolean) => Promise<void>} Pass */
 
 const FOUND_MAX = 20;
@@ -76,6 +77,7 @@ export class Search {
       make("h3", {}, dotted(booking.name, booking.number)),
       date && make("small", { class: "soft" }, dotted(date.title, when(this.#lists, date.starts_at))),
       booking.note ? notice("warn", booking.note) : null,
+      ...bookingNotes(booking, t("door-add-ons")).map((text) => notice("warn", text)),
       make("ul", { class: "door-rows" }, ...booking.tickets.map((ticket) => this.#row(booking, ticket))));
   }
 

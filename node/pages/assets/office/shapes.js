@@ -22,6 +22,8 @@
  * @property {boolean} is_cancelled
  * @property {string} currency
  * @property {{price_category: string, concession: string, concession_name: string, amount: number}[]} prices
+ * @property {{key: string, name: string, amount: number, max_per_order: number}[]} add_ons
+ * @property {?string} donation the cause
  */
 
 /**
@@ -44,6 +46,10 @@
  * @property {string} kind
  * @property {string} currency
  * @property {number} amount
+ * @property {number} cash
+ * @property {number} card
+ * @property {number} rounding
+ * @property {Tax[]} tax
  * @property {?string} tender
  * @property {?number} change
  * @property {string} note
@@ -70,15 +76,20 @@
  * @property {string} payout
  * @property {boolean} is_disputed
  * @property {string} note
+ * @property {{question: string, answer: string}[]} [answers]
+ * @property {{name: string, quantity: number}[]} [add_ons]
  * @property {boolean} is_blocked
  * @property {Ticket[]} tickets
  */
 
 /** @typedef {{place_id: string, place: string, kind: string, price: number}} Priced */
 /** @typedef {Priced & {id: string, name: string, is_valid: boolean, is_printable: boolean, entries: number}} Ticket */
-/** @typedef {{booking_id: string, booking_number: string, performance_id: string, places: Priced[], amount: number, used: number}} Traded */
+/** @typedef {{booking_id: string, booking_number: string, performance_id: string, places: Priced[], items: Item[], tax: Tax[], amount: number, used: number}} Traded */
 /** @typedef {{id: string, performance_id: string, performanceLabel?: string, name: string, phone: string, expires_at: string, call_reason: ?string, places: Priced[]}} Reservation */
-/** @typedef {{currency: string} & Record<"number" | "float" | "moved" | "cash" | "card" | "invoice" | "drawer", number>} Sums */
+/** @typedef {{currency: string} & Record<"number" | "float" | "moved" | "cash" | "card" | "invoice" | "rounding" | "cash_increment" | "drawer", number>} Sums */
+/** @typedef {{kind: string, ticket: ?number, name: string} & Record<"quantity" | "list_price" | "discount" | "net" | "tax", number>} Item */
+/** @typedef {{rate_percent: ?string, net: number, tax: number}} Tax */
+/** @typedef {{ticket_prices: number[], items: Item[], tax: Tax[]} & Record<"amount" | "credit" | "cash" | "card" | "rounding", number>} Quote */
 /** @typedef {{percent: number, rows?: string, section?: string}} Share */
 /** @typedef {{share: Share, days_ahead?: number, back_minutes_before?: number}} StandingRule */
 /** @typedef {{id: string, name: string, node: ?string, limit: ?number, rule: ?StandingRule}} Branch */

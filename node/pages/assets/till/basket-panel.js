@@ -1,39 +1,44 @@
 /** The side of the counter: the tickets with their price types, the sum, the ways to pay; between customers, the last receipt. */
 
 import { make } from "../elements.js";
-import { aside, button, entry, row, select } from "../office/forms.js";
+import { aside, button, entry, explain, notice, row, select } from "../office/forms.js";
 import { t, texts } from "../texts.js";
 import { money } from "../words.js";
 import { reserve } from "./bookings.js";
 import { dueLabel, pay, voidSale } from "./payment.js";
+import { askOptions, quoteEntries, readQuote, receiptLines } from "./prices.js";
 import { receiptTitle } from "./receipts.js";
 import { usedWords } from "./returns.js";
 
-/** @import { Receipt } from "../office/shapes.js" */
+/** @import { Quote, Receipt } from "../office/shapes.js" */
 
-const TENDERS = [["cash", "C"], ["card", "K"], ["invoice", "I"], ["free", "F"]];
+const TENDERS = [["cash", "C"], ["card", "K"], ["invoice", "I"], ["free", "F"], ["split", "B"]];
 
 export class BasketPanel {
   /** @type {number | undefined} Of the receipt that is shown. */
   #number;
+  /** The latest request for the basket's quote. It resolves to null if there is none. @type {Promise<?Quote>} */
+  quoting = Promise.resolve(null);
 
   /** @param {import("./counter.js").Counter} counter */
   constructor(counter) {
     this.counter = counter;
     this.list = make("ul", { class: "lines", "data-testid": "basket" });
+    this.extras = make("ul", { class: "lines", "data-testid": "extras" });
     this.last = make("div", { class: "stack-s", role: "status", "data-testid": "last" }, make("p", { class: "soft" }, t("till-empty")));
     this.total = make("p", { class: "total", "aria-live": "polite", "data-testid": "total" });
-    this.tenders = TENDERS.map(([tender, key]) => button(texts.word("till-tender", tender), () => pay(counter, tender), { key, look: tender === "cash" ? "" : "quiet" }));
+    this.tenders = TENDERS.map(([tender, key]) => button(texts.word("till-tender", tender), () => pay(counter, tender), { key, look: { cash: "", split: "quiet compact" }[tender] ?? "quiet" }));
     this.tenders[TENDERS.findIndex(([tender]) => tender === "free")].hidden = !counter.till.may("comp");
     this.types = button(t("till-price-type"), () => this.#nextType(), { key: "T" });
+    this.options = button(t("till-options"), () => askOptions(counter), { key: "E" });
     this.reserve = button(t("till-reserve"), () => reserve(counter), { key: "R" });
     this.reserve.hidden = counter.till.office.branch !== null;
     this.clear = button(t("till-clear"), () => counter.basket.clear(), { key: "Escape" });
     this.element = make("section", { class: "card till-basket", "aria-label": t("till-tickets") },
       make("div", { class: "row-between" }, make("h2", {}, t("till-tickets")), this.clear),
-      make("div", { class: "till-lines" }, this.list, this.last),
-      row(this.types, this.reserve),
-      make("div", { class: "stack till-pay" }, this.total, make("div", { class: "till-tenders" }, ...this.tenders)));
+      make("div", { class: "till-lines" }, this.list, this.extras, this.last),
+      row(this.types, this.options, this.tenders.at(-1), this.reserve),
+      make("div", { class: "stack till-pay" }, this.total, make("div", { class: "till-tenders" }, ...this.tenders.slice(0, -1))));
   }
 
   show() {
@@ -52,8 +57,9 @@ export class BasketPanel {
     this.clear.disabled = !this.last.hidden;
     this.reserve.disabled = lines.length === 0 || back !== null;
     this.types.disabled = !this.list.querySelector("select");
-    TENDERS.forEach(([tender], nth) => (this.tenders[nth].disabled = !this.counter.basket.takes(tender)));
-    this.#showTotal();
+    this.options.disabled = !sells;
+    if (!sells) this.counter.basket.options = {};
+    this.#quote();
   }
 
   /** The way to pay that Enter stands for. */
@@ -76,14 +82,14 @@ export class BasketPanel {
   showReceipt(receipt) {
     const { counter } = this;
     this.#number = receipt.number;
-    const { amount, change, currency, sold, tender } = receipt;
-    const handed = tender === "cash" && amount < 0 ? -amount : change;
+    const { amount, cash, change, currency, rounding, sold, tender } = receipt;
+    const handed = cash + rounding < 0 ? -(cash + rounding) : change;
     const reprint = () => (sold ? counter.ring("handouts", { booking_id: sold.booking_id }) : counter.till.print(receipt.number));
     this.last.replaceChildren(make("div", { class: "stack-s" },
       make("p", { class: "strong" }, receiptTitle(receipt)),
       handed ? make("p", { class: "till-figure good" }, make("span", {}, amount < 0 ? t("till-pay-out") : t("till-change")), money(handed, currency)) : null,
       aside(money(amount, currency), tender && texts.word("till-tender", tender), sold?.booking_number, usedWords(receipt), receipt.note),
-      ...(sold?.places ?? []).map(({ place }) => aside(place)),
+      ...receiptLines(receipt),
       row(receipt.card_due ? null : button(t("till-reprint"), reprint, { key: "P" }), sold && counter.till.may("void") ? button(t("till-void"), () => voidSale(counter, receipt), { key: "V" }) : null)));
   }
 
@@ -95,7 +101,7 @@ export class BasketPanel {
     type.ariaLabel = `${t("till-price-type")}: ${line.words}`;
     type.addEventListener("change", () => {
       line.concession = type.value;
-      this.#showTotal();
+      this.#quote();
     });
     const remove = button("×", () => basket.remove([line]));
     remove.ariaLabel = `${t("office-remove")}: ${line.words}`;
@@ -107,7 +113,30 @@ export class BasketPanel {
     types[(types.indexOf(document.activeElement) + 1) % types.length].focus();
   }
 
+  /** Asks the node for the basket's total. Only the answer to the latest request counts. */
+  #quote() {
+    const { counter } = this;
+    const { basket } = counter;
+    const show = (/** @type {?Quote} */ quote, /** @type {HTMLElement[]} */ entries, isPending = false) => {
+      basket.quote = quote;
+      this.extras.replaceChildren(...entries);
+      this.total.classList.toggle("is-estimate", isPending);
+      this.#showTotal();
+    };
+    const isEmpty = !basket.sells && !basket.back;
+    show(null, [], !isEmpty);
+    const asked = isEmpty ? Promise.resolve(null) : readQuote(counter, { ...basket.toQuote(), tender: "cash" }).then((quote) => {
+      if (asked === this.quoting) show(quote, quoteEntries(quote, basket.listed(), counter.currency));
+      return quote;
+    }, (error) => {
+      if (asked === this.quoting) show(null, [make("li", {}, notice("bad", explain(error)))], true);
+      return null;
+    });
+    this.quoting = asked;
+  }
+
   #showTotal() {
+    TENDERS.forEach(([tender], nth) => (this.tenders[nth].disabled = !this.counter.basket.takes(tender)));
     const due = this.counter.basket.due();
     this.total.replaceChildren(make("span", {}, dueLabel(due, this.counter.basket.back?.booking.tender)), make("span", { class: "money" }, this.#money(Math.abs(due))));
   }

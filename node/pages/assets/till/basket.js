@@ -1,6 +1,6 @@
 /** What the customer at the counter is about to get and to give back. Nothing of it is held: the node decides when it is rung up. */
 
-/** @import { Booking, Performance, Place, Reservation, Ticket } from "../office/shapes.js" */
+/** @import { Booking, Performance, Place, Quote, Reservation, Ticket } from "../office/shapes.js" */
 /** @typedef {Place & {concession: string}} Line */
 
 export class Basket {
@@ -14,10 +14,18 @@ export class Basket {
   reservation = null;
   /** @type {?{booking: Booking, tickets: Ticket[]}} */
   back = null;
+  /** @type {{promo_code?: string, add_ons?: {key: string, quantity: number}[], donation?: number}} */
+  options = {};
+  /** The node's quote for a cash payment, once it has arrived. @type {?Quote} */
+  quote = null;
   onChange = () => {};
 
   get sells() {
     return this.lines.length > 0 || this.reservation !== null;
+  }
+
+  get performanceId() {
+    return this.reservation?.performance_id ?? this.date?.id;
   }
 
   /** The price types of a place, the usual one first. @param {Place} place */
@@ -30,21 +38,27 @@ export class Basket {
     return this.prices(line).find((price) => price.concession === line.concession)?.amount ?? 0;
   }
 
-  /** What the till pays out or credits to an invoice. The node's quote for the whole booking is the upper bound. */
+  /** The amount that the till pays out or credits to an invoice. Until the quote arrives, it is an estimate. */
   credit() {
     if (!this.back) return 0;
     const { booking, tickets } = this.back;
-    return Math.min(booking.return_amount, booking.owed + sum(tickets.map((ticket) => ticket.price)));
+    return this.quote?.credit ?? Math.min(booking.return_amount, booking.owed + sum(tickets.map((ticket) => ticket.price)));
   }
 
-  /** What the customer pays, or gets if it is negative. @param {string} [tender] */
+  /** The sum of the prices that are listed next to the tickets. */
+  listed() {
+    return sum(this.reservation?.places.map((place) => place.price) ?? this.lines.map((line) => this.price(line)));
+  }
+
+  /** The amount that the customer pays, or gets if it is negative. Until the quote arrives, it is an estimate. @param {string} [tender] */
   due(tender) {
-    const prices = this.reservation?.places.map((place) => place.price) ?? this.lines.map((line) => this.price(line));
-    return (tender === "free" ? 0 : sum(prices)) - this.credit();
+    if (tender === "free") return 0 - this.credit();
+    return this.quote?.amount ?? this.listed() - this.credit();
   }
 
-  /** Money goes back the way that it came. @param {string} tender */
+  /** Money goes back the way that it came. A split payment cannot be part of an exchange. @param {string} tender */
   takes(tender) {
+    if (tender === "split" && this.sells && this.back) return false;
     if (this.credit() > 0) return tender === this.back?.booking.tender;
     return this.sells || (this.back !== null && tender === "cash");
   }
@@ -68,6 +82,7 @@ export class Basket {
   /** @param {Reservation} reservation */
   collect(reservation) {
     [this.lines, this.wish, this.reservation] = [[], null, reservation];
+    this.options = {};
     this.onChange();
   }
 
@@ -98,11 +113,20 @@ export class Basket {
     return { areas: [...areas.values()] };
   }
 
+  /** Both halves of a trade as a quote request takes them. */
+  toQuote(options = this.options) {
+    const tickets = this.lines.map(({ category, concession }) => ({ price_category: category, concession }));
+    return {
+      sale: this.sells ? { performance_id: this.performanceId, reservation_id: this.reservation?.id, tickets, ...options } : undefined,
+      return: this.back ? { booking_id: this.back.booking.id, ticket_ids: this.back.tickets.map(({ id }) => id) } : undefined,
+    };
+  }
+
   /** Both halves of a trade as the API takes them. @param {{name?: string, email?: string, reason?: string, freeSeats?: string}} said */
   trade({ name, email, reason, freeSeats }) {
     const places = this.reservation ? { reservation_id: this.reservation.id } : { selection: this.selection() };
     return {
-      sale: this.sells ? { performance_id: this.reservation?.performance_id ?? this.date?.id, ...places, name, email } : undefined,
+      sale: this.sells ? { performance_id: this.performanceId, ...places, ...this.options, name, email } : undefined,
       return: this.back ? { booking_id: this.back.booking.id, ticket_ids: this.back.tickets.map(({ id }) => id), reason, free_used_seats: Boolean(freeSeats) } : undefined,
     };
   }

@@ -1,6 +1,7 @@
 /** Customers who come or call by name: bookings to collect or give back, reservations, notes for the door, and the door's list. */
 
 import { make } from "../elements.js";
+import { bookingNotes } from "../office/booking-notes.js";
 import { allPages, dateWords, when } from "../office/dates.js";
 import { aside, button, check, closeDialogs, count, counted, dialog, entry, explain, field, lines, mistake, notice, permissionNeeded, readFirst } from "../office/forms.js";
 import { language, t, texts } from "../texts.js";
@@ -101,7 +102,7 @@ export function reservedWords(office, reservation) {
 export async function printDoorList({ connection, office }, date) {
   const pages = await allPages(connection.read, `/v1/offices/${office.id}/bookings`, { performance_id: date.id });
   const sold = pages.flatMap((page) => page.items).flatMap((/** @type {Booking} */ booking) => booking.tickets.filter((ticket) => ticket.is_valid).map(
-    (ticket) => [ticket.entries > 0 ? "☑" : "☐", ticket.name, `${ticket.place} (${ticket.kind})`, booking.number, [booking.is_disputed && t("till-disputed"), booking.is_blocked && t("till-blocked"), booking.note].filter(Boolean).join(": ")]));
+    (ticket) => [ticket.entries > 0 ? "☑" : "☐", ticket.name, `${ticket.place} (${ticket.kind})`, booking.number, [booking.is_disputed && t("till-disputed"), booking.is_blocked && t("till-blocked"), booking.note, ...bookingNotes(booking, t("door-add-ons"))].filter(Boolean).join(": ")]));
   const reserved = pages[0].reservations.flatMap(({ name, places }) => places.map(({ place }) => ["", name, place, "", t("till-unpaid")]));
   const { compare } = new Intl.Collator(language, { numeric: true });
   const rows = [...sold, ...reserved].sort((one, other) => Number(!one[1]) - Number(!other[1]) || compare(one[1], other[1]) || compare(one[2], other[2]));
@@ -178,6 +179,7 @@ function showBooking(counter, booking) {
     booking.invoice_due > 0 ? notice("warn", invoiceWords(booking)) : null,
     booking.is_blocked ? notice("bad", t("till-blocked")) : null,
     booking.note ? notice("", booking.note) : null,
+    ...bookingNotes(booking, t("door-add-ons")).map((text) => notice("", text)),
     booking.owed > 0 ? notice("warn", `${t("till-owed")}: ${money(booking.owed, booking.currency)}`, till.may("refund") ? button(t("till-pay-out"), () => takeBack([])) : null) : null,
     make("div", { class: "stack-s" }, ...boxes, aside(mayReturn && t("till-tick"), missing && permissionNeeded(missing))),
   ], { isWide: true, others: booking.tickets.some((ticket) => ticket.is_valid) ? actions : [] });

@@ -6,6 +6,7 @@ import { aside, button, dialog, field, form, labelled, mistake, readFirst, selec
 import { t, texts } from "../texts.js";
 import { money } from "../words.js";
 import { readAmount } from "./amounts.js";
+import { taxLines } from "./prices.js";
 
 /** @import { Receipt, Sums } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
@@ -13,7 +14,9 @@ import { readAmount } from "./amounts.js";
 /** The form of a till that is closed. @param {Counter} counter */
 export function opening(counter) {
   const currencies = [...new Set(counter.dates.map((date) => date.currency))];
-  const open = ({ float = "", currency = currencies[0] }) => counter.ring("opening", { currency: currency.toUpperCase(), float: amountOf(float, currency) });
+  const open = ({ float = "", increment, currency = currencies[0] }) => counter.ring("opening", {
+    currency: currency.toUpperCase(), float: amountOf(float, currency), cash_increment: (increment && amountOf(increment, currency)) || undefined,
+  });
   // Without a date there is nothing to sell, but refunds may still be owed.
   const currency = currencies.length === 0
     ? field(t("till-currency"), "currency", { required: true, pattern: "[A-Za-z]{3}", placeholder: "EUR" })
@@ -22,6 +25,7 @@ export function opening(counter) {
     make("h2", {}, t("till-open")),
     amountField(t("till-sum-float"), "float", { hint: t("till-float-hint") }),
     currency,
+    amountField(t("till-cash-increment"), "increment", { required: false, hint: t("till-cash-increment-hint") }),
     make("button", { class: "button" }, t("till-open"))));
 }
 
@@ -51,7 +55,7 @@ export function closeTill(counter) {
 /** @param {import("./till.js").Till} till @param {Receipt} receipt a closing's */
 export function showClosing(till, receipt) {
   if (!receipt.sums) return;
-  dialog(t("till-closing", { number: receipt.session }), [aside(t("till-number", { number: till.state.number })), ...balance(receipt.sums, receipt.amount)], {
+  dialog(t("till-closing", { number: receipt.session }), [aside(t("till-number", { number: till.state.number })), ...taxLines(receipt.tax, receipt.currency), ...balance(receipt.sums, receipt.amount)], {
     others: [button(t("till-export"), () => till.export(receipt), { look: "quiet" }), button(t("till-print"), () => till.print(receipt.number), { look: "quiet" })],
   });
 }
@@ -79,7 +83,7 @@ function balance(sums, counted) {
   const line = (name) => make("div", { class: "row-between" }, make("dt", {}, texts.word("till-sum", name)), make("dd", {}, money(all[name], sums.currency)));
   return [
     make("dl", { class: "soft" }, ...["card", "invoice"].map(line)),
-    make("dl", {}, ...["float", "cash", "moved"].map(line)),
+    make("dl", {}, ...["float", "cash", ...(sums.cash_increment > 1 ? ["rounding"] : []), "moved"].map(line)),
     make("dl", { class: "strong" }, ...["drawer", "counted"].map(line)),
     make("p", { class: difference === 0 ? "till-figure good" : "till-figure warn", "data-testid": "difference" },
       make("span", {}, t("till-difference")), (difference > 0 ? "+" : "") + money(difference, sums.currency)),

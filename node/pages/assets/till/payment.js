@@ -8,9 +8,10 @@ import { t, texts } from "../texts.js";
 import { money } from "../words.js";
 import { readAmount, roundSums } from "./amounts.js";
 import { amountField, amountOf, reasonField } from "./drawer.js";
+import { readQuote } from "./prices.js";
 import { returnWarnings, voidWarnings } from "./returns.js";
 
-/** @import { Receipt } from "../office/shapes.js" */
+/** @import { Quote, Receipt } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
 
 /** A customer who types a PIN takes longer than the node waits at a time: some two minutes in all. */
@@ -18,14 +19,36 @@ const ASKS_MAX = 24;
 
 /** The amount that the clerk sees. The node rings up no other: if it comes to another, that is shown, to be confirmed. */
 class Due {
-  element = make("p", { class: "till-figure", "data-testid": "due" });
+  figure = make("p", { class: "till-figure", "data-testid": "due" });
+  parts = aside();
+  element = make("div", { class: "stack-s" }, this.figure, this.parts);
+  /** Before cash rounding. */
   amount = 0;
+  /** The cash that changes hands, after rounding. */
+  cash = 0;
+  /** @type {Promise<unknown>} */
+  #quoting = Promise.resolve();
+  /** Requests a new quote for the trade. @type {() => Promise<?Quote>} */
+  requote = async () => null;
 
   /** @param {number} amount @param {string} currency @param {?string} [tender] */
   constructor(amount, currency, tender) {
     this.currency = currency;
     this.tender = tender;
-    this.#show(amount);
+    this.show({ amount });
+  }
+
+  /** Shows a quote when it arrives, unless a later one was requested. If it fails, the trade reports why. @param {Promise<?Quote>} quote */
+  follow(quote) {
+    const quoting = quote.catch(() => null).then((found) => found && quoting === this.#quoting && this.show(found));
+    this.#quoting = quoting;
+  }
+
+  /** Waits for the quote. Rejects if the clerk confirmed other amounts than it has. */
+  async confirm() {
+    const [amount, cash] = [this.amount, this.cash];
+    await this.#quoting;
+    if (amount !== this.amount || cash !== this.cash) throw new Refused({ code: "other-amount" }, 409);
   }
 
   /** @param {Counter} counter @param {object} trade */
@@ -34,17 +57,23 @@ class Due {
       await counter.ring("trades", { ...trade, expected: this.amount });
     } catch (error) {
       if (error instanceof Refused && error.code === "other-amount") {
-        this.#show(error.problem.due);
+        this.show({ amount: error.problem.due });
+        this.follow(this.requote());
         counter.seating.readDates();
       }
       throw error;
     }
   }
 
-  /** @param {number} amount */
-  #show(amount) {
-    this.amount = amount;
-    this.element.replaceChildren(make("span", {}, dueLabel(amount, this.tender)), money(Math.abs(amount), this.currency));
+  /** @param {{amount: number, card?: number, rounding?: number}} quote */
+  show({ amount, card = 0, rounding: quoted = 0 }) {
+    const rounding = ["cash", "split"].includes(this.tender ?? "") ? quoted : 0;
+    const part = (/** @type {string} */ name, /** @type {number} */ sum) => `${name} ${money(sum, this.currency)}`;
+    [this.amount, this.cash] = [amount, amount - card + rounding];
+    this.figure.replaceChildren(make("span", {}, dueLabel(amount, this.tender)), money(Math.abs(amount + rounding), this.currency));
+    const split = this.tender === "split" && card !== 0 ? [part(t("till-tender-card"), Math.abs(card)), part(t("till-tender-cash"), Math.abs(this.cash))] : [];
+    this.parts.textContent = [...split, ...(rounding ? [part(t("till-sum-rounding"), rounding)] : [])].join(" · ");
+    this.parts.hidden = this.parts.textContent === "";
     this.element.dispatchEvent(new Event("change"));
   }
 }
@@ -59,6 +88,20 @@ export function dueLabel(amount, tender) {
 export function pay(counter, tender) {
   const { basket, currency } = counter;
   const due = new Due(basket.due(tender), currency, tender);
+  const cardPart = tender === "split" && basket.sells ? amountField(t("till-card-part"), "card", {}) : null;
+  const card = () => (cardPart ? readAmount(cardPart.querySelector("input").value, digitsOf(currency)) : undefined);
+  due.requote = () => readQuote(counter, { ...basket.toQuote(), tender, card: card() });
+  cardPart?.addEventListener("input", () => {
+    due.show({ amount: due.amount, card: Math.min(card() ?? 0, due.amount) });
+    due.follow(due.requote());
+  });
+  // The basket's quote is for cash. A card or an invoice pays the same amount, without rounding.
+  if (tender === "free" || (tender === "split" && !cardPart)) {
+    due.follow(due.requote());
+  } else {
+    if (basket.quote && !cardPart) due.show(basket.quote);
+    due.follow(counter.panel.quoting.then((quote) => quote && cardPart ? { ...quote, rounding: 0 } : quote));
+  }
   const note = { invoice: t("till-invoice-to"), free: t("till-free-why") }[tender];
   const customer = make("details", { class: "disclosure" }, make("summary", {}, t("till-customer")), make("div", { class: "stack" },
     field(t("office-name"), "name", { value: basket.back?.booking.name }),
@@ -67,16 +110,19 @@ export function pay(counter, tender) {
     due.element,
     basket.back && counter.till.awaitsCard(basket.back.booking.id) ? notice("warn", t("till-void-unpaid")) : null,
     ...(basket.back ? returnWarnings(counter.till, basket.back.booking, basket.back.tickets) : []),
-    ...(tender === "cash" && due.amount > 0 ? cashGiven(due) : []),
+    cardPart,
+    ...((tender === "cash" && due.amount > 0) || cardPart ? cashGiven(due) : []),
     note && basket.sells ? field(note, "note", { required: true, maxlength: 300 }) : null,
     basket.back && reasonField(texts.word("till-kind", basket.sells ? "exchange" : "return")),
     basket.sells ? customer : null,
   ], {
     submit: basket.back ? t("till-confirm") : t("till-sell"),
-    act: (values) => {
+    act: async (values) => {
+      if (cardPart && !((card() ?? 0) > 0 && card() < due.amount)) throw mistake(t("till-card-part-invalid"));
+      await due.confirm();
       const given = values.given === undefined ? undefined : amountOf(values.given, currency);
-      if (given !== undefined && given < due.amount) throw mistake(t("till-too-little", { amount: money(due.amount - given, currency) }));
-      return due.ring(counter, { ...basket.trade(values), tender, given, note: values.note });
+      if (given !== undefined && given < due.cash) throw mistake(t("till-too-little", { amount: money(due.cash - given, currency) }));
+      return due.ring(counter, { ...basket.trade(values), tender, given, card: card(), note: values.note });
     },
   });
   asking.dataset.ofBasket = "";
@@ -88,6 +134,10 @@ export function pay(counter, tender) {
 export function voidSale(counter, { number, sold, returned, tender, currency, card_due: cardDue }) {
   if (!sold) return;
   const due = new Due(0 - sold.amount, currency, tender);
+  if (tender === "split" || (tender === "cash" && (counter.till.state.session?.cash_increment ?? 1) > 1)) {
+    due.requote = () => readQuote(counter, { return: { booking_id: sold.booking_id }, tender });
+    due.follow(due.requote());
+  }
   // The dialog opens at once, so that no key press is lost. Its warnings follow.
   const placeholder = document.createTextNode("");
   const warnings = voidWarnings(counter.till, sold).then((found) => {
@@ -97,10 +147,12 @@ export function voidSale(counter, { number, sold, returned, tender, currency, ca
   const act = async ({ reason = "", freeSeats = "" }) => {
     const isUnread = placeholder.isConnected;
     if ((await warnings).length > 0 && isUnread) throw mistake(t("till-read-warning"));
+    await due.confirm();
     await due.ring(counter, { return: { booking_id: sold.booking_id, reason, free_used_seats: Boolean(freeSeats) }, tender });
   };
   dialog(t("till-void-title", { number }), [
-    cardDue ? notice("warn", t("till-void-unpaid")) : due.element,
+    cardDue ? notice("warn", t("till-void-unpaid")) : null,
+    cardDue && tender !== "split" ? null : due.element,
     aside(texts.word("till-tender", tender), ...sold.places.map(({ place }) => place)),
     returned && make("p", {}, t("till-void-exchange")),
     placeholder,
@@ -161,16 +213,19 @@ function cashGiven(due) {
   const given = amountField(t("till-given"), "given", { required: false, hint: t("till-given-hint") });
   const [input, change] = [given.querySelector("input"), make("output", { "data-testid": "change" })];
   const show = () => {
-    const rest = input.value === "" ? 0 : (readAmount(input.value, digits) ?? 0) - due.amount;
+    const rest = input.value === "" ? 0 : (readAmount(input.value, digits) ?? 0) - due.cash;
     change.textContent = rest < 0 ? "–" : money(rest, due.currency);
   };
-  const sums = roundSums(due.amount, digits).map((sum) => button(money(sum, due.currency), () => {
+  const suggested = row();
+  const suggest = () => suggested.replaceChildren(...roundSums(due.cash, digits).map((sum) => button(money(sum, due.currency), () => {
     input.value = String(sum / 10 ** digits);
     input.form.querySelector("button:not([type])").focus();
     show();
-  }));
+  })));
   input.addEventListener("input", show);
   due.element.addEventListener("change", show);
+  due.element.addEventListener("change", suggest);
   show();
-  return [given, row(...sums), make("p", { class: "till-figure good" }, make("span", {}, t("till-change")), change)];
+  suggest();
+  return [given, suggested, make("p", { class: "till-figure good" }, make("span", {}, t("till-change")), change)];
 }

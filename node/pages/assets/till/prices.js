@@ -1,0 +1,78 @@
+/** The node's prices on the screen: order lines, tax, and the dialog for a promo code, add-ons and a donation. */
+
+import { digitsOf } from "../currency.js";
+import { make } from "../elements.js";
+import { aside, count, dialog, entry, field } from "../office/forms.js";
+import { language, t } from "../texts.js";
+import { money } from "../words.js";
+import { amountField, amountOf } from "./drawer.js";
+
+/** @import { Item, Quote, Receipt } from "../office/shapes.js" */
+/** @import { Counter } from "./counter.js" */
+
+/** Asks the till's node for the amounts of a trade. @param {Counter} counter @param {object} trade @returns {Promise<Quote>} */
+export function readQuote({ till }, trade) {
+  return till.connection.call("POST", `${till.path}/quotes`, trade);
+}
+
+/** The basket's entries for whatever a quote adds to the listed tickets. @param {Quote} quote @param {number} listed their sum @param {string} currency */
+export function quoteEntries(quote, listed, currency) {
+  const line = (/** @type {string} */ title, /** @type {string[]} */ details, /** @type {number} */ amount) => entry(title, details, make("span", { class: "money" }, money(amount, currency)));
+  const change = quote.ticket_prices.reduce((total, price) => total + price, 0) - listed;
+  const discounts = new Set(quote.items.filter((item) => item.kind === "ticket" && item.discount > 0).map((item) => item.name));
+  return [
+    ...(change === 0 ? [] : [line(change < 0 && discounts.size > 0 ? t("till-discount") : t("till-price-change"), [...discounts], change)]),
+    ...quote.items.filter((item) => item.ticket === null).map((item) => line(itemName(item), [], item.net + item.tax)),
+    ...(quote.tax.length > 0 ? [make("li", {}, ...taxLines(quote.tax, currency))] : []),
+  ];
+}
+
+/** A receipt's tickets, further lines, tax and payments. @param {Receipt} receipt */
+export function receiptLines({ sold, returned, tender, cash, card, rounding, currency }) {
+  const traded = sold ?? returned;
+  const priced = (/** @type {string} */ name, /** @type {number} */ amount) => aside(name, money(amount, currency));
+  const items = (traded?.items ?? []).flatMap((item) => [
+    priced(item.kind === "ticket" ? traded.places[item.ticket].place : itemName(item), item.list_price),
+    item.discount > 0 ? priced((item.kind === "ticket" && item.name) || t("till-discount"), -item.discount) : null,
+  ]);
+  return [
+    ...(items.length > 0 ? items : (sold?.places ?? []).map(({ place }) => aside(place))),
+    ...taxLines(traded?.tax ?? [], currency),
+    rounding ? priced(t("till-sum-rounding"), rounding) : null,
+    ...(tender === "split" ? [priced(t("till-tender-card"), card), priced(t("till-tender-cash"), cash + rounding)] : []),
+  ];
+}
+
+/** @param {import("../office/shapes.js").Tax[]} rows @param {string} currency */
+export function taxLines(rows, currency) {
+  return rows.map(({ rate_percent: rate, net, tax }) => aside(rate === null
+    ? t("till-untaxed", { amount: money(net, currency) })
+    : t("till-tax", { rate: Number(rate).toLocaleString(language, { maximumFractionDigits: 4 }), net: money(net, currency), tax: money(tax, currency) })));
+}
+
+/** Edits the basket's promo code, add-ons and donation. The node checks them before they apply. @param {Counter} counter */
+export function askOptions(counter) {
+  const { basket, currency } = counter;
+  const date = counter.dates.find(({ id }) => id === basket.performanceId);
+  const [offered, before] = [date?.add_ons ?? [], basket.options];
+  const quantity = (/** @type {string} */ key) => before.add_ons?.find((chosen) => chosen.key === key)?.quantity;
+  dialog(t("till-options"), [
+    field(t("till-promo-code"), "code", { value: before.promo_code, autocapitalize: "characters" }),
+    ...offered.map(({ key, name, amount, max_per_order: max }, nth) => count(`${name} · ${money(amount, currency)}`, `addOn${nth}`, { value: quantity(key), max })),
+    date?.donation ? amountField(t("till-donation", { cause: date.donation }), "donation", { required: false, value: before.donation && String(before.donation / 10 ** digitsOf(currency)) }) : null,
+  ], {
+    submit: t("till-apply"),
+    act: async (values) => {
+      const addOns = offered.map(({ key }, nth) => ({ key, quantity: Number(values[`addOn${nth}`] ?? 0) })).filter((chosen) => chosen.quantity > 0);
+      const options = { promo_code: values.code, add_ons: addOns, donation: values.donation === undefined ? undefined : amountOf(values.donation, currency) };
+      await readQuote(counter, { ...basket.toQuote(options), tender: "cash" });
+      basket.options = options;
+      basket.onChange();
+    },
+  });
+}
+
+/** @param {Item} item */
+function itemName({ name, quantity, kind }) {
+  return kind === "add_on" ? `${quantity} × ${name}` : name;
+}
