@@ -13,6 +13,7 @@ use crate::pricing::{
     Basket, CodeDiscount, LineKind, MAX_RULES, MAX_TEXT_CHARS, OrderLine, Percent, Pricing, PricingRefusal,
     SaleKind, TaxTotal, tax_totals,
 };
+use crate::promo_codes::{PromoCode, PromoRefusal, normalize_code};
 use crate::purchase::{TillMethod, TillPayment};
 use crate::quote::quote;
 use crate::read::Reader;
@@ -100,7 +101,7 @@ pub(crate) fn price_by_terms(
     (kind, at_ms): (SaleKind, u64),
     options: Option<&HoldOptions>,
     code: Option<&CodeDiscount>,
-) -> Result<PricedSale, PricingRefusal> {
+) -> Result<PricedSale, Refusal> {
     let basket = Basket {
         at_ms,
         kind,
@@ -109,6 +110,9 @@ pub(crate) fn price_by_terms(
         donation: options.map_or(0, |options| options.donation),
     };
     let pricing = terms.price_list().price(&mut places, &basket)?;
+    if pricing.code.as_ref().is_some_and(|taken| taken.tickets == 0) {
+        return Err(PromoRefusal::NotCovered.into());
+    }
     Ok(PricedSale { places, pricing: Some(Box::new(pricing)) })
 }
 
@@ -141,6 +145,24 @@ impl Reader<'_> {
             };
             hold = Some(found.2);
         }
+        let entered = options.map_or("", |options| options.promo_code.trim());
+        let code = match &consignment {
+            Some(consignment) => {
+                let text = normalize_code(entered);
+                let is_entered =
+                    |code: &&PromoCode| Some(&code.code) == text.as_ref() && code.is_in_period(now_ms);
+                consignment.codes.iter().find(is_entered).cloned()
+            }
+            None => self.valid_code(performance, entered, now_ms)?,
+        };
+        if code.is_none() && !entered.is_empty() {
+            return Ok(Err(PromoRefusal::Unknown.into()));
+        }
+        let usage = self.code_usage(
+            performance.partition(),
+            terms.event,
+            code.as_ref().map_or("", |code| &code.code),
+        )?;
         let price = || {
             let kind = tender.sale_kind(options)?;
             let at_ms =
@@ -154,7 +176,14 @@ impl Reader<'_> {
                     seats.iter().map(|seat| at_configured_price(&terms, seat)).collect::<Result<_, _>>()?
                 }
             };
-            Ok(price_by_terms(&terms, places, (kind, at_ms), options, None)?)
+            let discount = code.as_ref().map(|code| code.discount(&terms)).transpose()?;
+            let sale = price_by_terms(&terms, places, (kind, at_ms), options, discount.as_ref())?;
+            if let Some((code, taken)) =
+                code.zip(sale.pricing.as_ref().and_then(|pricing| pricing.code.as_deref()))
+            {
+                code.check_limits(usage, taken, None)?;
+            }
+            Ok(sale)
         };
         Ok(price())
     }
@@ -250,28 +279,21 @@ impl Pricing {
         let is_text = |text: &str| text.chars().count() <= MAX_TEXT_CHARS;
         let is_line = |line: &OrderLine| {
             [line.list_price, line.discount, line.net, line.tax].into_iter().all(is_amount)
-                && line.list_price - line.discount == line.amount()
                 && line.tax_rate.map_or(line.tax == 0, |rate| rate <= Percent::WHOLE)
-                && line.ticket().is_none_or(|index| index < seats.len())
                 && is_text(&line.name)
                 && !matches!(&line.kind, LineKind::AddOn { key, quantity } if *quantity == 0 || !is_text(key))
         };
-        let has_lines = |(index, seat): (u8, &PricedSeat)| {
-            let own = || self.lines.iter().filter(move |line| line.ticket() == Some(index.into()));
-            own().filter(|line| line.kind == LineKind::Ticket(index)).count() == 1
-                && own().map(OrderLine::amount).sum::<i64>() == seat.price
+        let has_line = |(index, seat): (u8, &PricedSeat)| {
+            self.lines.iter().filter(|line| line.kind == LineKind::Ticket(index)).count() == 1
                 && is_amount(seat.price)
         };
         // Each ticket has one line and its fees. The order has fees, add-ons and one donation.
         self.lines.len() <= (seats.len() + 2) * (MAX_RULES + 1)
             && self.lines.iter().all(is_line)
-            && (0..=u8::MAX).zip(seats).all(has_lines)
+            && (0..=u8::MAX).zip(seats).all(has_line)
+            && self.is_consistent_with(seats.iter().map(|seat| seat.price), self.total())
             && self.tax.is_none_or(|tax| tax.rate <= Percent::WHOLE)
-            && self.code.as_ref().is_none_or(|code| {
-                is_text(&code.code)
-                    && code.tickets as usize <= seats.len()
-                    && (0..=self.lines.iter().map(|line| line.discount).sum()).contains(&code.discount)
-            })
+            && self.code.as_ref().is_none_or(|code| is_text(&code.code))
     }
 }
 

@@ -168,6 +168,7 @@ impl LedgerEntry<'_> {
             notice = OrderNotice::Cancelled { refund };
         }
         self.tables.offices.put_record(performance.0, order.id.0, &ReportedOrder(allotment.id))?;
+        self.consume_code(performance, order.pricing.as_deref())?;
         self.count_order_hold(&order)?;
         self.save_counter_order(&mut order, notice)?;
         Ok(!is_clash)

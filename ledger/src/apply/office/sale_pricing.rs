@@ -55,7 +55,7 @@ impl LedgerEntry<'_> {
         if self.level < levels::ORDER_LINES {
             return Ok(without_lines(places, kind));
         }
-        let code = None;
+        let code = self.branch_code(consignment, options.map_or("", |options| &options.promo_code))?;
         let sale =
             price_by_terms(&consignment.terms, places, (kind, self.at.now_ms), options, code.as_ref())?;
         // The venue would reject the report, and with it every later sale of the allotment.

@@ -210,6 +210,7 @@ impl LedgerEntry<'_> {
         if !is_hold_counted {
             self.count_order_hold(&order)?;
         }
+        self.consume_code(performance, order.pricing.as_deref())?;
         self.save_counter_order(&mut order, OrderNotice::Booked)?;
         Ok(lines)
     }

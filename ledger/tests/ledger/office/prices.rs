@@ -2,17 +2,21 @@
 
 use std::sync::Arc;
 
+use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::allotment::{AllotmentCommand, BranchRequest, CounterSale, SalesLogEntry};
+use marquee_ledger::office::counter_pricing::SaleQuery;
+use marquee_ledger::office::till::Tender;
 use marquee_ledger::pricing::{
-    AddOn, Donation, Fee, FeeScope, LineRefund, Percent, SalesRules, Tax, TaxRounding, TaxTotal,
+    AddOn, Donation, Fee, FeeScope, LineRefund, Percent, Reduction, SalesRules, Tax, TaxRounding, TaxTotal,
 };
+use marquee_ledger::promo_codes::{PromoAction, PromoCode, PromoCommand};
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{Command, Level, Order};
+use marquee_ledger::{Command, Level, Order, VenueId};
 use marquee_schema::Stored;
 
 use super::script::{ScriptRunner, continue_script, run_script};
-use crate::fixture::{PERFORMANCE, default_terms};
+use crate::fixture::{PERFORMANCE, VENUE, default_terms};
 
 /// A ticket costs 1,000 + 7 % = 1,070, an order 100 + 7 % = 107 more, and a program 300 + 19 % = 357.
 fn taxed_house() -> ScriptRunner {
@@ -75,6 +79,47 @@ fn till_sells_lines_and_returns_the_extras_with_the_last_ticket() {
     let tax = house.venue.read(|ledger| ledger.receipts_tax(PERFORMANCE.office().till(1), 1, 8)).unwrap();
     let total = |rate: Option<u32>, net, tax| TaxTotal { rate: rate.map(Percent), net, tax };
     assert_eq!(tax, [total(None, 0, 0), total(Some(70_000), 1_700, 119), total(Some(190_000), 600, 114)]);
+}
+
+#[test]
+fn limited_code_counts_at_the_venue_and_is_unknown_at_a_branch() {
+    let mut house = taxed_house();
+    let code = PromoCode {
+        reduction: Some(Reduction::Percent(Percent(500_000))),
+        max_uses: Some(2),
+        venue: Some(VenueId::from_parts(1, VENUE, 1)),
+        is_active: true,
+        ..PromoCode::default()
+    };
+    let action = PromoAction::Create(Box::new(code), vec!["HALF".to_owned()]);
+    let create = PromoCommand { partition: VENUE, event: default_terms().event, action };
+    house.venue.apply_command(Command::Promo(create.into())).unwrap();
+    let house = continue_script(
+        house,
+        "
+        open 0                  => #1 0
+        sell 0 code half        => #2 642
+        sell 1,2 code half      => UsedUp
+        allot 5
+        branch accept 0
+        branch resell 5 code half => Unknown
+        ",
+    );
+    let options = HoldOptions { promo_code: "half".to_owned(), ..HoldOptions::default() };
+    let quote = |count| {
+        let seats = vec![order(&house, 0).tickets[0].place; count];
+        let query = SaleQuery {
+            performance: PERFORMANCE,
+            seats: &seats,
+            reservation: None,
+            tender: &Tender::Card,
+            options: Some(&options),
+            now_ms: house.venue.now_ms,
+        };
+        let quoted = house.venue.read(|ledger| ledger.quote_counter_sale(PERFORMANCE.office(), &query));
+        quoted.unwrap().ok().map(|sale| sale.total())
+    };
+    assert_eq!((quote(1), quote(2)), (Some(642), None));
 }
 
 #[test]

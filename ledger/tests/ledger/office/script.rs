@@ -640,6 +640,7 @@ fn refusal_name(refusal: &Refusal) -> String {
     format!("{refusal:?}")
         .trim_start_matches("Office(")
         .trim_start_matches("Pricing(")
+        .trim_start_matches("Promo(")
         .chars()
         .take_while(char::is_ascii_alphabetic)
         .collect()
