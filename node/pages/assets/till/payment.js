@@ -66,12 +66,13 @@ class Due {
   }
 
   /** @param {{amount: number, card?: number, rounding?: number}} quote */
-  show({ amount, card = 0, rounding: quoted = 0 }) {
+  show({ amount, card: byCard = 0, rounding: quoted = 0 }) {
+    const card = this.tender === "split" ? byCard : 0;
     const rounding = ["cash", "split"].includes(this.tender ?? "") ? quoted : 0;
     const part = (/** @type {string} */ name, /** @type {number} */ sum) => `${name} ${money(sum, this.currency)}`;
     [this.amount, this.cash] = [amount, amount - card + rounding];
     this.figure.replaceChildren(make("span", {}, dueLabel(amount, this.tender)), money(Math.abs(amount + rounding), this.currency));
-    const split = this.tender === "split" && card !== 0 ? [part(t("till-tender-card"), Math.abs(card)), part(t("till-tender-cash"), Math.abs(this.cash))] : [];
+    const split = card !== 0 ? [part(t("till-tender-card"), Math.abs(card)), part(t("till-tender-cash"), Math.abs(this.cash))] : [];
     this.parts.textContent = [...split, ...(rounding ? [part(t("till-sum-rounding"), rounding)] : [])].join(" · ");
     this.parts.hidden = this.parts.textContent === "";
     this.element.dispatchEvent(new Event("change"));
