@@ -103,7 +103,7 @@ impl Order {
     pub(crate) fn add_till_payments(&mut self, payments: Vec<TillPayment>) {
         if !payments.is_empty() {
             let first_order = self.id;
-            let part = || Box::new(PurchasePart { first_order, till_payments: Vec::new() });
+            let part = || Box::new(PurchasePart::new(first_order));
             self.purchase.get_or_insert_with(part).till_payments.extend(payments);
         }
     }
