@@ -7,6 +7,7 @@ use std::sync::{Arc, Weak};
 
 use redb::ReadableTable;
 
+use crate::accounting::JournalHead;
 use crate::command::Holder;
 use crate::compiled_layout::CompiledLayout;
 use crate::error::FatalError;
@@ -44,6 +45,8 @@ pub(crate) struct LedgerCache {
     standings: BTreeMap<u32, MigrationState>,
     /// The latest rollback by venue or branch group. An entry is current only while this group owns the venue.
     pub(crate) rollbacks: BTreeMap<u32, Rollback>,
+    /// The last accounting journal entry of each venue that got one since its migration state last changed.
+    pub(crate) journal_heads: BTreeMap<u32, JournalHead>,
     /// Hall schedules, loaded on first use.
     halls: Option<HallSchedule<HallId, PerformanceId>>,
     /// Sales totals used by the current log entry. `None` means that the performance has no record of totals
@@ -102,6 +105,7 @@ impl LedgerCache {
 
     pub(crate) fn set_migration_state(&mut self, venue: u32, standing: MigrationState) {
         self.standings.insert(venue, standing);
+        self.journal_heads.remove(&venue);
     }
 
     /// Returns the venues whose row changes are tracked for a migration.

@@ -3,6 +3,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::accounting::PeriodClosing;
 use crate::change::VenueChange;
 use crate::checkout::{Checkout, HoldOptions, Repricing};
 #[doc(hidden)]
@@ -449,6 +450,9 @@ pub enum Command {
     /// Issues a receipt or invoice, or restarts the numbering. Requires feature level 12.
     #[stored(since = 12)]
     Document(DocumentCommand),
+    /// Closes a period of a venue's accounting journal. Requires feature level 12.
+    #[stored(since = 12)]
+    ClosePeriod(Box<PeriodClosing>),
     /// Notifies all holders of valid tickets that a venue's street address or time zone changed. Requires
     /// feature level 9.
     #[stored(since = 9, fields = 3)]
@@ -536,6 +540,7 @@ impl Command {
         Some(match self {
             Self::DefineLayout { hall, .. } => hall.partition(),
             Self::AnnounceVenueChange { venue, .. } => venue.partition(),
+            Self::ClosePeriod(closing) => closing.venue.partition(),
             Self::OpenPerformance { performance, .. }
             | Self::AmendPerformance { performance, .. }
             | Self::WithdrawPerformance { performance }

@@ -37,7 +37,7 @@
 //! 1. Basic types: [`ids`], [`money`], [`layout`], [`terms`], [`pricing`].
 //! 2. The public interface: [`command`], [`refusal`], [`hold`], [`order`], [`change`], [`limits`],
 //!    [`sales_totals`], [`gateway_calls`].
-//!    After the sale: [`rules`], [`quote`], [`debts`], [`history`], [`documents`], [`exchange`], [`purchase`].
+//!    After the sale: [`rules`], [`quote`], [`debts`], [`history`], [`documents`], [`exchange`], [`purchase`], [`accounting`].
 //! 3. Storage: `tables`, the [`record`] encoding and the [`journal`].
 //! 4. Seat selection: `compiled_layout`, `inventory` (a performance's seats in memory) and `best_available`.
 //! 5. The business rules in `apply`, and the [`audit`], which verifies their results independently.
@@ -53,6 +53,7 @@
 //! 4. The same idempotency key always gets the same response.
 //! 5. The journal's hash chain is unbroken.
 
+pub mod accounting;
 mod apply;
 pub mod audit;
 mod best_available;

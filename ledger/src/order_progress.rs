@@ -33,7 +33,7 @@ pub(crate) fn read_order_progress(
     table.get(&id_key(id.0))?.map(|bytes| decode_progress(bytes.value())).transpose()
 }
 
-fn decode_progress(stored: &[u8]) -> Result<(OrderStatus, PaymentStatus), FatalError> {
+pub(crate) fn decode_progress(stored: &[u8]) -> Result<(OrderStatus, PaymentStatus), FatalError> {
     let content = record::verify_checksum(stored)?;
     if let [ARRAY_16, _, _, fields @ ..] = content
         && let Ok(progress) = decode_leading_fields(fields)

@@ -245,6 +245,10 @@ pub enum Refusal {
     #[error("there is no open amount that can be settled in this way")]
     #[stored(since = 9)]
     NoDebt,
+    /// The open accounting period does not contain the journal entry that a closing names.
+    #[error("the open period has no journal entries to close")]
+    #[stored(since = 12)]
+    NothingToClose,
     /// The order has reached a limit in [`history`](crate::history). Retrying does not help.
     #[error("this order has been changed too often")]
     #[stored(since = 9)]
@@ -319,6 +323,7 @@ impl Refusal {
             Self::Prohibited(_) => 100,
             Self::Exchange(refusal) => refusal.code(),
             Self::NoDebt => 101,
+            Self::NothingToClose => 150,
             Self::HistoryFull => 102,
             Self::Moved => 70,
             Self::StaleStep => 71,

@@ -10,6 +10,7 @@
 //! | order, ticket and hold ids, booking numbers, payment keys | The id counter skips to [`Rollback::next_counter`]. |
 //! | receipt numbers | Each till starts a new series after [`Rollback::next_counter`]. |
 //! | invoice and credit note numbers | New [series](crate::documents::DocumentNumber) start, labeled with the epoch. |
+//! | accounting journal entries | The numbers continue from [`accounting::series_start`](crate::accounting::series_start). |
 //! | ticket codes, transfer tokens, till session numbers | The next serial or session number is above [`series_start`]. |
 //! | venue numbers, which begin every booking number | The cluster's directory skips to [`series_start`]. |
 //! | refund keys | They include [`Refund::epoch`](crate::order::Refund::epoch). |

@@ -27,6 +27,7 @@
 //! | `order_recovery` | recovering orders from a diverged replica |
 //! | `rollbacks` | skipping lost ids and pausing sales after a restore |
 //! | `lost_payments` | booking the payments and refunds that a rollback lost |
+//! | `accounting` | the accounting journal and its periods |
 //! | `sales_totals` | sales totals |
 //! | `waiting_rooms` | waiting rooms and their passes |
 //! | `waitlist` | waiting parties and their offers |
@@ -40,6 +41,7 @@
 //! using it again.
 
 mod account_linking;
+mod accounting;
 mod anonymization;
 mod attendance_confirmations;
 mod buyer_changes;
@@ -438,6 +440,7 @@ impl LedgerEntry<'_> {
             Command::Cancel(request) => self.cancel_tickets(request, true),
             Command::Exchange(request) => self.place_exchange_hold(request),
             Command::SettleDebt(settlement) => self.settle_debt(settlement),
+            Command::ClosePeriod(closing) => self.close_period(closing),
             Command::ChangeBuyer(change) => self.change_buyer(change),
             Command::Document(command) => self.apply_document_command(command),
             Command::WithdrawMarketingConsent { order, by } => self.withdraw_marketing_consent(*order, *by),

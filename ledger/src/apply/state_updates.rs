@@ -79,7 +79,7 @@ impl LedgerEntry<'_> {
         self.index_open_balance(order)?;
         self.rewind_retention_cursor(order)?;
         self.update_documents(order)?;
-        self.tables.orders.insert(&id_key(order.id.0), record::encode(order).as_slice())?;
+        self.write_order(order)?;
         self.changes.push(Change::Order { order: order.id, status: order.status });
         Ok(())
     }

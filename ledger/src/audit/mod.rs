@@ -9,6 +9,7 @@
 //! - `money`: each order's balances, from its tickets and refunds.
 //! - `promo_codes`: the counters of promo codes, from holds and orders.
 //! - `purchases`: the links, credit and disputes between the orders of a purchase.
+//! - `accounting`: the accounting journal, from the orders' positions.
 //! - `migrations`: the rows that may exist for migrating or migrated venues.
 //! - `offices`: till receipts, attendance counts and allotments.
 //! - `documents`: the numbering of receipts, invoices and credit notes, and their sums.
@@ -16,6 +17,7 @@
 //! It is read-only and runs on any snapshot, including one from a node that is selling. Violations are
 //! reported as readable text. An [`IncrementalCheck`] runs a subset of the checks incrementally.
 
+mod accounting;
 mod documents;
 mod hash_chain;
 mod incremental;
@@ -95,6 +97,7 @@ pub fn audit(
     hash_chain::check(state, &names, &mut findings)?;
     seat_ownership::check(state, &names, &mut findings)?;
     offices::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
+    accounting::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
     Ok(findings.report)
 }
 

@@ -83,6 +83,17 @@ impl<'t, const N: usize> TrackedTable<'t, N> {
         Ok(())
     }
 
+    /// Like [`insert`](Self::insert), and returns what `read` makes of the record that was replaced.
+    pub(crate) fn replace<T>(
+        &mut self,
+        key: &[u8; N],
+        record: &[u8],
+        read: impl FnOnce(&[u8]) -> Result<T, FatalError>,
+    ) -> Result<Option<T>, FatalError> {
+        self.record_change(key);
+        self.rows.insert(key, record)?.map(|replaced| read(replaced.value())).transpose()
+    }
+
     pub(crate) fn remove(&mut self, key: &[u8; N]) -> Result<(), FatalError> {
         self.record_change(key);
         self.rows.remove(key)?;

@@ -13,6 +13,7 @@ use super::allotment::{Allotment, AllottedSeat, Branch, Consignment, CounterSale
 use super::door::{AdmissionRules, TicketAttendance, Visitors};
 use super::member::Member;
 use super::till::{DeviceJob, DoorNote, PendingCardPayment, Receipt, ReceiptAnnotations, Reservation, Till};
+use crate::accounting::{AccountingPeriod, DayBoundary, JournalEntry};
 use crate::documents::{Document, DocumentSeries, OrderDocuments};
 use crate::erasure::{DeferredErasures, RetentionCursor};
 use crate::error::FatalError;
@@ -68,6 +69,9 @@ kinds! {
     80 Document;         // own office, `DocumentNumber::key`
     81 DocumentSeries;   // own office, 0
     82 OrderDocuments;   // own office, order
+    75 JournalEntry;     // own office, entry number
+    76 DayBoundary;      // own office, `JournalHead::boundary_key`
+    77 AccountingPeriod; // own office, last entry number
     35 OnSaleRecord; // `group_scope`, `record_item`
     40 Rollback;    // `group_scope`, epoch
     50 WaitingRoom; // `group_scope`, room

@@ -15,6 +15,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests may panic")]
 
+mod accounting;
 mod booking_numbers;
 mod caches;
 mod category_renumbering;
