@@ -115,6 +115,13 @@ pub trait PaymentGateway: Send + Sync + 'static {
         })
     }
 
+    /// Like [`events`](Self::events), with times and amounts. Omits events that cannot be parsed.
+    fn dated_events(&self, _since: Timestamp, _after: Option<EventId>) -> GatewayFuture<'_, DatedEventPage> {
+        Box::pin(async {
+            Err(GatewayError::refused("not_offered", "this gateway does not support listing events"))
+        })
+    }
+
     /// Registers a domain that displays the payment form. Wallets are offered only on registered domains.
     fn register_domain(&self, _domain: String) -> GatewayFuture<'_, DomainStatus> {
         Box::pin(async {
@@ -439,6 +446,26 @@ pub struct EventPage {
     pub unreadable: Vec<String>,
     /// The cursor of the next page; `None` on the last page.
     pub next: Option<EventId>,
+}
+
+/// The result of [`PaymentGateway::dated_events`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct DatedEventPage {
+    /// The events about payments that Marquee created.
+    pub events: Vec<DatedEvent>,
+    /// The cursor of the next page; `None` on the last page.
+    pub next: Option<EventId>,
+}
+
+/// An event with the details that a settlement needs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DatedEvent {
+    /// The event as a webhook reports it.
+    pub event: GatewayEvent,
+    /// The time of the event by the gateway's clock, in Unix milliseconds.
+    pub created_ms: i64,
+    /// The amount of the intent, for [`EventKind::Intent`].
+    pub intent_amount: Option<Money>,
 }
 
 /// The availability of payment wallets on a domain.

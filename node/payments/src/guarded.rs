@@ -14,10 +14,11 @@ use parking_lot::Mutex;
 use tokio::{sync::Semaphore, time::Instant};
 
 use super::{
-    AccountRequest, AccountScope, BreakerState, ChargeRequest, ConnectedAccount, Dispute, DisputeId,
-    DomainStatus, EventId, EventPage, GatewayError, GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent,
-    IntentId, Money, OnboardingRequest, PaymentForm, PaymentGateway, PaymentRecord, PollSubject,
-    PurchaseDetails, Refund, RefundId, RefundRequest, WebhookDelivery, WebhookError,
+    AccountRequest, AccountScope, BreakerState, ChargeRequest, ConnectedAccount, DatedEventPage, Dispute,
+    DisputeId, DomainStatus, EventId, EventPage, GatewayError, GatewayEvent, GatewayFuture,
+    HOSTED_PAGE_METHOD, Intent, IntentId, Money, OnboardingRequest, PaymentForm, PaymentGateway,
+    PaymentRecord, PollSubject, PurchaseDetails, Refund, RefundId, RefundRequest, WebhookDelivery,
+    WebhookError,
     call_metrics::CallMetrics,
     rate_limiter::{AdaptiveRateLimiter, Demand},
 };
@@ -331,6 +332,10 @@ impl PaymentGateway for GuardedGateway {
 
     fn events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, EventPage> {
         Box::pin(self.call(Endpoint::Other, self.inner.events(since, after)))
+    }
+
+    fn dated_events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, DatedEventPage> {
+        Box::pin(self.call(Endpoint::Other, self.inner.dated_events(since, after)))
     }
 
     fn register_domain(&self, domain: String) -> GatewayFuture<'_, DomainStatus> {

@@ -55,10 +55,10 @@ mod contract_tests;
 pub use crate::compat::*;
 pub use accounts::{AccountRequest, AccountScope, ConnectedAccount, OnboardingRequest, WebhookDelivery};
 pub use gateway::{
-    ChargeRequest, Dispute, DisputeId, DisputeStatus, DomainStatus, EventId, EventKind, EventPage,
-    FailureOutcome, FormCspSources, GatewayError, GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent,
-    IntentId, IntentStatus, Money, PaymentForm, PaymentGateway, PaymentRecord, PollSubject, PurchaseDetails,
-    Refund, RefundId, RefundRequest, RefundStatus,
+    ChargeRequest, DatedEvent, DatedEventPage, Dispute, DisputeId, DisputeStatus, DomainStatus, EventId,
+    EventKind, EventPage, FailureOutcome, FormCspSources, GatewayError, GatewayEvent, GatewayFuture,
+    HOSTED_PAGE_METHOD, Intent, IntentId, IntentStatus, Money, PaymentForm, PaymentGateway, PaymentRecord,
+    PollSubject, PurchaseDetails, Refund, RefundId, RefundRequest, RefundStatus,
 };
 pub use guarded::{GuardOptions, GuardedGateway};
 pub use http::InvalidOptions;

@@ -16,11 +16,11 @@ use super::wire::{
     WebhookBody,
 };
 use crate::{
-    AccountRequest, AccountScope, ChargeRequest, ConnectedAccount, Dispute, DisputeId, DisputeStatus,
-    EventId, EventKind, EventPage, FormCspSources, GatewayError, GatewayEvent, GatewayFuture, Intent,
-    IntentId, IntentStatus, InvalidOptions, Money, OnboardingRequest, PaymentForm, PaymentGateway,
-    PaymentRecord, PurchaseDetails, Refund, RefundId, RefundRequest, RefundStatus, Secret, StandardWebhook,
-    WebhookDelivery, WebhookError,
+    AccountRequest, AccountScope, ChargeRequest, ConnectedAccount, DatedEvent, DatedEventPage, Dispute,
+    DisputeId, DisputeStatus, EventId, EventKind, EventPage, FormCspSources, GatewayError, GatewayEvent,
+    GatewayFuture, Intent, IntentId, IntentStatus, InvalidOptions, Money, OnboardingRequest, PaymentForm,
+    PaymentGateway, PaymentRecord, PurchaseDetails, Refund, RefundId, RefundRequest, RefundStatus, Secret,
+    StandardWebhook, WebhookDelivery, WebhookError,
     gateway::validate_path_segment,
     http::{HttpClient, bearer_header, parse_base_url},
 };
@@ -245,6 +245,14 @@ impl PaymentGateway for Client {
 
     fn events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, EventPage> {
         Box::pin(async move {
+            let DatedEventPage { events, next } = self.dated_events(since, after).await?;
+            let events = events.into_iter().map(|dated| dated.event).collect();
+            Ok(EventPage { events, unreadable: Vec::new(), next })
+        })
+    }
+
+    fn dated_events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, DatedEventPage> {
+        Box::pin(async move {
             let query = form_urlencoded::Serializer::new(String::new())
                 .append_pair("limit", &EVENTS_PAGE_SIZE.to_string())
                 .extend_pairs(after.iter().map(|last| ("after", last.as_str())))
@@ -254,11 +262,7 @@ impl PaymentGateway for Client {
             let next =
                 listed.data.last().map(|event| EventId::new(event.id.clone())).filter(|_last| !is_last);
             let recent = listed.data.into_iter().filter(|event| event.created_ms >= since.as_millisecond());
-            Ok(EventPage {
-                events: recent.filter_map(to_payment_event).collect(),
-                unreadable: Vec::new(),
-                next,
-            })
+            Ok(DatedEventPage { events: recent.filter_map(to_dated_event).collect(), next })
         })
     }
 
@@ -382,6 +386,15 @@ impl From<AccountView> for ConnectedAccount {
     fn from(view: AccountView) -> Self {
         Self { id: view.id, is_ready: view.status == AccountState::Ready }
     }
+}
+
+fn to_dated_event(event: EventView) -> Option<DatedEvent> {
+    let intent_amount = if let EventPayload::Intent(view) = &event.subject {
+        Some(Money { minor: view.amount_minor, currency: view.currency.clone() })
+    } else {
+        None
+    };
+    Some(DatedEvent { created_ms: event.created_ms, intent_amount, event: to_payment_event(event)? })
 }
 
 fn to_payment_event(event: EventView) -> Option<GatewayEvent> {

@@ -71,11 +71,11 @@ use self::wire::{
     DisputeObject, DomainObject, ErrorBody, EventList, IntentObject, RefundList, RefundObject, SearchResult,
 };
 use super::{
-    AccountRequest, AccountScope, ChargeRequest, ConnectedAccount, Dispute, DisputeId, DomainStatus, EventId,
-    EventPage, FormCspSources, GatewayError, GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent,
-    IntentId, IntentStatus, InvalidOptions, Money, OnboardingRequest, PaymentForm, PaymentGateway,
-    PaymentRecord, PollSubject, PurchaseDetails, Refund, RefundId, RefundRequest, Secret, WebhookDelivery,
-    WebhookError,
+    AccountRequest, AccountScope, ChargeRequest, ConnectedAccount, DatedEventPage, Dispute, DisputeId,
+    DomainStatus, EventId, EventPage, FormCspSources, GatewayError, GatewayEvent, GatewayFuture,
+    HOSTED_PAGE_METHOD, Intent, IntentId, IntentStatus, InvalidOptions, Money, OnboardingRequest,
+    PaymentForm, PaymentGateway, PaymentRecord, PollSubject, PurchaseDetails, Refund, RefundId,
+    RefundRequest, Secret, WebhookDelivery, WebhookError,
     gateway::validate_path_segment,
     http::{HttpClient, HttpResponse, bearer_header, parse_base_url},
 };
@@ -239,6 +239,23 @@ impl Stripe {
             };
         }
         Ok(intent)
+    }
+
+    /// Returns one page of unparsed events, and the cursor of the next page.
+    async fn list_events(
+        &self,
+        since: Timestamp,
+        after: Option<EventId>,
+    ) -> Result<(Vec<serde_json::Value>, Option<EventId>), GatewayError> {
+        let query = Serializer::new(String::new())
+            .append_pair("created[gte]", &since.as_second().to_string())
+            .append_pair("limit", PAGE_SIZE_MAX)
+            .extend_pairs(after.iter().map(|last| ("starting_after", last.as_str())))
+            .finish();
+        let answer = self.get(&format!("/v1/events?{query}")).await?;
+        let EventList { data, has_more } = error_for_status(&answer)?.json()?;
+        let last = data.last().and_then(|event| Some(EventId::new(event.get("id")?.as_str()?)));
+        Ok((data, last.filter(|_last| has_more)))
     }
 }
 
@@ -461,15 +478,8 @@ impl PaymentGateway for Stripe {
     /// Lists the events since `since`. Stripe keeps events for only 30 days.
     fn events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, EventPage> {
         Box::pin(async move {
-            let query = Serializer::new(String::new())
-                .append_pair("created[gte]", &since.as_second().to_string())
-                .append_pair("limit", PAGE_SIZE_MAX)
-                .extend_pairs(after.iter().map(|last| ("starting_after", last.as_str())))
-                .finish();
-            let answer = self.get(&format!("/v1/events?{query}")).await?;
-            let EventList { data, has_more } = error_for_status(&answer)?.json()?;
-            let last = data.last().and_then(|event| Some(EventId::new(event.get("id")?.as_str()?)));
-            let mut page = EventPage { next: last.filter(|_last| has_more), ..EventPage::default() };
+            let (data, next) = self.list_events(since, after).await?;
+            let mut page = EventPage { next, ..EventPage::default() };
             for event in data {
                 match webhook::parse_event(event.to_string().as_bytes()) {
                     Ok(parsed) => page.events.extend(parsed),
@@ -480,6 +490,13 @@ impl PaymentGateway for Stripe {
                 }
             }
             Ok(page)
+        })
+    }
+
+    fn dated_events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, DatedEventPage> {
+        Box::pin(async move {
+            let (data, next) = self.list_events(since, after).await?;
+            Ok(DatedEventPage { events: data.iter().filter_map(webhook::parse_dated_event).collect(), next })
         })
     }
 
