@@ -338,6 +338,8 @@ kinds! {
         "Ask the event's organizer to cancel or refund the order.";
     NO_DEBT = 409 "no-debt", "There is no open amount to settle in this way",
         "Read the order again; the amount may already be settled. Only a failed refund can be retried.";
+    NOTHING_TO_CLOSE = 409 "nothing-to-close", "There are no journal entries to close",
+        "Choose a day that is over, or an entry that is not in a closed period.";
     HISTORY_FULL = 409 "history-full", "The order has been changed too often",
         "The tickets stay valid and can still be cancelled. Contact the organizer.";
     REFUND_TOO_HIGH = 422 "refund-too-high", "The amount exceeds the refundable amount",

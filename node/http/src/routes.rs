@@ -317,6 +317,11 @@ routes! {
 
     // Sales analytics.
     GET    "/v1/analytics"                                   Anywhere      Organizer(ViewSales) Usual Small => ANALYTICS;
+    // The accounting journal.
+    GET    "/v1/accounting/journal"                          Anywhere      Organizer(ViewSales) Usual Small => ACCOUNTING_JOURNAL;
+    GET    "/v1/accounting/settlement"                       Anywhere      Organizer(ViewSales) Usual Small => ACCOUNTING_SETTLEMENT;
+    GET    "/v1/accounting/periods"                          Anywhere      Organizer(ViewSales) Usual Small => ACCOUNTING_PERIODS;
+    POST   "/v1/venues/{id}/accounting-periods"              Id            Organizer(SettleBalances) Usual Small => VENUE_PERIODS_POST;
 
     // Performances and their seats.
     POST   "/v1/performances"                                HallId        Organizer(EditCatalog) Usual Small => PERFORMANCES;
@@ -529,6 +534,12 @@ routes! {
     GET    "/organizer/venues/{id}/reports"                  Id            Organizer(ViewSales) Usual Small => ORGANIZER_REPORTS;
     GET    "/organizer/venues/{id}/reports.csv"              Id            Organizer(ViewSales) Usual Small => ORGANIZER_REPORTS_CSV;
     GET    "/organizer/venues/{id}/reports.xlsx"             Id            Organizer(ViewSales) Usual Small => ORGANIZER_REPORTS_XLSX;
+    GET    "/organizer/accounting"                           Anywhere      Organizer(ViewSales) Usual Small => ORGANIZER_ACCOUNTING;
+    GET    "/organizer/accounting/journal.csv"               Anywhere      Organizer(ViewSales) Usual Small => ORGANIZER_JOURNAL_CSV;
+    GET    "/organizer/accounting/journal.xlsx"              Anywhere      Organizer(ViewSales) Usual Small => ORGANIZER_JOURNAL_XLSX;
+    GET    "/organizer/accounting/settlement.csv"            Anywhere      Organizer(ViewSales) Usual Small => ORGANIZER_SETTLEMENT_CSV;
+    GET    "/organizer/accounting/settlement.xlsx"           Anywhere      Organizer(ViewSales) Usual Small => ORGANIZER_SETTLEMENT_XLSX;
+    POST   "/organizer/venues/{id}/accounting-periods"       Id            Organizer(SettleBalances) Usual Small => ORGANIZER_PERIODS_POST;
     GET    "/organizer/events/{id}/orders.xlsx"              Events        Organizer(ViewOrders) Usual Small => ORGANIZER_EVENT_ORDERS_XLSX;
     GET    "/organizer/performances/{id}/orders.xlsx"        Id            Organizer(ViewOrders) Usual Small => ORGANIZER_PERFORMANCE_ORDERS_XLSX;
     GET    "/organizer/customers"                            Anywhere      Organizer(ViewOrders) Usual Small => ORGANIZER_CUSTOMERS;

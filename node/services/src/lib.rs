@@ -13,6 +13,7 @@
 //! | Statistics and checks | [`selling::sales_totals`], [`selling::view_counts`] (seat map views), [`forecast`] (demand at on-sales), [`selling::consistency_check`] |
 
 pub mod access;
+pub mod accounting;
 pub mod accounts;
 pub mod catalog;
 mod compat;

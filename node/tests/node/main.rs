@@ -6,6 +6,7 @@
 
 mod access_matrix;
 mod accessibility;
+mod accounting;
 mod accounts;
 mod after_sales;
 mod api_operations;

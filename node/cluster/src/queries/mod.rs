@@ -6,6 +6,7 @@
 //!
 //! [`NodeContext::query`]: crate::context::NodeContext::query
 
+pub mod accounting;
 pub mod accounts;
 pub mod audit;
 pub mod branches;
@@ -24,6 +25,7 @@ pub mod venues;
 pub mod waitlist;
 pub mod webhooks;
 
+use accounting::{JournalPage, JournalQuery, JournalTotals, JournalTotalsQuery, PeriodsQuery};
 use accounts::{
     AccountByEmail, AccountById, AccountOrdersQuery, AccountReviewsQuery, EventListsQuery, FollowsQuery,
 };
@@ -34,6 +36,7 @@ use debts::{DebtsQuery, LegacyFaultsQuery, LegacyScan, OpenDebt};
 use demand::{DemandInputs, DemandQuery};
 use kills::{SeatKills, SeatKillsQuery};
 use marquee_ledger::Order;
+use marquee_ledger::accounting::AccountingPeriod;
 use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::migration::MigrationState;
@@ -254,6 +257,12 @@ queries! {
     PerformanceOrders(OrderSearchPage) { PerformanceOrders(OrderSearchQuery) }
     /// Revenue totals of performances.
     Takings(Box<RevenueTotals>) { Takings(RevenueQuery) }
+    /// A page of an accounting journal.
+    JournalEntries(JournalPage) { JournalEntries(JournalQuery) }
+    /// The sums of a page of an accounting journal, and the next page's cursor.
+    JournalTotals((JournalTotals, Option<u64>)) { JournalTotals(JournalTotalsQuery) }
+    /// Closed accounting periods.
+    AccountingPeriods(Vec<AccountingPeriod>) { AccountingPeriods(PeriodsQuery) }
     /// Pending payments and refunds.
     OpenPayments(Vec<PendingPayment>) { OpenPayments(PendingPaymentsQuery) }
     /// Refunds that are owed and not being paid.

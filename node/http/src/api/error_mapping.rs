@@ -171,6 +171,7 @@ impl From<Refusal> for Problem {
             Refusal::Prohibited(prohibition) => prohibition.into(),
             Refusal::Exchange(refusal) => refusal.into(),
             Refusal::NoDebt => Self::new(kinds::NO_DEBT),
+            Refusal::NothingToClose => Self::new(kinds::NOTHING_TO_CLOSE),
             Refusal::HistoryFull => Self::new(kinds::HISTORY_FULL),
             Refusal::KeyReused => Self::new(kinds::KEY_REUSED),
             Refusal::UnknownPerformance => Self::new(kinds::UNKNOWN_PERFORMANCE),

@@ -1,6 +1,7 @@
 //! A venue's box office report: till closings, voids and comps, takings by seller, and what resellers owe.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use axum::extract::State;
 use jiff::civil::Date;
@@ -35,6 +36,30 @@ pub struct ReportPeriod {
     pub to: Option<String>,
 }
 
+impl ReportPeriod {
+    /// Returns the first and last day, with the defaults for the time `now_ms` in `zone`.
+    pub(crate) fn days(&self, zone: &TimeZone, now_ms: u64) -> Result<(Date, Date), Problem> {
+        let now = Timestamp::from_millisecond(now_ms as i64).unwrap_or(Timestamp::MAX);
+        let (today, from) = (zone.to_datetime(now).date(), parse_date_param("from", &self.from)?);
+        let to = parse_date_param("to", &self.to)?.unwrap_or_else(|| from.unwrap_or(today).max(today));
+        let from = from.unwrap_or_else(|| to.first_of_month());
+        if from > to {
+            return Err(invalid_param("to", "the last day is before the first day"));
+        }
+        Ok((from, to))
+    }
+}
+
+/// Returns the time from the start of `from` to the end of `to`, in Unix milliseconds.
+#[must_use]
+pub fn time_of_days(from: Date, to: Date, zone: &TimeZone) -> Range<u64> {
+    let start_ms = |day: Date| match day.to_zoned_datetime(zone.clone()) {
+        Ok(start) => u64::try_from(start.timestamp().as_millisecond()).unwrap_or(0),
+        Err(_out_of_range) => u64::MAX,
+    };
+    start_ms(from)..start_ms(to.saturating_add(1.day()))
+}
+
 /// A box office report with its period.
 #[derive(Debug)]
 pub struct VenueReport {
@@ -66,18 +91,8 @@ impl VenueReport {
                 .collect();
             (catalog.time_zone(venue), sellers)
         };
-        let now = Timestamp::from_millisecond(app.now_ms() as i64).unwrap_or(Timestamp::MAX);
-        let (today, from) = (zone.to_datetime(now).date(), parse_date_param("from", &period.from)?);
-        let to = parse_date_param("to", &period.to)?.unwrap_or_else(|| from.unwrap_or(today).max(today));
-        let from = from.unwrap_or_else(|| to.first_of_month());
-        if from > to {
-            return Err(invalid_param("to", "the last day is before the first day"));
-        }
-        let start_ms = |day: Date| match day.to_zoned_datetime(zone.clone()) {
-            Ok(start) => u64::try_from(start.timestamp().as_millisecond()).unwrap_or(0),
-            Err(_out_of_range) => u64::MAX,
-        };
-        let span = start_ms(from)..start_ms(to.saturating_add(1.day()));
+        let (from, to) = period.days(&zone, app.now_ms())?;
+        let span = time_of_days(from, to, &zone);
         let replica = app.replica.clone();
         let read = move || {
             read_ledger(&replica, |ledger| OfficeReport::read(ledger, venue.partition(), &sellers, &span))

@@ -44,7 +44,8 @@ impl Route {
         let scans_customers =
             self.is_one_of(&[&routes::CUSTOMERS, &routes::ORGANIZER_CUSTOMERS, &routes::ORGANIZER_CUSTOMER]);
         let reprices = self.is_one_of(&[&routes::HOLD_PATCH]);
-        if is_expensive || scans_customers || reprices { EXPENSIVE_COST } else { 1 }
+        let sums_journal = self.is_one_of(&[&routes::ACCOUNTING_SETTLEMENT, &routes::ORGANIZER_ACCOUNTING]);
+        if is_expensive || scans_customers || reprices || sums_journal { EXPENSIVE_COST } else { 1 }
     }
 
     /// Returns the class with which the route is shed, or `None` if it never is.

@@ -1,5 +1,6 @@
 //! Routes for seats, holds, bookings, payments and tickets.
 
+pub mod accounting;
 pub mod analytics;
 pub mod bookings;
 pub(crate) mod checkout_input;

@@ -29,6 +29,7 @@
 //! | [`documents`] | receipts, invoices and credit notes, and their export |
 //! | [`csv_exports`] | exports of performances, orders and tickets |
 //! | [`spreadsheet`] | tables that download as CSV or `.xlsx` |
+//! | [`accounting`] | the settlement report, closing periods, and journal exports |
 //! | [`venue_reports`] | till closings, voids and comps, and what resellers owe |
 //! | [`analytics`] | sales reports |
 //! | [`announcement_page`], [`scheduled_emails`] | immediate and scheduled e-mails to ticket holders |
@@ -41,6 +42,7 @@
 //! writer, ledger and accounting services as the API.
 
 mod access;
+mod accounting;
 mod analytics;
 mod announcement_page;
 mod api_keys;
@@ -123,6 +125,12 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_REPORTS, venue_reports::show_reports)
         .route(&routes::ORGANIZER_REPORTS_CSV, venue_reports::export_report)
         .route(&routes::ORGANIZER_REPORTS_XLSX, venue_reports::export_report)
+        .route(&routes::ORGANIZER_ACCOUNTING, accounting::show_accounting)
+        .route(&routes::ORGANIZER_JOURNAL_CSV, accounting::export_journal)
+        .route(&routes::ORGANIZER_JOURNAL_XLSX, accounting::export_journal)
+        .route(&routes::ORGANIZER_SETTLEMENT_CSV, accounting::export_settlement)
+        .route(&routes::ORGANIZER_SETTLEMENT_XLSX, accounting::export_settlement)
+        .route(&routes::ORGANIZER_PERIODS_POST, accounting::close_period)
         .route(&routes::ORGANIZER_VENUE_PICTURES, images::show_venue_images)
         .route(&routes::ORGANIZER_EVENT_PICTURES, images::show_event_images)
         .route(&routes::ORGANIZER_LOGO, logo::show_logo)

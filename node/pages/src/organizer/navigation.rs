@@ -17,7 +17,7 @@ use super::super::web::visit::{PageContext, PostedForm, redirect_to};
 const DASHBOARD: &str = "/organizer";
 const WEBHOOKS: &str = "/organizer/webhooks";
 /// Each section's path, text key and test id.
-const SECTIONS: [(&str, &str, &str); 13] = [
+const SECTIONS: [(&str, &str, &str); 14] = [
     (DASHBOARD, "org-organize", "dashboard-link"),
     ("/organizer/analytics", "sales-title", "analytics-link"),
     ("/organizer/orders", "org-orders", "orders-section"),
@@ -25,6 +25,7 @@ const SECTIONS: [(&str, &str, &str); 13] = [
     ("/organizer/venues", "org-venues", "venues-link"),
     ("/organizer/programme", "programme-title", "programme-link"),
     ("/organizer/import", "dashboard-nav-import", "import-link"),
+    ("/organizer/accounting", "accounting-title", "accounting-link"),
     ("/organizer/payouts", "dashboard-nav-payouts", "payouts-link"),
     ("/organizer/team", "dashboard-nav-team", "team-link"),
     ("/organizer/api-keys", "dashboard-nav-api-keys", "api-keys-link"),

@@ -31,19 +31,19 @@ struct ReportsPage {
     sections: Vec<ReportSection>,
 }
 
-struct ReportSection {
-    name: &'static str,
-    title: String,
-    about: String,
-    columns: Vec<ShownCell>,
-    rows: Vec<Vec<ShownCell>>,
-    is_truncated: bool,
+pub(super) struct ReportSection {
+    pub(super) name: &'static str,
+    pub(super) title: String,
+    pub(super) about: String,
+    pub(super) columns: Vec<ShownCell>,
+    pub(super) rows: Vec<Vec<ShownCell>>,
+    pub(super) is_truncated: bool,
 }
 
-struct ShownCell {
-    label: String,
-    text: String,
-    is_number: bool,
+pub(super) struct ShownCell {
+    pub(super) label: String,
+    pub(super) text: String,
+    pub(super) is_number: bool,
 }
 
 #[derive(Debug, Clone, Copy, Default, Deserialize)]
@@ -214,7 +214,7 @@ fn seller_name(app: &App, venue: &Venue, seller: OrganizationId) -> Cell {
 }
 
 impl ReportSection {
-    fn new(say: &Localizer, table: Spreadsheet, rows: &[Row]) -> Self {
+    pub(super) fn new(say: &Localizer, table: Spreadsheet, rows: &[Row]) -> Self {
         let texts = say.texts();
         // Formatted amounts already show their currency, which is the last column.
         let columns = &table.columns[..table.columns.len() - 1];

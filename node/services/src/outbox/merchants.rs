@@ -145,7 +145,10 @@ impl Outbox {
         }
     }
 
-    fn require_client(&self, merchant: Merchant<'_>) -> Result<Arc<dyn PaymentGateway>, GatewayError> {
+    pub(super) fn require_client(
+        &self,
+        merchant: Merchant<'_>,
+    ) -> Result<Arc<dyn PaymentGateway>, GatewayError> {
         self.client(merchant).ok_or_else(|| GatewayError::Refused {
             code: "gateway_unknown".to_owned(),
             message: format!("the gateway {} is not configured", merchant.gateway),

@@ -25,6 +25,7 @@
 //! | `call_log` | logs gateway responses for troubleshooting |
 //! | `disputes` | e-mails organizers about disputes |
 //! | `reconciliation`, `paid_order_check` | reconcile the gateway's events with the ledger, and paid orders with the gateway |
+//! | `settlement` | compares the accounting journal with the gateway's totals |
 //! | `lost_payments`, `gateway_metadata` | recover the payments and refunds that a rollback lost |
 //! | `legacy_faults` | lists and corrects the orders that earlier releases left wrong |
 //! | `expiry` | expires holds |
@@ -55,6 +56,7 @@ mod refund_alerts;
 mod refund_matching;
 mod refunds;
 mod relay;
+mod settlement;
 mod task_channel;
 #[cfg(test)]
 mod tests;
@@ -82,6 +84,7 @@ use marquee_retry::{Backoff, Delays, jitter};
 pub use merchants::Onboarding;
 use notifications::NotificationTask;
 pub use reconciliation::{Discrepancy, DiscrepancyKind, LegacyFinding, ReconciliationPage};
+pub use settlement::{ComparisonError, GatewayComparison, GatewayDifference};
 pub use task_channel::TaskChannel;
 use tokio::sync::{Notify, Semaphore, mpsc};
 use tokio_util::sync::CancellationToken;

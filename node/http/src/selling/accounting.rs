@@ -1,0 +1,551 @@
+//! Routes for the accounting journal, its periods and the settlement report.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use marquee_cluster::queries::accounting::JournalTotals;
+use marquee_cluster::replica::Failure;
+use marquee_ledger::accounting::{AccountingPeriod, JournalEntry};
+use marquee_ledger::{
+    AccountId, BookingNumber, Currency, EventId, OrderId, PerformanceId, RequestKey, VenueId,
+};
+use marquee_services::accounting::{self, Books, JournalCursor, VenueBooks};
+use marquee_services::outbox::{ComparisonError, GatewayComparison};
+use marquee_state::organizations::{Grant, Permission, Resource};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::api::timestamps::format_timestamp;
+use crate::catalog::venues::{invalid_param, non_empty_param};
+use crate::extract::{Access, Caller, Id, IdempotencyKey, Json, PagedList, Pagination, Query};
+use crate::office::reports::{ReportPeriod, time_of_days};
+use crate::routing::Routes;
+use crate::{App, Problem, routes};
+
+/// Maximum number of differing orders in an API response.
+const DIFFERENCES_MAX: usize = 1_000;
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::ACCOUNTING_JOURNAL, routes!(list_journal_entries))
+        .api_route(&routes::ACCOUNTING_SETTLEMENT, routes!(read_settlement_report))
+        .api_route(&routes::ACCOUNTING_PERIODS, routes!(list_accounting_periods))
+        .api_route(&routes::VENUE_PERIODS_POST, routes!(close_accounting_period))
+}
+
+/// Selects one venue.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct VenueChoice {
+    /// Defaults to all venues that the organization owns or has performances at.
+    pub venue_id: Option<String>,
+}
+
+/// Selects a closed period.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct PeriodChoice {
+    /// The `last_entry` of a closed period, which replaces `from` and `to`. With several venues, it needs `venue_id`.
+    pub period: Option<String>,
+}
+
+/// Requests the comparison with the gateway.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct GatewayChoice {
+    /// Whether to read the gateway's own totals, which can take many seconds. Defaults to false.
+    pub gateway: Option<bool>,
+}
+
+impl VenueChoice {
+    /// Returns the caller's books at the chosen venue, or at all venues.
+    ///
+    /// # Errors
+    /// `not-found` if the caller does not sell at the venue.
+    pub fn books(&self, app: &App, grant: &Grant) -> Result<Books, Problem> {
+        let mut books = Books::new(&app.replica, grant);
+        if let Some(text) = non_empty_param(&self.venue_id) {
+            let id =
+                text.parse::<VenueId>().map_err(|error| invalid_param("venue_id", &error.to_string()))?;
+            books.venues.retain(|venue| venue.id == id);
+            if books.venues.is_empty() {
+                return Err(Problem::not_found("venue"));
+            }
+        }
+        Ok(books)
+    }
+}
+
+impl PeriodChoice {
+    /// Limits `books` to the chosen period, or else to `days` in each venue's time zone. Returns the first and last day.
+    ///
+    /// # Errors
+    /// If a parameter is invalid, the period does not exist, or its venue does not respond.
+    pub async fn select(
+        &self,
+        app: &App,
+        books: &mut Books,
+        days: &ReportPeriod,
+    ) -> Result<(Date, Date), Problem> {
+        let zone = books.venues.first().map_or(TimeZone::UTC, |venue| venue.zone.clone());
+        let (from, to) = days.days(&zone, app.now_ms())?;
+        let Some(text) = non_empty_param(&self.period) else {
+            books.venues.iter_mut().for_each(|venue| venue.time = time_of_days(from, to, &venue.zone));
+            return Ok((from, to));
+        };
+        let last_entry = text.parse::<u64>().map_err(|error| invalid_param("period", &error.to_string()))?;
+        if books.venues.len() != 1 {
+            return Err(Problem::not_found("period").detail("a period belongs to one venue: set venue_id"));
+        }
+        let found = books.periods(books.venues[0].id, last_entry, 1).await?.pop();
+        let period = found.filter(|period| period.last_entry == last_entry);
+        let period = period.ok_or_else(|| Problem::not_found("period"))?;
+        let (days, venue) = (period_days(&period), &mut books.venues[0]);
+        (venue.zone, venue.time) = (period_zone(&period), period.from_ms..period.until_ms);
+        venue.period = Some(period);
+        Ok(days)
+    }
+}
+
+/// Returns the first and last day of a period.
+#[must_use]
+pub fn period_days(period: &AccountingPeriod) -> (Date, Date) {
+    let zone = period_zone(period);
+    (local_date(period.from_ms, &zone), local_date(period.until_ms.saturating_sub(1), &zone))
+}
+
+/// Returns the day of a time in Unix milliseconds.
+#[must_use]
+pub fn local_date(at_ms: u64, zone: &TimeZone) -> Date {
+    zone.to_datetime(jiff::Timestamp::from_millisecond(at_ms as i64).unwrap_or(jiff::Timestamp::MAX)).date()
+}
+
+fn period_zone(period: &AccountingPeriod) -> TimeZone {
+    TimeZone::get(&period.time_zone).unwrap_or(TimeZone::UTC)
+}
+
+/// A settlement report before it is formatted.
+#[derive(Debug)]
+pub struct Settlement {
+    /// The sums of the venues that responded.
+    pub totals: JournalTotals,
+    /// The venues that did not respond.
+    pub unreachable: Vec<(VenueBooks, Failure)>,
+    /// The comparison with the gateway for the venues that responded, if it was requested.
+    pub comparison: Option<Result<GatewayComparison, ComparisonError>>,
+}
+
+impl Settlement {
+    /// Reads the report.
+    pub async fn load(app: &App, mut books: Books, compares: bool) -> Self {
+        let (totals, unreachable) = books.totals().await;
+        books.venues.retain(|venue| unreachable.iter().all(|(missing, _failure)| missing.id != venue.id));
+        let mut comparison = None;
+        if compares {
+            let compared = app.outbox.compare_settlement(app.selling.gateway_name(), &books).await;
+            if let Err(error) = &compared {
+                tracing::warn!(%error, "failed to compare a settlement report with the gateway; the report omits the comparison");
+            }
+            comparison = Some(compared);
+        }
+        Self { totals, unreachable, comparison }
+    }
+}
+
+/// The end of the period to close. Without either field, it ends with the journal's last entry.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = PeriodClosing)]
+pub struct PeriodClosingForm {
+    /// The period's last day in the venue's time zone, such as `2026-11-30`. It must be over.
+    #[schema(value_type = Option<String>, format = Date)]
+    pub through: Option<String>,
+    /// The number of the period's last entry. If both fields are set, the earlier end applies.
+    pub last_entry: Option<u64>,
+}
+
+impl PeriodClosingForm {
+    /// Closes the period on the venue's home node.
+    ///
+    /// # Errors
+    /// If the caller may not close the venue's periods, the day is invalid, or there is nothing to close.
+    pub async fn submit(
+        &self,
+        app: &App,
+        caller: &Caller,
+        key: Option<RequestKey>,
+        venue: VenueId,
+    ) -> Result<AccountingPeriod, Problem> {
+        let by = app.authorize(caller, Permission::SettleBalances, Resource::Venue(venue))?.account;
+        let through = self.through.as_deref().map(str::parse::<Date>).transpose();
+        let through =
+            through.map_err(|_invalid| Problem::invalid("/through", "enter a date such as 2026-11-30"))?;
+        let zone = app.replica.catalog_cache().read().time_zone(venue);
+        let until_ms = through.map(|day| time_of_days(day, day, &zone).end);
+        Ok(accounting::close_period(&app.replica, key, venue, until_ms, self.last_entry, by).await?)
+    }
+}
+
+/// One balanced change to an order's accounts.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = JournalEntry)]
+struct JournalEntryBody {
+    /// The venue whose journal has the entry.
+    #[schema(value_type = String)]
+    venue_id: VenueId,
+    /// The entry's number in that journal.
+    number: u64,
+    /// Time of the entry.
+    posted_at: String,
+    /// Time of the original sale.
+    sold_at: String,
+    /// The order.
+    #[schema(value_type = String)]
+    booking_id: OrderId,
+    /// The order's booking number.
+    booking_number: String,
+    /// The order's event.
+    #[schema(value_type = String)]
+    event_id: EventId,
+    /// The order's performance.
+    #[schema(value_type = String)]
+    performance_id: PerformanceId,
+    /// `online`, `box_office`, `branch` or `reseller`.
+    channel: &'static str,
+    /// `gateway`, `cash`, `card`, `split`, `invoice` or `credit`.
+    payment_method: &'static str,
+    /// The gateway's id for the order's payment; may be empty.
+    gateway_reference: String,
+    /// ISO 4217 code.
+    #[schema(value_type = String, example = "USD")]
+    currency: Currency,
+    /// The lines, which sum to zero.
+    lines: Vec<JournalLineBody>,
+}
+
+/// An amount on one account.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = JournalLine)]
+struct JournalLineBody {
+    /// The account, such as `gateway`, `tickets` or `tax`.
+    account: &'static str,
+    /// The rate in percent, such as `19`, or else `none` or `not_recorded`.
+    tax_rate: String,
+    /// Minor units. Debits are positive.
+    amount: i64,
+}
+
+/// A closed period of a venue's journal.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = AccountingPeriod)]
+struct AccountingPeriodBody {
+    /// The venue.
+    #[schema(value_type = String)]
+    venue_id: VenueId,
+    /// The number of the first entry.
+    first_entry: u64,
+    /// The number of the last entry, which identifies the period.
+    last_entry: u64,
+    /// First day.
+    from: String,
+    /// Last day.
+    to: String,
+    /// Time of the closing.
+    closed_at: String,
+    /// The account or API key that closed the period; null for a guest at the venue.
+    #[schema(value_type = Option<String>)]
+    closed_by: Option<AccountId>,
+}
+
+/// Sums of the journal entries of an organization's events. Amounts are in minor units, such as cents.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = SettlementReport)]
+struct SettlementReportBody {
+    /// First day.
+    from: String,
+    /// Last day.
+    to: String,
+    /// Revenue by channel, payment method and tax rate, after cancellations and goodwill refunds.
+    sales: Vec<SettlementSalesBody>,
+    /// The movements on each account.
+    accounts: Vec<SettlementAccountBody>,
+    /// Ids of the venues that did not respond. All figures omit them.
+    unavailable_venues: Vec<String>,
+    /// The comparison with the gateway; null if it was not requested or failed.
+    gateway: Option<GatewayComparisonBody>,
+    /// Null, or why the comparison failed: `gateway_unavailable`, `venue_unavailable` or `too_many_payments`.
+    gateway_error: Option<&'static str>,
+}
+
+/// Revenue of one channel, payment method and tax rate.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = SettlementSales)]
+struct SettlementSalesBody {
+    /// ISO 4217 code.
+    #[schema(value_type = String, example = "USD")]
+    currency: Currency,
+    /// As in a journal entry.
+    channel: &'static str,
+    /// As in a journal entry.
+    payment_method: &'static str,
+    /// As in a journal line.
+    tax_rate: String,
+    /// Revenue without tax.
+    net: i64,
+    /// The tax.
+    tax: i64,
+    /// `net` plus `tax`.
+    gross: i64,
+}
+
+/// The movements on one account.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = SettlementAccount)]
+struct SettlementAccountBody {
+    /// ISO 4217 code.
+    #[schema(value_type = String, example = "USD")]
+    currency: Currency,
+    /// As in a journal line.
+    account: &'static str,
+    /// The sum of the debits.
+    debit: i64,
+    /// The sum of the credits.
+    credit: i64,
+    /// `debit` minus `credit`.
+    balance: i64,
+}
+
+/// Payments minus refunds and chargebacks, according to the journal and to the gateway.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = GatewayComparison)]
+struct GatewayComparisonBody {
+    /// The time at which the comparison begins, if the gateway no longer lists the earlier part; otherwise null.
+    shortened_from: Option<String>,
+    /// The totals of each currency.
+    totals: Vec<GatewayAmountsBody>,
+    /// Up to 1,000 orders whose amounts differ, mismatches first.
+    differences: Vec<GatewayDifferenceBody>,
+}
+
+/// The journal's and the gateway's amount.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = GatewayAmounts)]
+struct GatewayAmountsBody {
+    /// ISO 4217 code.
+    #[schema(value_type = String, example = "USD")]
+    currency: Currency,
+    /// The journal's amount.
+    journal: i64,
+    /// The gateway's amount.
+    gateway: i64,
+    /// `journal` minus `gateway`.
+    difference: i64,
+}
+
+/// An order whose amounts differ.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = GatewayDifference)]
+struct GatewayDifferenceBody {
+    /// The order.
+    #[schema(value_type = String)]
+    booking_id: OrderId,
+    /// `timing` if the amounts agree once the days before and after are included, and otherwise `mismatch`.
+    cause: &'static str,
+    /// The order's amounts in the selected time.
+    amounts: GatewayAmountsBody,
+}
+
+/// List journal entries
+///
+/// Returns the entries of the organization's events, by venue and number. At its own venues, it also returns guests'
+/// sales through the box office. A page can be short or empty without being the last.
+#[utoipa::path(
+    get, operation_id = "list_journal_entries", path = routes::ACCOUNTING_JOURNAL.path, tag = "organizing",
+    params(VenueChoice, PeriodChoice, ReportPeriod, Pagination),
+    responses((status = 200, description = "A page of entries", body = PagedList<JournalEntryBody>)),
+)]
+async fn list_journal_entries(
+    State(app): State<App>,
+    Access(grant): Access,
+    Query(venue): Query<VenueChoice>,
+    Query(period): Query<PeriodChoice>,
+    Query(days): Query<ReportPeriod>,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<JournalEntryBody>>, Problem> {
+    let mut books = venue.books(&app, &grant)?;
+    period.select(&app, &mut books, &days).await?;
+    let cursor: Option<JournalCursor> = page.decode_cursor()?;
+    let Some((venue, found, next)) = books.journal_page(cursor, page.limit).await? else {
+        return Ok(axum::Json(PagedList::new(Vec::new(), None::<JournalCursor>)));
+    };
+    let items =
+        found.entries.into_iter().map(|(number, entry)| JournalEntryBody::new(venue.id, number, entry));
+    Ok(axum::Json(PagedList::new(items.collect(), next)))
+}
+
+/// Get a settlement report
+///
+/// Sums the journal entries of the organization's events by channel, payment method, tax rate and account, and
+/// optionally compares them with the payment gateway.
+#[utoipa::path(
+    get, operation_id = "read_settlement_report", path = routes::ACCOUNTING_SETTLEMENT.path, tag = "organizing",
+    params(VenueChoice, PeriodChoice, ReportPeriod, GatewayChoice),
+    responses((status = 200, description = "The report", body = SettlementReportBody)),
+)]
+async fn read_settlement_report(
+    State(app): State<App>,
+    Access(grant): Access,
+    Query(venue): Query<VenueChoice>,
+    Query(period): Query<PeriodChoice>,
+    Query(days): Query<ReportPeriod>,
+    Query(GatewayChoice { gateway }): Query<GatewayChoice>,
+) -> Result<axum::Json<SettlementReportBody>, Problem> {
+    let mut books = venue.books(&app, &grant)?;
+    let (from, to) = period.select(&app, &mut books, &days).await?;
+    let Settlement { totals, unreachable, comparison } =
+        Settlement::load(&app, books, gateway.unwrap_or(false)).await;
+    let sales = totals.sales.into_iter().map(|((currency, channel, method, class), (net, tax))| {
+        SettlementSalesBody {
+            currency,
+            channel: channel.name(),
+            payment_method: method.name(),
+            tax_rate: class.name(),
+            net,
+            tax,
+            gross: net.saturating_add(tax),
+        }
+    });
+    let accounts = totals.accounts.into_iter().map(|((currency, account), (debit, credit))| {
+        SettlementAccountBody { currency, account: account.name(), debit, credit, balance: debit - credit }
+    });
+    let gateway_error =
+        comparison.as_ref().and_then(|compared| compared.as_ref().err()).map(ComparisonError::name);
+    Ok(axum::Json(SettlementReportBody {
+        from: from.to_string(),
+        to: to.to_string(),
+        sales: sales.collect(),
+        accounts: accounts.collect(),
+        unavailable_venues: unreachable.iter().map(|(venue, _failure)| venue.id.to_string()).collect(),
+        gateway: comparison.and_then(Result::ok).map(GatewayComparisonBody::from),
+        gateway_error,
+    }))
+}
+
+/// List closed accounting periods
+///
+/// Returns the periods by venue, newest first. A page can be short or empty without being the last.
+#[utoipa::path(
+    get, operation_id = "list_accounting_periods", path = routes::ACCOUNTING_PERIODS.path, tag = "organizing",
+    params(VenueChoice, Pagination),
+    responses((status = 200, description = "A page of periods", body = PagedList<AccountingPeriodBody>)),
+)]
+async fn list_accounting_periods(
+    State(app): State<App>,
+    Access(grant): Access,
+    Query(venue): Query<VenueChoice>,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<AccountingPeriodBody>>, Problem> {
+    let books = venue.books(&app, &grant)?;
+    let cursor: Option<(VenueId, u64)> = page.decode_cursor()?;
+    let index = books.venues.partition_point(|venue| cursor.is_some_and(|(id, _last)| venue.id < id));
+    let Some(venue) = books.venues.get(index) else {
+        return Ok(axum::Json(PagedList::new(Vec::new(), None::<(VenueId, u64)>)));
+    };
+    let last_entry = cursor.filter(|(id, _last)| *id == venue.id).map_or(u64::MAX, |(_id, last)| last);
+    let periods = books.periods(venue.id, last_entry, page.limit + 1).await?;
+    let next = match periods.get(page.limit) {
+        Some(older) => Some((venue.id, older.last_entry)),
+        None => books.venues.get(index + 1).map(|following| (following.id, u64::MAX)),
+    };
+    let items = periods
+        .iter()
+        .take(page.limit)
+        .map(|period| AccountingPeriodBody::new(venue.id, period, venue.is_own));
+    Ok(axum::Json(PagedList::new(items.collect(), next)))
+}
+
+/// Close an accounting period
+///
+/// Closes the venue's open period up to a day or an entry. A period cannot be reopened, and its export never changes.
+/// Fails with `nothing-to-close` if the day is not over or the open period has no such entry.
+#[utoipa::path(
+    post, operation_id = "close_accounting_period", path = routes::VENUE_PERIODS_POST.path, tag = "organizing",
+    params(("id" = String, Path, description = "The venue's id")),
+    request_body = PeriodClosingForm,
+    responses((status = 201, description = "The closed period", body = AccountingPeriodBody)),
+)]
+async fn close_accounting_period(
+    State(app): State<App>,
+    Id(id): Id<VenueId>,
+    caller: Caller,
+    idempotency: IdempotencyKey,
+    Json(form): Json<PeriodClosingForm>,
+) -> Result<(StatusCode, axum::Json<AccountingPeriodBody>), Problem> {
+    let period = form.submit(&app, &caller, idempotency.key(), id).await?;
+    Ok((StatusCode::CREATED, axum::Json(AccountingPeriodBody::new(id, &period, true))))
+}
+
+impl JournalEntryBody {
+    fn new(venue_id: VenueId, number: u64, entry: JournalEntry) -> Self {
+        let lines = entry.lines.iter().map(|line| JournalLineBody {
+            account: line.account.name(),
+            tax_rate: line.tax.name(),
+            amount: line.amount,
+        });
+        Self {
+            lines: lines.collect(),
+            venue_id,
+            number,
+            posted_at: format_timestamp(entry.at_ms),
+            sold_at: format_timestamp(entry.sold_at_ms),
+            booking_id: entry.order,
+            booking_number: BookingNumber::from(entry.order).to_string(),
+            event_id: entry.event,
+            performance_id: entry.performance,
+            channel: entry.channel.name(),
+            payment_method: entry.method.name(),
+            gateway_reference: entry.gateway_reference,
+            currency: entry.currency,
+        }
+    }
+}
+
+impl AccountingPeriodBody {
+    fn new(venue_id: VenueId, period: &AccountingPeriod, is_own: bool) -> Self {
+        let (from, to) = period_days(period);
+        Self {
+            venue_id,
+            first_entry: period.first_entry,
+            last_entry: period.last_entry,
+            from: from.to_string(),
+            to: to.to_string(),
+            closed_at: format_timestamp(period.closed_at_ms),
+            closed_by: is_own.then_some(period.closed_by),
+        }
+    }
+}
+
+impl From<GatewayComparison> for GatewayComparisonBody {
+    fn from(comparison: GatewayComparison) -> Self {
+        let amounts = |currency: Currency, journal: i64, gateway: i64| GatewayAmountsBody {
+            currency,
+            journal,
+            gateway,
+            difference: journal.saturating_sub(gateway),
+        };
+        let totals = comparison.totals.into_iter().map(|(currency, sums)| amounts(currency, sums.0, sums.1));
+        let differences =
+            comparison.differences.iter().take(DIFFERENCES_MAX).map(|found| GatewayDifferenceBody {
+                booking_id: found.order,
+                cause: found.cause(),
+                amounts: amounts(found.currency, found.journal, found.gateway),
+            });
+        Self {
+            shortened_from: comparison.shortened_from_ms.map(format_timestamp),
+            totals: totals.collect(),
+            differences: differences.collect(),
+        }
+    }
+}

@@ -1,0 +1,372 @@
+//! `/organizer/accounting`: the settlement report, the closed periods, and the exports of the accounting journal.
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use futures_util::stream::{self, StreamExt};
+use jiff::civil::Date;
+use marquee_http::extract::{Id, Query};
+use marquee_http::office::reports::{ReportPeriod, time_of_days};
+use marquee_http::selling::accounting::{
+    GatewayChoice, PeriodChoice, PeriodClosingForm, Settlement, VenueChoice, local_date, period_days,
+};
+use marquee_http::{Problem, kinds};
+use marquee_ledger::accounting::{AccountingPeriod, JournalEntry, TaxClass};
+use marquee_ledger::{BookingNumber, Currency, VenueId};
+use marquee_services::accounting::{Books, JournalCursor, VenueBooks};
+use marquee_state::organizations::Permission;
+use serde::Deserialize;
+
+use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use super::access::OrganizerContext;
+use super::localizer::Localizer;
+use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
+use super::venue_reports::ReportSection;
+
+/// The number of closed periods that the page lists, and of months that it offers to close.
+const PERIODS_MAX: usize = 36;
+const EXPORT_BATCH_SIZE: usize = 1_000;
+
+/// It has no names from the catalog, so that the export of a closed period never changes.
+const JOURNAL: Spreadsheet = Spreadsheet {
+    name: "journal",
+    columns: &[
+        "entry",
+        "date",
+        "posted_at",
+        "sale_date",
+        "venue_id",
+        "event_id",
+        "performance_id",
+        "booking_id",
+        "booking_number",
+        "channel",
+        "payment_method",
+        "gateway_reference",
+        "account",
+        "tax_rate",
+        "debit",
+        "credit",
+        "currency",
+    ],
+};
+
+#[derive(Template)]
+#[template(path = "organizer/accounting.html")]
+struct AccountingPage {
+    frame: PageLayout,
+    /// Each venue's id and name, and whether it is selected.
+    venues: Vec<(String, String, bool)>,
+    from: String,
+    to: String,
+    /// The query string that repeats the selection.
+    selection: String,
+    is_period: bool,
+    is_compared: bool,
+    warnings: Vec<String>,
+    sections: Vec<ReportSection>,
+    /// `None` unless one venue is selected and has responded.
+    periods: Option<PeriodsView>,
+}
+
+struct PeriodsView {
+    /// Each closed period's link and label.
+    closed: Vec<(String, String)>,
+    action: String,
+    request: String,
+    /// The last day and the name of each month that the caller can close.
+    months: Vec<(String, String)>,
+}
+
+#[derive(Debug, Clone, Copy, Default, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum SettlementTable {
+    #[default]
+    Sales,
+    Accounts,
+    Gateway,
+    Differences,
+}
+
+/// The table to export.
+#[derive(Debug, Deserialize)]
+pub(super) struct TableChoice {
+    #[serde(default)]
+    report: SettlementTable,
+}
+
+#[derive(Deserialize)]
+pub(super) struct ClosingForm {
+    #[serde(default)]
+    through: String,
+}
+
+/// Shows the settlement report, and the periods if one venue is selected.
+pub(super) async fn show_accounting(
+    visit: PageContext,
+    Query(venue): Query<VenueChoice>,
+    Query(period): Query<PeriodChoice>,
+    Query(days): Query<ReportPeriod>,
+    Query(GatewayChoice { gateway }): Query<GatewayChoice>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let (app, say, is_compared) = (&desk.visit.app, &desk.say, gateway.unwrap_or(false));
+    let mut books = venue.books(app, &desk.grant)?;
+    let only = books.venues.first().filter(|_first| books.venues.len() == 1).cloned();
+    let (from, to) = period.select(app, &mut books, &days).await?;
+    let last_entry =
+        books.venues.first().and_then(|first| first.period.as_ref()).map(|closed| closed.last_entry);
+    let venue_id = only.as_ref().map(|only| only.id.to_string()).unwrap_or_default();
+    let selection = match last_entry {
+        Some(last_entry) => format!("venue_id={venue_id}&period={last_entry}"),
+        None => format!("venue_id={venue_id}&from={from}&to={to}"),
+    };
+    let mut periods = None;
+    if let Some(only) = &only
+        && let Ok(closed) = books.periods(only.id, u64::MAX, PERIODS_MAX).await
+    {
+        periods = Some(PeriodsView::new(&desk, only, &closed));
+    }
+    let zone = books.venues.first().map(|first| first.zone.clone());
+    let settlement = Settlement::load(app, books, is_compared).await;
+    let missing = settlement.unreachable.iter();
+    let mut warnings: Vec<String> = missing
+        .map(|(missing, _failure)| say.with("accounting-venue-unavailable", "venue", &missing.name))
+        .collect();
+    let mut tables = vec![SettlementTable::Sales, SettlementTable::Accounts];
+    match &settlement.comparison {
+        None => {}
+        Some(Err(error)) => warnings.push(say.texts().word("accounting-error", error.name())),
+        Some(Ok(comparison)) => {
+            tables.push(SettlementTable::Gateway);
+            tables.extend((!comparison.differences.is_empty()).then_some(SettlementTable::Differences));
+            if let Some((at_ms, zone)) = comparison.shortened_from_ms.zip(zone) {
+                warnings.push(say.with("accounting-shortened", "time", &say.format_time(at_ms, &zone).text));
+            }
+        }
+    }
+    let sections = tables
+        .into_iter()
+        .map(|table| ReportSection::new(say, table.sheet(), &table.rows(&settlement, Some(say))));
+    let venues = Books::new(&app.replica, &desk.grant).venues.into_iter();
+    desk.visit.render(&AccountingPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        venues: venues
+            .map(|listed| (listed.id.to_string(), listed.name, listed.id.to_string() == venue_id))
+            .collect(),
+        from: from.to_string(),
+        to: to.to_string(),
+        selection,
+        is_period: last_entry.is_some(),
+        is_compared,
+        warnings,
+        sections: sections.collect(),
+        periods,
+    })
+}
+
+/// Closes the venue's journal through the chosen month, and shows the period.
+pub(super) async fn close_period(
+    visit: PageContext,
+    Id(id): Id<VenueId>,
+    posted: PostedForm<ClosingForm>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let form = PeriodClosingForm { through: Some(posted.form.through.clone()), last_entry: None };
+    let period =
+        form.submit(&desk.visit.app, desk.visit.caller.caller(), posted.idempotency_key(), id).await?;
+    Ok(redirect_to(&period_path(id, &period)))
+}
+
+/// Exports one table of the settlement report. Fails instead of omitting a venue.
+pub(super) async fn export_settlement(
+    visit: PageContext,
+    uri: Uri,
+    Query(venue): Query<VenueChoice>,
+    Query(period): Query<PeriodChoice>,
+    Query(days): Query<ReportPeriod>,
+    Query(TableChoice { report: table }): Query<TableChoice>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let mut books = venue.books(&desk.visit.app, &desk.grant)?;
+    period.select(&desk.visit.app, &mut books, &days).await?;
+    let compares = matches!(table, SettlementTable::Gateway | SettlementTable::Differences);
+    let mut settlement = Settlement::load(&desk.visit.app, books, compares).await;
+    if let Some((_venue, failure)) = settlement.unreachable.pop() {
+        return Err(failure.into());
+    }
+    if let Some(Err(error)) = &settlement.comparison {
+        return Err(Problem::new(kinds::GATEWAY_FAILED)
+            .detail(desk.say.texts().word("accounting-error", error.name())));
+    }
+    Ok(table.sheet().respond(Format::from_uri(&uri), table.rows(&settlement, None)))
+}
+
+/// Exports the journal, with one row for each line of an entry.
+pub(super) async fn export_journal(
+    visit: PageContext,
+    uri: Uri,
+    Query(venue): Query<VenueChoice>,
+    Query(period): Query<PeriodChoice>,
+    Query(days): Query<ReportPeriod>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let mut books = venue.books(&desk.visit.app, &desk.grant)?;
+    period.select(&desk.visit.app, &mut books, &days).await?;
+    let batches = stream::try_unfold(Some((Arc::new(books), None)), next_journal_batch);
+    Ok(JOURNAL.stream(Format::from_uri(&uri), batches.boxed()))
+}
+
+type ExportProgress = Option<(Arc<Books>, Option<JournalCursor>)>;
+
+async fn next_journal_batch(progress: ExportProgress) -> Result<Option<(Vec<Row>, ExportProgress)>, Problem> {
+    let Some((books, mut cursor)) = progress else { return Ok(None) };
+    while let Some((venue, page, next)) = books.journal_page(cursor, EXPORT_BATCH_SIZE).await? {
+        let rows: Vec<Row> =
+            page.entries.iter().flat_map(|(number, entry)| journal_rows(venue, *number, entry)).collect();
+        if !rows.is_empty() {
+            return Ok(Some((rows, next.map(|next| (Arc::clone(&books), Some(next))))));
+        }
+        if next.is_none() {
+            break;
+        }
+        cursor = next;
+    }
+    Ok(None)
+}
+
+fn journal_rows(venue: &VenueBooks, number: u64, entry: &JournalEntry) -> Vec<Row> {
+    let head = [
+        Cell::Integer(number as i64),
+        Cell::Text(local_date(entry.at_ms, &venue.zone).to_string()),
+        Cell::Timestamp(entry.at_ms, venue.zone.clone()),
+        Cell::Text(local_date(entry.sold_at_ms, &venue.zone).to_string()),
+        Cell::Text(venue.id.to_string()),
+        Cell::Text(entry.event.to_string()),
+        Cell::Text(entry.performance.to_string()),
+        Cell::Text(entry.order.to_string()),
+        Cell::Text(BookingNumber::from(entry.order).to_string()),
+        Cell::text(entry.channel.name()),
+        Cell::text(entry.method.name()),
+        Cell::text(&entry.gateway_reference),
+    ];
+    let rows = entry.lines.iter().map(|line| {
+        let labels =
+            head.iter().cloned().chain([Cell::text(line.account.name()), Cell::Text(line.tax.name())]);
+        money_row(labels.collect(), &[line.amount.max(0), (-line.amount).max(0)], entry.currency)
+    });
+    rows.collect()
+}
+
+/// Appends the amounts and their currency to `row`.
+fn money_row(mut row: Row, amounts: &[i64], currency: Currency) -> Row {
+    row.extend(amounts.iter().map(|amount| Cell::Money(*amount, currency)));
+    row.push(Cell::text(currency.code()));
+    row
+}
+
+fn period_path(venue: VenueId, period: &AccountingPeriod) -> String {
+    format!("/organizer/accounting?venue_id={venue}&period={}", period.last_entry)
+}
+
+impl PeriodsView {
+    fn new(desk: &OrganizerContext, venue: &VenueBooks, periods: &[AccountingPeriod]) -> Self {
+        let say = &desk.say;
+        let closed = periods.iter().map(|period| {
+            let (from, to) = period_days(period);
+            let label = say.with2("accounting-period", "from", &from.to_string(), "to", &to.to_string());
+            (period_path(venue.id, period), label)
+        });
+        let month_before = |day: Date| day.first_of_month().yesterday().unwrap_or(day);
+        let last_month = month_before(local_date(say.now_ms(), &venue.zone));
+        let may_close = venue.is_own && desk.grant.has(Permission::SettleBalances);
+        let open_from_ms = periods.first().map_or(venue.id.millis(), |latest| latest.until_ms);
+        let months = std::iter::successors(Some(last_month), |day| Some(month_before(*day)))
+            .take(if may_close { PERIODS_MAX } else { 0 })
+            .map(|day| (day, time_of_days(day, day, &venue.zone)))
+            .take_while(|(_day, time)| time.end > open_from_ms)
+            .map(|(day, time)| (day.to_string(), say.format_month(time.start, &venue.zone)));
+        Self {
+            closed: closed.collect(),
+            action: format!("/organizer/venues/{}/accounting-periods", venue.id),
+            request: random_token(),
+            months: months.collect(),
+        }
+    }
+}
+
+impl SettlementTable {
+    const fn sheet(self) -> Spreadsheet {
+        match self {
+            Self::Sales => Spreadsheet {
+                name: "sales",
+                columns: &["channel", "payment_method", "tax_rate", "net", "tax", "gross", "currency"],
+            },
+            Self::Accounts => Spreadsheet {
+                name: "accounts",
+                columns: &["account", "debit", "credit", "balance", "currency"],
+            },
+            Self::Gateway => {
+                Spreadsheet { name: "gateway", columns: &["journal", "gateway", "difference", "currency"] }
+            }
+            Self::Differences => Spreadsheet {
+                name: "differences",
+                columns: &["booking_number", "cause", "journal", "gateway", "difference", "currency"],
+            },
+        }
+    }
+
+    /// Returns the rows, with translated labels if `say` is given, and otherwise with stable names.
+    fn rows(self, settlement: &Settlement, say: Option<&Localizer>) -> Vec<Row> {
+        let label = |group: &str, name: &str| match say {
+            Some(say) => Cell::Text(say.texts().word("accounting", &format!("{group}-{name}"))),
+            None => Cell::text(name),
+        };
+        let comparison = settlement.comparison.as_ref().and_then(|compared| compared.as_ref().ok());
+        let mut rows = Vec::new();
+        match self {
+            Self::Sales => {
+                for (&(currency, channel, method, class), &(net, tax)) in &settlement.totals.sales {
+                    let rate = match (class, say) {
+                        (TaxClass::Rate(rate), Some(say)) => {
+                            Cell::Text(say.with("accounting-rate", "rate", &rate.to_string()))
+                        }
+                        _ => label("tax", &class.name()),
+                    };
+                    let labels = vec![label("channel", channel.name()), label("method", method.name()), rate];
+                    rows.push(money_row(labels, &[net, tax, net.saturating_add(tax)], currency));
+                }
+            }
+            Self::Accounts => {
+                for (&(currency, account), &(debit, credit)) in &settlement.totals.accounts {
+                    let labels = vec![label("account", account.name())];
+                    rows.push(money_row(labels, &[debit, credit, debit - credit], currency));
+                }
+            }
+            Self::Gateway => {
+                for (&currency, &(journal, gateway)) in comparison.into_iter().flat_map(|found| &found.totals)
+                {
+                    rows.push(money_row(
+                        Vec::new(),
+                        &[journal, gateway, journal.saturating_sub(gateway)],
+                        currency,
+                    ));
+                }
+            }
+            Self::Differences => {
+                for found in comparison.into_iter().flat_map(|found| &found.differences) {
+                    let number = Cell::Text(BookingNumber::from(found.order).to_string());
+                    let amounts = [found.journal, found.gateway, found.journal.saturating_sub(found.gateway)];
+                    rows.push(money_row(
+                        vec![number, label("cause", found.cause())],
+                        &amounts,
+                        found.currency,
+                    ));
+                }
+            }
+        }
+        rows
+    }
+}

@@ -1,0 +1,118 @@
+//! The accounting journal, its periods, and the settlement report against the sandbox gateway.
+
+use std::time::Duration;
+
+use marquee_node::accounts::Role;
+use serde_json::{Value, json};
+
+use crate::organizer::organizer_browser;
+use crate::pages::body_text;
+use crate::payments::{change_at_gateway, run_reconciliation};
+use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::test_cluster::with_timeout;
+use crate::test_node::TestResponse;
+
+const ALL_DAYS: &str = "from=2020-01-01&to=2999-01-01";
+
+async fn request(show: &SalesFixture, method: &str, path: &str, body: Value) -> TestResponse {
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    show.send(method, &format!("/v1/{path}"), &[("authorization", &bearer)], &body).await
+}
+
+async fn request_ok(show: &SalesFixture, method: &str, path: &str, body: Value) -> Value {
+    let response = request(show, method, path, body).await;
+    assert!(response.status.is_success(), "{method} {path}: {response:?}");
+    response.json()
+}
+
+/// Buys one ticket for $45.
+async fn buy(show: &SalesFixture, seat: usize, card: &str) -> Value {
+    show.book(&show.hold(&[seat]).await, card).await.json()
+}
+
+/// Refunds an amount, and waits for the gateway's result.
+async fn refund(show: &SalesFixture, order: &Value, amount: i64) {
+    let path = format!("bookings/{}", order["id"].as_str().unwrap());
+    request_ok(show, "POST", &format!("{path}/refunds"), json!({"amount": amount, "reason": "Sightline"}))
+        .await;
+    let id = order["id"].as_str().unwrap().parse().unwrap();
+    let wait = async {
+        while show.house.app.selling.order_with_receipt(id).unwrap().unwrap().order.refunds[0].task.is_some()
+        {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    with_timeout("the refund's result", wait).await;
+}
+
+async fn settlement(show: &SalesFixture) -> Value {
+    request_ok(show, "GET", &format!("accounting/settlement?{ALL_DAYS}&gateway=true"), Value::Null).await
+}
+
+#[tokio::test]
+async fn settlement_agrees_with_the_gateway_to_the_cent() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let kept = buy(&show, 0, "card_ok").await;
+    Box::pin(refund(&show, &buy(&show, 1, "card_ok").await, 701)).await;
+    Box::pin(refund(&show, &buy(&show, 2, "card_refund_fails").await, 1_000)).await;
+    let disputed = buy(&show, 3, "card_ok").await;
+    change_at_gateway(&show, &disputed, "dispute", &json!({"status": "lost"})).await;
+    run_reconciliation(&show, "").await;
+
+    let report = settlement(&show).await;
+    let totals = json!([{"currency": "USD", "journal": 12_799, "gateway": 12_799, "difference": 0}]);
+    assert_eq!((&report["gateway"]["totals"], &report["gateway"]["differences"]), (&totals, &json!([])));
+    let sales = &report["sales"][0];
+    assert_eq!((&sales["channel"], &sales["gross"]), (&json!("online"), &json!(11_799)));
+    let owed = report["accounts"].as_array().unwrap().iter().find(|row| row["account"] == "refunds_owed");
+    assert_eq!(owed.unwrap()["balance"], -1_000);
+
+    // The fixture delivers no webhooks, so the ledger misses this refund.
+    change_at_gateway(&show, &kept, "refund", &json!({"amount_minor": 99})).await;
+    let report = settlement(&show).await;
+    let difference = &report["gateway"]["differences"][0];
+    assert_eq!((&difference["booking_id"], &difference["cause"]), (&kept["id"], &json!("mismatch")));
+    assert_eq!(report["gateway"]["totals"][0]["difference"], 99);
+    let page =
+        organizer_browser(&show.house).get(&format!("/organizer/accounting?{ALL_DAYS}&gateway=true")).await;
+    for expected in ["$127.99", "$0.99", kept["number"].as_str().unwrap()] {
+        assert!(body_text(&page).contains(expected), "{expected}: {}", body_text(&page));
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_closed_period_never_changes() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let venue = show.house.app.selling.performance(show.performance).unwrap().venue;
+    let closing = format!("venues/{venue}/accounting-periods");
+    let order = buy(&show, 0, "card_ok").await;
+    for early_or_late in
+        [json!({"through": "2020-01-31"}), json!({"through": "2999-01-31"}), json!({"last_entry": 2})]
+    {
+        request(&show, "POST", &closing, early_or_late).await.assert_problem(409, "nothing-to-close");
+    }
+    assert_eq!(request_ok(&show, "POST", &closing, json!({})).await["last_entry"], 1);
+    request(&show, "POST", &closing, json!({})).await.assert_problem(409, "nothing-to-close");
+
+    let mut browser = organizer_browser(&show.house);
+    let export = format!("/organizer/accounting/journal.csv?venue_id={venue}&period=1");
+    let before = body_text(&browser.get(&export).await).to_owned();
+    assert!(before.contains(",gateway,none,45.00,0.00,USD\r\n") && before.lines().count() == 3, "{before}");
+    Box::pin(refund(&show, &order, 500)).await;
+    assert_eq!(body_text(&browser.get(&export).await), before);
+    assert_eq!(browser.get(&export.replace(".csv", ".xlsx")).await.status, 200);
+
+    let periods = request_ok(&show, "GET", "accounting/periods", Value::Null).await;
+    assert_eq!(periods["items"][0]["first_entry"], 1);
+    let journal = format!("accounting/journal?{ALL_DAYS}&limit=2");
+    let first = request_ok(&show, "GET", &journal, Value::Null).await;
+    let rest = format!("{journal}&cursor={}", first["next"].as_str().unwrap());
+    let rest = request_ok(&show, "GET", &rest, Value::Null).await;
+    assert_eq!((&rest["items"][0]["number"], &rest["next"]), (&json!(3), &Value::Null));
+
+    let stranger = show.bearer(STRANGER, &[Role::Organizer]);
+    let foreign = show.get(&format!("/v1/{journal}&venue_id={venue}"), &[("authorization", &stranger)]).await;
+    assert_eq!(foreign.status, 404);
+    show.close().await;
+}
