@@ -33,6 +33,7 @@ impl Order {
                 PostingAccount::Receivable => position.add(JournalAccount::Receivable, amount),
                 PostingAccount::Bank => position.add(JournalAccount::Bank, amount),
                 PostingAccount::Chargebacks => position.add(JournalAccount::Chargebacks, amount),
+                PostingAccount::Exchange => position.add(JournalAccount::ExchangeClearing, amount),
             }
         }
         for payment in self.recorded_till_payments() {

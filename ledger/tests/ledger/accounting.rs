@@ -126,7 +126,7 @@ fn split_payment_goes_to_cash_terminal_and_rounding() {
         TillPayment { method: TillMethod::Card, amount: 602, rounding: 0 },
         TillPayment { method: TillMethod::Cash, amount: 398, rounding: 2 },
     ];
-    order.purchase = Some(Box::new(PurchasePart { first_order: id, till_payments }));
+    order.purchase = Some(Box::new(PurchasePart { till_payments, ..PurchasePart::new(id) }));
     let position: Vec<_> = order.position().iter().map(|line| (line.account.name(), line.amount)).collect();
     assert_eq!(position, [("cash", 400), ("terminal", 602), ("tickets", -1_000), ("cash_rounding", -2)]);
 }
