@@ -18,8 +18,8 @@ use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::selling::checkout_input::{AddOnChoice, merge_options};
-use crate::selling::lines::{OrderLineBody, PriceBreakdown, TaxTotalBody};
 use crate::selling::exchanges::ExchangeBody;
+use crate::selling::lines::{OrderLineBody, PriceBreakdown, TaxTotalBody};
 use crate::selling::selection::{
     AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
 };
