@@ -94,7 +94,8 @@ impl RuleChange {
     }
 
     /// Returns the name of the rule's API field if the rule contains an amount of money.
-    fn field_with_amounts(&self) -> Option<&'static str> {
+    #[must_use]
+    pub fn field_with_amounts(&self) -> Option<&'static str> {
         let is_amount = |tier: &Tier| !matches!(tier.reduction, Reduction::Percent(_));
         match self {
             Self::Fees(fees) => fees.iter().any(|fee| fee.fixed != 0).then_some("fees"),
@@ -150,15 +151,11 @@ impl TermsOfSale {
         self.rules().hidden_concessions.contains(&concession)
     }
 
-    /// Returns the changes that give a new performance the same rules.
+    /// Returns every rule except the hidden ticket types, whether it is set or not, in the order of [`RuleChange`].
     #[must_use]
-    pub fn rule_changes(&self) -> Vec<RuleChange> {
+    pub fn all_rules(&self) -> [RuleChange; 9] {
         let rules = self.rules().clone();
-        let hidden = rules.hidden_concessions.iter().filter_map(|index| {
-            let concession = self.concessions.get(usize::from(*index))?.clone();
-            Some(RuleChange::Visibility { concession, is_hidden: true })
-        });
-        let others = [
+        [
             RuleChange::Tax(self.own_tax()),
             RuleChange::Fees(rules.fees),
             RuleChange::Tiers(rules.tiers),
@@ -168,8 +165,17 @@ impl TermsOfSale {
             RuleChange::Questions(rules.questions),
             RuleChange::AllowsExchange(rules.allows_exchange),
             RuleChange::PayLater(rules.pay_later),
-        ];
-        others.into_iter().chain(hidden).filter(|change| !change.is_removal()).collect()
+        ]
+    }
+
+    /// Returns the changes that give a new performance the same rules.
+    #[must_use]
+    pub fn rule_changes(&self) -> Vec<RuleChange> {
+        let hidden = self.rules().hidden_concessions.iter().filter_map(|index| {
+            let concession = self.concessions.get(usize::from(*index))?.clone();
+            Some(RuleChange::Visibility { concession, is_hidden: true })
+        });
+        self.all_rules().into_iter().chain(hidden).filter(|change| !change.is_removal()).collect()
     }
 
     /// Returns the changes that give a new performance in `currency` the same rules. Rules with amounts in another
@@ -182,7 +188,7 @@ impl TermsOfSale {
     }
 
     /// Applies changes in order, and inherits `venue_tax` unless the performance has its own tax.
-    pub(super) fn change_rules<'c>(
+    pub fn change_rules<'c>(
         &mut self,
         changes: impl IntoIterator<Item = &'c RuleChange>,
         venue_tax: Option<Tax>,
@@ -336,7 +342,7 @@ fn check_list<T>(
     mut check: impl FnMut(&T, &mut FieldFaults),
 ) {
     if items.len() > MAX_RULES {
-        faults.add(pointer, format!("must be at most {MAX_RULES}"));
+        faults.add(pointer, format!("must have at most {MAX_RULES} entries"));
     }
     for (nth, item) in items.iter().take(MAX_RULES).enumerate() {
         faults.with_prefix(&format!("{pointer}/{nth}"), |faults| check(item, faults));
