@@ -484,6 +484,8 @@ routes! {
     GET    "/organizer/performances/{id}"                    Id            Organizer(ViewSales) Usual Small => ORGANIZER_PERFORMANCE;
     GET    "/organizer/performances/{id}/edit"               Id            Organizer(EditCatalog) Usual Small => ORGANIZER_PERFORMANCE_EDIT;
     POST   "/organizer/performances/{id}/edit"               Id            Organizer(EditCatalog) Usual Small => ORGANIZER_PERFORMANCE_EDIT_POST;
+    GET    "/organizer/performances/{id}/rules"              Id            Organizer(EditCatalog) Usual Small => ORGANIZER_PERFORMANCE_RULES;
+    POST   "/organizer/performances/{id}/rules"              Id            Organizer(EditCatalog) Usual Small => ORGANIZER_PERFORMANCE_RULES_POST;
     POST   "/organizer/performances/{id}/deletion"           Id            Organizer(EditCatalog) Usual Small => ORGANIZER_PERFORMANCE_DELETION;
     GET    "/organizer/performances/{id}/orders"             Id            Organizer(ViewOrders) Usual Small => ORGANIZER_PERFORMANCE_ORDERS;
     GET    "/organizer/performances/{id}/cancellation"       Id            Organizer(EditCatalog) Usual Small => ORGANIZER_PERFORMANCE_CANCELLATION;

@@ -70,6 +70,7 @@ function fitTable(form, page) {
   if (focused === input(form, "concessions")) return false;
   grid.value = wanted;
   form.querySelector(".price-grid").replaceWith(page.querySelector(".price-grid"));
+  form.querySelector("#field-needs_code .check-row").replaceWith(page.querySelector("#field-needs_code .check-row"));
   if (!focused.isConnected) {
     const cell = input(form, focused.getAttribute("name")) ?? input(form, "price-0-0");
     cell?.focus();

@@ -21,6 +21,7 @@ use marquee_state::levels;
 use super::access::OrganizerContext;
 use super::cancellation::is_still_scheduled;
 use super::localizer::Localizer;
+use super::sales_rules::RulesCopy;
 use super::terms_form::HOUR_MS;
 use super::view_models::format_amounts;
 
@@ -30,6 +31,7 @@ const SEATS_NAMED_MAX: usize = 5;
 /// A validated change.
 pub(super) enum Change {
     Terms(TermsChange),
+    Rules(RulesCopy),
     Kills(KillCopy),
     Cancel { reason: String },
 }
@@ -58,6 +60,7 @@ pub(super) struct Reviewed {
     pub(super) id: PerformanceId,
     version: u64,
     /// For kills, digests of the copied seats and of those that were free. Kills do not change the version.
+    /// For rules, the version of the performance that they are copied from.
     seats: String,
 }
 
@@ -111,6 +114,10 @@ impl Change {
         let (mut seats, mut revenue) = (String::new(), RevenueTotals::default());
         let lines = match self {
             Self::Terms(terms) => terms.to_offer(say, details)?.1,
+            Self::Rules(copy) => {
+                seats = copy.source_version();
+                copy.to_offer(say, details)?.1
+            }
             Self::Kills(copy) => {
                 let (wanted, found) = copy.read_target(desk, performance).await?;
                 seats = digest_seats(wanted) + &digest_seats(&found.free);
@@ -156,6 +163,13 @@ impl Change {
         let action = match self {
             Self::Terms(terms) => {
                 let (offer, _lines) = terms.to_offer(say, details)?;
+                Action::UpdatePerformance { performance, version, offer }
+            }
+            Self::Rules(copy) => {
+                if copy.source_version() != reviewed.seats {
+                    return Err(changed());
+                }
+                let (offer, _lines) = copy.to_offer(say, details)?;
                 Action::UpdatePerformance { performance, version, offer }
             }
             Self::Cancel { reason } => {
@@ -272,7 +286,7 @@ impl TermsChange {
 }
 
 /// Returns the offer that leaves a performance as it is. `TermsForm` would round durations and percentages.
-fn current_offer(details: &PerformanceDetails) -> PerformanceOffer {
+pub(super) fn current_offer(details: &PerformanceDetails) -> PerformanceOffer {
     let (performance, categories) = (&details.performance, price_categories(details));
     let sale = &performance.sale;
     let prices = sale.prices.iter().filter_map(|price| {

@@ -10,7 +10,7 @@ use futures_util::future::join_all;
 use marquee_cluster::reports::revenue::RevenueTotals;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_ledger::{EventId, PerformanceId, RequestKey};
+use marquee_ledger::{EventId, PerformanceId, RequestKey, VenueId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::catalog::entity::Event;
 
@@ -110,7 +110,7 @@ pub(super) async fn show_form(
     let mut fields = FormValues::from_query(&uri);
     let mut page = BulkEditPage::new(&desk, &event, &fields);
     if fields.contains("upcoming") {
-        let upcoming = upcoming_ids(&desk, id, &fields.get("from"));
+        let upcoming = upcoming_ids(&desk, id, &fields.get("from"), fields.get("venue").parse().ok());
         if upcoming.len() > PERFORMANCES_MAX {
             page.warning = Some(desk.say.with("bulk-first-only", "most", &PERFORMANCES_MAX.to_string()));
         }
@@ -118,7 +118,7 @@ pub(super) async fn show_form(
         upcoming.iter().take(PERFORMANCES_MAX).for_each(|id| fields.push(SELECTED, id.to_string()));
     }
     let Some(selection) = Selection::load(&desk, id, &fields) else { return page.reject_selection(&desk) };
-    fields.remove_matching(|name| name != SELECTED && name != "change");
+    fields.remove_matching(|name| ![SELECTED, "change", "source", "rule"].contains(&name));
     if ChangeKind::from_fields(&fields) == ChangeKind::Prices {
         bulk_form::add_price_grid(&desk.say, &selection.editable, &mut fields);
     }
@@ -157,15 +157,35 @@ pub(super) async fn submit_form(
 }
 
 /// Returns the performances that start after now and on or after `day`, up to one more than the maximum.
-fn upcoming_ids(desk: &OrganizerContext, event: EventId, day: &str) -> Vec<PerformanceId> {
+/// With a `venue`, it returns only those that take place there.
+fn upcoming_ids(
+    desk: &OrganizerContext,
+    event: EventId,
+    day: &str,
+    venue: Option<VenueId>,
+) -> Vec<PerformanceId> {
     let catalog = desk.visit.app.replica.catalog_cache().read();
     let from_ms = parse_day_start(&catalog, event, day).ok().flatten().unwrap_or(0).max(desk.say.now_ms());
-    catalog.upcoming_for_event(event, from_ms).take(PERFORMANCES_MAX + 1).map(|found| found.id).collect()
+    let is_at_venue = |found: VenueId| venue.is_none_or(|venue| venue == found);
+    catalog
+        .upcoming_for_event(event, from_ms)
+        .filter(|found| is_at_venue(found.venue))
+        .take(PERFORMANCES_MAX + 1)
+        .map(|found| found.id)
+        .collect()
 }
 
-/// Lists the performances whose kills can be copied: the selected ones, then other upcoming ones.
-fn source_options(desk: &OrganizerContext, event: EventId, selection: &Selection) -> Vec<FieldOption> {
-    let upcoming = upcoming_ids(desk, event, "").into_iter().filter_map(|id| desk.load_performance(id).ok());
+/// Lists the performances to copy from: the selected ones, then other upcoming ones and the `chosen` one.
+fn source_options(
+    desk: &OrganizerContext,
+    event: EventId,
+    selection: &Selection,
+    chosen: Option<PerformanceId>,
+) -> Vec<FieldOption> {
+    let upcoming = upcoming_ids(desk, event, "", None)
+        .into_iter()
+        .chain(chosen)
+        .filter_map(|id| desk.load_performance(id).ok());
     let mut seen = BTreeSet::new();
     let all = selection.editable.iter().cloned().chain(upcoming);
     all.filter(|details| seen.insert(details.performance.id))
@@ -246,7 +266,7 @@ impl BulkEditPage {
         filled: &FormState,
     ) {
         let say = &desk.say;
-        let sources = source_options(desk, event, selection);
+        let sources = source_options(desk, event, selection, filled.fields.get("source").parse().ok());
         let group = bulk_form::field_group(say, &selection.editable, sources, &filled.fields);
         let mut form = FormView::new(say, self.action(), vec![group], filled);
         for (name, value) in filled.fields.iter() {

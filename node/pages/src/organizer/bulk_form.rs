@@ -17,6 +17,7 @@ use super::form::{
 };
 use super::form_state::FormState;
 use super::localizer::Localizer;
+use super::sales_rules::{RulesCopy, copied_rules_field};
 use super::terms_form::price_field_name;
 
 /// Maximum number of killed seats that can be copied.
@@ -29,6 +30,7 @@ const GRID_SIDE_MAX: usize = 256;
 pub(super) enum ChangeKind {
     Prices,
     Policy,
+    Rules,
     Kills,
     Cancel,
 }
@@ -37,6 +39,7 @@ impl ChangeKind {
     pub(super) fn from_fields(fields: &FormValues) -> Self {
         match fields.get("change").as_str() {
             "policy" => Self::Policy,
+            "rules" => Self::Rules,
             "kills" => Self::Kills,
             "cancel" => Self::Cancel,
             _prices => Self::Prices,
@@ -47,6 +50,7 @@ impl ChangeKind {
         match self {
             Self::Prices => say.t("bulk-prices"),
             Self::Policy => say.t("bulk-policy"),
+            Self::Rules => say.t("rules-bulk"),
             Self::Kills => say.t("bulk-kills"),
             Self::Cancel => say.t("bulk-cancel"),
         }
@@ -95,7 +99,7 @@ fn price_grid(say: &Localizer, selected: &[PerformanceDetails], fields: &FormVal
     PriceGrid { columns, rows }
 }
 
-/// Builds the visible fields. `sources` are the performances whose kills can be copied.
+/// Builds the visible fields. `sources` are the performances whose kills or rules can be copied.
 pub(super) fn field_group(
     say: &Localizer,
     selected: &[PerformanceDetails],
@@ -121,6 +125,10 @@ pub(super) fn field_group(
                     .with_hint(say.t("org-ticket-limit-hint")),
             ],
         ),
+        ChangeKind::Rules => {
+            let source = Field::select("source", say.t("rules-copy-source"), sources).full_width().required();
+            (say.t("rules-bulk-hint"), vec![source, copied_rules_field(say)])
+        }
         ChangeKind::Kills => {
             let source = Field::select("source", say.t("bulk-source"), sources).full_width().required();
             (say.t("bulk-kills-hint"), vec![source, reason])
@@ -135,7 +143,7 @@ pub(super) fn field_group(
 /// Parses the change. Returns `None` after recording errors at their fields.
 ///
 /// # Errors
-/// Fails if the performance to copy kills from cannot be accessed or read.
+/// Fails if the performance to copy kills or rules from cannot be accessed or read.
 pub(super) async fn parse_change(
     desk: &OrganizerContext,
     selected: &[PerformanceDetails],
@@ -144,6 +152,7 @@ pub(super) async fn parse_change(
     let change = match ChangeKind::from_fields(&filled.fields) {
         ChangeKind::Prices => Some(Change::Terms(parse_prices(desk, filled))),
         ChangeKind::Policy => Some(Change::Terms(parse_policy(&desk.say, filled))),
+        ChangeKind::Rules => parse_rules(desk, filled)?.map(Change::Rules),
         ChangeKind::Kills => parse_kills(desk, selected, filled).await?.map(Change::Kills),
         ChangeKind::Cancel => Some(Change::Cancel { reason: parse_reason(filled) }),
     };
@@ -199,6 +208,18 @@ fn parse_policy(say: &Localizer, filled: &mut FormState) -> TermsChange {
         faulty.add("refund_hours", say.t("bulk-fault-blank"));
     }
     TermsChange { refund_hours, fee_percent, ticket_limit, ..TermsChange::default() }
+}
+
+fn parse_rules(desk: &OrganizerContext, filled: &mut FormState) -> Result<Option<RulesCopy>, Problem> {
+    let Ok(id) = filled.fields.get("source").parse::<PerformanceId>() else {
+        filled.faulty.add("source", "must not be empty");
+        return Ok(None);
+    };
+    let copy = RulesCopy::new(desk.load_performance(id)?, &filled.fields.get_all("rule"));
+    if copy.is_none() {
+        filled.faulty.add("rule", desk.say.t("rules-fault-none-chosen"));
+    }
+    Ok(copy)
 }
 
 fn parse_reason(filled: &mut FormState) -> String {

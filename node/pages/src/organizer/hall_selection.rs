@@ -7,6 +7,7 @@ use marquee_http::{Problem, kinds};
 use marquee_ledger::{EventId, HallId};
 use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::{Hall, PriceCategory, Venue};
+use marquee_state::catalog::rules::RuleChange;
 use serde::Deserialize;
 
 use super::access::OrganizerContext;
@@ -105,8 +106,8 @@ pub(super) fn initial_form_state(
     }
 }
 
-/// Gives a new performance the sales rules of the performance that its form was filled in from. The form has no
-/// fields for them.
+/// Gives a new performance the sales rules of the performance that its form was filled in from. The form itself
+/// sets only which ticket types need a code.
 pub(super) fn copy_rules(
     desk: &OrganizerContext,
     event: EventId,
@@ -115,7 +116,8 @@ pub(super) fn copy_rules(
 ) {
     let catalog = desk.visit.app.replica.catalog_cache().read();
     let last = catalog.performances_of(event).last().filter(|last| last.hall == hall);
-    offer.rules = last.map(|last| last.sale.rule_changes_in(offer.currency)).unwrap_or_default();
+    let copied = last.map(|last| last.sale.rule_changes_in(offer.currency)).unwrap_or_default();
+    offer.rules.extend(copied.into_iter().filter(|rule| !matches!(rule, RuleChange::Visibility { .. })));
 }
 
 fn initial_hall_and_fields(

@@ -19,6 +19,7 @@
 //! | [`publishing`] | drafts and their publication; promoted events |
 //! | [`promo_codes`] | an event's promo and presale codes |
 //! | [`performance_form`], [`performance_series`] | time, hall and sales terms of one performance or a series |
+//! | [`sales_rules`], [`rules_form`] | tax, fees and extras of a performance |
 //! | [`bulk_edit`], [`bulk_form`], [`bulk_change`] | one change to many performances, with a preview |
 //! | [`import`] | importing performances from a file |
 //! | [`live_sales`] | live sales of a performance |
@@ -89,6 +90,8 @@ mod publishing;
 mod refunds;
 mod rescheduling;
 mod reservations;
+mod rules_form;
+mod sales_rules;
 mod scheduled_emails;
 mod settings;
 mod settlement;
@@ -159,6 +162,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_PERFORMANCE, live_sales::show_live_sales)
         .route(&routes::ORGANIZER_PERFORMANCE_EDIT, performance_form::show_edit_performance)
         .route(&routes::ORGANIZER_PERFORMANCE_EDIT_POST, performance_form::update_performance)
+        .route(&routes::ORGANIZER_PERFORMANCE_RULES, sales_rules::show_rules)
+        .route(&routes::ORGANIZER_PERFORMANCE_RULES_POST, sales_rules::submit_rules)
         .route(&routes::ORGANIZER_PERFORMANCE_DELETION, performance_form::delete_performance)
         .route(&routes::ORGANIZER_PERFORMANCE_ORDERS, orders::list_performance_orders)
         .route(&routes::ORGANIZER_PERFORMANCE_CANCELLATION, cancellation::preview_cancellation)

@@ -39,6 +39,8 @@ struct PerformanceFormPage {
     notes: Vec<String>,
     /// Link to the rescheduling page, once there are orders.
     reschedule: Option<String>,
+    /// Link to the page for tax, fees and extras. `None` for a new performance.
+    rules_href: Option<String>,
     /// Action URL of the delete form. `None` if the performance is new or has orders.
     deletion: Option<String>,
 }
@@ -152,6 +154,7 @@ fn build_new_page(
         form,
         notes: Vec::new(),
         reschedule: None,
+        rules_href: None,
         deletion: None,
     }
 }
@@ -309,6 +312,7 @@ fn build_edit_page(
         form: Some(form),
         notes: vec![say.t("org-note-prices"), say.t("org-note-refunds")],
         reschedule,
+        rules_href: Some(format!("{here}/rules")),
         deletion: is_removable.then(|| format!("{here}/deletion")),
     })
 }

@@ -12,6 +12,7 @@ use marquee_formats::forms::amount::{
 use marquee_formats::forms::terms::{PriceForm, RefundPolicyForm};
 use marquee_ledger::Currency;
 use marquee_state::catalog::entity::{Aid, Format, Performance};
+use marquee_state::catalog::rules::RuleChange;
 
 use super::form::{
     Field, FieldErrors, FieldGroup, FieldOption, FormValues, PriceCell, PriceGrid, PriceGridRow,
@@ -118,6 +119,10 @@ pub(super) fn field_groups(say: &Localizer, stage: &SelectedHall, fields: &FormV
         rows: rows.collect(),
     };
     let currencies = SUGGESTED_CURRENCIES.split(' ').map(|code| FieldOption::new(code, ""));
+    // The default ticket type is always public.
+    let hideable =
+        columns.iter().skip(1).map(|key| FieldOption::new(key.as_str(), say.concession_label(key)));
+    let needs_code = Field::with_kind("checks", "needs_code", say.t("rules-needs-code"));
     let prices = vec![
         Field::text("currency", say.t("org-currency"))
             .with_hint(say.t("org-currency-hint"))
@@ -127,6 +132,7 @@ pub(super) fn field_groups(say: &Localizer, stage: &SelectedHall, fields: &FormV
         Field::text("concessions", say.t("org-concessions")).with_hint(say.t("org-concessions-hint")),
         Field { grid: Some(grid), ..Field::with_kind("prices", "prices", say.t("org-prices")) }
             .with_hint(say.t("org-prices-hint")),
+        Field { options: hideable.collect(), ..needs_code }.with_hint(say.t("rules-needs-code-hint")),
     ];
     let limits = vec![
         Field::number("ticket_limit", say.t("org-ticket-limit")).with_hint(say.t("org-ticket-limit-hint")),
@@ -207,6 +213,10 @@ fn parse_terms(fields: &FormValues, stage: &SelectedHall, faulty: &mut FieldErro
         faulty.add("fee_percent", "must be between 0 and 100");
     }
     let until_hours_before = fields.parse_number("refund_hours", faulty).unwrap_or(0);
+    let hidden = fields.get_all("needs_code");
+    let visibility =
+        |key: &String| RuleChange::Visibility { concession: key.clone(), is_hidden: hidden.contains(key) };
+    let rules = concessions.iter().map(visibility).collect();
     let form = TermsForm {
         currency: currency_text,
         concessions,
@@ -222,7 +232,7 @@ fn parse_terms(fields: &FormValues, stage: &SelectedHall, faulty: &mut FieldErro
         accessibility: fields.get_all("accessibility"),
         formats: Some(fields.get_all("formats")),
         shares_hall: !fields.get_all("shares_hall").is_empty(),
-        rules: Vec::new(),
+        rules,
     };
     SubmittedTerms { form, cells }
 }
@@ -245,6 +255,9 @@ pub(super) fn terms_to_fields(performance: &Performance, stage: &SelectedHall) -
     for price in &sale.prices {
         let name = price_field_name(usize::from(price.category), usize::from(price.concession));
         fields.push(name, amount_written(price.amount, sale.currency));
+    }
+    for (_index, key) in (0..=u8::MAX).zip(&sale.concessions).filter(|(index, _key)| sale.is_hidden(*index)) {
+        fields.push("needs_code", key.as_str());
     }
     if performance.schedule.shares_hall() {
         fields.push("shares_hall", "yes");

@@ -21,6 +21,7 @@ use super::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormV
 use super::form_json;
 use super::form_state::FormState;
 use super::localizer::Localizer;
+use super::rules_form;
 use super::view_models::Breadcrumb;
 
 /// Venues per page.
@@ -153,7 +154,7 @@ fn build_new_page(desk: &OrganizerContext, filled: &FormState) -> VenuePage {
     let form = FormView::new(
         say,
         "/organizer/venues/new".to_owned(),
-        field_groups(say, true, describe_inferred_location(say, &filled.fields)),
+        visible_groups(say, true, &filled.fields),
         filled,
     );
     VenuePage {
@@ -246,12 +247,7 @@ fn build_edit_page(desk: &OrganizerContext, venue: &Venue, filled: &FormState) -
         embed_line: crate::catalog::embed::embed_snippet(&desk.visit, venue.id),
         halls: halls.collect(),
     };
-    let form = FormView::new(
-        say,
-        here,
-        field_groups(say, false, describe_inferred_location(say, &filled.fields)),
-        filled,
-    );
+    let form = FormView::new(say, here, visible_groups(say, false, &filled.fields), filled);
     VenuePage {
         frame: desk.visit.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(say), Breadcrumb::new("/organizer/venues", say.t("org-venues"))],
@@ -272,12 +268,19 @@ fn venue_to_fields(say: &Localizer, venue: &Venue) -> FormValues {
     if fill_in_location(&mut bare).is_ok() && bare == venue.facts {
         fields.remove_matching(|name| ["country", "time_zone"].contains(&name));
     }
+    rules_form::push_tax_fields(venue.facts.tax(), &mut fields);
     fields.push("version", venue.stamp.version.to_string());
     if let Some(point) = venue.facts.point {
         fields.push("lat", point.lat().to_string());
         fields.push("lon", point.lon().to_string());
     }
     fields
+}
+
+fn visible_groups(say: &Localizer, is_new: bool, fields: &FormValues) -> Vec<FieldGroup> {
+    let mut groups = field_groups(say, is_new, describe_inferred_location(say, fields));
+    groups.push(rules_form::tax_group(say));
+    groups
 }
 
 fn field_groups(say: &Localizer, is_new: bool, understood: String) -> Vec<FieldGroup> {
@@ -340,7 +343,11 @@ fn describe_inferred_location(say: &Localizer, fields: &FormValues) -> String {
 }
 
 fn field_for_pointer(pointer: &str) -> String {
-    if pointer == "point" { "lat".to_owned() } else { first_pointer_segment(pointer) }
+    match pointer {
+        "point" => "lat".to_owned(),
+        "tax/rate_percent" => rules_form::field_for_pointer(pointer),
+        _other => first_pointer_segment(pointer),
+    }
 }
 
 fn parse_venue_form(say: &Localizer, filled: &mut FormState) -> Option<VenueDetails> {
@@ -350,6 +357,7 @@ fn parse_venue_form(say: &Localizer, filled: &mut FormState) -> Option<VenueDeta
     groups.iter_mut().for_each(|group| group.fields.retain(|field| !["lat", "lon"].contains(&&*field.name)));
     let mut form: VenueForm = form_json::fields_to_document(&groups, fields, faulty)?;
     form.point = parse_coordinates(fields, faulty);
+    form.tax = rules_form::parse_tax(fields, faulty);
     let mut faults = FieldFaults::default();
     let facts = form.validate(&mut faults);
     faulty.add_faults(faults, field_for_pointer);

@@ -33,6 +33,7 @@ async fn organizers_can_access_only_their_own_pages() {
         format!("/organizer/events/{event}/performances/new"),
         format!("/organizer/performances/{performance}"),
         format!("/organizer/performances/{performance}/edit"),
+        format!("/organizer/performances/{performance}/rules"),
         format!("/organizer/performances/{performance}/orders"),
         format!("/organizer/performances/{performance}/cancellation"),
         format!("/organizer/performances/{performance}/reschedule"),

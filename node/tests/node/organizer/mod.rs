@@ -8,6 +8,7 @@ mod orders;
 mod performance_forms;
 mod reschedule_and_cancel;
 mod sales;
+mod sales_rules;
 mod venues_and_events;
 mod waiting_room;
 

@@ -1,0 +1,523 @@
+//! The form fields for tax, fees and the other sales rules.
+//!
+//! Each [`Section`] describes one member of the API's [`RulesForm`], so pages and API share their validation. A
+//! field's name is its JSON pointer with hyphens, such as `fees-0-amount`. A list has its rows plus a blank one.
+
+use jiff::tz::TimeZone;
+use marquee_formats::datetime::parse_instant_ms;
+use marquee_formats::forms::RulesForm;
+use marquee_formats::forms::amount::{format_for_input, parse_amount};
+use marquee_formats::forms::deserialize::deserialize_form;
+use marquee_formats::forms::rules::TaxForm;
+use marquee_formats::forms::series::format_local_minute;
+use marquee_ledger::Currency;
+use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS, Tax};
+use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::rules::INSTRUCTIONS_CHARS_MAX;
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value};
+
+use super::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues};
+use super::localizer::Localizer;
+
+/// Maximum length of a key that is derived from a name.
+const DERIVED_KEY_CHARS_MAX: usize = 40;
+/// An integer that the API stores in 16 bits.
+const COUNT: InputKind = InputKind::Number(u16::MAX as u32);
+
+/// A rule, or a list of rules of one kind. Its texts are message keys.
+struct Section {
+    name: &'static str,
+    title: &'static str,
+    hint: &'static str,
+    /// The heading of the blank row. `None` unless the section is a list.
+    add: Option<&'static str>,
+    /// In a list, the first input is the row's name.
+    inputs: &'static [Input],
+}
+
+/// One field of a rule. Its texts are message keys.
+struct Input {
+    name: &'static str,
+    label: &'static str,
+    kind: InputKind,
+    hint: Option<&'static str>,
+    is_required: bool,
+}
+
+#[derive(Clone, Copy)]
+enum InputKind {
+    Text,
+    /// An identifier that defaults to one derived from the row's name.
+    Key,
+    Paragraph,
+    /// One text per line.
+    Lines,
+    Percent,
+    Amount,
+    /// One amount per line.
+    Amounts,
+    /// An integer with its maximum.
+    Number(u32),
+    Time,
+    /// Values and their labels. The first is the default, and `true` and `false` are booleans.
+    Choice(&'static [(&'static str, &'static str)]),
+    /// Boolean members of the rule and their labels.
+    Flags(&'static [(&'static str, &'static str)]),
+}
+
+const TAX: Section = Section {
+    name: "tax",
+    title: "rules-tax",
+    hint: "rules-tax-venue-hint",
+    add: None,
+    inputs: &[
+        Input::new("rate_percent", "rules-tax-rate", InputKind::Percent),
+        Input::new(
+            "included",
+            "rules-tax-mode",
+            InputKind::Choice(&[("true", "rules-tax-included"), ("false", "rules-tax-added")]),
+        )
+        .required(),
+        Input::new(
+            "rounding",
+            "rules-rounding",
+            InputKind::Choice(&[("line", "rules-rounding-line"), ("total", "rules-rounding-total")]),
+        )
+        .hinted("rules-rounding-hint")
+        .required(),
+    ],
+};
+
+const NAME: Input = Input::new("name", "rules-name", InputKind::Text).required();
+const KEY: Input = Input::new("key", "rules-key", InputKind::Key).hinted("rules-key-hint");
+const OWN_TAX_RATE: Input =
+    Input::new("tax_rate_percent", "rules-tax-rate", InputKind::Percent).hinted("rules-own-rate-hint");
+
+const SECTIONS: &[Section] = &[
+    TAX,
+    Section {
+        name: "fees",
+        title: "rules-fees",
+        hint: "rules-fees-hint",
+        add: Some("rules-fees-add"),
+        inputs: &[
+            NAME,
+            Input::new(
+                "per",
+                "rules-per",
+                InputKind::Choice(&[("ticket", "rules-per-ticket"), ("order", "rules-per-order")]),
+            )
+            .required(),
+            Input::new("amount", "rules-fixed-amount", InputKind::Amount),
+            Input::new("percent", "rules-fee-percent", InputKind::Percent),
+            OWN_TAX_RATE,
+            Input::new(
+                "refund",
+                "rules-refund",
+                InputKind::Choice(&[
+                    ("policy", "rules-refund-policy"),
+                    ("always", "rules-refund-always"),
+                    ("never", "rules-refund-never"),
+                ]),
+            )
+            .required(),
+            Input::flags(&[("online_only", "rules-online-only"), ("grossed_up", "rules-grossed-up")]),
+        ],
+    },
+    Section {
+        name: "tiers",
+        title: "rules-tiers",
+        hint: "rules-tiers-hint",
+        add: Some("rules-tiers-add"),
+        inputs: &[
+            NAME,
+            Input::new("until", "rules-until", InputKind::Time),
+            Input::new("hours_before", "rules-hours-before", InputKind::Number(u32::MAX)),
+            Input::new("percent_off", "rules-percent-off", InputKind::Percent),
+            Input::new("amount_off", "rules-amount-off", InputKind::Amount),
+            Input::new("price", "rules-set-price", InputKind::Amount),
+        ],
+    },
+    Section {
+        name: "group_discounts",
+        title: "rules-groups",
+        hint: "rules-groups-hint",
+        add: Some("rules-groups-add"),
+        inputs: &[
+            NAME,
+            Input::new("min_tickets", "rules-min-tickets", COUNT).required(),
+            Input::new("percent_off", "rules-percent-off", InputKind::Percent).required(),
+            Input::new("cheapest", "rules-cheapest", COUNT).hinted("rules-cheapest-hint"),
+            Input::flags(&[("allows_partial_returns", "rules-partial-returns")]),
+        ],
+    },
+    Section {
+        name: "add_ons",
+        title: "rules-add-ons",
+        hint: "rules-add-ons-hint",
+        add: Some("rules-add-ons-add"),
+        inputs: &[
+            NAME,
+            Input::new("amount", "rules-unit-price", InputKind::Amount).required(),
+            OWN_TAX_RATE,
+            Input::new("max_per_order", "rules-max-per-order", COUNT).hinted("rules-max-per-order-hint"),
+            KEY,
+        ],
+    },
+    Section {
+        name: "donation",
+        title: "rules-donation",
+        hint: "rules-donation-hint",
+        add: None,
+        inputs: &[
+            Input::new("name", "rules-cause", InputKind::Text).required(),
+            Input::new("suggested_amounts", "rules-suggested", InputKind::Amounts).hinted("rules-lines-hint"),
+        ],
+    },
+    Section {
+        name: "questions",
+        title: "rules-questions",
+        hint: "rules-questions-hint",
+        add: Some("rules-questions-add"),
+        inputs: &[
+            Input::new("label", "rules-question", InputKind::Text).required(),
+            KEY,
+            Input::new("choices", "rules-choices", InputKind::Lines).hinted("rules-choices-hint"),
+            Input::flags(&[("required", "rules-answer-required"), ("shown_at_door", "rules-shown-at-door")]),
+        ],
+    },
+    Section {
+        name: "pay_later",
+        title: "rules-transfer",
+        hint: "rules-transfer-hint",
+        add: None,
+        inputs: &[
+            Input::new("days", "rules-transfer-days", COUNT).required(),
+            Input::new("max_tickets", "rules-transfer-tickets", InputKind::Number(u32::MAX)).required(),
+            Input::new("instructions", "rules-transfer-details", InputKind::Paragraph).required(),
+        ],
+    },
+];
+
+/// Converts a performance's rules to field values.
+pub(super) fn rules_to_fields(performance: &Performance, zone: &TimeZone) -> FormValues {
+    let mut form = RulesForm::from_performance(performance);
+    for until in form.tiers.iter_mut().flatten().filter_map(|tier| tier.until.as_mut()) {
+        let Ok(at_ms) = parse_instant_ms(until, zone) else { continue };
+        let local = format_local_minute(at_ms, zone);
+        // A time with seconds, or in an hour that the clocks repeat, keeps its exact form.
+        if parse_instant_ms(&local, zone) == Ok(at_ms) {
+            *until = local;
+        }
+    }
+    // Serializing strings and numbers cannot fail.
+    let document = serde_json::to_value(&form).unwrap_or_default();
+    let (mut fields, currency) = (FormValues::default(), Some(performance.sale.currency));
+    for section in SECTIONS {
+        let value = &document[section.name];
+        let rules = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+        for (row, rule) in rules.iter().enumerate() {
+            section.push_fields(row, rule, currency, &mut fields);
+        }
+    }
+    if performance.rules().allows_exchange {
+        fields.push("allows_exchange", "yes");
+    }
+    fields
+}
+
+/// Builds the field groups of all rules. `fields` supplies the number of rows.
+pub(super) fn field_groups(
+    say: &Localizer,
+    fields: &FormValues,
+    currency: Currency,
+    venue_tax: Option<Tax>,
+) -> Vec<FieldGroup> {
+    let inherited = match venue_tax {
+        Some(tax) if tax.is_included => {
+            say.with("rules-tax-inherits-included", "rate", &tax.rate.to_string())
+        }
+        Some(tax) => say.with("rules-tax-inherits-added", "rate", &tax.rate.to_string()),
+        None => say.t("rules-tax-inherits-none"),
+    };
+    let mut groups = vec![tax_group(say).with_hint(inherited)];
+    for section in SECTIONS.iter().filter(|section| section.name != TAX.name) {
+        let named = (0..section.row_count(fields)).take_while(|row| section.is_named(*row, fields)).count();
+        for row in 0..named {
+            let mut group = section.field_group(say, row, Some(currency));
+            group.legend = format!("{} ({})", group.legend, row + 1);
+            group.hint = format!("{} {}", group.hint, say.t("rules-remove-hint"));
+            groups.push(group);
+        }
+        if named <= MAX_RULES {
+            let legend = say.t(section.add.unwrap_or(section.title));
+            groups.push(FieldGroup {
+                legend,
+                is_folded: true,
+                ..section.field_group(say, named, Some(currency))
+            });
+        }
+    }
+    let options = vec![FieldOption::new("yes", say.t("rules-exchanges-allowed"))];
+    let exchanges =
+        Field { options, ..Field::with_kind("checks", "allows_exchange", say.t("rules-exchanges")) };
+    groups.push(FieldGroup::new(String::new(), vec![exchanges.with_hint(say.t("rules-exchanges-hint"))]));
+    groups
+}
+
+/// Removes the rows whose name was cleared, and renumbers the others. A new row that has values but no name stays,
+/// so that validation asks for the name.
+pub(super) fn remove_unnamed_rows(fields: &mut FormValues) {
+    for section in SECTIONS.iter().filter(|section| section.add.is_some()) {
+        let (submitted, count) = (fields.clone(), section.row_count(fields));
+        let is_new = |row: usize| row + 1 == count && row < MAX_RULES && section.has_text(row, &submitted);
+        let kept = (0..count).filter(|row| section.is_named(*row, &submitted) || is_new(*row));
+        let prefix = format!("{}-", section.name);
+        fields.remove_matching(|name| name.starts_with(&prefix));
+        for (to, from) in kept.enumerate() {
+            for input in section.inputs {
+                for value in submitted.get_all(&section.field_name(from, input.name)) {
+                    fields.push(section.field_name(to, input.name), value);
+                }
+            }
+        }
+    }
+}
+
+/// Parses all rules. Malformed amounts and numbers are reported here, and everything else with the offer.
+pub(super) fn parse_rules(
+    fields: &FormValues,
+    currency: Currency,
+    errors: &mut FieldErrors,
+) -> Option<RulesForm> {
+    let mut document = Map::new();
+    for section in SECTIONS {
+        document.insert(section.name.to_owned(), section.parse(fields, Some(currency), errors));
+    }
+    document.insert("allows_exchange".to_owned(), Value::from(fields.contains("allows_exchange")));
+    deserialize(Value::Object(document), errors)
+}
+
+/// Builds the tax fields of a venue.
+pub(super) fn tax_group(say: &Localizer) -> FieldGroup {
+    TAX.field_group(say, 0, None)
+}
+
+/// Adds the field values of a venue's tax.
+pub(super) fn push_tax_fields(tax: Option<Tax>, fields: &mut FormValues) {
+    TAX.push_fields(0, &serde_json::to_value(tax.map(TaxForm::from)).unwrap_or_default(), None, fields);
+}
+
+/// Parses a venue's tax. Returns `None` if the submission lacks the fields, and `Some(None)` if the rate is blank.
+pub(super) fn parse_tax(fields: &FormValues, errors: &mut FieldErrors) -> Option<Option<TaxForm>> {
+    if !fields.contains("tax-rate_percent") {
+        return None;
+    }
+    let tax = TAX.parse(fields, None, errors);
+    deserialize(tax, errors)
+}
+
+/// Maps a JSON pointer, without its leading slash, to a field name.
+pub(super) fn field_for_pointer(pointer: &str) -> String {
+    let segments: Vec<&str> = pointer.split('/').collect();
+    match SECTIONS.iter().find(|section| section.name == segments[0] && section.add.is_some()) {
+        // The list is too long.
+        Some(list) if segments.len() == 1 => list.field_name(MAX_RULES, list.inputs[0].name),
+        Some(_list) => segments[..segments.len().min(3)].join("-"),
+        None => segments[..segments.len().min(2)].join("-"),
+    }
+}
+
+fn deserialize<T: DeserializeOwned>(document: Value, errors: &mut FieldErrors) -> Option<T> {
+    deserialize_form(document)
+        .map_err(|fault| errors.add(field_for_pointer(fault.pointer.trim_start_matches('/')), fault.detail))
+        .ok()
+}
+
+impl Section {
+    fn field_name(&self, row: usize, input: &str) -> String {
+        if self.add.is_some() {
+            format!("{}-{row}-{input}", self.name)
+        } else {
+            format!("{}-{input}", self.name)
+        }
+    }
+
+    /// Counts a list's rows, up to one more than the limit. Returns 0 for other sections.
+    fn row_count(&self, fields: &FormValues) -> usize {
+        let exists =
+            |row: &usize| self.add.is_some() && fields.contains(&self.field_name(*row, self.inputs[0].name));
+        (0..=MAX_RULES).take_while(exists).count()
+    }
+
+    fn is_named(&self, row: usize, fields: &FormValues) -> bool {
+        !fields.get(&self.field_name(row, self.inputs[0].name)).is_empty()
+    }
+
+    /// Returns whether anything was typed into a row. Browsers submit drop-downs even if they are untouched.
+    fn has_text(&self, row: usize, fields: &FormValues) -> bool {
+        self.inputs.iter().any(|input| {
+            !matches!(input.kind, InputKind::Choice(_))
+                && !fields.get(&self.field_name(row, input.name)).is_empty()
+        })
+    }
+
+    fn field_group(&self, say: &Localizer, row: usize, currency: Option<Currency>) -> FieldGroup {
+        let fields =
+            self.inputs.iter().map(|input| input.field(say, &self.field_name(row, input.name), currency));
+        FieldGroup::new(say.t(self.title), fields.collect()).with_hint(say.t(self.hint))
+    }
+
+    fn push_fields(&self, row: usize, rule: &Value, currency: Option<Currency>, fields: &mut FormValues) {
+        for input in self.inputs {
+            let (name, value) = (self.field_name(row, input.name), &rule[input.name]);
+            if let InputKind::Flags(flags) = input.kind {
+                for (flag, _label) in flags.iter().filter(|(flag, _label)| rule[*flag] == Value::Bool(true)) {
+                    fields.push(name.as_str(), *flag);
+                }
+            } else if !value.is_null() {
+                let is_money = matches!(input.kind, InputKind::Amount | InputKind::Amounts);
+                let text = |item: &Value| match (item.as_i64(), currency) {
+                    (Some(amount), Some(currency)) if is_money => format_for_input(amount, currency),
+                    _other => item.as_str().map_or_else(|| item.to_string(), str::to_owned),
+                };
+                let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+                fields.push(name, items.iter().map(text).collect::<Vec<_>>().join("\n"));
+            }
+        }
+    }
+
+    /// Returns an array for a list. Any other section is an object, or `null` if it is blank.
+    fn parse(&self, fields: &FormValues, currency: Option<Currency>, errors: &mut FieldErrors) -> Value {
+        if self.add.is_some() {
+            (0..self.row_count(fields)).map(|row| self.parse_row(row, fields, currency, errors)).collect()
+        } else if self.has_text(0, fields) {
+            self.parse_row(0, fields, currency, errors)
+        } else {
+            Value::Null
+        }
+    }
+
+    /// Replaces missing and malformed values with valid ones, so that the other fields are validated too.
+    fn parse_row(
+        &self,
+        row: usize,
+        fields: &FormValues,
+        currency: Option<Currency>,
+        errors: &mut FieldErrors,
+    ) -> Value {
+        let mut rule = Map::new();
+        for input in self.inputs {
+            let name = self.field_name(row, input.name);
+            let text = fields.get(&name);
+            let lines = text.lines().map(str::trim).filter(|line| !line.is_empty()).take(MAX_RULES + 1);
+            let value = match input.kind {
+                InputKind::Flags(flags) => {
+                    let checked = fields.get_all(&name);
+                    for (flag, _label) in flags {
+                        rule.insert(
+                            (*flag).to_owned(),
+                            Value::from(checked.iter().any(|value| value == flag)),
+                        );
+                    }
+                    continue;
+                }
+                InputKind::Choice(options) => {
+                    let chosen = if text.is_empty() { options[0].0 } else { text.as_str() };
+                    chosen.parse::<bool>().map_or_else(|_not_boolean| Value::from(chosen), Value::from)
+                }
+                InputKind::Key if text.is_empty() => {
+                    Value::from(derive_key(&fields.get(&self.field_name(row, self.inputs[0].name)), row))
+                }
+                _ if text.is_empty() && !input.is_required => continue,
+                InputKind::Percent | InputKind::Amount | InputKind::Number(_) if text.is_empty() => {
+                    errors.add(name.as_str(), "must not be empty");
+                    Value::from(1_u8)
+                }
+                InputKind::Text | InputKind::Key | InputKind::Paragraph | InputKind::Time => {
+                    Value::from(text.as_str())
+                }
+                InputKind::Lines => lines.map(Value::from).collect(),
+                InputKind::Percent => Value::from(text.trim_end_matches('%').trim_end().replace(',', ".")),
+                InputKind::Amount => parse_money(&name, &text, currency, errors),
+                InputKind::Amounts => lines.map(|line| parse_money(&name, line, currency, errors)).collect(),
+                InputKind::Number(max) => {
+                    let number = fields.parse_number::<u32>(&name, errors).unwrap_or(1);
+                    if number > max {
+                        errors.add(name.as_str(), format!("must be at most {max}"));
+                    }
+                    Value::from(if number > max { 1 } else { number })
+                }
+            };
+            rule.insert(input.name.to_owned(), value);
+        }
+        Value::Object(rule)
+    }
+}
+
+impl Input {
+    const fn new(name: &'static str, label: &'static str, kind: InputKind) -> Self {
+        Self { name, label, kind, hint: None, is_required: false }
+    }
+
+    const fn flags(flags: &'static [(&'static str, &'static str)]) -> Self {
+        Self::new("options", "rules-options", InputKind::Flags(flags))
+    }
+
+    const fn required(mut self) -> Self {
+        self.is_required = true;
+        self
+    }
+
+    const fn hinted(mut self, hint: &'static str) -> Self {
+        self.hint = Some(hint);
+        self
+    }
+
+    fn field(&self, say: &Localizer, name: &str, currency: Option<Currency>) -> Field {
+        let mut label = say.t(self.label);
+        if let (InputKind::Amount | InputKind::Amounts, Some(currency)) = (self.kind, currency) {
+            label = format!("{label} ({currency})");
+        }
+        let translate = |options: &[(&str, &str)]| -> Vec<FieldOption> {
+            options.iter().map(|(value, key)| FieldOption::new(*value, say.t(key))).collect()
+        };
+        let field = match self.kind {
+            InputKind::Text | InputKind::Key => Field::text(name, label).with_max_chars(MAX_TEXT_CHARS),
+            InputKind::Paragraph => {
+                Field::with_kind("textarea", name, label).with_max_chars(INSTRUCTIONS_CHARS_MAX).full_width()
+            }
+            InputKind::Lines | InputKind::Amounts => {
+                Field::with_kind("textarea", name, label).with_max_chars(MAX_RULES * (MAX_TEXT_CHARS + 1))
+            }
+            InputKind::Percent | InputKind::Amount => {
+                Field { inputmode: "decimal", ..Field::text(name, label).with_max_chars(20) }
+            }
+            InputKind::Number(_) => Field::number(name, label),
+            InputKind::Time => Field::with_kind("datetime-local", name, label).with_max_chars(40),
+            InputKind::Choice(options) => Field::select(name, label, translate(options)),
+            InputKind::Flags(flags) => {
+                Field { options: translate(flags), ..Field::with_kind("checks", name, label) }
+            }
+        };
+        let hint = self.hint.map(|key| say.t(key)).unwrap_or_default();
+        Field { hint, is_required: self.is_required, ..field }
+    }
+}
+
+fn parse_money(name: &str, text: &str, currency: Option<Currency>, errors: &mut FieldErrors) -> Value {
+    let amount = currency.map_or(Ok(0), |currency| parse_amount(text, currency));
+    Value::from(amount.unwrap_or_else(|error| {
+        errors.add(name, error.to_string());
+        0
+    }))
+}
+
+/// Derives a key such as `parking-pass` from a name, or from the row if the name has no letters or digits.
+fn derive_key(name: &str, row: usize) -> String {
+    let words: Vec<&str> =
+        name.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    let key: String = words.join("-").to_lowercase().chars().take(DERIVED_KEY_CHARS_MAX).collect();
+    if key.is_empty() { (row + 1).to_string() } else { key }
+}
