@@ -1,6 +1,7 @@
 //! The feed task, which serializes all changes to the local copy.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -139,6 +140,7 @@ impl FeedTask {
     ) {
         let Some(mut pulled) = self.pulled.take() else { return };
         let mut told = self.gossip.watch_values();
+        let mut gossiped = gossiped_heads(&told.borrow());
         let start = Instant::now();
         let mut compare_at = start + self.next_round_delay();
         let mut sync_at = start + SYNC_INTERVAL;
@@ -156,8 +158,8 @@ impl FeedTask {
                 Some(pulled) = pulled.recv() => self.handle_pull_event(pulled).await,
                 Some((from, payload)) = messages.recv() => self.handle_message(from, &payload).await,
                 Ok(()) = told.changed() => {
-                    let told = Arc::clone(&told.borrow_and_update());
-                    self.read_gossip(&told);
+                    gossiped = gossiped_heads(&told.borrow_and_update());
+                    self.read_gossip(&gossiped);
                 }
                 () = sleep_until(due) => {}
             }
@@ -166,8 +168,10 @@ impl FeedTask {
             self.sinks.resend_to_lagging(&self.store, || self.fleeting.all());
             if compare_at <= now {
                 compare_at = now + self.next_round_delay();
-                let told = Arc::clone(&told.borrow());
-                self.run_sync_round(&told).await;
+                if told.has_changed().unwrap_or(true) {
+                    gossiped = gossiped_heads(&told.borrow());
+                }
+                self.run_sync_round(&gossiped).await;
             }
             if sync_at <= now {
                 sync_at = now + SYNC_INTERVAL;
@@ -440,17 +444,9 @@ impl FeedTask {
         }
     }
 
-    fn read_gossip(&mut self, told: &GossipValues) {
-        for (node, values) in told {
-            for (key, value) in
-                values.range("feed/".to_owned()..).take_while(|(key, _)| key.starts_with("feed/"))
-            {
-                if let Some((group, head)) =
-                    parse_gossiped_head(key, value).filter(|_told| *node != self.node)
-                {
-                    self.record_peer_ahead(group, *node, head);
-                }
-            }
+    fn read_gossip(&mut self, gossiped: &[GossipedHead]) {
+        for &(node, group, head) in gossiped {
+            self.record_peer_ahead(group, node, head);
         }
     }
 
@@ -540,7 +536,7 @@ impl FeedTask {
 
     /// Compares the local copy with a random peer's, and gossips the log positions of the groups that this
     /// node leads.
-    async fn run_sync_round(&mut self, told: &GossipValues) {
+    async fn run_sync_round(&mut self, gossiped: &[GossipedHead]) {
         if self.store.take_corruption_flag() {
             FeedCounters::increment(&self.counts.rebuilds);
             self.whole.clear();
@@ -548,8 +544,8 @@ impl FeedTask {
             self.rebuild.send_modify(|number| *number += 1);
         }
         self.gossip_heads();
-        self.update_sync_times(told);
-        self.read_gossip(told);
+        self.update_sync_times(gossiped);
+        self.read_gossip(gossiped);
         // Retry publications that could not be stored earlier.
         self.drain_inbox().await;
         let members = self.gossip.members();
@@ -590,7 +586,7 @@ impl FeedTask {
 
     /// Records the current time for each group whose local copy has reached the log position that its leader
     /// gossiped.
-    fn update_sync_times(&self, told: &GossipValues) {
+    fn update_sync_times(&self, gossiped: &[GossipedHead]) {
         let now = Instant::now();
         let mut heard = self.heard.lock();
         for (group, is_home) in &self.homes {
@@ -598,15 +594,9 @@ impl FeedTask {
                 heard.insert(*group, now);
             }
         }
-        for values in told.values() {
-            for (key, value) in
-                values.range("feed/".to_owned()..).take_while(|(key, _)| key.starts_with("feed/"))
-            {
-                if let Some((group, head)) = parse_gossiped_head(key, value)
-                    && head <= self.store.group_head(group).head
-                {
-                    heard.insert(group, now);
-                }
+        for &(_node, group, head) in gossiped {
+            if head <= self.store.group_head(group).head {
+                heard.insert(group, now);
             }
         }
     }
@@ -637,6 +627,20 @@ impl FeedTask {
 
 fn head_gossip_key(group: GroupId) -> String {
     format!("feed/{group}")
+}
+
+/// A node, a group that it leads, and the log position that it gossiped for that group.
+type GossipedHead = (NodeId, GroupId, FeedVersion);
+
+fn gossiped_heads(nodes: &GossipValues) -> Vec<GossipedHead> {
+    let mut heads = Vec::new();
+    for (node, values) in nodes {
+        let from_prefix = values.range::<str, _>((Bound::Included("feed/"), Bound::Unbounded));
+        for (key, value) in from_prefix.take_while(|(key, _value)| key.starts_with("feed/")) {
+            heads.extend(parse_gossiped_head(key, value).map(|(group, head)| (*node, group, head)));
+        }
+    }
+    heads
 }
 
 fn parse_gossiped_head(key: &str, value: &str) -> Option<(GroupId, FeedVersion)> {

@@ -1,11 +1,14 @@
 //! The task that drives chitchat.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use chitchat::{Chitchat, ChitchatConfig, ChitchatHandle, ChitchatId, FailureDetectorConfig, spawn_chitchat};
+use chitchat::{
+    Chitchat, ChitchatConfig, ChitchatHandle, ChitchatId, FailureDetectorConfig, NodeState, spawn_chitchat,
+};
 use rand::rngs::Xoshiro256PlusPlus;
 use rand::{RngExt, SeedableRng};
 use tokio::sync::{Notify, watch};
@@ -27,6 +30,13 @@ const TOMBSTONE_RETENTION: Duration = Duration::from_secs(24 * 3_600);
 const PUBLISH_DELAY: Duration = Duration::from_millis(100);
 /// The delay before restarting chitchat after a failure.
 const RESTART_DELAY: Duration = Duration::from_secs(1);
+/// The number of heartbeat intervals that chitchat's failure detector stores per peer. Its default takes 8 kB
+/// per peer, and deciding when to forget a node needs no such precision.
+const HEARTBEAT_SAMPLES: usize = 16;
+
+/// The generation and chitchat versions of each node's published values. Every change to a node's values
+/// changes one of them.
+type PublishedVersions = BTreeMap<NodeId, (u64, (u64, u64))>;
 
 pub(super) struct GossipTask {
     pub(super) options: GossipOptions,
@@ -88,11 +98,13 @@ impl GossipTask {
                 dead_node_grace_period: TOMBSTONE_RETENTION,
                 max_interval: GC_INTERVAL * 10,
                 initial_interval: GC_INTERVAL,
+                sampling_window_size: HEARTBEAT_SAMPLES,
                 ..FailureDetectorConfig::default()
             },
             marked_for_deletion_grace_period: TOMBSTONE_RETENTION,
             catchup_callback: None,
-            extra_liveness_predicate: None,
+            // This only filters chitchat's watch of live nodes, which is unused and would copy every node's values.
+            extra_liveness_predicate: Some(Box::new(|_state: &NodeState| false)),
         };
         let own = self.wishes.own.lock().clone();
         self.wishes.pending.lock().clear();
@@ -115,6 +127,7 @@ impl GossipTask {
         let first = random.random_range(0..=self.options.interval.as_millis() as u64);
         let mut exchange_at = Instant::now() + Duration::from_millis(first);
         let mut tell_at = Some(Instant::now());
+        let mut versions = PublishedVersions::new();
         loop {
             let due = tell_at.map_or(exchange_at, |at| at.min(exchange_at));
             let mut is_news = false;
@@ -146,7 +159,7 @@ impl GossipTask {
             }
             if tell_at.is_some_and(|at| at <= now) {
                 tell_at = None;
-                self.publish_values(&*shared.lock().await);
+                self.publish_values(&*shared.lock().await, &mut versions);
             }
             if exchange_at <= now {
                 exchange_at = now + self.start_exchange(chitchat, random);
@@ -185,28 +198,55 @@ impl GossipTask {
         pause.mul_f64(random.random_range(0.9..1.1))
     }
 
-    fn publish_values(&self, chitchat: &Chitchat) {
+    /// Updates the published values in place. They are copied only if an observer still holds the previous ones.
+    fn publish_values(&self, chitchat: &Chitchat, versions: &mut PublishedVersions) {
         let members = Arc::clone(&self.members.borrow());
-        let mut told = GossipValues::new();
-        // States are ordered by node and generation, so a node's latest generation wins.
-        let mut generations: BTreeMap<NodeId, u64> = BTreeMap::new();
+        let mut states: Vec<(NodeId, u64, &NodeState)> = Vec::new();
         for (id, state) in chitchat.node_states() {
             let (node, _chosen) = addresses::decode_address(id.gossip_advertise_addr);
-            let is_own = node == self.options.node;
             let is_active = members.get(&node).is_some_and(|member| member.state.is_active());
-            let is_latest = generations.get(&node).is_none_or(|generation| *generation <= id.generation_id);
-            if (is_own || is_active) && is_latest {
-                generations.insert(node, id.generation_id);
-                let values = state.key_values().map(|(key, value)| (key.to_owned(), value.to_owned()));
-                told.insert(node, values.collect());
+            if is_active || node == self.options.node {
+                states.push((node, id.generation_id, state));
             }
         }
-        self.told.send_if_modified(|before| {
-            let is_changed = **before != told;
-            if is_changed {
-                *before = Arc::new(told);
+        // Keep only each node's latest generation.
+        states.sort_by_key(|&(node, generation, _state)| (node, Reverse(generation)));
+        states.dedup_by_key(|entry| entry.0);
+        self.told.send_if_modified(|published| {
+            let mut is_changed = false;
+            for &(node, generation, state) in &states {
+                let version = (generation, state.monotonic_property());
+                if versions.insert(node, version) != Some(version)
+                    && !published.get(&node).is_some_and(|values| is_up_to_date(values, state))
+                {
+                    update_values(Arc::make_mut(published).entry(node).or_default(), state);
+                    is_changed = true;
+                }
+            }
+            // Every node in `states` is published now, so any further entries are for inactive nodes.
+            if published.len() > states.len() {
+                let is_listed = |node: &NodeId| states.binary_search_by_key(node, |entry| entry.0).is_ok();
+                Arc::make_mut(published).retain(|node, _values| is_listed(node));
+                versions.retain(|node, _version| is_listed(node));
+                is_changed = true;
             }
             is_changed
         });
+    }
+}
+
+fn is_up_to_date(values: &BTreeMap<String, String>, state: &NodeState) -> bool {
+    values.iter().map(|(key, value)| (key.as_str(), value.as_str())).eq(state.key_values())
+}
+
+/// Makes `values` equal to those of `state`, reusing their allocations.
+fn update_values(values: &mut BTreeMap<String, String>, state: &NodeState) {
+    values.retain(|key, _value| state.contains_key(key));
+    for (key, value) in state.key_values() {
+        if let Some(known) = values.get_mut(key) {
+            value.clone_into(known);
+        } else {
+            values.insert(key.to_owned(), value.to_owned());
+        }
     }
 }

@@ -137,6 +137,11 @@ pub(super) struct MembershipTask {
     pings: u64,
     /// A checksum of the set of suspected members.
     suspects: u64,
+    /// Whether foca has handled an input since `suspects` was computed. Most wakeups are for neighbor pings,
+    /// which bypass foca.
+    is_suspects_stale: bool,
+    /// foca's members and this node at the last publication, in foca's order.
+    published: Vec<foca::Member<MemberIdentity>>,
 }
 
 impl MembershipTask {
@@ -169,6 +174,8 @@ impl MembershipTask {
             suspicions: Vec::new(),
             pings: 0,
             suspects: 0,
+            is_suspects_stale: false,
+            published: Vec::new(),
         }
     }
 
@@ -247,6 +254,7 @@ impl MembershipTask {
                 return;
             }
         }
+        self.is_suspects_stale = true;
         let result = self.foca.handle_timer(timer, &mut self.outside);
         self.log_error(result);
     }
@@ -254,6 +262,9 @@ impl MembershipTask {
     /// Returns whether the set of suspected members changed since the last call. foca has no notification for
     /// this.
     fn suspects_changed(&mut self) -> bool {
+        if !std::mem::take(&mut self.is_suspects_stale) {
+            return false;
+        }
         let suspects = self.foca.iter_members().filter(|member| member.state() == State::Suspect);
         let sum =
             suspects.fold(0_u64, |sum, member| sum.wrapping_add(member.id().node.0.wrapping_add(1 << 32)));
@@ -286,6 +297,7 @@ impl MembershipTask {
             Ok(header) => {
                 self.outside.update_address(&header.src);
                 self.neighbours.mark_seen(Instant::now(), from);
+                self.is_suspects_stale = true;
                 let result = self.foca.handle_data(packet, &mut self.outside);
                 if result.is_err() {
                     self.reject_datagram(from, "protocol violation");
@@ -332,6 +344,7 @@ impl MembershipTask {
             let mut alive = self.foca.iter_members().filter(|known| known.state() == State::Alive);
             alive.any(|known| members.contains(&foca::Member::new(known.id().clone(), known.incarnation(), State::Suspect)))
         });
+        self.is_suspects_stale = true;
         // Do not rebroadcast: other nodes run their own comparisons.
         let result = self.foca.apply_many(members.into_iter(), false, &mut self.outside);
         self.log_error(result);
@@ -451,6 +464,7 @@ impl MembershipTask {
     }
 
     fn gossip_update(&mut self, news: foca::Member<MemberIdentity>) {
+        self.is_suspects_stale = true;
         let result = self.foca.apply_many(std::iter::once(news), true, &mut self.outside);
         self.log_error(result);
         let result = self.foca.gossip(&mut self.outside);
@@ -470,7 +484,13 @@ impl MembershipTask {
 
     fn publish_members(&mut self) {
         self.tell_at = None;
-        let mut members = Members::new();
+        // Comparing the lists is much cheaper than building the map.
+        let own = foca::Member::alive(self.foca.identity().clone());
+        if self.foca.iter_membership_state().chain([&own]).eq(&self.published) {
+            return;
+        }
+        self.published = self.all_members();
+        let mut members = Vec::with_capacity(self.published.len());
         for member in self.foca.iter_membership_state() {
             let identity = member.id();
             let state = match member.state() {
@@ -482,10 +502,10 @@ impl MembershipTask {
             if state.is_active() {
                 self.outside.update_address(identity);
             }
-            members.insert(identity.node, identity.to_member(state));
+            members.push((identity.node, identity.to_member(state)));
         }
-        let own = self.foca.identity();
-        members.insert(own.addr(), own.to_member(Liveness::Alive));
+        let mut members: Members = members.into_iter().collect();
+        members.insert(own.id().addr(), own.id().to_member(Liveness::Alive));
         let is_news = self.members.send_if_modified(|told| {
             let is_changed = **told != members;
             if is_changed {

@@ -119,12 +119,12 @@ async fn measure_all(count: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Resu
     let arrivals = Arc::<ArrivalTimes>::default();
     let mut nodes = start_nodes(&network, count, seed, &arrivals)?;
 
-    let knows_all = |node: &Node| {
-        let members = node.membership.members();
-        let members = members.borrow();
-        members.len() as u64 == count && members.values().all(|member| member.state.is_active())
-    };
-    let formed = wait_until("all nodes know each other", || nodes.values().all(knows_all)).await?;
+    let knows_all = |node: &Node| node.membership.members().borrow().len() as u64 == count;
+    let sees_all_active =
+        |node: &Node| node.membership.members().borrow().values().all(|member| member.state.is_active());
+    // Check the lengths first, because reading every member at every node takes quadratic time.
+    let is_formed = || nodes.values().all(knows_all) && nodes.values().all(sees_all_active);
+    let formed = wait_until("all nodes know each other", is_formed).await?;
     tell(&format!("{count} nodes know each other after {:.1} s", formed.as_secs_f64()));
     // Start the changes now: by the time that one value has reached every node, gossip is in its steady state.
     let mut exchanges = JoinSet::new();
