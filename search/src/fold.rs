@@ -10,9 +10,19 @@ use unicode_normalization::char::canonical_combining_class;
 /// word). Any other non-alphanumeric character separates words.
 #[must_use]
 pub fn fold(text: &str) -> String {
-    let mut folded = String::with_capacity(text.len());
+    if text.is_ascii() {
+        // ASCII is already normalized.
+        fold_lowercase(text.chars().map(|c| c.to_ascii_lowercase()), text.len())
+    } else {
+        fold_lowercase(text.nfkd().flat_map(char::to_lowercase), text.len())
+    }
+}
+
+/// Folds characters that are already decomposed and in lowercase.
+fn fold_lowercase(characters: impl Iterator<Item = char>, capacity: usize) -> String {
+    let mut folded = String::with_capacity(capacity);
     let mut between_words = true;
-    for c in text.nfkd().flat_map(char::to_lowercase) {
+    for c in characters {
         if canonical_combining_class(c) != 0 || matches!(c, '\'' | '’' | 'ʼ' | '‘' | '`') {
             continue;
         }

@@ -3,7 +3,6 @@
 use std::ops::RangeInclusive;
 
 use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::response::Response;
 use jiff::Timestamp;
 use marquee_cluster::geo::IpPrefix;
@@ -141,12 +140,12 @@ async fn read_feed(
     State(app): State<App>,
     caller: Caller,
     ClientIp(address): ClientIp,
-    _headers: HeaderMap,
     Query(request): Query<FeedRequest>,
 ) -> Result<Response, Problem> {
     let made = build_feed(&app, caller.account_id(), IpPrefix::from_ip(address), &request).await?;
     let catalog = app.replica.catalog_cache().read();
     let spread = &app.replica.context().spread;
+    let now_ms = app.now_ms();
     let item = |picked: Recommendation| {
         let Recommendation { event, performance, distance_km, because } = picked;
         let (reason, name) = match because {
@@ -155,7 +154,7 @@ async fn read_feed(
             RecommendationReason::Near => ("near", None),
             RecommendationReason::Popular => ("popular", None),
         };
-        let prices = performance.price_range(app.now_ms()).map(|(min, max)| PriceRangeBody {
+        let prices = performance.price_range(now_ms).map(|(min, max)| PriceRangeBody {
             min: u64::try_from(min).unwrap_or(0),
             max: u64::try_from(max).unwrap_or(0),
             currency: performance.sale.currency.code().to_owned(),

@@ -133,6 +133,9 @@ impl TasteProfile {
         is_free: impl Fn(PerformanceId) -> bool,
         now_ms: u64,
     ) -> Vec<Candidate> {
+        if self.events.is_empty() && self.people.is_empty() && self.venues.is_empty() {
+            return candidates.to_vec();
+        }
         let takes_place = |shown: &&Arc<Performance>| {
             shown.status == PerformanceStatus::Scheduled
                 && is_free(shown.id)
