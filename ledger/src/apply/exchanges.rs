@@ -135,8 +135,7 @@ impl LedgerEntry<'_> {
             chosen.retain(is_own);
         }
         self.check_rules(&order, Action::Exchange, party, &chosen)?;
-        let is_group = order.pricing.as_ref().is_some_and(|pricing| pricing.forbids_partial_returns);
-        if party == Party::Buyer && is_group && !order.is_ended_by(&chosen) {
+        if party == Party::Buyer && !order.allows_return_of(&chosen) {
             return Err(PricingRefusal::PartialGroupReturn.into());
         }
         self.check_payment_arrived(&order)?;
@@ -263,7 +262,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Selects one seat for each replaced ticket. The seller is not bound by the online sales window.
+    /// Selects one seat for each replaced ticket. The seller is not bound by the online sales window or the waitlist.
     fn select_new_seats(
         &mut self,
         source: &ExchangeSource,
@@ -283,8 +282,11 @@ impl LedgerEntry<'_> {
         if seats.len() != source.tickets.len() {
             return Err(ExchangeRefusal::TicketCount(source.tickets.len() as u32).into());
         }
-        if party == Party::Buyer && gains_hidden_concession(source, &seats, &offer.terms) {
-            return Err(Refusal::UnknownPrice.into());
+        if party == Party::Buyer {
+            super::waitlist::check_no_offers_pending(inventory, now_ms)?;
+            if gains_hidden_concession(source, &seats, &offer.terms) {
+                return Err(Refusal::UnknownPrice.into());
+            }
         }
         Ok(seats)
     }

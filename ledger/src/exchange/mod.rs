@@ -176,7 +176,8 @@ impl Order {
         let is_allowed = |index: &usize| {
             self.permits(Action::Exchange, Party::Buyer, *index, used.contains(index)).is_ok()
         };
-        (0..self.tickets.len()).filter(is_allowed).collect()
+        let tickets: Vec<usize> = (0..self.tickets.len()).filter(is_allowed).collect();
+        if self.allows_return_of(&tickets) { tickets } else { Vec::new() }
     }
 
     /// Returns whether a part of the tickets' price is receivable or was written off, and so cannot become credit.

@@ -85,6 +85,10 @@ impl ExchangeSource {
         let forbids_partial_returns =
             fresh.forbids_partial_returns || (was_group && kept.iter().any(Option::is_some));
         let pricing = Pricing { lines, forbids_partial_returns, ..fresh };
+        // The lines add up by construction, but together they can exceed the size of an order.
+        if !pricing.is_consistent_with(seats.iter().map(|seat| seat.price), pricing.total()) {
+            return Err(PricingRefusal::OrderTooLarge);
+        }
 
         let credit = available.min(pricing.total());
         let surplus = available - credit;

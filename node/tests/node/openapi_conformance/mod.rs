@@ -37,6 +37,7 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
     ("radius_km", "a distance needs an origin"),
     ("zip", "the postal code must be valid in some country"),
     ("HoldForm/seats", "seats must be distinct"),
+    ("Selection/seats", "seats must be distinct"),
     ("Purchase/seats", "seats must be distinct"),
     ("x-order-token", "an invalid token is treated as absent"),
     ("x-ticket-token", "an invalid token is treated as absent"),
