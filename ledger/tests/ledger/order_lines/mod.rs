@@ -213,6 +213,7 @@ fn lost_payment_is_recovered_with_its_lines_and_its_refund_reverses_the_extras()
         seller: String::new(),
         connected: None,
         pricing: lost.pricing.clone(),
+        replaces: None,
     };
     let (gateway, intent) = ("sandbox".to_owned(), "pi".to_owned());
     let paid = Money { amount: 2_380 + 119 + 500, currency: lost.currency };
