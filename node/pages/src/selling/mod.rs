@@ -9,6 +9,7 @@ pub(crate) mod documents;
 pub(crate) mod downloads;
 pub(crate) mod erasure;
 pub mod legal;
+pub(crate) mod order_summary;
 mod payment_notices;
 pub(crate) mod seat_selection;
 pub(crate) mod ticket;

@@ -1,0 +1,86 @@
+//! The amounts of a hold or order, as `order_summary.html` shows them.
+
+use marquee_ledger::pricing::{LineKind, OrderLine, Percent, tax_totals};
+use marquee_ledger::{Currency, Order};
+use marquee_texts::Texts;
+
+/// The breakdown of a total. A page includes `order_summary.html` and provides this as `summary`.
+pub(crate) struct OrderSummary {
+    /// Amounts that add up to the total. Empty if the total is only the sum of the tickets.
+    pub(crate) rows: Vec<SummaryRow>,
+    pub(crate) total: String,
+    /// Amounts that the total includes: per-ticket fees by name, and tax by rate.
+    pub(crate) included: Vec<SummaryRow>,
+}
+
+pub(crate) struct SummaryRow {
+    pub(crate) label: String,
+    pub(crate) amount: String,
+}
+
+impl OrderSummary {
+    /// Summarizes an order as it was placed, before any refund.
+    pub(crate) fn for_order(texts: Texts, order: &Order) -> Self {
+        Self::new(texts, order.lines(), order.total, order.currency)
+    }
+
+    /// Summarizes lines that sum to `total`. There are no lines below feature level 12.
+    pub(crate) fn new(texts: Texts, lines: &[OrderLine], total: i64, currency: Currency) -> Self {
+        let row = |label: String, amount: i64| SummaryRow { label, amount: texts.money(amount, currency) };
+        let (mut ticket_count, mut subtotal) = (0_u64, 0);
+        let (mut discounts, mut fees, mut extras) = (Vec::new(), Vec::new(), Vec::new());
+        for line in lines {
+            match &line.kind {
+                LineKind::Ticket(_) => {
+                    ticket_count += 1;
+                    subtotal += line.list_price;
+                    add_by_name(&mut discounts, &line.name, line.discount);
+                }
+                LineKind::TicketFee(_) => {
+                    subtotal += line.amount();
+                    add_by_name(&mut fees, &line.name, line.amount());
+                }
+                LineKind::AddOn { quantity, .. } => {
+                    extras.push(row(format!("{quantity} × {}", line.name), line.amount()));
+                }
+                LineKind::OrderFee => extras.push(row(line.name.clone(), line.amount())),
+                LineKind::Donation => {
+                    extras.push(row(texts.with("summary-donation", "name", &line.name), line.amount()));
+                }
+            }
+        }
+        let mut rows = Vec::new();
+        if !discounts.is_empty() || !extras.is_empty() {
+            rows.push(row(texts.count("summary-tickets", ticket_count), subtotal));
+        }
+        rows.extend(discounts.into_iter().map(|(name, amount)| SummaryRow {
+            label: match name {
+                "" => texts.t("summary-discount").into_owned(),
+                name => texts.with("summary-named-discount", "name", name),
+            },
+            amount: format!("−{}", texts.money(amount, currency)),
+        }));
+        rows.extend(extras);
+        let fees =
+            fees.into_iter().map(|(name, amount)| row(texts.with("summary-fee", "name", name), amount));
+        let taxes = tax_totals(lines).into_iter().filter_map(|sum| {
+            Some(row(texts.with("summary-tax", "rate", format_percent(texts, sum.rate?)), sum.tax))
+        });
+        Self { rows, total: texts.money(total, currency), included: fees.chain(taxes).collect() }
+    }
+}
+
+/// Formats a percentage in the reader's language, without a percent sign.
+pub(crate) fn format_percent(texts: Texts, percent: Percent) -> String {
+    let plain = percent.to_string();
+    let digits = plain.split_once('.').map_or(0, |(_whole, decimals)| decimals.len());
+    texts.decimal(plain.parse().unwrap_or_default(), digits as u8)
+}
+
+fn add_by_name<'l>(sums: &mut Vec<(&'l str, i64)>, name: &'l str, amount: i64) {
+    if let Some((_name, sum)) = sums.iter_mut().find(|(known, _sum)| *known == name) {
+        *sum += amount;
+    } else if amount > 0 {
+        sums.push((name, amount));
+    }
+}
