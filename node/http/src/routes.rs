@@ -553,6 +553,8 @@ routes! {
     // Personal pages.
     GET    "/checkout/{id}"                                  Id            Holder    Usual Small => PAGE_CHECKOUT;
     POST   "/checkout/{id}"                                  Id            Holder    Usual Small => PAGE_CHECKOUT_POST;
+    GET    "/checkout/{id}/changes"                          Id            Holder    Usual Small => PAGE_CHECKOUT_CHANGES;
+    POST   "/checkout/{id}/changes"                          Id            Holder    Usual Small => PAGE_CHECKOUT_CHANGES_POST;
     POST   "/checkout/{id}/extension"                        Id            Holder    Usual Small => PAGE_EXTENSION;
     POST   "/checkout/{id}/release"                          Id            Holder    Usual Small => PAGE_RELEASE;
     GET    "/bookings"                                       FullNode      Anyone    Usual Small => PAGE_BOOKINGS;

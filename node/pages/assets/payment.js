@@ -19,17 +19,18 @@ if (method) method.value = "hosted";
 if (place) show().catch(() => (place.hidden = true));
 
 async function show() {
-  const { script, function: name, key, account, amount, currency, excluded } = place.dataset;
+  const { script, function: name, key, account, currency, excluded } = place.dataset;
   await new Promise((resolve, reject) => document.head.append(make("script", { src: script, onload: resolve, onerror: reject })));
   const gateway = window[name](key, account ? { stripeAccount: account } : undefined);
   const elements = gateway.elements({
     mode: "payment",
-    amount: Number(amount),
+    amount: Number(place.dataset.amount),
     currency,
     locale: language,
     ...(excluded && { excludedPaymentMethodTypes: excluded.split(" ") }),
     appearance: appearance(),
   });
+  place.addEventListener("amountchange", () => elements.update({ amount: Number(place.dataset.amount) }));
   const element = elements.create("payment");
   const ready = new Promise((resolve, reject) => {
     element.on("ready", resolve);
@@ -58,6 +59,8 @@ function appearance() {
 /** Lets the order go when there is a token for what was typed. */
 async function pay(event, { gateway, elements }) {
   if (method.value !== "hosted") return;
+  // Changing the order needs no token, and neither does an order that has become free.
+  if (event.submitter?.hasAttribute("formaction") || place.closest("[hidden]")) return;
   event.preventDefault();
   event.stopImmediatePropagation();
   if (place.dataset.asking) return;

@@ -117,6 +117,8 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_WAITLIST_ACCEPTANCE, selling::waitlist::accept)
         .route(&routes::PAGE_CHECKOUT, selling::checkout::show_checkout)
         .route(&routes::PAGE_CHECKOUT_POST, selling::checkout::place_order)
+        .route(&routes::PAGE_CHECKOUT_CHANGES, selling::checkout::show_checkout)
+        .route(&routes::PAGE_CHECKOUT_CHANGES_POST, selling::checkout::change_hold)
         .route(&routes::PAGE_EXTENSION, selling::checkout::extend_hold)
         .route(&routes::PAGE_RELEASE, selling::checkout::release_hold)
         .route(&routes::PAGE_BOOKINGS, selling::bookings::list_bookings)

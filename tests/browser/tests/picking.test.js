@@ -253,10 +253,7 @@ test("a hold at a table is known in other tabs, and its seats are chosen again w
   await page.getByTestId("basket-continue").click();
   await bar.getByText(/Reserved for you: \d+:\d\d left/).waitFor();
 
-  await page.getByTestId("change-types").click();
-  await bar.waitFor({ state: "detached" });
-  assert.deepEqual(await basketOf(page), chosen);
-  await page.getByTestId("basket-continue").click();
+  assert.equal(await page.getByTestId("ticket-type").last().inputValue(), "child");
   const checkout = await bar.getByRole("link", { name: "Go to checkout" }).getAttribute("href");
 
   // The node lets go of it behind the tabs' backs, and their time runs out.

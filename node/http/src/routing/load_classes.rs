@@ -43,7 +43,7 @@ impl Route {
             && EXPENSIVE_PATH_SUFFIXES.iter().any(|suffix| self.path.ends_with(suffix));
         let scans_customers =
             self.is_one_of(&[&routes::CUSTOMERS, &routes::ORGANIZER_CUSTOMERS, &routes::ORGANIZER_CUSTOMER]);
-        let reprices = self.is_one_of(&[&routes::HOLD_PATCH]);
+        let reprices = self.is_one_of(&[&routes::HOLD_PATCH, &routes::PAGE_CHECKOUT_CHANGES_POST]);
         let sums_journal = self.is_one_of(&[&routes::ACCOUNTING_SETTLEMENT, &routes::ORGANIZER_ACCOUNTING]);
         if is_expensive || scans_customers || reprices || sums_journal { EXPENSIVE_COST } else { 1 }
     }

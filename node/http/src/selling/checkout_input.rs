@@ -48,7 +48,10 @@ pub(crate) fn merge_options(
 }
 
 /// Returns the checkout form, or `None` if it is empty, which every feature level accepts.
-pub(crate) fn validate_checkout(
+///
+/// # Errors
+/// If there are too many answers, or a text is too long.
+pub fn validate_checkout(
     expected_total: Option<i64>,
     answers: Option<BTreeMap<String, String>>,
     billing_address: Option<&str>,

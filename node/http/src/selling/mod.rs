@@ -3,7 +3,7 @@
 pub mod accounting;
 pub mod analytics;
 pub mod bookings;
-pub(crate) mod checkout_input;
+pub mod checkout_input;
 pub mod customers;
 pub mod debts;
 pub mod document_pdf;

@@ -156,6 +156,11 @@ pub async fn warm(front: &GroupServer, path: &str) {
     }
 }
 
+/// A page with a promo code shows what the code unlocks, and its lookup counts toward the client's limit on guesses.
+fn has_promo_code(query: &str) -> bool {
+    form_urlencoded::parse(query.as_bytes()).any(|(name, _value)| name == "code")
+}
+
 /// Returns whether this node has the catalog entry and seat map that a performance's page needs.
 pub(crate) fn can_render_seat_map(app: &App, id: PerformanceId) -> bool {
     app.selling.performance_details(id).is_some_and(|known| app.selling.seat_map(&known.performance).is_ok())
@@ -252,6 +257,7 @@ impl PageKey {
         let url = uri.path_and_query()?.as_str();
         if !PUBLIC_PAGES.iter().any(|route| found.is(route))
             || url.len() > URL_BYTES_MAX
+            || uri.query().is_some_and(has_promo_code)
             || cookies::has_session(headers)
             || csrf::guest_needs_token(headers)
             || app.replica.group().level() < levels::PUBLIC_PAGES

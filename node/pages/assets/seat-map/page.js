@@ -39,7 +39,8 @@ function notice(kind, words, ...actions) {
 async function start() {
   let hall;
   try {
-    hall = new Hall(await loadSeats(`${api}/seats`));
+    const [seats, { offer }] = [await loadSeats(`${api}/seats`), root.dataset];
+    hall = offer ? (await import("./code.js")).hallWithCode(seats, JSON.parse(offer)) : new Hall(seats);
   } catch (error) {
     failed(error);
     return;
@@ -204,7 +205,7 @@ async function hold(hall, neighbours, choice, basket, find) {
   basket.busy(true);
   const chosen = [...choice.seats.keys()];
   try {
-    const held = await call("POST", `${api}/holds`, choice.request());
+    const held = await call("POST", `${api}/holds`, { ...choice.request(), promo_code: root.dataset.code });
     visit(`/checkout/${held.id}`);
   } catch (error) {
     basket.busy(false);

@@ -1,5 +1,7 @@
-//! `/checkout/{hold}`: buyer details, payment, and the time left on the hold.
+//! `/checkout/{hold}`: the order's choices, buyer details, payment, and the time left on the hold.
 
+use std::convert::identity;
+use std::sync::Arc;
 use std::time::Duration;
 
 use askama::Template;
@@ -7,7 +9,7 @@ use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{
-    LineItem, distinct_hall_name, format_line_item, format_refund_policy, format_venue, title_with_formats,
+    distinct_hall_name, format_refund_policy, format_venue, title_with_formats,
 };
 use marquee_http::extract::{ClientIp, Id, StorefrontUrl};
 use marquee_http::kinds;
@@ -21,9 +23,12 @@ use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::branding::Brand;
 use marquee_services::selling::hall::HallMap;
 use marquee_state::accounts::{EmailAddress, PersonName};
+use marquee_state::catalog::entity::Performance;
 use marquee_texts::{FormattedTime, Language, Texts};
-use serde::Deserialize;
 
+use super::checkout_choices::{ChoicesView, apply_choices, hold_lines, refresh_prices};
+use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
+use super::order_summary::OrderSummary;
 use crate::web::error_pages::ProblemView;
 use crate::web::formatting::format_countdown;
 use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
@@ -47,14 +52,14 @@ struct CheckoutPage {
     /// The held seats as JSON pairs of seat id and concession (ticket type). A script shares them with the
     /// browser's other tabs.
     seats: String,
-    /// Whether other ticket types, such as child tickets, are available for these seats.
-    has_other_types: bool,
     order_button: String,
     title: String,
     when: FormattedTime,
     venue: String,
-    lines: Vec<LineItem>,
-    total: String,
+    choices: ChoicesView,
+    summary: OrderSummary,
+    /// The displayed total in minor units. An order for another total is rejected.
+    expected_total: i64,
     is_free: bool,
     left_ms: u64,
     left_words: String,
@@ -64,6 +69,11 @@ struct CheckoutPage {
     account: Option<AccountView>,
     email: String,
     name: String,
+    email_fault: String,
+    name_fault: String,
+    questions: Vec<QuestionView>,
+    billing_address: String,
+    billing_fault: String,
     /// Label of the marketing checkbox, if it is offered.
     consent_label: Option<String>,
     has_consent: bool,
@@ -78,6 +88,8 @@ struct CheckoutPage {
     brand: Option<Brand>,
     policy: String,
     problem: Option<ProblemView>,
+    /// See [`Feedback::needs_review`].
+    needs_review: bool,
     request: String,
 }
 
@@ -104,11 +116,51 @@ pub(crate) async fn show_checkout(visit: PageContext, Id(id): Id<HoldId>) -> Res
         HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
         HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
     };
-    let page = build_page(&visit, id, &hold, &CheckoutForm::default(), None).await?;
+    let page = build_page(&visit, id, &hold, &CheckoutForm::default(), Feedback::default()).await?;
     let mut response = allow_payment_form(&visit, &page, visit.render(&page)?);
     let cookie = visit.held_performance_cookie(id, hold.performance);
     response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
     Ok(response)
+}
+
+/// Responds to a submission with the hold as it is now, and with everything that the buyer has typed.
+async fn show_again(
+    visit: &PageContext,
+    id: HoldId,
+    form: &CheckoutForm,
+    status: StatusCode,
+    feedback: Feedback,
+) -> Result<Response, Problem> {
+    let hold = match find_own_hold(visit, id)? {
+        HoldLookup::Open(hold) => hold,
+        HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
+        HoldLookup::Lapsed(performance) => return show_hold_expired(visit, performance),
+    };
+    let page = build_page(visit, id, &hold, form, feedback).await?;
+    Ok(allow_payment_form(visit, &page, visit.render_with_status(status, &page)?))
+}
+
+/// Responds to a rejected submission. `adjust` can change where the page shows the problem.
+async fn show_rejection(
+    visit: &PageContext,
+    (id, hold): (HoldId, &Hold),
+    form: &CheckoutForm,
+    problem: Problem,
+    adjust: fn(Feedback) -> Feedback,
+) -> Result<Response, Problem> {
+    if problem.code() == "hold-lapsed" {
+        return show_hold_expired(visit, hold.performance);
+    }
+    if !problem.status().is_client_error() {
+        return Err(problem);
+    }
+    let currency = find_performance(visit, hold)?.sale.currency;
+    let feedback = adjust(Feedback::rejected(visit.texts(), &problem, currency));
+    Box::pin(show_again(visit, id, form, problem.status(), feedback)).await
+}
+
+fn find_performance(visit: &PageContext, hold: &Hold) -> Result<Arc<Performance>, Problem> {
+    visit.app.selling.performance(hold.performance).ok_or_else(|| Problem::not_found("performance"))
 }
 
 /// Shows the page for an expired hold, with a link back to its performance.
@@ -189,7 +241,7 @@ async fn build_page(
     id: HoldId,
     hold: &Hold,
     form: &CheckoutForm,
-    problem: Option<&Problem>,
+    feedback: Feedback,
 ) -> Result<CheckoutPage, Problem> {
     let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
     let selling = &visit.app.selling;
@@ -211,11 +263,12 @@ async fn build_page(
     // Without a connected account, the operator is the seller.
     let selling_brand = brand.as_ref().filter(|_brand| payment_account.is_some());
     let terms_href = selling_brand.map_or_else(|| "/terms".to_owned(), Brand::path);
+    let questions = showing.performance.rules().questions.iter();
+    let questions = questions.map(|question| QuestionView::new(question, form, &feedback)).collect();
     Ok(CheckoutPage {
         frame: visit.layout(NavItem::Events),
         hold: id.to_string(),
         performance: hold.performance,
-        has_other_types: !seats.is_empty() && sale.concessions.len() > 1,
         seats: serde_json::json!(seats).to_string(),
         order_button: texts.with(
             order_button_key(&showing.venue.facts.country, texts.language()),
@@ -225,8 +278,9 @@ async fn build_page(
         title: title_with_formats(texts, &showing),
         when: texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
-        lines: hold.places.iter().map(|place| format_line_item(texts, &hall, sale, place)).collect(),
-        total,
+        choices: ChoicesView::new(visit, hold, &showing.performance, &hall, form, &feedback)?,
+        summary: OrderSummary::new(texts, hold_lines(hold), hold.total(), sale.currency),
+        expected_total: hold.total(),
         is_free: hold.total() == 0,
         left_ms,
         left_words: format_countdown(left_ms),
@@ -236,6 +290,11 @@ async fn build_page(
         account,
         email: form.email.clone(),
         name: form.name.clone(),
+        email_fault: feedback.fault_at("email"),
+        name_fault: feedback.fault_at("name"),
+        questions,
+        billing_address: form.field("billing_address").to_owned(),
+        billing_fault: feedback.fault_at("billing_address"),
         consent_label: super::consent::checkbox_label(visit, &showing),
         has_consent: form.marketing_consent == "yes",
         form: visit
@@ -247,7 +306,8 @@ async fn build_page(
         terms_href,
         brand,
         policy: cancellation_policy_text(texts, &showing, now_ms),
-        problem: problem.map(ProblemView::new),
+        needs_review: feedback.needs_review,
+        problem: feedback.notice,
         request: random_token(),
     })
 }
@@ -289,17 +349,22 @@ fn cancellation_policy_text(texts: Texts, showing: &PerformanceDetails, now_ms: 
     format_refund_policy(texts, policy.share_basis_points, &until, until_ms > now_ms)
 }
 
-/// The checkout form.
-#[derive(Debug, Default, Deserialize)]
-pub(crate) struct CheckoutForm {
-    #[serde(default)]
-    email: String,
-    #[serde(default)]
-    name: String,
-    #[serde(default)]
-    method: String,
-    #[serde(default)]
-    marketing_consent: String,
+/// Changes the hold's ticket types, add-ons, donation or promo code.
+pub(crate) async fn change_hold(
+    visit: PageContext,
+    Id(id): Id<HoldId>,
+    posted: PostedForm<CheckoutForm>,
+) -> Result<Response, Problem> {
+    let hold = match find_own_hold(&visit, id)? {
+        HoldLookup::Open(hold) => hold,
+        HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
+        HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
+    };
+    let form = &posted.form;
+    match apply_choices(&visit, id, &hold, form).await {
+        Ok(_is_changed) => show_again(&visit, id, form, StatusCode::OK, Feedback::default()).await,
+        Err(problem) => show_rejection(&visit, (id, &hold), form, problem, Feedback::preferring_field).await,
+    }
 }
 
 /// Orders the held seats and redirects to the booking.
@@ -315,7 +380,14 @@ pub(crate) async fn place_order(
         HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
         HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
     };
-    let ordered = match build_order_request(&visit, id, &hold, &posted.form, &storefront).await {
+    let form = &posted.form;
+    // The buyer has not seen the total of choices that were never saved.
+    match Box::pin(apply_choices(&visit, id, &hold, form)).await {
+        Ok(false) => {}
+        Ok(true) => return Box::pin(show_again(&visit, id, form, StatusCode::OK, Feedback::review())).await,
+        Err(problem) => return show_rejection(&visit, (id, &hold), form, problem, identity).await,
+    }
+    let ordered = match build_order_request(&visit, id, &hold, form, &storefront).await {
         Ok(request) => {
             let network = visit.app.limits.buyer_network(visit.caller.caller(), address);
             free::place_order(&visit.app, network, posted.idempotency_key(), request).await
@@ -324,14 +396,12 @@ pub(crate) async fn place_order(
     };
     let order = match ordered {
         Ok(order) => order,
-        Err(problem) if problem.code() == "hold-lapsed" => {
-            return show_hold_expired(&visit, hold.performance);
+        Err(mut problem) => {
+            if problem.code() == kinds::TAX_CHANGED.code {
+                problem = refresh_prices(&visit, id, &hold).await.err().unwrap_or(problem);
+            }
+            return show_rejection(&visit, (id, &hold), form, problem, identity).await;
         }
-        Err(problem) if problem.status().is_client_error() => {
-            let page = build_page(&visit, id, &hold, &posted.form, Some(&problem)).await?;
-            return Ok(allow_payment_form(&visit, &page, visit.render_with_status(problem.status(), &page)?));
-        }
-        Err(problem) => return Err(problem),
     };
     let settled = visit.app.selling.await_payment(order, PAYMENT_RESULT_TIMEOUT).await?;
     // If the gateway or bank requires a further step, the booking page forwards the buyer there. The buyer
@@ -360,8 +430,10 @@ async fn build_order_request(
     storefront: &StorefrontUrl,
 ) -> Result<OrderRequest, Problem> {
     let gateway = visit.app.selling.gateway_name();
-    let is_token = form.method.bytes().all(|byte| byte.is_ascii_graphic());
-    if !is_token || !(1..=PAYMENT_METHOD_BYTES_MAX).contains(&form.method.len()) {
+    // A free order never reaches the gateway.
+    let method = if form.method.is_empty() && hold.total() == 0 { "hosted" } else { form.method.as_str() };
+    let is_token = method.bytes().all(|byte| byte.is_ascii_graphic());
+    if !is_token || !(1..=PAYMENT_METHOD_BYTES_MAX).contains(&method.len()) {
         return Err(Problem::new(kinds::PAYMENT_METHOD_UNKNOWN));
     }
     let buyer = match visit.load_account().await? {
@@ -375,9 +447,13 @@ async fn build_order_request(
     };
     let language = visit.app.selling.order_language(visit.texts().language().tag());
     let buyer = Buyer { language, ..buyer };
-    let (method, return_url) = (form.method.clone(), storefront.bookings_url());
+    let (method, return_url) = (method.to_owned(), storefront.bookings_url());
     let seller = visit.app.selling.seller_name();
     let marketing = MarketingChoice::at_checkout(form.marketing_consent == "yes");
+    let checkout = match visit.app.selling.has_order_lines() {
+        true => form.checkout(&find_performance(visit, hold)?.rules().questions)?,
+        false => None,
+    };
     let payment = PaymentChoice {
         gateway: gateway.to_owned(),
         method,
@@ -385,7 +461,7 @@ async fn build_order_request(
         seller,
         connected: None,
         marketing,
-        checkout: None,
+        checkout,
     };
     Ok(OrderRequest { hold: id, secret: hold.secret, buyer, payment })
 }
@@ -423,8 +499,7 @@ pub(crate) async fn extend_hold(
     {
         Ok(_until_ms) => Ok(redirect_to(&format!("/checkout/{id}"))),
         Err(problem) if problem.code() == "not-extendable" => {
-            let page = build_page(&visit, id, &hold, &CheckoutForm::default(), Some(&problem)).await?;
-            Ok(allow_payment_form(&visit, &page, visit.render_with_status(problem.status(), &page)?))
+            show_rejection(&visit, (id, &hold), &CheckoutForm::default(), problem, identity).await
         }
         Err(problem) => Err(problem),
     }

@@ -13,7 +13,9 @@ use marquee_http::api::price_text::{order_fee_notice, price_notice};
 use marquee_http::extract::{ClientIp, Id, Query};
 use marquee_http::web::page_cache::SeatMapView;
 use marquee_http::{kinds, selling::queue, selling::waitlist};
+use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, Selection};
+use marquee_ledger::promo_codes::normalize_code;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{HoldId, PerformanceId};
 use marquee_services::organizations::suspension;
@@ -25,6 +27,7 @@ use marquee_state::catalog::seat_map::SeatFlags;
 use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
+use crate::selling::code_link::{CodeLinkView, LinkedCode};
 use crate::selling::waiting_room::redirect_to_queue;
 use crate::selling::waitlist::party_form_limit;
 use crate::web::error_pages::ProblemView;
@@ -42,6 +45,7 @@ struct PerformancePage {
     hall: String,
     geometry_version: String,
     problem: Option<ProblemView>,
+    link: CodeLinkView,
     closed: Option<SalesClosedNotice>,
     /// Whether the notice in `closed` offers to join the waiting room.
     has_waiting_room: bool,
@@ -99,15 +103,24 @@ pub(crate) struct WaitlistFlagQuery {
     returns: Option<String>,
 }
 
+/// The promo code of a link.
+#[derive(Debug, Deserialize)]
+pub(crate) struct CodeQuery {
+    #[serde(default)]
+    code: String,
+}
+
 /// Shows the seat map.
 pub(crate) async fn show_seat_map(
     visit: PageContext,
     Id(id): Id<PerformanceId>,
     Query(WaitlistFlagQuery { returns }): Query<WaitlistFlagQuery>,
+    Query(CodeQuery { code }): Query<CodeQuery>,
+    ClientIp(address): ClientIp,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let needs_pass = queue::has_scheduled_pass(&visit.app, &headers, id) == Some(false);
-    let page = build_page(&visit, id, None, needs_pass)?;
+    let page = build_page(&visit, id, None, needs_pass, &LinkedCode::look_up(&visit, address, id, &code))?;
     let is_counted = page.closed.is_none() && returns.is_none();
     let returns = page.returns.map(|_no| returns.is_some());
     let mut response = visit.render(&PerformancePage { returns, ..page })?;
@@ -147,7 +160,10 @@ pub(super) fn show_rejected_form(
     id: PerformanceId,
     problem: &Problem,
 ) -> Result<Response, Problem> {
-    visit.render_with_status(problem.status(), &build_page(visit, id, Some(problem), false)?)
+    visit.render_with_status(
+        problem.status(),
+        &build_page(visit, id, Some(problem), false, &LinkedCode::default())?,
+    )
 }
 
 fn build_page(
@@ -155,6 +171,7 @@ fn build_page(
     id: PerformanceId,
     problem: Option<&Problem>,
     needs_pass: bool,
+    code: &LinkedCode,
 ) -> Result<PerformancePage, Problem> {
     let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
     let selling = &visit.app.selling;
@@ -162,23 +179,29 @@ fn build_page(
     let hall = selling.seat_map(&showing.performance)?;
     let Performance { schedule, sale, .. } = &*showing.performance;
     let table = showing.performance.price_table(now_ms, &[]);
+    let geometry_version = marquee_http::selling::seats::geometry_version_for(&showing.performance, &table);
+    let table = code.price_table(&showing.performance, now_ms).unwrap_or(table);
+    let on_sale_from_ms = code.on_sale_from_ms(&showing.performance);
     let has = |flag: u8| hall.map.seats.flags.iter().any(|flags| flags.0 & flag != 0);
     let limit = match u32::from(sale.ticket_limit) {
         0 => selling.max_seats_per_hold(),
         limit => limit.min(selling.max_seats_per_hold()),
     };
     let is_suspended = suspension::is_suspended(&visit.app.replica.catalog_cache().read(), id);
-    let closed = sales_closed_notice(texts, &showing, now_ms, is_suspended);
+    let closed = sales_closed_notice(texts, &showing, now_ms, on_sale_from_ms, is_suspended);
     let is_soon = !is_suspended
         && showing.performance.status == PerformanceStatus::Scheduled
-        && now_ms < schedule.on_sale_from_ms;
+        && now_ms < on_sale_from_ms;
     let is_box_office_only = closed.is_none() && visit.app.is_box_office_only(id.partition());
-    let is_sold_out = closed.is_none() && !selling.sold_out_performances([id])?.is_empty();
+    let is_sold_out =
+        closed.is_none() && !code.has_held_back_seats() && !selling.sold_out_performances([id])?.is_empty();
     // Held seats that are not paid for go to the visitors in the room, so it stays open without free seats.
     let rooms = &visit.app.replica.context().spread.rooms;
     let has_held_seats = rooms.cached(id).is_some_and(|room| room.sale.held_seats > 0);
     let is_selling = closed.is_none() && !is_box_office_only && (!is_sold_out || has_held_seats);
-    let has_waiting_room = needs_pass && (is_soon || is_selling);
+    // The waiting room opens with the public sale, so a presale needs no pass.
+    let is_presale = (on_sale_from_ms..schedule.on_sale_from_ms).contains(&now_ms);
+    let has_waiting_room = needs_pass && !is_presale && (is_soon || is_selling);
     let is_awaited = is_soon || is_box_office_only || (is_sold_out && !has_waiting_room);
     let party_max = party_form_limit(&visit.app, id, is_sold_out, problem, limit)
         .filter(|_max| closed.is_none() && !is_box_office_only && !has_waiting_room);
@@ -202,8 +225,9 @@ fn build_page(
         when: texts.format_time(schedule.starts_at_ms, &showing.zone, now_ms),
         venue: format_venue(&showing),
         hall: distinct_hall_name(&showing),
-        geometry_version: marquee_http::selling::seats::geometry_version_for(&showing.performance, &table),
+        geometry_version,
         problem: problem.map(ProblemView::new),
+        link: code.view(visit, &showing.performance, &hall, &table, is_soon),
         closed,
         has_waiting_room,
         returns,
@@ -219,9 +243,9 @@ fn build_page(
         limit,
         hold_words: texts.duration(sale.pace.hold_ms),
         places: best_available_options(texts, &hall, &table),
-        concessions: table
-            .concessions
-            .iter()
+        concessions: code
+            .concessions(&showing.performance, &table)
+            .into_iter()
             .map(|key| SelectOption { key: key.clone(), name: texts.word("concession", key) })
             .collect(),
         request: random_token(),
@@ -232,6 +256,7 @@ fn sales_closed_notice(
     texts: Texts,
     showing: &PerformanceDetails,
     now_ms: u64,
+    on_sale_from_ms: u64,
     is_suspended: bool,
 ) -> Option<SalesClosedNotice> {
     let Performance { status, schedule, cancelled_because, .. } = &*showing.performance;
@@ -250,8 +275,8 @@ fn sales_closed_notice(
             title: texts.t("problem-sales-suspended"),
             words: texts.t("problem-sales-suspended-words").into_owned(),
         }),
-        PerformanceStatus::Scheduled if now_ms < schedule.on_sale_from_ms => {
-            let from = texts.format_time(schedule.on_sale_from_ms, &showing.zone, now_ms);
+        PerformanceStatus::Scheduled if now_ms < on_sale_from_ms => {
+            let from = texts.format_time(on_sale_from_ms, &showing.zone, now_ms);
             Some(SalesClosedNotice {
                 title: texts.t("problem-not-on-sale-yet"),
                 words: texts.with("sale-begins", "when", from.text),
@@ -334,6 +359,8 @@ pub(crate) struct BestAvailableForm {
     concession: String,
     #[serde(default)]
     accessible: String,
+    #[serde(default)]
+    code: String,
 }
 
 /// Holds the best available seats and redirects to the checkout.
@@ -349,7 +376,8 @@ pub(crate) async fn hold_best_available(
         Err(problem) if problem.code() == kinds::WAITING_ROOM.code => Ok(redirect_to_queue(id, &problem)),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
-            let page = build_page(&visit, id, Some(&problem), false)?;
+            let code = LinkedCode::look_up(&visit, address, id, &posted.form.code);
+            let page = build_page(&visit, id, Some(&problem), false, &code)?;
             let mut response = visit.render_with_status(problem.status(), &page)?;
             if let Some(wait) = problem.into_response().headers_mut().remove(header::RETRY_AFTER) {
                 response.headers_mut().insert(header::RETRY_AFTER, wait);
@@ -374,8 +402,10 @@ async fn place_hold(
     }
     let secret = posted.derive_token();
     let selection = parse_selection(form, &performance)?;
+    let promo_code = normalize_code(&form.code).filter(|_code| selling.has_order_lines()).unwrap_or_default();
+    let options = HoldOptions { promo_code, ..HoldOptions::default() }.boxed();
     let request =
-        HoldRequest { performance: id, holder: visit.hold_owner(secret), selection, secret, options: None };
+        HoldRequest { performance: id, holder: visit.hold_owner(secret), selection, secret, options };
     let from = visit.app.limits.buyer_network(visit.caller.caller(), address);
     let mut key = posted.content_idempotency_key();
     loop {

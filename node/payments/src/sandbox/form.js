@@ -43,6 +43,8 @@
         },
         on: (event, listener) => listeners[event]?.push(listener),
       }),
+      // The form does not show the amount.
+      update() {},
       submit: async () => ({ error: (await ask("check")).error }),
       token: () => ask("token"),
     };

@@ -1,6 +1,6 @@
 help-lead = So funktionieren Kauf, Storno und Einlass.
 help-seats = Plätze wählen
-help-seats-live = Der Saalplan ist immer aktuell: Was grau wird, hat gerade jemand anderes genommen. Wenn Sie zur Kasse gehen, sind Ihre Plätze einige Minuten lang nur für Sie reserviert. Einmal können Sie um mehr Zeit bitten.
+help-seats-live = Der Saalplan ist immer aktuell: Was grau wird, hat gerade jemand anderes genommen. Wenn Sie zur Kasse gehen, sind Ihre Plätze einige Minuten lang nur für Sie reserviert. Einmal können Sie um mehr Zeit bitten. Beim Bezahlen können Sie Tarife ändern und einen Aktionscode eingeben, ohne Ihre Plätze zu verlieren.
 help-seats-keys = Der Plan lässt sich mit Maus, Fingern oder Tastatur bedienen; die Liste darunter enthält dieselben Plätze nach Block und Reihe. Rollstuhlplätze sind eckig dargestellt, die Plätze für Begleitpersonen liegen daneben.
 help-paying = Bezahlen
 help-paying-words = Ihre Kartendaten gehen nur an den Zahlungsdienst. Hat Ihre Bank eine Rückfrage, werden Sie auf deren Seite und wieder zurück geleitet. Dauert eine Zahlung länger als die Reservierung, erhalten Sie dieselben Plätze, wenn sie noch frei sind, und sonst Ihr ganzes Geld zurück – ohne dass Sie etwas tun müssen.

@@ -1,6 +1,5 @@
 order-and-pay = Zahlungspflichtig bestellen · { $amount }
 fees-included = Inklusive aller Gebühren.
-change-ticket-types = Tarife ändern
 types-can-differ = Sie können ihn danach für jeden Platz ändern.
 venue-on-map = Karte
 printed-table = Tisch

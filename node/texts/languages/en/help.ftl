@@ -2,7 +2,7 @@
 
 help-lead = How booking, cancelling and getting in work.
 help-seats = Choosing seats
-help-seats-live = The map is live: a seat that turns gray has just been taken. When you continue to checkout, your seats are reserved for a few minutes. You can add more time once.
+help-seats-live = The map is live: a seat that turns gray has just been taken. When you continue to checkout, your seats are reserved for a few minutes. You can add more time once. At checkout you can change ticket types and enter a promo code without losing your seats.
 help-seats-keys = The map works with mouse, touch or keyboard; the list below it has the same seats by section and row. Wheelchair spaces are square, with companion seats beside them.
 help-paying = Paying
 help-paying-words = Your card details go only to the payment provider. Your bank may ask you to confirm the payment on its own page. If your reservation expires while you are paying, you get the same seats if they are still available, or else an automatic full refund.

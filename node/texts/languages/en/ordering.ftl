@@ -2,7 +2,6 @@
 
 order-and-pay = Order with obligation to pay · { $amount }
 fees-included = Includes all fees.
-change-ticket-types = Change ticket types
 types-can-differ = You can change it for each seat afterwards.
 venue-on-map = Map
 printed-table = Table

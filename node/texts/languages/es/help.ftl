@@ -1,6 +1,6 @@
 help-lead = Cómo funcionan aquí la compra, la cancelación y la entrada.
 help-seats = Elegir butacas
-help-seats-live = El plano se actualiza en directo: lo que se vuelve gris acaba de tomarlo otra persona. Cuando pasa al pago, sus butacas quedan reservadas solo para usted durante unos minutos. Puede pedir más tiempo una vez.
+help-seats-live = El plano se actualiza en directo: lo que se vuelve gris acaba de tomarlo otra persona. Cuando pasa al pago, sus butacas quedan reservadas solo para usted durante unos minutos. Puede pedir más tiempo una vez. Al pagar puede cambiar los tipos de entrada e introducir un código promocional sin perder los asientos.
 help-seats-keys = El plano funciona con ratón, dedos o teclado; la lista de abajo tiene las mismas butacas por sector y fila. Las plazas para silla de ruedas son cuadradas, con las de acompañante al lado.
 help-paying = Pagar
 help-paying-words = Los datos de su tarjeta van únicamente a la pasarela de pago. Si su banco quiere confirmarlo, irá a su página y volverá. Si un pago tarda más que la reserva, tendrá las mismas butacas si siguen libres o, si no, todo su dinero de vuelta, sin tener que pedirlo.

@@ -1,6 +1,5 @@
 order-and-pay = Pedido con obligación de pago · { $amount }
 fees-included = Todos los gastos incluidos.
-change-ticket-types = Cambiar los tipos de entrada
 types-can-differ = Después podrá cambiarlo para cada butaca.
 venue-on-map = Mapa
 printed-table = Mesa

@@ -88,6 +88,9 @@ pub(crate) struct EventPageQuery {
     /// A performance id.
     #[serde(default)]
     date: String,
+    /// A promo code, which the links to the performances pass on.
+    #[serde(default)]
+    code: String,
 }
 
 /// The aggregate rating of an event.
@@ -113,13 +116,15 @@ pub(crate) async fn show_event(
     visit: PageContext,
     front: StorefrontUrl,
     Id(id): Id<EventId>,
-    Query(EventPageQuery { at, date }): Query<EventPageQuery>,
+    Query(EventPageQuery { at, date, code }): Query<EventPageQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
     let own = reviews::load_own_review(&visit, id).await;
     let excerpt =
         ShowtimeFilter { after: page.decode_cursor()?, venue: at.parse().ok(), date: date.parse().ok() };
-    visit.render(&build_event_page(&visit, &front, id, excerpt, ReviewFormView::from_review(own)).await?)
+    let mut shown = build_event_page(&visit, &front, id, excerpt, ReviewFormView::from_review(own)).await?;
+    shown.showtimes.pass_on_code(&code);
+    visit.render(&shown)
 }
 
 /// Builds the event page with the given state of the review form.

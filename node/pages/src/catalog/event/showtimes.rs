@@ -11,6 +11,7 @@ use jiff::civil::Date;
 use marquee_cluster::public_cache::SeatAvailability;
 use marquee_http::api::price_text::price_notice;
 use marquee_http::extract::encode_cursor;
+use marquee_ledger::promo_codes::normalize_code;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_services::search::themed_lists::is_nearly_sold_out;
@@ -50,6 +51,10 @@ pub(super) struct Showtimes {
     pub(super) venues: Vec<VenueOption>,
     /// Query string of the next page.
     pub(super) next: Option<String>,
+    /// The promo code that the links pass on, or empty.
+    pub(super) code: String,
+    /// Whether the page's link had a text that cannot be a promo code.
+    pub(super) has_malformed_code: bool,
 }
 
 pub(super) struct VenueOption {
@@ -134,6 +139,22 @@ impl PerformanceBatch {
 }
 
 impl Showtimes {
+    /// Adds a promo code to the links. Only a venue can check a code, so the seat page does that.
+    pub(super) fn pass_on_code(&mut self, entered: &str) {
+        let Some(code) = normalize_code(entered) else {
+            self.has_malformed_code = !entered.trim().is_empty();
+            return;
+        };
+        let buttons =
+            self.days.iter_mut().flat_map(|day| &mut day.stages).flat_map(|stage| &mut stage.showings);
+        for href in buttons.filter_map(|button| button.href.as_mut()).chain(&mut self.next) {
+            // A normalized code needs no escaping.
+            let separator = if href.contains('?') { '&' } else { '?' };
+            *href = format!("{href}{separator}code={code}");
+        }
+        self.code = code;
+    }
+
     /// `free` must have one entry per performance in `dates`.
     pub(super) fn new(
         catalog: &CatalogIndex,
@@ -184,6 +205,8 @@ impl Showtimes {
             days: days.into_values().collect(),
             venues,
             next: cursor.map(|cursor| format!("?cursor={cursor}{at}")),
+            code: String::new(),
+            has_malformed_code: false,
         }
     }
 

@@ -1,0 +1,170 @@
+//! The submitted checkout form, the buyer's details in it, and the placement of its errors.
+
+use std::collections::BTreeMap;
+
+use marquee_http::selling::checkout_input::validate_checkout;
+use marquee_http::{Problem, kinds};
+use marquee_ledger::Currency;
+use marquee_ledger::checkout::Checkout;
+use marquee_ledger::pricing::Question;
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use super::checkout_choices::is_about_code;
+use crate::web::error_pages::ProblemView;
+
+/// The checkout form. Ordering and changing the hold submit the same fields.
+#[derive(Debug, Default, Deserialize)]
+pub(crate) struct CheckoutForm {
+    #[serde(default)]
+    pub(super) email: String,
+    #[serde(default)]
+    pub(super) name: String,
+    #[serde(default)]
+    pub(super) method: String,
+    #[serde(default)]
+    pub(super) marketing_consent: String,
+    /// The fields that depend on the sales rules, such as `type.0`, `add_on.KEY` and `answer.KEY`.
+    #[serde(flatten)]
+    fields: BTreeMap<String, String>,
+}
+
+/// An option of a select box or of a group of radio buttons.
+pub(super) struct SelectOption {
+    pub(super) value: String,
+    pub(super) label: String,
+    pub(super) is_selected: bool,
+}
+
+/// A checkout question with the answer so far.
+pub(super) struct QuestionView {
+    pub(super) field: String,
+    pub(super) label: String,
+    pub(super) answer: String,
+    /// Empty for free text.
+    pub(super) choices: Vec<SelectOption>,
+    pub(super) is_required: bool,
+    pub(super) fault: String,
+}
+
+/// The result of a submission, as the page shows it.
+#[derive(Default)]
+pub(super) struct Feedback {
+    /// The notice at the top of the page.
+    pub(super) notice: Option<ProblemView>,
+    /// Whether the buyer ordered with unsaved changes, and must confirm the resulting total.
+    pub(super) needs_review: bool,
+    code: Option<&'static str>,
+    /// The name of the invalid field, and the message to show at it.
+    fault: Option<(String, String)>,
+}
+
+impl CheckoutForm {
+    /// Returns the trimmed value of a field, or `None` if the form omits it.
+    pub(super) fn optional_field(&self, name: &str) -> Option<&str> {
+        self.fields.get(name).map(|value| value.trim())
+    }
+
+    /// Returns the trimmed value of a field, or an empty string if the form omits it.
+    pub(super) fn field(&self, name: &str) -> &str {
+        self.optional_field(name).unwrap_or_default()
+    }
+
+    /// Returns the displayed total, the answers and the billing address, for the ledger to check.
+    pub(super) fn checkout(&self, questions: &[Question]) -> Result<Option<Box<Checkout>>, Problem> {
+        let answer =
+            |question: &Question| (question.key.clone(), self.field(&answer_field(&question.key)).to_owned());
+        let expected_total = self.optional_field("expected_total").map(str::parse::<i64>).transpose();
+        validate_checkout(
+            expected_total.map_err(|_invalid| Problem::new(kinds::TOTAL_CHANGED))?,
+            Some(questions.iter().map(answer).collect()),
+            Some(&self.field("billing_address").replace("\r\n", "\n")),
+        )
+    }
+}
+
+impl QuestionView {
+    pub(super) fn new(question: &Question, form: &CheckoutForm, feedback: &Feedback) -> Self {
+        let field = answer_field(&question.key);
+        let answer = form.field(&field);
+        let option = |choice: &String| SelectOption {
+            value: choice.clone(),
+            label: choice.clone(),
+            is_selected: choice.as_str() == answer,
+        };
+        Self {
+            label: question.label.clone(),
+            answer: answer.to_owned(),
+            choices: question.choices.iter().map(option).collect(),
+            is_required: question.is_required,
+            fault: feedback.fault_at(&field),
+            field,
+        }
+    }
+}
+
+impl Feedback {
+    pub(super) fn review() -> Self {
+        Self { needs_review: true, ..Self::default() }
+    }
+
+    /// Shows a problem at the top of the page, and also at its field if it has one.
+    pub(super) fn rejected(texts: Texts, problem: &Problem, currency: Currency) -> Self {
+        let minimum = problem.extension("minimum").and_then(|minimum| minimum.get("amount")?.as_i64());
+        let notice = match minimum {
+            Some(minimum) => {
+                let words = texts.with("checkout-below-minimum", "amount", texts.money(minimum, currency));
+                ProblemView::with_words(problem, words)
+            }
+            None => ProblemView::new(problem),
+        };
+        let fault = field_of(problem).map(|field| {
+            let text = notice.translate(texts);
+            let is_generic = problem.code() == "invalid";
+            (field, if is_generic { text.words } else { format!("{}. {}", text.title, text.words) })
+        });
+        Self { notice: Some(notice), needs_review: false, code: Some(problem.code()), fault }
+    }
+
+    /// Drops the notice at the top if the problem is shown at its field.
+    pub(super) fn preferring_field(mut self) -> Self {
+        if self.fault.is_some() {
+            self.notice = None;
+        }
+        self
+    }
+
+    pub(super) fn is_error(&self) -> bool {
+        self.code.is_some()
+    }
+
+    pub(super) fn is_caused_by(&self, code: &str) -> bool {
+        self.code == Some(code)
+    }
+
+    /// Returns the message for a field, or an empty string.
+    pub(super) fn fault_at(&self, field: &str) -> String {
+        self.fault.as_ref().filter(|fault| fault.0 == field).map(|fault| fault.1.clone()).unwrap_or_default()
+    }
+}
+
+fn answer_field(key: &str) -> String {
+    format!("answer.{key}")
+}
+
+/// Returns the name of the form field that a problem is about.
+fn field_of(problem: &Problem) -> Option<String> {
+    let (code, key) = (problem.code(), problem.extension("key").and_then(|key| key.as_str()));
+    if is_about_code(problem) {
+        Some("code".to_owned())
+    } else if code == kinds::INVALID_DONATION.code {
+        Some("own_donation".to_owned())
+    } else if code == kinds::TOO_MANY_ADD_ONS.code {
+        key.map(|key| format!("add_on.{key}"))
+    } else if code == kinds::INVALID_ANSWER.code {
+        key.map(answer_field)
+    } else {
+        let name = problem.errors().first()?.pointer.strip_prefix('/')?;
+        Some(name.strip_prefix("answers/").map_or_else(|| name.to_owned(), answer_field))
+    }
+}

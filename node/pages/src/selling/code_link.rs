@@ -1,0 +1,149 @@
+//! The promo code in a link to the seat page, and the access that it gives.
+
+use std::net::IpAddr;
+
+use marquee_http::{Problem, kinds};
+use marquee_ledger::PerformanceId;
+use marquee_ledger::pricing::Reduction;
+use marquee_ledger::promo_codes::CodeAccess;
+use marquee_services::selling::hall::HallMap;
+use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::prices::PriceTable;
+use marquee_texts::Texts;
+use serde_json::json;
+
+use super::order_summary::format_percent;
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::PageContext;
+
+/// The result of looking up the code in a link or form. The default stands for no code.
+#[derive(Default)]
+pub(super) struct LinkedCode {
+    access: Option<CodeAccess>,
+    rejection: Option<Problem>,
+}
+
+/// The data of `code_link.html`.
+pub(super) struct CodeLinkView {
+    /// The valid code, or empty.
+    pub(super) code: String,
+    /// Sentences that state the code's effects.
+    pub(super) benefits: String,
+    /// The ticket types, prices and held-back seats for `seat-map/code.js`, as JSON.
+    pub(super) offer: String,
+    pub(super) rejection: Option<ProblemView>,
+    /// Whether the page asks for a presale code.
+    pub(super) asks_for_code: bool,
+}
+
+impl LinkedCode {
+    /// Looks up a code. A wrong one counts toward the client's limit on guesses.
+    pub(super) fn look_up(visit: &PageContext, address: IpAddr, id: PerformanceId, entered: &str) -> Self {
+        let app = &visit.app;
+        if entered.trim().is_empty() {
+            return Self::default();
+        }
+        let found = match app.selling.has_order_lines() {
+            true => app
+                .selling
+                .look_up_code(app.limits.limited_network(address), id, entered)
+                .map_err(Problem::from),
+            false => Err(Problem::new(kinds::PROMO_CODE_INVALID)),
+        };
+        match found {
+            Ok(access) => Self { access: Some(access), rejection: None },
+            Err(problem) => Self { access: None, rejection: Some(problem) },
+        }
+    }
+
+    /// Returns the time from which this visitor can buy, in Unix milliseconds.
+    pub(super) fn on_sale_from_ms(&self, performance: &Performance) -> u64 {
+        let presale = self.access.as_ref().and_then(|access| access.presale_from_ms);
+        presale.unwrap_or(performance.schedule.on_sale_from_ms)
+    }
+
+    pub(super) fn has_held_back_seats(&self) -> bool {
+        self.access.as_ref().is_some_and(|access| !access.held_back_seats.is_empty())
+    }
+
+    /// Returns the prices with the types that the code unlocks, or `None` without a valid code.
+    pub(super) fn price_table(&self, performance: &Performance, now_ms: u64) -> Option<PriceTable> {
+        self.access.as_ref().map(|access| performance.price_table(now_ms, &access.unlocked_concessions))
+    }
+
+    /// Returns the table's ticket types. Those that the code covers come first, so that one of them is preselected.
+    pub(super) fn concessions<'t>(
+        &self,
+        performance: &Performance,
+        table: &'t PriceTable,
+    ) -> Vec<&'t String> {
+        let mut keys: Vec<_> = table.concessions.iter().collect();
+        if let Some(covered) = self.access.as_ref().and_then(|access| access.discount.concessions.as_ref()) {
+            let covered = concession_keys(performance, covered);
+            keys.sort_by_key(|key| !covered.contains(key));
+        }
+        keys
+    }
+
+    pub(super) fn view(
+        &self,
+        visit: &PageContext,
+        performance: &Performance,
+        hall: &HallMap,
+        table: &PriceTable,
+        is_before_sale: bool,
+    ) -> CodeLinkView {
+        let access = self.access.as_ref();
+        let offer = access.map(|access| {
+            let prices = table.prices.iter().filter_map(|price| {
+                let category = &hall.map.categories.get(usize::from(price.category))?.key;
+                let concession = table.concessions.get(usize::from(price.concession))?;
+                Some(json!({ "category": category, "concession": concession, "amount": price.amount }))
+            });
+            let prices: Vec<_> = prices.collect();
+            let seats: Vec<_> = access
+                .held_back_seats
+                .iter()
+                .map(|seat| hall.id_prefix().seat_id(*seat).to_string())
+                .collect();
+            let concessions = self.concessions(performance, table);
+            json!({ "concessions": concessions, "prices": prices, "seats": seats }).to_string()
+        });
+        let has_presale = access.is_some_and(|access| access.presale_from_ms.is_some());
+        CodeLinkView {
+            code: access.map(|access| access.discount.code.clone()).unwrap_or_default(),
+            benefits: access.map(|access| describe(visit.texts(), performance, access)).unwrap_or_default(),
+            offer: offer.unwrap_or_default(),
+            rejection: self.rejection.as_ref().map(ProblemView::new),
+            asks_for_code: is_before_sale && !has_presale && visit.app.selling.has_order_lines(),
+        }
+    }
+}
+
+fn concession_keys<'p>(performance: &'p Performance, indices: &[u8]) -> Vec<&'p String> {
+    indices.iter().filter_map(|index| performance.sale.concessions.get(usize::from(*index))).collect()
+}
+
+fn describe(texts: Texts, performance: &Performance, access: &CodeAccess) -> String {
+    let money = |amount: i64| texts.money(amount, performance.sale.currency);
+    let reduction = access.discount.reduction.map(|reduction| match reduction {
+        Reduction::Percent(off) => texts.with("code-gives-percent", "percent", format_percent(texts, off)),
+        Reduction::Amount(off) => texts.with("code-gives-amount", "amount", money(off)),
+        Reduction::SetPrice(price) => texts.with("code-gives-price", "amount", money(price)),
+    });
+    let covered = access.discount.concessions.as_deref().unwrap_or_default();
+    let public_count =
+        performance.sale.concessions.len().saturating_sub(performance.rules().hidden_concessions.len());
+    let is_restricted = !access.unlocked_concessions.is_empty() || covered.len() < public_count;
+    let names: Vec<_> =
+        concession_keys(performance, covered).into_iter().map(|key| texts.word("concession", key)).collect();
+    let sentences = [
+        reduction,
+        (is_restricted && !names.is_empty())
+            .then(|| texts.with("code-gives-types", "types", names.join(", "))),
+        access.discount.waives_fees.then(|| texts.t("code-gives-no-fees").into_owned()),
+        access.presale_from_ms.map(|_from_ms| texts.t("code-gives-presale").into_owned()),
+        (!access.held_back_seats.is_empty()).then(|| texts.t("code-gives-seats").into_owned()),
+    ];
+    sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
+}

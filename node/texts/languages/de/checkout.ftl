@@ -1,0 +1,25 @@
+# Choices and details at checkout, and links with a promo code.
+checkout-update = Summe aktualisieren
+checkout-review = Ihre Änderungen sind gespeichert, und es wurde nichts abgebucht. Bitte prüfen Sie die Summe und bestellen Sie erneut.
+checkout-below-minimum = Online-Zahlungen sind ab { $amount } möglich. Es wurde nichts abgebucht. Bitte fügen Sie ein Ticket oder ein Extra hinzu, oder kaufen Sie an der Kasse.
+checkout-have-code = Haben Sie einen Aktionscode?
+checkout-code = Aktionscode
+checkout-apply = Einlösen
+checkout-code-applied = Code { $code } eingelöst.
+checkout-remove-code = Code entfernen
+checkout-no-donation = Keine Spende
+checkout-own-donation = Anderer Betrag ({ $currency })
+checkout-optional = (freiwillig)
+checkout-choose = Bitte wählen
+checkout-need-invoice = Ich brauche eine Rechnung
+checkout-billing-hint = Person oder Firma, Anschrift und gegebenenfalls Steuernummer.
+code-choose-date = Wählen Sie einen Termin, um den Code { $code } einzulösen.
+code-have-presale = Haben Sie einen Vorverkaufscode?
+code-presale = Vorverkaufscode
+code-gives-percent = Beim Bezahlen erhalten Sie { $percent } % Rabatt.
+code-gives-amount = Beim Bezahlen erhalten Sie { $amount } Rabatt pro Ticket.
+code-gives-price = Beim Bezahlen sinkt der Grundpreis pro Ticket auf { $amount }.
+code-gives-types = Er gilt für: { $types }.
+code-gives-no-fees = Die Buchungsgebühren entfallen.
+code-gives-presale = Er gibt Ihnen Zugang zum exklusiven Vorverkauf.
+code-gives-seats = Er schaltet weitere Plätze im Saalplan frei.

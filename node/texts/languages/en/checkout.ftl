@@ -1,0 +1,25 @@
+# Choices and details at checkout, and links with a promo code.
+checkout-update = Update total
+checkout-review = Your changes are saved, and you have not been charged. Please check the total and order again.
+checkout-below-minimum = Online payments start at { $amount }. You have not been charged. Please add a ticket or an extra, or buy at the box office.
+checkout-have-code = Have a promo code?
+checkout-code = Promo code
+checkout-apply = Apply
+checkout-code-applied = Code { $code } applied.
+checkout-remove-code = Remove code
+checkout-no-donation = No donation
+checkout-own-donation = Other amount ({ $currency })
+checkout-optional = (optional)
+checkout-choose = Please choose
+checkout-need-invoice = I need an invoice
+checkout-billing-hint = Person or company, street address, and tax number if you have one.
+code-choose-date = Choose a date to use the code { $code }.
+code-have-presale = Have a presale code?
+code-presale = Presale code
+code-gives-percent = You get { $percent }% off at checkout.
+code-gives-amount = You get { $amount } off each ticket at checkout.
+code-gives-price = At checkout, the base price of each ticket drops to { $amount }.
+code-gives-types = It is valid for: { $types }.
+code-gives-no-fees = Booking fees are waived.
+code-gives-presale = It gives you access to the presale.
+code-gives-seats = It unlocks extra seats on the map.

@@ -1,0 +1,25 @@
+# Choices and details at checkout, and links with a promo code.
+checkout-update = Actualizar el total
+checkout-review = Los cambios se han guardado y no se ha cobrado nada. Compruebe el total y vuelva a hacer el pedido.
+checkout-below-minimum = El pago en línea es posible a partir de { $amount }. No se ha cobrado nada. Añada una entrada o un extra, o compre en taquilla.
+checkout-have-code = ¿Tiene un código promocional?
+checkout-code = Código promocional
+checkout-apply = Aplicar
+checkout-code-applied = Código { $code } aplicado.
+checkout-remove-code = Quitar el código
+checkout-no-donation = Sin donación
+checkout-own-donation = Otro importe ({ $currency })
+checkout-optional = (opcional)
+checkout-choose = Elija una opción
+checkout-need-invoice = Necesito una factura
+checkout-billing-hint = Persona o empresa, dirección postal y, si procede, número fiscal.
+code-choose-date = Elija una fecha para usar el código { $code }.
+code-have-presale = ¿Tiene un código de preventa?
+code-presale = Código de preventa
+code-gives-percent = Al pagar se descuenta un { $percent } %.
+code-gives-amount = Al pagar se descuentan { $amount } por entrada.
+code-gives-price = Al pagar, el precio base de cada entrada baja a { $amount }.
+code-gives-types = Es válido para: { $types }.
+code-gives-no-fees = No se cobran gastos de gestión.
+code-gives-presale = Da acceso a la preventa.
+code-gives-seats = Desbloquea más asientos en el plano.

@@ -1,0 +1,114 @@
+/** Changing ticket types and promo codes at checkout on a phone, with and without JavaScript. */
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+import { fileURLToPath } from "node:url";
+
+import { violations } from "../src/axe.js";
+import { newPerson, openBrowser } from "../src/browser.js";
+import { putOnSale, signedIn, startMarquee } from "../src/marquee.js";
+import { checkOut, chooseCard } from "../src/paying.js";
+
+/** @typedef {import("playwright-core").Page} Page */
+
+const SCREENSHOTS = fileURLToPath(new URL("../../output/checkout", import.meta.url));
+const PHONE = { width: 390, height: 844 };
+
+/** @type {Awaited<ReturnType<typeof startMarquee>>} */
+let node;
+/** @type {import("playwright-core").Browser} */
+let browser;
+let event = "";
+let performance = "";
+
+before(async () => {
+  node = await startMarquee({ empty: true });
+  browser = await openBrowser();
+  const organizer = await signedIn(node, "organizer");
+  const { hall } = await putOnSale(organizer);
+  ({ id: event } = await organizer("POST", "/v1/events", { kind: "theatre", title: "The Matinee" }));
+  ({ id: performance } = await organizer("POST", "/v1/performances", {
+    event_id: event, hall_id: hall, starts_at: "2099-06-01T15:00", currency: "USD", concessions: ["adult", "child"],
+    prices: ["front", "rear"].flatMap((category) => [{ category, amount: 4000 }, { category, concession: "child", amount: 2000 }]),
+    tax: { rate_percent: "19", included: true, rounding: "line" },
+  }));
+  await organizer("POST", `/v1/events/${event}/promo-codes`, { code: "SPRING", percent_off: "25" });
+});
+
+after(async () => {
+  await browser?.close();
+  await node?.stop();
+});
+
+/**
+ * @param {Page} page
+ * @param {string} amount
+ */
+const totalIs = (page, amount) => page.getByTestId("total").filter({ hasText: amount }).waitFor();
+
+/**
+ * Saves a light and a dark screenshot, and checks the page's width and accessibility.
+ * @param {Page} page
+ * @param {string} name
+ */
+async function inspect(page, name) {
+  for (const colorScheme of /** @type {const} */ (["dark", "light"])) {
+    await page.emulateMedia({ colorScheme });
+    await page.screenshot({ path: join(SCREENSHOTS, `${name}-${colorScheme}.png`), fullPage: true });
+  }
+  assert.ok((await page.evaluate(() => document.documentElement.scrollWidth)) <= PHONE.width, name);
+  assert.deepEqual(await violations(page), [], name);
+}
+
+test("a type change and a code keep the hold, the buyer's details and the payment form", async () => {
+  const { context, page, wrong } = await newPerson(browser, node.url, { viewport: PHONE });
+  await checkOut(page, performance, "pia@example.org", "Pia Payer");
+  await chooseCard(page);
+  const url = page.url();
+  await page.getByTestId("ticket-type").selectOption("child");
+  await totalIs(page, "$20.00");
+
+  await page.getByText("Have a promo code?").click();
+  await page.getByTestId("code").fill("winter");
+  await page.getByTestId("code").press("Enter");
+  await page.getByTestId("code-fault").filter({ hasText: "not valid" }).waitFor();
+  await inspect(page, "wrong-code");
+  await page.getByTestId("code").fill("spring");
+  await page.getByTestId("code").press("Enter");
+  await totalIs(page, "$15.00");
+  assert.match(await page.getByTestId("order-summary").innerText(), /Discount: SPRING\s+−\$5\.00[^]*19% tax\s+\$2\.39/);
+  await inspect(page, "code");
+
+  assert.equal(page.url(), url);
+  assert.equal(await page.getByLabel("Name").inputValue(), "Pia Payer");
+  assert.equal(await page.getByTestId("payment-form").getAttribute("data-amount"), "1500");
+  await page.getByTestId("pay").filter({ hasText: "$15.00" }).click();
+  await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
+  assert.deepEqual(wrong, []);
+  await context.close();
+});
+
+test("without JavaScript, a link's code reaches the hold, and an unsaved change is shown before it is charged", async () => {
+  const { context, page } = await newPerson(browser, node.url, { viewport: PHONE, javaScriptEnabled: false });
+  await page.goto(`/performances/${performance}?code=winter`);
+  await page.getByTestId("code-rejected").waitFor();
+  await page.goto(`/events/${event}?code=spring`);
+  await page.getByTestId("performance").click();
+  await page.getByTestId("code-notice").filter({ hasText: "25% off" }).waitFor();
+  const response = await context.request.get(page.url());
+  assert.match(response.headers()["cache-control"], /private/);
+  await page.getByTestId("best-available").getByRole("button").click();
+  await totalIs(page, "$60.00");
+
+  await page.getByLabel("E-mail", { exact: true }).fill("noa@example.org");
+  await page.getByLabel("Name").fill("Noa Script");
+  await page.getByTestId("ticket-type").last().selectOption("child");
+  await page.getByTestId("pay").click();
+  await page.getByTestId("review").waitFor();
+  await totalIs(page, "$45.00");
+  await page.getByTestId("remove-code").click();
+  await totalIs(page, "$60.00");
+  assert.equal(await page.getByLabel("Name").inputValue(), "Noa Script");
+  await context.close();
+});
