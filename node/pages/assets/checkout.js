@@ -1,6 +1,5 @@
 /** The checkout: how long the seats are kept, and that a payment takes a moment. */
 
-import "./checkout-choices.js";
 import { announcer } from "./elements.js";
 import { t } from "./texts.js";
 import { clock } from "./words.js";
