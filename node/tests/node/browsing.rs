@@ -109,6 +109,7 @@ async fn last_seats_show_on_the_button_and_on_the_home_page() {
     // A sale does not change the catalog, so guests see it when the cached page expires.
     tokio::time::sleep(std::time::Duration::from_secs(1)).await;
     assert_eq!(values_after(body_text(&browser.get(&path).await), "class=\"showing "), ["full", "open"]);
+    assert_eq!(body_text(&browser.get(&path).await).matches("#waitlist\"").count(), 1);
     assert_eq!(shelved(), 0);
     show.close().await;
 }

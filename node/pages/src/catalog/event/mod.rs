@@ -68,6 +68,8 @@ pub(crate) struct EventPage {
     follow: Option<FollowButton>,
     /// The page where visitors can ask to be notified when tickets are available.
     remind: Option<String>,
+    /// Whether sold-out performances offer a waitlist.
+    has_waitlist: bool,
     listing: Option<ListMembership>,
 }
 
@@ -181,6 +183,7 @@ pub(crate) async fn build_event_page(
             .take(VENUES_SHOWN_MAX)
             .collect(),
         remind: showtimes.waitlist_href().filter(|_href| can_remind),
+        has_waitlist: can_remind,
         showtimes,
         preview_key: visit.preview_key().to_owned(),
         address: format!("{}/events/{id}", front.0),

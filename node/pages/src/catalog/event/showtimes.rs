@@ -222,6 +222,18 @@ impl Showtimes {
     }
 }
 
+impl DayShowtimes {
+    /// Returns the performance whose state labels the day's tab, if every performance of the day is sold out,
+    /// cancelled or over. A sold-out one takes precedence, because it has a waitlist.
+    pub(super) fn unavailable(&self) -> Option<&ShowtimeButton> {
+        let showings = || self.stages.iter().flat_map(|stage| &stage.showings);
+        if showings().any(|showing| !matches!(showing.state, "full" | "over")) {
+            return None;
+        }
+        showings().min_by_key(|showing| showing.state != "full")
+    }
+}
+
 impl VenueShowtimes {
     /// Returns the price notice if it is the same for every button with a price, so that it is shown only once.
     pub(super) fn shared_price_notice(&self) -> &str {
