@@ -3,7 +3,12 @@
 import { t } from "./texts.js";
 
 const tickets = document.querySelector("[data-keep-until]");
-if (tickets && "serviceWorker" in navigator) keep(Number(tickets.dataset.keepUntil));
+if (tickets && "serviceWorker" in navigator) {
+  const start = () => keep(Number(tickets.dataset.keepUntil));
+  // Starting the worker and fetching the page again must not compete with rendering the tickets.
+  if ("requestIdleCallback" in window) requestIdleCallback(start, { timeout: 1000 });
+  else start();
+}
 
 async function keep(until) {
   try {

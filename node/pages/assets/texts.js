@@ -8,6 +8,8 @@ export const language = document.documentElement.lang || "en";
 const messages = {};
 // Made when they are needed: the first of them takes a phone 50 ms, and most pages' scripts say no number.
 let plurals, numbers;
+/** In these languages, 0 to 999 are written as plain digits and only 1 is singular, so small counts need no formatter. */
+const hasPlainCounts = ["en", "de", "es"].includes(language);
 
 await learn("");
 
@@ -44,7 +46,8 @@ function write(parts, values) {
     if (typeof part === "string") return part;
     const [name, variants] = part;
     const value = values[name];
-    if (variants) return write(variants[value] ?? variants[(plurals ??= new Intl.PluralRules(language)).select(value)] ?? variants.other, values);
-    return typeof value === "number" ? (numbers ??= new Intl.NumberFormat(language)).format(value) : String(value);
+    const isPlain = hasPlainCounts && /^\d{1,3}$/.test(value);
+    if (variants) return write(variants[value] ?? variants[isPlain ? (Number(value) === 1 ? "one" : "other") : (plurals ??= new Intl.PluralRules(language)).select(value)] ?? variants.other, values);
+    return typeof value === "number" && !isPlain ? (numbers ??= new Intl.NumberFormat(language)).format(value) : String(value);
   }).join("");
 }

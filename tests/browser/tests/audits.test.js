@@ -21,7 +21,9 @@ import { PAGES, furnish, signInAs } from "../src/pages.js";
 
 const OUTPUT = resolve(import.meta.dirname, "../../output/audits");
 /** The performance score depends on timing, so only the full audits, which have the machine to themselves, assert it. */
-const PERFORMANCE_MIN = process.env.MARQUEE_FULL ? 60 : 0;
+const PERFORMANCE_MIN = process.env.MARQUEE_FULL ? 95 : 0;
+/** Staff pages with a seat map that do not reach that score. */
+const PERFORMANCE_EXCEPTIONS = { "organizer-kills": 80 };
 const SCORE_MIN = 95;
 const PAGE_BYTES_MAX = 60_000;
 const ATTEMPTS = 3;
@@ -123,10 +125,10 @@ describe("Lighthouse gives 95 and more", () => {
           continue;
         }
         if (!seen || total(again) > total(seen) || again.first_contentful_paint_ms < seen.first_contentful_paint_ms) seen = again;
-        if (faults(seen).length === 0) break;
+        if (faults(kind, seen).length === 0) break;
       }
       results[kind.name] = { ...results[kind.name], ...seen };
-      assert.deepEqual(faults(seen), []);
+      assert.deepEqual(faults(kind, seen), []);
     });
   }
 });
@@ -154,11 +156,11 @@ function total({ scores }) {
 }
 
 /**
- * What of a look is not good enough. How fast a page was depends on machine and browser: when it was first painted is told in
- * the summary only, and the score for performance has a bound of its own, below which no machine explains it.
+ * Lists the scores and sizes that miss their targets. The time of the first paint depends on the machine, so it is only reported.
  */
-function faults({ scores, failed, bytes }) {
-  const min = (name) => (name === "performance" ? PERFORMANCE_MIN : SCORE_MIN);
+function faults(kind, { scores, failed, bytes }) {
+  const performanceMin = Math.min(PERFORMANCE_MIN, PERFORMANCE_EXCEPTIONS[kind.name] ?? 100);
+  const min = (name) => (name === "performance" ? performanceMin : SCORE_MIN);
   const low = Object.entries(scores).filter(([name, score]) => score < min(name));
   const found = low.map(([name, score]) => `${name} ${score}: ${failed.filter((line) => line.startsWith(name)).join("; ")}`);
   if (bytes.page >= PAGE_BYTES_MAX) found.push(`the page is ${bytes.page} bytes`);
