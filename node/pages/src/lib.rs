@@ -31,9 +31,10 @@
 //!   every change received. `live` has `data-state` (`waiting`, `live`, `reset`). Select seats with the
 //!   `[data-seat-id]` checkboxes in `seat-list` (first open the `<details>` of the section and the row) or on
 //!   `seat-map-canvas`. The selection appears in `basket-seat[data-seat-id]`, `basket-total` and
-//!   `basket-continue`. Errors appear in `notices`, along with `proposal-take`, `proposal-other` and
-//!   `find-nearest`. `hint-apart` and `hint-single` warn about a selection, and `line` warns that the map is
-//!   not live.
+//!   `basket-continue`. On a phone, the bottom bar has `chosen-seats` and the only visible `[data-continue]`.
+//!   The best available seats are described in `proposal`, with `proposal-other`. Errors appear in `notices`,
+//!   along with `find-nearest`. `hint-apart` and `hint-single` warn about a selection, and `line` warns that
+//!   the map is not live.
 //! - Waiting room: `room[data-state]`, `room-join`, `room-position`, `room-countdown` and `room-message`.
 //! - Checkout: `checkout`, `countdown`, `extend`, `release`, `pay`, and `payment-form[data-ready]`, which
 //!   contains the gateway's iframe.

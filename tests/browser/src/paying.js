@@ -7,7 +7,7 @@ export async function checkOut(page, performance, email, name) {
   await openSeats(page, performance);
   await page.getByTestId("best-available").getByLabel("Tickets").fill("1");
   await page.getByRole("button", { name: "Find the best seats" }).click();
-  await page.getByTestId("proposal-take").click();
+  await page.locator("[data-continue]:visible").click();
   await page.waitForURL("**/checkout/**");
   await page.getByLabel("E-mail", { exact: true }).fill(email);
   await page.getByLabel("Name").fill(name);

@@ -52,9 +52,9 @@ test("from the event to the tickets and back to the money, by keys alone", async
   await press(page, page.getByRole("button", { name: "Clear" }));
   await page.waitForFunction(() => document.querySelectorAll("[data-testid=basket-seat]").length === 0);
 
-  // The best available, from the form, taken from the notice.
+  // The best available, from the form, then on to the checkout.
   await press(page, page.getByRole("button", { name: "Find the best seats" }));
-  await press(page, page.getByTestId("proposal-take"));
+  await press(page, page.getByTestId("basket-continue"));
   await page.waitForURL("**/checkout/**");
 
   await type(page, page.getByLabel("E-mail", { exact: true }), "kay@example.org");

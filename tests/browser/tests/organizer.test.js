@@ -39,7 +39,7 @@ async function signIn(page, role) {
   await type(page, "E-mail", email);
   await type(page, "Password", password);
   await page.keyboard.press("Enter");
-  await page.getByTestId("account-link").waitFor();
+  await page.getByTestId("account-link").waitFor({ state: "attached" });
 }
 
 test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the date is moved with a preview", async () => {

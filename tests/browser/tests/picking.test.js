@@ -120,7 +120,7 @@ test("a restricted view is told on the list, in the basket and before one pays, 
   await openSeats(page, performance);
   // The front row is the best, and one sees little from it.
   await page.getByTestId("best-available").getByRole("button").click();
-  await page.getByTestId("proposal-take").waitFor();
+  await page.getByTestId("proposal").waitFor();
   const proposed = await page.getByTestId("basket-seat").evaluateAll((lines) => lines.map((line) => line.querySelector(".place").textContent));
   assert.ok(proposed.every((place) => /Row B|row B/.test(place)), proposed.join());
   await page.locator("[data-clear]").click();
@@ -219,6 +219,28 @@ test("the view, the colour of a section and the focal point are set in the edito
   await context.close();
 });
 
+test("on a phone, prices come first, the best seats are shown, and one button continues", async () => {
+  const { performance } = await putOnSale(organizer);
+  const { page, wrong, context } = await newPerson(browser, node.url, { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true });
+  const isOnScreen = async (id) => {
+    const { y, height } = await page.getByTestId(id).boundingBox();
+    return y >= 0 && y + height <= 844;
+  };
+  await openSeats(page, performance);
+  assert.ok((await page.getByRole("banner").boundingBox()).height < 60);
+  assert.ok(await isOnScreen("legend"));
+  await page.getByRole("button", { name: "Find the best seats" }).click();
+  await page.getByTestId("proposal").waitFor();
+  assert.ok(await isOnScreen("seat-map-canvas"));
+  assert.match(await page.getByTestId("chosen-seats").innerText(), /^row A, seats \d+ and \d+$/);
+  assert.deepEqual(await page.locator(".button:not(.quiet):visible").allInnerTexts(), ["Continue"]);
+  await page.getByTestId("menu").click();
+  await page.getByTestId("sign-in-link").click();
+  await page.waitForURL("**/sign-in");
+  assert.deepEqual(wrong, []);
+  await context.close();
+});
+
 test("a hall of one price and clear views offers no filter", async () => {
   const { performance } = await putOnSale(organizer);
   const { page, context } = await newPerson(browser, node.url);
@@ -249,7 +271,7 @@ test("a hold at a table is known in other tabs, and its seats are chosen again w
   await page.getByTestId("sight").getByText(/^About \d+ m from the stage$/).waitFor();
   await page.getByTestId("concession").last().selectOption("child");
   assert.deepEqual(await basketOf(page), chosen);
-  assert.equal(await page.getByTestId("proposal-take").count(), 0, "the proposal names a total that is gone");
+  assert.equal(await page.getByTestId("proposal").isVisible(), false, "the proposal names a total that is gone");
   await page.getByTestId("basket-continue").click();
   await bar.getByText(/Reserved for you: \d+:\d\d left/).waitFor();
 

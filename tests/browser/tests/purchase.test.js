@@ -152,7 +152,7 @@ test("a guest picks seats with the keyboard on the map, is declined, pays in two
   await openSeats(page, stage.performance);
   await page.getByTestId("best-available").getByLabel("Tickets").fill("1");
   await page.getByRole("button", { name: "Find the best seats" }).click();
-  await page.getByTestId("proposal-take").click();
+  await page.locator("[data-continue]:visible").click();
   await page.waitForURL("**/checkout/**");
   await page.getByLabel("E-mail", { exact: true }).fill("gail@example.org");
   await page.getByLabel("Name").fill("Gail Guest");

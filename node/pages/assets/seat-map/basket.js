@@ -46,7 +46,8 @@ export class Basket {
     const quantity = choice.quantity();
     this.empty.hidden = quantity > 0;
     for (const element of this.filled) element.hidden = quantity === 0;
-    for (const element of this.totals) element.textContent = money(choice.total(), hall.currency);
+    // An empty basket shows no total, which keeps the slow setup of the currency formatter out of the page load.
+    for (const element of this.totals) element.textContent = quantity > 0 ? money(choice.total(), hall.currency) : "";
     for (const element of this.counts) element.textContent = tickets(quantity);
     for (const button of this.buttons) button.disabled = quantity === 0 || this.isBusy;
     this.#showAreas();

@@ -1,13 +1,14 @@
 /** The map as people use it: picture, gestures, keys and the tip beside a seat. */
 
-import { contains } from "./geometry.js";
+import { contains, Grid } from "./geometry.js";
 import { listen } from "./gestures.js";
-import { Grid } from "./grid.js";
 import { Picture } from "./picture.js";
 import { View } from "./view.js";
 
-/** At this many pixels between neighbours a seat is hit with a fingertip. */
-const PITCH_TOUCHABLE = 22;
+/** At this many pixels between neighbours, a fingertip hits a seat and its number is readable. */
+const PITCH_TOUCHABLE = 32;
+/** Below this many, a press zooms in instead of selecting a seat. */
+const PITCH_SELECTABLE = { mouse: 11, touch: 20 };
 /** Below this many, seats cannot be told apart: what is pointed at is their section. */
 const PITCH_SECTIONS = 7;
 
@@ -29,7 +30,7 @@ export class Chart {
     this.hasFitted = false;
     new ResizeObserver(() => this.#resized()).observe(frame);
     listen(this.canvas, this.view, {
-      pick: (x, y) => this.#pick(x, y),
+      pick: (x, y, isTouch) => this.#pick(x, y, isTouch),
       hover: (x, y) => this.#hover(x, y),
       move: () => this.picture.draw(),
     });
@@ -60,8 +61,12 @@ export class Chart {
   show(seats) {
     const [first] = seats;
     if (first === undefined) return;
-    const mean = (column) => seats.reduce((sum, seat) => sum + column[seat], 0) / seats.length;
-    this.view.reveal(mean(this.hall.x), mean(this.hall.y), PITCH_TOUCHABLE / 100);
+    const { view, hall } = this;
+    const [[left, right], [top, bottom]] = [hall.x, hall.y].map((column) => [Math.min, Math.max].map((end) => end(...seats.map((seat) => column[seat]))));
+    // A large or split party needs a smaller scale, with two seats of margin on each side.
+    const fitting = Math.min(view.width / (right - left + 400), view.height / (bottom - top + 400));
+    view.zoom(Math.min(fitting, Math.max(view.scale, PITCH_TOUCHABLE / 100)) / view.scale);
+    view.centre((left + right) / 2, (top + bottom) / 2);
     this.#hover();
     this.on.look(first);
     this.picture.draw();
@@ -103,9 +108,10 @@ export class Chart {
     this.picture.draw();
   }
 
-  #seatAt(px, py) {
+  /** The nearest seat, also from the gap between seats. Inside a standing area, only a direct hit counts. */
+  #seatAt(px, py, reachPx = 7) {
     const [x, y] = this.view.toMap(px, py);
-    return this.grid.nearest(x, y, Math.max(50, 7 / this.view.scale));
+    return this.grid.nearest(x, y, this.#areaAt(px, py) ? 50 : Math.max(90, reachPx / this.view.scale));
   }
 
   #areaAt(px, py) {
@@ -113,16 +119,16 @@ export class Chart {
     return this.hall.areas.find((area) => contains(area.outline, x, y));
   }
 
-  #pick(px, py) {
+  #pick(px, py, isTouch) {
     const pitch = this.picture.pitch();
-    const seat = this.#seatAt(px, py);
+    const seat = this.#seatAt(px, py, isTouch ? 24 : undefined);
     if (seat < 0) {
       const area = this.#areaAt(px, py);
       if (area) this.on.area(area);
       return;
     }
     // Too small to hit for certain: the first press brings the place nearer.
-    if (pitch < 11) {
+    if (pitch < PITCH_SELECTABLE[isTouch ? "touch" : "mouse"]) {
       this.view.zoom(PITCH_TOUCHABLE / pitch, px, py);
       const [x, y] = this.view.toFrame(this.hall.x[seat], this.hall.y[seat]);
       this.view.pan((this.view.width / 2 - x) * 0.7, (this.view.height / 2 - y) * 0.7);

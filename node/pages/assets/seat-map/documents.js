@@ -1,7 +1,9 @@
 /** Loads a performance's seats from the geometry and status documents, which caches and any node can serve. */
 
 import { call } from "../api.js";
-import { unpack, WORDS } from "./packed.js";
+
+/** The names of the statuses, by code. */
+export const WORDS = ["free", "held", "booked", "killed"];
 
 /**
  * Resolves to the seats in the form of `GET …/seats`.
@@ -23,4 +25,25 @@ export async function loadSeats(path) {
   }
   // The seat map or the prices have just changed, or this node cannot serve the documents.
   return call("GET", path);
+}
+
+/**
+ * Returns the status code of every seat. The status document and the stream's snapshot pack them into two bits each or
+ * run-length encode them.
+ * @param {{seat_count: number, packed_seats?: string, seat_runs?: string}} status
+ * @returns {number[]}
+ */
+export function unpack({ seat_count: length, packed_seats: packed, seat_runs: runs }) {
+  const bytes = atob(runs ?? packed ?? "");
+  if (!runs) return Array.from({ length }, (_, seat) => (bytes.charCodeAt(seat >> 2) >> ((seat & 3) * 2)) & 3);
+  const codes = Array(length);
+  for (let at = 0, seat = 0, run = 0, shift = 0; at < bytes.length; at++) {
+    const byte = bytes.charCodeAt(at);
+    run |= (byte & 127) << shift;
+    shift += 7;
+    if (byte > 127) continue;
+    codes.fill(run & 3, seat, (seat += run >> 2));
+    run = shift = 0;
+  }
+  return codes;
 }

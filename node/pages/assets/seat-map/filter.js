@@ -69,11 +69,9 @@ export class Filter {
 export function bindLegend(legend, filter) {
   const buttons = [];
   for (const entry of legend.querySelectorAll("[data-category], [data-accessible]")) {
-    const button = document.createElement("button");
-    button.type = "button";
-    button.className = "legend-key";
-    button.append(...entry.childNodes);
-    entry.append(button);
+    // The page already has the button, so the legend keeps its size.
+    const button = entry.querySelector("button");
+    button.disabled = false;
     const category = filter.hall.categories.findIndex(({ key }) => key === entry.dataset.category);
     const isPressed = () => (category < 0 ? filter.onlyAccessible : filter.categories.has(category));
     button.addEventListener("click", () => {
@@ -126,5 +124,8 @@ export function bindFilter(form, filter, say) {
     pending = setTimeout(() => say(words()), 300);
   });
   reset.addEventListener("blur", () => (reset.hidden = !filter.isOn()));
-  for (const input of [least, most]) input.setAttribute("aria-description", prices.length > 0 ? `${money(prices[0], hall.currency)} – ${money(prices.at(-1), hall.currency)}` : "");
+  // Set on focus, which keeps the slow setup of the currency formatter out of the page load.
+  form.addEventListener("focusin", () => {
+    for (const input of [least, most]) input.setAttribute("aria-description", prices.length > 0 ? `${money(prices[0], hall.currency)} – ${money(prices.at(-1), hall.currency)}` : "");
+  });
 }

@@ -6,11 +6,11 @@ import { money } from "../words.js";
 import { middle, propose, proposeApart } from "./proposal.js";
 
 export class Finder {
-  /** @param on.tell shows a notice with buttons, on.show brings seats into sight, on.hold goes on to pay */
+  /** @param on.tell shows a notice, on.say announces a text, on.chart is the map, on.proposal is the element below it */
   constructor(hall, neighbours, choice, filter, on) {
     Object.assign(this, { hall, neighbours, choice, filter, on });
     // A proposal speaks of what is chosen: it goes when that changes.
-    choice.onChange(() => this.offered?.remove());
+    choice.onChange(() => (on.proposal.hidden = true));
   }
 
   /** What the form for the best available seats asks for. */
@@ -38,8 +38,8 @@ export class Finder {
       return this.on.tell("warn", `${t("no-seats-found", { count: quantity })} ${more}`);
     }
     this.choice.replace(seats, seats.map(() => concession));
-    this.on.show(seats);
     this.#offer(seats, areTogether);
+    this.#show(seats);
   }
 
   #offer(seats, areTogether) {
@@ -49,12 +49,21 @@ export class Finder {
       this.refused.push(new Set(seats));
       this.#best();
     };
-    this.offered = this.on.tell(
-      "good",
-      words,
-      make("button", { type: "button", class: "button compact", onclick: this.on.hold, "data-testid": "proposal-take" }, t("take-them")),
-      make("button", { type: "button", class: "button quiet compact", onclick: another, "data-testid": "proposal-other" }, t("show-others")),
-    );
+    const { proposal, say } = this.on;
+    const button = make("button", { type: "button", class: "button quiet compact", onclick: another, "data-testid": "proposal-other" }, t("show-others"));
+    proposal.replaceChildren(make("p", {}, words), button);
+    proposal.hidden = false;
+    proposal.scrollIntoView({ block: "nearest" });
+    // The form scrolls out of view, so the focus follows. This also closes a phone's keyboard.
+    button.focus({ preventScroll: true });
+    say(words);
+  }
+
+  /** @param {number[]} seats */
+  #show(seats) {
+    const { chart } = this.on;
+    chart.show(seats);
+    chart.frame.scrollIntoView({ block: "nearest" });
   }
 
   /** As many as are chosen, side by side, as near as may be to the first of them. */
@@ -66,7 +75,7 @@ export class Finder {
     const seats = propose(hall, neighbours, { quantity: choice.seats.size, fits, near });
     if (seats.length === 0) return this.on.tell("warn", t("none-together", { seats: choice.seats.size }));
     choice.replace(seats, concessions);
-    this.on.show(seats);
+    this.#show(seats);
     this.on.say(t("places-selected", { places: this.neighbours.places(seats) }));
   }
 
@@ -81,7 +90,7 @@ export class Finder {
     if (seats.length === 0) seats = proposeApart(hall, neighbours, { quantity: lost.length, fits, near: { x, y }, beside: chosen });
     if (seats.length === 0) return this.on.tell("warn", t("nothing-like-it"));
     for (const seat of seats) choice.toggle(seat);
-    this.on.show([...choice.seats.keys()]);
+    this.#show([...choice.seats.keys()]);
     this.on.say(t("places-selected", { places: this.neighbours.places(seats) }));
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Pointer, wheel and keys on the map: one pointer pans, two pinch, the wheel zooms; a short press picks.
  *
- * `on.pick(x, y)` is called with a place in the frame, `on.hover(x, y)` likewise or with nothing when the pointer left,
+ * `on.pick(x, y, isTouch)` is called with a point in the frame, `on.hover(x, y)` likewise or with nothing when the pointer left,
  * `on.move()` when the view changed.
  */
 
@@ -55,7 +55,7 @@ export function listen(canvas, view, on) {
     delete canvas.dataset.over;
     if (event.type === "pointerup" && pointers.size === 0 && moved < STILL) {
       const { x, y } = at(event);
-      on.pick(x, y);
+      on.pick(x, y, event.pointerType === "touch");
     }
   };
   canvas.addEventListener("pointerup", lift);

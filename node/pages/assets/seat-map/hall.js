@@ -6,7 +6,7 @@
 
 import { digitsOf } from "../currency.js";
 import { t, texts } from "../texts.js";
-import { WORDS } from "./packed.js";
+import { WORDS } from "./documents.js";
 
 export const FREE = 0;
 export const HELD = 1;

@@ -22,14 +22,11 @@ export class Hints {
   }
 
   #apart() {
-    const { hall, choice, neighbours } = this;
+    const { choice, neighbours } = this;
     if (choice.seats.size < 2) return undefined;
     const groups = neighbours.groups(choice.seats.keys());
     if (groups.length < 2) return undefined;
-    const places = list(groups.map((group) => {
-      const told = { seats: list(group.map((seat) => hall.numbers[seat])) };
-      return hall.say(group.length === 1 ? "row-and-seat" : "row-and-seats", hall.row(group[0]), told);
-    }));
+    const places = neighbours.rowsAndSeats(choice.seats.keys());
     const words = choice.seats.size === 2 ? t("two-apart", { places }) : t("some-apart", { places });
     return make(
       "p",

@@ -1,14 +1,16 @@
 /** What is written on the map: stage, areas, sections and rows, each where it has room. */
 
-import { t } from "../texts.js";
+import { known, t } from "../texts.js";
 import { extent, roomiest, tableTop } from "./geometry.js";
 
 /** Below this many pixels between neighbours, a section's name stands on its seats; above, in front of them. */
 const PITCH_NEAR = 9;
+/** From this many pixels on, a row that the frame cuts off is labeled at the edge. */
+const PITCH_EDGE_LABELS = 20;
 
 export class MapWords {
-  constructor(hall, view) {
-    Object.assign(this, { hall, view });
+  constructor(hall, view, grid, redraw) {
+    Object.assign(this, { hall, view, grid, redraw });
     this.sections = measureSections(hall);
     this.areas = hall.areas.map((area) => roomiest(area.outline));
     this.tables = new Map(hall.rows.filter((row) => row.table).map((row) => [row, tableTop(hall, row)]).filter(([, top]) => top));
@@ -30,9 +32,12 @@ export class MapWords {
     context.textBaseline = "middle";
     this.fontSet = 0;
     const pitch = view.scale * 100;
-    if (hall.stage?.label) {
-      const { x, y, width, height } = extent(hall.stage.outline);
-      this.#word(hall.stage.label, x, y, { weight: 600, size: 13, colour: colours.soft, room: width * view.scale - 8, tall: height * view.scale });
+    if (hall.stage) {
+      const { label, shape, outline } = hall.stage;
+      const { x, y, width, height } = extent(outline);
+      // A screen is thinner than its label, which then gets a background.
+      const look = { weight: 600, size: 13, colour: colours.soft, room: width * view.scale - 8, pill: height * view.scale < 16 };
+      this.#word(label || known(`map-label-${shape}`) || t("map-label-stage"), x, y, look);
     }
     for (const [index, area] of hall.areas.entries()) {
       const { x, y, width } = this.areas[index];
@@ -64,9 +69,17 @@ export class MapWords {
 
   #rowLabels(pitch) {
     const { view, colours } = this;
-    const look = { weight: 600, size: Math.round(Math.min(14, pitch * 0.5)), colour: colours.soft, room: Infinity };
+    const look = { weight: 600, size: Math.round(Math.min(14, pitch * 0.7)), colour: colours.soft, room: Infinity };
     const [[left, top], [right, bottom]] = [view.toMap(-60, -20), view.toMap(view.width + 60, view.height + 20)];
     for (const { text, x, y } of this.labels) if (x > left && x < right && y > top && y < bottom) this.#word(text, x, y, look);
+    if (pitch < PITCH_EDGE_LABELS) return;
+    // Only a zoomed map needs the module. If it fails to load, rows keep the labels at their ends.
+    this.edgeLabelsRequest ??= import("./edge-labels.js").then(({ edgeLabels }) => {
+      this.edgeLabels = edgeLabels;
+      this.redraw();
+    }, () => {});
+    const edgeLook = { ...look, colour: colours.ink, pill: true };
+    for (const { text, x, y } of this.edgeLabels?.(this.hall, view, this.grid, (text) => this.#width(text, look)) ?? []) this.#word(text, x, y, edgeLook);
   }
 
   /** Setting a font has the browser look at styles, also when it is the same. */
@@ -88,10 +101,10 @@ export class MapWords {
   }
 
   /** Writes a word around a point of the map, if it is seen and there is room. */
-  #word(text, x, y, { weight, size, colour, room, up = 0, pill = false, tall = Infinity }) {
+  #word(text, x, y, { weight, size, colour, room, up = 0, pill = false }) {
     const { context, view, colours } = this;
     const width = this.#width(text, { weight, size });
-    if (width > room || size > tall) return;
+    if (width > room) return;
     const [px, py] = view.toFrame(x, y);
     if (px < -width || py < -40 || px > view.width + width || py > view.height + 40) return;
     if (pill) {

@@ -57,6 +57,18 @@ export class Neighbours {
   }
 
   /**
+   * `row C, seats 5 and 6`
+   * @param {Iterable<number>} seats
+   */
+  rowsAndSeats(seats) {
+    const { hall } = this;
+    return list(this.groups(seats).map((group) => {
+      const values = { seats: list(group.map((seat) => hall.numbers[seat])) };
+      return hall.say(group.length === 1 ? "row-and-seat" : "row-and-seats", hall.row(group[0]), values);
+    }));
+  }
+
+  /**
    * Free seats that these would leave alone between what is taken: nobody buys a single seat gladly. Where a party cannot
    * sit without leaving one, nothing is said.
    */

@@ -36,20 +36,28 @@ function notice(kind, words, ...actions) {
   return element;
 }
 
+/** Ends the current task. Startup runs in several short tasks, so that a slow phone stays responsive. */
+function nextTask() {
+  return new Promise((resolve) => setTimeout(resolve));
+}
+
 async function start() {
   let hall;
   try {
     const [seats, { offer }] = [await loadSeats(`${api}/seats`), root.dataset];
+    await nextTask();
     hall = offer ? (await import("./code.js")).hallWithCode(seats, JSON.parse(offer)) : new Hall(seats);
   } catch (error) {
     failed(error);
     return;
   }
+  await nextTask();
   const choice = new Choice(hall, Number(root.dataset.ticketLimit) || 100);
   const filter = new Filter(hall);
   const neighbours = new Neighbours(hall);
   const basket = new Basket(root, hall, choice, (words) => notice("warn", words));
   const pick = picker(hall, choice);
+  await nextTask();
   const chart = new Chart(root.querySelector(".map-frame"), hall, describer(hall, choice, (seat) => chart.picture.own.has(seat)), (seat) => filter.fits(seat), {
     pick,
     say,
@@ -64,14 +72,18 @@ async function start() {
   let loaded;
   /** The sketch is drawn by a module that is loaded when somebody looks at a seat first. */
   const sight = () => (loaded ??= import("./sight.js").then(({ Sight }) => new Sight(part("sight"), hall, chart.grid)));
-  const find = finding(({ Finder }) => new Finder(hall, neighbours, choice, filter, { tell: notice, show: (seats) => chart.show(seats), hold: go, say }));
+  const find = finding(({ Finder }) => new Finder(hall, neighbours, choice, filter, { tell: notice, chart, proposal: part("proposal"), say }));
   const go = () => hold(hall, neighbours, choice, basket, find);
-  choice.onChange(() => chart.choose(choice.seats.keys()));
+  choice.onChange(() => {
+    chart.choose(choice.seats.keys());
+    part("chosen-seats").textContent = neighbours.rowsAndSeats(choice.seats.keys());
+  });
   filter.onChange(() => chart.filterChanged());
+  await nextTask();
   new SeatList(part("seat-list"), part("seat-search"), hall, choice, filter, pick);
   choice.onChange(() => choice.seats.size > 0 && hint(hall, neighbours, choice, find));
   bindBest(part("best-available"), find);
-  bindLegend(part("legend"), filter);
+  for (const legend of root.querySelectorAll(".legend")) bindLegend(legend, filter);
   if (part("filter")) bindFilter(part("filter"), filter, say);
   bindSheet(root);
   bindTools(chart, hall, sight);
@@ -182,6 +194,7 @@ function bindTools(chart, hall, sight) {
 function watch(hall, neighbours, choice, basket, find) {
   hall.onChange((seats, areas) => {
     root.dataset.seq = hall.seq;
+    if (seats.some((seat) => hall.isFree(seat)) || hall.areas.some((area) => area.free > 0)) root.querySelector("#best").hidden = false;
     // What we are holding ourselves just now changes too.
     if (basket.isBusy) return;
     const lost = choice.dropTaken(seats);

@@ -22,7 +22,7 @@ export class Picture {
     this.isFocusShown = false;
     this.painter = new SeatPainter(hall, grid, fits);
     this.tiles = new Tiles(hall, this.painter);
-    this.words = new MapWords(hall, view);
+    this.words = new MapWords(hall, view, grid, () => this.draw());
     this.stage = hall.stage && outline(hall.stage.outline);
     this.areas = hall.areas.map((area) => outline(area.outline));
     this.readColours();

@@ -6,7 +6,7 @@
  */
 
 import { make } from "../elements.js";
-import { language, t } from "../texts.js";
+import { t } from "../texts.js";
 import { money } from "../words.js";
 
 /** So long after the last letter the list is searched. */
@@ -78,9 +78,9 @@ export class SeatList {
 
   /** Shows what fits: sections by name, or by a row of that label; then only these rows. */
   #sift() {
-    const asked = (this.search?.value ?? "").trim().toLocaleLowerCase(language);
-    const has = (name) => name.toLocaleLowerCase(language).includes(asked);
-    const is = (row) => [row.table ?? row.label, this.hall.say("row-name", row)].some((name) => name.toLocaleLowerCase(language) === asked);
+    const asked = (this.search?.value ?? "").trim().toLowerCase();
+    const has = (name) => name.toLowerCase().includes(asked);
+    const is = (row) => [row.table ?? row.label, this.hall.say("row-name", row)].some((name) => name.toLowerCase() === asked);
     let isSomething = false;
     for (const entry of this.entries) {
       if (!entry.section) continue;

@@ -10,7 +10,7 @@ import { FREE } from "./hall.js";
 /** From so many pixels between neighbours on, seats are round; below, they are squares without a picture of their own. */
 const PITCH_ROUND = 6;
 const PITCH_MARKS = 14;
-const PITCH_NUMBERS = 26;
+const PITCH_NUMBERS = 22;
 const RIBBON = 150;
 /** How far the ground of a table reaches beyond its top. */
 const TABLE_GROUND = 108;
@@ -177,11 +177,11 @@ export class SeatPainter {
     const { hall } = this;
     context.textAlign = "center";
     context.textBaseline = "middle";
-    context.font = `600 34px ${this.font}`;
+    context.font = `600 44px ${this.font}`;
     for (const seat of seats) {
       if (hall.isSpecial(seat) || !this.fits(seat)) continue;
       context.fillStyle = inkOn(hall.categories[hall.category[seat]].color);
-      context.fillText(hall.numbers[seat], hall.x[seat], hall.y[seat] + 2, 70);
+      context.fillText(hall.numbers[seat], hall.x[seat], hall.y[seat] + 2, 64);
     }
   }
 }

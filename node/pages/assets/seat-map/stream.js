@@ -1,5 +1,5 @@
 import { base, credentials, unreachable } from "../nodes.js";
-import { unpack, WORDS } from "./packed.js";
+import { unpack, WORDS } from "./documents.js";
 
 /** Follows a performance's changes by server-sent events, and says whether the picture is live. */
 

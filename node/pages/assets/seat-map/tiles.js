@@ -132,7 +132,8 @@ export class Tiles {
       const side = SIDE / scaleOf(step);
       const [x, y] = [place.column * side, place.row * side];
       if (tile) context.drawImage(tile.canvas, x, y, side, side);
-      else this.#drawBefore(context, step, { left: x, top: y, right: x + side, bottom: y + side });
+      // Rasterizing the overview would block the first frames of a small hall, whose tiles are ready soon anyway.
+      else if (isCopied || this.shown !== undefined) this.#drawBefore(context, step, { left: x, top: y, right: x + side, bottom: y + side });
     }
     if (wanted.length === 0) this.shown = step;
     this.#forget(step, seen.length);

@@ -14,7 +14,7 @@ export class View {
     const [x, y] = this.toMap(this.width / 2, this.height / 2);
     Object.assign(this, { width, height });
     if (wasFitted) this.fit();
-    else this.#centre(x, y);
+    else this.centre(x, y);
   }
 
   scaleMin() {
@@ -32,7 +32,7 @@ export class View {
 
   fit() {
     this.scale = this.scaleMin();
-    this.#centre(this.mapWidth / 2, this.mapHeight / 2);
+    this.centre(this.mapWidth / 2, this.mapHeight / 2);
   }
 
   /** Zooms by a factor, keeping what is at this pixel where it is. */
@@ -54,12 +54,12 @@ export class View {
   reveal(x, y, scale = this.scale) {
     if (scale > this.scale) {
       this.scale = Math.min(scale, this.scaleMax());
-      this.#centre(x, y);
+      this.centre(x, y);
       return;
     }
     const [px, py] = this.toFrame(x, y);
     const margin = Math.min(80, this.width / 4, this.height / 4);
-    if (px < margin || py < margin || px > this.width - margin || py > this.height - margin) this.#centre(x, y);
+    if (px < margin || py < margin || px > this.width - margin || py > this.height - margin) this.centre(x, y);
   }
 
   toMap(px, py) {
@@ -70,7 +70,7 @@ export class View {
     return [(x - this.left) * this.scale, (y - this.top) * this.scale];
   }
 
-  #centre(x, y) {
+  centre(x, y) {
     this.left = x - this.width / 2 / this.scale;
     this.top = y - this.height / 2 / this.scale;
     this.#clamp();

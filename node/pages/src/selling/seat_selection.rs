@@ -62,6 +62,8 @@ struct PerformancePage {
     order_fees: Option<String>,
     has_seats: bool,
     has_areas: bool,
+    /// Hides the best-available form until a seat is released.
+    is_sold_out: bool,
     has_accessible: bool,
     has_restricted: bool,
     /// Maximum number of tickets that can be selected.
@@ -238,6 +240,7 @@ fn build_page(
         order_fees: order_fee_notice(texts, &showing.performance),
         has_seats: !hall.map.seats.is_empty(),
         has_areas: !hall.map.areas.is_empty(),
+        is_sold_out,
         has_accessible: has(SeatFlags::ACCESSIBLE),
         has_restricted: has(SeatFlags::RESTRICTED_VIEW),
         limit,

@@ -125,7 +125,6 @@ no-seats-found = { $count ->
 }
 best-for-you = Die besten für Sie: { $places }, zusammen { $total }.
 not-side-by-side = Nicht nebeneinander, aber nah beieinander: { $places }, zusammen { $total }.
-take-them = Diese Plätze nehmen
 show-others = Andere zeigen
 none-together = { $seats } Plätze nebeneinander gibt es nicht mehr.
 places-selected = { $places } ausgewählt.

@@ -130,7 +130,6 @@ no-seats-found = { $count ->
 }
 best-for-you = Best available: { $places }. Total { $total }.
 not-side-by-side = Not side by side, but close together: { $places }. Total { $total }.
-take-them = Take these seats
 show-others = Show others
 none-together = We could not find { $seats } seats together.
 places-selected = { $places } selected.

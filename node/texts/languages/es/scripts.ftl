@@ -125,7 +125,6 @@ no-seats-found = { $count ->
 }
 best-for-you = Las mejores para usted: { $places }, { $total } en total.
 not-side-by-side = No juntas, pero cerca: { $places }, { $total } en total.
-take-them = Elegir estas butacas
 show-others = Mostrar otras
 none-together = Ya no hay { $seats } butacas juntas.
 places-selected = { $places } seleccionadas.
