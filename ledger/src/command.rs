@@ -421,6 +421,10 @@ pub enum Command {
     /// transferred are unaffected. Requires feature level 6.
     #[stored(since = 6)]
     ChangeBuyer(BuyerChange),
+    /// Like [`ChangeBuyer`](Self::ChangeBuyer), but on the buyer's own request and within the
+    /// [limits](crate::buyer_correction) for that. Requires feature level 12.
+    #[stored(since = 12)]
+    CorrectBuyer(BuyerChange),
     /// Extends an order's hold to two minutes from now while its payment is queued for the gateway. The hold
     /// never extends beyond 30 minutes after the order was placed. Requires feature level 6.
     #[stored(since = 6, fields = 1)]
@@ -574,6 +578,7 @@ impl Command {
             | Self::AwaitTurn { order }
             | Self::Cancel(Cancellation { order, .. })
             | Self::SettleDebt(DebtSettlement { order, .. })
+            | Self::CorrectBuyer(BuyerChange { order, .. })
             | Self::ChangeBuyer(BuyerChange { order, .. }) => order.partition(),
             Self::TransferTicket { ticket, .. }
             | Self::AcceptTicket { ticket, .. }

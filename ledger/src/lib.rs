@@ -58,6 +58,7 @@ mod apply;
 pub mod audit;
 mod best_available;
 mod booking_number;
+pub mod buyer_correction;
 mod cache;
 pub mod change;
 pub mod checkout;

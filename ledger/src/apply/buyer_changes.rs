@@ -14,6 +14,11 @@ use crate::order::{Buyer, Order, OrderStatus, TicketStatus};
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
+    pub(super) fn correct_buyer(&mut self, change: &BuyerChange) -> CommandResult {
+        self.load_order(change.order)?.check_buyer_correction(self.at.now_ms)?;
+        self.change_buyer(change)
+    }
+
     pub(super) fn change_buyer(&mut self, change: &BuyerChange) -> CommandResult {
         let BuyerChange { order, buyer, secret, reason, by } = change;
         let mut order = self.load_order(*order)?;

@@ -441,6 +441,7 @@ impl LedgerEntry<'_> {
             Command::Exchange(request) => self.place_exchange_hold(request),
             Command::SettleDebt(settlement) => self.settle_debt(settlement),
             Command::ClosePeriod(closing) => self.close_period(closing),
+            Command::CorrectBuyer(change) => self.correct_buyer(change),
             Command::ChangeBuyer(change) => self.change_buyer(change),
             Command::Document(command) => self.apply_document_command(command),
             Command::WithdrawMarketingConsent { order, by } => self.withdraw_marketing_consent(*order, *by),

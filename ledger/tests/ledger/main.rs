@@ -17,6 +17,7 @@
 
 mod accounting;
 mod booking_numbers;
+mod buyer_corrections;
 mod caches;
 mod category_renumbering;
 mod documents;
