@@ -558,6 +558,7 @@ routes! {
     POST   "/checkout/{id}/extension"                        Id            Holder    Usual Small => PAGE_EXTENSION;
     POST   "/checkout/{id}/release"                          Id            Holder    Usual Small => PAGE_RELEASE;
     GET    "/bookings"                                       FullNode      Anyone    Usual Small => PAGE_BOOKINGS;
+    POST   "/bookings"                                       FullNode      Anyone    Usual Small => PAGE_BOOKINGS_FORGET;
     GET    "/bookings/{id}"                                  Id            Holder(ViewOrders) Usual Small => PAGE_BOOKING;
     GET    "/bookings/{id}/tickets.pdf"                      Id            Holder(EditOrders) Usual Small => PAGE_TICKETS;
     POST   "/bookings/{id}/documents"                        Id            Holder(Refund) Usual Small => PAGE_DOCUMENTS_POST;
@@ -567,6 +568,8 @@ routes! {
     POST   "/bookings/{id}/cancel"                           Id            Holder(Refund) Usual Small => PAGE_CANCEL_POST;
     GET    "/bookings/{id}/erasure"                          Id            Holder    Usual Small => PAGE_BOOKING_ERASURE;
     POST   "/bookings/{id}/erasure"                          Id            Holder    Usual Small => PAGE_BOOKING_ERASURE_POST;
+    POST   "/bookings/{id}/email"                            Id            Holder    Usual Small => PAGE_EMAIL_CORRECTION;
+    GET    "/bookings/{id}/question"                         Id            Holder    Usual Small => PAGE_BOOKING_QUESTION;
     POST   "/bookings/{id}/coming"                           Id            Holder    Usual Small => PAGE_COMING;
     POST   "/bookings/{id}/consent-withdrawal"               Id            Holder    Usual Small => PAGE_CONSENT_WITHDRAWAL;
     POST   "/bookings/{id}/tickets/{index}/transfer"         Id            Holder    Usual Small => PAGE_TRANSFER;

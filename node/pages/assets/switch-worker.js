@@ -21,7 +21,9 @@ addEventListener("message", (event) => event.waitUntil(event.data.ticket ? keep(
 addEventListener("fetch", (event) => {
   if (event.request.mode !== "navigate") return;
   // What was somebody's own does not stay for whoever comes next.
-  if (new URL(event.request.url).pathname === "/sign-out") event.waitUntil(caches.delete(TICKETS));
+  const { pathname } = new URL(event.request.url);
+  const forgetsBookings = pathname === "/bookings" && event.request.method === "POST";
+  if (pathname === "/sign-out" || forgetsBookings) event.waitUntil(caches.delete(TICKETS));
   event.respondWith(open(event));
 });
 

@@ -94,7 +94,7 @@ async fn transfer_recipient_is_emailed_about_their_own_ticket_only() {
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let cancelled = show.post(&cancellation, &[("authorization", &organizer)], &named).await;
     assert_eq!(cancelled.status, 200, "{cancelled:?}");
-    let lost = wait_for_email(&catcher, "gus@example.com", "Cancelled: Harbour Lights").await;
+    let lost = wait_for_email(&catcher, "gus@example.com", "Tickets canceled: Harbour Lights").await;
     assert!(lost.contains("It is no longer valid"), "{lost}");
 
     let all = catcher.messages();

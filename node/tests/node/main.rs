@@ -19,6 +19,7 @@ mod catalog;
 mod clocks;
 mod cluster;
 mod confined_box_office;
+mod confirmation;
 mod crate_layers;
 mod customer_support;
 mod customers;

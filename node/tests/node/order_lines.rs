@@ -13,7 +13,7 @@ use crate::sales_fixture::SalesFixture;
 use crate::test_node::TestResponse;
 
 /// Sets the ledger's rules: tax on top, an order fee of 2.00, a program for 5.00, donations and a required question.
-async fn set_rules(show: &SalesFixture, tax_percent: &str) {
+pub(crate) async fn set_rules(show: &SalesFixture, tax_percent: &str) {
     let rules = SalesRules {
         tax: Some(Tax {
             rate: tax_percent.parse().unwrap(),

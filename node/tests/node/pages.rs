@@ -70,6 +70,7 @@ impl<'h> Browser<'h> {
         // Booking, conversation and ticket cookies are scoped to their paths.
         let cookies = self.cookies.iter().filter(|(name, _)| match name.as_str() {
             "marquee_order" => path.starts_with("/bookings/") || path.starts_with("/conversations/"),
+            "marquee_bookings" | "marquee_buyer" => path.starts_with("/bookings"),
             "marquee_ticket" => path.starts_with("/tickets/"),
             _ours => true,
         });
@@ -354,6 +355,7 @@ async fn a_guest_buys_and_cancels_without_a_script() {
     let after = browser.follow(&cancelled).await;
     assert_eq!(body_text(&after).matches("data-status=\"cancelled\"").count(), 1, "{}", body_text(&after));
     assert!(body_text(&after).contains("data-testid=\"refund\""));
+    assert!(body_text(&after).contains("Your cancellation is confirmed."));
     let none = browser.submit(&review, &format!("{booking_at}/cancel"), &[("tickets", "")]).await;
     assert_page(&none, 422, "No tickets selected");
     show.close().await;

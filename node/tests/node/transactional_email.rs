@@ -82,7 +82,7 @@ async fn buyer_is_emailed_the_tickets_and_every_change() {
     let cancel = format!("/v1/bookings/{}/cancellation", booked["id"].as_str().unwrap());
     let first = json!({"tickets": [booked["tickets"][0]["id"]], "reason": "A lamp stands there"});
     assert_eq!(show.post(&cancel, &asks, &first).await.status, 200);
-    let told = wait_for_email(&catcher, "ada@example.com", "Cancelled: Harbour Lights").await;
+    let told = wait_for_email(&catcher, "ada@example.com", "Booking updated: Harbour Lights").await;
     assert!(told.contains("refunding $45.00"), "{told}");
     let off = show.post(&format!("{performance}/cancellation"), &asks, &json!({"reason": "Storm"})).await;
     assert_eq!(off.status, 200, "{off:?}");

@@ -118,6 +118,18 @@ impl<'a> Quotas<'a> {
         all
     }
 
+    /// Returns the quotas for a buyer's correction of their e-mail address. Like a transfer, it e-mails tickets
+    /// to a recipient of the caller's choice.
+    pub async fn for_buyer_correction(app: &'a App, network: Option<ClientNetwork>, buyer: &Buyer) -> Self {
+        let (mut all, kind) = (Self::none(app), QuotaKind::TicketEmails);
+        if network.is_some() {
+            let recipient = recipient_key(app, buyer).await;
+            all.add(kind, "transfers_per_recipient", &recipient, 1, settings(app).transfers_per_recipient);
+            all.add_network_email(kind, network);
+        }
+        all
+    }
+
     /// Returns the quotas for booking `seats` seats of a performance without paying.
     pub(crate) async fn for_free_booking(
         app: &'a App,

@@ -198,9 +198,11 @@ impl TicketPrintContext<'_> {
         // The booking number lets someone collect the whole booking at a till, so omit it from transferred
         // tickets.
         let number = ticket.gift.is_none().then(|| BookingNumber::from(order.id).to_string());
+        // The price is the buyer's business, and a transferred ticket is often a gift.
+        let price = ticket.gift.is_none().then(|| texts.money(ticket.place.price, order.currency));
         let facts = [
             self.labeled_field("printed-kind", &words.kind),
-            self.labeled_field("printed-price", &texts.money(ticket.place.price, order.currency)),
+            self.labeled_field("printed-price", &price.unwrap_or_default()),
             self.labeled_field("printed-name", &holder.name),
             self.labeled_field("printed-booking", &number.unwrap_or_default()),
         ];

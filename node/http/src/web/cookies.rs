@@ -144,13 +144,24 @@ pub(crate) fn cookie_name(header: &HeaderValue) -> Option<&str> {
 /// Builds a `Set-Cookie` header. The cookie is hidden from scripts and is not sent with cross-site form
 /// posts.
 pub fn set_cookie_header(app: &App, name: &str, value: &str, max_age_s: u64) -> Option<HeaderValue> {
+    set_path_cookie_header(app, name, value, "/", max_age_s)
+}
+
+/// Like [`set_cookie_header`], for a cookie that the browser sends only to `path` and the pages below it.
+pub fn set_path_cookie_header(
+    app: &App,
+    name: &str,
+    value: &str,
+    path: &str,
+    max_age_s: u64,
+) -> Option<HeaderValue> {
     // With a shared cookie domain, the browser sends the cookie to every node, so the session survives a node
     // failure.
     let domain = app.settings.cluster.accounts.cookie_domain.as_ref();
     let domain = domain.map(|domain| format!("; Domain={domain}")).unwrap_or_default();
     let secure = if app.settings.http.is_https() { "; Secure" } else { "" };
     HeaderValue::try_from(format!(
-        "{name}={value}; Path=/; HttpOnly; SameSite=Lax; Max-Age={max_age_s}{domain}{secure}"
+        "{name}={value}; Path={path}; HttpOnly; SameSite=Lax; Max-Age={max_age_s}{domain}{secure}"
     ))
     .ok()
 }

@@ -63,6 +63,7 @@ pub(crate) async fn show_account(
     let (signed, account) = load_own_account(&visit)?;
     let saved = saved.map(|what| match what.as_str() {
         "proved" => "address-proved-words",
+        "password" => "password-was-reset",
         "sent" => "letter-address-sent",
         _else => "saved",
     });

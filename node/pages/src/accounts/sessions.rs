@@ -337,12 +337,13 @@ pub(crate) async fn sign_in_after_reset(
     email: EmailAddress,
     password: Password,
 ) -> Result<Response, Problem> {
+    let then = "/account?saved=password";
     let (folded, accounts) = (email.folded(), visit.app.accounts());
     let signed_in = accounts.sign_in(None, secret, &[email], password, user_agent(headers)).await;
     if let Err(Error::CodeRequired(link)) = &signed_in {
-        return ask_for_code(visit, link, "/account");
+        return ask_for_code(visit, link, then);
     }
-    Ok(signed_in_redirect(&visit.app, &signed_in?, (headers, &folded), "/account"))
+    Ok(signed_in_redirect(&visit.app, &signed_in?, (headers, &folded), then))
 }
 
 /// Redirects to `then`, setting the session cookies and the cookie that marks this browser as known to the

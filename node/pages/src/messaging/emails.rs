@@ -29,6 +29,7 @@ use marquee_state::support::Author;
 use marquee_texts::{Language, Texts};
 
 use crate::messaging::order_emails::{OrderEmailContext, is_outdated};
+use crate::messaging::receipt::EmailReceipt;
 use crate::messaging::transfer_emails::tickets_transferred_to;
 use crate::selling::downloads::render_calendar_entry;
 
@@ -64,6 +65,8 @@ pub(crate) struct EmailContent {
     pub(crate) action: Option<(String, String)>,
     /// Label and URL of the secondary action.
     pub(crate) instead: Option<(String, String)>,
+    /// Set in the confirmation of a booking.
+    pub(crate) receipt: Option<Box<EmailReceipt>>,
     pub(crate) foot: String,
     /// The organization that the e-mail is about, if it has a profile.
     pub(crate) branding: Option<EmailBranding>,
@@ -248,6 +251,13 @@ impl MessageComposer {
             words.paragraphs.push(texts.with("letter-kept", "places", kept));
         } else {
             words.facts.extend(places.map(EmailListItem::from));
+        }
+        if notice == OrderNotice::Booked {
+            words.receipt = Some(Box::new(self.receipt(texts, &order, &showing, &hall)));
+            // The receipt names the seller of record.
+            if let Some(branding) = &mut words.branding {
+                branding.lines.truncate(1);
+            }
         }
         let number = BookingNumber::from(order.id);
         words.facts.push(format!("{}: {number}", texts.t("booking-number")).into());
@@ -507,6 +517,7 @@ impl EmailContent {
             facts: Vec::new(),
             action: None,
             instead: None,
+            receipt: None,
             foot: texts.t("letter-foot").into_owned(),
             branding: None,
             reply_to: None,
@@ -533,6 +544,7 @@ impl EmailContent {
             .chain(self.paragraphs.iter().cloned())
             .chain([facts])
             .chain(action)
+            .chain(self.receipt.iter().map(|receipt| receipt.plain_text()))
             .chain(self.branding.iter().map(|EmailBranding { lines, terms: (label, link), .. }| {
                 format!("{}\n{label}:\n{link}", lines.join("\n"))
             }))

@@ -6,6 +6,7 @@ pub(crate) mod optional_emails;
 pub(crate) mod order_emails;
 pub(crate) mod payment_alerts;
 pub(crate) mod preferences;
+pub(crate) mod receipt;
 pub(crate) mod refund_text;
 pub(crate) mod sms_and_push;
 pub(crate) mod support_emails;

@@ -1,6 +1,9 @@
 //! The subject and text of e-mails to buyers and ticket holders.
 
-use marquee_http::api::display_text::{distinct_hall_name, format_order_refund_terms, format_venue};
+use marquee_formats::calendar::format_street_address;
+use marquee_http::api::display_text::{
+    distinct_hall_name, format_door_time, format_order_refund_terms, format_venue,
+};
 use marquee_http::messaging::notification_text::{describe_venue_change, kind_and_title_key};
 use marquee_ledger::Order;
 use marquee_ledger::change::{OrderNotice, TicketNotice};
@@ -25,13 +28,25 @@ pub(crate) struct OrderEmailContext<'s> {
 impl OrderEmailContext<'_> {
     pub(crate) fn compose_notice(&self, notice: OrderNotice) -> EmailContent {
         let Self { texts, showing, .. } = *self;
-        let (_kind, key) = kind_and_title_key(notice, Some(showing));
+        let is_partial_return = matches!(notice, OrderNotice::Cancelled { .. })
+            && showing.performance.status != PerformanceStatus::Cancelled
+            && self.order.valid_tickets().next().is_some();
+        let key = if is_partial_return {
+            "confirmation-booking-updated"
+        } else {
+            kind_and_title_key(notice, Some(showing)).1
+        };
         let starts = texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, 0);
         let (hall, venue) = (distinct_hall_name(showing), format_venue(showing));
         let place = if hall.is_empty() { venue } else { format!("{hall}, {venue}") };
+        let mut facts = vec![starts.text, place];
+        if matches!(notice, OrderNotice::Booked | OrderNotice::Ticket { what: TicketNotice::Accepted, .. }) {
+            facts.push(format_street_address(&showing.venue.facts));
+            facts.extend(format_door_time(texts, showing));
+        }
         EmailContent {
             paragraphs: self.paragraphs(notice),
-            facts: vec![EmailListItem::from(starts.text), EmailListItem::from(place)],
+            facts: facts.into_iter().map(EmailListItem::from).collect(),
             ..EmailContent::with_title(texts, texts.with(key, "title", &showing.event.facts.title))
         }
     }
@@ -44,16 +59,16 @@ impl OrderEmailContext<'_> {
         let unless_blocked = |key: &str| say(if is_blocked { "letter-blocked-words" } else { key });
         let moved = |from_ms: u64| {
             let moved = texts.with("letter-moved-words", "before", when(from_ms).text);
-            std::iter::once(moved).chain(is_blocked.then(|| say("letter-blocked-words")))
+            let starts = when(showing.performance.schedule.starts_at_ms).text;
+            [texts.with("confirmation-new-time", "when", starts), moved]
+                .into_iter()
+                .chain(is_blocked.then(|| say("letter-blocked-words")))
         };
         let is_off = showing.performance.status == PerformanceStatus::Cancelled;
         let reason =
             is_off.then(|| texts.with("letter-off-words", "reason", &showing.performance.cancelled_because));
         match notice {
-            OrderNotice::Booked => {
-                let policy = order.is_paid_at_counter().then(|| say("counter-policy"));
-                std::iter::once(unless_blocked("letter-booked-words")).chain(policy).collect()
-            }
+            OrderNotice::Booked => vec![unless_blocked("letter-booked-words")],
             OrderNotice::Unfulfilled => {
                 let exchange = order.replacement().map(|_failed| say("email-exchange-failed"));
                 std::iter::once(say("letter-unfulfilled-words")).chain(exchange).collect()

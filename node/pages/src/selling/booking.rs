@@ -20,6 +20,7 @@ use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::order::{OrderStatus, PaymentStatus, RefundStatus, TicketStatus};
 use marquee_ledger::rules::{Action, Party, PaymentState};
+use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::branding::Brand;
@@ -33,11 +34,14 @@ use serde::Deserialize;
 
 use crate::catalog::event::details::LabeledValue;
 use crate::selling::cancellation::{cancellable_tickets, describe_restriction};
+use crate::selling::confirmation::Confirmation;
 use crate::selling::consent::{self, ConsentNotice};
 use crate::selling::documents::DocumentsSection;
+use crate::selling::order_summary::OrderSummary;
 use crate::selling::payment_notices::{
     PaymentNotice, RefundView, build_balance_notices, build_payment_notice, refund_view,
 };
+use crate::selling::remembered_bookings;
 use crate::selling::transfers::{self, TransferControls, TransferForm, describe_recipient};
 use crate::selling::wallets;
 use crate::web::error_pages::ProblemView;
@@ -62,6 +66,11 @@ struct BookingPage {
     map_link: String,
     /// Door opening time.
     doors: Option<String>,
+    /// The organizer's reason, which may be empty, if the performance is canceled.
+    cancellation_reason: Option<String>,
+    /// The CSS class and text of the message about the form that the visitor has just submitted.
+    result: Option<(&'static str, Cow<'static, str>)>,
+    confirmation: Option<Confirmation>,
     problem: Option<ProblemView>,
     notices: Vec<PaymentNotice>,
     /// Whether to redirect to the next payment step immediately.
@@ -88,8 +97,9 @@ struct BookingPage {
     placed: FormattedTime,
     payment_words: String,
     refunds: Vec<RefundView>,
-    /// The original order total.
-    total: String,
+    /// The order as it was placed.
+    summary: OrderSummary,
+    is_tax_recorded: bool,
     /// The total after refunds, if there were any.
     remains: Option<String>,
     /// The refund policy. `None` if no tickets are left to cancel.
@@ -155,6 +165,9 @@ pub(crate) struct BookingPageQuery {
     /// Set when the buyer returns from the external payment page.
     #[serde(default)]
     back: String,
+    /// Names the result of the form that redirected here.
+    #[serde(default)]
+    notice: String,
     /// Appended by Stripe when the bank redirects back. It grants no access here, but must stay out of the
     /// browser history.
     #[serde(default)]
@@ -176,7 +189,9 @@ enum NavigationSource {
 pub(crate) async fn show_booking(
     visit: PageContext,
     Id(id): Id<OrderId>,
-    Query(BookingPageQuery { key, go_on, back, payment_intent_client_secret }): Query<BookingPageQuery>,
+    Query(BookingPageQuery { key, go_on, back, notice, payment_intent_client_secret }): Query<
+        BookingPageQuery,
+    >,
 ) -> Result<Response, Problem> {
     if !payment_intent_client_secret.is_empty() {
         return Ok(redirect_to(&format!("/bookings/{id}?back=yes")));
@@ -197,8 +212,33 @@ pub(crate) async fn show_booking(
         (true, true) => NavigationSource::Back,
         (true, false) => NavigationSource::Usual,
     };
-    let page = build_page(&visit, &proved, standing, None, arrival)?;
-    visit.render(&page)
+    let mut page = build_page(&visit, &proved, standing, None, arrival)?;
+    let has_cancelled = proved.order.tickets.iter().any(|ticket| ticket.status == TicketStatus::Cancelled);
+    let texts = visit.texts();
+    page.result = match notice.as_str() {
+        "canceled" if has_cancelled => {
+            page.confirmation = None;
+            Some(("good", texts.t("confirmation-tickets-canceled")))
+        }
+        "corrected" => Some(("good", texts.t("confirmation-corrected"))),
+        "not-corrected" => Some(("warn", texts.t("confirmation-not-corrected"))),
+        _other => None,
+    };
+    let mut response = visit.render(&page)?;
+    let cookie = remembered_bookings::remember(&visit, &proved.order);
+    response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+    Ok(response)
+}
+
+/// Shows a booking with the reason why one of its forms was rejected.
+pub(crate) fn show_booking_with_problem(
+    visit: &PageContext,
+    id: OrderId,
+    problem: &Problem,
+) -> Result<Response, Problem> {
+    let (proved, standing) = load_visible_order(visit, id)?;
+    let page = build_page(visit, &proved, standing, Some(problem), NavigationSource::Usual)?;
+    visit.render_with_status(problem.status(), &page)
 }
 
 /// Loads an order and the caller's relationship to it. Fails as not found if the caller may not see it.
@@ -231,6 +271,7 @@ fn build_page(
     let when = |at_ms| texts.format_time(at_ms, &showing.zone, now_ms);
     // Tell buyers who ordered before the performance was rescheduled.
     let moved_from_ms = showing.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
+    let is_off = showing.performance.status == PerformanceStatus::Cancelled;
     let door = selling.door_status(order)?;
     let can_cancel = cancellable_tickets(order, standing, &door, now_ms).is_ok();
     let here = format!("/bookings/{}", order.id);
@@ -247,12 +288,16 @@ fn build_page(
         title: title_with_formats(texts, &showing),
         when: when(showing.performance.schedule.starts_at_ms),
         moved: moved_from_ms
+            .filter(|_from| !is_off)
             .map(|from_ms| build_reschedule_notice(visit, order, standing, can_cancel, when(from_ms).text))
             .transpose()?,
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         street: showing.venue.facts.address.clone(),
         map_link: directions_url(&showing.venue.facts),
-        doors: format_door_time(texts, &showing),
+        doors: format_door_time(texts, &showing).filter(|_doors| !is_off),
+        cancellation_reason: is_off.then(|| showing.performance.cancelled_because.clone()),
+        result: None,
+        confirmation: Confirmation::new(visit, order, standing).filter(|_thanks| !is_off),
         problem: problem.map(ProblemView::new),
         hold: order.hold.to_string(),
         hold_is_open,
@@ -277,7 +322,8 @@ fn build_page(
         placed: when(order.placed_at_ms),
         payment_words: describe_payment(texts, order),
         refunds: order.refunds.iter().filter_map(|refund| refund_view(texts, order, refund)).collect(),
-        total: texts.money(order.total, order.currency),
+        summary: OrderSummary::for_order(texts, order),
+        is_tax_recorded: order.pricing.is_some(),
         remains: PaymentTotals::from_order(order)
             .filter(|paid| paid.back > 0)
             .map(|paid| texts.money(paid.net_amount(), order.currency)),
@@ -440,7 +486,8 @@ fn payment_status_code(payment: &PaymentStatus) -> &'static str {
     }
 }
 
-fn describe_payment(texts: Texts, order: &Order) -> String {
+/// Describes how an order was paid, or the state of its payment.
+pub(crate) fn describe_payment(texts: Texts, order: &Order) -> String {
     let key = match &order.payment {
         PaymentStatus::Free => "payment-free",
         PaymentStatus::Pending => "payment-pending",
@@ -598,10 +645,6 @@ fn redirect_or_show_error(
     match done {
         Ok(()) => Ok(redirect_to(&format!("/bookings/{}#{id}", id.order()))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => {
-            let (proved, standing) = load_visible_order(visit, id.order())?;
-            let page = build_page(visit, &proved, standing, Some(&problem), NavigationSource::Usual)?;
-            visit.render_with_status(problem.status(), &page)
-        }
+        Err(problem) => show_booking_with_problem(visit, id.order(), &problem),
     }
 }

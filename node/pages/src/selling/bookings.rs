@@ -8,7 +8,7 @@ use marquee_http::extract::{Pagination, encode_cursor};
 use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_services::selling::PerformanceDetails;
-use marquee_services::selling::order_lists::OrderFilter;
+use marquee_services::selling::order_lists::{GROUP_TIMEOUT, OrderFilter, OrderPage};
 use marquee_services::selling::tickets::tickets_transferred_to;
 use marquee_texts::FormattedTime;
 
@@ -26,8 +26,8 @@ const UPCOMING_GRACE_MS: u64 = 4 * 3_600_000;
 #[template(path = "bookings.html")]
 struct BookingsPage {
     frame: PageLayout,
-    /// Upcoming bookings, soonest first. `None` for guests.
-    cards: Option<Vec<BookingCard>>,
+    /// Upcoming bookings, soonest first.
+    cards: Vec<BookingCard>,
     /// Past and cancelled bookings, most recent first.
     past: Vec<BookingCard>,
     next: Option<String>,
@@ -35,6 +35,8 @@ struct BookingsPage {
     is_partial: bool,
     /// Whether guests can recover their bookings by e-mail.
     sends_mail: bool,
+    /// Whether this browser remembers guest bookings.
+    can_forget: bool,
 }
 
 /// A booking, or a ticket received by transfer.
@@ -53,30 +55,44 @@ struct BookingCard {
     is_live: bool,
 }
 
-/// Lists the signed-in account's bookings: upcoming ones first, then past ones.
+/// Lists the signed-in account's bookings and the guest bookings that this browser remembers: upcoming ones
+/// first, then past ones.
 pub(crate) async fn list_bookings(visit: PageContext, page: Pagination) -> Result<Response, Problem> {
-    let (frame, sends_mail) = (visit.layout(NavItem::Bookings), visit.app.settings.cluster.mail.is_enabled());
-    let Some(account) = visit.caller.caller().account_id() else {
-        return visit.render(&BookingsPage {
-            frame,
-            cards: None,
-            past: Vec::new(),
-            next: None,
-            is_partial: false,
-            sends_mail,
-        });
-    };
+    let (app, account) = (&visit.app, visit.caller.caller().account_id());
     let before = page.decode_cursor::<OrderId>()?;
-    let found = visit.app.selling.list_account_orders(account, OrderFilter::Any, before, PAGE_SIZE).await?;
-    let since_ms = visit.app.now_ms().saturating_sub(UPCOMING_GRACE_MS);
-    let all = found.orders.iter().flat_map(|proved| cards_for_order(&visit, &proved.order, account));
+    let found = match account {
+        Some(account) => {
+            app.selling.list_account_orders(account, OrderFilter::Any, before, PAGE_SIZE).await?
+        }
+        None => OrderPage::default(),
+    };
+    let ids = if before.is_none() { visit.remembered.order_ids() } else { Vec::new() };
+    let remembered = app.replica.context().reachable_orders(app.replica.id(), &ids, GROUP_TIMEOUT).await;
+    let mut all: Vec<BookingCard> = Vec::new();
+    if let Some(account) = account {
+        all.extend(found.orders.iter().flat_map(|proved| cards_for_order(&visit, &proved.order, account)));
+    }
+    for (order, _receipt) in &remembered.orders {
+        let is_in_account = account.is_some() && order.buyer.account == account;
+        if visit.remembered.grants_access(order) && !is_in_account {
+            let showing = app.selling.performance_details_or_draft(order.performance);
+            all.extend(showing.map(|showing| BookingCard::from_order(&visit, order, &showing)));
+        }
+    }
+    let since_ms = app.now_ms().saturating_sub(UPCOMING_GRACE_MS);
     let (mut cards, mut past): (Vec<BookingCard>, Vec<BookingCard>) =
-        all.partition(|card| card.is_live && card.starts_at_ms > since_ms);
+        all.into_iter().partition(|card| card.is_live && card.starts_at_ms > since_ms);
     cards.sort_by_key(|card| card.starts_at_ms);
     past.sort_by_key(|card| std::cmp::Reverse(card.starts_at_ms));
-    let is_partial = found.is_partial();
-    let next = found.next.and_then(encode_cursor).map(|cursor| format!("/bookings?cursor={cursor}"));
-    visit.render(&BookingsPage { frame, cards: Some(cards), past, next, is_partial, sends_mail })
+    visit.render(&BookingsPage {
+        frame: visit.layout(NavItem::Bookings),
+        cards,
+        past,
+        next: found.next.and_then(encode_cursor).map(|cursor| format!("/bookings?cursor={cursor}")),
+        is_partial: found.is_partial() || !remembered.unavailable.is_empty(),
+        sends_mail: app.settings.cluster.mail.is_enabled(),
+        can_forget: !ids.is_empty(),
+    })
 }
 
 /// Returns a card for the order if the account placed it, and one for each ticket transferred to the account.

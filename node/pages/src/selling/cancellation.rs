@@ -1,6 +1,7 @@
 //! `/bookings/{order}/cancel`: select tickets, review the refund, then confirm.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::http::{Uri, header};
@@ -11,6 +12,7 @@ use marquee_http::extract::Id;
 use marquee_http::{kinds, selling::guest_tokens};
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::order::Ticket;
+use marquee_ledger::pricing::LineRefund;
 use marquee_ledger::quote::{Payout, refund_quote};
 use marquee_ledger::rules::{Action, Prohibition};
 use marquee_ledger::{Order, OrderId, TicketId};
@@ -64,6 +66,8 @@ struct ExcludedTicket {
 struct CancellationReview {
     lines: Vec<CancellableTicket>,
     total: String,
+    /// The names and amounts of the fees that the seller keeps.
+    retained: Vec<(String, String)>,
     /// How the refund reaches the buyer.
     payout: Cow<'static, str>,
     /// Space-separated ticket ids.
@@ -179,7 +183,8 @@ fn build_page(
             });
             let tickets = lines.iter().map(|line| line.id.as_str()).collect::<Vec<_>>().join(" ");
             let total = texts.money(quote.amount, order.currency);
-            (Some(CancellationReview { lines, total, payout, tickets }), Vec::new())
+            let retained = retained_fees(texts, order, &indices, quote.fee);
+            (Some(CancellationReview { lines, total, retained, payout, tickets }), Vec::new())
         }
     };
     Ok(CancelPage {
@@ -199,6 +204,20 @@ fn build_page(
         excluded,
         request: random_token(),
     })
+}
+
+/// Itemizes the amount `kept` that the seller keeps: the non-refundable lines by name, and the rest as a
+/// cancellation fee.
+fn retained_fees(texts: Texts, order: &Order, tickets: &[usize], mut kept: i64) -> Vec<(String, String)> {
+    let mut sums: BTreeMap<String, i64> = BTreeMap::new();
+    for line in order.lines_reversed_by(tickets).filter(|line| line.refund == LineRefund::Retained) {
+        // The seller and a rescheduling refund these lines too, which leaves nothing to itemize.
+        let amount = line.amount().min(kept);
+        *sums.entry(line.name.clone()).or_default() += amount;
+        kept -= amount;
+    }
+    let fees = sums.into_iter().chain([(texts.t("confirmation-cancellation-fee").into_owned(), kept)]);
+    fees.filter(|(_name, sum)| *sum > 0).map(|(name, sum)| (name, texts.money(sum, order.currency))).collect()
 }
 
 /// Returns the indices of the tickets that a visitor with this role can cancel now.
@@ -291,5 +310,5 @@ pub(crate) async fn cancel_tickets(
         .selling
         .cancel_tickets(posted.idempotency_key(), id, tickets, ground, reason.to_owned(), by)
         .await?;
-    Ok(redirect_to(&format!("/bookings/{id}")))
+    Ok(redirect_to(&format!("/bookings/{id}?notice=canceled")))
 }

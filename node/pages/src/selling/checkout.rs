@@ -418,6 +418,7 @@ pub(crate) async fn place_order(
         let cookie = visit.order_cookie(order, hold.secret);
         // Append, so that the checkout cookie set above is not replaced.
         cookie.map(|cookie| response.headers_mut().append(header::SET_COOKIE, cookie));
+        super::confirmation::mark_buying_browser(&visit, order, hold.secret, &mut response);
     }
     Ok(response)
 }

@@ -6,14 +6,15 @@ use axum::response::Response;
 use marquee_http::extract::{ClientIp, Id, Pagination, Query, encode_cursor};
 use marquee_http::support::{SupportRequest, start_conversation as begin_conversation, validate_message};
 use marquee_http::{Problem, kinds, selling::guest_tokens};
-use marquee_ledger::{BookingNumber, ConversationId};
+use marquee_ledger::{BookingNumber, ConversationId, OrderId};
 use marquee_services::selling::order_lists::OrderFilter;
+use marquee_services::selling::permissions::OrderRole;
 use marquee_services::support::{self, NewSupportMessage};
 use marquee_state::support::{Author, Conversation, ConversationStatus};
 use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
-use crate::selling::booking::{GuestTokenQuery, StatusBadge};
+use crate::selling::booking::{GuestTokenQuery, StatusBadge, load_visible_order};
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
@@ -146,6 +147,22 @@ pub(crate) async fn show_new_conversation(
     visit: PageContext,
     Query(form): Query<NewConversationForm>,
 ) -> Result<Response, Problem> {
+    let page = build_new_conversation_page(&visit, form, None).await;
+    visit.render(&page)
+}
+
+/// Shows the form for a guest's question about a booking, filled in from the booking.
+pub(crate) async fn ask_about_booking(visit: PageContext, Id(id): Id<OrderId>) -> Result<Response, Problem> {
+    let (found, OrderRole::Buyer) = load_visible_order(&visit, id)? else {
+        return Err(Problem::not_found("order"));
+    };
+    let form = NewConversationForm {
+        subject: String::new(),
+        message: String::new(),
+        order: BookingNumber::from(id).to_string(),
+        email: found.order.buyer.email,
+        name: found.order.buyer.name,
+    };
     let page = build_new_conversation_page(&visit, form, None).await;
     visit.render(&page)
 }

@@ -73,6 +73,7 @@ pub(crate) static ARTICLES: [HelpArticle; 12] = [
         parts: &[
             plain_paragraph("art-no-email-look"),
             email_only_paragraph("art-no-email-find", "/find-bookings"),
+            email_only_paragraph("confirmation-help-wrong-email", "/bookings"),
             linked_paragraph("art-no-email-page", "/bookings"),
         ],
         also: "art-no-email-also",
@@ -236,6 +237,7 @@ mod tests {
         for (language, asked, name) in [
             (Language::English, "I paid, but where is my ticket??", "no-ticket"),
             (Language::English, "confirmation mail missing", "no-email"),
+            (Language::English, "wrong email", "no-email"),
             (Language::English, "I am ill", "cannot-come"),
             (Language::English, "postponed", "moved"),
             (Language::English, "delete my account", "account"),

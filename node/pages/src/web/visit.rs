@@ -21,6 +21,7 @@ use marquee_http::web::csrf;
 use marquee_http::web::streaming::{self, HeaderFooter};
 use marquee_http::{App, Problem};
 use marquee_http::{kinds, routes, selling::guest_tokens, web::staleness};
+use marquee_ledger::buyer_correction::BUYER_CORRECTION_WINDOW_MS;
 use marquee_ledger::command::{Holder, Secret};
 use marquee_ledger::{AccountId, ConversationId, HoldId, OrderId, PerformanceId, RequestKey, TicketId};
 use marquee_services::selling::permissions::CallerCredentials;
@@ -33,6 +34,7 @@ use serde::de::DeserializeOwned;
 
 use crate::catalog::preview::DraftPreview;
 use crate::organizer::navigation::OrganizerNavigation;
+use crate::selling::remembered_bookings::RememberedBookings;
 use crate::{web::assets, web::style_sheets};
 
 /// The visitor and the context of a page request.
@@ -49,6 +51,10 @@ pub(crate) struct PageContext {
     offer_holder: Option<Secret>,
     /// A guest's access token for the booking or conversation at this path.
     order_token: Option<Secret>,
+    /// On a booking's pages, the proof that this browser placed the order. Read from a cookie, and not verified.
+    pub(crate) buyer_proof: Option<Secret>,
+    /// Under `/bookings`, the guest bookings that this browser has opened.
+    pub(crate) remembered: RememberedBookings,
     /// On a checkout page, the order that this browser has already placed there. Read from a cookie.
     pub(crate) paid: Option<OrderId>,
     /// On a checkout page, the performance whose seats were held. Read from a cookie.
@@ -360,6 +366,17 @@ impl PageContext {
         self.scoped_cookie(ORDER_COOKIE, &guest_tokens::encode(secret), &format!("/bookings/{order}"))
     }
 
+    /// Builds the header that deletes the cookie of [`order_cookie`](Self::order_cookie).
+    pub(crate) fn expired_order_cookie(&self, order: OrderId) -> Option<HeaderValue> {
+        self.cookie_with_max_age(0, ORDER_COOKIE, "", &format!("/bookings/{order}"))
+    }
+
+    /// Builds the cookie that proves that this browser placed an order.
+    pub(crate) fn buyer_cookie(&self, order: OrderId, proof: Secret) -> Option<HeaderValue> {
+        let (seconds, path) = (BUYER_CORRECTION_WINDOW_MS / 1_000, format!("/bookings/{order}"));
+        self.cookie_with_max_age(seconds, BUYER_COOKIE, &guest_tokens::encode(proof), &path)
+    }
+
     /// Builds the cookie that grants access to a guest's support conversation. It is scoped to the
     /// conversation's path.
     pub(crate) fn conversation_cookie(&self, id: ConversationId, secret: Secret) -> Option<HeaderValue> {
@@ -457,10 +474,11 @@ fn is_under_any_path(path: &str, roots: &[&str]) -> bool {
 
 /// Names and lifetimes of the path-scoped cookies for bookings, tickets and checkouts.
 const ORDER_COOKIE: &str = "marquee_order";
+const BUYER_COOKIE: &str = "marquee_buyer";
 const PAID_CHECKOUT_COOKIE: &str = "marquee_paid";
 const TICKET_COOKIE: &str = "marquee_ticket";
 const OFFER_COOKIE: &str = "marquee_offer";
-const ORDER_COOKIE_SECONDS: u64 = 365 * 24 * 60 * 60;
+pub(crate) const ORDER_COOKIE_SECONDS: u64 = 365 * 24 * 60 * 60;
 const HELD_PERFORMANCE_COOKIE: &str = "marquee_held";
 const HELD_COOKIE_SECONDS: u64 = 24 * 60 * 60;
 
@@ -498,7 +516,7 @@ impl FromRequestParts<App> for PageContext {
             Caller::Guest(visitor) => *visitor,
             Caller::Account(_) => None,
         });
-        let [order_token, ticket_token] = [ORDER_COOKIE, TICKET_COOKIE]
+        let [order_token, ticket_token, buyer_proof] = [ORDER_COOKIE, TICKET_COOKIE, BUYER_COOKIE]
             .map(|name| cookies::get(&parts.headers, name).and_then(guest_tokens::decode));
         let language = Language::negotiate(&parts.headers, cookies::get(&parts.headers, cookies::LANGUAGE));
         let back = return_path(&parts.method, &parts.uri, &parts.headers);
@@ -507,6 +525,7 @@ impl FromRequestParts<App> for PageContext {
         let Ok(StorefrontUrl(front)) = StorefrontUrl::from_request_parts(parts, app).await;
         let Ok(has) = IfNoneMatch::from_request_parts(parts, app).await;
         let path = parts.uri.path().to_owned();
+        let remembered = RememberedBookings::from_headers(&parts.headers);
         Ok(Self {
             access: parts.extensions.get::<Access>().and_then(|Access(grant)| {
                 let permission = find_route(&parts.method, parts.uri.path())?.route.permission?;
@@ -517,7 +536,9 @@ impl FromRequestParts<App> for PageContext {
             caller,
             visitor,
             offer_holder: cookies::get(&parts.headers, OFFER_COOKIE).and_then(guest_tokens::decode),
-            order_token,
+            order_token: order_token.or_else(|| remembered.token_for_path(&path)),
+            buyer_proof,
+            remembered,
             paid: cookies::get(&parts.headers, PAID_CHECKOUT_COOKIE).and_then(|order| order.parse().ok()),
             held: cookies::get(&parts.headers, HELD_PERFORMANCE_COOKIE).and_then(|held| held.parse().ok()),
             ticket_token,
@@ -622,7 +643,7 @@ impl<T: DeserializeOwned> FromRequest<App> for PostedForm<T> {
 }
 
 /// Hashes length-prefixed parts, keyed with the request secret.
-fn hash_parts(app: &App, parts: &[&[u8]]) -> [u8; 32] {
+pub(crate) fn hash_parts(app: &App, parts: &[&[u8]]) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_keyed(&app.request_secret);
     for part in parts {
         hasher.update(&(part.len() as u64).to_le_bytes()).update(part);
@@ -630,7 +651,7 @@ fn hash_parts(app: &App, parts: &[&[u8]]) -> [u8; 32] {
     *hasher.finalize().as_bytes()
 }
 
-fn truncate_hash(hash: &[u8; 32]) -> u128 {
+pub(crate) fn truncate_hash(hash: &[u8; 32]) -> u128 {
     let mut half = [0; 16];
     half.copy_from_slice(&hash[..16]);
     u128::from_be_bytes(half)

@@ -376,7 +376,7 @@ fn order_with_follow_up(command: &Command) -> Option<OrderId> {
     match command {
         Command::CancelTickets { order, .. } | Command::RefundOrder { order, .. } => Some(*order),
         Command::Cancel(cancellation) => Some(cancellation.order),
-        Command::ChangeBuyer(change) => Some(change.order),
+        Command::ChangeBuyer(change) | Command::CorrectBuyer(change) => Some(change.order),
         Command::SettleDebt(settlement) => Some(settlement.order),
         Command::TransferTicket { ticket, .. }
         | Command::AcceptTicket { ticket, .. }

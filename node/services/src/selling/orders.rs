@@ -305,6 +305,20 @@ impl SalesService {
         Ok(())
     }
 
+    /// Like [`change_buyer`](Self::change_buyer), but on the buyer's own request.
+    ///
+    /// # Errors
+    /// If the ledger rejects the command or does not respond.
+    pub async fn correct_buyer(
+        &self,
+        key: Option<RequestKey>,
+        change: BuyerChange,
+    ) -> Result<(), SalesError> {
+        let outcome = self.submit(key, Command::CorrectBuyer(change)).await?;
+        let Outcome::Done = outcome else { return Err(unexpected_outcome(&outcome)) };
+        Ok(())
+    }
+
     /// Refunds money without canceling tickets. `amount` defaults to the full refundable amount.
     ///
     /// # Errors

@@ -63,7 +63,7 @@ order-cancelled = Storniert
 payment-free = Kostenlos
 payment-pending = In Bearbeitung
 payment-action-required = Bestätigung nötig
-payment-captured = Bezahlt
+payment-captured = Online bezahlt
 payment-invoiced = Auf Rechnung
 payment-invoice-open = Rechnung noch offen
 payment-invoice-open-words = Es sind noch { $amount } zu zahlen. Falls Sie schon bezahlt haben, hat der Veranstalter die Zahlung noch nicht erfasst.
@@ -159,6 +159,5 @@ dispute-open = Strittig
 dispute-won = Widerspruch erledigt
 dispute-lost = Zurückgebucht
 
-paid-first = Bezahlt
 paid-in-the-end = Nach Erstattungen
 past-bookings = Vergangen und storniert

@@ -2,12 +2,12 @@
 
 # $title: der Veranstaltung, hier und unten.
 letter-booked = Ihre Tickets: { $title }
-letter-booked-words = Zeigen Sie die Codes am Eingang, auf dem Handy oder auf Papier. Sie liegen dieser E-Mail auch bei.
+letter-booked-words = Ihre Tickets liegen als PDF bei und lassen sich auch über den Link unten öffnen. Zeigen Sie sie am Eingang, auf dem Handy oder auf Papier.
 letter-unfulfilled = Keine Tickets: { $title }
 letter-unfulfilled-words = Wir konnten Ihnen die bezahlten Tickets nicht geben. Sie bekommen alles zurück und müssen nichts tun.
 letter-unpaid = Zahlung fehlgeschlagen: { $title }
 letter-unpaid-words = Ihre Zahlung ist nicht zustande gekommen, deshalb haben Sie keine Tickets. Was Ihre Bank dafür reserviert hat, gibt sie automatisch wieder frei.
-letter-cancelled = Storniert: { $title }
+letter-cancelled = Tickets storniert: { $title }
 # $places: sections, rows and seats.
 letter-kept = Sie behalten: { $places }.
 letter-off = Abgesagt: { $title }
@@ -55,6 +55,7 @@ letter-bookings-foot = Sie bekommen diese E-Mail, weil jemand nach Buchungen mit
 forgotten-password = Passwort vergessen?
 forgotten-password-words = Wir schicken Ihnen einen Link, mit dem Sie ein neues wählen.
 choose-password = Neues Passwort wählen
+password-was-reset = Ihr Passwort wurde geändert.
 find-bookings = Buchungen finden
 find-bookings-words = Wir schicken Ihnen Links zu allem, was mit Ihrer Adresse gebucht wurde.
 write-to-me = E-Mail schicken

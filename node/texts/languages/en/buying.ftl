@@ -69,7 +69,7 @@ order-cancelled = Cancelled
 payment-free = Nothing to pay
 payment-pending = Processing
 payment-action-required = Action needed
-payment-captured = Paid
+payment-captured = Paid online
 payment-invoiced = By invoice
 payment-invoice-open = Invoice not paid yet
 payment-invoice-open-words = { $amount } is still due. If you have already paid, the organizer has not recorded your payment yet.
@@ -167,6 +167,5 @@ dispute-open = Disputed
 dispute-won = Dispute closed
 dispute-lost = Charged back
 
-paid-first = Paid
 paid-in-the-end = After refunds
 past-bookings = Past and cancelled

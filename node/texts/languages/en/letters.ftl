@@ -2,12 +2,12 @@
 
 # $title: of the event, here and below.
 letter-booked = Your tickets: { $title }
-letter-booked-words = Show the codes at the door, on your phone or on paper. They are attached as well.
+letter-booked-words = Your tickets are attached as a PDF, and the link below opens them too. Show them at the door, on your phone or on paper.
 letter-unfulfilled = No tickets: { $title }
 letter-unfulfilled-words = We are sorry: we could not issue the tickets you paid for. You will be refunded in full automatically.
 letter-unpaid = Payment failed: { $title }
 letter-unpaid-words = Your payment did not go through, so no tickets were issued. Your bank will release any amount it has put on hold.
-letter-cancelled = Cancelled: { $title }
+letter-cancelled = Tickets canceled: { $title }
 # $places: sections, rows and seats.
 letter-kept = Still valid: { $places }.
 letter-off = Performance cancelled: { $title }
@@ -55,6 +55,7 @@ letter-bookings-foot = You are receiving this e-mail because somebody looked up 
 forgotten-password = Forgot your password?
 forgotten-password-words = We will send you a link to choose a new one.
 choose-password = Choose a new password
+password-was-reset = Your password has been changed.
 find-bookings = Find your bookings
 find-bookings-words = We will send you links to all bookings made with your address.
 write-to-me = Send the e-mail

@@ -63,7 +63,7 @@ order-cancelled = Cancelada
 payment-free = Nada que pagar
 payment-pending = En curso
 payment-action-required = Pendiente de confirmación
-payment-captured = Pagado
+payment-captured = Pagado en línea
 payment-invoiced = Con factura
 payment-invoice-open = Factura pendiente de pago
 payment-invoice-open-words = Quedan { $amount } por pagar. Si ya ha pagado, el organizador aún no ha registrado el pago.
@@ -159,6 +159,5 @@ dispute-open = En disputa
 dispute-won = Disputa cerrada
 dispute-lost = Devuelto por el banco
 
-paid-first = Pagado
 paid-in-the-end = Tras los reembolsos
 past-bookings = Pasadas y canceladas

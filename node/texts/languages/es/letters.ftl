@@ -2,12 +2,12 @@
 
 # $title: del evento, aquí y abajo.
 letter-booked = Sus entradas: { $title }
-letter-booked-words = Muestre los códigos en la puerta, en el móvil o en papel. También van adjuntos.
+letter-booked-words = Sus entradas van adjuntas en PDF y también puede abrirlas con el enlace de abajo. Muéstrelas en la puerta, en el móvil o en papel.
 letter-unfulfilled = Sin entradas: { $title }
 letter-unfulfilled-words = No pudimos darle las entradas que pagó. Se le devuelve todo el dinero; no tiene que hacer nada.
 letter-unpaid = Pago fallido: { $title }
 letter-unpaid-words = Su pago no se completó, así que no tiene entradas. Lo que su banco haya reservado para él vuelve a quedar libre por sí solo.
-letter-cancelled = Anulado: { $title }
+letter-cancelled = Entradas anuladas: { $title }
 # $places: sections, rows and seats.
 letter-kept = Conserva: { $places }.
 letter-off = Cancelado: { $title }
@@ -55,6 +55,7 @@ letter-bookings-foot = Recibe este correo porque alguien buscó reservas con est
 forgotten-password = ¿Olvidó su contraseña?
 forgotten-password-words = Le enviamos un enlace para elegir una nueva.
 choose-password = Elegir una contraseña nueva
+password-was-reset = Su contraseña se ha cambiado.
 find-bookings = Encontrar sus reservas
 find-bookings-words = Le enviamos enlaces a todo lo que se reservó con su dirección.
 write-to-me = Enviar el correo

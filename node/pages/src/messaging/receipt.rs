@@ -1,0 +1,148 @@
+//! The receipt in a booking's confirmation e-mail. Only the buyer gets it, never the holder of a transferred ticket.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use marquee_http::api::display_text::{format_line_item, format_order_refund_terms};
+use marquee_ledger::Order;
+use marquee_ledger::pricing::LineKind;
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::hall::HallMap;
+use marquee_state::catalog::presentation::ImageRole;
+use marquee_state::levels;
+use marquee_texts::Texts;
+
+use crate::messaging::emails::MessageComposer;
+use crate::selling::booking::describe_payment;
+use crate::selling::order_summary::{OrderSummary, SummaryRow};
+
+/// The displayed widths of a portrait and of a landscape image, in CSS pixels.
+const POSTER_WIDTH: u32 = 160;
+const BANNER_WIDTH: u32 = 320;
+
+/// The order as it was placed, with its terms.
+pub(crate) struct EmailReceipt {
+    pub(crate) artwork: EmailArtwork,
+    pub(crate) heading: String,
+    /// Amounts that add up to the total.
+    pub(crate) rows: Vec<SummaryRow>,
+    pub(crate) total: SummaryRow,
+    /// Fees and tax that the total includes.
+    pub(crate) included: Vec<SummaryRow>,
+    /// The payment method, the seller and the cancellation terms.
+    pub(crate) notes: Vec<String>,
+    /// Label and URL of the PDF receipt, if the order can have one.
+    pub(crate) document: Option<(String, String)>,
+}
+
+/// The event's image as a JPEG or PNG, because most mail clients do not show SVG.
+pub(crate) struct EmailArtwork {
+    pub(crate) url: String,
+    pub(crate) alt: String,
+    /// In CSS pixels.
+    pub(crate) width: u32,
+}
+
+impl EmailReceipt {
+    pub(crate) fn plain_text(&self) -> String {
+        let rows = self.rows.iter().chain([&self.total]).chain(&self.included);
+        let mut lines = vec![self.heading.clone()];
+        lines.extend(rows.map(|row| format!("{}: {}", row.label, row.amount)));
+        lines.push(String::new());
+        lines.extend(self.notes.iter().cloned());
+        lines.extend(self.document.iter().map(|(label, link)| format!("{label}:\n{link}")));
+        lines.join("\n")
+    }
+}
+
+impl MessageComposer {
+    pub(crate) fn receipt(
+        &self,
+        texts: Texts,
+        order: &Order,
+        showing: &PerformanceDetails,
+        hall: &HallMap,
+    ) -> EmailReceipt {
+        let summary = OrderSummary::for_order(texts, order);
+        let mut rows = ticket_rows(texts, order, showing, hall);
+        // The summary's first row is the sum of the tickets, which are itemized here.
+        rows.extend(summary.rows.into_iter().skip(1));
+        let mut notes: Vec<String> = Vec::new();
+        notes.extend(order.pricing.is_none().then(|| texts.t("order-lines-not-recorded").into_owned()));
+        notes.push(format!("{}: {}", texts.t("payment"), describe_payment(texts, order)));
+        notes.extend(
+            self.describe_seller(order, showing).map(|seller| format!("{}: {seller}", texts.t("seller"))),
+        );
+        let when = |at_ms| texts.format_time(at_ms, &showing.zone, 0);
+        notes.push(format_order_refund_terms(texts, order, when, self.0.now_ms()));
+        let has_document =
+            self.0.replica.group().level() >= levels::ORDER_LINES && order.can_have_documents();
+        EmailReceipt {
+            artwork: self.artwork(showing),
+            heading: texts.t("confirmation-receipt").into_owned(),
+            rows,
+            total: SummaryRow { label: texts.t("total").into_owned(), amount: summary.total },
+            included: summary.included,
+            notes,
+            document: has_document.then(|| {
+                (
+                    texts.t("confirmation-receipt-pdf").into_owned(),
+                    format!("{}#documents", self.booking_url(order)),
+                )
+            }),
+        }
+    }
+
+    /// Names the order's seller of record, with the operator's street address and e-mail address if it is the
+    /// operator. An organization's details are part of the e-mail's branding.
+    fn describe_seller(&self, order: &Order, showing: &PerformanceDetails) -> Option<String> {
+        let name = match order.choice.seller.as_str() {
+            "" => self.0.selling.seller_presentation(&showing.event).name,
+            recorded => recorded.to_owned(),
+        };
+        let operator = &self.0.settings.cluster.seller;
+        let mut parts = vec![name.as_str()];
+        if name == operator.name {
+            parts.extend(operator.address.lines().chain([operator.email.as_str()]));
+        }
+        parts.retain(|part| !part.is_empty());
+        (!parts.is_empty()).then(|| parts.join(" · "))
+    }
+
+    /// Selects the uploaded poster or hero image, or else the event's generated link preview.
+    fn artwork(&self, showing: &PerformanceDetails) -> EmailArtwork {
+        let (origin, event) = (&self.0.public_url, &showing.event);
+        let with_role = |role: ImageRole| event.showcase.pictures.iter().find(|image| image.role == role);
+        let Some(image) = with_role(ImageRole::Poster).or_else(|| with_role(ImageRole::Hero)) else {
+            let url = format!("{origin}/events/{}/picture.png", event.id);
+            return EmailArtwork { url, alt: event.facts.title.clone(), width: BANNER_WIDTH };
+        };
+        let width = if image.height > image.width { POSTER_WIDTH } else { BANNER_WIDTH };
+        // High-density screens need twice the displayed width.
+        let served = if image.width > width { width * 2 } else { POSTER_WIDTH };
+        let alt = if image.alt.is_empty() { &event.facts.title } else { &image.alt };
+        EmailArtwork {
+            url: format!("{origin}/pictures/{}/{served}.jpg", image.hash),
+            alt: alt.clone(),
+            width,
+        }
+    }
+}
+
+/// Returns a row for each ticket type and price, before discounts.
+fn ticket_rows(texts: Texts, order: &Order, showing: &PerformanceDetails, hall: &HallMap) -> Vec<SummaryRow> {
+    let mut counts: BTreeMap<(Reverse<i64>, String), i64> = BTreeMap::new();
+    for (index, ticket) in order.tickets.iter().enumerate() {
+        let mut lines = order.lines().iter();
+        let line =
+            lines.find(|line| matches!(line.kind, LineKind::Ticket(_)) && line.ticket() == Some(index));
+        let price = ticket.place.price + line.map_or(0, |line| line.discount);
+        let kind = format_line_item(texts, hall, &showing.performance.sale, &ticket.place).kind;
+        *counts.entry((Reverse(price), kind)).or_default() += 1;
+    }
+    let rows = counts.into_iter().map(|((Reverse(price), kind), count)| SummaryRow {
+        label: format!("{count} × {kind}"),
+        amount: texts.money(price * count, order.currency),
+    });
+    rows.collect()
+}

@@ -1,0 +1,108 @@
+//! The guest bookings that a browser has opened, for "My bookings".
+//!
+//! One cookie lists them with their access tokens, so any node can show the list without storing anything.
+
+use axum::http::{HeaderMap, HeaderValue, header};
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::selling::guest_tokens;
+use marquee_http::web::cookies;
+use marquee_ledger::command::Secret;
+use marquee_ledger::{Order, OrderId};
+
+use crate::web::visit::{EmptyForm, ORDER_COOKIE_SECONDS, PageContext, PostedForm, redirect_to};
+
+const COOKIE: &str = "marquee_bookings";
+const COOKIE_PATH: &str = "/bookings";
+/// Keeps the cookie at about 1 kB, and the headers that forget all bookings at about 2 kB.
+const BOOKINGS_MAX: usize = 20;
+
+/// Order ids with their unverified tokens, the most recently added first.
+pub(crate) struct RememberedBookings(Vec<(OrderId, Secret)>);
+
+impl RememberedBookings {
+    /// Reads the cookie, and skips malformed entries.
+    pub(crate) fn from_headers(headers: &HeaderMap) -> Self {
+        let parse = |entry: &str| {
+            let (order, token) = entry.split_once(':')?;
+            Some((order.parse::<OrderId>().ok()?, guest_tokens::decode(token)?))
+        };
+        let entries = cookies::get(headers, COOKIE).unwrap_or_default().split('.');
+        Self(entries.take(BOOKINGS_MAX).filter_map(parse).collect())
+    }
+
+    pub(crate) fn order_ids(&self) -> Vec<OrderId> {
+        let mut ids: Vec<OrderId> = self.0.iter().map(|(order, _token)| *order).collect();
+        ids.sort_unstable();
+        ids.dedup();
+        ids
+    }
+
+    /// Returns whether the browser has the order's current token.
+    pub(crate) fn grants_access(&self, order: &Order) -> bool {
+        self.0.contains(&(order.id, order.secret))
+    }
+
+    /// Returns the token for a booking's page. The booking's own cookie is not sent to other nodes.
+    pub(crate) fn token_for_path(&self, path: &str) -> Option<Secret> {
+        let id: OrderId = path.strip_prefix("/bookings/")?.split('/').next()?.parse().ok()?;
+        self.0.iter().find(|(order, _token)| *order == id).map(|(_order, token)| *token)
+    }
+
+    /// Returns the cookie's value with this booking first. The oldest one is dropped if the list is full.
+    fn encode_with(&self, id: OrderId, token: Secret) -> String {
+        let others = self.0.iter().copied().filter(|(order, _token)| *order != id);
+        let entries = std::iter::once((id, token)).chain(others).take(BOOKINGS_MAX);
+        let entries = entries.map(|(order, token)| format!("{order}:{}", guest_tokens::encode(token)));
+        entries.collect::<Vec<_>>().join(".")
+    }
+}
+
+/// Builds the cookie that adds an order to the list, if the visitor has its token and it is not listed yet.
+pub(crate) fn remember(visit: &PageContext, order: &Order) -> Option<HeaderValue> {
+    if visit.credentials().token != Some(order.secret) || visit.remembered.grants_access(order) {
+        return None;
+    }
+    let value = visit.remembered.encode_with(order.id, order.secret);
+    cookies::set_path_cookie_header(&visit.app, COOKIE, &value, COOKIE_PATH, ORDER_COOKIE_SECONDS)
+}
+
+/// Removes the listed bookings and their tokens from this browser.
+pub(crate) async fn forget_bookings(
+    visit: PageContext,
+    _posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let list = cookies::set_path_cookie_header(&visit.app, COOKIE, "", COOKIE_PATH, 0);
+    let tokens = visit.remembered.order_ids().into_iter().filter_map(|id| visit.expired_order_cookie(id));
+    let mut response = redirect_to("/bookings");
+    for cookie in tokens.chain(list) {
+        response.headers_mut().append(header::SET_COOKIE, cookie);
+    }
+    Ok(response)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(value: &str) -> RememberedBookings {
+        let mut headers = HeaderMap::new();
+        headers.insert(header::COOKIE, format!("{COOKIE}={value}").parse().unwrap());
+        RememberedBookings::from_headers(&headers)
+    }
+
+    #[test]
+    fn the_list_is_bounded_and_keeps_the_latest_tokens() {
+        let id = |counter: u64| OrderId::from_parts(1, 1, counter);
+        let mut value = "junk.ord_1:x".to_owned();
+        for number in 1..=30 {
+            value = parse(&value).encode_with(id(number), Secret(number.into()));
+        }
+        value = parse(&value).encode_with(id(25), Secret(0));
+        assert!(value.len() < 1_200, "{value}");
+        let list = parse(&value);
+        assert_eq!(list.order_ids(), (11..=30).map(id).collect::<Vec<_>>());
+        assert_eq!(list.token_for_path(&format!("/bookings/{}/cancel", id(25))), Some(Secret(0)));
+        assert_eq!(list.token_for_path(&format!("/bookings/{}", id(10))), None);
+    }
+}
