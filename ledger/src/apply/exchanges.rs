@@ -185,11 +185,20 @@ impl LedgerEntry<'_> {
     ///
     /// The caller must have posted the new order's sale with its credit, and must save the new order.
     pub(in crate::apply) fn swap_tickets(&mut self, order: &mut Order) -> Result<OrderNotice, FatalError> {
+        self.swap_tickets_freeing(order, false)
+    }
+
+    /// Like [`swap_tickets`](Self::swap_tickets), but can put the seats of used tickets back on sale.
+    pub(in crate::apply) fn swap_tickets_freeing(
+        &mut self,
+        order: &mut Order,
+        frees_used_seats: bool,
+    ) -> Result<OrderNotice, FatalError> {
         let Some(replacement) = order.replacement().cloned() else { return Ok(OrderNotice::Booked) };
         let Replacement { price, credit, refund, fee, .. } = replacement;
         let (mut old, tickets) = (self.load_linked_order(replacement.order)?, replacement.indices());
         let cause = Cause::by(replacement.by.clone());
-        let occupied = self.record_used_returns(&mut old, &tickets, false, &cause)?;
+        let occupied = self.record_used_returns(&mut old, &tickets, frees_used_seats, &cause)?;
         self.revoke_tickets(&mut old, &tickets, &occupied)?;
         let returned = price - credit - refund - fee;
         let lines =

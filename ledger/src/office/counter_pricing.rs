@@ -7,7 +7,7 @@ use crate::checkout::HoldOptions;
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::hold::Hold;
-use crate::ids::{HoldId, OfficeId, PerformanceId, TillId};
+use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, TillId};
 use crate::order::Order;
 use crate::pricing::{
     Basket, CodeDiscount, LineKind, MAX_RULES, MAX_TEXT_CHARS, OrderLine, Percent, Pricing, PricingRefusal,
@@ -116,7 +116,7 @@ pub(crate) fn price_by_terms(
     Ok(PricedSale { places, pricing: Some(Box::new(pricing)) })
 }
 
-fn at_configured_price(terms: &Terms, seat: &PricedSeat) -> Result<PricedSeat, Refusal> {
+pub(super) fn at_configured_price(terms: &Terms, seat: &PricedSeat) -> Result<PricedSeat, Refusal> {
     let mut prices = terms.prices.iter();
     let price = prices.find(|price| (price.category, price.concession) == (seat.category, seat.concession));
     Ok(PricedSeat { price: price.ok_or(Refusal::UnknownPrice)?.amount, ..*seat })
@@ -232,6 +232,23 @@ impl Reader<'_> {
 }
 
 impl ReceiptLines {
+    pub(crate) fn for_sale(
+        order: OrderId,
+        performance: PerformanceId,
+        sale: &PricedSale,
+        payments: &[TillPayment],
+    ) -> Self {
+        Self {
+            order,
+            performance,
+            places: sale.places.clone(),
+            amount: sale.total(),
+            used: 0,
+            lines: sale.lines().to_vec(),
+            payments: payments.to_vec(),
+        }
+    }
+
     /// Describes the return of an order's tickets at the indices `tickets`, none of which counts as used.
     /// `increment` is the session's [cash rounding increment](super::till::Session::cash_increment).
     #[must_use]

@@ -24,6 +24,7 @@ pub mod payments;
 mod queries;
 pub(crate) mod rows;
 pub mod till;
+pub mod till_exchange;
 
 use marquee_schema::Stored;
 use serde::Deserialize;

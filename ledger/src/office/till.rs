@@ -304,7 +304,8 @@ pub enum Tender {
         /// Reason for the comp.
         reason: String,
     },
-    /// Card for a part of a sale, and cash for the rest. It also refunds such a sale, but cannot pay for an exchange.
+    /// Card for a part of a sale, and cash for the rest. It also refunds such a sale. It cannot pay for a
+    /// [`Trade`](Operation::Trade) that has both a sale and a return.
     #[stored(since = 12, fields = 2)]
     Split {
         /// The card part of a sale, in minor units. A return ignores it.
@@ -414,6 +415,10 @@ pub enum Operation {
     /// Like [`Open`](Self::Open), with a [cash rounding increment](Session::cash_increment) as the third value.
     #[stored(since = 12, fields = 3)]
     OpenWithRounding(Currency, i64, i64),
+    /// Replaces the returned tickets with the sold ones in an [exchange](crate::exchange), and settles only the
+    /// difference. The sale's buyer is ignored. The caller must check that both performances have the same seller.
+    #[stored(since = 12)]
+    Exchange(Box<TillTransaction>),
 }
 
 /// A sale, a return, or an exchange.

@@ -301,13 +301,15 @@ test("a reservation is collected by name, blocked, listed for the door, and exch
   assert.match(await ada.locator(".door-list tbody tr").first().textContent(), /<b>Okafor.*Blocked: Reported lost/);
 
   await find(ada, "okaf");
-  await top(ada).getByRole("checkbox").first().uncheck();
+  assert.equal(await top(ada).getByRole("checkbox", { checked: true }).count(), 0);
+  await top(ada).getByRole("checkbox").last().check();
   await accessible(ada);
   await press(ada, "Refund or exchange");
   await type(ada, "djun\n");
   await shows(ada.getByTestId("free"), "128");
   const exchange = await ring(ada, "1\n\n");
   assert.deepEqual([exchange.kind, exchange.amount, exchange.returned.places], ["exchange", 1000, sold.places.slice(1)]);
+  assert.deepEqual([exchange.booking.name, exchange.booking.is_blocked], ["<b>Okafor", true]);
 });
 
 test("a customer is found in another performance, and a taken seat opens its booking", async () => {

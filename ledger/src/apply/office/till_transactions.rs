@@ -1,5 +1,7 @@
 //! Sales, returns and exchanges at a till. Both halves of an exchange are validated before either is applied.
 
+mod exchanges;
+
 use marquee_schema::Level;
 
 use super::branches::ConsignmentStock;
@@ -25,6 +27,7 @@ use crate::office::till::{
     MAX_PENDING_CARD_PAYMENTS, PendingCardPayment, ReceiptEvent, ReceiptLines, RequestedSeats, Return, Sale,
     Session, Tender, Till, TillTransaction,
 };
+use crate::office::till_exchange::PricedReturn;
 use crate::order::{Order, RefundStatus};
 use crate::purchase::TillPayment;
 use crate::quote::refund_quote;
@@ -57,6 +60,8 @@ struct CheckedReturn {
     method: String,
     undo: ReturnTarget,
     frees_used_seats: bool,
+    /// See [`PricedReturn::payers`].
+    payers: Vec<(OrderId, i64)>,
 }
 
 /// The tickets or branch order that a return cancels.
@@ -176,15 +181,7 @@ impl LedgerEntry<'_> {
             SeatSource::Allotted(pick) => (pick.next_order_id(), format!("{} {reference}", pick.channel)),
             SeatSource::Free | SeatSource::Reserved(..) => (OrderId(self.next_id(performance)), reference),
         };
-        let lines = ReceiptLines {
-            order,
-            performance,
-            places: priced.places.clone(),
-            amount: priced.total(),
-            used: 0,
-            lines: priced.lines().to_vec(),
-            payments: payments.clone(),
-        };
+        let lines = ReceiptLines::for_sale(order, performance, &priced, &payments);
         let mut made = CounterSale {
             payments,
             ..self.build_counter_sale(order, sale, priced, tender.method(), reference, clerk)
@@ -275,6 +272,7 @@ impl LedgerEntry<'_> {
                 method,
                 undo: ReturnTarget::Allotted(Box::new((consignment, sold))),
                 frees_used_seats: false,
+                payers: Vec::new(),
             });
         }
         self.check_pending_card_payment(id, back.order)?;
@@ -283,15 +281,16 @@ impl LedgerEntry<'_> {
             Some([]) => Vec::new(),
             tickets => resolve_ticket_indices(&order, tickets.unwrap_or_default())?,
         };
-        let mut lines = ReceiptLines::for_return(&order, &chosen, cash_increment);
+        let PricedReturn { mut lines, method, payers } =
+            PricedReturn::new(&order, &self.other_orders(&order)?, &chosen, cash_increment);
         if chosen.is_empty() && lines.amount == 0 {
             return Err(Refusal::NotBooked.into());
         }
         // The cast is safe: an order has at most 200 tickets.
         lines.used = self.used_among(&order, &chosen)?.len() as u16;
-        let (currency, method) = (order.currency, order.choice.method.clone());
+        let (currency, method) = (order.currency, method.unwrap_or_default());
         let undo = ReturnTarget::Tickets(Box::new(order), chosen);
-        Ok(CheckedReturn { lines, currency, method, undo, frees_used_seats: back.frees_used_seats })
+        Ok(CheckedReturn { lines, currency, method, undo, frees_used_seats: back.frees_used_seats, payers })
     }
 
     /// Checks the rules for a return. Returning a sale of the till's current session is a void.
@@ -342,7 +341,35 @@ impl LedgerEntry<'_> {
             }
             ReturnTarget::Allotted(both) => self.void_branch_sale(office, both.0, both.1, &cause.actor)?,
         }
+        self.pay_out_shares(&back.payers, cash_increment, &cause.actor)?;
         Ok(back.lines)
+    }
+
+    /// Records that the till paid out the refunds that were just requested from `payers`.
+    fn pay_out_shares(
+        &mut self,
+        payers: &[(OrderId, i64)],
+        cash_increment: i64,
+        clerk: &Actor,
+    ) -> Result<(), FatalError> {
+        for &(id, amount) in payers {
+            let mut payer = self.load_linked_order(id)?;
+            let newest = payer.refunds.last_mut();
+            if let Some(refund) =
+                newest.filter(|refund| refund.status == RefundStatus::Requested && refund.amount == amount)
+            {
+                refund.status = RefundStatus::Settled;
+                self.post_till_payout(&mut payer, amount, cash_increment, clerk);
+                self.save_order(&mut payer)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn post_till_payout(&self, order: &mut Order, amount: i64, cash_increment: i64, clerk: &Actor) {
+        order.record_till_payouts(order.till_payouts(amount, cash_increment));
+        self.add_posting(order, &[(PostingAccount::Gateway, -amount), (PostingAccount::Owed, amount)]);
+        self.add_remark(order, OrderAction::PaidOut(amount), &Cause::by(clerk.clone()));
     }
 
     /// Cancels `tickets`, which must be valid, and records that the box office paid out everything it owed
@@ -369,9 +396,7 @@ impl LedgerEntry<'_> {
         if owed > 0 {
             let open = order.refunds.iter_mut().filter(|refund| refund.status == RefundStatus::Requested);
             open.for_each(|refund| refund.status = RefundStatus::Settled);
-            order.record_till_payouts(order.till_payouts(owed, cash_increment));
-            self.add_posting(order, &[(PostingAccount::Gateway, -owed), (PostingAccount::Owed, owed)]);
-            self.add_remark(order, OrderAction::PaidOut(owed), &Cause::by(cause.actor.clone()));
+            self.post_till_payout(order, owed, cash_increment, &cause.actor);
         }
         self.save_order(order)
     }

@@ -92,7 +92,11 @@ impl LedgerEntry<'_> {
                 return Err(OfficeRefusal::TillOpen.into());
             }
             (
-                Operation::Move(..) | Operation::Trade(_) | Operation::HandOut(_) | Operation::Close(_),
+                Operation::Move(..)
+                | Operation::Trade(_)
+                | Operation::Exchange(_)
+                | Operation::HandOut(_)
+                | Operation::Close(_),
                 None,
             ) => {
                 return Err(OfficeRefusal::TillClosed.into());
@@ -107,6 +111,9 @@ impl LedgerEntry<'_> {
             }
             (Operation::Trade(trade), Some(session)) => {
                 (session.currency, self.apply_till_transaction(id, &mut till, &session, trade, &clerk)?)
+            }
+            (Operation::Exchange(trade), Some(session)) => {
+                (session.currency, self.apply_till_exchange(id, &mut till, &session, trade, &clerk)?)
             }
             (Operation::HandOut(order), Some(session)) => {
                 self.check_booked(id.office(), *order)?;

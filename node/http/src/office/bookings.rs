@@ -8,7 +8,7 @@ use marquee_ledger::command::{PricedSeat, SeatOrArea};
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::office::till::{DoorNote, Reservation};
 use marquee_ledger::order::TicketStatus;
-use marquee_ledger::quote::{Payout, full_refund_quote};
+use marquee_ledger::quote::Payout;
 use marquee_ledger::rules::{Action, DisputeState, Party};
 use marquee_ledger::{
     BookingNumber, Currency, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId,
@@ -257,6 +257,8 @@ impl OfficeBooking {
             }
             Ok((ledger.door_note(order)?, tickets))
         })?;
+        let valid = order.valid_ticket_indices();
+        let returned = read_ledger(&app.replica, |ledger| ledger.quote_till_return(order, &valid, 0))?;
         Ok(Self {
             id: order.id,
             number: BookingNumber::from(order.id).to_string(),
@@ -269,7 +271,7 @@ impl OfficeBooking {
             },
             currency: order.currency,
             owed: order.counter_refund_amount(0),
-            return_amount: order.counter_refund_amount(full_refund_quote(order).price),
+            return_amount: returned.lines.amount,
             invoice_due: order.receivable(),
             payout: match order.payout() {
                 Payout::Gateway => "gateway",

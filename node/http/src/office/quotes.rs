@@ -3,13 +3,15 @@
 use axum::extract::State;
 use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
+use marquee_ledger::exchange::ExchangeRefusal;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::office::counter_pricing::{PricedSale, SaleQuery};
 use marquee_ledger::office::payments::PaymentTotals;
-use marquee_ledger::office::till::{ReceiptLines, Tender};
+use marquee_ledger::office::till::Tender;
+use marquee_ledger::office::till_exchange::PricedReturn;
 use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS, tax_totals};
-use marquee_ledger::{HoldId, OfficeId, OrderId, PerformanceId, Refusal, TicketId, TillId};
-use marquee_services::office::read_ledger;
+use marquee_ledger::{HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId, TillId};
+use marquee_services::office::{has_exchanges, read_ledger};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -34,6 +36,9 @@ struct TillQuoteForm {
     sale: Option<QuotedSaleForm>,
     #[serde(rename = "return")]
     back: Option<QuotedReturnForm>,
+    /// Whether the sale replaces the returned tickets. See the trade's `is_exchange`.
+    #[serde(default)]
+    is_exchange: bool,
     tender: TenderType,
     /// The card part of a `split` sale, in minor units.
     card: Option<i64>,
@@ -95,8 +100,11 @@ pub(super) struct TillAddOnForm {
 struct TillQuote {
     /// The sale's total minus `credit`, before cash rounding. Send it as the trade's `expected`.
     amount: i64,
-    /// The amount that the till refunds or credits for the return.
+    /// The amount that the till refunds or credits for the return. In an exchange, it includes the value of the old
+    /// tickets that pays for the new ones.
     credit: i64,
+    /// The `tender` that the trade must have because the till refunds money. Null if it refunds none.
+    refund_tender: Option<String>,
     /// The part of `amount` that is settled in cash.
     cash: i64,
     /// The part of `amount` that is settled by card.
@@ -153,25 +161,41 @@ async fn quote_trade(
     let session = read_ledger(&app.replica, |ledger| ledger.till(till))?.session;
     let increment = session.map_or(0, |session| session.cash_increment);
     let tender = form.tender.to_tender(form.card, None, String::new())?;
-    let (sold, mut payments) = match &form.sale {
-        Some(sale) => {
-            let sold = price_sale(&app, office, sale, &tender)?;
-            let payments = tender.sale_payments(sold.total(), increment)?;
-            (sold, payments)
-        }
-        None => (PricedSale { places: Vec::new(), pricing: None }, Vec::new()),
+    let (sold, mut payments, returned) = if form.is_exchange {
+        let (Some(sale), Some(back)) = (&form.sale, &form.back) else { return Err(incomplete_exchange()) };
+        let order = exchanged_order(&app, office, Some(back.booking_id), Some(sale.performance_id))?;
+        let tickets = back.indices(&order);
+        let priced = with_query(&app, sale, &tender, |query| {
+            Ok(read_ledger(&app.replica, |ledger| {
+                ledger.quote_till_exchange(order, &tickets, query, increment)
+            })??)
+        })?;
+        (priced.sale, priced.payments, Some(priced.back))
+    } else {
+        let (sold, payments) = match &form.sale {
+            Some(sale) => {
+                let sold = with_query(&app, sale, &tender, |query| {
+                    Ok(read_ledger(&app.replica, |ledger| ledger.quote_counter_sale(office, query))??)
+                })?;
+                let payments = tender.sale_payments(sold.total(), increment)?;
+                (sold, payments)
+            }
+            None => (PricedSale { places: Vec::new(), pricing: None }, Vec::new()),
+        };
+        let returned = form.back.as_ref().map(|back| price_return(&app, office, back, increment));
+        (sold, payments, returned.transpose()?)
     };
-    let mut credit = 0;
-    if let Some(back) = &form.back {
-        let returned = price_return(&app, office, back, increment)?;
-        credit = returned.amount;
-        payments.extend(returned.payments);
+    let (mut credit, mut refund_tender) = (0, None);
+    if let Some(returned) = returned {
+        (credit, refund_tender) = (returned.lines.amount, returned.method);
+        payments.extend(returned.lines.payments);
     }
     let amount = sold.total() - credit;
     let PaymentTotals { cash, card, rounding } = tender.totals(amount, &payments);
     Ok(axum::Json(TillQuote {
         amount,
         credit,
+        refund_tender,
         cash,
         card,
         rounding,
@@ -181,12 +205,39 @@ async fn quote_trade(
     }))
 }
 
-fn price_sale(
+/// Loads the order whose tickets are exchanged for seats of `performance`, and checks the conditions that the ledger
+/// cannot check.
+pub(super) fn exchanged_order(
     app: &App,
     office: OfficeId,
+    order: Option<OrderId>,
+    performance: Option<PerformanceId>,
+) -> Result<Order, Problem> {
+    let (id, performance) = order.zip(performance).ok_or_else(incomplete_exchange)?;
+    if !office.is_venue_office() || !has_exchanges(&app.replica, office) {
+        return Err(Problem::invalid(
+            "/is_exchange",
+            "needs the venue's own box office and feature level 12",
+        ));
+    }
+    let order = load_order(app, office, id)?;
+    if !app.selling.have_same_seller(order.performance, performance) {
+        return Err(Refusal::from(ExchangeRefusal::OtherPerformance).into());
+    }
+    Ok(order)
+}
+
+fn incomplete_exchange() -> Problem {
+    Problem::invalid("/is_exchange", "needs both a sale and a return")
+}
+
+/// Resolves the sale's tickets and options, and passes them to `price`.
+fn with_query<T>(
+    app: &App,
     form: &QuotedSaleForm,
     tender: &Tender,
-) -> Result<PricedSale, Problem> {
+    price: impl FnOnce(&SaleQuery<'_>) -> Result<T, Problem>,
+) -> Result<T, Problem> {
     if form.tickets.len() > TICKETS_PER_ORDER_MAX {
         return Err(Refusal::TooManyPlaces { max: TICKETS_PER_ORDER_MAX as u32 }.into());
     }
@@ -214,7 +265,7 @@ fn price_sale(
         options: options.as_deref(),
         now_ms: app.replica.now_ms(),
     };
-    Ok(read_ledger(&app.replica, |ledger| ledger.quote_counter_sale(office, &query))??)
+    price(&query)
 }
 
 fn price_return(
@@ -222,13 +273,24 @@ fn price_return(
     office: OfficeId,
     form: &QuotedReturnForm,
     increment: i64,
-) -> Result<ReceiptLines, Problem> {
-    let order = read_ledger(&app.replica, |ledger| ledger.office_order(office, form.booking_id))?
-        .ok_or(Refusal::UnknownOrder)?;
-    let mut tickets = order.valid_ticket_indices();
-    if let Some(ids) = &form.ticket_ids {
-        // The cast is safe, because an order has at most 200 tickets.
-        tickets.retain(|index| ids.contains(&order.id.ticket(*index as u8)));
+) -> Result<PricedReturn, Problem> {
+    let order = load_order(app, office, form.booking_id)?;
+    let tickets = form.indices(&order);
+    Ok(read_ledger(&app.replica, |ledger| ledger.quote_till_return(&order, &tickets, increment))?)
+}
+
+fn load_order(app: &App, office: OfficeId, id: OrderId) -> Result<Order, Problem> {
+    Ok(read_ledger(&app.replica, |ledger| ledger.office_order(office, id))?.ok_or(Refusal::UnknownOrder)?)
+}
+
+impl QuotedReturnForm {
+    /// Returns the indices of the selected tickets that are valid.
+    fn indices(&self, order: &Order) -> Vec<usize> {
+        let mut tickets = order.valid_ticket_indices();
+        if let Some(ids) = &self.ticket_ids {
+            // The cast is safe, because an order has at most 200 tickets.
+            tickets.retain(|index| ids.contains(&order.id.ticket(*index as u8)));
+        }
+        tickets
     }
-    Ok(ReceiptLines::for_return(&order, &tickets, increment))
 }

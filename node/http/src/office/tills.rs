@@ -17,7 +17,7 @@ use utoipa_axum::routes;
 
 use super::devices::{DeviceFault, configured_devices};
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, validate_required_line};
-use super::quotes::{TillAddOnForm, sale_options};
+use super::quotes::{TillAddOnForm, exchanged_order, sale_options};
 use super::receipts::{TillReceiptBody, TillSessionBody};
 use super::staff::{AuthorizedStaff, StaffCredentials, StaffPermission};
 use crate::extract::{Id, IdempotencyKey, Json};
@@ -144,6 +144,10 @@ struct TransactionForm {
     sale: Option<SaleForm>,
     #[serde(rename = "return")]
     back: Option<ReturnForm>,
+    /// Whether the sale replaces the returned tickets, one for one and for the same buyer. Only the difference is then
+    /// charged or refunded, even for a booking that was paid online. The sale's `name` and `email` are ignored.
+    #[serde(default)]
+    is_exchange: bool,
     tender: TenderType,
     /// Cash received from the customer, in minor units.
     given: Option<i64>,
@@ -352,7 +356,10 @@ async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> Recei
 /// The transaction is atomic. To void a sale, return all of it. A card sale takes effect immediately; settle
 /// its payment with `…/card`. The tender `split` pays for a sale by card and in cash, or refunds such a sale.
 ///
-/// Returning a sale of the till's current session needs the permission `void`, and any other return needs `refund`.
+/// Without `is_exchange`, a sale and a return are independent, and the till nets only its own money.
+///
+/// Returning a sale of the till's current session needs the permission `void`, and any other return needs `refund`, as
+/// does `is_exchange`.
 /// Tickets that were used for entry also need `return_used`. The tender `free` needs `comp`.
 #[utoipa::path(
     post, operation_id = "trade", path = routes::TILL_TRADES.path, tag = "box office", request_body = TransactionForm,
@@ -373,16 +380,14 @@ async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) 
             frees_used_seats: back.free_used_seats,
         })
     });
-    at.submit_operation(
-        Operation::Trade(Box::new(TillTransaction {
-            sale,
-            back: back.transpose()?,
-            tender,
-            expected: form.expected,
-        })),
-        shop,
-    )
-    .await
+    let trade = Box::new(TillTransaction { sale, back: back.transpose()?, tender, expected: form.expected });
+    if !form.is_exchange {
+        return at.submit_operation(Operation::Trade(trade), shop).await;
+    }
+    let (order, performance) =
+        (trade.back.as_ref().map(|back| back.order), trade.sale.as_ref().map(|sale| sale.performance));
+    exchanged_order(&at.app, at.till.office(), order, performance)?;
+    at.submit_operation(Operation::Exchange(trade), shop).await
 }
 
 /// Print a booking's tickets

@@ -89,7 +89,7 @@
 /** @typedef {{currency: string} & Record<"number" | "float" | "moved" | "cash" | "card" | "invoice" | "rounding" | "cash_increment" | "drawer", number>} Sums */
 /** @typedef {{kind: string, ticket: ?number, name: string} & Record<"quantity" | "list_price" | "discount" | "net" | "tax", number>} Item */
 /** @typedef {{rate_percent: ?string, net: number, tax: number}} Tax */
-/** @typedef {{ticket_prices: number[], items: Item[], tax: Tax[]} & Record<"amount" | "credit" | "cash" | "card" | "rounding", number>} Quote */
+/** @typedef {{isExchange?: boolean, refund_tender: ?string, ticket_prices: number[], items: Item[], tax: Tax[]} & Record<"amount" | "credit" | "cash" | "card" | "rounding", number>} Quote */
 /** @typedef {{percent: number, rows?: string, section?: string}} Share */
 /** @typedef {{share: Share, days_ahead?: number, back_minutes_before?: number}} StandingRule */
 /** @typedef {{id: string, name: string, node: ?string, limit: ?number, rule: ?StandingRule}} Branch */

@@ -6,7 +6,7 @@ import { t, texts } from "../texts.js";
 import { money } from "../words.js";
 import { reserve } from "./bookings.js";
 import { dueLabel, pay, voidSale } from "./payment.js";
-import { askOptions, quoteEntries, readQuote, receiptLines } from "./prices.js";
+import { askOptions, quoteBasket, quoteEntries, receiptLines } from "./prices.js";
 import { receiptTitle } from "./receipts.js";
 import { usedWords } from "./returns.js";
 
@@ -17,6 +17,8 @@ const TENDERS = [["cash", "C"], ["card", "K"], ["invoice", "I"], ["free", "F"], 
 export class BasketPanel {
   /** @type {number | undefined} Of the receipt that is shown. */
   #number;
+  /** The list's entries for the return, which depend on the quote. @type {HTMLElement[]} */
+  #returned = [];
   /** The latest request for the basket's quote. It resolves to null if there is none. @type {Promise<?Quote>} */
   quoting = Promise.resolve(null);
 
@@ -43,12 +45,8 @@ export class BasketPanel {
 
   show() {
     const { lines, reservation, back, sells } = this.counter.basket;
-    const fixed = (title, details, amount) => entry(title, details, make("span", { class: "money" }, this.#money(amount)));
-    const isOnline = back?.booking.tender === "online";
     this.list.replaceChildren(
-      ...(back?.tickets ?? []).map(({ place, price }) => fixed(place, [t("till-taken-back"), isOnline && t("till-back-online", { amount: this.#money(price) })], isOnline ? 0 : 0 - price)),
-      ...(back?.booking.owed ? [fixed(t("till-owed"), [back.booking.number], -back.booking.owed)] : []),
-      ...(reservation?.places ?? []).map(({ place, kind, price }) => fixed(place, [kind, reservation?.name, reservation?.performanceLabel], price)),
+      ...(reservation?.places ?? []).map(({ place, kind, price }) => this.#fixed(place, [kind, reservation?.name, reservation?.performanceLabel], price)),
       ...lines.map((line) => this.#line(line)),
       ...(back && !sells ? [make("li", {}, aside(t("till-exchange-hint")))] : []),
     );
@@ -121,11 +119,12 @@ export class BasketPanel {
       basket.quote = quote;
       this.extras.replaceChildren(...entries);
       this.total.classList.toggle("is-estimate", isPending);
+      this.#showReturned();
       this.#showTotal();
     };
     const isEmpty = !basket.sells && !basket.back;
     show(null, [], !isEmpty);
-    const asked = isEmpty ? Promise.resolve(null) : readQuote(counter, { ...basket.toQuote(), tender: "cash" }).then((quote) => {
+    const asked = isEmpty ? Promise.resolve(null) : quoteBasket(counter).then((quote) => {
       if (asked === this.quoting) show(quote, quoteEntries(quote, basket.listed(), counter.currency));
       return quote;
     }, (error) => {
@@ -133,6 +132,26 @@ export class BasketPanel {
       return null;
     });
     this.quoting = asked;
+  }
+
+  #showReturned() {
+    const { basket } = this.counter;
+    const { back } = basket;
+    const isExchange = basket.isExchange();
+    const isOnline = !isExchange && back?.booking.tender === "online";
+    const price = back?.tickets.reduce((total, ticket) => total + ticket.price, 0) ?? 0;
+    const elsewhere = isExchange ? price - basket.credit() : 0;
+    for (const shown of this.#returned) shown.remove();
+    this.#returned = [
+      ...(back?.tickets ?? []).map(({ place, price }) => this.#fixed(place, [t("till-taken-back"), isOnline && t("till-back-online", { amount: this.#money(price) })], isOnline ? 0 : 0 - price)),
+      ...(elsewhere > 0 ? [this.#fixed(t("till-not-paid-out"), [back.booking.tender === "online" && t("till-back-online", { amount: this.#money(elsewhere) })], elsewhere)] : []),
+      ...(back?.booking.owed && !isExchange ? [this.#fixed(t("till-owed"), [back.booking.number], -back.booking.owed)] : []),
+    ];
+    this.list.prepend(...this.#returned);
+  }
+
+  #fixed(title, details, amount) {
+    return entry(title, details, make("span", { class: "money" }, this.#money(amount)));
   }
 
   #showTotal() {

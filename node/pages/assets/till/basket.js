@@ -19,6 +19,25 @@ export class Basket {
   /** The node's quote for a cash payment, once it has arrived. @type {?Quote} */
   quote = null;
   onChange = () => {};
+  /** Whether this till may exchange a booking's tickets. @type {(booking: Booking) => boolean} */
+  mayExchange = () => false;
+
+  /** Whether the lines can replace the returned tickets one for one. The node checks the other conditions. */
+  get isExchangeable() {
+    const { promo_code: code, add_ons: addOns = [], donation } = this.options;
+    if (!this.back || this.lines.length === 0 || code || addOns.length > 0 || donation) return false;
+    return this.lines.length === this.back.tickets.length && this.mayExchange(this.back.booking);
+  }
+
+  /** Whether only the difference is settled. Otherwise the sale and the return are independent. @param {string} [tender] */
+  isExchange(tender = "cash") {
+    return !["invoice", "free"].includes(tender) && (this.quote ? Boolean(this.quote.isExchange) : this.isExchangeable);
+  }
+
+  /** The payment method that the till refunds with. */
+  get refundTender() {
+    return this.quote?.refund_tender ?? this.back?.booking.tender;
+  }
 
   get sells() {
     return this.lines.length > 0 || this.reservation !== null;
@@ -39,10 +58,13 @@ export class Basket {
   }
 
   /** The amount that the till pays out or credits to an invoice. Until the quote arrives, it is an estimate. */
-  credit() {
+  credit(tender = "cash") {
     if (!this.back) return 0;
+    if (this.quote && this.isExchange(tender) === this.isExchange()) return this.quote.credit;
     const { booking, tickets } = this.back;
-    return this.quote?.credit ?? Math.min(booking.return_amount, booking.owed + sum(tickets.map((ticket) => ticket.price)));
+    const price = sum(tickets.map((ticket) => ticket.price));
+    if (this.isExchange(tender)) return Math.min(price, this.listed() + booking.return_amount);
+    return Math.min(booking.return_amount, booking.owed + price);
   }
 
   /** The sum of the prices that are listed next to the tickets. */
@@ -52,14 +74,16 @@ export class Basket {
 
   /** The amount that the customer pays, or gets if it is negative. Until the quote arrives, it is an estimate. @param {string} [tender] */
   due(tender) {
-    if (tender === "free") return 0 - this.credit();
+    if (tender === "free") return 0 - this.credit(tender);
+    if (this.isExchange(tender) !== this.isExchange()) return this.listed() - this.credit(tender);
     return this.quote?.amount ?? this.listed() - this.credit();
   }
 
-  /** Money goes back the way that it came. A split payment cannot be part of an exchange. @param {string} tender */
+  /** A refund uses the original payment method. @param {string} tender */
   takes(tender) {
+    if (this.isExchange(tender)) return this.due() > 0 || tender === (this.due() < 0 ? this.refundTender : "cash");
     if (tender === "split" && this.sells && this.back) return false;
-    if (this.credit() > 0) return tender === this.back?.booking.tender;
+    if (this.credit(tender) > 0) return tender === this.refundTender;
     return this.sells || (this.back !== null && tender === "cash");
   }
 

@@ -155,9 +155,10 @@ function showBooking(counter, booking) {
   const lacksUsed = !till.may("return_used") && booking.tickets.some((ticket) => ticket.is_valid && ticket.entries > 0);
   const missing = mayReturn ? lacksUsed && "return_used" : "refund";
   const takeBack = (/** @type {Ticket[]} */ chosen) => toBasket(counter, () => counter.basket.takeBack(booking, chosen));
+  const isOnlyTicket = booking.tickets.filter((ticket) => ticket.is_valid).length === 1;
   const boxes = booking.tickets.map(({ id, place, kind, name, price, entries, is_valid: isValid }) => {
     const words = [place, kind, money(price, booking.currency), name !== booking.name && name, !isValid && t("till-cancelled"), entries > 0 && t("till-used")];
-    return check(words.filter(Boolean).join(" · "), id, { disabled: !isValid || (entries > 0 && lacksUsed), checked: isValid && entries === 0 });
+    return check(words.filter(Boolean).join(" · "), id, { disabled: !isValid || (entries > 0 && lacksUsed), checked: isOnlyTicket && isValid && entries === 0 });
   });
   const takeChosen = () => {
     const chosen = booking.tickets.filter((_, nth) => boxes[nth].control.checked);

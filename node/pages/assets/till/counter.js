@@ -30,6 +30,7 @@ export class Counter {
     this.till = till;
     this.dates = dates;
     this.basket = new Basket();
+    this.basket.mayExchange = (booking) => till.may("refund") && !till.awaitsCard(booking.id);
     this.seating = new Seating(this);
     this.panel = new BasketPanel(this);
     this.troubles = make("div", { class: "stack-s till-troubles", role: "status", "data-testid": "troubles" });

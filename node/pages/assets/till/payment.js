@@ -89,15 +89,15 @@ export function dueLabel(amount, tender) {
 export function pay(counter, tender) {
   const { basket, currency } = counter;
   const due = new Due(basket.due(tender), currency, tender);
-  const cardPart = tender === "split" && basket.sells ? amountField(t("till-card-part"), "card", {}) : null;
+  const cardPart = tender === "split" && basket.sells && due.amount > 0 ? amountField(t("till-card-part"), "card", {}) : null;
   const card = () => (cardPart ? readAmount(cardPart.querySelector("input").value, digitsOf(currency)) : undefined);
-  due.requote = () => readQuote(counter, { ...basket.toQuote(), tender, card: card() });
+  due.requote = () => readQuote(counter, { ...basket.toQuote(), is_exchange: basket.isExchange(tender), tender, card: card() });
   cardPart?.addEventListener("input", () => {
     due.show({ amount: due.amount, card: Math.min(card() ?? 0, due.amount) });
     due.follow(due.requote());
   });
   // The basket's quote is for cash. A card or an invoice pays the same amount, without rounding.
-  if (tender === "free" || (tender === "split" && !cardPart)) {
+  if (tender === "free" || (tender === "invoice" && basket.isExchange()) || (tender === "split" && !cardPart)) {
     due.follow(due.requote());
   } else {
     if (basket.quote && !cardPart) due.show(basket.quote);
@@ -107,7 +107,7 @@ export function pay(counter, tender) {
   const customer = make("details", { class: "disclosure" }, make("summary", {}, t("till-customer")), make("div", { class: "stack" },
     field(t("office-name"), "name", { value: basket.back?.booking.name }),
     field(t("till-email"), "email", { type: "email", maxlength: 254 })));
-  const asking = dialog(texts.word("till-tender", basket.sells ? tender : basket.back?.booking.tender), [
+  const asking = dialog(texts.word("till-tender", basket.sells ? tender : basket.refundTender), [
     due.element,
     basket.back && counter.till.awaitsCard(basket.back.booking.id) ? notice("warn", t("till-void-unpaid")) : null,
     ...(basket.back ? returnWarnings(counter.till, basket.back.booking, basket.back.tickets) : []),
@@ -115,7 +115,7 @@ export function pay(counter, tender) {
     ...((tender === "cash" && due.amount > 0) || cardPart ? cashGiven(due) : []),
     note && basket.sells ? field(note, "note", { required: true, maxlength: 300 }) : null,
     basket.back && reasonField(texts.word("till-kind", basket.sells ? "exchange" : "return")),
-    basket.sells ? customer : null,
+    basket.sells && !basket.isExchange(tender) ? customer : null,
   ], {
     submit: basket.back ? t("till-confirm") : t("till-sell"),
     act: async (values) => {
@@ -123,7 +123,7 @@ export function pay(counter, tender) {
       await due.confirm();
       const given = values.given === undefined ? undefined : amountOf(values.given, currency);
       if (given !== undefined && given < due.cash) throw mistake(t("till-too-little", { amount: money(due.cash - given, currency) }));
-      return due.ring(counter, { ...basket.trade(values), tender, given, card: card(), note: values.note });
+      return due.ring(counter, { ...basket.trade(values), is_exchange: basket.isExchange(tender), tender, given, card: card(), note: values.note });
     },
   });
   asking.dataset.ofBasket = "";
@@ -135,7 +135,15 @@ export function pay(counter, tender) {
 export function voidSale(counter, { number, sold, returned, tender, currency, card_due: cardDue }) {
   if (!sold) return;
   const due = new Due(0 - sold.amount, currency, tender);
-  if (tender === "split" || (tender === "cash" && (counter.till.state.session?.cash_increment ?? 1) > 1)) {
+  if (returned) {
+    // An exchange may have been paid for by earlier payments, each of which is refunded by its own method.
+    due.requote = async () => {
+      const quote = await readQuote(counter, { return: { booking_id: sold.booking_id }, tender: "split" });
+      due.tender = quote.refund_tender ?? tender;
+      return quote;
+    };
+    due.follow(due.requote());
+  } else if (tender === "split" || (tender === "cash" && (counter.till.state.session?.cash_increment ?? 1) > 1)) {
     due.requote = () => readQuote(counter, { return: { booking_id: sold.booking_id }, tender });
     due.follow(due.requote());
   }
@@ -149,11 +157,11 @@ export function voidSale(counter, { number, sold, returned, tender, currency, ca
     const isUnread = placeholder.isConnected;
     if ((await warnings).length > 0 && isUnread) throw mistake(t("till-read-warning"));
     await due.confirm();
-    await due.ring(counter, { return: { booking_id: sold.booking_id, reason, free_used_seats: Boolean(freeSeats) }, tender });
+    await due.ring(counter, { return: { booking_id: sold.booking_id, reason, free_used_seats: Boolean(freeSeats) }, tender: due.tender });
   };
   dialog(t("till-void-title", { number }), [
     cardDue ? notice("warn", t("till-void-unpaid")) : null,
-    cardDue && tender !== "split" ? null : due.element,
+    cardDue && tender !== "split" && !returned ? null : due.element,
     aside(texts.word("till-tender", tender), ...sold.places.map(({ place }) => place)),
     returned && make("p", {}, t("till-void-exchange")),
     placeholder,

@@ -1,5 +1,6 @@
 /** The node's prices on the screen: order lines, tax, and the dialog for a promo code, add-ons and a donation. */
 
+import { Refused } from "../api.js";
 import { digitsOf } from "../currency.js";
 import { make } from "../elements.js";
 import { aside, count, dialog, entry, field } from "../office/forms.js";
@@ -13,6 +14,18 @@ import { amountField, amountOf } from "./drawer.js";
 /** Asks the till's node for the amounts of a trade. @param {Counter} counter @param {object} trade @returns {Promise<Quote>} */
 export function readQuote({ till }, trade) {
   return till.connection.call("POST", `${till.path}/quotes`, trade);
+}
+
+/** Quotes the basket for cash: as an exchange if the node accepts one, otherwise as a sale and a return. @param {Counter} counter @returns {Promise<Quote>} */
+export async function quoteBasket(counter) {
+  const trade = { ...counter.basket.toQuote(), tender: "cash" };
+  try {
+    if (counter.basket.isExchangeable) return { ...(await readQuote(counter, { ...trade, is_exchange: true })), isExchange: true };
+  } catch (error) {
+    // A temporary failure must not make the customer pay the full price again.
+    if (!(error instanceof Refused && error.status >= 400 && error.status < 500 && ![408, 429].includes(error.status))) throw error;
+  }
+  return readQuote(counter, trade);
 }
 
 /** The basket's entries for whatever a quote adds to the listed tickets. @param {Quote} quote @param {number} listed their sum @param {string} currency */
@@ -36,6 +49,7 @@ export function receiptLines({ sold, returned, tender, cash, card, rounding, cur
     item.discount > 0 ? priced((item.kind === "ticket" && item.name) || t("till-discount"), -item.discount) : null,
   ]);
   return [
+    ...(sold && returned ? returned.places.map(({ place, price }) => priced(`${t("till-taken-back")}: ${place}`, 0 - price)) : []),
     ...(items.length > 0 ? items : (sold?.places ?? []).map(({ place }) => aside(place))),
     ...taxLines(traded?.tax ?? [], currency),
     rounding ? priced(t("till-sum-rounding"), rounding) : null,

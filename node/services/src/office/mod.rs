@@ -67,6 +67,12 @@ pub fn has_after_sales_rules(replica: &Replica, office: OfficeId) -> bool {
     office_level(replica, office) >= levels::AFTER_SALES
 }
 
+/// Returns whether the office's group has the feature level that exchanges need.
+#[must_use]
+pub fn has_exchanges(replica: &Replica, office: OfficeId) -> bool {
+    office_level(replica, office) >= levels::ORDER_LINES
+}
+
 /// Runs a query against a consistent snapshot of a replica's ledger.
 pub fn read_ledger<T>(
     replica: &Replica,

@@ -28,7 +28,11 @@ pub fn is_suspended(catalog: &CatalogIndex, performance: PerformanceId) -> bool 
 
 /// Returns the performance whose seats an office command sells or reserves.
 pub(crate) fn performance_sold_by(command: &OfficeCommand) -> Option<PerformanceId> {
-    if let OfficeCommand::Till(_, TillCommand::Ring { operation: Operation::Trade(trade), .. }) = command {
+    if let OfficeCommand::Till(
+        _,
+        TillCommand::Ring { operation: Operation::Trade(trade) | Operation::Exchange(trade), .. },
+    ) = command
+    {
         trade.sale.as_ref().map(|sale| sale.performance)
     } else if let OfficeCommand::Desk(DeskCommand::Reserve { performance, .. }) = command {
         Some(*performance)

@@ -3,6 +3,7 @@
 mod branches;
 mod devices;
 mod doors;
+mod exchanges;
 mod order_pages;
 mod prices;
 mod reports;

@@ -4,6 +4,7 @@ till-donation = Spende: { $cause }
 till-apply = Übernehmen
 till-discount = Rabatt
 till-price-change = Preisänderung
+till-not-paid-out = Keine Auszahlung an dieser Kasse
 till-tax = Steuer zu { $rate } %: { $tax } auf { $net } netto
 till-untaxed = Ohne Steuer: { $amount }
 till-tender-split = Geteilte Zahlung

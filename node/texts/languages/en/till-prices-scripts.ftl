@@ -4,6 +4,7 @@ till-donation = Donation: { $cause }
 till-apply = Apply
 till-discount = Discount
 till-price-change = Price change
+till-not-paid-out = Not paid out at this till
 till-tax = Tax at { $rate }%: { $tax } on { $net } net
 till-untaxed = Not taxed: { $amount }
 till-tender-split = Split payment

@@ -4,6 +4,7 @@ till-donation = Donativo: { $cause }
 till-apply = Aplicar
 till-discount = Descuento
 till-price-change = Cambio de precio
+till-not-paid-out = No se paga en esta caja
 till-tax = Impuesto al { $rate } %: { $tax } sobre una base de { $net }
 till-untaxed = Sin impuesto: { $amount }
 till-tender-split = Pago dividido

@@ -1,0 +1,140 @@
+//! Exchanges at a till, and returns of the orders that they create.
+
+use marquee_ledger::accounting::JournalAccount;
+use marquee_ledger::office::member::ClerkPermissions;
+use marquee_ledger::office::till::{
+    DeviceJob, Operation, RequestedSeats, Return, Sale, Tender, Till, TillCommand, TillTransaction,
+};
+use marquee_ledger::office::{OfficeCommand, OfficeRefusal};
+
+use super::*;
+
+const CASH: Tender = Tender::Cash { given: None };
+
+fn sale(performance: PerformanceId, seats: &[u32]) -> Sale {
+    let selection = fixture::hold_seats("till", seats).selection;
+    let (places, secret) = (RequestedSeats::Free(selection), fixture::secret_for("till"));
+    Sale { performance, places, buyer: Buyer::default(), secret, seller: String::new(), options: None }
+}
+
+fn trade(sale: Option<Sale>, order: Option<OrderId>, tender: Tender) -> Box<TillTransaction> {
+    let back =
+        order.map(|order| Return { order, tickets: None, reason: String::new(), frees_used_seats: false });
+    Box::new(TillTransaction { sale, back, tender, expected: None })
+}
+
+impl Theater {
+    fn with_till(cash_increment: i64) -> Self {
+        let mut theater = Self::new();
+        let currency = fixture::default_terms().currency;
+        theater.ring(Operation::OpenWithRounding(currency, 0, cash_increment)).unwrap();
+        theater
+    }
+
+    fn at_till(&mut self, command: TillCommand) -> Result<Outcome, Refusal> {
+        self.apply(Command::Office(PERFORMANCE.office(), Box::new(OfficeCommand::Till(1, command))))
+    }
+
+    fn till(&self) -> Till {
+        self.0.read(|reader| reader.till(PERFORMANCE.office().till(1))).unwrap()
+    }
+
+    /// Returns the receipt's amount and the order that it sold.
+    fn ring(&mut self, operation: Operation) -> Result<(i64, Option<OrderId>), Refusal> {
+        let (job, permissions) = (DeviceJob::default(), ClerkPermissions::default());
+        self.at_till(TillCommand::Ring { clerk: "Kim".to_owned(), operation, job, permissions })?;
+        let number = self.till().receipts;
+        let found = self.0.read(|reader| reader.till_receipt(PERFORMANCE.office().till(1), number));
+        let receipt = found.unwrap().unwrap().0;
+        Ok((receipt.amount, receipt.ticket_order_id()))
+    }
+
+    fn sell(&mut self, seats: &[u32], tender: Tender) -> OrderId {
+        self.ring(Operation::Trade(trade(Some(sale(PERFORMANCE, seats)), None, tender))).unwrap().1.unwrap()
+    }
+
+    fn swap(&mut self, order: OrderId, sale: Sale, tender: Tender) -> Result<(i64, OrderId), Refusal> {
+        let (amount, new) = self.ring(Operation::Exchange(trade(Some(sale), Some(order), tender)))?;
+        Ok((amount, new.unwrap()))
+    }
+
+    fn take_back(&mut self, order: OrderId, tender: Tender) -> Result<i64, Refusal> {
+        Ok(self.ring(Operation::Trade(trade(None, Some(order), tender)))?.0)
+    }
+
+    /// Confirms the pending card payments and returns their amounts.
+    fn confirm_cards(&mut self) -> Vec<i64> {
+        let unpaid = self.till().unpaid;
+        for payment in &unpaid {
+            self.at_till(TillCommand::Paid(payment.receipt, payment.amount, String::new())).unwrap();
+        }
+        unpaid.iter().map(|payment| payment.amount).collect()
+    }
+
+    /// Returns the drawer's balance and the card total, after comparing them with the orders' journal accounts.
+    #[track_caller]
+    fn takings(&self, orders: &[OrderId]) -> [i64; 2] {
+        let session = self.till().session.unwrap();
+        let posted = [JournalAccount::Cash, JournalAccount::Terminal].map(|account| {
+            let lines = orders.iter().flat_map(|id| self.order(*id).position());
+            lines.filter(|line| line.account == account).map(|line| line.amount).sum::<i64>()
+        });
+        assert_eq!([session.drawer_balance(), session.card], posted);
+        posted
+    }
+}
+
+#[test]
+fn online_order_pays_the_difference_and_is_refunded_where_it_paid() {
+    let mut theater = Theater::with_till(0);
+    let old = theater.buy(&[0]);
+    let sent = theater.notices().len();
+    let (amount, new) = theater.swap(old, sale(LATER, &[0]), CASH).unwrap();
+    assert_eq!((amount, theater.valid([old, new]), theater.sent([old])), (2_000, [0, 1], [0]));
+    assert_eq!(theater.order(new).buyer, theater.order(old).buyer);
+    assert_eq!(theater.notices()[sent..], [(new, OrderNotice::Exchanged)]);
+    assert_eq!(theater.takings(&[old, new]), [2_000, 0]);
+
+    assert_eq!(theater.take_back(new, CASH), Ok(-2_000));
+    assert_eq!((theater.sent([old, new]), theater.takings(&[old, new])), ([1_000, 0], [0, 0]));
+}
+
+#[test]
+fn lower_price_of_an_online_order_is_refunded_by_the_gateway() {
+    let mut theater = Theater::with_till(0);
+    let old = theater.buy(&[10]);
+    let (amount, new) = theater.swap(old, sale(PERFORMANCE, &[0]), CASH).unwrap();
+    assert_eq!((amount, theater.sent([old]), theater.takings(&[old, new])), (0, [1_000], [0, 0]));
+}
+
+#[test]
+fn till_refunds_each_payment_of_a_purchase_by_its_own_method() {
+    let mut theater = Theater::with_till(300);
+    let first = theater.sell(&[10], CASH);
+    let split = Tender::Split { card: 600, given: None };
+    let (amount, second) = theater.swap(first, sale(LATER, &[0]), split.clone()).unwrap();
+    assert_eq!((amount, theater.confirm_cards()), (1_000, vec![600]));
+    assert_eq!(theater.takings(&[first, second]), [2_400, 600]);
+
+    let refused = theater.swap(second, sale(PERFORMANCE, &[0]), CASH);
+    assert_eq!(refused, Err(Refusal::Office(OfficeRefusal::OtherTender { method: "split".to_owned() })));
+    let (amount, third) = theater.swap(second, sale(PERFORMANCE, &[0]), split).unwrap();
+    assert_eq!((amount, theater.confirm_cards()), (-2_000, vec![-600]));
+    let orders = [first, second, third];
+    assert_eq!(theater.takings(&orders), [1_200, 0]);
+
+    assert_eq!(theater.take_back(third, CASH), Ok(-1_000));
+    assert_eq!((theater.takings(&orders), theater.sent(orders)), ([0, 0], [0; 3]));
+}
+
+#[test]
+fn void_after_a_declined_card_refunds_only_the_earlier_payment() {
+    let mut theater = Theater::with_till(0);
+    let old = theater.sell(&[0], Tender::Card);
+    assert!(theater.swap(old, sale(LATER, &[0]), Tender::Card).is_err(), "its card payment is open");
+    theater.confirm_cards();
+    assert!(theater.swap(old, sale(LATER, &[0, 1]), Tender::Card).is_err(), "the ticket counts differ");
+    let (_amount, new) = theater.swap(old, sale(LATER, &[0]), Tender::Card).unwrap();
+    assert_eq!(theater.take_back(new, Tender::Card), Ok(-3_000));
+    assert_eq!((theater.confirm_cards(), theater.takings(&[old, new])), (vec![-1_000], [0, 0]));
+}

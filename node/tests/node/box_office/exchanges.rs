@@ -1,0 +1,45 @@
+//! Exchanges at a till.
+
+use marquee_config::Settings;
+use serde_json::{Value, json};
+
+use super::{best_seats_sale, set_up_box_office, till_path};
+
+#[tokio::test]
+async fn till_charges_only_the_difference_for_an_online_ticket() {
+    let (show, office, _organizer, clerk) = Box::pin(set_up_box_office(Settings::default())).await;
+    let path = |rest: &str| till_path(office, rest);
+    let child = json!({"best_available": {"quantity": 1, "concessions": ["child"]}});
+    let hold = show.post(&show.performance_path("holds"), &[], &child).await.json();
+    let old = show.book(&hold, "card_ok").await.json();
+
+    let dates = clerk.get(&format!("offices/{office}/performances?limit=1")).await;
+    let ticket = json!({"price_category": dates["items"][0]["prices"][0]["price_category"]});
+    let quoted = json!({"performance_id": show.performance, "tickets": [ticket]});
+    let form =
+        json!({"is_exchange": true, "sale": quoted, "return": {"booking_id": old["id"]}, "tender": "card"});
+    let quote = clerk.post(&path("/quotes"), form).await;
+    assert_eq!(
+        json!([quote["amount"], quote["credit"], quote["refund_tender"]]),
+        json!([2_500, 2_000, null])
+    );
+
+    let mut form =
+        json!({"is_exchange": true, "sale": best_seats_sale(show.performance, 1), "tender": "card"});
+    clerk.send("POST", &path("/trades"), form.clone()).await.assert_problem(422, "invalid");
+    form["return"] = json!({"booking_id": old["id"], "reason": "An adult comes instead"});
+    let receipt = clerk.post(&path("/trades"), form).await;
+    let amounts =
+        json!([receipt["kind"], receipt["amount"], receipt["card_due"], receipt["returned"]["amount"]]);
+    assert_eq!(amounts, json!(["exchange", 2_500, 2_500, 2_000]));
+    let receipt_path = path(&format!("/receipts/{}", receipt["number"]));
+    clerk.post(&format!("{receipt_path}/card"), json!({"is_confirmed": true})).await;
+    let printed = clerk.send("GET", &format!("{receipt_path}/print.pdf"), Value::Null).await;
+    assert!(printed.body.starts_with(b"%PDF"), "{printed:?}");
+
+    // The gateway refunds the first 20.00.
+    let form = json!({"return": {"booking_id": receipt["booking"]["id"]}, "tender": "cash"});
+    let quote = clerk.post(&path("/quotes"), form).await;
+    assert_eq!(json!([quote["amount"], quote["refund_tender"]]), json!([-2_500, "card"]));
+    show.close().await;
+}
