@@ -46,12 +46,14 @@ struct Recording {
 }
 
 impl Recording {
-    /// Unpacks the recording with this name for every data format.
+    /// Unpacks the recording with this name for every data format. `prices` exists from format 13 on.
     fn unpack_all(name: &str) -> Vec<Self> {
         let recorded = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/recorded");
         let formats = fs::read_dir(recorded).unwrap().map(|format| format.unwrap().path());
-        let found: Vec<_> =
-            formats.filter(|format| format.is_dir()).map(|of| Self::unpack(&of, name)).collect();
+        let first = if name == "prices" { 13 } else { 1 };
+        let number = |format: &Path| format.file_name()?.to_str()?.parse::<u32>().ok();
+        let formats = formats.filter(|format| number(format).is_some_and(|number| number >= first));
+        let found: Vec<_> = formats.map(|of| Self::unpack(&of, name)).collect();
         assert!(!found.is_empty(), "no recordings found");
         found
     }
@@ -185,7 +187,7 @@ fn replay_log(of: &str, settings: &Settings, group: GroupId, log: &LogContents) 
 
 #[test]
 fn recorded_logs_replay_to_the_same_hashes() {
-    for recording in Recording::unpack_all("lone").into_iter().chain(Recording::unpack_all("cluster")) {
+    for recording in ["lone", "cluster", "prices"].into_iter().flat_map(Recording::unpack_all) {
         let (mut all, mut whole) = (BTreeSet::new(), BTreeSet::new());
         for node in recording.nodes() {
             let of = format!("{}, {node}", recording.name);
@@ -339,6 +341,10 @@ async fn assert_recovers(recording: &Recording, committed: &BTreeMap<GroupId, u6
 /// Corrects a recorded order's `refund_if_cancelled_now`. Earlier releases counted transferred, used and counter
 /// tickets, which the buyer cannot cancel. Only the `current` response shows scans and the sales channel.
 fn correct_refund(recorded: &Value, current: &Value) -> Value {
+    // Releases that record tax need no correction.
+    if !recorded["tax"].is_null() {
+        return recorded.clone();
+    }
     let is_placed_online = |entry: &Value| entry["what"] == "placed" && entry["actor"]["kind"] == "buyer";
     let is_counter_sale = !current["history"].as_array().unwrap().iter().any(is_placed_online);
     let tickets = recorded["tickets"].as_array().unwrap().iter().enumerate();
@@ -376,8 +382,8 @@ fn assert_json_contains(at: &str, was: &Value, is: &Value) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn standalone_node_recovers_data_of_earlier_releases() {
-    for (looked_at, recording) in Recording::unpack_all("lone").into_iter().zip(Recording::unpack_all("lone"))
-    {
+    let unpack = || ["lone", "prices"].into_iter().flat_map(Recording::unpack_all);
+    for (looked_at, recording) in unpack().zip(unpack()) {
         assert_recovers(&recording, &committed_indexes(&looked_at)).await;
     }
 }
