@@ -92,7 +92,7 @@ async fn populate(node: &Node, lag_ms: &AtomicU64) -> Result<(), CliError> {
     let (app, replica) = (node.app(), &node.app().replica);
     // The first node of a cluster raises its feature level in the background.
     let is_current = async {
-        while replica.group().level() < levels::ORGANIZATIONS {
+        while replica.group().level() < levels::ORDER_LINES {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };

@@ -2,6 +2,7 @@
 
 mod history;
 mod rush;
+mod sales_rules;
 mod single_node;
 mod three_nodes;
 
@@ -154,6 +155,12 @@ impl DemoOutput {
         text.push_str(&format!("Sign in with the password {PASSWORD}:\n"));
         for account in &self.accounts {
             text.push_str(&format!("  {:<11} {}\n", account.role, account.email));
+        }
+        if !arguments.empty {
+            let (title, code) = (sales_rules::EVENT_TITLE, sales_rules::PROMO_CODE);
+            text.push_str(&format!(
+                "\nTo try fees, add-ons and exchanges, book \"{title}\" with the promo code {code}.\n"
+            ));
         }
         if self.nodes.len() > 1 {
             text.push_str(

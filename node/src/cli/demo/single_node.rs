@@ -10,7 +10,7 @@ use super::{
     gateway_address, settings, start_mail_catcher,
 };
 use crate::cli::serve::{bind_http, serve_until_shutdown};
-use crate::cli::{CliError, build_runtime, gateway, import, logging, signals};
+use crate::cli::{CliError, build_runtime, gateway, import, logging, output, signals};
 use crate::node::{Node, confirm_clock};
 
 pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
@@ -45,6 +45,13 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
         create_demo_accounts(&node).await?;
         if !arguments.empty {
             import::import_demo_catalog(&node, ORGANIZER_EMAIL).await?;
+            // The organizer may have changed the event since the last start.
+            if let Err(error) = Box::pin(super::sales_rules::apply(&node)).await {
+                output::notice(&format!(
+                    "Warning: the demo's fees and promo code are missing: {}",
+                    error.words
+                ));
+            }
         }
         let told = DemoNodeOutput {
             name: own.name.to_string(),

@@ -154,6 +154,7 @@ async fn set_up_cluster(plans: &[DemoNodeConfig], arguments: &DemoArguments) -> 
     retry(async || create_demo_accounts(&nodes[0]).await).await?;
     if !arguments.empty {
         retry(async || import::import_demo_catalog(&nodes[0], ORGANIZER_EMAIL).await).await?;
+        retry(async || Box::pin(super::sales_rules::apply(&nodes[0])).await).await?;
     }
     for node in nodes {
         node.close().await?;
