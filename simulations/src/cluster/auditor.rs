@@ -19,7 +19,9 @@ use std::sync::Arc;
 
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::layout::SeatIndex;
+use marquee_ledger::money::PostingAccount;
 use marquee_ledger::order::{OrderStatus, TicketStatus};
+use marquee_ledger::pricing::LineRefund;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{Change, HoldId, Order, OrderId, PerformanceId, command, journal};
 use marquee_node::machine::CommitListener;
@@ -450,22 +452,26 @@ impl Auditor {
         }
     }
 
-    /// Checks the gateway's records against the orders.
+    /// Checks the gateway's records against the orders. Exchanges move credit between the orders of a purchase, so the
+    /// remaining money is compared per purchase.
     pub fn check_money(&self, moved: &BTreeMap<String, PaymentTotals>, orders: &[Order]) {
+        let mut purchases = BTreeMap::<OrderId, (i64, i64)>::new();
         for order in orders {
-            let moved = moved.get(&order.id.to_string()).copied().unwrap_or_default();
-            let valid: i64 = order.valid_tickets().map(|(_, ticket)| ticket.place.price).sum();
-            if moved.captured != 0 && moved.captured != order.total {
-                let (id, total) = (order.id, order.total);
-                self.record_violation(format!(
-                    "{id} costs {total}, but the gateway charged {}",
-                    moved.captured
-                ));
+            let (id, due) = (order.id, order.total - order.replacement().map_or(0, |old| old.credit));
+            let moved = moved.get(&id.to_string()).copied().unwrap_or_default();
+            if (moved.captured != 0 && moved.captured != due) || moved.refunded > moved.captured {
+                self.record_violation(format!("{id} costs {due}, but the gateway has {moved:?}"));
             }
-            if moved.captured - moved.refunded != valid {
-                let id = order.id;
+            let lines = order.lines().iter().filter(|line| line.refund == LineRefund::Retained);
+            let retainable: i64 = lines.map(|line| line.net + line.tax).sum();
+            let (earned, held) = purchases.entry(order.purchase_id()).or_default();
+            *earned += valid_amount(order) + retainable.min(-order.balance(PostingAccount::Fees));
+            *held += moved.captured - moved.refunded;
+        }
+        for (id, (earned, held)) in purchases {
+            if earned != held {
                 self.record_violation(format!(
-                    "{id} has valid tickets worth {valid}, but the gateway has {moved:?}"
+                    "the purchase of {id} has valid tickets and retained fees worth {earned}, but the gateway has {held}"
                 ));
             }
         }
@@ -572,6 +578,12 @@ impl AuditRecords {
             wrong.push(format!("the area of {name} has {area:?}, but only {asked} tickets were requested"));
         }
     }
+}
+
+/// Returns the price of an order's valid tickets. While there is one, it includes order fees, add-ons and the donation.
+pub(super) fn valid_amount(order: &Order) -> i64 {
+    let prices = order.valid_tickets().map(|(_index, ticket)| ticket.place.price);
+    prices.reduce(|sum, price| sum + price).map_or(0, |tickets| tickets + order.extras())
 }
 
 /// Checks that an acknowledged order exists with its acknowledged status.

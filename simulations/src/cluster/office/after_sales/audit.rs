@@ -13,6 +13,7 @@ use marquee_ledger::read::Reader;
 use marquee_ledger::{FatalError, Order};
 
 use super::{Method, Purchase, Records};
+use crate::cluster::auditor::valid_amount;
 use crate::cluster::gateway::PaymentTotals;
 
 /// Describes each violation. `gateway` has the simulated gateway's totals by order id.
@@ -31,6 +32,10 @@ pub(in crate::cluster::office) fn check_ledger(
             orders.len(),
             records.purchases.len()
         ));
+    }
+    let credit: i64 = orders.iter().map(|order| order.balance(PostingAccount::Exchange)).sum();
+    if credit != 0 {
+        violations.push(format!("the exchange credit of {} sums to {credit}", records.performance));
     }
     let mut seats = BTreeSet::new();
     for purchase in &records.purchases {
@@ -61,7 +66,7 @@ fn check_money(purchase: &Purchase, order: &Order, totals: PaymentTotals, is_lis
     let sum = |states: &[GatewayRefundState]| -> i64 {
         purchase.at_gateway.iter().filter(|item| states.contains(&item.1)).map(|item| item.0).sum()
     };
-    let valid: i64 = order.valid_tickets().map(|(_index, ticket)| ticket.place.price).sum();
+    let valid = valid_amount(order);
     let unpaid =
         if purchase.method == Method::Invoice { (valid - purchase.transferred_in).max(0) } else { 0 };
     let (receivable, forgiven) = if purchase.is_invoice_written_off { (0, unpaid) } else { (unpaid, 0) };
@@ -75,7 +80,8 @@ fn check_money(purchase: &Purchase, order: &Order, totals: PaymentTotals, is_lis
         ));
     }
     let debts: i64 = if is_listed { order.debts().iter().map(|debt| debt.amount).sum() } else { 0 };
-    let (net, earned) = (actual.iter().sum::<i64>() - debts, valid + purchase.debts_written_off);
+    let credit = order.balance(PostingAccount::Exchange);
+    let (net, earned) = (actual.iter().sum::<i64>() + credit - debts, valid + purchase.debts_written_off);
     let granted = purchase.goodwill + forgiven + sum(&[Refunded, RefundFailed, DisputeLost]);
     (!(earned - granted..=earned).contains(&net))
         .then(|| format!("leaves the seller {net}, who earned {earned} and gave up at most {granted}"))
