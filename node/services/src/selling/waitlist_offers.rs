@@ -215,6 +215,7 @@ pub async fn run_offer_worker(replica: Replica, has_mail: bool) {
             }
         };
         tokio::select! {
+            biased;
             () = offering => {}
             () = mailing => {}
         }
