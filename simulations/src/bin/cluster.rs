@@ -66,6 +66,10 @@ struct Options {
     /// --box-office.
     #[arg(long, conflicts_with_all = ["nodes", "calm", "prove", "reach"])]
     after_sales: bool,
+    /// Buy with taxes, fees, promo codes, exchanges, a waitlist and documents. With --recovery, add only documents to
+    /// that scenario.
+    #[arg(long, conflicts_with_all = ["after_sales", "prove", "reach"])]
+    commerce: bool,
     /// Take backups during faults, then lose nodes and recover. Seeds alternate between a restore, two restores
     /// of one backup, and `recover`. With --box-office, a promotion replaces `recover`.
     #[arg(long, conflicts_with_all = ["nodes", "after_sales", "prove", "reach"])]
@@ -214,12 +218,16 @@ fn run_in_process(seed: u64, options: &Options) -> anyhow::Result<bool> {
     let bug = options.sabotage.and_then(InjectedBug::to_recovery_bug);
     let recovery = (options.recovery || bug.is_some())
         .then_some(recovery::Scenario { has_box_office: options.box_office, bug });
-    let is_told = options.trace;
+    let (commerce, is_told) = (options.commerce, options.trace);
+    anyhow::ensure!(
+        !commerce || office.is_none() || recovery.is_some(),
+        "--commerce combines with a box office only in --recovery"
+    );
     // Use a new thread, so that its `HashMap` hash keys are drawn from the seeded generator.
-    let run = std::thread::Builder::new()
-        .name("cluster".to_owned())
-        .stack_size(16 << 20)
-        .spawn(move || world::run(seed, world::Options { wishes, sabotage, office, recovery, is_told }))?;
+    let run =
+        std::thread::Builder::new().name("cluster".to_owned()).stack_size(16 << 20).spawn(move || {
+            world::run(seed, world::Options { wishes, sabotage, office, recovery, commerce, is_told })
+        })?;
     let outcome = run.join().map_err(|_panicked| anyhow::anyhow!("the simulation panicked"))??;
     print_outcome(seed, &outcome)?;
     Ok(outcome.violations.is_empty())
@@ -235,8 +243,19 @@ impl FormatTime for VirtualTimeFormat {
 }
 
 fn print_outcome(seed: u64, outcome: &Outcome) -> anyhow::Result<()> {
-    let Outcome { violations, hash, lines, virtual_ms, nodes, crashes, counts, office, recovery, situations } =
-        outcome;
+    let Outcome {
+        violations,
+        hash,
+        lines,
+        virtual_ms,
+        nodes,
+        crashes,
+        counts,
+        office,
+        recovery,
+        commerce,
+        situations,
+    } = outcome;
     let mut out = std::io::stdout();
     for violation in violations {
         writeln!(out, "seed {seed}: {violation}")?;
@@ -245,6 +264,9 @@ fn print_outcome(seed: u64, outcome: &Outcome) -> anyhow::Result<()> {
         writeln!(out, "seed {seed}: {tally}")?;
     }
     if let Some(stats) = recovery {
+        writeln!(out, "seed {seed}: {stats}")?;
+    }
+    if let Some(stats) = commerce {
         writeln!(out, "seed {seed}: {stats}")?;
     }
     writeln!(out, "seed {seed}: {}", situation::format_report(situations))?;
@@ -289,6 +311,9 @@ fn seed_flags(options: &Options, mistake: Option<InjectedBug>) -> Vec<String> {
     }
     if options.after_sales {
         flags.push("--after-sales".to_owned());
+    }
+    if options.commerce {
+        flags.push("--commerce".to_owned());
     }
     if options.recovery {
         flags.push("--recovery".to_owned());

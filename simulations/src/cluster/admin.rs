@@ -351,11 +351,13 @@ impl AdminClient {
         version: u32,
         show: &PerformanceSpec,
     ) -> Option<()> {
+        self.open_with_terms(show, sale_terms(hall, version, show)).await
+    }
+
+    pub(super) async fn open_with_terms(&mut self, show: &PerformanceSpec, terms: Terms) -> Option<()> {
+        let (hall, version) = (terms.hall, terms.layout_version);
         let define = LedgerCommand::DefineLayout { hall, version, layout: hall_layout(show) };
-        let open = LedgerCommand::OpenPerformance {
-            performance: show.performance,
-            terms: sale_terms(hall, version, show),
-        };
+        let open = LedgerCommand::OpenPerformance { performance: show.performance, terms };
         for command in [define, open] {
             let (_request, result) = self.visitor.send_command(command).await?;
             if let Err(refusal) = result {

@@ -31,7 +31,8 @@
 //! that it still tests its bug.
 //!
 //! A cluster with a box [office] is a separate scenario, with clerks and gates instead of customers.
-//! So is the [recovery] from a disaster that loses part of the history.
+//! So is the [recovery] from a disaster that loses part of the history, and [commerce] with taxes, promo codes,
+//! exchanges, waitlists and documents.
 //!
 //! All randomness comes from the seed. This includes randomness requested from the operating system (hash
 //! tables, election timeouts, jitter), provided that the process links the seeded `getrandom`. The `cluster`
@@ -40,6 +41,7 @@
 
 pub mod admin;
 pub mod auditor;
+pub mod commerce;
 mod convergence;
 pub mod customers;
 mod faults;

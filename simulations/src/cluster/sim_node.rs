@@ -41,6 +41,7 @@ use marquee_replication::{
     SimulationOptions, Store, StoreOptions, timeouts_for_round_trip,
 };
 use marquee_services::office::branches;
+use marquee_services::selling::{promo_codes, waitlist_offers};
 use parking_lot::Mutex;
 use tokio::runtime::Runtime;
 use tokio::sync::{mpsc, watch};
@@ -101,6 +102,8 @@ pub struct Settings {
     /// Whether to run the background workers for box office branches and venue takeovers. Even idle workers
     /// draw random numbers and would change every seed's trace.
     pub has_offices: bool,
+    /// Whether to run the background workers for waitlist offers and promo code copies.
+    pub has_commerce: bool,
 }
 
 /// A node's simulated environment.
@@ -568,6 +571,10 @@ impl GroupManager {
         if self.settings.has_offices {
             tokio::spawn(branches::run_branch_sync_worker(replica.clone()));
             tokio::spawn(migration::takeover::run_takeover_worker(replica.clone(), self.settings.node));
+        }
+        if self.settings.has_commerce {
+            tokio::spawn(promo_codes::run_code_copy_worker(replica.clone()));
+            tokio::spawn(waitlist_offers::run_offer_worker(replica.clone(), true));
         }
         let presence: Arc<dyn PeerLiveness> = Arc::clone(self) as _;
         tokio::spawn(rebalancer::run_rebalancer(presence, replica.clone(), self.settings.replicas));

@@ -19,6 +19,7 @@ use parking_lot::Mutex;
 
 use super::admin::{AdminClient, OperatorAction, START_MS, StatusBoard};
 use super::auditor::{AuditCounts, Auditor};
+use super::commerce::{self, CommerceAudit, CommerceStats};
 use super::convergence;
 use super::customers::{ClientContext, Customer, RunPhase, SimClient};
 use super::faults::ScheduledAction;
@@ -37,6 +38,8 @@ use super::trace::{Trace, note};
 
 /// Interval between cluster-wide checks, in milliseconds.
 const CHECK_INTERVAL_MS: u64 = 20;
+/// Interval between the commerce audit's checks, which read every order. A multiple of `CHECK_INTERVAL_MS`.
+const COMMERCE_INTERVAL_MS: u64 = 100;
 /// Timeout for setting up the cluster, in milliseconds.
 pub(super) const SETUP_TIMEOUT_MS: u64 = 60_000;
 /// Timeout for convergence after the last fault, in milliseconds.
@@ -62,6 +65,8 @@ pub struct Options {
     pub office: Option<Scenario>,
     /// If set, runs the recovery scenario instead of the other two.
     pub recovery: Option<recovery::Scenario>,
+    /// Whether to run the commerce scenario instead of the customer workload. In the recovery scenario, it adds documents.
+    pub commerce: bool,
     /// Whether to print the trace while running.
     pub is_told: bool,
 }
@@ -87,6 +92,8 @@ pub struct Outcome {
     pub office: Option<OfficeStats>,
     /// Statistics of the recovery scenario, if it ran.
     pub recovery: Option<recovery::RecoveryStats>,
+    /// Statistics of the commerce audit, if it ran.
+    pub commerce: Option<CommerceStats>,
     /// The situations that the run reached.
     pub situations: BTreeSet<Situation>,
 }
@@ -103,10 +110,12 @@ pub fn run(seed: u64, options: Options) -> std::io::Result<Outcome> {
     let plan = match (options.recovery, options.office) {
         (Some(scenario), _) => recovery::plan::adapt_plan(plan, seed, scenario),
         (None, Some(_office)) => office::plan::adapt_plan(plan, seed),
+        (None, None) if options.commerce => commerce::adapt_plan(plan, seed),
         (None, None) => plan,
     };
     note!(trace, "{plan:?}");
     let mut world = World::new(seed, plan, options.sabotage, trace)?;
+    world.commerce = options.commerce.then(|| CommerceAudit::new(world.auditor.clone()));
     let mut office = None;
     let mut recovery = None;
     match (options.recovery, options.office) {
@@ -114,7 +123,10 @@ pub fn run(seed: u64, options: Options) -> std::io::Result<Outcome> {
             recovery = Some(recovery::run_scenario(&mut world, seed, scenario, options.wishes.calm))
         }
         (None, Some(scenario)) => office = office::run_scenario(&mut world, seed, scenario),
-        (None, None) => world.run_scenario(),
+        (None, None) => match world.commerce.clone() {
+            Some(audit) => commerce::run_scenario(&mut world, &audit),
+            None => world.run_scenario(),
+        },
     }
     let (hash, lines) = world.trace.hash();
     let (virtual_ms, counts) = (world.now_ms, world.auditor.counts());
@@ -129,6 +141,7 @@ pub fn run(seed: u64, options: Options) -> std::io::Result<Outcome> {
         counts,
         office,
         recovery,
+        commerce: world.commerce.as_ref().map(CommerceAudit::stats),
         situations: situation::take_reached(),
     })
 }
@@ -222,6 +235,8 @@ pub struct World {
     pub(super) settled_at_ms: Option<u64>,
     /// See [`Settings::has_offices`].
     pub(super) has_offices: bool,
+    /// Set if the run uses the features of the commerce scenario.
+    pub(super) commerce: Option<CommerceAudit>,
     /// Whether the fault phase has ended.
     pub(super) is_healed: bool,
     /// Groups that have diverged without a majority, with the time of detection or of the operator's last
@@ -260,6 +275,7 @@ impl World {
             crashes: 0,
             settled_at_ms: None,
             has_offices: false,
+            commerce: None,
             is_healed: false,
             split: BTreeMap::new(),
         })
@@ -307,7 +323,7 @@ impl World {
         self.outside.spawn(organizer.edit_catalog(venues));
     }
 
-    fn run_fault_phase(&mut self) {
+    pub(super) fn run_fault_phase(&mut self) {
         let begin_ms = self.now_ms;
         let faults = self.plan.faults.clone();
         for (at_ms, fault) in faults {
@@ -509,6 +525,7 @@ impl World {
             level_max: self.plan.level_max(node, site.starts),
             ledger,
             has_offices: self.has_offices,
+            has_commerce: self.commerce.is_some(),
         };
         let gateways = Gateways::from([("sandbox".to_owned(), Arc::new(self.gateway.clone()) as _)]);
         let surroundings = NodeEnvironment {
@@ -633,6 +650,15 @@ impl World {
         let is_settled = view.is_some_and(|view| self.unsettled_reason(&view, &homes).is_none());
         self.settled_at_ms = if is_settled { self.settled_at_ms.or(Some(self.now_ms)) } else { None };
         self.board.set_status(is_founded, is_settled);
+        if self.now_ms.is_multiple_of(COMMERCE_INTERVAL_MS)
+            && let Some(audit) = self.commerce.clone()
+        {
+            for at in homes.values() {
+                if self.is_running(at.node) {
+                    self.read_node_state(at.node, || audit.check_leader(&at.replica));
+                }
+            }
+        }
         if self.has_offices {
             // The box office scenario has its own audit.
             return;

@@ -5,6 +5,7 @@
 mod benchmarks;
 mod box_offices;
 mod clusters;
+mod commerce;
 mod http_connection;
 mod load_generator;
 mod mock_node;

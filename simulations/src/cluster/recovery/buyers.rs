@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 
 use super::audit::CustomerRecords;
 use crate::cluster::auditor::PerformanceSpec;
+use crate::cluster::commerce::request_document;
 use crate::cluster::customers::{SimClient, hold_request, order_command};
 use crate::cluster::frontend::{ClientRequest, ClientResponse};
 use crate::cluster::gateway::CARD_OK;
@@ -20,6 +21,8 @@ use crate::cluster::office::staff::send_till_operation;
 pub(super) struct Shopper {
     pub(super) client: SimClient,
     pub(super) records: Arc<Mutex<CustomerRecords>>,
+    /// Whether the client requests a receipt or an invoice for each of its orders.
+    pub(super) requests_documents: bool,
 }
 
 impl Shopper {
@@ -83,6 +86,9 @@ impl Shopper {
             let status = found.first()?.status;
             if status == OrderStatus::Booked {
                 self.records.lock().record_booking(order);
+                if self.requests_documents {
+                    request_document(&mut self.client, order, quantity.into()).await;
+                }
                 return Some(order);
             }
             if status != OrderStatus::AwaitingPayment {

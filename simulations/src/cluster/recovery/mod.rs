@@ -110,6 +110,9 @@ pub(super) fn run_scenario(world: &mut World, seed: u64, scenario: Scenario, is_
     let finished = set_up_cluster(world, scenario).and_then(|shows| {
         let records = Arc::new(Mutex::new(CustomerRecords::new(world.auditor.clone())));
         let backups = Backups::default();
+        if let Some(audit) = &world.commerce {
+            audit.watch(shows.iter().map(|show| show.performance), false);
+        }
         RecoveryRun { world: &mut *world, scenario, shows, records, backups, stats: &mut stats }
             .run(seed, is_calm)
     });
@@ -200,7 +203,8 @@ impl RecoveryRun<'_> {
     }
 
     fn new_shopper(&mut self) -> Shopper {
-        Shopper { client: self.world.new_admin_client().visitor, records: Arc::clone(&self.records) }
+        let (client, records) = (self.world.new_admin_client().visitor, Arc::clone(&self.records));
+        Shopper { client, records, requests_documents: self.world.commerce.is_some() }
     }
 
     fn spawn_shoppers(&mut self) {

@@ -1,0 +1,141 @@
+//! The commerce scenario: buyers use taxes, fees, promo codes, exchanges, a waitlist and documents during faults.
+//!
+//! 1. One venue sells two performances with different sales rules, and a third one that is usually sold out.
+//! 2. The faults end, and the buyers continue until the rare outcomes have occurred.
+//! 3. All nodes lose power for longer than a waitlist offer lasts. Virtual time skips the outage.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `venue` | The performances, their sales rules and the promo codes |
+//! | `buyers` | Purchases, exchanges, cancellations, documents and period closings |
+//! | `parties` | Parties that join the waitlist |
+//! | `audit` | Checks of every leader's ledger, and of the journal against the gateway |
+
+mod audit;
+mod buyers;
+mod parties;
+mod venue;
+
+use marquee_replication::NodeId;
+use marquee_replication::testing::SeededRng;
+
+pub(super) use self::audit::CommerceAudit;
+pub use self::audit::CommerceStats;
+use self::buyers::Shopper;
+pub(super) use self::buyers::request_document;
+use self::venue::Venue;
+use super::convergence;
+use super::office::wait_for;
+use super::plan::{Fault, Plan};
+use super::trace::note;
+use super::world::{CONVERGENCE_TIMEOUT_MS, SETUP_TIMEOUT_MS, World};
+
+/// Number of parties that accept or decline their offers. One more ignores its offer.
+const RESPONSIVE_PARTIES: u64 = 5;
+/// The outcomes for which buyers continue after the faults, and the time limit for that in milliseconds.
+const RARE_OUTCOMES: [&str; 7] = [
+    "used-up codes",
+    "exchanges lost to a cancellation",
+    "accepted offers",
+    "declined offers",
+    "ignored offers",
+    "credit notes",
+    "closed periods",
+];
+const OVERTIME_MS_MAX: u64 = 10_000;
+/// The time to accept an offer for a performance that starts within two hours, in milliseconds.
+const OFFER_WINDOW_MS: u64 = 30 * 60_000;
+/// Length of the final outage, in milliseconds. The extra minute covers clock skew.
+const OUTAGE_MS: u64 = OFFER_WINDOW_MS + 60_000;
+
+/// Adapts a seed's plan to this scenario. Adds venue moves, and removes the faults that damage a node's state or
+/// clock, because the audit trusts every leader's committed state.
+pub(super) fn adapt_plan(mut plan: Plan, seed: u64) -> Plan {
+    plan.faults.retain(|(_at_ms, fault)| {
+        !matches!(
+            fault,
+            Fault::Rot { .. } | Fault::PutBack { .. } | Fault::WrongClock { .. } | Fault::Replace { .. }
+        )
+    });
+    let mut dice = SeededRng::new(seed ^ 0xc033_e2ce);
+    for _move in 0..plan.faults.len().min(2) {
+        let fault = Fault::Move { venue: dice.next_below(1_000), to: dice.next_below(1_000) };
+        plan.faults.push((dice.next_below(plan.storm_ms), fault));
+    }
+    plan.faults.sort_by_key(|(at_ms, _fault)| *at_ms);
+    Plan { customers: 6, begins_earlier: false, keys_rot: false, mutant: None, ..plan }
+}
+
+/// Runs the scenario. `audit` must be the world's.
+pub(super) fn run_scenario(world: &mut World, audit: &CommerceAudit) {
+    let Some(venue) = set_up_cluster(world) else {
+        let reason = world.why_unsettled();
+        world.auditor.record_violation(format!("failed to set up the commerce scenario: {reason:?}"));
+        return;
+    };
+    audit.watch(venue.performances(), true);
+    spawn_clients(world, venue, audit);
+    world.run_fault_phase();
+    world.heal();
+    let is_fine = |world: &World| world.auditor.violations().is_empty();
+    world.run_while(OVERTIME_MS_MAX, |world| {
+        is_fine(world) && !RARE_OUTCOMES.iter().all(|outcome| audit.has_counted(outcome))
+    });
+    if is_fine(world) && audit.has_counted("ignored offers") {
+        cut_power_until_offers_expire(world);
+        let is_waiting = |world: &World| is_fine(world) && !audit.has_counted("expired offers");
+        if !world.run_while(CONVERGENCE_TIMEOUT_MS, is_waiting) {
+            world
+                .auditor
+                .record_violation("timed out waiting for sales to resume after the outage".to_owned());
+        }
+    }
+    convergence::converge_and_check(world);
+    if is_fine(world) {
+        audit.check_final_state(world);
+    }
+}
+
+fn set_up_cluster(world: &mut World) -> Option<Venue> {
+    world.add_node(NodeId(1));
+    let (mut admin, nodes) = (world.new_admin_client(), world.plan.nodes);
+    wait_for(world, async move {
+        admin.grow_cluster(nodes).await?;
+        admin.visitor.public.stage.mark_idle(&admin.visitor.name);
+        Some(())
+    })?;
+    let is_ready = |world: &World| world.why_unsettled().is_none() && convergence::is_at_latest_level(world);
+    world.run_while(SETUP_TIMEOUT_MS, |world| !is_ready(world)).then_some(())?;
+    let admin = world.new_admin_client();
+    wait_for(world, Venue::open(admin))
+}
+
+fn spawn_clients(world: &mut World, venue: Venue, audit: &CommerceAudit) {
+    let new_shopper = |world: &mut World, name: String| {
+        let mut client = world.new_admin_client().visitor;
+        client.name = name;
+        Shopper { client, venue, audit: audit.clone() }
+    };
+    for number in 0..world.plan.customers {
+        let buyer = new_shopper(world, format!("buyer {number}"));
+        let seller = new_shopper(world, format!("seller {number}"));
+        world.outside.spawn(buyer.shop(seller));
+    }
+    for number in 0..RESPONSIVE_PARTIES {
+        let party = new_shopper(world, format!("party {number}"));
+        world.outside.spawn(party.compete_for_seats());
+    }
+    let party = new_shopper(world, "absent party".to_owned());
+    world.outside.spawn(party.ignore_offer());
+}
+
+/// Stops all nodes and advances the clock past the outage. The nodes start in the next step.
+fn cut_power_until_offers_expire(world: &mut World) {
+    note!(world.trace, "fault: all nodes lose power for {OUTAGE_MS} ms");
+    for node in world.sites.keys().copied().collect::<Vec<_>>() {
+        world.crash(node, "outage");
+    }
+    world.now_ms += OUTAGE_MS;
+    // The clients must spend the outage now. Otherwise their retries would queue up at the restarted nodes.
+    world.outside.run_until(world.now_ms);
+}
