@@ -30,7 +30,8 @@ export function list(items) {
 /** `4:05`; minutes and seconds that are left. */
 export function clock(milliseconds) {
   const seconds = Math.max(0, Math.ceil(milliseconds / 1000));
-  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
+  const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60];
+  return [...(hours ? [hours] : []), minutes, seconds % 60].map((part, index) => String(part).padStart(index ? 2 : 1, "0")).join(":");
 }
 
 /** The name of a ticket type: `adult` → `Adult`; one that only this organizer has is shown by its key. */

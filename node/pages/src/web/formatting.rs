@@ -2,10 +2,13 @@
 
 pub(crate) use marquee_texts::{FormattedTime, to_sentence_case as title};
 
-/// Formats a countdown as minutes and seconds, such as `4:05`.
+/// Formats a countdown as `4:05`, or as `11:04:05` from one hour.
 pub(crate) fn format_countdown(ms: u64) -> String {
     let seconds = ms.div_ceil(1_000);
-    format!("{}:{:02}", seconds / 60, seconds % 60)
+    match (seconds / 3_600, seconds / 60 % 60, seconds % 60) {
+        (0, minutes, seconds) => format!("{minutes}:{seconds:02}"),
+        (hours, minutes, seconds) => format!("{hours}:{minutes:02}:{seconds:02}"),
+    }
 }
 
 #[cfg(test)]
@@ -16,5 +19,6 @@ mod tests {
     fn formats_keys_and_countdowns() {
         assert_eq!((title("senior_citizen").as_str(), title("").as_str()), ("Senior citizen", ""));
         assert_eq!((format_countdown(245_000).as_str(), format_countdown(1).as_str()), ("4:05", "0:01"));
+        assert_eq!(format_countdown(3_600_000 + 245_000), "1:04:05");
     }
 }
