@@ -430,6 +430,8 @@ routes! {
     GET    "/support/orders/{id}"                            Id            Support   Usual Small => SUPPORT_ORDER;
     GET    "/support/orders/{id}/refund"                     Id            Support   Usual Small => SUPPORT_ORDER_REFUND;
     POST   "/support/orders/{id}/refund"                     Id            Support   Usual Small => SUPPORT_ORDER_REFUND_POST;
+    GET    "/support/orders/{id}/exchange"                   Id            Support   Usual Small => SUPPORT_ORDER_EXCHANGE;
+    POST   "/support/orders/{id}/exchange"                   Id            Support   Usual Small => SUPPORT_ORDER_EXCHANGE_POST;
     POST   "/support/orders/{id}/letters"                    Id            Support   Usual Small => SUPPORT_ORDER_LETTERS;
     GET    "/support/orders/{id}/settlement"                 Id            Support   Usual Small => SUPPORT_ORDER_SETTLEMENT;
     POST   "/support/orders/{id}/settlement"                 Id            Support   Usual Small => SUPPORT_ORDER_SETTLEMENT_POST;
@@ -507,6 +509,8 @@ routes! {
     GET    "/organizer/orders/{id}"                          Id            Organizer(ViewOrders) Usual Small => ORGANIZER_ORDER;
     GET    "/organizer/orders/{id}/refund"                   Id            Organizer(Refund) Usual Small => ORGANIZER_ORDER_REFUND;
     POST   "/organizer/orders/{id}/refund"                   Id            Organizer(Refund) Usual Small => ORGANIZER_ORDER_REFUND_POST;
+    GET    "/organizer/orders/{id}/exchange"                 Id            Organizer(EditOrders) Usual Small => ORGANIZER_ORDER_EXCHANGE;
+    POST   "/organizer/orders/{id}/exchange"                 Id            Organizer(EditOrders) Usual Small => ORGANIZER_ORDER_EXCHANGE_POST;
     POST   "/organizer/orders/{id}/letters"                  Id            Organizer(EditOrders) Usual Small => ORGANIZER_ORDER_LETTERS;
     POST   "/organizer/orders/{id}/scan-undo"                Id            Organizer(EditOrders) Usual Small => ORGANIZER_ORDER_SCAN_UNDO;
     GET    "/organizer/orders/{id}/settlement"               Id            Organizer(SettleBalances) Usual Small => ORGANIZER_ORDER_SETTLEMENT;
@@ -566,6 +570,8 @@ routes! {
     GET    "/bookings/{id}/calendar.ics"                     Id            Holder    Usual Small => PAGE_BOOKING_CALENDAR;
     GET    "/bookings/{id}/cancel"                           Id            Holder(Refund) Usual Small => PAGE_CANCEL;
     POST   "/bookings/{id}/cancel"                           Id            Holder(Refund) Usual Small => PAGE_CANCEL_POST;
+    GET    "/bookings/{id}/exchange"                         Id            Holder    Usual Small => PAGE_EXCHANGE;
+    POST   "/bookings/{id}/exchange"                         Id            Holder    Usual Small => PAGE_EXCHANGE_POST;
     GET    "/bookings/{id}/erasure"                          Id            Holder    Usual Small => PAGE_BOOKING_ERASURE;
     POST   "/bookings/{id}/erasure"                          Id            Holder    Usual Small => PAGE_BOOKING_ERASURE_POST;
     POST   "/bookings/{id}/email"                            Id            Holder    Usual Small => PAGE_EMAIL_CORRECTION;

@@ -129,6 +129,8 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_BOOKING_CALENDAR, selling::downloads::download_calendar_entry)
         .route(&routes::PAGE_CANCEL, selling::cancellation::show_cancellation)
         .route(&routes::PAGE_CANCEL_POST, selling::cancellation::cancel_tickets)
+        .route(&routes::PAGE_EXCHANGE, selling::exchange::show_exchange)
+        .route(&routes::PAGE_EXCHANGE_POST, selling::exchange::start_exchange)
         .route(&routes::PAGE_BOOKING_ERASURE, selling::erasure::review_booking_erasure)
         .route(&routes::PAGE_BOOKING_ERASURE_POST, selling::erasure::erase_booking)
         .route(&routes::PAGE_DOCUMENTS_POST, selling::documents::request_document)

@@ -33,6 +33,7 @@ mod email_verification;
 mod endpoints;
 mod erasure;
 mod event_publishing;
+mod exchange_pages;
 mod exchanges;
 mod follow_up;
 mod forecast;

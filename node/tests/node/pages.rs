@@ -69,7 +69,9 @@ impl<'h> Browser<'h> {
     async fn send_request(&mut self, request: Builder, path: &str, body: &str) -> TestResponse {
         // Booking, conversation and ticket cookies are scoped to their paths.
         let cookies = self.cookies.iter().filter(|(name, _)| match name.as_str() {
-            "marquee_order" => path.starts_with("/bookings/") || path.starts_with("/conversations/"),
+            "marquee_order" => {
+                ["/bookings/", "/conversations/", "/checkout/"].iter().any(|root| path.starts_with(root))
+            }
             "marquee_bookings" | "marquee_buyer" => path.starts_with("/bookings"),
             "marquee_ticket" => path.starts_with("/tickets/"),
             _ours => true,

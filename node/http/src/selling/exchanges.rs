@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_ledger::command::HoldRequest;
+use marquee_ledger::command::{HoldRequest, Selection};
 use marquee_ledger::exchange::{ExchangeRefusal, ExchangeRequest, Replacement};
 use marquee_ledger::purchase::PurchaseRecord;
 use marquee_ledger::{BookingNumber, Currency, OrderId, PerformanceId, TicketId};
@@ -170,6 +170,16 @@ async fn start_exchange(
     let held = app.selling.start_exchange(from, idempotency.key(), request).await;
     let held = held.map_err(|error| shop.error_to_problem(error))?;
     created_response(format!("/v1/holds/{}", held.hold), &shop.render_new_hold(&held, secret))
+}
+
+/// Converts the JSON form of a seat selection, which the seat page submits in a form field.
+///
+/// # Errors
+/// If the text is not a selection, or if the performance lacks one of its seats, areas or ticket types.
+pub fn parse_selection(app: &App, performance: PerformanceId, json: &str) -> Result<Selection, Problem> {
+    let body: SeatSelectionBody = serde_json::from_str(json)
+        .map_err(|error| Problem::new(kinds::INVALID_BODY).detail(error.to_string()))?;
+    SeatResolver::for_published(app, performance)?.resolve_selection(&body)
 }
 
 impl ExchangeBody {

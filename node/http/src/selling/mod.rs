@@ -9,7 +9,7 @@ pub mod debts;
 pub mod document_pdf;
 pub mod documents;
 pub mod erasure;
-mod exchanges;
+pub mod exchanges;
 pub mod guest_tokens;
 pub(crate) mod holds;
 pub mod kills;

@@ -216,6 +216,11 @@ function nearest(find, lost) {
 /** Holds what is chosen and goes on to pay; or says why not. */
 async function hold(hall, neighbours, choice, basket, find) {
   basket.busy(true);
+  const exchange = document.getElementById("exchange");
+  if (exchange) {
+    exchange.elements.selection.value = JSON.stringify(choice.request());
+    return exchange.submit();
+  }
   const chosen = [...choice.seats.keys()];
   try {
     const held = await call("POST", `${api}/holds`, { ...choice.request(), promo_code: root.dataset.code });

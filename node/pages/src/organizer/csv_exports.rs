@@ -25,6 +25,7 @@ use marquee_services::selling::reports::revenue_cache::RevenueScope;
 use marquee_state::catalog::entity::Performance;
 use serde::Deserialize;
 
+use super::super::selling::exchange_review::is_exchanged;
 use super::super::web::visit::PageContext;
 use super::access::OrganizerContext;
 use super::order_lines::{amount_cells, detail_cells, extra_cells};
@@ -73,6 +74,7 @@ const TICKETS: Spreadsheet = Spreadsheet {
         "answers",
         "billing_address",
         "order_extras",
+        "exchanged_for",
     ],
 };
 
@@ -107,6 +109,7 @@ const ORDERS: Spreadsheet = Spreadsheet {
         "billing_address",
         "add_ons",
         "donation",
+        "exchanged_for",
     ],
 };
 
@@ -279,7 +282,7 @@ fn leading_cells(order: &Order, showing: &PerformanceDetails) -> Row {
     vec![
         Cell::text(order.id.to_string()),
         Cell::Timestamp(order.placed_at_ms, showing.zone.clone()),
-        Cell::text(order_status_name(order.status)),
+        Cell::text(if is_exchanged(order) { "exchanged" } else { order_status_name(order.status) }),
         Cell::text(order.performance.to_string()),
         Cell::LocalTime(showing.performance.schedule.starts_at_ms, showing.zone.clone()),
         Cell::text(&order.buyer.name),
@@ -330,6 +333,8 @@ fn order_row(exported: &ExportedOrder, showing: &PerformanceDetails) -> Row {
     row.extend(amount_cells(order, None));
     row.extend(detail_cells(order));
     row.extend(extra_cells(order));
+    let later: Vec<String> = order.successors().iter().map(|later| later.order.to_string()).collect();
+    row.push(Cell::text(later.join(" ")));
     row
 }
 
@@ -364,10 +369,11 @@ fn ticket_row(
     let concession = sale.concessions.get(usize::from(ticket.place.concession));
     let holder = order.holder(ticket);
     let category = hall.map.categories.get(usize::from(ticket.place.category));
+    let replacement = order.exchanged_for(nth.into());
     let mut cells = leading_cells(order, showing);
     cells.extend([
         Cell::text(id.to_string()),
-        Cell::text(ticket_status_name(ticket.status)),
+        Cell::text(if replacement.is_some() { "exchanged" } else { ticket_status_name(ticket.status) }),
         Cell::text(&holder.name),
         Cell::text(&holder.email),
         Cell::text(section),
@@ -388,5 +394,6 @@ fn ticket_row(
     cells.extend(amount_cells(order, Some(nth.into())));
     cells.extend(detail_cells(order));
     cells.push(if nth == 0 { Cell::Money(order.extras(), order.currency) } else { Cell::Empty });
+    cells.push(replacement.map_or(Cell::Empty, |later| Cell::text(later.to_string())));
     cells
 }

@@ -63,6 +63,7 @@ mod dashboard;
 mod documents;
 mod event;
 mod event_form;
+mod exchange;
 mod form;
 mod form_json;
 mod form_state;
@@ -209,6 +210,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_ORDER, order::show_order)
         .route(&routes::ORGANIZER_ORDER_REFUND, refunds::show_refund_form)
         .route(&routes::ORGANIZER_ORDER_REFUND_POST, refunds::issue_refund)
+        .route(&routes::ORGANIZER_ORDER_EXCHANGE, exchange::show_exchange)
+        .route(&routes::ORGANIZER_ORDER_EXCHANGE_POST, exchange::submit_exchange)
         .route(&routes::ORGANIZER_ORDER_LETTERS, order::resend_or_stop_email)
         .route(&routes::ORGANIZER_ORDER_SCAN_UNDO, order::undo_scan)
         .route(&routes::ORGANIZER_ORDER_SETTLEMENT, settlement::show_settlement_form)
@@ -228,6 +231,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::SUPPORT_ORDER_BUYER_POST, change_buyer::submit_buyer_change)
         .route(&routes::SUPPORT_ORDER_REFUND, refunds::show_refund_form)
         .route(&routes::SUPPORT_ORDER_REFUND_POST, refunds::issue_refund)
+        .route(&routes::SUPPORT_ORDER_EXCHANGE, exchange::show_exchange)
+        .route(&routes::SUPPORT_ORDER_EXCHANGE_POST, exchange::submit_exchange)
         .route(&routes::SUPPORT_ORDER_LETTERS, order::resend_or_stop_email)
         .route(&routes::SUPPORT_ORDER_SETTLEMENT, settlement::show_settlement_form)
         .route(&routes::SUPPORT_ORDER_SETTLEMENT_POST, settlement::submit_settlement)

@@ -22,10 +22,13 @@ use serde::Deserialize;
 
 use super::super::selling::booking::till_payment_key;
 use super::super::selling::documents::DocumentsSection;
+use super::super::selling::exchange::exchangeable_tickets;
+use super::super::selling::exchange_review::ExchangeLink;
 use super::super::selling::transfers::describe_recipient;
 use super::super::support::staff_names::load_account_names;
 use super::super::web::visit::{PageContext, PageLayout, PostedForm, redirect_to};
 use super::access::OrganizerContext;
+use super::exchange::may_exchange;
 use super::form::FormValues;
 use super::localizer::Localizer;
 use super::order_history::{HistoryEntry, OrderHistory, acting_accounts};
@@ -77,6 +80,8 @@ struct OrderPage {
     refund_href: Option<String>,
     /// Link to the page that changes the buyer. `None` unless the order is booked.
     buyer_href: Option<String>,
+    can_exchange: bool,
+    exchanges: Vec<ExchangeLink>,
     letters: Vec<EmailRow>,
     /// The buyer's link to the booking.
     link: String,
@@ -193,7 +198,10 @@ pub(super) async fn show_order(
             place: words.place,
             kind: words.kind,
             price: say.format_money(ticket.place.price, order.currency),
-            status: ticket_badge(say, ticket.status, attendance[index].is_used(), is_blocked),
+            status: match order.exchanged_for(index) {
+                Some(_later) => Badge { key: "exchanged", name: say.t("exchange-status"), kind: "" },
+                None => ticket_badge(say, ticket.status, attendance[index].is_used(), is_blocked),
+            },
             whose: describe_recipient(desk.visit.texts(), ticket, Some(TicketRole::Of(OrderRole::Seller))),
         }
     });
@@ -270,6 +278,9 @@ pub(super) async fn show_order(
             .then(|| format!("{}/refund", desk.order_path(id))),
         buyer_href: (can_edit && order.status == OrderStatus::Booked)
             .then(|| format!("{}/buyer", desk.order_path(id))),
+        can_exchange: may_exchange(&desk)
+            && !exchangeable_tickets(&desk.visit, order, Party::Seller)?.is_empty(),
+        exchanges: ExchangeLink::list(&desk.visit, order, |other, _is_newer| Some(desk.order_path(other))),
         letters: letters.collect(),
         // A guest's link shows the ticket codes and can cancel the order.
         link: if can_edit { booking_url(order, &storefront) } else { String::new() },
@@ -399,6 +410,7 @@ fn describe_payment(say: &Localizer, order: &Order) -> String {
         PaymentStatus::Invoiced => {
             say.with("org-payment-invoiced", "amount", &say.format_money(order.receivable(), order.currency))
         }
+        PaymentStatus::Free if order.replacement().is_some() => say.t("exchange-paid-by-credit"),
         PaymentStatus::Free => say.t("org-payment-free"),
         PaymentStatus::Pending => say.t("org-payment-pending"),
         PaymentStatus::ActionRequired { .. } => say.t("org-payment-action"),

@@ -11,6 +11,7 @@ use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
 use super::super::selling::booking::{count_active_tickets, total_after_refunds};
+use super::super::selling::exchange_review::is_exchanged;
 use super::super::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 use super::access::OrganizerContext;
 use super::localizer::Localizer;
@@ -210,6 +211,7 @@ pub(super) fn order_badge(say: &Localizer, order: &Order) -> Badge {
         OrderStatus::Booked => ("booked", say.t("org-order-booked"), "good"),
         OrderStatus::Declined => ("declined", say.t("org-order-declined"), "bad"),
         OrderStatus::Unfulfilled => ("unfulfilled", say.t("org-order-unfulfilled"), "bad"),
+        OrderStatus::Cancelled if is_exchanged(order) => ("exchanged", say.t("exchange-status"), ""),
         OrderStatus::Cancelled => ("cancelled", say.t("org-order-cancelled"), "bad"),
     };
     Badge { key, name, kind }

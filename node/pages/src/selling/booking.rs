@@ -37,6 +37,8 @@ use crate::selling::cancellation::{cancellable_tickets, describe_restriction};
 use crate::selling::confirmation::Confirmation;
 use crate::selling::consent::{self, ConsentNotice};
 use crate::selling::documents::DocumentsSection;
+use crate::selling::exchange::exchangeable_tickets;
+use crate::selling::exchange_review::{ExchangeLink, is_exchanged};
 use crate::selling::order_summary::OrderSummary;
 use crate::selling::payment_notices::{
     PaymentNotice, RefundView, build_balance_notices, build_payment_notice, refund_view,
@@ -92,6 +94,8 @@ struct BookingPage {
     /// Whether there is a transfer link to share.
     has_offer: bool,
     cancel_href: Option<String>,
+    can_exchange: bool,
+    exchanges: Vec<ExchangeLink>,
     consent: Option<ConsentNotice>,
     documents: Option<DocumentsSection>,
     placed: FormattedTime,
@@ -284,7 +288,7 @@ fn build_page(
         id: order.id.to_string(),
         number: BookingNumber::from(order.id).to_string(),
         headline: texts.t(headline_key(order)),
-        status: order_status_badge(texts, order.status),
+        status: order_status_badge(texts, order),
         title: title_with_formats(texts, &showing),
         when: when(showing.performance.schedule.starts_at_ms),
         moved: moved_from_ms
@@ -317,6 +321,9 @@ fn build_page(
         has_offer: tickets.iter().any(TicketView::has_pending_transfer),
         tickets,
         cancel_href: can_cancel.then(|| format!("{here}/cancel")),
+        can_exchange: standing == OrderRole::Buyer
+            && !exchangeable_tickets(visit, order, Party::Buyer)?.is_empty(),
+        exchanges: ExchangeLink::for_booking(visit, order),
         consent: consent::build_notice(visit, order, standing, &showing),
         documents: DocumentsSection::load(visit, order, here.clone())?,
         placed: when(order.placed_at_ms),
@@ -385,7 +392,8 @@ fn can_retry_payment(visit: &PageContext, order: &Order) -> Result<bool, Problem
     }
     let hold = visit.app.replica.snapshot()?.ledger()?.hold(order.hold).map_err(Failure::from)?;
     Ok(hold.is_some_and(|hold| {
-        hold.expires_at_ms > visit.app.now_ms() && visit.owns_hold(hold.holder) && hold.order.is_none()
+        let is_own = hold.exchange.is_some() || visit.owns_hold(hold.holder);
+        hold.expires_at_ms > visit.app.now_ms() && is_own && hold.order.is_none()
     }))
 }
 
@@ -442,18 +450,20 @@ fn headline_key(order: &Order) -> &'static str {
         OrderStatus::Lapsed => "still-waiting",
         OrderStatus::Declined => "not-paid",
         OrderStatus::Unfulfilled => "seats-were-gone",
+        OrderStatus::Cancelled if is_exchanged(order) => "exchange-headline",
         OrderStatus::Cancelled => "cancelled-booking",
     }
 }
 
 /// Returns the status badge of an order.
-pub(crate) fn order_status_badge(texts: Texts, status: OrderStatus) -> StatusBadge {
-    let (key, name, kind) = match status {
+pub(crate) fn order_status_badge(texts: Texts, order: &Order) -> StatusBadge {
+    let (key, name, kind) = match order.status {
         OrderStatus::AwaitingPayment => ("awaiting_payment", "order-awaiting-payment", "warn"),
         OrderStatus::Lapsed => ("lapsed", "order-lapsed", "warn"),
         OrderStatus::Booked => ("booked", "order-booked", "good"),
         OrderStatus::Declined => ("declined", "order-declined", "bad"),
         OrderStatus::Unfulfilled => ("unfulfilled", "order-unfulfilled", "bad"),
+        OrderStatus::Cancelled if is_exchanged(order) => ("exchanged", "exchange-status", ""),
         OrderStatus::Cancelled => ("cancelled", "order-cancelled", "bad"),
     };
     StatusBadge { key, name: texts.t(name), kind }
@@ -489,6 +499,7 @@ fn payment_status_code(payment: &PaymentStatus) -> &'static str {
 /// Describes how an order was paid, or the state of its payment.
 pub(crate) fn describe_payment(texts: Texts, order: &Order) -> String {
     let key = match &order.payment {
+        PaymentStatus::Free if order.replacement().is_some() => "exchange-paid-by-credit",
         PaymentStatus::Free => "payment-free",
         PaymentStatus::Pending => "payment-pending",
         PaymentStatus::ActionRequired { .. } => "payment-action-required",
@@ -558,6 +569,7 @@ fn ticket_views(
                 TicketStatus::Pending => "pending",
                 TicketStatus::Valid if is_blocked => "blocked",
                 TicketStatus::Valid => "valid",
+                TicketStatus::Cancelled if order.exchanged_for(position).is_some() => "exchanged",
                 TicketStatus::Cancelled => "cancelled",
             },
             place: seat_details(texts, hall, ticket.place.place),

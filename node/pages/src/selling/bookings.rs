@@ -116,7 +116,7 @@ impl BookingCard {
             when: format_start_time(visit, showing),
             venue: format_venue(showing),
             tickets: texts.count("tickets", count_active_tickets(order)),
-            status: order_status_badge(texts, order.status),
+            status: order_status_badge(texts, order),
             total: texts.money(total_after_refunds(order), order.currency),
             starts_at_ms: showing.performance.schedule.starts_at_ms,
             is_live: order.occupies_seats() || order.status == OrderStatus::Lapsed,

@@ -11,9 +11,10 @@ use marquee_http::Problem;
 use marquee_http::api::display_text::{
     distinct_hall_name, format_refund_policy, format_venue, title_with_formats,
 };
-use marquee_http::extract::{ClientIp, Id, StorefrontUrl};
+use marquee_http::extract::{ClientIp, Id, Query, StorefrontUrl};
 use marquee_http::kinds;
 use marquee_http::selling::bookings::{PAYMENT_METHOD_BYTES_MAX, free};
+use marquee_http::selling::guest_tokens;
 use marquee_ledger::command::{Holder, OrderRequest, PaymentChoice, SeatOrArea};
 use marquee_ledger::marketing::MarketingChoice;
 use marquee_ledger::order::{Buyer, PaymentStatus};
@@ -26,8 +27,10 @@ use marquee_state::accounts::{EmailAddress, PersonName};
 use marquee_state::catalog::entity::Performance;
 use marquee_texts::{FormattedTime, Language, Texts};
 
+use super::booking::GuestTokenQuery;
 use super::checkout_choices::{ChoicesView, apply_choices, hold_lines, refresh_prices};
 use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
+use super::exchange_review::{ExchangeReview, exchange_order_request, may_check_out, open_checkout};
 use super::order_summary::OrderSummary;
 use crate::web::error_pages::ProblemView;
 use crate::web::formatting::format_countdown;
@@ -56,6 +59,8 @@ struct CheckoutPage {
     title: String,
     when: FormattedTime,
     venue: String,
+    /// Set for an exchange, which takes no buyer details and no choices.
+    exchange: Option<ExchangeReview>,
     choices: ChoicesView,
     summary: OrderSummary,
     /// The displayed total in minor units. An order for another total is rejected.
@@ -93,6 +98,13 @@ struct CheckoutPage {
     request: String,
 }
 
+impl CheckoutPage {
+    /// Seats that staff chose for an exchange stay, because the buyer may not be allowed to choose others.
+    fn can_release(&self) -> bool {
+        self.exchange.as_ref().is_none_or(|review| review.is_by_buyer)
+    }
+}
+
 #[derive(Template)]
 #[template(path = "lapsed.html")]
 struct HoldExpiredPage {
@@ -109,8 +121,15 @@ struct AccountView {
     email: String,
 }
 
-/// Shows the checkout page.
-pub(crate) async fn show_checkout(visit: PageContext, Id(id): Id<HoldId>) -> Result<Response, Problem> {
+/// Shows the checkout page. The token in the payment link of an exchange is moved to a cookie.
+pub(crate) async fn show_checkout(
+    visit: PageContext,
+    Id(id): Id<HoldId>,
+    Query(GuestTokenQuery { key }): Query<GuestTokenQuery>,
+) -> Result<Response, Problem> {
+    if let Some(secret) = guest_tokens::decode(&key) {
+        return Ok(open_checkout(&visit, id, secret));
+    }
     let hold = match find_own_hold(&visit, id)? {
         HoldLookup::Open(hold) => hold,
         HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
@@ -213,7 +232,7 @@ fn find_own_hold(visit: &PageContext, id: HoldId) -> Result<HoldLookup, Problem>
     let ledger_failed = marquee_cluster::replica::Failure::from;
     let snapshot = visit.app.replica.snapshot()?;
     let ledger = snapshot.ledger()?;
-    let hold = ledger.hold(id).map_err(ledger_failed)?.filter(|hold| visit.owns_hold(hold.holder));
+    let hold = ledger.hold(id).map_err(ledger_failed)?.filter(|hold| may_check_out(visit, hold));
     match hold {
         Some(Hold { order: Some(order), .. }) => Ok(HoldLookup::Ordered(order)),
         Some(hold) if hold.expires_at_ms > visit.app.now_ms() => Ok(HoldLookup::Open(hold)),
@@ -256,7 +275,7 @@ async fn build_page(
     let left_ms = hold.expires_at_ms.saturating_sub(now_ms);
     let hall_name = distinct_hall_name(&showing);
     let venue = format_venue(&showing);
-    let total = texts.money(hold.total(), sale.currency);
+    let total = texts.money(hold.amount_due(), sale.currency);
     let seats = held_seats(hold, &hall, &sale.concessions);
     let (payment_account, seller) = selling.connected_seller(hold.performance).unzip();
     let brand = selling.seller_presentation(&showing.event).brand;
@@ -278,10 +297,11 @@ async fn build_page(
         title: title_with_formats(texts, &showing),
         when: texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
+        exchange: ExchangeReview::new(visit, hold, false)?,
         choices: ChoicesView::new(visit, hold, &showing.performance, &hall, form, &feedback)?,
         summary: OrderSummary::new(texts, hold_lines(hold), hold.total(), sale.currency),
         expected_total: hold.total(),
-        is_free: hold.total() == 0,
+        is_free: hold.amount_due() == 0,
         left_ms,
         left_words: format_countdown(left_ms),
         until: format_hold_deadline(texts, hold.expires_at_ms, &showing, now_ms),
@@ -297,10 +317,10 @@ async fn build_page(
         billing_fault: feedback.fault_at("billing_address"),
         consent_label: super::consent::checkbox_label(visit, &showing),
         has_consent: form.marketing_consent == "yes",
-        form: visit
-            .app
-            .outbox
-            .payment_form(selling.gateway_name(), Money { amount: hold.total(), currency: sale.currency }),
+        form: visit.app.outbox.payment_form(
+            selling.gateway_name(),
+            Money { amount: hold.amount_due(), currency: sale.currency },
+        ),
         payment_account,
         seller: seller.unwrap_or_else(|| selling.seller_name()),
         terms_href,
@@ -397,7 +417,7 @@ pub(crate) async fn place_order(
     let order = match ordered {
         Ok(order) => order,
         Err(mut problem) => {
-            if problem.code() == kinds::TAX_CHANGED.code {
+            if problem.code() == kinds::TAX_CHANGED.code && hold.exchange.is_none() {
                 problem = refresh_prices(&visit, id, &hold).await.err().unwrap_or(problem);
             }
             return show_rejection(&visit, (id, &hold), form, problem, identity).await;
@@ -414,6 +434,14 @@ pub(crate) async fn place_order(
     response
         .headers_mut()
         .extend(visit.paid_checkout_cookie(id, order).map(|cookie| (header::SET_COOKIE, cookie)));
+    if hold.exchange.is_some() {
+        // The payer of a payment link may not be signed in.
+        if !matches!(hold.holder, Holder::Account(_)) || !visit.owns_hold(hold.holder) {
+            let cookie = visit.order_cookie(order, hold.secret);
+            cookie.map(|cookie| response.headers_mut().append(header::SET_COOKIE, cookie));
+        }
+        return Ok(response);
+    }
     if settled.is_some_and(|settled| settled.order.buyer.account.is_none()) {
         let cookie = visit.order_cookie(order, hold.secret);
         // Append, so that the checkout cookie set above is not replaced.
@@ -432,10 +460,14 @@ async fn build_order_request(
 ) -> Result<OrderRequest, Problem> {
     let gateway = visit.app.selling.gateway_name();
     // A free order never reaches the gateway.
-    let method = if form.method.is_empty() && hold.total() == 0 { "hosted" } else { form.method.as_str() };
+    let method =
+        if form.method.is_empty() && hold.amount_due() == 0 { "hosted" } else { form.method.as_str() };
     let is_token = method.bytes().all(|byte| byte.is_ascii_graphic());
     if !is_token || !(1..=PAYMENT_METHOD_BYTES_MAX).contains(&method.len()) {
         return Err(Problem::new(kinds::PAYMENT_METHOD_UNKNOWN));
+    }
+    if hold.exchange.is_some() {
+        return Ok(exchange_order_request(visit, id, hold, method, storefront));
     }
     let buyer = match visit.load_account().await? {
         Some(account) => Buyer {
@@ -518,5 +550,8 @@ pub(crate) async fn release_hold(
         HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
     };
     visit.app.selling.release_hold(posted.idempotency_key(), id, hold.secret).await?;
-    Ok(redirect_to(&format!("/performances/{}", hold.performance)))
+    Ok(redirect_to(&match &hold.exchange {
+        Some(replacement) => format!("/bookings/{}/exchange", replacement.order),
+        None => format!("/performances/{}", hold.performance),
+    }))
 }

@@ -77,7 +77,7 @@ pub(super) async fn apply_choices(
     form: &CheckoutForm,
 ) -> Result<bool, Problem> {
     let selling = &visit.app.selling;
-    if !selling.has_order_lines() {
+    if !selling.has_order_lines() || hold.exchange.is_some() {
         return Ok(false);
     }
     let performance =

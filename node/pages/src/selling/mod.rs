@@ -12,6 +12,8 @@ pub(crate) mod consent;
 pub(crate) mod documents;
 pub(crate) mod downloads;
 pub(crate) mod erasure;
+pub(crate) mod exchange;
+pub(crate) mod exchange_review;
 pub mod legal;
 pub(crate) mod order_summary;
 mod payment_notices;

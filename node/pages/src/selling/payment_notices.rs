@@ -38,7 +38,10 @@ pub(super) fn build_payment_notice(
     is_back: bool,
 ) -> Option<PaymentNotice> {
     let step = |href, name| NextStepLink { href, name: texts.t(name) };
-    let again = step(format!("/performances/{}", order.performance), "choose-seats-again");
+    let again = match order.replacement() {
+        Some(replacement) => step(format!("/bookings/{}", replacement.order), "exchange-open-old"),
+        None => step(format!("/performances/{}", order.performance), "choose-seats-again"),
+    };
     let say = |kind, title, words: &str, link| {
         Some(PaymentNotice { kind, title: texts.t(title), words: texts.t(words).into_owned(), link })
     };
@@ -67,6 +70,9 @@ pub(super) fn build_payment_notice(
                 words: texts.with("payment-declined-words", "said", translate_reason(texts, words)),
                 link: Some(link),
             })
+        }
+        (OrderStatus::Unfulfilled, _) if order.replacement().is_some() => {
+            say("bad", "exchange-failed", "exchange-failed-words", Some(again))
         }
         (OrderStatus::Unfulfilled, _) => say("bad", "paid-too-late", "paid-too-late-words", Some(again)),
         (OrderStatus::Booked | OrderStatus::Cancelled, _) => match order.dispute_state() {

@@ -28,6 +28,7 @@ use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
 use crate::selling::code_link::{CodeLinkView, LinkedCode};
+use crate::selling::exchange::ExchangeSeats;
 use crate::selling::waiting_room::redirect_to_queue;
 use crate::selling::waitlist::party_form_limit;
 use crate::web::error_pages::ProblemView;
@@ -46,6 +47,8 @@ struct PerformancePage {
     geometry_version: String,
     problem: Option<ProblemView>,
     link: CodeLinkView,
+    /// Set if the visitor chooses the new seats of an exchange.
+    exchange: Option<ExchangeSeats>,
     closed: Option<SalesClosedNotice>,
     /// Whether the notice in `closed` offers to join the waiting room.
     has_waiting_room: bool,
@@ -168,6 +171,30 @@ pub(super) fn show_rejected_form(
     )
 }
 
+/// Shows the seat map as a step of an exchange. The caller has checked that the visitor may choose this performance.
+pub(super) fn show_exchange_seats(
+    visit: &PageContext,
+    id: PerformanceId,
+    frame: PageLayout,
+    seats: ExchangeSeats,
+    problem: Option<&Problem>,
+) -> Result<Response, Problem> {
+    let page = PerformancePage {
+        frame,
+        closed: None,
+        returns: None,
+        party_max: None,
+        order_fees: None,
+        limit: seats.count as u32,
+        exchange: Some(seats),
+        ..build_page(visit, id, problem, false, &LinkedCode::default())?
+    };
+    match problem {
+        Some(problem) => visit.render_with_status(problem.status(), &page),
+        None => visit.render(&page),
+    }
+}
+
 fn build_page(
     visit: &PageContext,
     id: PerformanceId,
@@ -228,6 +255,7 @@ fn build_page(
         venue: format_venue(&showing),
         hall: distinct_hall_name(&showing),
         geometry_version,
+        exchange: None,
         problem: problem.map(ProblemView::new),
         link: code.view(visit, &showing.performance, &hall, &table, is_soon),
         closed,
@@ -355,15 +383,15 @@ fn best_available_options(texts: Texts, hall: &HallMap, table: &PriceTable) -> V
 /// The best-available form.
 #[derive(Debug, Deserialize)]
 pub(crate) struct BestAvailableForm {
-    quantity: u16,
+    pub(super) quantity: u16,
     #[serde(default, rename = "where")]
-    place: String,
+    pub(super) place: String,
     #[serde(default)]
-    concession: String,
+    pub(super) concession: String,
     #[serde(default)]
-    accessible: String,
+    pub(super) accessible: String,
     #[serde(default)]
-    code: String,
+    pub(super) code: String,
 }
 
 /// Holds the best available seats and redirects to the checkout.
@@ -421,7 +449,10 @@ async fn place_hold(
     }
 }
 
-fn parse_selection(form: &BestAvailableForm, performance: &Arc<Performance>) -> Result<Selection, Problem> {
+pub(super) fn parse_selection(
+    form: &BestAvailableForm,
+    performance: &Arc<Performance>,
+) -> Result<Selection, Problem> {
     let concessions = &performance.sale.concessions;
     let concession = match form.concession.as_str() {
         "" => 0,

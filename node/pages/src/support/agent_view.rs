@@ -268,7 +268,7 @@ impl OrderView {
             buyer: format!("{} {}", order.buyer.name, order.buyer.email),
             total: texts.money(total_after_refunds(order), order.currency),
             tickets: texts.count("tickets", count_active_tickets(order)),
-            status: order_status_badge(texts, order.status),
+            status: order_status_badge(texts, order),
             can_refund: crate::organizer::can_refund(order),
             can_change: order.status == OrderStatus::Booked,
             warning: warning.map(|(test_id, key)| (test_id, texts.t(key).into_owned())),

@@ -54,7 +54,7 @@ const fn email_only_paragraph(key: &'static str, href: &'static str) -> Paragrap
 }
 
 /// All articles, with the most common questions first.
-pub(crate) static ARTICLES: [HelpArticle; 12] = [
+pub(crate) static ARTICLES: [HelpArticle; 13] = [
     HelpArticle {
         name: "no-ticket",
         title: "art-no-ticket",
@@ -88,6 +88,17 @@ pub(crate) static ARTICLES: [HelpArticle; 12] = [
         ],
         also: "art-cannot-come-also",
         own: BookingActions::Cancelling,
+    },
+    HelpArticle {
+        name: "exchange",
+        title: "art-exchange",
+        parts: &[
+            linked_paragraph("art-exchange-how", "/bookings"),
+            linked_paragraph("art-exchange-price", "/help/refunds"),
+            linked_paragraph("art-exchange-limits", "/conversations/new"),
+        ],
+        also: "art-exchange-also",
+        own: BookingActions::Bookings,
     },
     HelpArticle {
         name: "moved",

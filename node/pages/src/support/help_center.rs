@@ -180,7 +180,7 @@ impl BookingSummary {
             title: showing.event.facts.title.clone(),
             when: when(starts_at_ms),
             venue: format_venue(&showing),
-            status: order_status_badge(texts, order.status),
+            status: order_status_badge(texts, order),
             has_tickets,
             can_cancel: !order.cancellable_by_buyer(&[], now_ms).is_empty(),
             moved: moved_from_ms.map(|from_ms| texts.with("moved-from", "before", when(from_ms).text)),

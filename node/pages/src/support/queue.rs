@@ -194,7 +194,7 @@ impl OrderRow {
             title: showing.event.facts.title.clone(),
             when: visit.texts().format_time(starts_at_ms, &showing.zone, visit.app.now_ms()),
             buyer: format!("{} {}", order.buyer.name, order.buyer.email),
-            status: order_status_badge(visit.texts(), order.status),
+            status: order_status_badge(visit.texts(), order),
         })
     }
 }

@@ -388,6 +388,12 @@ impl PageContext {
         is_under_any_path(&self.path, &[root])
     }
 
+    /// Builds the cookie that grants access to the checkout of an exchange.
+    pub(crate) fn exchange_cookie(&self, hold: HoldId, secret: Secret) -> Option<HeaderValue> {
+        let (token, path) = (guest_tokens::encode(secret), format!("/checkout/{hold}"));
+        self.cookie_with_max_age(HELD_COOKIE_SECONDS, ORDER_COOKIE, &token, &path)
+    }
+
     /// Builds the cookie that redirects a completed checkout to its booking.
     pub(crate) fn paid_checkout_cookie(&self, hold: HoldId, order: OrderId) -> Option<HeaderValue> {
         self.scoped_cookie(PAID_CHECKOUT_COOKIE, &order.to_string(), &format!("/checkout/{hold}"))

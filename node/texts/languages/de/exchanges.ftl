@@ -1,4 +1,4 @@
-# Exchanges: the e-mail, the order history and errors.
+# Exchanges: the pages, the e-mail, the order history and errors.
 
 email-exchanged = Ihre Tickets wurden umgetauscht: { $title }
 email-exchanged-words = Diese Tickets ersetzen Tickets der Buchung { $number }. Die umgetauschten Tickets gelten nicht mehr.
@@ -24,3 +24,46 @@ problem-exchange-outdated = Ihre Tickets haben sich inzwischen geändert
 problem-exchange-outdated-words = Es wurde nichts umgetauscht oder abgebucht. Bitte öffnen Sie Ihre Buchung und beginnen Sie von vorn.
 problem-payment-method-required = Eine Zahlungsart ist erforderlich
 problem-payment-method-required-words = Bitte wählen Sie, wie Sie bezahlen möchten.
+
+exchange-title = Tickets umtauschen
+exchange-unavailable = Diese Tickets können zurzeit nicht umgetauscht werden.
+exchange-which-tickets = Umzutauschende Tickets
+exchange-which-date = Termin der neuen Tickets
+exchange-current-date = Bisheriger Termin
+exchange-waive = Differenz erlassen, wenn die neuen Tickets mehr kosten
+exchange-use-map = Plätze und Ticketarten wählen
+exchange-hint = Sie sehen die Preisdifferenz, bevor Sie bestätigen. Die bisherigen Tickets gelten, bis der Umtausch abgeschlossen ist.
+exchange-choose-seats = { $count ->
+        [one] Wählen Sie einen neuen Platz für den Umtausch.
+       *[other] Wählen Sie { $count } neue Plätze für den Umtausch.
+    }
+exchange-change-choice = Tickets oder Termin ändern
+exchange-review = Umtausch prüfen
+exchange-old = Bisherige Tickets
+exchange-new = Neue Tickets
+exchange-new-total = Summe der neuen Buchung
+exchange-credit = Guthaben für die bisherigen Tickets
+exchange-retained = Einbehalt gemäß den Erstattungsbedingungen
+exchange-you-pay = Sie zahlen { $amount }
+exchange-buyer-pays = Der Käufer zahlt { $amount }
+exchange-we-refund = Wir erstatten { $amount }
+exchange-no-difference = Keine Differenz
+exchange-confirm = Umtausch bestätigen
+exchange-terms = Die bisherigen Tickets gelten, bis der Umtausch abgeschlossen ist. Für die neuen Tickets gelten die frühere Stornofrist und der niedrigere Erstattungsanteil der beiden Buchungen.
+exchange-payment-link = Zahlungslink
+exchange-payment-link-hint = Senden Sie diesen Link nur an den Käufer, denn er gibt Zugriff auf die neuen Tickets. Die Tickets werden umgetauscht, sobald der Käufer bezahlt hat.
+exchange-held-until = Die neuen Plätze sind bis { $when } reserviert.
+exchange-status = Umgetauscht
+exchange-failed = Ihre Tickets wurden nicht umgetauscht
+exchange-failed-words = Bevor Ihre Zahlung eintraf, haben sich die Tickets geändert oder die neuen Plätze wurden vergeben. Diese Zahlung wird vollständig erstattet.
+exchange-headline = Umgetauschte Buchung
+exchange-paid-by-credit = Mit umgetauschten Tickets bezahlt
+exchange-credit-from = Mit Guthaben aus Buchung { $number } bezahlt
+exchange-credit-to = Guthaben auf Buchung { $number } übertragen
+exchange-open-new = Neue Buchung öffnen
+exchange-open-old = Frühere Buchung öffnen
+art-exchange = Kann ich Termin oder Plätze ändern?
+art-exchange-how = Ja, wenn der Veranstalter es erlaubt und die Stornofrist nicht abgelaufen ist. Öffnen Sie [Ihre Buchung] und wählen Sie „Tickets umtauschen“. Wählen Sie die Tickets, einen Termin derselben Veranstaltung am selben Ort und die neuen Plätze.
+art-exchange-price = Kosten die neuen Tickets mehr, zahlen Sie nur die Differenz. Kosten sie weniger, wird die Differenz gemäß den [Erstattungsbedingungen] erstattet. Sie sehen den Betrag vor dem Bestätigen, und Ihre Tickets gelten, bis der Umtausch abgeschlossen ist.
+art-exchange-limits = Gescannte, übertragene oder an der Kasse gekaufte Tickets können Sie nicht online umtauschen. Wenn Ihre Buchung keinen Umtausch anbietet, [schreiben Sie uns].
+art-exchange-also = Umtausch umtauschen umbuchen tauschen

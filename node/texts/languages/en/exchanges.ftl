@@ -1,4 +1,4 @@
-# Exchanges: the e-mail, the order history and errors.
+# Exchanges: the pages, the e-mail, the order history and errors.
 
 email-exchanged = Your tickets were exchanged: { $title }
 email-exchanged-words = These tickets replace tickets from booking { $number }. The exchanged tickets are no longer valid.
@@ -24,3 +24,46 @@ problem-exchange-outdated = Your tickets have changed in the meantime
 problem-exchange-outdated-words = Nothing was exchanged or charged. Please open your booking and start again.
 problem-payment-method-required = A payment method is required
 problem-payment-method-required-words = Please choose how you want to pay.
+
+exchange-title = Exchange tickets
+exchange-unavailable = These tickets cannot be exchanged at the moment.
+exchange-which-tickets = Tickets to exchange
+exchange-which-date = Date of the new tickets
+exchange-current-date = Current date
+exchange-waive = Waive the difference if the new tickets cost more
+exchange-use-map = Choose seats and ticket types
+exchange-hint = You see the price difference before you confirm. The current tickets stay valid until the exchange is complete.
+exchange-choose-seats = { $count ->
+        [one] Choose one new seat for the exchange.
+       *[other] Choose { $count } new seats for the exchange.
+    }
+exchange-change-choice = Change tickets or date
+exchange-review = Review the exchange
+exchange-old = Current tickets
+exchange-new = New tickets
+exchange-new-total = Total of the new booking
+exchange-credit = Credit for the current tickets
+exchange-retained = Kept under the refund policy
+exchange-you-pay = You pay { $amount }
+exchange-buyer-pays = The buyer pays { $amount }
+exchange-we-refund = We refund { $amount }
+exchange-no-difference = No difference
+exchange-confirm = Confirm the exchange
+exchange-terms = The current tickets stay valid until the exchange is complete. The new tickets have the earlier cancellation deadline and the lower refund share of the two bookings.
+exchange-payment-link = Payment link
+exchange-payment-link-hint = Send this link only to the buyer, because it gives access to the new tickets. The tickets are exchanged when the buyer has paid.
+exchange-held-until = The new seats are held until { $when }.
+exchange-status = Exchanged
+exchange-failed = Your tickets were not exchanged
+exchange-failed-words = The tickets changed or the new seats were taken before your payment arrived. This payment is refunded in full.
+exchange-headline = Exchanged booking
+exchange-paid-by-credit = Paid with exchanged tickets
+exchange-credit-from = Paid with credit from booking { $number }
+exchange-credit-to = Credit moved to booking { $number }
+exchange-open-new = Open the new booking
+exchange-open-old = Open the earlier booking
+art-exchange = Can I change my date or seats?
+art-exchange-how = Yes, if the organizer allows it and the cancellation deadline has not passed. Open [your booking] and select “Exchange tickets”. Choose the tickets, a date of the same event at the same venue, and the new seats.
+art-exchange-price = If the new tickets cost more, you pay only the difference. If they cost less, the difference is refunded under the [refund policy]. You see the amount before you confirm, and your tickets stay valid until the exchange is complete.
+art-exchange-limits = You cannot exchange tickets online that were scanned, transferred or bought at the box office. If your booking offers no exchange, [contact us].
+art-exchange-also = exchange swap rebook upgrade

@@ -1,4 +1,4 @@
-# Exchanges: the e-mail, the order history and errors.
+# Exchanges: the pages, the e-mail, the order history and errors.
 
 email-exchanged = Sus entradas se han cambiado: { $title }
 email-exchanged-words = Estas entradas sustituyen a entradas de la reserva { $number }. Las entradas cambiadas ya no son válidas.
@@ -24,3 +24,46 @@ problem-exchange-outdated = Sus entradas se han modificado entretanto
 problem-exchange-outdated-words = No se ha cambiado ni cobrado nada. Abra su reserva y empiece de nuevo.
 problem-payment-method-required = Se necesita una forma de pago
 problem-payment-method-required-words = Elija cómo quiere pagar.
+
+exchange-title = Cambiar entradas
+exchange-unavailable = Estas entradas no se pueden cambiar en este momento.
+exchange-which-tickets = Entradas que se cambian
+exchange-which-date = Fecha de las entradas nuevas
+exchange-current-date = Fecha actual
+exchange-waive = No cobrar la diferencia si las entradas nuevas cuestan más
+exchange-use-map = Elegir asientos y tipos de entrada
+exchange-hint = Verá la diferencia de precio antes de confirmar. Las entradas actuales siguen siendo válidas hasta que se complete el cambio.
+exchange-choose-seats = { $count ->
+        [one] Elija un asiento nuevo para el cambio.
+       *[other] Elija { $count } asientos nuevos para el cambio.
+    }
+exchange-change-choice = Modificar las entradas o la fecha
+exchange-review = Revisar el cambio
+exchange-old = Entradas actuales
+exchange-new = Entradas nuevas
+exchange-new-total = Total de la reserva nueva
+exchange-credit = Saldo de las entradas actuales
+exchange-retained = Retenido según la política de reembolso
+exchange-you-pay = Usted paga { $amount }
+exchange-buyer-pays = El comprador paga { $amount }
+exchange-we-refund = Reembolsamos { $amount }
+exchange-no-difference = Sin diferencia
+exchange-confirm = Confirmar el cambio
+exchange-terms = Las entradas actuales siguen siendo válidas hasta que se complete el cambio. Las nuevas tienen el plazo de cancelación más temprano y el porcentaje de reembolso más bajo de las dos reservas.
+exchange-payment-link = Enlace de pago
+exchange-payment-link-hint = Envíe este enlace solo al comprador, porque da acceso a las entradas nuevas. Las entradas se cambian cuando el comprador haya pagado.
+exchange-held-until = Los asientos nuevos están reservados hasta el { $when }.
+exchange-status = Cambiada
+exchange-failed = Sus entradas no se han cambiado
+exchange-failed-words = Las entradas se modificaron o los asientos nuevos se ocuparon antes de que llegara su pago. Este pago se reembolsa por completo.
+exchange-headline = Reserva cambiada
+exchange-paid-by-credit = Pagado con entradas cambiadas
+exchange-credit-from = Pagado con saldo de la reserva { $number }
+exchange-credit-to = Saldo transferido a la reserva { $number }
+exchange-open-new = Abrir la reserva nueva
+exchange-open-old = Abrir la reserva anterior
+art-exchange = ¿Puedo cambiar la fecha o los asientos?
+art-exchange-how = Sí, si el organizador lo permite y no ha vencido el plazo de cancelación. Abra [su reserva] y seleccione «Cambiar entradas». Elija las entradas, una fecha del mismo evento en el mismo recinto y los asientos nuevos.
+art-exchange-price = Si las entradas nuevas cuestan más, solo paga la diferencia. Si cuestan menos, la diferencia se devuelve según la [política de reembolso]. Verá el importe antes de confirmar, y sus entradas siguen siendo válidas hasta que se complete el cambio.
+art-exchange-limits = No puede cambiar en línea entradas escaneadas, transferidas o compradas en taquilla. Si su reserva no ofrece el cambio, [escríbanos].
+art-exchange-also = cambio canjear intercambiar

@@ -35,11 +35,13 @@ impl PassComposer for App {
         let field =
             |key, value: &str| PassField { label: texts.t(key).into_owned(), value: value.to_owned() };
         let code = wallets::pass_ticket_code(&self.selling, order, performance, id);
+        let is_exchanged = id.ticket.index().is_some_and(|index| order.exchanged_for(index.into()).is_some());
         let status = match code {
             // The pass keeps its code, so it admits as soon as staff lift the block.
             Some(_) if self.selling.door_status(order)?.is_blocked_by_staff => texts.t("ticket-blocked"),
             Some(_) => texts.t("ticket-valid"),
             None if ticket.serial != id.serial => texts.t("wallet-void"),
+            None if is_exchanged => texts.t("exchange-status"),
             None if performance.status == PerformanceStatus::Cancelled => texts.t("wallet-called-off"),
             None if ticket.status == TicketStatus::Cancelled => texts.t("ticket-cancelled"),
             None if order.dispute_state() == DisputeState::Open => texts.t("ticket-blocked"),

@@ -1,0 +1,132 @@
+//! `/organizer/orders/{id}/exchange`: staff exchange an order's tickets, or create a payment link for the difference.
+
+use askama::Template;
+use axum::http::{HeaderMap, Uri};
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::extract::{ClientIp, Id, Query, StorefrontUrl};
+use marquee_http::selling::guest_tokens;
+use marquee_ledger::history::Actor;
+use marquee_ledger::{Hold, HoldId, Order, OrderId};
+use marquee_state::organizations::Permission;
+use marquee_texts::FormattedTime;
+use serde::Deserialize;
+
+use super::access::OrganizerContext;
+use crate::selling::exchange::{ExchangeChoices, ExchangeFlow, FormPairs, find_field};
+use crate::selling::exchange_review::{ExchangeReview, exchange_order_request};
+use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
+
+#[derive(Template)]
+#[template(path = "organizer/exchange.html")]
+struct ReviewPage {
+    frame: PageLayout,
+    back: String,
+    hold: HoldId,
+    review: ExchangeReview,
+    /// The URL at which the buyer pays. `None` if nothing is due.
+    payment_link: Option<String>,
+    until: FormattedTime,
+    request: String,
+}
+
+/// Names the hold to review.
+#[derive(Deserialize)]
+pub(super) struct ReviewQuery {
+    hold: Option<String>,
+}
+
+/// Shows the exchange form, the seat page, or the review of a hold.
+pub(super) async fn show_exchange(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    uri: Uri,
+    Query(query): Query<ReviewQuery>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize_for_orders(visit)?;
+    let (proved, showing) = desk.load_order(id)?;
+    check_may_exchange(&desk)?;
+    let Some(named) = query.hold else {
+        return flow(&desk, &proved.order).show(&ExchangeChoices::parse(&uri, &[]), None);
+    };
+    let Some((hold_id, hold)) = find_open_hold(&desk, id, &named)? else {
+        return Ok(redirect_to(&desk.order_path(id)));
+    };
+    let path = format!("/checkout/{hold_id}?key={}", guest_tokens::encode(hold.secret));
+    let page = ReviewPage {
+        frame: desk.order_page_layout(),
+        back: desk.order_path(id),
+        hold: hold_id,
+        review: ExchangeReview::new(&desk.visit, &hold, true)?.ok_or_else(Problem::hold_expired)?,
+        payment_link: (hold.amount_due() > 0).then(|| desk.visit.absolute_url(&path)),
+        until: desk.say.format_time(hold.expires_at_ms, &showing.zone),
+        request: random_token(),
+    };
+    desk.visit.render(&page)
+}
+
+/// Holds new seats. If the form names a hold, completes the exchange or releases the hold instead.
+pub(super) async fn submit_exchange(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    ClientIp(address): ClientIp,
+    storefront: StorefrontUrl,
+    uri: Uri,
+    headers: HeaderMap,
+    posted: PostedForm<FormPairs>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize_for_orders(visit)?;
+    let (proved, _showing) = desk.load_order(id)?;
+    check_may_exchange(&desk)?;
+    let Some(named) = find_field(&posted.form, "hold") else {
+        let steps = flow(&desk, &proved.order);
+        return Box::pin(steps.submit(&uri, (address, &headers), &posted)).await;
+    };
+    let (selling, back) = (&desk.visit.app.selling, desk.order_path(id));
+    let Some((hold_id, hold)) = find_open_hold(&desk, id, named)? else { return Ok(redirect_to(&back)) };
+    let key = posted.content_idempotency_key();
+    if find_field(&posted.form, "release").is_some() {
+        selling.release_hold(key, hold_id, hold.secret).await?;
+        return Ok(redirect_to(&format!("{back}/exchange")));
+    }
+    // Without a payment method, the ledger rejects an exchange for which money is due.
+    let request = exchange_order_request(&desk.visit, hold_id, &hold, "", &storefront);
+    let order = Box::pin(selling.place_order(key, request)).await?;
+    Ok(redirect_to(&desk.order_path(order)))
+}
+
+/// Returns whether the caller's role allows exchanges. They can cause refunds, and reveal the new booking's token.
+pub(super) fn may_exchange(desk: &OrganizerContext) -> bool {
+    desk.grant.has(Permission::EditOrders) && desk.grant.has(Permission::Refund)
+}
+
+fn check_may_exchange(desk: &OrganizerContext) -> Result<(), Problem> {
+    if may_exchange(desk) {
+        return Ok(());
+    }
+    Err(Problem::forbidden("an exchange requires the permissions to edit orders and to refund"))
+}
+
+fn flow<'v>(desk: &'v OrganizerContext, order: &'v Order) -> ExchangeFlow<'v> {
+    ExchangeFlow {
+        visit: &desk.visit,
+        order,
+        frame: desk.order_page_layout(),
+        back: desk.order_path(order.id),
+        by: Some(desk.grant.account),
+    }
+}
+
+/// Finds a hold that staff placed for this order. Returns `None` once it has ended or has been ordered.
+fn find_open_hold(
+    desk: &OrganizerContext,
+    order: OrderId,
+    named: &str,
+) -> Result<Option<(HoldId, Hold)>, Problem> {
+    let id: HoldId = named.parse().map_err(|_no_id| Problem::hold_expired())?;
+    let hold = desk.visit.app.selling.find_hold(id)?.filter(|hold| {
+        let is_ours = hold.exchange.as_ref().is_some_and(|old| old.order == order && old.by != Actor::Buyer);
+        is_ours && hold.order.is_none() && hold.expires_at_ms > desk.visit.app.now_ms()
+    });
+    Ok(hold.map(|hold| (id, hold)))
+}

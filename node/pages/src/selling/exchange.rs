@@ -1,0 +1,413 @@
+//! `/bookings/{order}/exchange`: choose the tickets to exchange, the performance and the new seats.
+//!
+//! The result is a hold, which the buyer reviews at the checkout. Staff use the same steps from the order page.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use askama::Template;
+use axum::http::{HeaderMap, Uri};
+use axum::response::Response;
+use marquee_http::api::display_text::{distinct_hall_name, format_line_item};
+use marquee_http::extract::{ClientIp, Id};
+use marquee_http::selling::{exchanges, queue};
+use marquee_http::{Problem, kinds};
+use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, PricedSeat, SeatOrArea, Selection};
+use marquee_ledger::exchange::ExchangeRequest;
+use marquee_ledger::rules::{Action, Party};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{AccountId, HoldId, Order, OrderId, PerformanceId};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::exchanges::exchange_holder;
+use marquee_services::selling::permissions::OrderRole;
+use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::seat_map::SeatFlags;
+
+use super::booking::load_visible_order;
+use super::exchange_review::open_checkout;
+use super::seat_selection::{BestAvailableForm, parse_selection, show_exchange_seats};
+use super::waiting_room::redirect_to_queue;
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+
+/// The fields of a form in which names repeat.
+pub(crate) type FormPairs = Vec<(String, String)>;
+
+/// An exchange of an order's tickets by an authorized visitor.
+pub(crate) struct ExchangeFlow<'v> {
+    pub(crate) visit: &'v PageContext,
+    pub(crate) order: &'v Order,
+    pub(crate) frame: PageLayout,
+    /// Path of the order's page.
+    pub(crate) back: String,
+    /// The account that acts for the seller, or `None` for the buyer.
+    pub(crate) by: Option<AccountId>,
+}
+
+/// The visitor's choices so far. The seat page carries them in its URL.
+#[derive(Default)]
+pub(crate) struct ExchangeChoices {
+    /// Ticket indices, ascending.
+    tickets: Vec<usize>,
+    performance: Option<PerformanceId>,
+    waives_difference: bool,
+    uses_map: bool,
+}
+
+/// The seat page's role in an exchange.
+pub(super) struct ExchangeSeats {
+    /// The URL that receives the selection.
+    pub(super) action: String,
+    /// The URL of the previous step.
+    pub(super) back: String,
+    /// The number of seats to choose.
+    pub(super) count: usize,
+}
+
+#[derive(Template)]
+#[template(path = "exchange.html")]
+struct ExchangePage {
+    frame: PageLayout,
+    title: String,
+    back: String,
+    problem: Option<ProblemView>,
+    tickets: Vec<ChoiceView>,
+    dates: Vec<ChoiceView>,
+    is_staff: bool,
+    waives_difference: bool,
+    request: String,
+}
+
+/// A checkbox or radio button.
+struct ChoiceView {
+    value: String,
+    label: String,
+    note: String,
+    is_chosen: bool,
+}
+
+/// Shows the buyer's exchange form, or the seat page.
+pub(crate) async fn show_exchange(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    uri: Uri,
+) -> Result<Response, Problem> {
+    let order = load_own_order(&visit, id)?;
+    ExchangeFlow::for_buyer(&visit, &order).show(&ExchangeChoices::parse(&uri, &[]), None)
+}
+
+/// Holds the buyer's new seats and redirects to the checkout.
+pub(crate) async fn start_exchange(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    ClientIp(address): ClientIp,
+    uri: Uri,
+    headers: HeaderMap,
+    posted: PostedForm<FormPairs>,
+) -> Result<Response, Problem> {
+    let order = load_own_order(&visit, id)?;
+    let flow = ExchangeFlow::for_buyer(&visit, &order);
+    Box::pin(flow.submit(&uri, (address, &headers), &posted)).await
+}
+
+fn load_own_order(visit: &PageContext, id: OrderId) -> Result<Order, Problem> {
+    let (proved, role) = load_visible_order(visit, id)?;
+    if role != OrderRole::Buyer {
+        return Err(Problem::forbidden("staff exchange tickets on the order page"));
+    }
+    Ok(proved.order)
+}
+
+/// Returns the indices of the tickets that `party` can exchange now.
+pub(crate) fn exchangeable_tickets(
+    visit: &PageContext,
+    order: &Order,
+    party: Party,
+) -> Result<Vec<usize>, Problem> {
+    let selling = &visit.app.selling;
+    let performance = selling.performance(order.performance).filter(|_found| selling.has_order_lines());
+    let Some(performance) = performance else { return Ok(Vec::new()) };
+    let door = selling.door_status(order)?;
+    if party == Party::Buyer {
+        return Ok(order.exchangeable_by_buyer(performance.rules(), &door.used, visit.app.now_ms()));
+    }
+    let is_allowed =
+        |index: &usize| order.permits(Action::Exchange, party, *index, door.is_used(*index)).is_ok();
+    Ok((0..order.tickets.len()).filter(is_allowed).collect())
+}
+
+/// Returns the value of the first field with this name.
+pub(crate) fn find_field<'p>(pairs: &'p [(String, String)], name: &str) -> Option<&'p str> {
+    pairs.iter().find(|pair| pair.0 == name).map(|pair| pair.1.as_str())
+}
+
+impl ExchangeChoices {
+    /// Reads the choices from a URL's query and a form's fields.
+    pub(crate) fn parse(uri: &Uri, fields: &[(String, String)]) -> Self {
+        let query: FormPairs =
+            form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes()).into_owned().collect();
+        let mut choices = Self::default();
+        for (name, value) in query.iter().chain(fields) {
+            match name.as_str() {
+                "ticket" => choices.tickets.extend(value.parse::<usize>().ok()),
+                "performance" => choices.performance = value.parse().ok(),
+                "waive" => choices.waives_difference = true,
+                "map" => choices.uses_map = true,
+                _other => {}
+            }
+        }
+        choices.tickets.sort_unstable();
+        choices.tickets.dedup();
+        choices
+    }
+}
+
+impl<'v> ExchangeFlow<'v> {
+    fn for_buyer(visit: &'v PageContext, order: &'v Order) -> Self {
+        let (frame, back) = (visit.layout(NavItem::Bookings), format!("/bookings/{}", order.id));
+        Self { visit, order, frame, back, by: None }
+    }
+
+    /// Shows the step that follows from `choices`, with the reason why a submission was rejected.
+    pub(crate) fn show(
+        &self,
+        choices: &ExchangeChoices,
+        problem: Option<&Problem>,
+    ) -> Result<Response, Problem> {
+        if choices.uses_map
+            && let Ok(target) = self.validate(choices)
+        {
+            let back = self.url(choices, target.id);
+            let seats =
+                ExchangeSeats { action: format!("{back}&map=yes"), back, count: choices.tickets.len() };
+            return show_exchange_seats(self.visit, target.id, self.frame.clone(), seats, problem);
+        }
+        let page = self.build_page(choices, problem)?;
+        match problem {
+            Some(problem) => self.visit.render_with_status(problem.status(), &page),
+            None => self.visit.render(&page),
+        }
+    }
+
+    /// Handles the forms of both steps. Redirects to the seat page, or holds seats and redirects to their review.
+    pub(crate) async fn submit(
+        &self,
+        uri: &Uri,
+        client: (IpAddr, &HeaderMap),
+        posted: &PostedForm<FormPairs>,
+    ) -> Result<Response, Problem> {
+        let choices = ExchangeChoices::parse(uri, &posted.form);
+        let target = match self.validate(&choices) {
+            Ok(target) => target,
+            Err(problem) => return self.show(&choices, Some(&problem)),
+        };
+        if find_field(&posted.form, "map").is_some() {
+            return Ok(redirect_to(&format!("{}&map=yes", self.url(&choices, target.id))));
+        }
+        match self.hold_seats(&choices, &target, client, posted).await {
+            Ok(hold) if self.by.is_some() => Ok(redirect_to(&format!("{}/exchange?hold={hold}", self.back))),
+            Ok(hold) => Ok(open_checkout(self.visit, hold, posted.derive_token())),
+            Err(problem) if problem.code() == kinds::WAITING_ROOM.code => {
+                Ok(redirect_to_queue(target.id, &problem))
+            }
+            Err(problem) if problem.status().is_server_error() => Err(problem),
+            Err(problem) => self.show(&choices, Some(&problem)),
+        }
+    }
+
+    const fn party(&self) -> Party {
+        if self.by.is_some() { Party::Seller } else { Party::Buyer }
+    }
+
+    fn url(&self, choices: &ExchangeChoices, target: PerformanceId) -> String {
+        let tickets: Vec<String> = choices.tickets.iter().map(|index| format!("&ticket={index}")).collect();
+        let waiver = if choices.waives_difference { "&waive=yes" } else { "" };
+        format!("{}/exchange?performance={target}{}{waiver}", self.back, tickets.concat())
+    }
+
+    fn current_performance(&self) -> Result<PerformanceDetails, Problem> {
+        let selling = &self.visit.app.selling;
+        selling.performance_details(self.order.performance).ok_or_else(|| Problem::not_found("order"))
+    }
+
+    /// Returns the event's performances at the same venue that the visitor can exchange for, earliest first.
+    fn targets(&self, current: &Performance) -> Vec<Arc<Performance>> {
+        let now_ms = self.visit.app.now_ms();
+        let is_open = |other: &Performance| match self.by {
+            Some(_staff) => now_ms < other.schedule.ticket_expiry_ms(),
+            None => (other.schedule.on_sale_from_ms..other.schedule.sold_until_ms()).contains(&now_ms),
+        };
+        let catalog = self.visit.app.replica.catalog_cache().read();
+        let mut targets: Vec<Arc<Performance>> = catalog
+            .performances_of(current.event)
+            .filter(|other| other.venue == current.venue && other.sale.currency == self.order.currency)
+            .filter(|other| other.status == PerformanceStatus::Scheduled && is_open(other))
+            .cloned()
+            .collect();
+        targets.sort_by_key(|other| (other.schedule.starts_at_ms, other.id));
+        targets
+    }
+
+    /// Checks the choices and returns the new performance. The ledger checks the rules again.
+    fn validate(&self, choices: &ExchangeChoices) -> Result<Arc<Performance>, Problem> {
+        if choices.tickets.is_empty() {
+            return Err(Problem::new(kinds::EMPTY_SELECTION));
+        }
+        let allowed = exchangeable_tickets(self.visit, self.order, self.party())?;
+        if !choices.tickets.iter().all(|index| allowed.contains(index)) {
+            return Err(Problem::new(kinds::EXCHANGE_OUTDATED));
+        }
+        let targets = self.targets(&self.current_performance()?.performance);
+        let target = targets.into_iter().find(|target| Some(target.id) == choices.performance);
+        target.ok_or_else(|| Problem::new(kinds::EXCHANGE_OTHER_PERFORMANCE))
+    }
+
+    fn build_page(
+        &self,
+        choices: &ExchangeChoices,
+        problem: Option<&Problem>,
+    ) -> Result<ExchangePage, Problem> {
+        let (selling, texts, now_ms) = (&self.visit.app.selling, self.visit.texts(), self.visit.app.now_ms());
+        let allowed = exchangeable_tickets(self.visit, self.order, self.party())?;
+        let current = self.current_performance()?;
+        let hall = selling.seat_map(&current.performance)?;
+        let tickets = allowed.into_iter().map(|index| {
+            let item =
+                format_line_item(texts, &hall, &current.performance.sale, &self.order.tickets[index].place);
+            ChoiceView {
+                value: index.to_string(),
+                label: item.place,
+                note: format!("{} · {}", item.kind, item.price),
+                is_chosen: choices.tickets.is_empty() || choices.tickets.contains(&index),
+            }
+        });
+        let targets = self.targets(&current.performance);
+        let sold_out = selling.sold_out_performances(targets.iter().map(|target| target.id))?;
+        let dates = targets.iter().map(|target| {
+            let details = selling.performance_details(target.id);
+            let mut notes = vec![details.as_ref().map(distinct_hall_name).unwrap_or_default()];
+            if target.id == self.order.performance {
+                notes.push(texts.t("exchange-current-date").into_owned());
+            }
+            if sold_out.contains(&target.id) {
+                notes.push(texts.t("sold-out").into_owned());
+            }
+            notes.retain(|note| !note.is_empty());
+            ChoiceView {
+                value: target.id.to_string(),
+                label: texts.format_time(target.schedule.starts_at_ms, &current.zone, now_ms).text,
+                note: notes.join(" · "),
+                is_chosen: target.id == choices.performance.unwrap_or(self.order.performance),
+            }
+        });
+        Ok(ExchangePage {
+            frame: self.frame.clone(),
+            title: current.event.facts.title.clone(),
+            back: self.back.clone(),
+            problem: problem.map(ProblemView::new),
+            tickets: tickets.collect(),
+            dates: dates.collect(),
+            is_staff: self.by.is_some(),
+            waives_difference: choices.waives_difference,
+            request: random_token(),
+        })
+    }
+
+    async fn hold_seats(
+        &self,
+        choices: &ExchangeChoices,
+        target: &Arc<Performance>,
+        (address, headers): (IpAddr, &HeaderMap),
+        posted: &PostedForm<FormPairs>,
+    ) -> Result<HoldId, Problem> {
+        let (app, caller) = (&self.visit.app, self.visit.caller.caller());
+        let hold = HoldRequest {
+            performance: target.id,
+            holder: exchange_holder(self.order),
+            selection: self.selection(choices, target, &posted.form)?,
+            secret: posted.derive_token(),
+            options: None,
+        };
+        let key = posted.content_idempotency_key();
+        let (from, pass) = if self.by.is_some() {
+            (None, None)
+        } else {
+            let pass = queue::admit_hold(app, (caller, address, headers), target.id, key).await?;
+            (app.limits.buyer_network(caller, address), pass)
+        };
+        let request = ExchangeRequest {
+            order: self.order.id,
+            // The indices were validated, and an order has at most 200 tickets.
+            tickets: choices.tickets.iter().map(|index| self.order.id.ticket(*index as u8)).collect(),
+            hold,
+            pass,
+            by: self.by,
+            waives_difference: choices.waives_difference,
+        };
+        Ok(app.selling.start_exchange(from, key, request).await?.hold)
+    }
+
+    /// Returns the seats that a form asks for: those picked on the map, or the best available ones.
+    fn selection(
+        &self,
+        choices: &ExchangeChoices,
+        target: &Arc<Performance>,
+        fields: &[(String, String)],
+    ) -> Result<Selection, Problem> {
+        if let Some(json) = find_field(fields, "selection") {
+            return exchanges::parse_selection(&self.visit.app, target.id, json);
+        }
+        let Some(place) = find_field(fields, "where") else { return self.similar_seats(choices, target) };
+        let text = |name: &str| find_field(fields, name).unwrap_or_default().to_owned();
+        let form = BestAvailableForm {
+            quantity: choices.tickets.len() as u16,
+            place: place.to_owned(),
+            concession: text("concession"),
+            accessible: text("accessible"),
+            code: String::new(),
+        };
+        parse_selection(&form, target)
+    }
+
+    /// Asks for the best seats that keep the tickets' types, price category or area, and wheelchair space, as far as
+    /// the new performance has them.
+    fn similar_seats(&self, choices: &ExchangeChoices, target: &Performance) -> Result<Selection, Problem> {
+        let (selling, current) = (&self.visit.app.selling, self.current_performance()?.performance);
+        let (old_hall, new_hall) = (selling.seat_map(&current)?, selling.seat_map(target)?);
+        let old: Vec<&PricedSeat> =
+            choices.tickets.iter().map(|index| &self.order.tickets[*index].place).collect();
+        let first = *old.first().ok_or_else(|| Problem::new(kinds::EMPTY_SELECTION))?;
+        let same_type = |seat: &&PricedSeat| {
+            let key = current.sale.concessions.get(usize::from(seat.concession));
+            let found = (0..=u8::MAX).zip(&target.sale.concessions).find(|pair| Some(pair.1) == key);
+            found.map_or(0, |pair| pair.0)
+        };
+        let mut concessions: Vec<u8> = old.iter().map(same_type).collect();
+        let old_area = match first.place {
+            SeatOrArea::Area(area) => old_hall.area(area).map(|found| &found.0.name),
+            SeatOrArea::Seat(_) => None,
+        };
+        let same_area = (0..=u16::MAX).zip(&new_hall.map.areas).find(|pair| Some(&pair.1.name) == old_area);
+        if let Some(area) = same_area.map(|pair| pair.0).or(new_hall.map.seats.is_empty().then_some(0)) {
+            concessions.sort_unstable();
+            let request =
+                |same: &[u8]| AreaRequest { area, concession: same[0], quantity: same.len() as u16 };
+            return Ok(Selection::Areas(
+                concessions.chunk_by(|one, other| one == other).map(request).collect(),
+            ));
+        }
+        let is_accessible = |seat: &&PricedSeat| {
+            let SeatOrArea::Seat(index) = seat.place else { return false };
+            let flags = old_hall.map.seats.flags.get(index as usize);
+            flags.is_some_and(|flags| flags.0 & SeatFlags::ACCESSIBLE != 0)
+        };
+        let old_category = old_hall.map.categories.get(usize::from(first.category));
+        let category = old_category.and_then(|category| new_hall.category_index(&category.key));
+        Ok(Selection::BestAvailable(BestAvailable {
+            concessions,
+            section: None,
+            category: category.filter(|index| new_hall.map.seats.categories.contains(index)),
+            accessible: old.iter().any(is_accessible),
+        }))
+    }
+}

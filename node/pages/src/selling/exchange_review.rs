@@ -1,0 +1,201 @@
+//! The review of an exchange's hold, and the links between the bookings of a completed exchange.
+
+use axum::http::header;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::api::display_text::{LineItem, format_line_item};
+use marquee_http::extract::StorefrontUrl;
+use marquee_http::selling::guest_tokens;
+use marquee_ledger::command::{Holder, OrderRequest, PaymentChoice, PricedSeat, Secret};
+use marquee_ledger::history::{Actor, OrderAction};
+use marquee_ledger::order::{Buyer, OrderStatus};
+use marquee_ledger::{BookingNumber, Hold, HoldId, Order, OrderId, PerformanceId};
+use marquee_texts::FormattedTime;
+
+use super::order_summary::SummaryRow;
+use crate::web::visit::{PageContext, redirect_to};
+
+/// The old and new tickets and the difference. A page includes `exchange_review.html` and provides this as `review`.
+pub(crate) struct ExchangeReview {
+    pub(crate) sides: [TicketGroup; 2],
+    /// The amounts that lead to the difference.
+    pub(crate) rows: Vec<SummaryRow>,
+    pub(crate) difference: String,
+    pub(crate) is_by_buyer: bool,
+}
+
+/// The tickets on one side of an exchange.
+pub(crate) struct TicketGroup {
+    pub(crate) heading: String,
+    pub(crate) when: FormattedTime,
+    pub(crate) tickets: Vec<LineItem>,
+}
+
+/// Another booking that an exchange links to this one.
+pub(crate) struct ExchangeLink {
+    /// A sentence that names the booking.
+    pub(crate) text: String,
+    /// The credit that moved between the bookings.
+    pub(crate) credit: SummaryRow,
+    /// `None` if the visitor cannot open the booking.
+    pub(crate) href: Option<String>,
+    pub(crate) label: String,
+}
+
+impl ExchangeReview {
+    /// Returns `None` if the hold is not for an exchange. Staff read about the buyer in the third person.
+    pub(crate) fn new(visit: &PageContext, hold: &Hold, is_staff: bool) -> Result<Option<Self>, Problem> {
+        let Some(replacement) = hold.exchange.as_deref() else { return Ok(None) };
+        let found = visit.app.selling.order_with_receipt(replacement.order)?;
+        let old = found.ok_or_else(|| Problem::not_found("order"))?.order;
+        let replaced = replacement.indices().into_iter().filter_map(|index| old.tickets.get(index));
+        let sides = [
+            TicketGroup::new(visit, "exchange-old", old.performance, replaced.map(|ticket| &ticket.place))?,
+            TicketGroup::new(visit, "exchange-new", hold.performance, hold.places.iter())?,
+        ];
+        let texts = visit.texts();
+        let money = |amount: i64| texts.money(amount, old.currency);
+        let row = |key: &str, amount: String| SummaryRow { label: texts.t(key).into_owned(), amount };
+        let value = replacement.credit + replacement.refund + replacement.fee;
+        let mut rows = vec![
+            row("exchange-new-total", money(hold.total())),
+            row("exchange-credit", format!("−{}", money(value))),
+        ];
+        if replacement.fee > 0 {
+            rows.push(row("exchange-retained", money(replacement.fee)));
+        }
+        let amount = replacement.difference(hold.total());
+        let difference = match (amount, is_staff) {
+            (0, _) => texts.t("exchange-no-difference").into_owned(),
+            (1.., false) => texts.with("exchange-you-pay", "amount", money(amount)),
+            (1.., true) => texts.with("exchange-buyer-pays", "amount", money(amount)),
+            (..0, _) => texts.with("exchange-we-refund", "amount", money(-amount)),
+        };
+        Ok(Some(Self { sides, rows, difference, is_by_buyer: replacement.by == Actor::Buyer }))
+    }
+}
+
+impl TicketGroup {
+    fn new<'s>(
+        visit: &PageContext,
+        heading: &str,
+        performance: PerformanceId,
+        seats: impl Iterator<Item = &'s PricedSeat>,
+    ) -> Result<Self, Problem> {
+        let (selling, texts) = (&visit.app.selling, visit.texts());
+        let showing = selling.performance_details_or_draft(performance);
+        let showing = showing.ok_or_else(|| Problem::not_found("performance"))?;
+        let hall = selling.seat_map(&showing.performance)?;
+        Ok(Self {
+            heading: texts.t(heading).into_owned(),
+            when: texts.format_time(
+                showing.performance.schedule.starts_at_ms,
+                &showing.zone,
+                visit.app.now_ms(),
+            ),
+            tickets: seats
+                .map(|seat| format_line_item(texts, &hall, &showing.performance.sale, seat))
+                .collect(),
+        })
+    }
+}
+
+impl ExchangeLink {
+    /// Lists the booking that `order` replaces and those that replace its tickets. `href` receives a booking and
+    /// whether it is the newer one.
+    pub(crate) fn list(
+        visit: &PageContext,
+        order: &Order,
+        href: impl Fn(OrderId, bool) -> Option<String>,
+    ) -> Vec<Self> {
+        let texts = visit.texts();
+        let older = order.completed_replacement().map(|replaced| (replaced.order, replaced.credit, false));
+        let newer = order.successors().iter().map(|later| (later.order, later.credit, true));
+        let link = |(id, credit, is_newer): (OrderId, i64, bool)| {
+            let [text, moved, label] = if is_newer {
+                ["exchange-history-for", "exchange-credit-to", "exchange-open-new"]
+            } else {
+                ["exchange-history-from", "exchange-credit-from", "exchange-open-old"]
+            };
+            let number = BookingNumber::from(id).to_string();
+            Self {
+                text: texts.with(text, "number", &number),
+                credit: SummaryRow {
+                    label: texts.with(moved, "number", &number),
+                    amount: texts.money(credit, order.currency),
+                },
+                href: href(id, is_newer),
+                label: texts.t(label).into_owned(),
+            }
+        };
+        older.into_iter().chain(newer).map(link).collect()
+    }
+
+    /// Lists the links of the booking page. A guest gets the token of a newer booking that is still theirs.
+    pub(super) fn for_booking(visit: &PageContext, order: &Order) -> Vec<Self> {
+        let (selling, credentials) = (&visit.app.selling, visit.credentials());
+        Self::list(visit, order, |id, is_newer| {
+            let other = selling.order_with_receipt(id).ok()??.order;
+            if selling.order_role(&other, &credentials).is_some() {
+                return Some(format!("/bookings/{id}"));
+            }
+            if other.buyer.account.is_some() {
+                return Some(format!("/sign-in?then=/bookings/{id}"));
+            }
+            let is_same_guest = credentials.token == Some(order.secret)
+                && other.buyer.email == order.buyer.email
+                && !has_changed_buyer(&other);
+            (is_newer && is_same_guest)
+                .then(|| format!("/bookings/{id}?key={}", guest_tokens::encode(other.secret)))
+        })
+    }
+}
+
+/// Returns whether an order has no tickets left, and exchanges replaced at least one of them.
+pub(crate) fn is_exchanged(order: &Order) -> bool {
+    order.status == OrderStatus::Cancelled && !order.successors().is_empty()
+}
+
+/// Returns whether the visitor may use a hold at the checkout.
+pub(super) fn may_check_out(visit: &PageContext, hold: &Hold) -> bool {
+    if hold.exchange.is_none() {
+        return visit.owns_hold(hold.holder);
+    }
+    // A guest's exchange is held under the id of the old order, which is no secret.
+    visit.credentials().token == Some(hold.secret)
+        || (matches!(hold.holder, Holder::Account(_)) && visit.owns_hold(hold.holder))
+}
+
+/// Redirects to the checkout of an exchange, with a cookie that grants access to it.
+pub(super) fn open_checkout(visit: &PageContext, hold: HoldId, secret: Secret) -> Response {
+    let mut response = redirect_to(&format!("/checkout/{hold}"));
+    let cookie = visit.exchange_cookie(hold, secret);
+    response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+    response
+}
+
+/// Builds the order for an exchange's hold. The ledger takes the buyer and the answers from the old order.
+pub(crate) fn exchange_order_request(
+    visit: &PageContext,
+    id: HoldId,
+    hold: &Hold,
+    method: &str,
+    storefront: &StorefrontUrl,
+) -> OrderRequest {
+    let selling = &visit.app.selling;
+    let payment = PaymentChoice {
+        gateway: selling.gateway_name().to_owned(),
+        method: method.to_owned(),
+        return_url: storefront.bookings_url(),
+        seller: selling.seller_name(),
+        connected: None,
+        marketing: None,
+        checkout: None,
+    };
+    OrderRequest { hold: id, secret: hold.secret, buyer: Buyer::default(), payment }
+}
+
+/// A buyer change revokes an order's token, so an older booking must not reveal the next one.
+fn has_changed_buyer(order: &Order) -> bool {
+    order.remarks().any(|(_at_ms, remark)| matches!(remark.deed, OrderAction::BuyerChanged { .. }))
+}
